@@ -8,6 +8,7 @@
 import { channel, tracingChannel } from 'node:diagnostics_channel'
 import { type LockEnd, type LockMode, textOfName } from '@holdfast/session'
 import { type Name, nameOf } from '../base/name.ts'
+import { WITHOUT_HOLDER } from '../session/who-has.ts'
 import type { Completion, LockHandle } from './lock-handle.ts'
 
 /** A message of the channels `holdfast:release` and `holdfast:lost`. The names are texts for people. */
@@ -33,7 +34,7 @@ export interface AcquireTrace {
   token?: bigint | undefined
   /** Present after a grant. */
   lock?: LockHandle
-  /** The error with which the call rejects. */
+  /** The error with which the call rejects. A try that finds its lock busy has none, and no inner try of a recipe has one. */
   error?: unknown
 }
 
@@ -57,9 +58,17 @@ export function isTraced(): boolean {
   return acquiring.hasSubscribers
 }
 
+/** Marks the options of a call whose failure is no failure of the recipe that makes it. Its trace has an outcome, and no error. */
+export const INNER_TRY: unique symbol = Symbol('inner try')
+
 interface Wanted {
   readonly mode?: LockMode
   readonly signal?: AbortSignal
+}
+
+/** A caller that does not ask for the holder takes a busy lock as an answer. */
+function isExpected({ outcome }: AcquireTrace, options: Wanted): boolean {
+  return INNER_TRY in options || (outcome === 'denied' && WITHOUT_HOLDER in options)
 }
 
 /** Makes a call that resolves with a lock, and publishes its wait. */
@@ -74,20 +83,33 @@ export function traceAcquire<Lock extends { readonly handle: LockHandle }>(
     noteGrant(trace, lock.handle)
     return lock
   }
-  const onError = (error: unknown): never => {
+  let expected: unknown
+  const onError = (error: unknown): undefined => {
     const isAborted = options?.signal?.aborted === true && options.signal.reason === error
     const { code = '' } = (error ?? {}) as { readonly code?: string }
     trace.outcome = isAborted ? 'cancelled' : (OUTCOMES[code] ?? 'failed')
-    throw error
+    if (!isExpected(trace, Object(options))) throw error
+    expected = error
   }
-  const traced = (): Promise<Lock> => {
+  const traced = (): Promise<Lock | undefined> => {
     try {
       return call().then(onGranted, onError)
     } catch (error) {
-      return onError(error)
+      return Promise.resolve(onError(error))
     }
   }
-  return acquiring.tracePromise(traced, trace)
+  return acquiring.tracePromise(traced, trace).then((lock) => lock ?? Promise.reject(expected))
+}
+
+/** Publishes the failure of a recipe whose inner tries have all failed, and rejects with it. */
+export function traceFailure(
+  lockspace: string,
+  name: Name,
+  options: Wanted,
+  error: unknown,
+): Promise<never> {
+  const fail = (): Promise<never> => Promise.reject(error)
+  return isTraced() ? traceAcquire(lockspace, name, options, fail) : fail()
 }
 
 /** Publishes the wait of a lock that was just enqueued. */

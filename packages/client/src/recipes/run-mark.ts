@@ -10,6 +10,7 @@ import type { WaitOptions } from '../base/deadline.ts'
 import type { Name, RangeLike } from '../base/name.ts'
 import { backupWait } from '../lock/back-up-first.ts'
 import type { Lock } from '../lock/lock.ts'
+import { INNER_TRY } from '../lock/traces.ts'
 import type { Lockspace } from '../lockspace/lockspace.ts'
 import { nameBeside } from './name-beside.ts'
 
@@ -37,8 +38,9 @@ export class RunMark implements AsyncDisposable {
     if (look === undefined) return true
     await look.unlock()
     // Usually no earlier run has left a mark. A failure here is harmless, because an old mark blocks no other time.
+    const terms = { ...limits(), persistent: false, [INNER_TRY]: true }
     await this.#lockspace
-      .acquireOrphan(this.#name, { ...limits(), persistent: false })
+      .acquireOrphan(this.#name, terms)
       .then((earlier) => earlier.unlock())
       .catch(() => undefined)
     return false

@@ -16,6 +16,7 @@ import { LockTimeoutError } from '../base/errors.ts'
 import { resourceOf } from '../base/name.ts'
 import { eitherSignal } from '../base/on-abort.ts'
 import type { Lock } from '../lock/lock.ts'
+import { INNER_TRY, traceFailure } from '../lock/traces.ts'
 import type { LockBody, Lockspace } from '../lockspace/lockspace.ts'
 import { nameBeside } from './name-beside.ts'
 import { runAndUnlock, waitUnlessSelfBlocked } from './nested-calls.ts'
@@ -76,7 +77,8 @@ export function semaphore(lockspace: Lockspace, name: string, size: SemaphoreOpt
     const turn = await lockspace.acquire(nameBeside(name, `turn-of-${slots}`), timeLeft())
     try {
       return (
-        (await findFree(timeLeft, TRIES_MAX)) ?? (await acquireAny(lockspace, names, timeLeft()))
+        (await findFree(timeLeft, TRIES_MAX)) ??
+        (await acquireAny(lockspace, name, names, timeLeft()))
       )
     } finally {
       // An unlock could wait beyond the time limit.
@@ -109,20 +111,23 @@ function notAllTried(lockspace: Lockspace, name: string): Error {
 /** Waits for the first of these locks, and gives back any further one that is granted. */
 async function acquireAny(
   lockspace: Lockspace,
+  pool: string,
   names: readonly string[],
   options: WaitOptions,
 ): Promise<Lock> {
   const others = new AbortController()
   const signal = eitherSignal(options.signal, others.signal)
+  const terms = { ...options, signal, noDeadlockWait: true, [INNER_TRY]: true }
   const granted: Lock[] = []
   const waits = await Promise.allSettled(
     names.map(async (name) => {
-      const lock = await lockspace.acquire(name, { ...options, signal, noDeadlockWait: true })
+      const lock = await lockspace.acquire(name, terms)
       if (granted.push(lock) === 1) others.abort()
       else lock.release()
     }),
   )
   const [lock] = granted
   if (lock !== undefined) return lock
-  throw waits.find((wait) => wait.status === 'rejected')?.reason
+  const failure = waits.find((wait) => wait.status === 'rejected')
+  return await traceFailure(lockspace.name, pool, options, failure?.reason)
 }

@@ -4,6 +4,7 @@ import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { fileLocks } from '../src/files/index.ts'
 import { LockDeadlockError, LockLostError, LockTimeoutError } from '../src/index.ts'
 import {
+  acquireAll,
   leaderElection,
   readWriteLock,
   requestAll,
@@ -172,4 +173,99 @@ test('a program lists the locks of its session', async () => {
   const { handle } = await cluster.lockspace('s').acquire('own')
   const locks = await Array.fromAsync(cluster.locks({ filter: { session: handle.session } }))
   expect(locks).toMatchObject([{ resource: { name: 'own' } }])
+})
+
+describe('tokens rise from one cluster to the next', () => {
+  afterEach(() => void vi.useRealTimers())
+
+  /** The tokens of a new cluster: of a plain lock, of each use of a kept one, and in a list. */
+  async function tokensOf(start = testCluster) {
+    await using next = await start()
+    const tokens = []
+    for (const keep of [false, true, true, true]) {
+      await next.lockspace('s').request('a', { keep }, ({ token }) => tokens.push(token))
+    }
+    const { token } = await next.lockspace('s').acquire('a')
+    expect(await next.locks()).toMatchObject([{ token }])
+    return [...tokens, token]
+  }
+  const expectRising = (tokens) => {
+    expect(tokens.filter((token, at) => token <= tokens[at - 1] || token >= 2n ** 63n)).toEqual([])
+  }
+
+  test('also when many begin at once, and a faked date stands still or jumps', async () => {
+    const tokens = []
+    for (const now of [new Date('2300-01-01'), 0, Date.now()]) {
+      vi.useFakeTimers({ now })
+      for (let count = 0; count < 20; count += 1) tokens.push(...(await tokensOf()))
+      vi.useRealTimers()
+    }
+    expectRising(tokens)
+  })
+
+  test('also in the next test file, which loads the client anew', async () => {
+    const tokens = await tokensOf()
+    // Very many clusters in a row may be a few ms ahead of the clock.
+    await realDelay(100)
+    vi.resetModules()
+    vi.useFakeTimers({ now: 0 })
+    const anew = await import('../src/testing/index.ts')
+    expectRising([...tokens, ...(await tokensOf(anew.testCluster))])
+  })
+})
+
+describe('`makeBusy` works at the first call', () => {
+  const nothing = () => undefined
+  const keep = (program, mode) => program.lockspace('s').request('a', { keep: true, mode }, nothing)
+  afterEach(() => void vi.useRealTimers())
+
+  test.each([
+    ['a read', () => readWriteLock(space, 'a').read(nothing)],
+    ['a kept lock', () => keep(cluster, 'EX')],
+    ['a release that nobody awaits', async () => (await space.acquire('a')).release()],
+    [
+      'kept locks of several programs, one of them closed',
+      async () => {
+        const programs = await Promise.all([1, 2, 3].map(() => cluster.connect()))
+        for (const program of programs) await keep(program, 'PR')
+        await programs[0].close()
+      },
+    ],
+    [
+      'a long run of calls',
+      async () => {
+        for (let count = 0; count < 499; count += 1) await space.request('b', nothing)
+        await keep(cluster, 'EX')
+      },
+    ],
+  ])('after %s', async (_, before) => {
+    vi.useFakeTimers()
+    await before()
+    expect((await cluster.makeBusy('s', 'a', { range: { start: 0, end: 9 } })).held).toBe(true)
+    expect(await space.tryAcquire('a', { keep: true })).toBeUndefined()
+  })
+
+  test('but refuses a kept lock that is in use', async () => {
+    await readWriteLock(space, 'a').read(async (lock) => {
+      await expect(cluster.makeBusy('s', 'a')).rejects.toThrow(/busy.*PR is held by/)
+      expect(lock.held).toBe(true)
+    })
+  })
+})
+
+describe('the locks of `acquireAll`', () => {
+  test('are free after `unlock`, which may be repeated', async () => {
+    await using held = await acquireAll(space, ['a', 'b', 'a'])
+    await held.unlock()
+    expect(await cluster.locks()).toEqual([])
+    await held.unlock()
+    expect(() => held.assertHeld()).toThrow('was unlocked')
+  })
+
+  test('are all free when `unlock` reports the loss of one', async () => {
+    const held = await acquireAll(space, ['a', 'b'])
+    await cluster.makeLost('s', 'a')
+    await expect(held.unlock()).rejects.toBeInstanceOf(LockLostError)
+    expect(await cluster.locks()).toEqual([])
+  })
 })

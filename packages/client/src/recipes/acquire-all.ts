@@ -45,6 +45,11 @@ export interface LockSet extends AsyncDisposable {
   readonly signal: AbortSignal
   /** Throws `LockLostError` or `LockUnlockedError` unless all locks are held at this moment. */
   assertHeld(): void
+  /**
+   * Unlocks all locks, and resolves when others can have them. Does nothing the second time. Rejects like `unlock` of a
+   * lock, as with `LockLostError` when one was lost before. The other locks are free even then.
+   */
+  unlock(): Promise<void>
 }
 
 /**
@@ -90,6 +95,10 @@ export async function acquireAll(
     signal: lost.signal,
     assertHeld() {
       for (const lock of locks) lock.assertHeld()
+    },
+    async unlock() {
+      const ends = await Promise.allSettled([...held.values()].map((lock) => lock.unlock()))
+      for (const end of ends) if (end.status === 'rejected') throw end.reason
     },
     [Symbol.asyncDispose]: () => unlockAll(held),
   }

@@ -43,6 +43,11 @@ export interface RunOnceOptions {
    * the next run removes. All machines must give this option. A node that is alone backs up no lock during the call.
    */
   readonly leaveMark?: boolean
+  /**
+   * Settles the call when the job has ended. The lock stays in the background for the rest of `atLeastMs`. The program may
+   * end before that, so `leaveMark` is then true by default. Default false.
+   */
+  readonly returnEarly?: boolean
   /** Gives the lock back as soon as the job has ended. Before the job, it ends the call. */
   readonly signal?: AbortSignal
   /** How long the call may wait before the job, in ms. Then it rejects with `LockTimeoutError`. It cannot lengthen the limit of `runOnce`. */
@@ -55,6 +60,7 @@ const isRunOnceOptions = isShape<RunOnceOptions>(
     dueAt: option.millis,
     takeOver: option.flag,
     leaveMark: option.flag,
+    returnEarly: option.flag,
     signal: isSignal,
     timeoutMs: isTimeLeft,
   },
@@ -74,7 +80,7 @@ const REACH_MS_MIN = 1_000
  * it ran here. Rejects with the error of the job, and with `LockLostError` when the lock was lost meanwhile.
  * Rejects with `LockTimeoutError` when no node could grant within half of `atLeastMs`, or within a second if that is more.
  *
- * The promise settles when others may start the job. Until then the process must live, and its connection must
+ * Without `returnEarly`, the promise settles when others may start the job. Until then the process must live, and its connection must
  * stay open, unless it gives `leaveMark`.
  */
 export async function runOnce(
@@ -85,14 +91,29 @@ export async function runOnce(
 ): Promise<boolean> {
   assertWork(job, 'the third argument of `runOnce`')
   assertOptions(isRunOnceOptions, options, 'runOnce')
-  const { atLeastMs, takeOver = false, leaveMark = false, signal, dueAt = timeOfDay() } = options
-  const timeLeft = deadline(options)
-  const call = { lockspace, name, timeLeft, reachMs: timeToReach(dueAt, atLeastMs) }
+  const { atLeastMs, returnEarly = false, leaveMark = returnEarly, dueAt = timeOfDay() } = options
+  const early = returnEarly ? Promise.withResolvers<true>() : undefined
+  const reachMs = timeToReach(dueAt, atLeastMs)
+  const call = { lockspace, name, timeLeft: deadline(options), reachMs, early }
+  const mark = new RunMark(lockspace, name, dueAt, leaveMark ? atLeastMs : 0)
+  const whole = runAndStay(call, job, mark, options)
+  // After an early answer the race drops a failure of the rest. The job has ended, whatever becomes of its lock.
+  return await (early === undefined ? whole : Promise.race([early.promise, whole]))
+}
+
+/** Runs the job, and keeps its lock for `atLeastMs`. */
+async function runAndStay(
+  call: Call,
+  job: LockBody<unknown>,
+  unsetMark: RunMark,
+  { atLeastMs, takeOver = false, signal }: RunOnceOptions,
+): Promise<boolean> {
+  const { lockspace, timeLeft, early } = call
   await using lock = await (takeOver ? waitForTurn(call) : tryInTime(call))
   if (lock === undefined) return false
   const end = eitherSignal(signal, lock.signal)
   const limits = (): WaitOptions => ({ ...timeLeft(), signal: end })
-  await using mark = new RunMark(lockspace, name, dueAt, leaveMark ? atLeastMs : 0)
+  await using mark = unsetMark
   if (await mark.isSet(limits)) return false
   if (!takeOver) await mark.set(limits())
   lock.assertHeld()
@@ -102,17 +123,32 @@ export async function runOnce(
   try {
     await runInsideRecipe(lockspace, [lock], () => job(lock))
     if (!lock.held) lock.signal.throwIfAborted()
-    // The job is done, whatever becomes of its mark.
-    if (takeOver) await mark.set({ signal: end }).catch(() => undefined)
+    if (takeOver) await markDone(call, lock, mark, end)
+    if (leftMs() > 0) early?.resolve(true)
+  } catch (error) {
+    if (leftMs() > 0) early?.reject(error)
+    throw error
   } finally {
     // Either lock may survive the other one.
-    for (const held of [lock, mark.lock ?? lock]) {
-      if (!held.held || leftMs() <= 0) continue
-      await untilAbort([held.signal, signal], (stop) => limitClock.wait(leftMs(), stop))
-    }
+    for (const held of [lock, mark.lock ?? lock]) await keep(held, leftMs, signal)
   }
-  if (takeOver && lock.held) await lock.unlock({ value: JOB_DONE })
+  if (takeOver && lock.held && lock.mode !== 'CR') await lock.unlock({ value: JOB_DONE })
   return true
+}
+
+/** Waits until the time is over, the lock is lost, or the signal aborts. */
+async function keep(lock: Lock, leftMs: () => number, signal?: AbortSignal): Promise<void> {
+  if (!lock.held || leftMs() <= 0) return
+  await untilAbort([lock.signal, signal], (stop) => limitClock.wait(leftMs(), stop))
+}
+
+/** With `takeOver`, only a job that is done keeps the others away. It stays done when a step here fails. */
+async function markDone(call: Call, lock: Lock, mark: RunMark, signal: AbortSignal): Promise<void> {
+  if (signal.aborted) return
+  await mark.set({ signal }).catch(() => undefined)
+  if (call.early === undefined) return
+  // Callers with `returnEarly` wait for PW, so CR lets them read the value at once. It keeps all other callers out.
+  await lock.convert('CR', { value: JOB_DONE }).catch(() => undefined)
 }
 
 interface Call {
@@ -121,6 +157,8 @@ interface Call {
   readonly timeLeft: () => WaitOptions
   /** How long the call may still take to reach a node. */
   readonly reachMs: () => number
+  /** Answers a caller that gave `returnEarly`. */
+  readonly early: PromiseWithResolvers<true> | undefined
 }
 
 /** Reads both clocks: the monotonic one stands still while the machine is suspended, and the other one may be set back. */
@@ -146,11 +184,12 @@ async function tryInTime(call: Call, terms: AcquireOptions = {}): Promise<Lock |
 
 /** Waits for the lock; `undefined` when the job is done by then. */
 async function waitForTurn(call: Call): Promise<Lock | undefined> {
-  const { lockspace, name, timeLeft, reachMs } = call
+  const { lockspace, name, timeLeft, reachMs, early } = call
+  const mode = early === undefined ? 'EX' : 'PW'
   // This lock keeps the value block. A program that loses it may have missed the end of the job.
   const witness = await tryInTime(call, { mode: 'NL', anyOrder: true })
   try {
-    const lock = await acquireNested(lockspace, name, { ...timeLeft(), useValue: true })
+    const lock = await acquireNested(lockspace, name, { ...timeLeft(), mode, useValue: true })
     const isDone = lock.read(bytes).state === 'valid'
     if (!isDone && (witness?.held === true || reachMs() > 0)) return lock
     await lock[Symbol.asyncDispose]()

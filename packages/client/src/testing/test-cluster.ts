@@ -13,7 +13,7 @@ import { waitAsProgram } from './time-limits.ts'
 export interface TestCluster extends Cluster {
   /**
    * Lets another program hold the name, by default in EX. Unlock the result to end that. Rejects with `LockDeniedError` when a
-   * conflicting lock is held already.
+   * conflicting lock is in use. A lock that a program only keeps is given back.
    */
   makeBusy(lockspace: Name, name: Name, options?: BusyOptions): Promise<Lock>
   /**
@@ -33,14 +33,16 @@ export interface TestProgramOptions extends Pick<ClusterOptions, 'name' | 'onCal
 
 /**
  * Starts a lock manager in this process, without a port or a file. Until its `close`, each `timeoutMs` of this process follows the
- * global timers, so fake timers advance it.
+ * global timers, so fake timers advance it. Its fencing tokens are above those of all earlier clusters for tests.
  */
 export async function testCluster(options: TestProgramOptions = {}): Promise<TestCluster> {
   const node = new TestNode()
+  const programs: Cluster[] = []
   const closers: (() => unknown)[] = []
   const connect = async (given: TestProgramOptions = {}): Promise<Cluster> => {
     const clock = { now: () => 0, jumps: () => 0 }
     const program = await createCluster({ ...given, clock, openPort: async () => node.openPort() })
+    programs.push(program)
     closers.push(program.close.bind(program))
     return program
   }
@@ -51,8 +53,13 @@ export async function testCluster(options: TestProgramOptions = {}): Promise<Tes
   closers.push(useLimitClock({ now: () => globalThis.performance.now(), wait: waitAsProgram }))
   return Object.assign(cluster, {
     connect,
-    makeBusy: (space: Name, name: Name, wanted: BusyOptions = {}) =>
-      rival.lockspace(space).acquire(name, { ...wanted, noQueue: true }),
+    async makeBusy(space: Name, name: Name, wanted: BusyOptions = {}): Promise<Lock> {
+      const free = await rival.lockspace(space).tryAcquire(name, wanted)
+      if (free !== undefined) return free
+      // The try has asked the programs for their kept locks. Each has given them back when it has a later answer.
+      await Promise.allSettled(programs.map((program) => program.status()))
+      return await rival.lockspace(space).acquire(name, { ...wanted, noQueue: true })
+    },
     makeLost: (space: Name, name: Name) => takeAway(node, rival, { space, name }),
     async close(): Promise<void> {
       await Promise.all(closers.splice(0).map((close) => close()))

@@ -22,6 +22,7 @@ import {
   setImmediate,
   setTimeout,
 } from '@holdfast/transport/timers'
+import { RisingTokens } from './rising-tokens.ts'
 import { TimeLimits } from './time-limits.ts'
 
 const NODE = 'test'
@@ -45,6 +46,7 @@ interface Line {
 
 export class TestNode {
   readonly #engine = createLockEngine()
+  readonly #tokens = new RisingTokens()
   readonly #lines = new Map<number, Line>()
   /** The programs of all sessions so far, because orphans name theirs. */
   readonly #programs = new Map<number, Program>()
@@ -140,7 +142,7 @@ export class TestNode {
 
   /** No event may come during `send`. */
   #tell(session: number, event: SessionEvent): void {
-    const told = this.#lines.get(session)?.limits.end(this.#withPrograms(event))
+    const told = this.#lines.get(session)?.limits.end(this.#forPrograms(event))
     if (told === undefined || this.#outbox.push([session, told]) > 1) return
     if (this.#deliveries === 0) setImmediate(() => this.#onTurn())
     this.#deliveries += 1
@@ -158,11 +160,13 @@ export class TestNode {
     }
   }
 
-  #withPrograms(event: SessionEvent): SessionEvent {
+  /** Lifts the tokens of the engine, and adds the names of programs. */
+  #forPrograms(event: SessionEvent): SessionEvent {
+    if (event.kind === 'completion') return this.#tokens.lift(event)
     if (event.kind !== 'report' || event.locks === undefined) return event
     const named = (lock: LockReport): LockReport => {
       const program = this.#programs.get(Number(lock.session))
-      return program === undefined ? lock : { ...lock, program }
+      return this.#tokens.lift(program === undefined ? lock : { ...lock, program })
     }
     return { ...event, locks: event.locks.map(named) }
   }

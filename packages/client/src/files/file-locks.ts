@@ -2,14 +2,15 @@ import { isShape, option, worded } from '@holdfast/primitives'
 import { assertOptions } from '../base/check-options.ts'
 import type { Name } from '../base/name.ts'
 import type { Cluster } from '../cluster/cluster.ts'
+import { pinInode } from './inode-pins.ts'
 import type { OpenFile } from './open-file.ts'
 import { OwnedFile } from './owned-file.ts'
 
 /** The locks on a set of files. */
 export interface FileLocks {
   /**
-   * Makes a new owner of locks on the file of that name, 1 to 255 bytes. Touches no file, and sends no message.
-   * `fileIdentity` gives a name that is the same for all paths to a file.
+   * Makes a new owner of locks on the file of that name, 1 to 255 bytes. Sends no message. `fileIdentity` gives a name
+   * that is the same for all paths to a file. On Linux, such a file keeps its inode until `close`, even when it is removed.
    */
   open(name: Name, options?: OpenFileOptions): Promise<OpenFile>
 }
@@ -40,7 +41,21 @@ export function fileLocks(cluster: Cluster, options: FileLocksOptions = {}): Fil
   return {
     async open(name, given = {}) {
       assertOptions(isOpenOptions, given, '`open`')
-      return new OwnedFile({ cluster, space, name, label: given.label })
+      return await withPin(new OwnedFile({ cluster, space, name, label: given.label }), name)
     },
   }
+}
+
+/** Pins the inode of the file until its locks are gone, and does the same for the further files of its owner. */
+async function withPin(file: OpenFile, name: Name): Promise<OpenFile> {
+  const unpin = await pinInode(name, file)
+  const [close, openAlso] = [file.close.bind(file), file.openAlso.bind(file)]
+  let closing: Promise<void> | undefined
+  return Object.assign(file, {
+    close(): Promise<void> {
+      closing ??= close().finally(unpin)
+      return closing
+    },
+    openAlso: async (other: Name) => await withPin(await openAlso(other), other),
+  })
 }

@@ -1,6 +1,7 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 
 /** The types of an open file. */
+import { PlainError } from '@holdfast/primitives/internal'
 import type { Program } from '@holdfast/session'
 import type { WaitOptions } from '../base/deadline.ts'
 import type { Name } from '../base/name.ts'
@@ -68,7 +69,7 @@ export interface OpenFile extends AsyncDisposable {
 }
 
 /** The file was used after `close`, or was closed while the call waited. Open it again. */
-export class FileClosedError extends Error {
+export class FileClosedError extends PlainError {
   override readonly name = 'FileClosedError'
   readonly code = 'file-closed'
 

@@ -1,0 +1,69 @@
+/**
+ * Keeps the inode of an open file from passing to a new file, which would find itself locked. As with the kernel's locks, a
+ * descriptor does that: a file system reuses no inode that is still open.
+ *
+ * The time of birth in the name would not do. Programs of earlier releases would lock another name, and where Node.js
+ * cannot read that time, it gives the time of the last change.
+ */
+import { close, fstat, open } from 'node:fs'
+import { promisify } from 'node:util'
+import type { Name } from '../base/name.ts'
+
+/**
+ * Linux opens such a descriptor without reading the file. Closing any other kind would end the `fcntl` locks that this
+ * process has on the file, such as those of SQLite. Node.js has no constant for it, and other runtimes may drop it.
+ */
+const O_PATH = 0o10_000_000
+const canPin = process.platform === 'linux' && !('Deno' in globalThis || 'Bun' in globalThis)
+
+/** The client remembers so many paths, and uses so many of the program's descriptors. */
+const PINS_MAX = 500
+
+interface Place {
+  readonly ino: bigint
+  readonly path: string | URL
+}
+
+/** Closes the descriptor. Call it once. Never rejects. */
+type Unpin = () => Promise<void>
+
+/** Where `fileIdentity` has found its latest names. The oldest comes first. */
+const places = new Map<Name, Place>()
+/** A program need not close a file that holds nothing. */
+const forgotten = new FinalizationRegistry<number>((descriptor) => void unpin(descriptor))
+let pins = 0
+
+export function notePath(name: string, place: Place): void {
+  if (!canPin) return
+  places.delete(name)
+  places.set(name, place)
+  const [oldest = name] = places.keys()
+  if (places.size > PINS_MAX) places.delete(oldest)
+}
+
+/** Pins the inode for `user`, if the name is from `fileIdentity` and its file is still there. Locks work without a pin, too. */
+export async function pinInode(name: Name, user: object): Promise<Unpin | undefined> {
+  const place = places.get(name)
+  if (place === undefined || pins >= PINS_MAX) return undefined
+  pins += 1
+  const descriptor = await promisify(open)(place.path, O_PATH).catch(() => undefined)
+  if (descriptor === undefined || (await inodeOf(descriptor)) !== place.ino) {
+    await unpin(descriptor)
+    return undefined
+  }
+  const pin = {}
+  forgotten.register(user, descriptor, pin)
+  return () => {
+    forgotten.unregister(pin)
+    return unpin(descriptor)
+  }
+}
+
+async function inodeOf(descriptor: number): Promise<bigint | undefined> {
+  return (await promisify(fstat)(descriptor, { bigint: true }).catch(() => undefined))?.ino
+}
+
+async function unpin(descriptor: number | undefined): Promise<void> {
+  pins -= 1
+  if (descriptor !== undefined) await promisify(close)(descriptor).catch(() => undefined)
+}

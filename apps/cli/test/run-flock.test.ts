@@ -103,7 +103,6 @@ describe('spellings', () => {
   test.each([
     ['-F', 'leave the flag out'],
     ['--unl', 'holdfast release NAME'],
-    ['--start=5', '--range'],
   ])('%s gets the way that works', async (flag, way) => {
     expect(await read(`${flag} f true`)).toContain(way)
   })

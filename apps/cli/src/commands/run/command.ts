@@ -17,8 +17,14 @@ export function addRun(program: Command, onExitCode: (code: number) => void): vo
     // The first word that is no flag ends these flags. The flags between the two names are read below.
     .passThroughOptions()
     .option('-c, --command <line>', 'run this line with sh -c, in place of the command')
-    .option('--file', 'the name is a path: lock its real path, and create a missing file')
-    .option('--space <name>', 'the lockspace', 'default')
+    .option(
+      '--file',
+      'the name is a path: lock its real path, and create a missing file; to meet the locks of fileLocks, give --fcntl',
+    )
+    .option('--fcntl', 'the name is a path: lock that file as fileLocks does, by its fileIdentity')
+    .option('--start <offset>', 'the first byte to lock (default 0); implies --fcntl')
+    .option('--length <bytes>', 'how many bytes to lock (default: to the end); implies --fcntl')
+    .option('--space <name>', 'the lockspace (default: "default"; with --fcntl: "files")')
     .option('-s, --shared', 'share the lock with other shared ones (mode PR)')
     .option('-x, --exclusive', 'share the lock with nobody (mode EX), which is the default')
     .option('-m, --mode <mode>', 'NL, CR, CW, PR, PW or EX (default EX)')

@@ -24,6 +24,9 @@ const SILENCE_MS = 2_000
 /** How long the command waits for a node's reason why nothing is granted, in ms. */
 const ANSWER_MS = 1_000
 
+/** The longest label of a lock, in characters. */
+const LABEL_MAX = 64
+
 const NO_ANSWER = { why: 'the cluster does not answer', help: 'see `holdfast status`' }
 
 export interface LockRequest {
@@ -148,17 +151,24 @@ async function askFor(
   { name, options }: LockRequest,
   signal: AbortSignal,
 ): Promise<Lock> {
-  const { space, mode, range, slots, noWait } = options
+  const { space, mode, range, slots, noWait, inodeOf } = options
   const lockspace = cluster.lockspace(space)
   if (slots === undefined) {
     const part = range === undefined ? {} : { range }
-    return lockspace.acquire(name, { mode, noQueue: noWait, signal, ...part })
+    // As in `fileLocks`, a waiter blocks nobody.
+    const file = inodeOf === undefined ? {} : { anyOrder: true, label: labelOf(inodeOf) }
+    return lockspace.acquire(name, { mode, noQueue: noWait, signal, ...part, ...file })
   }
   const pool = semaphore(lockspace, name, { slots })
   if (!noWait) return pool.acquire({ signal })
   const free = await Promise.race([pool.tryAcquire(), delay(Number.POSITIVE_INFINITY, signal)])
   if (free) return free
   throw new NoFreeSlot()
+}
+
+/** The end of the path, so that operators see which file the inode is. */
+function labelOf(path: string): string {
+  return path.replaceAll('\ufeff', '').slice(-LABEL_MAX).toWellFormed() || 'a file'
 }
 
 /** All slots are taken. */

@@ -11,7 +11,10 @@ import { realPathOf } from './file.ts'
 /** The flags as text. */
 export interface RunFlags {
   readonly file?: boolean
-  readonly space: string
+  readonly fcntl?: boolean
+  readonly start?: string
+  readonly length?: string
+  readonly space?: string
   readonly mode?: string
   readonly shared?: boolean
   readonly exclusive?: boolean
@@ -30,6 +33,8 @@ export interface RunOptions {
   /** The name of the lock, shortened if it is long. */
   readonly name: string
   readonly wholeName: string
+  /** With `--fcntl`, the path as the user gave it. The lock gets its name when that file is open. */
+  readonly inodeOf: string | undefined
   readonly space: string
   readonly mode: LockMode
   readonly range: RangeLike | undefined
@@ -48,12 +53,14 @@ export interface RunOptions {
 }
 
 export function readRunFlags(given: string, flags: RunFlags): RunOptions {
-  assertName('--space', flags.space)
-  const { wait, range, conflictExitCode: busyCode } = flags
+  const isFcntl = flags.fcntl === true || (flags.start ?? flags.length) !== undefined
+  const { space = isFcntl ? 'files' : 'default', wait, range, conflictExitCode: busyCode } = flags
+  assertName('--space', space)
   const options = {
-    space: flags.space,
+    space,
+    inodeOf: isFcntl ? given : undefined,
     mode: readMode(flags),
-    range: range === undefined ? undefined : readPart(range),
+    range: readBytes(flags) ?? (range === undefined ? undefined : readPart(range)),
     slots: readSlots(flags),
     atLeastMs: parseDuration('--at-least', flags.atLeast ?? '0'),
     noWait: flags.nonblock === true,
@@ -66,8 +73,9 @@ export function readRunFlags(given: string, flags: RunFlags): RunOptions {
     leavesRunning: flags.leaveRunning === true,
     isVerbose: flags.verbose === true,
   }
+  if (isFcntl) assertFileLock(options)
   // This comes last, so that a wrong call creates no file.
-  const wholeName = flags.file === true ? realPathOf(given) : given
+  const wholeName = flags.file === true && !isFcntl ? realPathOf(given) : given
   const name = shortName(wholeName, options.slots === undefined ? 0 : SLOT_BYTES)
   assertName('the lock', name)
   return { ...options, name, wholeName }
@@ -103,6 +111,35 @@ function readPart(text: string): RangeLike {
     if (!Fault.is(error)) throw error
   }
   throw usageError(`--range ${text} is no range: ${rangeKind.hint}`)
+}
+
+/** The size of the largest file, as in `fileLocks`. */
+const SIZE_MAX = 2n ** 63n
+
+/** `--start` and `--length` as in `fcntl`, where a length of 0 goes to the end. */
+function readBytes({ start, length, range }: RunFlags): RangeLike | undefined {
+  if (start === undefined && length === undefined) return undefined
+  if (range !== undefined) {
+    throw usageError('--range does not go together with --start and --length: give one of them')
+  }
+  const first = readOffset('--start', start ?? '0')
+  const behind = first + readOffset('--length', length ?? '0')
+  if (first >= SIZE_MAX || behind > SIZE_MAX) {
+    throw usageError('--start and --length reach beyond 2^63 bytes: give smaller numbers')
+  }
+  return readPart(`${first}-${behind === first ? 'max' : behind - 1n}`)
+}
+
+function readOffset(flag: string, text: string): bigint {
+  // `flock` reads a number that begins with 0 as octal.
+  if (/^(0|[1-9]\d*)$/.test(text)) return BigInt(text)
+  throw usageError(`${flag} ${text} must be a number of bytes, without a unit or a leading 0`)
+}
+
+/** `fileLocks` knows only readers and writers. */
+function assertFileLock({ mode, slots }: Pick<RunOptions, 'mode' | 'slots'>): void {
+  if (slots === undefined && (mode === 'PR' || mode === 'EX')) return
+  throw usageError('--fcntl locks a file with -s or -x: leave --slots and --mode out')
 }
 
 /** The recipe for slots takes locks of its own, which are exclusive and have no range. */

@@ -5,7 +5,8 @@ import {
   ConnectError,
   type Lock,
   LockDeadlockError,
-  type LockLostError,
+  LockLostError,
+  LockQuotaError,
   LockRefusedError,
   nameOfText,
   SessionClosedError,
@@ -20,7 +21,7 @@ import { tellError } from '../../io/warning.ts'
 import { withExactBytes } from '../../processes/exact-bytes.ts'
 import type { Launch } from '../../processes/root.ts'
 import { runChild } from './child.ts'
-import { pathWarning } from './file.ts'
+import { openToLock, pathWarning } from './file.ts'
 import { NotGranted, tellWhyLost, waitForLock } from './lock.ts'
 import { holderName } from './name.ts'
 import { type RunFlags, type RunOptions, readRunFlags } from './options.ts'
@@ -39,11 +40,11 @@ export async function run(request: RunRequest): Promise<number> {
   const launch = withExactBytes(command, (sentence) =>
     terminal.tell(sentence, { event: 'warning' }),
   )
-  const options = readRunFlags(request.name, flags)
+  const given = readRunFlags(request.name, flags)
+  using file = given.inodeOf === undefined ? undefined : await openToLock(given.inodeOf)
+  const options = file === undefined ? given : { ...given, name: file.name, wholeName: file.name }
   const { name, isVerbose } = options
-  const isWatched = isVerbose || terminal.isLive
-  const warning = flags.file === true ? undefined : pathWarning(request.name, isWatched)
-  if (warning !== undefined) terminal.tell(warning, { event: 'path-as-name' })
+  if (flags.file !== true && file === undefined) warnOfPath(request, isVerbose)
   // Without a handler, SIGUSR1 would open the debugger of Node.js.
   const interruption = interruptible('SIGUSR1')
   const { signal } = interruption
@@ -68,6 +69,11 @@ export async function run(request: RunRequest): Promise<number> {
   } finally {
     interruption.end()
   }
+}
+
+function warnOfPath({ name, terminal }: RunRequest, isVerbose: boolean): void {
+  const warning = pathWarning(name, isVerbose || terminal.isLive)
+  if (warning !== undefined) terminal.tell(warning, { event: 'path-as-name' })
 }
 
 interface Job {
@@ -163,15 +169,19 @@ function interruptible(...more: readonly NodeJS.Signals[]): {
 
 /** Turns an error into a sentence and an exit code. */
 function explain(error: unknown, name: string, options: RunOptions): unknown {
-  const { space, busyCode, slots } = options
+  const { space, busyCode, slots, inodeOf } = options
   const whereToLook = lookAt(slots === undefined ? name : `${name}/1`, space)
   const because = (sentence: string, exitCode: number): ExitError =>
     new ExitError(sentence, { exitCode, cause: error })
   if (error instanceof NotGranted) {
-    return because(`${name} ${error.message}; ${whereToLook}`, busyCode)
+    return because(`${inodeOf ?? name} ${error.message}; ${whereToLook}`, busyCode)
   }
   if (LockDeadlockError.is(error)) return because(error.message, EXIT.deadlock)
   if (LockRefusedError.is(error)) return because(error.message, EXIT.usage)
+  // The code of a busy lock would be wrong: with `-E 0` a job that ran nowhere would count as done.
+  if (LockQuotaError.is(error) || LockLostError.is(error)) {
+    return because(`the command was not started: ${error.message}`, EXIT.unavailable)
+  }
   if (ConnectError.is(error) || SessionClosedError.is(error)) {
     return because(error.message, EXIT.unavailable)
   }

@@ -23,15 +23,10 @@ const SAME: ReadonlyMap<string, string> = new Map([
   ['--timeout', '--wait'],
 ])
 
-const NO_FCNTL = 'holdfast locks names, not open files: for a part of a name, write --range 0-99'
-
 /** What `flock` can do and a lock of a cluster cannot, each with the way that works. */
 const IMPOSSIBLE: ReadonlyMap<string, string> = new Map([
   ['--no-fork', 'holdfast must stay beside the command to keep the lock: leave the flag out'],
   ['--unlock', 'a lock ends with its command: to take it earlier, write holdfast release NAME'],
-  ['--fcntl', NO_FCNTL],
-  ['--start', NO_FCNTL],
-  ['--length', NO_FCNTL],
 ])
 
 /** A command that reads its flags one by one, each in the spelling of its option. */

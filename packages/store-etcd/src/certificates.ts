@@ -1,9 +1,8 @@
 /** Reads the files of a URL with TLS. */
 import { createPrivateKey } from 'node:crypto'
-import { readFileSync } from 'node:fs'
 import { createSecureContext, type SecureContext } from 'node:tls'
 import { StoreSetupError } from '@holdfast/store'
-import { certificateIn, orRefuse } from '@holdfast/store/internal'
+import { certificateIn, orRefuse, readSmallFile } from '@holdfast/store/internal'
 
 export type Paths = Partial<Record<'ca' | 'cert' | 'key', string>>
 
@@ -12,10 +11,10 @@ export type Paths = Partial<Record<'ca' | 'cert' | 'key', string>>
  * good ones while a renewal is half written.
  */
 export function certificatesAt(paths: Paths): () => SecureContext {
-  let context = contextOf(paths)
+  let context = contextOf(paths, false)
   return () => {
     try {
-      context = contextOf(paths)
+      context = contextOf(paths, true)
     } catch {
       // The next connection tries again.
     }
@@ -23,11 +22,11 @@ export function certificatesAt(paths: Paths): () => SecureContext {
   }
 }
 
-function contextOf(paths: Paths): SecureContext {
+function contextOf(paths: Paths, isAgain: boolean): SecureContext {
   const [ca, cert, key] = (['ca', 'cert', 'key'] as const).map((name) => {
     const path = paths[name]
     if (path === undefined) return undefined
-    return orRefuse(`${name}: the file cannot be read`, () => readFileSync(path, 'utf8'))
+    return orRefuse(`${name}: the file cannot be read`, () => String(readSmallFile(path, isAgain)))
   })
   if (ca !== undefined) certificateIn(ca, 'ca: the file')
   const own = cert === undefined ? undefined : certificateIn(cert, 'cert: the file')

@@ -21,9 +21,14 @@ export function readUrl(url: string): Settings {
   const [, scheme, name, password = '', list = '', path = '', query] = FORM.exec(url) ?? refuse()
   const protocol = scheme === 'etcds' ? 'https' : 'http'
   const hosts = list.split(',').map((host) => (/:\d+$/.test(host) ? host : `${host}:2379`))
-  const servers = hosts.map((host) => URL.parse(`${protocol}://${host}`) ?? refuse())
+  const servers = hosts.map((host) => serverAt(protocol, host))
   const prefix = decode(path).replace(/\/+$/, '') || 'holdfast'
   const description = `${scheme}://${hosts.join(',')}/${prefix}`
+  // A cluster may live under such a prefix already, so a refusal would stop it.
+  if (/[\s,;&=]|:\/\/|\$\{/.test(path)) {
+    const sentence = `all behind the first / is the prefix of the keys, here ${JSON.stringify(prefix)}: servers belong before it, and parameters behind ?`
+    process.emitWarning(`${scheme}://${hosts.join(',')}: ${sentence}`, 'HoldfastWarning')
+  }
   const paths = pathsIn(new URLSearchParams(query), description)
   return {
     description,
@@ -32,6 +37,15 @@ export function readUrl(url: string): Settings {
     login: name === undefined ? undefined : { name: decode(name), password: decode(password) },
     tls: scheme === 'etcds' ? certificatesAt(paths) : undefined,
   }
+}
+
+/** A parser of URLs reads `2380` as 0.0.9.76, `10.0.0.010` as 10.0.0.8, and `e1;e2` as one name. */
+function serverAt(protocol: string, place: string): URL {
+  const url = URL.parse(`${protocol}://${place}`) ?? refuse()
+  const host = place.replace(/:\d+$/, '')
+  const isDecimal = host.split('.').map(Number).join('.') === url.hostname
+  const isMisread = /^[\d.]+$/.test(host) && !isDecimal && url.hostname !== '127.0.0.1'
+  return isMisread || /[\s;&=$\\]/.test(host) ? refuse() : url
 }
 
 function pathsIn(parameters: URLSearchParams, description: string): Paths {

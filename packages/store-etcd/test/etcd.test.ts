@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { describeStore } from '@holdfast/store/conformance'
 import { etcd } from '@holdfast/store-etcd'
 import getPort from 'get-port'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import { recordOf } from '../examples/alone.ts'
 
 const hasEtcd = spawnSync('etcd', ['--version']).status === 0
@@ -133,6 +133,9 @@ test.each([
   'etcd://ann:secret@',
   'etcd://ann:secret@e1:port',
   'etcd://e1?password=secret',
+  'etcd://ann:secret@e1:2379,2380',
+  'etcd://ann:secret@e1;e2',
+  'etcd://ann:secret@10.0.0.010',
   'etcd://e1/prefix&password=secret',
   'etcds://ann:secret@e1?ca=no-such-file',
 ])('the URL %s is refused without its password', (url) =>
@@ -144,4 +147,19 @@ test('a URL is shown with its defaults, and without its password', () => {
     description: 'etcd://[::1]:2379,e2:12379/holdfast',
     host: '::1',
   })
+})
+
+test.each(['etcd://e1/a,etcd://e2/a', 'etcd://e1/a&ca=ca.pem', 'etcd://e1/a\n'])(
+  'the odd prefix of %j gets a warning',
+  (url) => {
+    using warn = vi.spyOn(process, 'emitWarning').mockReturnValue()
+    etcd(url)
+    expect(warn.mock.calls).toEqual([
+      [expect.stringMatching(/is the prefix of the keys/), 'HoldfastWarning'],
+    ])
+  },
+)
+
+test.skipIf(process.platform === 'win32')('a file without an end is refused', () => {
+  expect(() => etcd('etcds://e1?ca=/dev/zero')).toThrow('it is larger than 1 MiB')
 })

@@ -46,6 +46,9 @@ export function doubtsOfUrl({ searchParams, hash, protocol }: URL): readonly str
     const shown = value !== '' && /^[\w-]+$/.test(name) ? `the parameter ${name}` : 'a parameter'
     if (!known.includes(name)) return `${shown} of the URL has no effect: mend or remove it`
     if (new Set(searchParams.getAll(name)).size > 1) return `the URL has ${name} twice: remove one`
+    const inner = name === 'options' ? undefined : /[?;,]([a-z_]+)=/.exec(value)?.[1]
+    if (inner !== undefined && known.includes(inner))
+      return `${inner} has no effect inside the value of ${name}: write & before it`
     const values = VALUES.get(name)
     if (values === undefined || values.includes(value)) return []
     return `the value of ${name} in the URL is not obeyed: give one of ${values.join(', ')}`

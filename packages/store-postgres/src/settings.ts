@@ -144,7 +144,8 @@ function urlOf(text: string | undefined): URL | undefined {
   if (text === undefined) return undefined
   // A URL for a socket may have a user and no host.
   const url = URL.parse(text) ?? URL.parse(text.replace('@/', '@localhost/'))
-  if (url !== null && /^(postgres(ql)?|socket):$/.test(url.protocol)) return url
+  // The driver would take `postgres:shop` for the database `hop`.
+  if (url !== null && /^(postgres(ql)?:(\/|\?|$)|socket:)/.test(url.href)) return url
   if (/^postgres(ql)?:\/\/([^/]*@)?[^/@]*,[^/@]*(\/|$)/.test(text)) refuseHosts()
   throw new StoreSetupError(
     'the URL of the store must have the form postgres://user:password@host:port/database',

@@ -1,9 +1,8 @@
 /** Reads the parameters of a URL that concern TLS. Each `sslmode` means what it means to `pg`. */
 import { createPrivateKey } from 'node:crypto'
-import { readFileSync } from 'node:fs'
 import tls, { type ConnectionOptions, type SecureContext, type SecureVersion } from 'node:tls'
 import { StoreSetupError } from '@holdfast/store'
-import { certificateIn, orRefuse } from '@holdfast/store/internal'
+import { certificateIn, orRefuse, readSmallFile } from '@holdfast/store/internal'
 
 type Parameters = Readonly<Record<string, string | undefined>>
 type Files = Partial<Record<(typeof FILES)[number], Buffer>>
@@ -39,7 +38,7 @@ export function tlsOf(given: Parameters, mode: string): () => ConnectionOptions 
   let last: { readonly bytes: Buffer; readonly secureContext: SecureContext } | undefined
   return () => {
     try {
-      const files = readFiles(given)
+      const files = readFiles(given, last !== undefined)
       const bytes = Buffer.concat(Object.values(files))
       if (!last?.bytes.equals(bytes)) last = { bytes, secureContext: contextOf(files, given) }
     } catch (error) {
@@ -61,12 +60,12 @@ function checksOf(given: Parameters, mode: string): ConnectionOptions {
   return skipsName ? { checkServerIdentity: () => undefined } : {}
 }
 
-function readFiles(given: Parameters): Files {
+function readFiles(given: Parameters, isAgain: boolean): Files {
   const files: Files = {}
   for (const name of FILES) {
     const path = given[name]
     if (!path || (name === 'sslrootcert' && path === 'system')) continue
-    files[name] = orRefuse(`the file of ${name} cannot be read`, () => readFileSync(path))
+    files[name] = orRefuse(`the file of ${name} cannot be read`, () => readSmallFile(path, isAgain))
   }
   return files
 }

@@ -178,6 +178,7 @@ test.each([
   ['target_session_attrs=standby', 'read-write'],
   ['sslaccept=strict', 'add sslmode'],
   ['table=a&table=b', 'twice'],
+  ['application_name=shop?sslmode=require', 'write & before it'],
   ['password=my&w0rd', 'a parameter of the URL'],
 ])('%s gets one warning', (query, words) => {
   const warnings = watchWarnings()
@@ -195,5 +196,11 @@ test.each([
   ['postgres://ann:w0rd@a,b/shop', 'several hosts'],
   ['postgres://ann:w0rd@a:1,b:2/shop', 'several hosts'],
   ['postgres://db/shop?port=none', 'port'],
+  ['postgres:shop', 'must have the form'],
   ['postgres://db/shop?replication=database', 'replication'],
 ])('%s is refused with its cause', (url, words) => expect(() => postgres(url)).toThrow(words))
+
+test.skipIf(process.platform === 'win32')('a file without an end is refused', async () => {
+  const url = 'postgres://127.0.0.1:9/shop?sslrootcert=/dev/zero'
+  expect(await refusalOf(checked(url))).toContain('it is larger than 1 MiB')
+})

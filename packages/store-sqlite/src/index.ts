@@ -1,9 +1,9 @@
 /** Keeps the record of a cluster in a SQLite file. All its nodes must run on one machine, with the file on a local disk. */
-import { resolve } from 'node:path'
 import type { DatabaseSync } from 'node:sqlite'
 import { type Store, type StoredRecord, StoreSetupError } from '@holdfast/store'
 import { delay } from '@holdfast/transport/timers'
 import { claim } from './own-file.ts'
+import { fileAt } from './path.ts'
 
 const CREATE =
   'CREATE TABLE IF NOT EXISTS holdfast (cluster TEXT PRIMARY KEY, stamp TEXT NOT NULL, record TEXT NOT NULL)'
@@ -27,9 +27,12 @@ const UNFIT = {
   26: 'is no SQLite database',
 }
 
-/** A store in the file at `path`. A missing file is made, readable by its user only. An application's file is refused. */
+/**
+ * A store in the file at `path`. A missing file is made, readable by its user only. An application's file is refused.
+ * Throws `StoreSetupError` for what is no plain path, such as `:memory:` or `holdfast.db?mode=rwc`.
+ */
 export function sqlite(path: string): Store {
-  const file = resolve(path)
+  const file = fileAt(path)
   return {
     description: `sqlite:${file}`,
     async check(cluster, signal) {

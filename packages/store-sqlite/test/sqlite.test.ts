@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { describeStore } from '@holdfast/store/conformance'
 import { sqlite } from '@holdfast/store-sqlite'
-import { afterAll, expect, test } from 'vitest'
+import { afterAll, expect, test, vi } from 'vitest'
 import { recordOf } from '../examples/alone.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'holdfast-sqlite-'))
@@ -41,4 +41,24 @@ test('a file that is not fit gets a sentence, and stays as it is', async () => {
     await expect(recordOf(join(folder, name), 'shop')).rejects.toMatchObject(refusal)
   }
   expect(readFileSync(notes, 'utf8')).toBe('these are my notes, and no database')
+})
+
+test.each([
+  [':memory:', 'cannot share a database in memory'],
+  ['file:h.db', 'begins with a scheme'],
+  ['sqlite:h.db', 'begins with a scheme'],
+  ['h.db?mode=rwc', 'takes no parameters'],
+  ['h.db;Version=3', 'takes no parameters'],
+  ['My%20Locks.db', 'an escape such as %20'],
+  ['{{ file }}', 'a template'],
+])('%s is not taken for the name of a file', (path, advice) => {
+  expect(() => sqlite(path)).toThrow(advice)
+})
+
+test('a file that an earlier release made with such a name stays in use, with a warning', () => {
+  using warn = vi.spyOn(process, 'emitWarning').mockReturnValue()
+  const odd = join(folder, 'h.db;mode=rwc')
+  writeFileSync(odd, '')
+  expect(sqlite(odd).description).toBe(`sqlite:${odd}`)
+  expect(warn.mock.calls).toEqual([[expect.stringContaining('rename it'), 'HoldfastWarning']])
 })

@@ -3,7 +3,32 @@
  * @module
  */
 import { X509Certificate } from 'node:crypto'
+import { closeSync, openSync, readSync, statSync } from 'node:fs'
 import { StoreSetupError } from './store.ts'
+
+const FILE_BYTES_MAX = 2 ** 20
+
+/**
+ * Reads a file of at most 1 MiB, also from a pipe or a device. `isAgain` refuses those: a pipe gives its content only once, and
+ * the process would stand still until somebody writes again.
+ */
+export function readSmallFile(path: string, isAgain = false): Buffer {
+  if (isAgain && !statSync(path).isFile()) throw new Error('it is no plain file')
+  const descriptor = openSync(path, 'r')
+  try {
+    const chunks: Buffer[] = []
+    for (let length = 0; length <= FILE_BYTES_MAX; ) {
+      const chunk = Buffer.allocUnsafe(16_384)
+      const count = readSync(descriptor, chunk)
+      if (count === 0) return Buffer.concat(chunks)
+      chunks.push(chunk.subarray(0, count))
+      length += count
+    }
+    throw new Error('it is larger than 1 MiB')
+  } finally {
+    closeSync(descriptor)
+  }
+}
 
 /** Throws `StoreSetupError` for a file that is torn, or has no certificate. `file` names it in the message. */
 export function certificateIn(text: string, file: string): X509Certificate {

@@ -49,6 +49,21 @@ export interface Store {
 /** A store is set up wrongly, so waiting does not help. The message says what is wrong, and what to do. */
 export class StoreSetupError extends Error {
   override readonly name = 'StoreSetupError'
+  readonly code = 'store-setup'
+
+  /** The name, code and message. Of the cause only these, too, because a driver's error may have a password. */
+  toJSON(): Record<string, unknown> {
+    const summaryOf = ({
+      name,
+      code,
+      message,
+    }: NodeJS.ErrnoException): Record<string, unknown> => ({
+      name,
+      code: code === undefined ? undefined : String(code),
+      message,
+    })
+    return { ...summaryOf(this), cause: this.cause ? summaryOf(this.cause as Error) : undefined }
+  }
 
   /** True for a `StoreSetupError`, even when two copies of this package are loaded. */
   static is(value: unknown): value is StoreSetupError {

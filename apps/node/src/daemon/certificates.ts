@@ -1,5 +1,6 @@
 /** The certificates of a daemon. It reads them at its start, when their files change, and at each SIGHUP. */
 import { unwatchFile, watchFile } from 'node:fs'
+import { stat } from 'node:fs/promises'
 import { readPemFile } from '@holdfast/driver'
 import type { Millis } from '@holdfast/primitives'
 import { messageOf } from '../options/errors.ts'
@@ -37,7 +38,7 @@ export async function renewCertificates(
   log: Log,
 ): Promise<void> {
   try {
-    const tls = await tlsOf(settings)
+    const tls = await tlsOf(settings, readAgain)
     if (tls === undefined) {
       log.write('info', 'no-tls', { message: 'has no certificates to read again, and goes on' })
       return
@@ -51,13 +52,19 @@ export async function renewCertificates(
   }
 }
 
-export async function tlsOf({ tlsCert, tlsKey, tlsCa }: TlsSettings): Promise<NodeTls | undefined> {
+export async function tlsOf(
+  { tlsCert, tlsKey, tlsCa }: TlsSettings,
+  read: typeof readPemFile = readPemFile,
+): Promise<NodeTls | undefined> {
+  const readPem = (key: string, path: string): Promise<string> => readSettingFile(key, path, read)
   if (tlsCert === undefined || tlsKey === undefined) return undefined
   const cert = await readPem('tlsCert', tlsCert)
   const key = await readPem('tlsKey', tlsKey)
   return tlsCa === undefined ? { cert, key } : { cert, key, ca: await readPem('tlsCa', tlsCa) }
 }
 
-function readPem(key: string, path: string): Promise<string> {
-  return readSettingFile(key, path, readPemFile)
+/** A pipe without a writer would block one of the few threads that also write the node's record. */
+async function readAgain(path: string): Promise<string> {
+  if ((await stat(path)).isFile()) return await readPemFile(path)
+  throw new Error(`${path} is no plain file, so only a start reads it`)
 }

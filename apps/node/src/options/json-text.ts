@@ -7,8 +7,28 @@ export interface JsonFile {
   readonly text: string
 }
 
+/** The parser needs some hundred bytes for each entry, so a short file could fill a small heap. Its readers recurse. */
+const ENTRIES_MAX = 100_000
+const DEPTH_MAX = 32
+/** A text, a comment, or a sign of structure. */
+const PART = /"(?:[^"\\\n]+|\\.)*"?|\/\/.*|\/\*[\s\S]*?(?:\*\/|$)|[[\]{},]/g
+
+function sizeFault(text: string): string | undefined {
+  let [entries, depth] = [0, 0]
+  for (const [part] of text.matchAll(PART)) {
+    if (part === '[' || part === '{') depth += 1
+    else if (part === ']' || part === '}') depth -= 1
+    if (part === ',' || part === '[' || part === '{') entries += 1
+    if (depth > DEPTH_MAX) return `has more than ${DEPTH_MAX} levels of brackets: check them`
+    if (entries > ENTRIES_MAX) return `has more than ${ENTRIES_MAX} entries: shorten it`
+  }
+  return undefined
+}
+
 /** The value with the place of each part, or a sentence that tells the fault. */
 export function parseJson({ name, text }: JsonFile): ValueNode | string {
+  const excess = sizeFault(text)
+  if (excess !== undefined) return `the file ${name} ${excess}`
   try {
     return parse(text, { mode: 'jsonc', allowTrailingCommas: true }).body
   } catch (error) {

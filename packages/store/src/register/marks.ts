@@ -19,6 +19,7 @@ import {
 import { hostname, tmpdir, uptime } from 'node:os'
 import { join } from 'node:path'
 import type { Nearby, ProcessId } from '@holdfast/membership'
+import { readSmallFile } from '../internal.ts'
 
 interface Mark extends ProcessId {
   /** Where `pid` has its meaning. */
@@ -122,7 +123,9 @@ export class Marks {
   }
 
   #markOf(name: string): Mark | undefined {
-    const mark: unknown = quietly(() => JSON.parse(readFileSync(join(this.#folder, name), 'utf8')))
+    const mark: unknown = quietly(() =>
+      JSON.parse(String(readSmallFile(join(this.#folder, name), true))),
+    )
     return isMark(mark) && mark.incarnation === name ? mark : undefined
   }
 

@@ -1,0 +1,23 @@
+/** Finds what other tools read as a part of a URL, and this adapter would take for the name of a file. */
+import { existsSync } from 'node:fs'
+import { resolve } from 'node:path'
+import { StoreSetupError } from '@holdfast/store'
+
+const DOUBTS: readonly (readonly [sign: RegExp, advice: string])[] = [
+  [/^\/*:memory:|[?&]mode=memory/i, 'processes cannot share a database in memory: name a file'],
+  [/^(file|sqlite3?):/i, 'the path begins with a scheme: remove that'],
+  [/\?|[;&]\w+=|\.\w+#/, 'the path takes no parameters: remove them'],
+  [/%[\da-f]{2}/i, 'the path has an escape such as %20: write the character itself'],
+  [/\$\{|\{\{/, 'the path has a template that nobody has filled in: write the name of the file'],
+]
+
+/** The absolute path. Throws `StoreSetupError`. A file that exists only gets a warning, because a cluster may live in it. */
+export function fileAt(path: string): string {
+  const file = resolve(path)
+  const advice = DOUBTS.find(([sign]) => sign.test(path))?.[1]
+  if (advice === undefined) return file
+  if (!existsSync(file)) throw new StoreSetupError(`SQLite: ${advice}`)
+  const sentence = `${file} is a plain file of that very name, and holds the record: stop all nodes, and rename it`
+  process.emitWarning(sentence, 'HoldfastWarning')
+  return file
+}

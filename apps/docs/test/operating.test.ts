@@ -94,7 +94,7 @@ test.runIf(process.platform === 'linux')('the commands for one machine give a lo
 test('systemd finds no fault in the unit that it would understand', () => {
   const keys = read('examples/deploy/holdfast@.service').matchAll(/^(\w+)=/gm)
   const known = new Set(
-    'Description After Wants User StateDirectory Environment EnvironmentFile ExecStart ExecReload Restart RestartSec TimeoutStopSec LimitNOFILE WantedBy'.split(
+    'Description After Wants User StateDirectory RuntimeDirectory RuntimeDirectoryPreserve Environment EnvironmentFile ExecStart ExecReload Restart RestartSec TimeoutStopSec LimitNOFILE WantedBy'.split(
       ' ',
     ),
   )

@@ -37,6 +37,14 @@ describe('a line of the log', () => {
     ])
   })
 
+  test.each(['text', 'json'] as const)('as %s has no control character of a user', (format) => {
+    const words = 'owner a\n2026 info n1 forged\r\x1b[2J\x9b\u202e\u2028'
+    const [line = '', ...more] = linesOf([{ kind: 'deadlock', words } as never], { format })
+    expect(more).toEqual([])
+    expect(line).toMatch(/^[ -~]+forged[ -~]+$/)
+    if (format === 'json') expect(JSON.parse(line).words).toBe(words)
+  })
+
   test('is an object for programs, with the event, the sentence and the fields', () => {
     const [line = ''] = linesOf([opened(3)], { format: 'json' })
     expect(JSON.parse(line)).toEqual({

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { readAddresses } from '../src/connection/addresses.ts'
+import { isAddress, readAddresses } from '../src/connection/addresses.ts'
 import { otherAddresses } from '../src/session/other-nodes.ts'
 
 test.each([
@@ -31,6 +31,34 @@ test('a list may have spaces, and a comma at its end', () => {
   ])
 })
 
+test.each([
+  ['unix:/Application Support/n1.sock', ['unix:/Application Support/n1.sock']],
+  ['unix:/a  b/node 1 , n2', ['unix:/a  b/node 1', 'wss://n2:7400']],
+  ['unix:/a b/n1.sock n2 unix:/c d', ['unix:/a b/n1.sock', 'wss://n2:7400', 'unix:/c d']],
+  ['unix:/run/a n2:1 n3', ['unix:/run/a', 'wss://n2:1', 'wss://n3:7400']],
+  ['["unix:/a b/c", "n2"]', ['unix:/a b/c', 'wss://n2:7400']],
+  ["'unix:/a b/c', n2", ['unix:/a b/c', 'wss://n2:7400']],
+  ['7400,7401', ['ws://localhost:7400', 'ws://localhost:7401']],
+  ['TCP://LocalHost', ['tcp://localhost:7400']],
+])('%s is the list %j', (typed, list) => {
+  expect(readAddresses(typed)).toEqual(list)
+})
+
+test.each([
+  './n1.sock',
+  'run/n1.sock',
+  'n1.sock',
+  'ws//localhost:7400',
+  '::1:7400',
+  '10.0.0.010',
+  'wss://10.0.1:7400',
+  'tls://192.168.001.010',
+  'wss://:password@n1',
+  'n1:7400,7401',
+])('%s does not end in an address', (typed) => {
+  expect(isAddress(readAddresses(typed).at(-1) ?? 'ws://none')).toBe(false)
+})
+
 test('what is no address stays, so that whoever dials it can name it', () => {
   expect(readAddresses(['ftp://n1:7400', 'n1:99999', 'two words'])).toEqual([
     'ftp://n1:7400',
@@ -49,6 +77,11 @@ test.each([
     address,
   }))
   expect(otherAddresses(given, { members } as never)).toEqual(others)
+})
+
+test('a node that announces localhost is the one at 127.0.0.1', () => {
+  const members = ['ws://localhost:1', 'ws://localhost:2'].map((node) => ({ node, address: node }))
+  expect(otherAddresses('tcp://127.0.0.1:1', { members } as never)).toEqual(['ws://localhost:2'])
 })
 
 test('nodes behind one gateway differ by their paths', () => {

@@ -1,3 +1,4 @@
+import { realpathSync } from 'node:fs'
 import { connect, isIP, type Socket } from 'node:net'
 import { connect as connectSecurely } from 'node:tls'
 import { helloFrame, readAnswer, TransportError } from '@holdfast/transport'
@@ -87,7 +88,16 @@ function* getIn(socket: Socket, reader: FrameReader, dial: Dial): Handshake {
   const facts = {
     remote: answer.remote,
     dialed: true,
-    isDirect: isDirect(socket, ends, socketPathOf(address)),
+    isDirect: namesOf(socketPathOf(address)).some((path) => isDirect(socket, ends, path)),
   }
   dial.open(socket, createTcpChannel(socket, reader, dial.limits, facts))
+}
+
+/** A program may reach a socket through a link, as `/var/run` is one to `/run`. */
+function namesOf(path: string | undefined): readonly (string | undefined)[] {
+  try {
+    return path === undefined ? [path] : [path, realpathSync(path)]
+  } catch {
+    return [path]
+  }
 }

@@ -9,5 +9,6 @@ export function readTypedAddresses(list: string): readonly string[] {
   const wrong = addresses.length === 0 ? list : addresses.find(isWrong)
   if (wrong === undefined) return addresses
   const forms = 'localhost:7400, n1, [::1]:7400 or wss://gateway/locks'
-  throw usageError(`"${wrong}" is no address: it looks like ${forms}`)
+  const shown = wrong.replace(/\/\/\S*@/, '//')
+  throw usageError(`"${shown}" is no address: it looks like ${forms}`)
 }

@@ -1,13 +1,14 @@
 import { clientLimits } from '@holdfast/session'
 import { assertOptions } from '../base/check-options.ts'
-import { readAddresses } from '../connection/addresses.ts'
+import { isAddress, readAddresses } from '../connection/addresses.ts'
 import { createPortOpener, dialOnce } from '../connection/dial.ts'
 import { createBranchDial } from '../connection/direct.ts'
 import { createThreadDial } from '../connection/thread/dial-in-thread.ts'
 import { createOtherNodes } from '../session/other-nodes.ts'
 import { type Cluster, openCluster } from './cluster.ts'
 import { type ConnectOptions, isConnectOptions } from './connect-options.ts'
-import { withSettings } from './settings.ts'
+import { withEnvironmentToken } from './environment-token.ts'
+import { warnOfSettings, withSettings } from './settings.ts'
 
 /**
  * Opens a session with the settings of the `holdfast` command: `HOLDFAST_ADDRESS`, the token, the cluster and the authority.
@@ -18,7 +19,9 @@ export function connect(options?: ConnectOptions): Promise<Cluster>
  * Opens a session on the first node that answers. `addresses` are such as `localhost:7400` or
  * `wss://n1.example.org:7400`, in a list or in one text with commas. While none does, tries again for `patienceMs`. Rejects with
  * `ConnectError`, which has each address and its cause, with `TypeError` for a wrong option, or with the signal's reason.
- * Reads the settings of the command only when `addresses` is `undefined`.
+ *
+ * Without the option `token` it takes `HOLDFAST_CLIENT_TOKEN` or its file, with `HOLDFAST_TLS_CA`, unless `HOLDFAST_ADDRESS` or
+ * `HOLDFAST_CLUSTER` names other nodes. Reads the other settings of the command only when `addresses` is `undefined`.
  */
 export function connect(
   addresses: string | readonly string[] | undefined,
@@ -31,9 +34,22 @@ export async function connect(
   const hasOnlyOptions = second === undefined && isPlainObject(first)
   const [given = {}] = [hasOnlyOptions ? first : second]
   assertOptions(isConnectOptions, given, 'connect')
-  if (first !== undefined && !hasOnlyOptions) return await connectTo(first as string, given)
+  if (first !== undefined && !hasOnlyOptions) {
+    const list = listOf(first as string)
+    return await withEnvironmentToken(list, given, (options) => connectTo(list, options))
+  }
   const { address, options } = await withSettings(given)
-  return await connectTo(address, options)
+  return await connectTo(listOf(address), options)
+}
+
+/** Beside a good address a wrong one gives no error, and the program would miss that node only in a failover. */
+function listOf(addresses: string | readonly string[]): readonly string[] {
+  const list = readAddresses(addresses)
+  const wrong = list.findIndex((one) => !isAddress(one))
+  // A wrong address may have a password, so the warning gives only its place.
+  if (wrong >= 0 && list.some(isAddress))
+    warnOfSettings(`entry ${wrong + 1} of the list is no address, and is not dialled: mend it`)
+  return [...new Set(list)]
 }
 
 /** A `URL` or a `Set` is a wrong address, and must not lead to the default node. */
@@ -41,13 +57,9 @@ function isPlainObject(value: unknown): value is ConnectOptions {
   return Object.prototype.toString.call(value) === '[object Object]'
 }
 
-async function connectTo(
-  addresses: string | readonly string[],
-  options: ConnectOptions,
-): Promise<Cluster> {
+async function connectTo(list: readonly string[], options: ConnectOptions): Promise<Cluster> {
   const { cluster, token, order, tls, patienceMs, outliveMs, ...others } = options
   const { signal, mayBlockMs = 0, follow = true, direct = true, ...clusterOptions } = others
-  const list = readAddresses(addresses)
   const dial =
     mayBlockMs > 0
       ? createThreadDial(

@@ -1,5 +1,10 @@
 import { readClientSettings, tokenSourceOf } from '@holdfast/driver'
+import { visible } from '@holdfast/primitives/internal'
 import type { ConnectOptions } from './connect-options.ts'
+
+export function warnOfSettings(sentence: string): void {
+  process.emitWarning(visible(sentence), 'HoldfastSettingsWarning')
+}
 
 /** Adds the settings of the `holdfast` command to the options, which come first, like its flags. */
 export async function withSettings(
@@ -13,8 +18,7 @@ export async function withSettings(
     ...(own !== undefined && { HOLDFAST_CLIENT_TOKEN: 'given', HOLDFAST_CLIENT_TOKEN_FILE: '' }),
     ...(tls?.ca !== undefined && { HOLDFAST_TLS_CA: '' }),
   }
-  const warn = (sentence: string): void => process.emitWarning(sentence, 'HoldfastSettingsWarning')
-  const settings = await readClientSettings(environment, { warn })
+  const settings = await readClientSettings(environment, { warn: warnOfSettings })
   const [token, ca] = [own ?? tokenSourceOf(settings), tls?.ca ?? settings.ca]
   return {
     address: settings.address,

@@ -1,4 +1,5 @@
 /** Addresses of nodes as people write them. */
+import { existsSync, statSync } from 'node:fs'
 import { readList } from '@holdfast/primitives'
 import { socketPathOf } from '@holdfast/transport/sockets'
 import { isLoopback } from '@holdfast/transport-ws'
@@ -8,24 +9,48 @@ const PORT = 7_400
 /**
  * Completes addresses, given as a list or as one text with commas or spaces: `localhost`, `n1:7401`, `[::1]:7400`,
  * `wss://gateway.example.org/locks`, `tls://n1`, `unix:/run/holdfast.sock`. An address without a scheme gets `ws` on this machine and `wss` elsewhere, and port
- * 7400 if it has none. What is no address stays as it is.
+ * 7400 if it has none. The path of a socket may have blanks, also as `%20`. What is no address stays as it is.
  */
 export function readAddresses(given: string | readonly string[]): readonly string[] {
-  const typed = typeof given === 'string' ? readList(given) : given
+  const typed = typeof given === 'string' ? split(given) : given
   if (!Array.isArray(typed) || !typed.every((one) => typeof one === 'string')) {
     throw new TypeError('addresses are a text such as "localhost:7400", or a list of such texts')
   }
-  return typed
-    .map((one) => one.trim())
-    .filter((one) => one !== '')
-    .map(completed)
+  const words = typed.map((one) => one.trim()).filter((one) => one !== '')
+  const isElsewhere = (address: string): boolean => isAddress(address) && !isHere(address)
+  // In `n1:7400,7401` the number may be a port of n1 or of this machine.
+  const isStrayPort = (word: string, at: number): boolean =>
+    /^\d+$/.test(word) && words.slice(0, at).map(completed).some(isElsewhere)
+  return words.map((word, at) => (isStrayPort(word, at) ? word : completed(word)))
+}
+
+const SOCKET_NAME = /\.sock(et)?$/i
+/** A word with a scheme, a port or the numbers of an IP address, or `localhost`. */
+const SURELY_ADDRESS = /^["'[]*(\w*:|[\w.-]+:\d|localhost\b|\d+\.\d+\.\d+\.\d+)/i
+
+/** A blank belongs to the path of a socket, unless that path is complete, or an address follows. */
+function split(text: string): readonly string[] {
+  // NUL stands in no path, and keeps the place of a blank while the list is split.
+  const join = (before: string, word: string): string => {
+    const path = /unix:(\/\S*[^\s'])$/i.exec(before)?.[1]?.replaceAll('\0', ' ')
+    const goesOn = path !== undefined && !isSocket(path) && !SURELY_ADDRESS.test(word.trim())
+    return before + (goesOn ? word.replaceAll(' ', '\0') : word)
+  }
+  const kept = text.replace(/\bunix:\/[^,;"\r\n]*[^,;"\s]/gi, (rest) =>
+    rest.split(/(?<=\S)(?= )/).reduce(join),
+  )
+  return readList(kept).map((one) => one.replaceAll('\0', ' '))
+}
+
+function isSocket(path: string): boolean {
+  return SOCKET_NAME.test(path) || (existsSync(path) && statSync(path).isSocket())
 }
 
 function completed(given: string): string {
   if (/^unix:\//i.test(given)) return `unix:${given.slice('unix:'.length).replace(/^\/\/\//, '/')}`
   const [, scheme, plain, itsPort = PORT] =
     /^(tcp|tls):\/\/(\[[^\]]+\]|[\w.-]+)(?::(\d+))?\/?$/i.exec(given) ?? []
-  if (scheme !== undefined) return `${scheme.toLowerCase()}://${plain}:${itsPort}`
+  if (scheme !== undefined) return `${scheme}://${plain}:${itsPort}`.toLowerCase()
   if (/^\w+:\/\//.test(given))
     return given.replace(/^(?:http|ws)(s?):/i, (_, s: string) => (s === '' ? 'ws:' : 'wss:'))
   const [, place = '', path = ''] = /^([^/]*)(.*)$/s.exec(given) ?? []
@@ -33,16 +58,27 @@ function completed(given: string): string {
   // An IPv6 address without brackets has no port: its last part would look like one.
   const [, host = `[${typed}]`, port = PORT] = /^(\[[^\]]+\]|[\w.-]+)(?::(\d+))?$/.exec(typed) ?? []
   const address = `${isLoopback(host) ? 'ws' : 'wss'}://${host}:${port}${path === '/' ? '' : path}`
-  return URL.canParse(address) ? address : given
+  return isAddress(address) && !MISTYPED.test(given) ? address : given
 }
+
+/** What would pass for a host: a file without `unix:`, a scheme without its colon, and `::1` with a port but no brackets. */
+const MISTYPED = /^\.|^[^:]*\.sock(et)?$|^\w+\/\/|^::1:\d+$/i
 
 /** True for an address that a client can dial. */
 export function isAddress(address: string): boolean {
   const url = URL.parse(address)
   if (url?.protocol === 'unix:') return socketPathOf(address) !== undefined
-  return (
-    url !== null && /^(wss?|tcp|tls):$/.test(url.protocol) && url.hash === '' && url.username === ''
-  )
+  if (url === null || !/^(wss?|tcp|tls):$/.test(url.protocol)) return false
+  const hasSecond = /[,;]\w+:\/\//.test(address)
+  return `${url.hash}${url.username}${url.password}` === '' && !hasSecond && !hasOddNumbers(address)
+}
+
+/** The system reads `10.0.0.010` as 10.0.0.8, and `10.0.1` as 10.0.0.1. */
+function hasOddNumbers(address: string): boolean {
+  const typed = /^\w+:\/\/([\d.]+)(?:[:/?]|$)/.exec(address)?.[1]
+  if (typed === undefined) return false
+  const read = URL.parse(`ws://${typed}`)?.hostname ?? ''
+  return read !== typed.split('.').map(Number).join('.') && !isLoopback(read)
 }
 
 /** True for an address on this machine. */

@@ -18,8 +18,20 @@ export function addressFor(own: URL, status: NodeStatus, member: NodeName): URL 
   return runsHere ? new URL(`${own.protocol}//127.0.0.1:${url.port}`) : undefined
 }
 
+/**
+ * What a Unix socket stands for: the port of its node, for a program on the same network as that node. `undefined` when the node
+ * announces no port that such a program could dial on loopback.
+ */
+export function loopbackOfSocket(status: NodeStatus): string | undefined {
+  const home = URL.parse(status.members.find(({ node }) => node === status.node)?.address ?? '')
+  if (home === null) return undefined
+  if (status.store !== undefined && home.protocol === 'wss:') return `tcp://127.0.0.1:${home.port}`
+  return isHere(home) ? textOfAddress(home) : undefined
+}
+
 export function isSamePlace(url: URL, own: URL): boolean {
-  const isByName = own.hostname === 'localhost' && isHere(url) && url.port === own.port
+  const isNamed = own.hostname === 'localhost' || url.hostname === 'localhost'
+  const isByName = isNamed && isHere(own) && isHere(url) && url.port === own.port
   return pathOf(url) === pathOf(own) && (url.host === own.host || isByName)
 }
 

@@ -6,7 +6,12 @@ import { readLoopbackToken } from '@holdfast/transport-ws'
 import { introductionOf } from '../base/introduction.ts'
 import { isHere } from '../connection/addresses.ts'
 import { createPortOpener, type DialOptions } from '../connection/dial.ts'
-import { addressFor, isSamePlace, textOfAddress } from '../connection/member-addresses.ts'
+import {
+  addressFor,
+  isSamePlace,
+  loopbackOfSocket,
+  textOfAddress,
+} from '../connection/member-addresses.ts'
 import type { Session } from './session.ts'
 
 /** How many other nodes a program knows at most. */
@@ -48,10 +53,14 @@ export function createOtherNodes(given: string, options: FollowOptions): OtherNo
     return { ...options, token }
   }
   let hasWarned = false
+  const othersIn = given.startsWith('unix:') ? behindSocket(given, options) : undefined
   return {
     tokens,
     async learn(status, signal, onChange) {
-      const others = otherAddresses(given, status, [...tokens.keys()])
+      const before = [...tokens.keys()]
+      const others = othersIn
+        ? await othersIn(status, before, signal)
+        : otherAddresses(given, status, before)
       for (const address of tokens.keys()) if (!others.includes(address)) tokens.delete(address)
       const known = new Set(tokens.keys())
       const chosen = [...new Set([...known, ...others])].slice(0, OTHERS_MAX)
@@ -75,8 +84,34 @@ export function createOtherNodes(given: string, options: FollowOptions): OtherNo
   }
 }
 
-/** True for the direct address of one of several nodes on a store. Behind a balancer a session moves by that balancer. */
+type OthersIn = (
+  status: NodeStatus,
+  known: readonly string[],
+  signal: AbortSignal,
+) => Promise<readonly string[]>
+
+/**
+ * No member announces its socket. So the program learns the nodes that it would learn at the port of that node, if the socket
+ * leads there directly. In another container or behind a relay, the same ports on loopback belong to other processes.
+ */
+function behindSocket(given: string, options: FollowOptions): OthersIn {
+  let home: string | undefined
+  let isDirect: boolean | undefined
+  return async (status, known, signal) => {
+    // While the program knows no other address, its session is at the socket's node.
+    if (known.length === 0 && status.members.length > 1) {
+      isDirect ??= await tryOut(given, options, signal).catch(() => undefined)
+      home = isDirect === true ? loopbackOfSocket(status) : undefined
+    }
+    const near = home === undefined ? [] : otherAddresses(home, status, known)
+    const far = otherAddresses(given, status, known).filter((one) => !isHere(one) || !home)
+    return [...new Set([...near, ...far])]
+  }
+}
+
+/** True for a socket or the direct address of one of several nodes on a store. Behind a balancer a session moves by that balancer. */
 function isOneOfSeveral(given: string, status: NodeStatus): boolean {
+  if (given.startsWith('unix:')) return status.members.length > 1
   if (status.store === undefined || status.members.length < 2) return false
   const own = new URL(given)
   return addressesFor(own, status).some((url) => isSamePlace(url, own))
@@ -112,10 +147,16 @@ export function otherAddresses(
 /**
  * Resolves when a node at that address accepts this program. Behind a load balancer none may answer. The search for
  * a session must not dial such an address, because that would use up the time in which the node leaves.
+ * The result is true for a connection within this machine, without a tunnel or a proxy.
  */
-async function tryOut(address: string, options: FollowOptions, signal: AbortSignal): Promise<void> {
+async function tryOut(
+  address: string,
+  options: FollowOptions,
+  signal: AbortSignal,
+): Promise<boolean> {
   const port = await createPortOpener([address], { ...options, patienceMs: 0 })(signal)
   // The log of that node has this session, too.
   port.send(introductionOf(options.name))
   port.close('the address was only tried out')
+  return port.mayBreak === false
 }

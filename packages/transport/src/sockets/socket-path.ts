@@ -1,15 +1,22 @@
 import { once } from 'node:events'
+import { existsSync } from 'node:fs'
 import { lstat, rm, stat } from 'node:fs/promises'
 import { connect } from 'node:net'
 import { dirname } from 'node:path'
+import { unescape as decodeEscapes } from 'node:querystring'
 
 /** The longest path of a Unix socket on macOS, in bytes. Linux allows four more. */
 const PATH_BYTES_MAX = 103
 
-/** The path in `unix:/path` or `unix:///path`, as it was written. `undefined` for any other address. */
+/**
+ * The path in `unix:/path` or `unix:///path`. Escapes such as `%20` are decoded, unless the path exists as it was written.
+ * `undefined` for any other address.
+ */
 export function socketPathOf(address: string): string | undefined {
-  const path = /^unix:(?:\/\/)?(\/[^/].*)$/i.exec(address)?.[1]
-  return path !== undefined && isSocketPath(path) ? path : undefined
+  const written = /^unix:(?:\/\/)?(\/[^/].*)$/i.exec(address)?.[1]
+  if (written === undefined) return undefined
+  const path = written.includes('%') && !existsSync(written) ? decodeEscapes(written) : written
+  return isSocketPath(path) ? path : undefined
 }
 
 /** Some systems cut off a longer path without a word. */

@@ -1,0 +1,98 @@
+/** Decides whether the token in the environment is for the addresses that a program has given, and says so where it is not used. */
+import { readClientSettings, tokenSourceOf } from '@holdfast/driver'
+import { readPlain, readVariables } from '@holdfast/primitives'
+import { readLoopbackToken } from '@holdfast/transport-ws'
+import { ConnectError } from '../base/errors.ts'
+import { isAddress, isHere, readAddresses } from '../connection/addresses.ts'
+import type { Cluster } from './cluster.ts'
+import type { ConnectOptions } from './connect-options.ts'
+import { warnOfSettings } from './settings.ts'
+
+type Open = (options: ConnectOptions) => Promise<Cluster>
+type Variables = Readonly<Record<string, string>>
+
+/** The file counts before the token itself. */
+const TOKENS = ['HOLDFAST_CLIENT_TOKEN_FILE', 'HOLDFAST_CLIENT_TOKEN']
+const OTHERS = ['HOLDFAST_ADDRESS', 'HOLDFAST_CLUSTER', 'HOLDFAST_TLS_CA']
+const INSTEAD = 'This program uses the token that the node has left for its own account'
+
+/** Opens the session. A program without the option `token` gets that of the environment, but never that of the machine's file. */
+export async function withEnvironmentToken(
+  addresses: readonly string[],
+  options: ConnectOptions,
+  open: Open,
+): Promise<Cluster> {
+  if (options.token !== undefined) return await open(options)
+  const entries = [...TOKENS, ...OTHERS].map((name) => [name, process.env[name]])
+  const variables = readVariables(Object.fromEntries(entries))
+  const name = TOKENS.find((one) => one in variables)
+  if (name === undefined) return await open(options)
+  const other = otherPurpose(addresses, options, variables)
+  if (other !== undefined)
+    return await openWithout(`${name} is not used, as ${other}`, options, open)
+  try {
+    const own = await withToken(options, variables)
+    return await open(own).catch(noting(`the token is that of ${name}`))
+  } catch (error) {
+    // Earlier releases did not read the variable, and a program with a stale one still got in.
+    if (!(await mayGetInWithout(addresses, error))) throw error
+    return await openWithout(`${name} is not used, as ${(error as Error).message}`, options, open)
+  }
+}
+
+/** Why the token is not for these nodes. `undefined` when the environment names no others. */
+function otherPurpose(
+  addresses: readonly string[],
+  { cluster = 'holdfast' }: ConnectOptions,
+  { HOLDFAST_ADDRESS: list, HOLDFAST_CLUSTER: named }: Variables,
+): string | undefined {
+  if (named !== undefined && readPlain(named) !== cluster)
+    return `HOLDFAST_CLUSTER names another cluster than "${cluster}"`
+  if (list === undefined) return undefined
+  const meant = readAddresses(list).filter(isAddress).map(placeOf)
+  const stranger = addresses.filter(isAddress).find((one) => !meant.includes(placeOf(one)))
+  return stranger && `HOLDFAST_ADDRESS does not name ${stranger}`
+}
+
+/** A node takes all protocols at one port. */
+function placeOf(address: string): string {
+  const { protocol, hostname, port, pathname } = new URL(address)
+  const host = isHere(address) ? '' : hostname
+  return `${host}:${port || (protocol === 'ws:' ? 80 : 443)}${pathname.replace(/\/$/, '')}`
+}
+
+async function withToken(options: ConnectOptions, variables: Variables): Promise<ConnectOptions> {
+  const { tls } = options
+  const environment = { ...variables, ...(tls?.ca !== undefined && { HOLDFAST_TLS_CA: '' }) }
+  const { ca, ...settings } = await readClientSettings(environment, { warn: warnOfSettings })
+  const token = tokenSourceOf(settings) ?? ''
+  return { ...options, token, ...(ca !== undefined && { tls: { ...tls, ca } }) }
+}
+
+/** True when the token has failed, at a node that has left its own for this account. */
+async function mayGetInWithout(addresses: readonly string[], error: unknown): Promise<boolean> {
+  const isUnread = (error as Error | undefined)?.name === 'TypeError'
+  const attempts = ConnectError.is(error) ? error.attempts : []
+  const refused = attempts.filter(({ code }) => code === 'refused' || code === 'failed')
+  const failed = isUnread ? addresses : refused.map(({ address }) => address)
+  return (await Promise.all(failed.map(readLoopbackToken))).some((left) => left !== undefined)
+}
+
+async function openWithout(why: string, options: ConnectOptions, open: Open): Promise<Cluster> {
+  const cluster = await open(options).catch(noting(`${why}; the option \`token\` always counts`))
+  warnOfSettings(`${why}. ${INSTEAD}, with all rights.`)
+  return cluster
+}
+
+/** Adds the note to an error that a token may have caused. */
+function noting(note: string): (error: unknown) => never {
+  return (error) => {
+    if (!ConnectError.is(error)) throw error
+    const { attempts, cause } = error
+    const last = attempts.findLast(({ code }) => code === 'refused' || code === 'failed')
+    const noted = attempts.map((one) =>
+      one === last ? { ...one, detail: `${one.detail} (${note})` } : one,
+    )
+    throw last === undefined ? error : new ConnectError(noted, cause ? { cause } : undefined)
+  }
+}

@@ -1,3 +1,5 @@
+import { isUint8Array } from './realms.ts'
+
 /**
  * Checks of values from outside. A check answers yes or no, and creates nothing. `shape.ts` builds the checks
  * of whole messages from these. `Value` is the type of each value that the check accepts.
@@ -27,7 +29,7 @@ export const isFlag: Check<boolean> = (value) => typeof value === 'boolean'
 export const isBytes =
   (lengthMax: number): Check<Uint8Array> =>
   (value) =>
-    value instanceof Uint8Array && value.length <= lengthMax
+    isUint8Array(value) && value.length <= lengthMax
 
 /** Accepts a `bigint` from 0 to 2^63 - 1. */
 export const isToken: Check<bigint> = (value) =>

@@ -3,4 +3,5 @@
  * @module
  */
 export { PlainError } from './plain-error.ts'
+export { isError, isUint8Array, messageOf } from './realms.ts'
 export { visible, visibleJson } from './visible.ts'

@@ -1,7 +1,9 @@
 /** Describes the faults of a value with a wrong shape: which field is wrong, and what to do. */
+
 import type { Check } from './check.ts'
 import { defined } from './defined.ts'
 import { nearestName } from './nearest-name.ts'
+import { isUint8Array } from './realms.ts'
 import { type AnyShape, askedBy, type FieldChecks, fieldsOf, type Shapes } from './shape.ts'
 
 type Values = Readonly<Record<string, unknown>>
@@ -88,7 +90,7 @@ function isObject(value: unknown): value is Values {
 function shown(value: unknown): string {
   if (typeof value === 'string') return JSON.stringify(shownText(value))
   if (Array.isArray(value)) return 'a list'
-  if (value instanceof Uint8Array) return `${value.length} bytes`
+  if (isUint8Array(value)) return `${value.length} bytes`
   if (typeof value === 'object' && value !== null) return 'an object'
   return typeof value === 'function' || typeof value === 'symbol' ? `a ${typeof value}` : `${value}`
 }

@@ -97,6 +97,6 @@ export function createWebSocketChannel(options: WebSocketChannelOptions): Channe
 /** The bytes of a message. With the default binary type they are always one buffer. */
 export function bytesOf(data: RawData): Uint8Array {
   if (Array.isArray(data)) return new Uint8Array(Buffer.concat(data))
-  if (data instanceof ArrayBuffer) return new Uint8Array(data)
+  if (!ArrayBuffer.isView(data)) return new Uint8Array(data)
   return new Uint8Array(data.buffer, data.byteOffset, data.byteLength)
 }

@@ -1,4 +1,4 @@
-import { PlainError } from '@holdfast/primitives/internal'
+import { isError, PlainError } from '@holdfast/primitives/internal'
 
 /** Why a channel could not be opened. */
 export type TransportErrorCode =
@@ -24,6 +24,6 @@ export class TransportError extends PlainError {
 
   /** True for a `TransportError`, even when two copies of this package are loaded. */
   static is(value: unknown): value is TransportError {
-    return value instanceof Error && value.name === 'TransportError' && 'code' in value
+    return isError(value) && value.name === 'TransportError' && 'code' in value
   }
 }

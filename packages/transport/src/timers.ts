@@ -2,18 +2,21 @@
  * The clocks and timers of this process, for all code that keeps locks. A test that fakes the time of its
  * program does not change them. The cluster lives by real time, and takes a client that stands still for dead.
  *
- * This module takes each function once, so later fakes have no effect. `genuine` and the first three constants
+ * This module takes each function once, so later fakes have no effect. `genuine` and the first four constants
  * undo fakes that were set before this module was loaded.
  */
 import { performance as hostPerformance } from 'node:perf_hooks'
-import timers from 'node:timers'
-import timersPromises from 'node:timers/promises'
 import type { Instant, Millis } from '@holdfast/primitives'
+import { realTimers } from './real-timers.ts'
+
+const timers = realTimers()
 
 /** Node.js makes this date itself, so its class is never a mocked one. */
 const HostDate = structuredClone(new Date(0)).constructor as DateConstructor
-/** A spy of Vitest or Jest may have taken the place of `Date.now` already. */
-const readTimeOfDay = 'mock' in HostDate.now ? () => new HostDate().getTime() : HostDate.now
+/** A spy may have taken the place of `Date.now` already. That of `node:test` shows `mock` only to a read. */
+const readTimeOfDay = Reflect.get(HostDate.now, 'mock')
+  ? () => new HostDate().getTime()
+  : HostDate.now
 /** Fakes cover this method, but do not replace it. Bun has it on the object itself. */
 const readMonotonic: () => Instant =
   Object.getPrototypeOf(hostPerformance).now ?? hostPerformance.now
@@ -24,17 +27,17 @@ function genuine<Run>(run: Run & { readonly clock?: Record<string, Run> }, name:
 }
 
 /** As the global of this name. */
-export const setTimeout: typeof timers.setTimeout = timers.setTimeout
+export const setTimeout: typeof globalThis.setTimeout = timers.setTimeout
 /** As the global of this name. */
-export const clearTimeout: typeof timers.clearTimeout = timers.clearTimeout
+export const clearTimeout: typeof globalThis.clearTimeout = timers.clearTimeout
 /** As the global of this name. */
-export const setInterval: typeof timers.setInterval = timers.setInterval
+export const setInterval: typeof globalThis.setInterval = timers.setInterval
 /** As the global of this name. */
-export const clearInterval: typeof timers.clearInterval = timers.clearInterval
+export const clearInterval: typeof globalThis.clearInterval = timers.clearInterval
 /** As the global of this name. */
-export const setImmediate: typeof timers.setImmediate = timers.setImmediate
+export const setImmediate: typeof globalThis.setImmediate = timers.setImmediate
 /** Resolves after a time in ms: `setTimeout` of `node:timers/promises`. */
-export const delay: typeof timersPromises.setTimeout = timersPromises.setTimeout
+export const delay: typeof import('node:timers/promises').setTimeout = timers.delay
 /** As the global of this name. */
 export const queueMicrotask: (task: () => void) => void = genuine(
   globalThis.queueMicrotask,

@@ -1,3 +1,6 @@
+import { execFile } from 'node:child_process'
+import { fileURLToPath } from 'node:url'
+import { promisify } from 'node:util'
 import { afterEach, expect, test, vi } from 'vitest'
 
 afterEach(() => void vi.useRealTimers())
@@ -36,4 +39,12 @@ test('a spy on `Date.now` changes nothing, before or after the module is loaded'
   vi.resetModules()
   const late = await import('../src/timers.ts')
   expect(Math.min(early.timeOfDay(), late.timeOfDay())).toBeGreaterThan(0)
+})
+
+test('mock timers of `node:test` reach neither the module nor a later test', async () => {
+  const file = fileURLToPath(new URL('mock-timers.mjs', import.meta.url))
+  const { stdout } = await promisify(execFile)(process.execPath, ['--test-reporter=tap', file], {
+    timeout: 30_000,
+  })
+  expect(stdout).toContain('# pass 2')
 })

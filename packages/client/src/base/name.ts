@@ -1,3 +1,4 @@
+import { isUint8Array } from '@holdfast/primitives/internal'
 import { type LockRange, nameOfBytes, nameOfText, type ResourceName } from '@holdfast/session'
 
 /** The name of a resource or a lockspace, 1 to 255 bytes. Text stands for its UTF-8. */
@@ -23,7 +24,7 @@ export interface RangeLike {
 /** The name as the session needs it. Throws `TypeError` for a wrong name. */
 export function nameOf(given: Name): string {
   if (typeof given === 'string') return nameOfText(given)
-  if (given instanceof Uint8Array) return nameOfBytes(given)
+  if (isUint8Array(given)) return nameOfBytes(given)
   throw new TypeError('a name is a string or a Uint8Array')
 }
 

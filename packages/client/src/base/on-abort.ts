@@ -40,7 +40,17 @@ function tellListeners(this: AbortSignal): void {
 
 /** A signal that aborts with the caller's signal, if there is one, or with the client's own. */
 export function eitherSignal(given: AbortSignal | undefined, own: AbortSignal): AbortSignal {
-  return given === undefined ? own : AbortSignal.any([given, own])
+  return given === undefined ? own : AbortSignal.any([ofThisRealm(given), own])
+}
+
+const mirrors = new WeakMap<AbortSignal, AbortSignal>()
+
+/** `AbortSignal.any` follows only signals of its own class, and jsdom has another one than Node.js. */
+function ofThisRealm(signal: AbortSignal): AbortSignal {
+  if ((signal as unknown) instanceof AbortSignal) return signal
+  const mirror = mirrors.get(signal) ?? abortWith(new AbortController(), signal).signal
+  mirrors.set(signal, mirror)
+  return mirror
 }
 
 /**

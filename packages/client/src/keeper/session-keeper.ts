@@ -263,5 +263,10 @@ export class SessionKeeper {
 const LEARN_MS = 30_000
 
 function warn(error: unknown): void {
-  process.emitWarning(error instanceof Error ? error : String(error), 'HoldfastCallbackWarning')
+  try {
+    process.emitWarning(error as Error, 'HoldfastCallbackWarning')
+  } catch {
+    // Node.js takes only a text, or an error of its own realm. That of a test under Jest is neither.
+    process.emitWarning(String(error), 'HoldfastCallbackWarning')
+  }
 }

@@ -1,6 +1,7 @@
 /** The client's record of one lock: it makes the calls on the lock, and follows the node's events. */
 
 import { type Claim, canWrite, forgetsWhatItBlocks } from '@holdfast/lock-engine/rules'
+import { isUint8Array } from '@holdfast/primitives/internal'
 import type { CompletionEvent, LockEnd, LockListener } from '@holdfast/session'
 import {
   type LockCall,
@@ -394,6 +395,6 @@ export class LockRecord implements LockHandle, LockListener {
 
 /** A call may wait in the client, or be repeated after a move. The program may use its buffer again meanwhile. */
 function withOwnValue(call: LockCall): LockCall {
-  const isWrite = 'value' in call && call.value instanceof Uint8Array
+  const isWrite = 'value' in call && isUint8Array(call.value)
   return isWrite ? { ...call, value: Uint8Array.from(call.value ?? []) } : call
 }

@@ -1,4 +1,5 @@
 /** Finds the fault of a call, in words that say what to do. Returns `undefined` for a good call. */
+import { isUint8Array } from '@holdfast/primitives/internal'
 import { type Claim, isDown, leastMode, neverWaits, waitingTerms } from '../model/conversion.ts'
 import { flag, has } from '../model/flags.ts'
 import { labelLengthMax, ownerLengthMax, priorityMax } from '../model/limits.ts'
@@ -217,7 +218,7 @@ function mayHaveLeftWriting({ granted, pending }: HeldLock): boolean {
 
 function valueFault(value: Uint8Array | undefined, valueBytes: number): string | undefined {
   if (value === undefined) return undefined
-  if (!(value instanceof Uint8Array)) return 'a value is an Uint8Array'
+  if (!isUint8Array(value)) return 'a value is an Uint8Array'
   if (value.length <= valueBytes) return undefined
   return `a value block has at most ${valueBytes} bytes here, this one ${value.length}`
 }

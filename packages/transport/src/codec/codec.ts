@@ -1,4 +1,5 @@
 import { InvariantViolation } from '@holdfast/primitives'
+import { isUint8Array, messageOf } from '@holdfast/primitives/internal'
 import { Decoder, Encoder, type ExtensionCodecType } from '@msgpack/msgpack'
 import type { ByteReader } from './byte-reader.ts'
 import type { ByteWriter } from './byte-writer.ts'
@@ -96,8 +97,7 @@ function encodeShared(encoder: Encoder, value: unknown, { depthMax }: CodecLimit
   try {
     return encoder.encodeSharedRef(readable(value, depthMax))
   } catch (cause) {
-    const sentence = cause instanceof Error ? cause.message : String(cause)
-    throw new InvariantViolation(`only plain values are encoded: ${sentence}`, { cause })
+    throw new InvariantViolation(`only plain values are encoded: ${messageOf(cause)}`, { cause })
   }
 }
 
@@ -106,7 +106,7 @@ function encodeShared(encoder: Encoder, value: unknown, { depthMax }: CodecLimit
  * memory.
  */
 function withOwnBytes(value: unknown): unknown {
-  if (value instanceof Uint8Array) return value.length === 0 ? NO_BYTES : new Uint8Array(value)
+  if (isUint8Array(value)) return value.length === 0 ? NO_BYTES : new Uint8Array(value)
   if (typeof value !== 'object' || value === null) return value
   if (Array.isArray(value)) return value.map(withOwnBytes)
   const fields = value as Record<string, unknown>

@@ -130,7 +130,7 @@ const calls: Shapes<SessionCall> = {
   ],
   adopt: [
     { ...numbers, resource: isResource, mode: isMode, useValue: isFlag, notify: isFlag },
-    { parent: isCount, owner: isOwner, persistent: isFlag },
+    { parent: isCount, owner: isOwner, persistent: isFlag, redeem: isOwner },
   ],
   convert: [
     { ...numbers, ...terms, mode: isMode, queueFair: isFlag, useValue: isFlag },
@@ -144,6 +144,10 @@ const calls: Shapes<SessionCall> = {
       subtree: isWord<Word<'unlock', 'subtree'>>({ with: true, below: true }),
       force: isFlag,
       orphan: isFlag,
+      handOver: isShape<NonNullable<Word<'unlock', 'handOver'>>>(
+        { id: isOwner, forMs: isCount },
+        {},
+      ),
     },
   ],
   cancel: [numbers, { subtree: isFlag }],

@@ -2,6 +2,7 @@
 import { isUint8Array } from '@holdfast/primitives/internal'
 import { type Claim, isDown, leastMode, neverWaits, waitingTerms } from '../model/conversion.ts'
 import { flag, has } from '../model/flags.ts'
+import { isHandOverId, isHandOverTerms } from '../model/hand-over.ts'
 import { labelLengthMax, ownerLengthMax, priorityMax } from '../model/limits.ts'
 import { canWriteValue, type LockMode, lockModes } from '../model/lock-mode.ts'
 import type { EngineCall, GrantTerms, SpaceAttributes } from '../model/messages.ts'
@@ -31,7 +32,7 @@ export function newLockFault(given: NewLockGiven, isInternal: boolean): string |
     modeFault(call.mode) ??
     (isInternal ? undefined : placeFault(given)) ??
     ownerFault(call) ??
-    (call.kind === 'request' ? requestFault(call, given.attributes) : undefined)
+    (call.kind === 'request' ? requestFault(call, given.attributes) : redeemFault(call))
   )
 }
 
@@ -45,6 +46,12 @@ function placeFault({ call, parent }: NewLockGiven): string | undefined {
   if (spaceOf(parent.key) !== resource.space)
     return `parent: lock ${number} is in another lockspace`
   return nameBelowFault(parent.key, resource.name)
+}
+
+function redeemFault({ redeem, parent, owner }: Exclude<NewLockCall, Request>): string | undefined {
+  if (redeem === undefined) return undefined
+  if (!isHandOverId(redeem)) return 'redeem: an id of at most 64 characters'
+  return (parent ?? owner) === undefined ? undefined : 'redeem: not with parent or owner'
 }
 
 function ownerFault({ owner }: NewLockCall): string | undefined {
@@ -175,6 +182,11 @@ export function unlockFault(
   const { value, invalidate = false, subtree, force } = unlock
   const isUnlocking = lock.unlock !== undefined
   if (isUnlocking && force !== true) return 'the lock is being unlocked already'
+  if (
+    unlock.handOver !== undefined &&
+    !(unlock.orphan === true && isHandOverTerms(unlock.handOver))
+  )
+    return 'handOver: only with orphan, and for at most 30 days'
   if (unlock.orphan === true) return orphanFault(lock, unlock)
   if (value === undefined && !invalidate) return undefined
   const fault = valueFault(value, valueBytes)

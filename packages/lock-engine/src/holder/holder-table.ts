@@ -12,7 +12,14 @@
  *       that names another master is a late one.
  */
 
-import { BusyMap, type Epoch, type Instant, type NodeId, NumberMap } from '@holdfast/primitives'
+import {
+  BusyMap,
+  type Epoch,
+  earliestOf,
+  type Instant,
+  type NodeId,
+  NumberMap,
+} from '@holdfast/primitives'
 import { internalSession } from '../model/lock-id.ts'
 import type { ValueBlock } from '../model/messages.ts'
 import type { ResourceKey } from '../model/resource-key.ts'
@@ -338,7 +345,7 @@ export class HolderTable {
   // --- time -------------------------------------------------------------------------------------
 
   deadline(): Instant | undefined {
-    let earliest = this.#clocks.deadline()
+    let earliest = earliestOf(this.#clocks.deadline(), this.registry.handOvers.deadline())
     for (const at of this.#paused.values()) earliest = Math.min(at, earliest ?? at)
     return earliest
   }
@@ -352,6 +359,7 @@ export class HolderTable {
     }
     const { now, limits } = this.#engine
     for (const lock of this.#clocks.takeDue(now, limits.portion)) this.#timeOut(lock)
+    this.calls.endHandOvers()
   }
 
   #timeOut(lock: HeldLock): void {
@@ -367,11 +375,13 @@ export class HolderTable {
     this.registry.forgetMasters()
     this.#paused.clear()
     this.#clocks.stop(this.#engine.now)
+    this.registry.handOvers.isRunning = false
   }
 
   /** Every member has sent its transfers, so time limits count again. */
   open(): void {
     this.#clocks.goOn(this.#engine.now)
+    this.registry.handOvers.isRunning = true
   }
 
   /** Sends what waits for the master, or asks the directory who that is. */

@@ -1,5 +1,6 @@
 /** A lock as its holder keeps it (`HeldLock`), with the calls on it that have no answer yet. */
 import type { Epoch, Instant, NodeId } from '@holdfast/primitives'
+import type { HandOver } from '../model/hand-over.ts'
 import type { LockId } from '../model/lock-id.ts'
 import type { LockMode } from '../model/lock-mode.ts'
 import type { LockRange, Outcome, ValueBlock } from '../model/messages.ts'
@@ -26,6 +27,8 @@ export interface Pending extends Terms {
   /** The master has changed the lock, and the session has not heard so. The master repeats its notices behind the answer. */
   isAhead?: boolean
   readonly clock?: WaitClock
+  /** The id of the hand-over that the call adopts. */
+  readonly redeem?: string
 }
 
 /** The time limit of a call. `endsAt` is set while the limit counts. */
@@ -132,6 +135,7 @@ interface Survival {
   orphan: 'unsent' | 'sent' | undefined
   /** The former lock that this lock has adopted, while its holder may still know of it. */
   readonly adopted: LockId | undefined
+  readonly handOver?: HandOver | undefined
 }
 
 /** Calls on the lock that have not ended. */
@@ -198,8 +202,14 @@ export function isConfirmed({ granted, pending, cancel, unlock, isReclaiming }: 
 }
 
 export function noteAdopted(lock: HeldLock, adopted: LockId | undefined): void {
-  const orphan = lock.survival?.orphan
-  lock.survival = orphan === undefined && adopted === undefined ? undefined : { orphan, adopted }
+  const { orphan, handOver } = lock.survival ?? {}
+  const isOrdinary = (orphan ?? adopted ?? handOver) === undefined
+  lock.survival = isOrdinary ? undefined : { ...lock.survival, orphan, adopted }
+}
+
+/** Call this before the lock becomes an orphan. */
+export function noteHandOver(lock: HeldLock, handOver: HandOver): void {
+  lock.survival = { orphan: undefined, adopted: undefined, ...lock.survival, handOver }
 }
 
 /** Forgets a partner or a former lock on a lost node, because another process may get the id of that node. */

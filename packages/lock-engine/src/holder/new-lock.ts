@@ -102,6 +102,7 @@ function pendingOf(
   if (priority !== priorityDefault) pending.priority = priority
   if (deadlockMs !== deadlockMsDefault) pending.deadlockMs = deadlockMs
   if (call.kind === 'convert' && call.value !== undefined) pending.value = ownBytes(call.value)
+  if (call.kind === 'adopt' && call.redeem !== undefined) pending.redeem = call.redeem
   if (call.kind !== 'adopt' && call.timeoutMs !== undefined) {
     pending.clock = { leftMs: call.timeoutMs, endsAt: undefined }
   }

@@ -2,6 +2,7 @@
 
 import type { Draft, Epoch } from '@holdfast/primitives'
 import { flag } from '../model/flags.ts'
+import { termsAt } from '../model/hand-over.ts'
 import type { Terms } from '../model/terms.ts'
 import type { HolderMessage, RequestFields } from '../protocol/lock-messages.ts'
 import type { ClusterView, Services } from '../services/services.ts'
@@ -40,7 +41,7 @@ function requestFrom<Kind extends 'request' | 'lookup'>(
   if (owner !== undefined) fields.owner = owner
   if (label !== undefined) fields.label = label
   if (parent !== undefined) fields.parent = parent.sessionLock
-
+  if (pending.redeem !== undefined) fields.redeem = pending.redeem
   addTerms(fields, pending)
   return fields
 }
@@ -121,7 +122,8 @@ export function sendFollowUps(engine: Services, lock: HeldLock): void {
   }
   if (survival?.orphan === 'unsent') {
     survival.orphan = 'sent'
-    send({ kind: 'orphan', lock: number, takenOver, ask: attempt })
+    const terms = survival.handOver && { handOver: termsAt(survival.handOver, engine.now) }
+    send({ kind: 'orphan', lock: number, takenOver, ask: attempt, ...terms })
   }
   if (unlock !== undefined && !unlock.sent) {
     unlock.sent = true

@@ -34,7 +34,7 @@ import {
 } from './granting.ts'
 import type { MasterServices } from './master-services.ts'
 import { newCopy } from './new-copy.ts'
-import { anybody } from './orphans.ts'
+import { wantedBy } from './orphans.ts'
 import { correctionsOf, forgetPending, noteDemoted, noteOrder, orderOf } from './pending-call.ts'
 import type { Freed, MasterCopy, Resource, WantingCopy } from './resource.ts'
 import { ownBlockingLock } from './self-wait.ts'
@@ -324,10 +324,10 @@ export function adopt(
   master: MasterServices,
   copy: MasterCopy,
   mode: LockMode,
+  redeem: string | undefined,
 ): MasterCopy | undefined {
-  const { owner, parent, resource } = copy
-  // A lock and its parent have the same owner, or both have none.
-  const whose = owner === undefined && parent === undefined ? anybody : owner
+  const { resource } = copy
+  const whose = wantedBy(copy, redeem)
   const orphan = resource.orphans?.oldest(mode, whose)
 
   if (orphan === undefined) {

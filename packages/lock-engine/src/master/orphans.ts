@@ -1,5 +1,6 @@
 /** The master's index of the orphans on one resource. The index finds the oldest orphan of a mode and owner for an adoption. */
 import { Schedule } from '@holdfast/primitives'
+import type { HandOver } from '../model/hand-over.ts'
 import type { LockMode } from '../model/lock-mode.ts'
 import { isOrphan, isStranded, type Survivor } from './survival.ts'
 
@@ -14,9 +15,23 @@ export interface Adoptable extends Survivor {
 /** The orphans of a node that has left get session numbers above this one, far above the master's own sessions. */
 export const firstTakenSession = 2_000_000_000
 
-/** The owner of a wanted orphan: `anybody`, an owner, or none (undefined). */
-export type Whose = typeof anybody | string | undefined
-export const anybody: unique symbol = Symbol('anybody')
+/** Whose orphan an adoption wants: that of `anybody`, of an owner, of none (undefined), or a hand-over. */
+type Whose = typeof anybody | string | undefined | Pick<HandOver, 'id'>
+const anybody: unique symbol = Symbol('anybody')
+
+export function wantedBy(
+  { owner, parent }: { readonly owner: string | undefined; readonly parent: number | undefined },
+  redeem: string | undefined,
+): Whose {
+  if (redeem !== undefined) return { id: redeem }
+  // A lock and its parent have the same owner, or both have none.
+  return owner === undefined && parent === undefined ? anybody : owner
+}
+
+/** The adoptions that may take this lock. */
+function takersOf({ owner, survival }: Adoptable): readonly Whose[] {
+  return survival?.handOver === undefined ? [anybody, owner] : [survival.handOver]
+}
 
 /** The orphans on one resource, by mode and owner. Finds the oldest orphan of a kind without a look at others. */
 export class Orphans<Item extends Adoptable> {
@@ -27,11 +42,10 @@ export class Orphans<Item extends Adoptable> {
 
   /** Call this again when the lock was taken off the resource and put back. */
   add(item: Item): void {
-    const { granted, owner } = item
+    const { granted } = item
     if (granted === undefined) return
     if (!isOrphan(item)) this.#unready.add(item)
-    this.#add(item, granted, anybody)
-    this.#add(item, granted, owner)
+    for (const whose of takersOf(item)) this.#add(item, granted, whose)
   }
 
   #add(item: Item, mode: LockMode, whose: Whose): void {
@@ -57,10 +71,10 @@ export class Orphans<Item extends Adoptable> {
 
   /** A lock was taken off the resource. Deletes the heaps that are empty now. */
   forget(item: Item): void {
-    const { granted, owner } = item
+    const { granted } = item
     this.#unready.delete(item)
     if (granted === undefined) return
-    for (const kind of [kindOf(granted, anybody), kindOf(granted, owner)]) {
+    for (const kind of takersOf(item).map((whose) => kindOf(granted, whose))) {
       const orphans = this.#byKind.get(kind)
       if (orphans !== undefined && orphans.peek() === undefined) this.#byKind.delete(kind)
     }
@@ -75,5 +89,6 @@ function orphansIn<Item extends Adoptable>(mode: LockMode): Schedule<Item> {
 
 function kindOf(mode: LockMode, whose: Whose): string {
   if (whose === anybody) return mode
+  if (typeof whose === 'object') return `${mode}#${whose.id}`
   return whose === undefined ? `${mode}-` : `${mode}=${whose}`
 }

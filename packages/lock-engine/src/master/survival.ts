@@ -2,6 +2,9 @@
  * The fields of a copy that only orphans, stranded locks and adopters have. These fields are in an object of their
  * own, so that an ordinary copy stays small.
  */
+
+import type { Instant } from '@holdfast/primitives'
+import { type HandOver, type HandOverTerms, handOverFrom } from '../model/hand-over.ts'
 import type { LockId } from '../model/lock-id.ts'
 import type { Adopted } from '../protocol/lock-messages.ts'
 
@@ -12,6 +15,7 @@ interface Survival {
   readonly stranded: boolean
   /** The former lock that this lock has adopted: see `adoptions.ts`. */
   readonly adopted: Adopted | undefined
+  readonly handOver: HandOver | undefined
 }
 
 export interface Survivor {
@@ -23,6 +27,7 @@ const ordinary: Survival = {
   orphan: false,
   stranded: false,
   adopted: undefined,
+  handOver: undefined,
 }
 // One death can leave a million orphans or stranded locks, so they share these objects.
 const plainOrphan: Survival = { ...ordinary, orphan: true }
@@ -38,9 +43,18 @@ export function isStranded({ survival }: Survivor): boolean {
 
 export function noteSurvival(copy: Survivor, news: Partial<Survival>): void {
   const next = { ...(copy.survival ?? ordinary), ...news }
-  if (next.adopted !== undefined || (next.orphan && next.stranded)) copy.survival = next
+  if ((next.adopted ?? next.handOver) !== undefined || (next.orphan && next.stranded))
+    copy.survival = next
   else if (next.orphan) copy.survival = plainOrphan
   else copy.survival = next.stranded ? plainStranded : undefined
+}
+
+export function noteHandOverAt(
+  copy: Survivor,
+  terms: HandOverTerms | undefined,
+  now: Instant,
+): void {
+  if (terms !== undefined) noteSurvival(copy, { handOver: handOverFrom(terms, now) })
 }
 
 interface Terms {

@@ -5,6 +5,7 @@
  * session. Each call that names a lock ends in exactly one `completion`: see `events.ts`.
  */
 import type { NodeName } from '@holdfast/primitives'
+import type { HandOverTerms } from './hand-over.ts'
 import type { LockMode } from './lock-mode.ts'
 import type { SpaceAttributes } from './space-attributes.ts'
 
@@ -109,6 +110,8 @@ export type EngineCall =
       readonly owner?: string
       /** The lock becomes an orphan again when this session ends. */
       readonly persistent?: boolean
+      /** Takes only the hand-over with this id. Not allowed with `parent` or `owner`. */
+      readonly redeem?: string
     }
   /**
    * Changes mode or range of a granted lock. A conversion upwards keeps the old mode until the new one is
@@ -160,6 +163,8 @@ export type EngineCall =
        * an adoption is pending: the orphan then stays an orphan. Not allowed with any other flag.
        */
       readonly orphan?: boolean
+      /** With `orphan`: only an adoption with this id takes the orphan, and its node frees it after that time. */
+      readonly handOver?: HandOverTerms
     }
   /** Ends a waiting request or conversion. Its pending call ends `cancelled`, or `granted` if that came first. */
   | {

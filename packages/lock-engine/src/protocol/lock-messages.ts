@@ -24,6 +24,7 @@ import {
 } from '@holdfast/primitives'
 import { counterMax } from '../model/fencing-tokens.ts'
 import { flagsMax } from '../model/flags.ts'
+import { type HandOverTerms, isHandOverId, isHandOverTerms } from '../model/hand-over.ts'
 import { labelLengthMax, ownerLengthMax, priorityMax, valueBytesMax } from '../model/limits.ts'
 import type { LockId } from '../model/lock-id.ts'
 import { type LockMode, lockModes } from '../model/lock-mode.ts'
@@ -47,6 +48,8 @@ export interface RequestFields extends Terms {
    * owner.
    */
   readonly parent?: number
+  /** The id of the hand-over that an adoption takes. */
+  readonly redeem?: string
 }
 
 export type DirectoryMessage =
@@ -87,7 +90,7 @@ export type HolderMessage =
     } & HolderFields)
   | ({ readonly kind: 'cancel' } & HolderFields)
   /** The session has ended, and the lock stays. */
-  | ({ readonly kind: 'orphan' } & HolderFields)
+  | ({ readonly kind: 'orphan'; readonly handOver?: HandOverTerms } & HolderFields)
   /** The holder knows of its adoption, so the former holder can let go of its lock. */
   | ({ readonly kind: 'took' } & HolderFields)
 
@@ -207,7 +210,7 @@ export const isLockId: Check<LockId> = hasShape<LockId>({ holder: number, lock: 
 
 const request: Shape<RequestFields> = [
   { ...holder, ...terms, session: number, sessionLock: number, key: isKey },
-  { ...optionalTerms, owner: isOwner, label: isLabel, parent: number },
+  { ...optionalTerms, owner: isOwner, label: isLabel, parent: number, redeem: isHandOverId },
 ]
 const answer = { lock: number, ask: number }
 
@@ -239,7 +242,7 @@ const isMessage = isOpenUnion<LockMessage>({
     { value: isValue, ended: isFlag },
   ],
   cancel: [holder, {}],
-  orphan: [holder, {}],
+  orphan: [holder, { handOver: isHandOverTerms }],
   took: [holder, {}],
   granted: [
     { ...answer, mode: isMode, valid: isFlag, sequence: number, takenOver: number },

@@ -15,6 +15,7 @@ import {
   isUint,
 } from '@holdfast/primitives'
 import { flagsMax } from '../model/flags.ts'
+import { type HandOverTerms, isHandOverTerms } from '../model/hand-over.ts'
 import type { LockId } from '../model/lock-id.ts'
 import type { LockMode } from '../model/lock-mode.ts'
 import type { LockRange, ValueBlock } from '../model/messages.ts'
@@ -62,6 +63,7 @@ export type TransferRecord =
       readonly demoted?: boolean
       readonly unlock?: UnlockInFlight
       readonly orphan?: boolean
+      readonly handOver?: HandOverTerms
       /** The former lock that this lock has adopted. Its holder may not know that, and report it too. */
       readonly adopted?: LockId
       /** For an orphan that its master has taken: its adopter. */
@@ -237,6 +239,7 @@ const isRecord = isOpenUnion<TransferRecord>({
       demoted: isFlag,
       unlock: isUnlock,
       orphan: isFlag,
+      handOver: isHandOverTerms,
       adopted: isLockId,
       partner: isLockId,
       value: isValueBlock,

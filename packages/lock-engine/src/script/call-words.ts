@@ -22,7 +22,7 @@ export type CallKind = Exclude<EngineCall['kind'], 'query' | 'continue'>
 /** The fields of a call, without its number, and without what only a replay says. */
 type FieldsOf<Name extends CallKind> = Omit<
   Extract<EngineCall, { kind: Name }>,
-  'kind' | 'call' | 'again'
+  'kind' | 'call' | 'again' | 'handOver' | 'redeem'
 >
 
 /** A switch that a call has only when it is given. */

@@ -100,6 +100,7 @@ export class LeftOrphans {
     const { takenOver } = resource.tree
     const tree = holders.registry.treeFor(rootOf(key))
     tree.mastery = { master: view.self, takenOver }
+    const { adopted, handOver } = copy.survival ?? {}
     const other = masters.adoptions.unsureAdopterOf(copy)
     const lock: HeldLock = {
       number: holders.registry.nextNumber(),
@@ -127,7 +128,7 @@ export class LeftOrphans {
       grantedCall: 0,
       cancel: undefined,
       unlock: undefined,
-      survival: { orphan: 'sent', adopted: copy.survival?.adopted?.from },
+      survival: { orphan: 'sent', adopted: adopted?.from, handOver },
       // An adopter does not know the new name of the orphan. So the orphan names that lock to a new master.
       partner: other && { holder: other.holder, lock: other.lock },
       value: { block: value, sequence: value.sequence, valid: value.valid, isUnconfirmed: false },
@@ -150,6 +151,7 @@ export class LeftOrphans {
     copy.granted = former.granted
     copy.range = former.range
     copy.token = former.token
+    noteSurvival(copy, { handOver: former.survival?.handOver })
     if (masters.adoptions.isAdopted(former)) masters.adoptions.passOn(former, copy)
     else if (masters.adoptions.replace(former, copy)) this.#finishAdoption(copy)
     else noteSurvival(copy, { orphan: true })

@@ -53,7 +53,7 @@ export interface SavedProgram extends SavedSession {
 
 /** The field `saved` of the node's record. */
 export interface Saved {
-  /** Absent in format 1, which has the held locks themselves in `sessions`. Only format 3 has `bequests`. */
+  /** Absent in format 1, which has the held locks themselves in `sessions`. Only format 3 has `bequests` and hand-overs. */
   readonly format?: 2 | 3
   readonly keptMs: Millis
   /** Empty from format 2 on, so that an older release waits for `keptMs`. */
@@ -68,6 +68,10 @@ export interface Saved {
   readonly at?: number
   /** In format 1: the locks may have changed since the save. */
   readonly isStale?: boolean
+}
+
+function needsFormat3({ bequests, locks }: SavedProgram): boolean {
+  return bequests !== undefined || locks.some(({ handOver }) => handOver !== undefined)
 }
 
 const hasProgram = hasShape<Pick<SavedProgram, 'program' | 'id'>>(
@@ -143,7 +147,7 @@ export class SavedRecord {
     now: Instant,
   ): void {
     const at = this.#dayOffset === undefined ? undefined : Math.round(this.#dayOffset + now)
-    const format = saved.orphans?.some(({ bequests }) => bequests !== undefined) ? 3 : 2
+    const format = saved.orphans?.some(needsFormat3) ? 3 : 2
     this.#saved = defined<Saved>({ format, sessions: [], ...saved, at })
     this.store(write)
   }

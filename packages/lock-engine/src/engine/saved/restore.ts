@@ -1,4 +1,7 @@
 /** Grants a saved lock again after a restart of the node, while the node is still the only member. */
+
+import { noteHandOver } from '../../holder/lock.ts'
+import { handOverFrom } from '../../model/hand-over.ts'
 import { nameOf } from '../../model/resource-key.ts'
 import { emptyValue } from '../../model/value-block.ts'
 import type { Tables } from '../tables.ts'
@@ -14,7 +17,7 @@ export function restoreLock(
   // A client keeps the place of a waiting request by itself.
   if ('order' in saved) return true
   if (!tables.isOpen) return restoreBeforeOpen(tables, session, saved)
-  const { token, heldMs = 0, value = emptyValue, orphan = false, ...terms } = saved
+  const { token, heldMs = 0, value = emptyValue, orphan = false, handOver, ...terms } = saved
   tables.holders.calls.restore(session, { ...terms, kind: 'request', call: 0, noQueue: true })
   tables.handleOwnMessages()
   const held = tables.holders.registry.lockOf(session, saved.lock)
@@ -26,6 +29,7 @@ export function restoreLock(
   tables.masters.restoreGrant(copy, kept, value)
   held.grantedAt -= heldMs
   copy.since -= heldMs
+  if (handOver !== undefined) noteHandOver(held, handOverFrom(handOver, tables.now))
   if (!orphan) return true
   tables.holders.calls.leaveAsOrphan(held)
   tables.handleOwnMessages()
@@ -34,10 +38,11 @@ export function restoreLock(
 
 /** Clients reclaim their locks before the tables open, so the saved ones come back in the same way. */
 function restoreBeforeOpen(tables: Tables, session: number, saved: SavedLock): boolean {
-  const { value = emptyValue, useValue: _, orphan: __, ...entry } = saved
+  const { value = emptyValue, useValue: _, orphan: __, handOver, ...entry } = saved
   const held = tables.reclaims.holder.restore(session, { ...entry, noted: value })
   tables.handleOwnMessages()
   if (held?.isReclaiming !== false) return false
+  if (handOver !== undefined) noteHandOver(held, handOverFrom(handOver, tables.now))
   restoreValue(tables, { resource: nameOf(held.key), value, writers: [] })
   return true
 }

@@ -8,6 +8,7 @@ import type { HeldLock } from '../../holder/lock.ts'
 import { stayingAsOrphans } from '../../holder/subtree.ts'
 import type { MasterCopy } from '../../master/resource.ts'
 import { flag, has } from '../../model/flags.ts'
+import { termsAt } from '../../model/hand-over.ts'
 import { nameOf } from '../../model/resource-key.ts'
 import { emptyValue } from '../../model/value-block.ts'
 import { wholeMs } from '../../services/lock-times.ts'
@@ -68,7 +69,8 @@ function withCopies({ masters, view }: Tables, all: readonly HeldLock[]): Locks 
 /** A character takes up to two bytes in a name, and up to three in an owner. */
 function bytesOf(locks: Locks): number {
   let bytes = 0
-  for (const [{ key, owner = '' }, { resource }] of locks) {
+  for (const [{ key, owner = '', survival }, { resource }] of locks) {
+    if (survival?.handOver !== undefined) bytes += savedFieldBytes
     bytes += savedFieldBytes + 2 * key.length + 3 * owner.length + resource.value.bytes.length
   }
   return bytes
@@ -84,6 +86,7 @@ function savedLock({ now }: Tables, held: HeldLock, copy: MasterCopy, locks: Loc
     range,
     useValue: held.value.block !== undefined,
     token,
+    handOver: held.survival?.handOver && termsAt(held.survival.handOver, now),
     heldMs: wholeMs(now, held.grantedAt),
     value: resource.value === emptyValue ? undefined : resource.value,
   })

@@ -10,6 +10,7 @@ import {
   isToken,
   isUint,
 } from '@holdfast/primitives'
+import { type HandOverTerms, isHandOverTerms } from '../../model/hand-over.ts'
 import { levelsMax, nameBytesMax } from '../../model/limits.ts'
 import type { LockCall, ResourceName, SpaceAttributes, ValueBlock } from '../../model/messages.ts'
 import { isRange } from '../../model/range.ts'
@@ -39,6 +40,8 @@ export interface SavedLock extends Pick<Request, Place | Traits> {
   readonly value?: ValueBlock
   /** The session has left this lock as an orphan, and goes on. */
   readonly orphan?: boolean
+  /** The time while the node is down does not count. */
+  readonly handOver?: HandOverTerms
 }
 
 /** A request that waited, in format 1. */
@@ -106,6 +109,7 @@ const isSavedLock = hasShape<SavedLock>(needed, {
   token: isToken,
   heldMs: isUint(),
   orphan: isFlag,
+  handOver: isHandOverTerms,
   value: isSavedValueBlock,
 })
 

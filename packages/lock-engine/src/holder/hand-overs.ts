@@ -1,0 +1,26 @@
+/** The orphans of this node that end at a time. During a recovery none ends, because nobody could adopt it. */
+import { type Instant, Schedule } from '@holdfast/primitives'
+import type { HeldLock } from './lock.ts'
+
+export class HandOvers {
+  readonly #ends: Schedule<HeldLock>
+  isRunning = false
+
+  constructor(orphans: ReadonlySet<HeldLock>) {
+    this.#ends = new Schedule((lock) => orphans.has(lock) && lock.unlock === undefined)
+  }
+
+  /** Call this for each new orphan. */
+  add(lock: HeldLock): void {
+    const endsAt = lock.survival?.handOver?.endsAt
+    if (endsAt !== undefined) this.#ends.add(lock, endsAt)
+  }
+
+  deadline(): Instant | undefined {
+    return this.isRunning ? this.#ends.next() : undefined
+  }
+
+  takeDue(now: Instant): HeldLock | undefined {
+    return this.isRunning ? this.#ends.takeDue(now) : undefined
+  }
+}

@@ -2,12 +2,14 @@
 import {
   type Cluster,
   connect,
+  handOver,
   json,
   type Lock,
   type LockMode,
   type LockReport,
   type Lockspace,
   type Outcome,
+  redeem,
 } from '@holdfast/client'
 
 /** What an application does under its locks. */
@@ -131,6 +133,19 @@ export async function leaving(orders: Lockspace): Promise<Lock> {
 export async function adopting(orders: Lockspace): Promise<Lock> {
   const job = await orders.acquireOrphan('migration')
   return job
+}
+
+export async function webRequest(
+  orders: Lockspace,
+  enqueue: (ticket: string) => Promise<void>,
+): Promise<void> {
+  await using lock = await orders.acquire('order/42')
+  await enqueue(await handOver(lock, { withinMs: 30_000 }))
+}
+
+export async function worker(orders: Lockspace, ticket: string, { bill }: Work): Promise<void> {
+  await using lock = await redeem(orders, ticket)
+  await bill(lock.signal, lock.token)
 }
 
 export async function lockspaces(cluster: Cluster, { report }: Work): Promise<number> {

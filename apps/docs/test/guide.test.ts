@@ -43,6 +43,15 @@ describe('the code of the guide, on a cluster of one', () => {
     expect(await guide.modes(room.orders)).toBe('PR')
   })
 
+  test('a lock that is handed to a worker', async () => {
+    await using room = await openRoom()
+    const queue: string[] = []
+    await guide.webRequest(room.orders, async (ticket) => void queue.push(ticket))
+    expect(await room.others.tryAcquire('order/42')).toBe(undefined)
+    await guide.worker(room.others, queue[0], room.work)
+    expect(await room.orders.tryAcquire('order/42')).toMatchObject({ held: true })
+  })
+
   test('conversions', async () => {
     await using room = await openRoom()
     expect(await guide.conversions(room.orders, room.work)).toBe('PR')

@@ -1,7 +1,8 @@
 /** A busy program leaves a lockspace on all its connections, or on none. */
 import { LockLostError } from '@holdfast/client'
-import { expect, test } from 'vitest'
-import { connectTo, holdAll, namesOf, nodeOf, useNodes, warm } from './busy-programs.ts'
+import { expect, test, vi } from 'vitest'
+import { Holdings } from '../../../packages/session/src/ledger/holdings.ts'
+import { connectTo, holdAll, namesOf, nodeOf, nodes, useNodes, warm } from './busy-programs.ts'
 
 useNodes()
 
@@ -70,11 +71,16 @@ test('a refused leave keeps the lockspace open, and counts the locks of all conn
 
 test('an idle leave ends the waiting calls of all connections, and no grant crosses it', async () => {
   const { locks, space } = await withIdleLocks()
-  const theirs = await holdAll(await connectTo(0, { direct: false }), namesOf('idle'))
+  await using rival = await nodes[0].connect()
+  const theirs = await holdAll(rival, namesOf('idle'))
   const ends = locks.map((lock) => lock.handle.convert('EX'))
   await Promise.all(locks.map(({ name }) => space.whoHas(name)))
-  // The unlocks leave first, so their grants meet the leave on its way.
-  for (const lock of theirs) lock.release()
+  // The rival unlocks at the instant of the verdict, within the node. So the grants meet the leave on its way.
+  const { useOf } = Holdings.prototype
+  vi.spyOn(Holdings.prototype, 'useOf').mockImplementation(function (name) {
+    for (const lock of theirs) lock.release()
+    return useOf.call(this, name)
+  })
   await space.leave({ force: 'idle' })
   expect(new Set((await Promise.all(ends)).map(({ outcome }) => outcome))).toEqual(
     new Set(['lost']),

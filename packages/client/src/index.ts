@@ -61,6 +61,8 @@ export type { ConnectOptions } from './cluster/connect-options.ts'
 export type { LockQuery, LockQueryFilter } from './cluster/lock-list.ts'
 export { readAddresses } from './connection/addresses.ts'
 export { createPortOpener } from './connection/dial.ts'
+export type { HandOverOptions, RedeemOptions } from './hand-over/hand-over.ts'
+export { handOver, redeem } from './hand-over/hand-over.ts'
 export type { BackUpOptions } from './lock/back-up.ts'
 export type {
   CancelFlags,

@@ -3,7 +3,7 @@
  * @module
  */
 
-export { handOverMsMax } from './model/hand-over.ts'
+export { type HandOverTerms, handOverMsMax, isHandOverTerms } from './model/hand-over.ts'
 export { leaveFault } from './model/leave-fault.ts'
 export { textOfUtf8, utf8Of } from './model/names.ts'
 export { isPlainLabel, isPlainLimit } from './model/plain-calls.ts'

@@ -144,10 +144,7 @@ const calls: Shapes<SessionCall> = {
       subtree: isWord<Word<'unlock', 'subtree'>>({ with: true, below: true }),
       force: isFlag,
       orphan: isFlag,
-      handOver: isShape<NonNullable<Word<'unlock', 'handOver'>>>(
-        { id: isOwner, forMs: isCount },
-        {},
-      ),
+      handOver: isShape<{ id: string; forMs: number }>({ id: isOwner, forMs: isCount }, {}),
     },
   ],
   cancel: [numbers, { subtree: isFlag }],

@@ -7,7 +7,7 @@
  * 4. The client sends the request in the next session, when there is none now or the present one ends before the grant.
  */
 
-import { isPlainLimit } from '@holdfast/lock-engine/internal'
+import { type HandOverTerms, isPlainLimit } from '@holdfast/lock-engine/internal'
 import { orphanNotReady } from '@holdfast/lock-engine/rules'
 import type { Instant } from '@holdfast/primitives'
 import type { CompletionEvent, SessionEnd } from '@holdfast/session'
@@ -36,6 +36,14 @@ interface Acquisition extends WantedLock {
   readonly options: AcquireOptions
   /** How often an adoption has found its orphan not ready. */
   readonly tries?: number
+  /** The hand-over that an adoption takes. */
+  readonly handOver?: HandOverTerms
+}
+
+/** The adoption of a hand-over. `prepare` runs first, within the limits of the call. */
+export interface Redemption {
+  readonly terms: HandOverTerms
+  prepare(signal: AbortSignal | undefined): Promise<void>
 }
 
 export function acquire(
@@ -66,6 +74,20 @@ export function acquireOrphan(
   return acquire(context, name, { ...options, persistent }, adopt)
 }
 
+export function acquireHandOver(
+  context: LockspaceContext,
+  name: Name,
+  options: AcquireOptions,
+  { terms: handOver, prepare }: Redemption,
+): Promise<Lock> {
+  const redeeming = { ...options, redeem: handOver.id }
+  return acquire(context, name, redeeming, async (_, __, limited) => {
+    await prepare(limited.signal)
+    const wanted = { kind: 'adopt', name, options: limited, notify: true, alone: false } as const
+    return acquireLater(context, { ...wanted, handOver })
+  })
+}
+
 async function adopt(
   context: LockspaceContext,
   name: Name,
@@ -93,7 +115,7 @@ async function askInTime(
   try {
     const asked = { ...options, signal }
     // An adoption has no wait for the node to end.
-    if (get === adopt) delete asked.timeoutMs
+    if (get !== ask) delete asked.timeoutMs
     return await get(context, name, asked)
   } finally {
     stop()
@@ -287,7 +309,9 @@ class WaitingAcquire implements Turn, YoungCall {
     const { wanted, reject } = this.#call
     this.#stopListening()
     reject(this.#signal?.reason)
-    if (wanted.kind === 'adopt') void this.#lock?.unlock({ orphan: true })
+    const { handOver } = wanted
+    if (wanted.kind === 'adopt')
+      void this.#lock?.unlock({ orphan: true, ...(handOver && { handOver }) })
     // The program may unlock the parent next. The node must have the unlock of this lock by then.
     else if (this.#lock?.parentNumber !== undefined) void this.#lock.unlock()
     else void this.#lock?.cancel()

@@ -16,7 +16,7 @@ import type {
 import { isTraced, traceAcquire, traceEnqueued } from '../lock/traces.ts'
 import { repeatInAnySession } from '../session/ask-any.ts'
 import { WITHOUT_HOLDER, whoHas } from '../session/who-has.ts'
-import { acquire, acquireOrphan } from './acquire.ts'
+import { acquire, acquireHandOver, acquireOrphan, type Redemption } from './acquire.ts'
 import { firstCall, newLock } from './first-call.ts'
 import { type LockspaceContext, nextSession } from './lockspace-context.ts'
 
@@ -106,6 +106,25 @@ export class NamedLockspace implements Lockspace {
     )
   }
 
+  /** `undefined` for an object that is not of this package. */
+  static contextOf(space: Lockspace): LockspaceContext | undefined {
+    return typeof space === 'object' && space !== null && #context in space
+      ? space.#context
+      : undefined
+  }
+
+  /** The lock keeps the owner that it has, so that of the lockspace does not count. */
+  static redeem(
+    { owner: _, ...context }: LockspaceContext,
+    name: Name,
+    options: AcquireOptions,
+    redemption: Redemption,
+  ): Promise<Lock> {
+    return adopting(context, name, options, () =>
+      acquireHandOver(context, name, options, redemption),
+    )
+  }
+
   acquire(name: Name, options: AcquireOptions = NO_OPTIONS): Promise<Lock> {
     const granting = isTraced()
       ? traceAcquire(this.name, name, options, () => acquire(this.#context, name, options))
@@ -160,9 +179,7 @@ export class NamedLockspace implements Lockspace {
   }
 
   acquireOrphan(name: Name, options: AcquireOrphanOptions = NO_OPTIONS): Promise<Lock> {
-    const adopt = (): Promise<Lock> => acquireOrphan(this.#context, name, options)
-    const adopting = isTraced() ? traceAcquire(this.name, name, options, adopt) : adopt()
-    return this.#context.keeper.backUpFirst ? withBackup(adopting, options) : adopting
+    return adopting(this.#context, name, options, () => acquireOrphan(this.#context, name, options))
   }
 
   enqueue(options: EnqueueOptions): LockHandle {
@@ -202,6 +219,16 @@ export class NamedLockspace implements Lockspace {
 }
 
 const NO_OPTIONS = {}
+
+function adopting(
+  { space, keeper }: LockspaceContext,
+  name: Name,
+  options: AcquireOptions,
+  adopt: () => Promise<Lock>,
+): Promise<Lock> {
+  const granting = isTraced() ? traceAcquire(textOfName(space), name, options, adopt) : adopt()
+  return keeper.backUpFirst ? withBackup(granting, options) : granting
+}
 
 /** A body may unlock the lock itself. But it must not end well after the lock was lost. */
 export function assertNotLost(lock: Lock): void {

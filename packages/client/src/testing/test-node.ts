@@ -96,7 +96,7 @@ export class TestNode {
     else if (call.kind === 'give-up')
       this.#put({ kind: 'locks-revoked', session, locks: call.locks })
     else if (call.kind === 'query' && call.what === 'status') {
-      this.#tell(session, { kind: 'report', call: call.call, status: STATUS })
+      this.#tell(session, { kind: 'report', call: call.call, status: STATUS, directory: [] })
     } else if (call.kind === 'query' && call.what === 'sessions') {
       this.#tell(session, { kind: 'report', call: call.call, sessions: this.#reports() })
     } else if (isForEngine(call)) this.#put({ kind: 'call', session, call })

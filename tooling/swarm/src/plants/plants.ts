@@ -12,6 +12,7 @@ import type { Bug, Plant } from './plant.ts'
 import { recoveryPlants } from './recovery-plants.ts'
 import { restartPlants } from './restart-plants.ts'
 import { storePlants } from './store-plants.ts'
+import { ticketPlants } from './ticket-plants.ts'
 
 const groups: Readonly<Record<string, readonly Bug[]>> = {
   membership: membershipPlants,
@@ -24,6 +25,7 @@ const groups: Readonly<Record<string, readonly Bug[]>> = {
   moves: [...movePlants, ...freeingPlants],
   library: libraryPlants,
   branches: branchPlants,
+  tickets: ticketPlants,
 }
 
 /** All bugs that the swarm must find. */

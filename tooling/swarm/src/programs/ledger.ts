@@ -31,7 +31,17 @@ export interface Entry<Kind extends Held = Held> {
   isBackedUp?: boolean
 }
 
+/** A ticket that no program has tried yet. */
+export interface OpenTicket {
+  readonly text: string
+  readonly key: string
+  /** That of the lock that was handed over. */
+  readonly token: bigint | undefined
+  readonly goodUntil: number
+}
+
 export class Ledger {
+  readonly tickets: OpenTicket[] = []
   /** The names of persistent locks that no program unlocks, adopts or purges, each with its process. */
   readonly bequests = new Map<string, Process>()
   readonly #world: World
@@ -81,6 +91,14 @@ export class Ledger {
       'programs',
       `${process.program} lost ${key} although it could move: ${error}`,
     )
+  }
+
+  get now(): number {
+    return this.#world.simulation.now
+  }
+
+  lastTokenOf(key: string): bigint | undefined {
+    return this.#tokens.get(key)
   }
 
   get promiseMs(): number {

@@ -19,6 +19,7 @@ import { connectTo, type Fate, Program, type ProgramSetup } from './program.ts'
 import { heir, rareJobs } from './rare-jobs.ts'
 import { loadConnectionThread } from './replace-system.ts'
 import { Sockets } from './sockets.ts'
+import { ticketJobs } from './ticket-jobs.ts'
 import { findKeepingTimer, useSystem } from './virtual-system.ts'
 
 const POLL_MS = 100
@@ -100,6 +101,7 @@ function createPrograms(
   const rare = [...rareJobs, heir]
   const usual = shared.chance(1, 3) ? [rare, rare, jobs].map((some) => shared.pick(some)) : jobs
   const menu = shared.chance(1, 3) ? [...usual.slice(0, 2), undecided, undecided, pruner] : usual
+  const handsOver = world.simulation.random('tickets').chance(1, 6)
   const fates: Fate[] = ['finishes', 'finishes', 'finishes', 'closes', 'closes-in-move', 'killed']
   const mayCut = cutsOfJobs(world, sockets)
   // A program that stands still for long loses its locks.
@@ -116,7 +118,7 @@ function createPrograms(
     const neighbours = isNear ? random.pick([[random.pick(members)], members]) : []
     const setup: ProgramSetup = {
       name,
-      jobs: menu,
+      jobs: handsOver ? ticketJobs : menu,
       fate: random.pick(fates),
       bequeaths: mayLose === 'nothing' && at === 0,
       isBusy: haste.chance(busyShare, 3),

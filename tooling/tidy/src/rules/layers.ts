@@ -28,7 +28,7 @@ export const layouts: Readonly<Record<string, Layers>> = {
     ['keeper'],
     ['lockspace'],
     ['cluster'],
-    ['recipes', 'web-locks', 'files', 'testing', 'deprecated-subpaths'],
+    ['hand-over', 'recipes', 'web-locks', 'files', 'testing', 'deprecated-subpaths'],
   ],
   'apps/node/src': [
     ['machine'],

@@ -1,0 +1,157 @@
+/** A lock goes from one program to another by a ticket. */
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
+import {
+  handOver,
+  json,
+  LockHasChildrenError,
+  LockRefusedError,
+  LockUnlockedError,
+  OrphanNotFoundError,
+  redeem,
+} from '@holdfast/client'
+import { testCluster } from '@holdfast/client/testing'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
+import { SessionInputs } from '../../../packages/lock-engine/src/engine/session-inputs.ts'
+import { createNode } from '../src/index.ts'
+import { Releases } from '../src/machine/operators/releases.ts'
+import { connectTo, namesOf, nodes, useNodes } from './busy-programs.ts'
+
+const LONG = { withinMs: 600_000 }
+const spaceAt = async (at, options = {}) =>
+  (await connectTo(at, { direct: false, ...options })).lockspace('s')
+
+describe('in a cluster', () => {
+  useNodes()
+
+  test('only the ticket gets the lock, once, with a higher token, before all who wait', async () => {
+    const [web, worker, rival] = [await connectTo(0), await spaceAt(1), await spaceAt(2)]
+    for (const name of namesOf('größe', 6)) {
+      const lock = await web.lockspace('s').acquire(name)
+      const waiting = rival.acquire(name)
+      const ticket = await handOver(lock, LONG)
+      expect(lock.held).toBe(false)
+      await lock.unlock()
+      await expect(rival.acquireOrphan(name)).rejects.toThrow(OrphanNotFoundError)
+      const taken = await redeem(worker, ` ${ticket}\n`)
+      expect([taken.name, taken.mode, taken.token > lock.token]).toEqual([name, 'EX', true])
+      await expect(redeem(worker, ticket)).rejects.toThrow('the ticket was redeemed')
+      const again = await redeem(web.lockspace('s'), await handOver(taken))
+      await again.unlock()
+      expect((await waiting).token).toBeGreaterThan(again.token)
+    }
+  })
+
+  test('it outlasts its program, and keeps mode, range and value; each ticket has its own lock', async () => {
+    const [web, worker] = [await connectTo(0, { mayBlockMs: 5_000 }), await spaceAt(1)]
+    const [low, high] = [0n, 10n].map((start) => ({ start, end: start + 9n }))
+    const tickets = []
+    for (const range of [low, high]) {
+      const lock = await web.lockspace('s').acquire('file', { range, useValue: true })
+      await lock.convert('PW', { value: json().of('begun') })
+      tickets.push(await handOver(lock, LONG))
+    }
+    await web.close()
+    const lock = await redeem(worker.as('worker'), tickets[1], { useValue: true })
+    expect([lock.mode, lock.range, lock.value.valid]).toEqual(['PW', high, true])
+    expect((await redeem(worker, tickets[0])).range).toEqual(low)
+  })
+
+  test('a ticket that nobody redeems ends after its time', async () => {
+    const [web, rival] = [await spaceAt(0), await spaceAt(1)]
+    const lock = await web.acquire('a')
+    const since = performance.now()
+    const ticket = await handOver(lock, { withinMs: 500 })
+    const next = await rival.acquire('a', { useValue: true })
+    expect([performance.now() - since >= 500, next.value.valid]).toEqual([true, false])
+    await next.unlock()
+    await expect(redeem(rival, ticket)).rejects.toThrow(OrphanNotFoundError)
+  })
+
+  test('a redeemed lock does not end with the time of its ticket, but with its program', async () => {
+    const [web, worker, rival] = [await spaceAt(0), await connectTo(1), await spaceAt(2)]
+    const ticket = await handOver(await web.acquire('a'), { withinMs: 3_000 })
+    await redeem(worker.lockspace('s'), ticket)
+    await expect(rival.acquire('a', { timeoutMs: 3_500 })).rejects.toThrow('EX is held')
+    await worker.close()
+    await rival.acquire('a')
+  })
+
+  test('tickets and their times survive the orderly stop of their node, and of their master', async () => {
+    const [first, second, worker] = [await nodes[0].connect(), await nodes[1].connect(), await spaceAt(2)]
+    const [web, master] = [first.lockspace('s'), second.lockspace('s')]
+    for (const name of ['kept', 'ending']) await master.acquire(name, { mode: 'NL' })
+    const ticket = await handOver(await web.acquire('kept'), LONG)
+    await handOver(await web.acquire('ending'), { withinMs: 5_000 })
+    await Promise.all([first.close(), second.close()])
+    for (const node of nodes.slice(0, 2)) await node.leave({ permanent: true })
+    await expect(worker.acquireOrphan('kept')).rejects.toThrow(OrphanNotFoundError)
+    expect(await worker.tryAcquire('kept')).toBe(undefined)
+    expect((await redeem(worker, ticket)).held).toBe(true)
+    await worker.acquire('ending')
+  })
+
+  test('a redemption that is aborted on its way leaves the ticket good', async () => {
+    const [web, worker] = [await spaceAt(0), await spaceAt(1)]
+    const ticket = await handOver(await web.acquire('a'), LONG)
+    const [impatience, { take }] = [new AbortController(), SessionInputs.prototype]
+    vi.spyOn(SessionInputs.prototype, 'take').mockImplementation(function (input) {
+      take.call(this, input)
+      if (input.call?.kind === 'adopt') impatience.abort('given up')
+    })
+    await expect(redeem(worker, ticket, { signal: impatience.signal })).rejects.toBe('given up')
+    await delay(200)
+    await expect(web.acquireOrphan('a')).rejects.toThrow(OrphanNotFoundError)
+    expect((await redeem(worker, ticket)).held).toBe(true)
+  })
+
+  test('the program keeps a lock that cannot be handed over', async () => {
+    const web = await spaceAt(0)
+    const parent = await web.acquire('a')
+    const child = await web.acquire('b', { parent })
+    await expect(handOver(parent)).rejects.toThrow(LockHasChildrenError)
+    await expect(handOver(child)).rejects.toThrow(LockRefusedError)
+    await child.unlock()
+    await expect(handOver(child)).rejects.toThrow(LockUnlockedError)
+    vi.spyOn(Releases.prototype, 'splitsPrograms').mockReturnValue(true)
+    await expect(handOver(parent)).rejects.toThrow('upgrade all nodes')
+    expect(parent.held).toBe(true)
+  })
+})
+
+test('tickets and their times survive the restart of a node that is alone', async () => {
+  const dataDir = await mkdtemp(join(tmpdir(), 'hand-over-'))
+  onTestFinished(() => rm(dataDir, { recursive: true }))
+  const options = { name: 'n1', dataDir, listen: { port: 0 } }
+  const before = await createNode(options)
+  const web = await before.connect()
+  const ticket = await handOver(await web.lockspace('s').acquire('kept', { keep: true }), LONG)
+  await handOver(await web.lockspace('s').acquire('ending'), { withinMs: 2_000 })
+  await web.close()
+  await before.leave()
+  await before.close()
+  await using after = await createNode(options)
+  await using cluster = await after.connect()
+  const worker = cluster.lockspace('s')
+  await expect(worker.acquireOrphan('kept')).rejects.toThrow(OrphanNotFoundError)
+  expect((await redeem(worker, ticket)).held).toBe(true)
+  await worker.acquire('ending')
+})
+
+test('a cluster for tests has tickets, and wrong input is named', async () => {
+  await using cluster = await testCluster()
+  const space = cluster.lockspace('s')
+  const lock = await space.acquire(Uint8Array.of(0, 255))
+  for (const withinMs of [0, -1, Number.NaN, Number.POSITIVE_INFINITY, '5'])
+    await expect(handOver(lock, { withinMs })).rejects.toThrow(/withinMs/)
+  await expect(handOver(lock, { ttl: 5 })).rejects.toThrow(TypeError)
+  await expect(handOver('a')).rejects.toThrow('needs a lock')
+  const ticket = await handOver(lock, { withinMs: 600_000.5 })
+  for (const wrong of [undefined, '', ticket.slice(0, -4), 'hf1_e30', `hf1_${'A'.repeat(1e6)}`])
+    await expect(redeem(space, wrong)).rejects.toThrow('a ticket is the whole text')
+  await expect(redeem(cluster.lockspace('t'), ticket)).rejects.toThrow('of the lockspace s, not t')
+  await expect(redeem(space, ticket, { mode: 'PR' })).rejects.toThrow(TypeError)
+  expect((await redeem(space, ticket)).resource).toEqual(lock.resource)
+})

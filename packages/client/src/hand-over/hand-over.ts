@@ -1,0 +1,131 @@
+/** Hands a lock to another process. In between it is an orphan that only its ticket adopts. */
+import { randomBytes } from 'node:crypto'
+import { handOverMsMax } from '@holdfast/lock-engine/internal'
+import { isFlag, isShape, type Millis, worded } from '@holdfast/primitives'
+import { textOfName } from '@holdfast/session'
+import { abortable } from '../base/abortable.ts'
+import { assertOptions, isSignal, isTimeLeft } from '../base/check-options.ts'
+import {
+  LockLostError,
+  LockRefusedError,
+  type LockSubject,
+  OrphanNotFoundError,
+} from '../base/errors.ts'
+import type { UnlockOptions } from '../lock/granted-lock-options.ts'
+import type { Lock } from '../lock/lock.ts'
+import { LockRecord } from '../lock/lock-record.ts'
+import type { AcquireOptions } from '../lock/request-options.ts'
+import { type Lockspace, NamedLockspace } from '../lockspace/lockspace.ts'
+import { pagesOf, repeatInAnySession } from '../session/ask-any.ts'
+import type { Session } from '../session/session.ts'
+import { textOfTicket, ticketOf } from './ticket.ts'
+
+/** How long a ticket lasts. */
+export interface HandOverOptions {
+  /** The lock is free again when nobody has redeemed the ticket within so many ms. Default 60,000; at most 30 days. */
+  readonly withinMs?: Millis
+}
+
+/** The options for the lock that a ticket brings. It keeps its mode, range and owner. */
+export interface RedeemOptions
+  extends Pick<AcquireOptions, 'useValue' | 'notify' | 'persistent' | 'signal' | 'timeoutMs'> {}
+
+const WITHIN_MS: Millis = 60_000
+const isTicketTime = worded(
+  'a number of ms above 0, and at most 30 days',
+  (value): value is number => typeof value === 'number' && value > 0 && value <= handOverMsMax,
+)
+const isHandOverOptions = isShape<HandOverOptions>({}, { withinMs: isTicketTime })
+const isRedeemOptions = isShape<RedeemOptions>(
+  {},
+  { useValue: isFlag, notify: isFlag, persistent: isFlag, signal: isSignal, timeoutMs: isTimeLeft },
+)
+
+/**
+ * Gives the lock up, and resolves with a ticket for it. Nobody gets the lock but by `redeem` with that ticket, until its
+ * time is over. The program may end meanwhile. If its node dies before the redemption, the lock is free and the ticket void.
+ *
+ * Rejects like `unlock`. Rejects with `LockRefusedError` for a lock below a parent, during a conversion, and while a
+ * member of the cluster is of a release without tickets. The program still has the lock then.
+ */
+export async function handOver(lock: Lock, options: HandOverOptions = {}): Promise<string> {
+  assertOptions(isHandOverOptions, options, '`handOver`')
+  const record = lock?.handle
+  if (!(record instanceof LockRecord)) throw new TypeError('`handOver` needs a lock from `acquire`')
+  const { home, resource } = record
+  lock.assertHeld()
+  // The end of the session shows as the loss of the lock.
+  await assertKnown(home, record.subject()).finally(() => lock.assertHeld())
+  const fault = faultOf(record)
+  if (fault !== undefined) throw new LockRefusedError(record.subject(), fault)
+  const terms = {
+    id: randomBytes(16).toString('base64url'),
+    forMs: Math.ceil(options.withinMs ?? WITHIN_MS),
+  }
+  const ticket = textOfTicket({ ...resource, ...terms, mode: lock.mode })
+  const { opened } = home
+  await lock.unlock({ orphan: true, handOver: terms } as UnlockOptions)
+  // A move ends that call without the node's answer.
+  const isSure = home.opened === opened && !home.isMoving
+  // Another node may get the ticket next, so the master must know of it.
+  await new Promise<void>((resolve) => home.flush(resource, resolve))
+  if (isSure || (await isOrphan(record))) return ticket
+  const detail = 'the session has moved during the hand-over, so there is no ticket'
+  throw new LockLostError(record.subject(), lock.token, { reason: 'connection-lost', detail })
+}
+
+/**
+ * Takes the lock that `handOver` has left for this ticket, on any node. A lock that can write gets a new fencing token.
+ * When `signal` or `timeoutMs` ends the call, the ticket stays good.
+ *
+ * Rejects with `OrphanNotFoundError` when the ticket is redeemed, over or void. Another program may have had the lock since.
+ * Rejects with `TypeError` for text that is no ticket of this lockspace.
+ */
+export async function redeem(
+  space: Lockspace,
+  ticket: string,
+  options: RedeemOptions = {},
+): Promise<Lock> {
+  assertOptions(isRedeemOptions, options, '`redeem`')
+  const { space: own, name, mode, ...terms } = ticketOf(ticket)
+  const context = NamedLockspace.contextOf(space)
+  if (context === undefined) throw new TypeError('`redeem` needs a lockspace of a cluster')
+  if (context.space !== own)
+    throw new TypeError(`the ticket is of the lockspace ${textOfName(own)}, not ${space.name}`)
+  const subject = { resource: { space: own, name }, mode }
+  const prepare = (signal: AbortSignal | undefined): Promise<void> =>
+    abortable(
+      repeatInAnySession(
+        () => context.keeper.next(signal),
+        (one) => assertKnown(one, subject),
+      ),
+      signal,
+    )
+  const bytes = Uint8Array.from(Buffer.from(name, 'latin1'))
+  const adopting = NamedLockspace.redeem(context, bytes, { ...options, mode }, { terms, prepare })
+  return await adopting.catch((error: unknown) => {
+    if (OrphanNotFoundError.is(error)) error.message += `: ${VOID}`
+    throw error
+  })
+}
+
+const VOID = 'the ticket was redeemed, or its time is over, or the node that kept the lock has died'
+
+function faultOf({ resource, pendingConversions }: LockRecord): string | undefined {
+  if (resource.path !== undefined) return 'a lock below a parent cannot be handed over'
+  return pendingConversions > 0 ? 'await the conversion before the hand-over' : undefined
+}
+
+/** A node of an earlier release would end the session at such a call, or keep the orphan for ever. */
+async function assertKnown(session: Session, subject: LockSubject): Promise<void> {
+  const { directory } = await session.ask({ kind: 'query', what: 'status' })
+  if (directory !== undefined) return
+  throw new LockRefusedError(subject, 'a node is of a release without tickets: upgrade all nodes')
+}
+
+async function isOrphan({ home, resource, number }: LockRecord): Promise<boolean> {
+  const query = { kind: 'query', what: 'locks', scope: 'cluster', filter: { resource } } as const
+  for await (const { locks = [] } of pagesOf(() => Promise.resolve(home), query))
+    if (locks.some(({ orphan, lock }) => orphan === true && lock === number)) return true
+  return false
+}

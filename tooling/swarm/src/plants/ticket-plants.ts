@@ -1,0 +1,29 @@
+import type { Bug } from './plant.ts'
+
+const bugs: readonly Bug[] = [
+  {
+    name: 'ticket-never-ends',
+    file: 'packages/lock-engine/src/holder/holder-table.ts',
+    find: 'this.registry.handOvers.isRunning = true',
+    replace: '',
+    note: 'a lock whose ticket nobody redeems blocks others for ever',
+  },
+  {
+    name: 'anybody-adopts-a-hand-over',
+    file: 'packages/lock-engine/src/master/orphans.ts',
+    find: ': [survival.handOver]',
+    replace: ': [anybody, survival.handOver]',
+    note: 'an adoption without the ticket takes a lock that is being handed over',
+  },
+  {
+    name: 'new-master-forgets-the-ticket',
+    file: 'packages/lock-engine/src/takeover/rebuild.ts',
+    find: 'noteHandOverAt(copy, record.handOver, master.now)',
+    replace: '',
+    note: 'after a takeover a hand-over is an ordinary orphan',
+    schedule: 'rolling-restarts',
+  },
+]
+
+/** The mutations of the rules by which a lock goes from one program to another. */
+export const ticketPlants: readonly Bug[] = bugs.map((bug) => ({ ...bug, programs: true }))

@@ -1,0 +1,76 @@
+/** Programs hand locks to each other. The ledger checks holders and tokens, and a ticket that never ends stops the next job. */
+import { handOver, type Lock, LockLostError, OrphanNotFoundError, redeem } from '@holdfast/client'
+import { Violation } from '../checkers/checker.ts'
+import { type Desk, drawHoldMs, drawSignal, holding, type Job, take } from './jobs.ts'
+import type { Entry, OpenTicket } from './ledger.ts'
+import { delay } from './virtual-system.ts'
+
+/** The clock of a node may run faster by so much. */
+const CLOCK_SHARE = 0.8
+
+async function give({ ledger, random }: Desk, entry: Entry<Lock>): Promise<void> {
+  const { key, lock } = entry
+  const [token, withinMs] = [lock.token, 1 + random.below(random.pick([100, 2_000, 2_000]))]
+  const goodUntil = ledger.now + withinMs * CLOCK_SHARE
+  ledger.leave(entry)
+  try {
+    if (!lock.held) return
+    const text = await handOver(lock, { withinMs })
+    ledger.tickets.push({ text, key, token, goodUntil })
+  } catch (error) {
+    // A move has ended the call, and the session has lost nothing else. `limits.md` states this.
+    if (!LockLostError.is(error) || lock.signal.aborted) throw error
+  } finally {
+    lock.release()
+  }
+}
+
+const giver: Job = async (desk) => {
+  const key = `tickets/${desk.random.pick(['a', 'b', 'c'])}`
+  await give(desk, await take(desk, desk.cluster.lockspace('tickets'), key, { mode: 'EX' }))
+  if (desk.random.chance(1, 2)) await taker(desk)
+}
+
+/** Resolves with `undefined` for a ticket that may be over. */
+async function redeemed(desk: Desk, ticket: OpenTicket): Promise<Lock | undefined> {
+  const { cluster, ledger, process, random } = desk
+  const limit = random.chance(1, 4) ? { signal: drawSignal(random) } : {}
+  try {
+    return await redeem(cluster.lockspace('tickets'), ticket.text, limit)
+  } catch (error) {
+    if (!OrphanNotFoundError.is(error)) throw error
+    if (ledger.now < ticket.goodUntil) ledger.assertExcused(process, `missed ${ticket.key}`, error)
+    return undefined
+  }
+}
+
+const taker: Job = async (desk) => {
+  const { ledger, process, random } = desk
+  const ticket = ledger.tickets.pop()
+  const lock = ticket && (await redeemed(desk, ticket))
+  if (ticket === undefined || lock === undefined) return
+  const entry = { process, key: ticket.key, lock }
+  if (lock.held && ledger.lastTokenOf(ticket.key) !== ticket.token)
+    throw new Violation(
+      'programs',
+      `${process.program} redeemed ${ticket.key} after another holder`,
+    )
+  ledger.enter(entry)
+  ledger.assertNewest(entry)
+  if (random.chance(1, 3)) await give(desk, entry)
+  else await holding(desk, entry, () => delay(drawHoldMs(random)))
+}
+
+/** Only a ticket adopts these locks. */
+const stranger: Job = async ({ cluster, process, random }) => {
+  const name = random.pick(['a', 'b', 'c'])
+  const lock = await cluster
+    .lockspace('tickets')
+    .acquireOrphan(name)
+    .catch((error: unknown) => {
+      if (!OrphanNotFoundError.is(error)) throw error
+    })
+  if (lock) throw new Violation('programs', `${process.program} adopted ${name} without a ticket`)
+}
+
+export const ticketJobs: readonly Job[] = [giver, giver, taker, stranger]

@@ -80,13 +80,17 @@ describe('in a cluster', () => {
   })
 
   test('tickets and their times survive the orderly stop of their node, and of their master', async () => {
-    const [first, second, worker] = [await nodes[0].connect(), await nodes[1].connect(), await spaceAt(2)]
+    const [first, second, worker] = [
+      await nodes[2].connect(),
+      await nodes[1].connect(),
+      await spaceAt(0),
+    ]
     const [web, master] = [first.lockspace('s'), second.lockspace('s')]
     for (const name of ['kept', 'ending']) await master.acquire(name, { mode: 'NL' })
     const ticket = await handOver(await web.acquire('kept'), LONG)
     await handOver(await web.acquire('ending'), { withinMs: 5_000 })
     await Promise.all([first.close(), second.close()])
-    for (const node of nodes.slice(0, 2)) await node.leave({ permanent: true })
+    for (const at of [2, 1]) await nodes[at].leave({ permanent: true })
     await expect(worker.acquireOrphan('kept')).rejects.toThrow(OrphanNotFoundError)
     expect(await worker.tryAcquire('kept')).toBe(undefined)
     expect((await redeem(worker, ticket)).held).toBe(true)

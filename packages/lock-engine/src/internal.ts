@@ -5,6 +5,7 @@
 
 export { type HandOverTerms, handOverMsMax, isHandOverTerms } from './model/hand-over.ts'
 export { leaveFault } from './model/leave-fault.ts'
+export { lockModes } from './model/lock-mode.ts'
 export { textOfUtf8, utf8Of } from './model/names.ts'
 export { isPlainLabel, isPlainLimit } from './model/plain-calls.ts'
 export { candidatesOf, directoryNode } from './model/rendezvous.ts'

@@ -1,8 +1,7 @@
 /** A ticket is text, so that it fits into a queue, a URL or a column. Programs store tickets, so a new format needs a new prefix. */
-import type { HandOverTerms } from '@holdfast/lock-engine/internal'
-import { isHandOverTerms } from '@holdfast/lock-engine/internal'
-import { type LockMode, lockModes } from '@holdfast/lock-engine/messages'
+import { type HandOverTerms, isHandOverTerms, lockModes } from '@holdfast/lock-engine/internal'
 import { hasShape, isOneOf, isText } from '@holdfast/primitives'
+import type { LockMode } from '@holdfast/session'
 
 export interface Ticket extends HandOverTerms {
   readonly space: string

@@ -4,6 +4,7 @@ import {
   faultIn,
   isListOf,
   isShape,
+  isText,
   isToken,
   isUnion,
   isWord,
@@ -178,7 +179,7 @@ const calls: Shapes<SessionCall> = {
   ],
   ping: [
     { call: isCount, sent: isCount },
-    { version: isCount, isJoint: isFlag },
+    { version: isCount, isJoint: isFlag, tokenDigest: isText(64) },
   ],
   save: [{ call: isCount }, {}],
   close: [{ call: isCount }, {}],

@@ -136,7 +136,7 @@ const isSession = isShape<SessionReport>(
     held: isUint(),
     waiting: isUint(),
   },
-  { id: isName, branches: isListOf(isName, 1_024) },
+  { id: isName, branches: isListOf(isName, 1_024), isTokenRemoved: isFlag },
 )
 
 const isLockName = isShape<LockName>(
@@ -287,7 +287,7 @@ const check = isUnion<SessionEvent>({
   ],
   pong: [
     { call: isUint(), sent: isUint(), authorityMs: isMillis },
-    { version: isUint(), threat: isReason },
+    { version: isUint(), threat: isReason, wantsToken: isFlag },
   ],
   report: [
     { call: isUint() },

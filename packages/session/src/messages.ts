@@ -132,6 +132,8 @@ export type SessionCall =
       readonly version?: number
       /** The deadlock search takes all sessions of the program that say so as one party. Only for a node of version 3. */
       readonly isJoint?: boolean
+      /** Answers `wantsToken`: the SHA-256 of the token that the program has now, in hexadecimal digits. */
+      readonly tokenDigest?: string
     }
   /** Ends the session and frees its locks. After `closed`, it confirms that the program has heard of the end. */
   | { readonly kind: 'close'; readonly call: number }
@@ -215,6 +217,8 @@ export type SessionEvent =
       readonly authorityMs: Millis
       /** Why the lease of the node is about to end, in words for people. */
       readonly threat?: string
+      /** The user has a newer token than this connection has shown. Only for a client of version 4. */
+      readonly wantsToken?: boolean
       /** The version of the node, once for each client of version 2. */
       readonly version?: number
     }

@@ -35,6 +35,8 @@ export interface SessionReport {
   readonly waiting: number
   /** The further connections of a busy program, each as `n2/7`. `held` and `waiting` include their locks. */
   readonly branches?: readonly string[]
+  /** The access file of its node has lost the token that the program showed last. So the program may be unable to connect again. */
+  readonly isTokenRemoved?: boolean
 }
 
 /** A node among which a hash divides the names. */

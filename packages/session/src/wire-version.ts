@@ -1,12 +1,12 @@
 /**
  * The two ends of a connection learn each other's version: the node from the client's ticket, and the client from the next
- * pong. A client answers version 3 in its next ping or query. Each end closes the connection at a field that it does not know.
+ * pong. A client answers version 3 or higher in its next ping or query. Each end closes the connection at a field that it does not know.
  * So an older one gets no field that only informs.
  */
 import type { SessionCall, SessionEvent } from './messages.ts'
 import { offerIn } from './ticket.ts'
 
-const VERSION = 3
+const VERSION = 4
 
 /** The version of the other end. The reader and the writer of one connection share this object. */
 export class PeerVersion {
@@ -15,17 +15,22 @@ export class PeerVersion {
   /** True while the next pong, ping or query has to name the version of this end. */
   #owesVersion = false
   /** True once the other end has named version 3. */
-  #isNewest = false
+  #isThird = false
+  /** True once the client has named version 4, which adds the news of tokens. */
+  #isFourth = false
 
-  /** The highest version that both ends are known to have. */
+  /** The highest version of the fixed forms that both ends are known to have. */
   get version(): 1 | 2 | 3 {
     if (!this.isNew) return 1
-    return this.#isNewest ? 3 : 2
+    return this.#isThird ? 3 : 2
   }
 
   /** The node notes each call that it has read. */
   heardCall(call: SessionCall): void {
-    if (namesVersion(call) && call.version !== undefined) this.#isNewest = true
+    if (namesVersion(call) && call.version !== undefined) {
+      this.#isThird = true
+      this.#isFourth = call.version >= 4
+    }
     const isOffer = call.kind === 'ticket' && offerIn(call.ticket) !== undefined
     if (!isOffer && call.kind !== 'attach') return
     this.isNew = true
@@ -36,8 +41,8 @@ export class PeerVersion {
   heardEvent(event: SessionEvent): void {
     if (event.kind !== 'pong' || event.version === undefined) return
     this.isNew = true
-    this.#isNewest = event.version >= VERSION
-    this.#owesVersion = this.#isNewest
+    this.#isThird = event.version >= 3
+    this.#owesVersion = this.#isThird
   }
 
   /** The call as the node can read it. An older node lists more locks than the filter asks for. */
@@ -46,7 +51,7 @@ export class PeerVersion {
       this.#owesVersion = false
       return { ...call, version: VERSION }
     }
-    if (call.kind === 'ping' && !this.#isNewest)
+    if (call.kind === 'ping' && !this.#isThird)
       return { kind: 'ping', call: call.call, sent: call.sent }
     if (this.isNew) return call
     if (call.kind === 'request' && call.label !== undefined) {
@@ -59,10 +64,11 @@ export class PeerVersion {
   }
 
   /** The event as the node sends it. */
-  eventFor(event: SessionEvent): SessionEvent {
-    if (event.kind === 'report') return this.#isNewest ? event : withoutBranches(event)
+  eventFor(given: SessionEvent): SessionEvent {
+    const event = this.#isFourth ? given : withoutTokenNews(given)
+    if (event.kind === 'report') return this.#isThird ? event : withoutBranches(event)
     if (event.kind !== 'pong') return event
-    if (!this.#isNewest && event.threat !== undefined) {
+    if (!this.#isThird && event.threat !== undefined) {
       const { threat: _, ...known } = event
       return this.eventFor(known)
     }
@@ -77,6 +83,15 @@ function namesVersion(call: SessionCall): call is Extract<SessionCall, { kind: '
 }
 
 type Report = Extract<SessionEvent, { readonly kind: 'report' }>
+
+function withoutTokenNews(event: SessionEvent): SessionEvent {
+  if (event.kind === 'pong' && event.wantsToken !== undefined) {
+    const { wantsToken: _, ...known } = event
+    return known
+  }
+  if (event.kind !== 'report' || event.sessions === undefined) return event
+  return { ...event, sessions: event.sessions.map(({ isTokenRemoved: _, ...known }) => known) }
+}
 
 function withoutBranches({ directory: _, ...report }: Report): Report {
   if (report.sessions === undefined) return report

@@ -46,7 +46,7 @@ test('two ends of version 2 use labels, new filters and the forms with ranges', 
     [6, grant],
   ])
   expect([send({ ...request, label: 'why' })[1].label, tell(report)[1]]).toEqual(['why', report])
-  expect(send(asked)).toEqual([0, { ...asked, version: 3 }])
+  expect(send(asked)).toEqual([0, { ...asked, version: 4 }])
 })
 
 test.each([{ timeoutMs: 5_000 }, { label: 'für' }, { timeoutMs: 0.5, label: 'why' }])(
@@ -87,7 +87,7 @@ test('only a client that has named version 3 gets a threat, which an earlier one
   const ping = { kind: 'ping', call: 2, sent: 1 }
   const { send, tell } = connection({})
   expect(tell({ ...pong, threat: 'why' })[1]).toEqual(pong)
-  expect([send(ping)[1], send(ping)[1]]).toEqual([{ ...ping, version: 3 }, ping])
+  expect([send(ping)[1], send(ping)[1]]).toEqual([{ ...ping, version: 4 }, ping])
   expect(tell({ ...pong, threat: 'why' })[1].threat).toBe('why')
 })
 
@@ -101,4 +101,19 @@ test('only a node of version 3 hears that a session is in a joint party', () => 
   const ping = { kind: 'ping', call: 2, sent: 1, isJoint: true }
   expect(connection({}).send(ping)[1].isJoint).toBe(true)
   expect(connection({ node: 1 }).send(ping)[1]).not.toHaveProperty('isJoint')
+})
+
+test.for([3, 4])('a client of version %i hears of tokens only if it knows of them', (version) => {
+  const peer = new PeerVersion()
+  peer.heardCall({ kind: 'ping', call: 1, sent: 1, version })
+  const pong = peer.eventFor({ kind: 'pong', call: 1, sent: 1, authorityMs: 1, wantsToken: true })
+  const { sessions } = peer.eventFor({
+    kind: 'report',
+    call: 2,
+    sessions: [{ isTokenRemoved: true }],
+  })
+  expect(['wantsToken' in pong, 'isTokenRemoved' in sessions[0]]).toEqual([
+    version > 3,
+    version > 3,
+  ])
 })

@@ -78,6 +78,20 @@ export type NodeInput =
     }
   /** Takes a session from its program, as an operator can. `detail` has the reason. */
   | { readonly kind: 'session-revoked'; readonly session: SessionNumber; readonly detail: string }
+  /** These entries of a moving session's ledger will not come, because its user has lost their lockspaces. */
+  | {
+      readonly kind: 'locks-withheld'
+      readonly session: SessionNumber
+      readonly locks: readonly number[]
+      readonly detail: string
+    }
+  /** The program has shown another token, or the access file has lost or regained its token. */
+  | {
+      readonly kind: 'session-token'
+      readonly session: SessionNumber
+      readonly tokenId: string
+      readonly isRemoved: boolean
+    }
   /** The node has read its access file. Files with the same users have the same digest. */
   | { readonly kind: 'access-read'; readonly digest: string }
   /** The node has ended the connection of a session, and the program may live on. */

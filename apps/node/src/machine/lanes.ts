@@ -17,6 +17,8 @@ export const nodeLanes: LaneRules<NodeInput> = {
       case 'session-opened':
       case 'session-quota':
       case 'session-revoked':
+      case 'session-token':
+      case 'locks-withheld':
       case 'session-gone':
         return input.session
       default:

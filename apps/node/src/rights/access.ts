@@ -45,14 +45,11 @@ export class Access {
 
   /** Guards the connections of a new start of the node. */
   guard(node: GuardedNode): NonNullable<GatewayOptions['forUser']> {
-    const guard: Guard = { ...node, users: () => this.#users, open: new Map() }
+    const guard: Guard = { ...node, users: () => this.#users, open: new Set(), seats: new Map() }
     this.#guard = guard
     return ({ tokenName }) => {
-      const login = this.#users.loginOf(tokenName)
-      return {
-        desk: new GuardedDesk(guard, login),
-        onSession: (news) => node.tell({ ...news, ...login }),
-      }
+      const desk = new GuardedDesk(guard, tokenName)
+      return { desk, onSession: (news) => node.tell({ ...news, ...desk.login }) }
     }
   }
 
@@ -107,9 +104,7 @@ export class Access {
     const entries = readUsers({ name: this.#path, text }, [...ofClients, ...ofPeers])
     this.#users = new Users(entries, ofClients)
     this.#guard?.put({ kind: 'access-read', digest: this.#users.digest })
-    for (const desks of this.#guard?.open.values() ?? []) {
-      for (const desk of desks) desk.onUsersChanged()
-    }
+    for (const desk of this.#guard?.open ?? []) desk.onUsersChanged()
     onEvent?.({ kind: 'access-read', file: this.#path, users: entries.length })
     if (await isOpenToAll(this.#path)) onEvent?.({ kind: 'access-exposed', file: this.#path })
   }

@@ -1,5 +1,5 @@
-/** Decides which calls a user may make. Each call that comes over a connection passes here. */
-import { isDownConversion, type LockEngine } from '@holdfast/lock-engine'
+/** Decides which calls a user may make. Each call that comes over a connection passes here. `lost-rights.ts` has the exceptions. */
+import type { LockEngine } from '@holdfast/lock-engine'
 import { type SessionCall, textOfName } from '@holdfast/session'
 import type { User } from './user.ts'
 
@@ -65,19 +65,13 @@ export function decide(caller: Caller, call: SessionCall): Forbidden | undefined
   return { reason: `user ${caller.user.name} has no right to a call that this node does not know` }
 }
 
-/** The user may have lost the right since the request. Going down to a lower mode only gives something up, and reads no value. */
-function toConvert(
-  caller: Caller,
-  { lock, mode, range }: CallOf<'convert'>,
-): Forbidden | undefined {
+/** The user may have lost the right since the request. */
+function toConvert(caller: Caller, { lock }: CallOf<'convert'>): Forbidden | undefined {
   const place = caller.placeOf(lock)
-  if (place === undefined) return undefined
-  const { space, granted = 'NL' } = place
-  const isLower = isDownConversion(granted, mode)
-  return isLower && range === undefined ? undefined : toLock(caller.user, space)
+  return place && toLock(caller.user, place.space)
 }
 
-function toLock(user: User, space: string): Forbidden | undefined {
+export function toLock(user: User, space: string): Forbidden | undefined {
   return user.mayLock(space) ? undefined : lacking(user, 'lock in', space)
 }
 

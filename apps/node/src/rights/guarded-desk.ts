@@ -1,5 +1,6 @@
 /** The front desk as one connection sees it. Calls go in only as `decide` allows, and events come out as `visibleTo` allows. */
 import type { LockEngine } from '@holdfast/lock-engine'
+import type { Millis } from '@holdfast/primitives'
 import {
   refusalOf,
   type SessionCall,
@@ -7,11 +8,14 @@ import {
   textOfName,
   visible,
 } from '@holdfast/session'
-import { queueMicrotask } from '@holdfast/transport/timers'
+import { clearTimeout, queueMicrotask, setTimeout } from '@holdfast/transport/timers'
 import type { ClientDesk, FrontDesk, OnEvents, Pace, SessionLabel } from '../gateway/front-desk.ts'
 import type { NodeInput, SessionNumber } from '../machine/index.ts'
 import type { NodeEvent } from '../options/events.ts'
-import { type Caller, decide } from './decide.ts'
+import { type Caller, decide, type Forbidden } from './decide.ts'
+import { type LosingSession, LostRights } from './lost-rights.ts'
+import { Seat, whyNoRoom } from './seats.ts'
+import { ShownToken } from './shown-token.ts'
 import { User } from './user.ts'
 import type { Login, Users } from './users.ts'
 import { type Viewer, visibleTo, withoutHiddenSearch } from './visible.ts'
@@ -20,112 +24,229 @@ import { type Viewer, visibleTo, withoutHiddenSearch } from './visible.ts'
 export interface GuardedNode {
   readonly desk: FrontDesk
   put(input: NodeInput): void
-  engine(): Pick<LockEngine, 'placeOf'> | undefined
+  engine(): Pick<LockEngine, 'placeOf' | 'placesOf'> | undefined
   tell(event: NodeEvent): void
 }
 
 /** What the desks of all connections share. */
 export interface Guard extends GuardedNode {
   users(): Users
-  /** The desks that have a session, by the name of their user. */
-  readonly open: Map<string, Set<GuardedDesk>>
+  readonly open: Set<GuardedDesk>
+  /** The connections of each user, by its name. */
+  readonly seats: Map<string, Set<Seat>>
 }
 
 /** The front desk knows no session with this number, and ignores its calls. */
 const NO_SESSION: SessionNumber = 0
+const NO_TOKEN = 'the access file does not have this token any more'
+/** At the user's quota a connection has so long to say that it needs no session. A client of 57f3d7ca may wait for the node. */
+const FIRST_CALL_MS: Millis = 2_000
 
-export class GuardedDesk implements ClientDesk, Caller, Viewer {
+/** A connection that has to say what it is for before it gets a session. */
+interface Waiting {
+  readonly open: () => void
+  readonly timer: NodeJS.Timeout
+  /** The last `introduce` and the last `ping`. */
+  readonly calls: Map<string, SessionCall>
+}
+
+export class GuardedDesk implements ClientDesk, LosingSession, Viewer {
   user: User
   readonly #guard: Guard
   /** `undefined` when the file has lost the token during the handshake. */
-  readonly #login: Login | undefined
+  readonly #token: ShownToken | undefined
   #session = NO_SESSION
-  #from: string | undefined
+  #program: SessionLabel = { label: '' }
+  /** `undefined` after the end. */
   #onEvents: OnEvents | undefined
+  #seat: Seat | undefined
+  #waiting: Waiting | undefined
+  /** `undefined` while the session can have nothing in a lockspace without the right. */
+  #lost: LostRights | undefined
 
-  constructor(guard: Guard, login: Login | undefined) {
-    const name = login?.user ?? ''
+  constructor(guard: Guard, tokenName: string | undefined) {
+    const login = guard.users().loginOf(tokenName)
     this.#guard = guard
-    this.#login = login
-    this.user = new User({ name })
+    this.#token = login && new ShownToken(tokenName ?? '', login)
+    this.user = new User({ name: login?.user ?? '' })
   }
 
+  get login(): Login | undefined {
+    return this.#token?.login
+  }
+
+  /** The session may open later, so the other methods ignore the number that they get. */
   open(program: SessionLabel, onEvents: OnEvents, pace?: Pace): SessionNumber {
-    const { desk, open, tell } = this.#guard
-    const [login, user] = [this.#login, this.userOf(this.user.name)]
-    const others = open.get(this.user.name) ?? new Set()
-    if (login === undefined || user === undefined || others.size >= user.sessionsMax) {
-      const detail = whyNoSession(user)
-      tell({ kind: 'client-turned-away', client: user?.name ?? program.label, reason: detail })
-      queueMicrotask(() => onEvents([{ kind: 'closed', reason: 'refused', detail }]))
+    const { open, seats, users } = this.#guard
+    const user = this.userOf(this.user.name)
+    this.#program = program
+    this.#onEvents = onEvents
+    if (user === undefined) {
+      this.#turnAway(NO_TOKEN)
       return NO_SESSION
     }
-    open.set(user.name, others.add(this))
-    this.#from = program.from
-    this.#onEvents = onEvents
-    this.#session = desk.open({ ...program, login }, (events) => this.#show(events), pace)
-    this.#become(user)
+    this.user = user
+    this.#token?.compare(users())
+    const others = seats.get(user.name) ?? new Set()
+    seats.set(user.name, others)
+    open.add(this)
+    this.#seat = new Seat(others)
+    const fault = this.#seat.begin(user)
+    if (fault !== undefined) this.#turnAway(fault)
+    else if (this.#seat.isAdmitted) this.#openSession(pace)
+    else {
+      const timer = setTimeout(() => this.#turnAway(whyNoRoom(user)), FIRST_CALL_MS).unref()
+      this.#waiting = { open: () => this.#openSession(pace), timer, calls: new Map() }
+    }
     return this.#session
   }
 
-  call(session: SessionNumber, call: SessionCall): void {
+  #openSession(pace: Pace | undefined): void {
+    const program = { ...this.#program, ...(this.login && { login: this.login }) }
+    this.#session = this.#guard.desk.open(program, (events) => this.#show(events), pace)
+    if (Number.isFinite(this.user.locksMax)) this.#putQuota()
+  }
+
+  call(_: SessionNumber, call: SessionCall): void {
+    const fault = this.#seat?.hear(call, this.user)
+    if (fault !== undefined) this.#turnAway(fault)
+    else if (this.#waiting === undefined) this.#judge(call)
+    else this.#onFirstCall(this.#waiting, call)
+  }
+
+  #onFirstCall({ open, timer, calls }: Waiting, call: SessionCall): void {
+    calls.set(call.kind, call)
+    if (this.#seat?.isAdmitted !== true) return
+    clearTimeout(timer)
+    this.#waiting = undefined
+    open()
+    for (const one of calls.values()) this.#judge(one)
+  }
+
+  #judge(call: SessionCall): void {
+    if (this.#session === NO_SESSION || this.#lost?.takeWithheld(call) === true) return
+    if (call.kind === 'ping' && call.tokenDigest !== undefined) this.#onToken(call.tokenDigest)
     const forbidden = decide(this, call)
     if (forbidden === undefined) {
       this.#logAction(call)
-      this.#guard.desk.call(session, withoutHiddenSearch(this.user, call))
+      this.pass(withoutHiddenSearch(this.user, call))
       return
     }
-    this.#guard.tell({ kind: 'forbidden', ...this.#who(), call: call.kind, ...forbidden })
-    this.#onEvents?.([refusalOf(call, forbidden.reason, 'forbidden')])
+    this.#lost ??= new LostRights(this)
+    if (this.#lost.takeForbidden(call, forbidden)) return
+    this.#logRefusal(call.kind, forbidden)
+    this.tell(refusalOf(call, forbidden.reason, 'forbidden'))
   }
 
-  gone(session: SessionNumber): void {
-    this.#leave()
-    this.#guard.desk.gone(session)
+  pass(call: SessionCall): void {
+    this.#guard.desk.call(this.#session, call)
   }
 
-  abandon(session: SessionNumber): void {
+  tell(event: SessionEvent): void {
+    this.#onEvents?.([event])
+  }
+
+  withhold(locks: readonly number[], forbidden: Forbidden): void {
+    const detail = `user ${this.user.name} has lost the right to this lockspace, so the lock could not move with its session`
+    this.#logRefusal('reclaim', forbidden)
+    this.#guard.put({ kind: 'locks-withheld', session: this.#session, locks, detail })
+  }
+
+  gone(): void {
     this.#leave()
-    this.#guard.desk.abandon(session)
+    this.#guard.desk.gone(this.#session)
+  }
+
+  abandon(): void {
+    this.#leave()
+    this.#guard.desk.abandon(this.#session)
   }
 
   /** Takes the rights of the new file. The session stays when only its token or a right has gone. */
   onUsersChanged(): void {
-    const { name } = this.user
-    const user = this.userOf(name)
-    this.#become(user ?? new User({ name }))
-    if (user !== undefined) return
-    const detail = `the access file has no user ${name} any more`
-    this.#guard.put({ kind: 'session-revoked', session: this.#session, detail })
+    const before = this.user
+    const user = this.userOf(before.name)
+    this.user = user ?? new User({ name: before.name })
+    this.#token?.compare(this.#guard.users())
+    // Otherwise a removed token could begin a session later.
+    const hasNoSession = this.#waiting !== undefined || this.#seat?.isSpare === true
+    if (hasNoSession && this.#token?.isRemoved === true) this.#turnAway(NO_TOKEN)
+    else if (user === undefined) {
+      const detail = `the access file has no user ${before.name} any more`
+      this.#guard.put({ kind: 'session-revoked', session: this.#session, detail })
+    } else if (this.#session !== NO_SESSION) this.#onRightsChanged(before)
+  }
+
+  #onRightsChanged(before: User): void {
+    this.#putToken()
+    if (this.user.locksMax !== before.locksMax) this.#putQuota()
+    if (this.user.locksAllOf(before)) return
+    this.#lost ??= new LostRights(this)
+    this.#lost.onLoss()
   }
 
   placeOf(lock: number): ReturnType<Caller['placeOf']> {
     return this.#guard.engine()?.placeOf(this.#session, lock)
   }
 
+  placesOf(owner?: string): ReturnType<LosingSession['placesOf']> {
+    return this.#guard.engine()?.placesOf(this.#session, owner) ?? []
+  }
+
   userOf(name: string): User | undefined {
     return this.#guard.users().get(name)
   }
 
-  #become(user: User): void {
-    const { name, locksMax } = user
-    if (locksMax !== this.user.locksMax) {
-      this.#guard.put({ kind: 'session-quota', session: this.#session, user: name, locksMax })
-    }
-    this.user = user
+  #onToken(digest: string): void {
+    if (this.#token?.replace(digest, this.#guard.users()) === true) this.#putToken()
   }
 
-  #show(events: readonly SessionEvent[]): void {
-    this.#onEvents?.(visibleTo(this, events))
+  #putToken(): void {
+    if (this.#token === undefined) return
+    const { login, isRemoved } = this.#token
+    const { tokenId } = login
+    this.#guard.put({ kind: 'session-token', session: this.#session, tokenId, isRemoved })
+  }
+
+  #putQuota(): void {
+    const { name, locksMax } = this.user
+    this.#guard.put({ kind: 'session-quota', session: this.#session, user: name, locksMax })
+  }
+
+  #show(given: readonly SessionEvent[]): void {
+    const lost = this.#lost
+    const events = lost === undefined ? given : given.flatMap((event) => lost.eventsFor(event))
+    this.#onEvents?.(visibleTo(this, this.#withQuestion(events)))
     if (events.at(-1)?.kind === 'closed') this.#leave()
   }
 
+  #withQuestion(events: readonly SessionEvent[]): readonly SessionEvent[] {
+    const pong = events.find((event) => event.kind === 'pong')
+    if (pong === undefined || this.#token?.takeQuestion() !== true) return events
+    return events.map((event) => (event === pong ? { ...pong, wantsToken: true } : event))
+  }
+
+  /** Ends a connection on which no lock relies. */
+  #turnAway(detail: string): void {
+    const onEvents = this.#onEvents
+    const client = this.user.name || this.#program.label
+    this.#guard.tell({ kind: 'client-turned-away', client, reason: detail })
+    this.gone()
+    this.#session = NO_SESSION
+    queueMicrotask(() => onEvents?.([{ kind: 'closed', reason: 'refused', detail }]))
+  }
+
   #leave(): void {
-    const { open } = this.#guard
-    const others = open.get(this.user.name)
-    others?.delete(this)
-    if (others?.size === 0) open.delete(this.user.name)
+    this.#guard.open.delete(this)
+    this.#seat?.leave()
+    clearTimeout(this.#waiting?.timer)
+    this.#seat = undefined
+    this.#waiting = undefined
     this.#onEvents = undefined
+  }
+
+  #logRefusal(call: SessionCall['kind'], forbidden: Forbidden): void {
+    this.#guard.tell({ kind: 'forbidden', ...this.#who(), call, ...forbidden })
   }
 
   #logAction(call: SessionCall): void {
@@ -135,15 +256,9 @@ export class GuardedDesk implements ClientDesk, Caller, Viewer {
   }
 
   #who(): Login & { readonly from?: string } {
-    const { user = '', tokenId = '' } = this.#login ?? {}
-    return { user, tokenId, ...(this.#from === undefined ? {} : { from: this.#from }) }
+    const [{ user = '', tokenId = '' } = {}, { from }] = [this.login, this.#program]
+    return { user, tokenId, ...(from === undefined ? {} : { from }) }
   }
-}
-
-function whyNoSession(user: User | undefined): string {
-  if (user === undefined) return 'the access file does not have this token any more'
-  const quota = `user ${user.name} has used up its quota of sessions at this node (${user.sessionsMax})`
-  return `${quota}: close one, or ask an operator for a higher quota`
 }
 
 /** The words for a call that changes more than the caller's own session. */

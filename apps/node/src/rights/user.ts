@@ -55,6 +55,11 @@ export class User {
   readsAllOf(other: User): boolean {
     return other.#lock.length > 0 && other.#lock.every(({ bytes }) => this.mayRead(bytes))
   }
+
+  /** The same for the lockspaces in which this user may lock. */
+  locksAllOf(other: User): boolean {
+    return other.#lock.every(({ bytes }) => this.mayLock(bytes))
+  }
 }
 
 /** A name with stars. A regular expression could take very long for a lockspace that a client chooses. */

@@ -18,6 +18,8 @@ export class Users {
   readonly digest: string
   readonly #byName = new Map<string, User>()
   readonly #logins = new Map<string, Login>()
+  /** The digest of each user's last token in the file. */
+  readonly #newest = new Set<string>()
 
   constructor(entries: readonly UserEntry[], clientTokens: readonly string[]) {
     const tokenNames = new Map<string, string>()
@@ -31,6 +33,8 @@ export class Users {
         this.#logins.set(digestOf(token), { user: entry.name, tokenId: tokenIdOf(token) })
       }
     }
+    for (const token of entries.flatMap(({ tokens }) => tokens.slice(-1)).concat(clientTokens))
+      this.#newest.add(digestOf(token))
     this.tokenNames = tokenNames
     this.digest = digestOf(entries.map(plainForm).sort().join('\n'))
   }
@@ -41,6 +45,11 @@ export class Users {
 
   loginOf(tokenName: string | undefined): Login | undefined {
     return tokenName === undefined ? undefined : this.#logins.get(tokenName)
+  }
+
+  /** Nothing tells which of the two client tokens is the newer one, so the node takes both for that. */
+  isNewest(tokenName: string): boolean {
+    return this.#newest.has(tokenName)
   }
 
   /** Looks up the digest, so the time tells nothing about a token. */

@@ -57,10 +57,18 @@ function reportFor(viewer: Viewer, report: Report): Report {
     sessions: sessions
       ?.filter(({ program }) => seesSession(viewer, program))
       .map((session) => withProgramFor(viewer, session)),
-    locks: locks
-      ?.filter(({ resource }) => user.mayRead(resource.space))
-      .map((lock) => lockFor(viewer, lock)),
+    locks: locks?.flatMap((lock) =>
+      user.mayRead(lock.resource.space) ? lockFor(viewer, lock) : ifOwn(user, lock),
+    ),
   })
+}
+
+/** The user's own locks in a lockspace that it has lost count for its quota. So it sees them, without what concerns others. */
+function ifOwn({ name }: User, lock: LockReport): readonly LockReport[] {
+  if (lock.program?.user !== name) return []
+  const { value: _, counts: _c, blockedBy: _b, blocks: _s, ...rest } = lock
+  const { moreBlockedBy: _m, moreBlocks: _n, position: _p, ...own } = rest
+  return [own]
 }
 
 /** The name of a program or a user often tells its lockspace. So a session is hidden if it could lock in a hidden one. */

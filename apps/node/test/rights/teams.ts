@@ -50,3 +50,23 @@ export async function startTeams(users: object[], options: Partial<NodeOptions> 
     },
   }
 }
+
+/** Three nodes with the same users. A program dials them in their order. */
+export async function startThree(users: object[]) {
+  const common = { peerToken: tokenOf('nodes'), quickStart: true }
+  const first = await startTeams(users, common)
+  const peers = [{ node: 'n1', address: first.node.address }]
+  const all = [first]
+  for (const name of ['n2', 'n3'])
+    all.push(await startTeams(users, { ...common, name, peers, join: true }))
+  return {
+    all,
+    change: (now: object[]) => Promise.all(all.map(({ change }) => change(now))),
+    async as(name: string, more = {}, nodes = all) {
+      const addresses = nodes.map(({ node }) => node.address)
+      const cluster = await connect(addresses, { token: tokenOf(name), ...more })
+      onTestFinished(() => cluster.close())
+      return cluster
+    },
+  }
+}

@@ -20,6 +20,7 @@ import { isAddress, isHere } from './addresses.ts'
 import { createChannelPort } from './channel-port.ts'
 import { firstToAnswer } from './first-to-answer.ts'
 import { freshToken, type TokenSource } from './fresh-token.ts'
+import { withTokenNews } from './token-news.ts'
 
 export interface DialOptions {
   /** The name of the cluster. Default `holdfast`. */
@@ -94,7 +95,7 @@ export function createPortOpener(
     }, patience)
     hasConnected = true
     inOrder = [...tried.slice(at + 1), ...tried.slice(0, at + 1)]
-    return port
+    return withTokenNews(port, source)
   }
 }
 

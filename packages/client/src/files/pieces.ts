@@ -7,7 +7,10 @@
  *
  * Most changes need only one of them. The second must await the answer to the first: after the death of a node, the
  * cluster protects only what the program has heard of. So no byte that the owner keeps is ever free in between.
+ *
+ * The table of the pieces changes when the node has answered, and only as far as the node has done.
  */
+import { overlaps } from '@holdfast/lock-engine/rules'
 import type { LockRange } from '@holdfast/session'
 import type { WaitOptions } from '../base/deadline.ts'
 import { LockTimeoutError } from '../base/errors.ts'
@@ -108,22 +111,51 @@ export class Pieces {
   }
 
   /** The second step. `taken`: the new pieces. The first one may have the lock of a covered piece. */
-  #giveBack({ covered, cut }: Plan<Piece>, taken: readonly Piece[]): Promise<unknown> | undefined {
-    const [main] = taken
-    const calls: Promise<void>[] = []
-    for (const piece of covered) this.#sorted.delete(piece)
-    for (const { piece, kept } of cut) {
-      this.#sorted.delete(piece)
-      this.#sorted.add({ ...kept, lock: piece.lock })
+  async #giveBack({ covered, cut }: Plan<Piece>, taken: readonly Piece[]): Promise<void> {
+    const reused = covered.find(({ lock }) => lock === taken[0]?.lock)
+    const fresh = reused === undefined ? taken : taken.slice(1)
+    const steps: Step[] = [
+      ...covered.map((piece) => ({ piece, kept: piece === reused ? taken[0] : undefined })),
+      ...cut,
+    ]
+    for (const { lock } of fresh) recordOf(lock).abortAtLoss(this.#loss)
+    const ends = await Promise.allSettled(steps.map(carryOut))
+    const done = steps.filter((_, at) => ends[at]?.status === 'fulfilled')
+    for (const { piece } of done) this.#sorted.delete(piece)
+    const left = done.flatMap(({ piece, kept }) => (kept ? { ...kept, lock: piece.lock } : []))
+    const failure = ends.find((end) => end.status === 'rejected')
+    if (failure === undefined) {
+      for (const piece of [...left, ...fresh]) this.#sorted.add(piece)
+      return
     }
-    for (const piece of taken) this.insert(piece)
-    for (const piece of covered) {
-      if (piece.lock !== main?.lock) calls.push(piece.lock.unlock())
-      else if (!onlyGains(piece, main)) calls.push(convert(piece, main))
-    }
-    for (const { piece, kept } of cut) calls.push(convert(piece, kept))
-    return calls.length > 1 ? settleAll(calls) : calls[0]
+    // Without any step done, the old pieces still have all that the owner had.
+    if (done.length === 0) await Promise.all(fresh.map(({ lock }) => lock[Symbol.asyncDispose]()))
+    else await this.#addOrEnd([...left, ...fresh], failure.reason)
+    throw failure.reason
   }
+
+  /** After a change that the node has done only in part. When no table can show the result, the file ends as at a loss. */
+  async #addOrEnd(pieces: readonly Piece[], error: unknown): Promise<void> {
+    for (const piece of pieces) {
+      if (!this.#sorted.around(piece).some((other) => overlaps(piece, other))) {
+        this.#sorted.add(piece)
+        continue
+      }
+      this.#loss.abort(error)
+      await piece.lock[Symbol.asyncDispose]()
+    }
+  }
+}
+
+/** What becomes of one piece in the second step. Without `kept` it is unlocked. */
+interface Step {
+  readonly piece: Piece
+  readonly kept: Span | undefined
+}
+
+function carryOut({ piece, kept }: Step): Promise<void> | undefined {
+  if (kept === undefined) return piece.lock.unlock()
+  return onlyGains(piece, kept) ? undefined : convert(piece, kept)
 }
 
 /** Converts without waiting for other owners. Resolves when the master has carried the conversion out. */
@@ -162,13 +194,6 @@ async function allOrNone(taking: readonly Promise<Piece>[]): Promise<readonly Pi
   if (failure === undefined) return taken
   await Promise.all(taken.map(({ lock }) => lock[Symbol.asyncDispose]()))
   throw failure.reason
-}
-
-/** Rejects only when all calls have ended, so that the next change finds none of them pending. */
-async function settleAll(calls: readonly Promise<void>[]): Promise<void> {
-  for (const call of await Promise.allSettled(calls)) {
-    if (call.status === 'rejected') throw call.reason
-  }
 }
 
 function isAt(one: LockRange, other: LockRange): boolean {

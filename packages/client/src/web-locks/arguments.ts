@@ -2,6 +2,8 @@
  * Reads the arguments of `request`. It converts them in the order of Web IDL. A wrong argument is a
  * `TypeError`. A combination that the specification forbids is a `NotSupportedError`.
  */
+import { isSignal } from '../base/check-options.ts'
+
 export type LockMode = 'exclusive' | 'shared'
 
 /** The options of `request`, as in browsers. */
@@ -49,10 +51,15 @@ function readOptions(given: unknown): Omit<LockRequest, 'name' | 'callback'> {
   const ifAvailable = Boolean(options.ifAvailable)
   const mode = readMode(options.mode)
   const { signal } = options
-  if (signal !== undefined && !(signal instanceof AbortSignal)) {
+  if (signal !== undefined && !isSignal(signal)) {
     throw new TypeError('the signal of request is no AbortSignal')
   }
-  return { ifAvailable, mode, signal, steal: Boolean(options.steal) }
+  return {
+    ifAvailable,
+    mode,
+    signal: signal as AbortSignal | undefined,
+    steal: Boolean(options.steal),
+  }
 }
 
 function readMode(given: unknown): LockMode {

@@ -16,7 +16,9 @@ import type { LockReport } from '@holdfast/session'
 import { clearInterval, delay, setInterval } from '@holdfast/transport/timers'
 import {
   CallRefusedError,
+  ForbiddenError,
   LockDeniedError,
+  LockQuotaError,
   LockTimeoutError,
   SessionClosedError,
 } from '../base/errors.ts'
@@ -44,8 +46,8 @@ const STUCK_MS = 5_000
 
 interface TreeReport {
   readonly reports: readonly LockReport[]
-  /** The session of this program. */
-  readonly session: string
+  /** The session of this program. `undefined` when it has no root. */
+  readonly session: string | undefined
 }
 
 export class LockTree {
@@ -59,6 +61,8 @@ export class LockTree {
   lastQuery: Promise<unknown> | undefined
   /** How many roots were lost with their session, or are on a node that leaves. */
   #rootsLeft = 0
+  /** True from a refusal of the root until the next request. Queries then go without it, so that the node logs one refusal. */
+  #onlyReads = false
   readonly #longNames: LongNames
 
   constructor(cluster: Cluster, space: Name) {
@@ -79,6 +83,7 @@ export class LockTree {
    * the next session repeats the request.
    */
   async take(request: LockRequest): Promise<Lock | undefined> {
+    this.#onlyReads = false
     for (;;) {
       const before = this.#rootsLeft
       try {
@@ -142,7 +147,7 @@ export class LockTree {
     for (;;) {
       this.#root ??= this.#lockRoot()
       try {
-        return await this.#rootUnlessStuck(this.#root, isWaiting())
+        return await this.#unlessStuck(this.#root, isWaiting())
       } catch (error) {
         if (!(mayPass(error) && isWaiting())) throw error
       }
@@ -153,7 +158,7 @@ export class LockTree {
    * A call that must not wait rejects while nodes answer and none can grant. All calls take the same number of steps here,
    * so that they keep their order.
    */
-  #rootUnlessStuck(root: Promise<Lock>, mayWait: boolean): Promise<Lock> {
+  #unlessStuck<Result>(answer: Promise<Result>, mayWait: boolean): Promise<Result> {
     const cluster = this.#cluster
     return new Promise((resolve, reject) => {
       const look = (): void => {
@@ -163,7 +168,7 @@ export class LockTree {
         reject(new LockTimeoutError({ resource, mode: 'NL' }, 'no node can grant locks'))
       }
       const watch = mayWait ? undefined : setInterval(look, STUCK_MS).unref()
-      root.then(resolve, reject).finally(() => clearInterval(watch))
+      answer.then(resolve, reject).finally(() => clearInterval(watch))
     })
   }
 
@@ -197,7 +202,15 @@ export class LockTree {
 
   /** The locks and requests of all programs. Earlier requests of this program are included, and later ones are not. */
   report(): Promise<TreeReport> {
-    const report = this.#rootInTurn(() => false).then((root) => this.#readPatiently(root))
+    const withoutRoot = (): Promise<TreeReport> => this.#unlessStuck(this.#readPatiently(), false)
+    const ifRefused = (error: unknown): Promise<TreeReport> => {
+      this.#onlyReads = ForbiddenError.is(error)
+      if (!ForbiddenError.is(error) && !LockQuotaError.is(error)) throw error
+      return withoutRoot()
+    }
+    const report = this.#onlyReads
+      ? this.#turn.then(withoutRoot)
+      : this.#rootInTurn(() => false).then((root) => this.#readPatiently(root), ifRefused)
     const end = (): void => {
       if (this.lastQuery === over) this.lastQuery = undefined
     }
@@ -207,7 +220,7 @@ export class LockTree {
     return report
   }
 
-  async #readPatiently(root: Lock): Promise<TreeReport> {
+  async #readPatiently(root?: Lock): Promise<TreeReport> {
     for (let tries = 1; ; tries += 1) {
       try {
         const { isPartial, ...report } = await this.#read(root)
@@ -220,7 +233,7 @@ export class LockTree {
     }
   }
 
-  async #read({ handle }: Lock): Promise<TreeReport & { readonly isPartial: boolean }> {
+  async #read(root?: Lock): Promise<TreeReport & { readonly isPartial: boolean }> {
     const resource = { space: this.#space, name: rootName }
     const reports: LockReport[] = []
     let isPartial = false
@@ -231,7 +244,7 @@ export class LockTree {
     for await (const report of this.#cluster.locks({ filter, onPartial })) {
       if (report.resource.path !== undefined) reports.push(report)
     }
-    return { reports, session: handle.session, isPartial }
+    return { reports, session: root?.handle.session, isPartial }
   }
 }
 

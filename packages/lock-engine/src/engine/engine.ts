@@ -55,15 +55,14 @@ import { atOrBelow } from '../holder/subtree.ts'
 import { type Census, takeCensus } from '../inspect/census.ts'
 import { checkTables } from '../inspect/invariants.ts'
 import { findLongWaits, type LongWait } from '../inspect/long-waits.ts'
+import { type LockPlace, placeOf, placesOf } from '../inspect/places.ts'
 import {
   countsOf,
   describeTables,
   type EngineLockReport,
   type HeldReport,
   heldReports,
-  type LockPlace,
   lockReports,
-  placeOf,
   resourceOf,
   type SessionCounts,
 } from '../inspect/reports.ts'
@@ -364,6 +363,10 @@ class Engine implements LockEngine {
 
   placeOf(session: number, lock: number): LockPlace | undefined {
     return placeOf(this.#tables.holders.registry.sessions.get(session), lock)
+  }
+
+  placesOf(session: number, owner?: string): Iterable<readonly [number, LockPlace]> {
+    return placesOf(this.#tables.holders.registry, session, owner)
   }
 
   subtreeOf(session: number, lock: number): readonly number[] {

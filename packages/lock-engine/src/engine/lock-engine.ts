@@ -5,7 +5,8 @@ import type { SearchFact } from '../deadlock/deadlock-search.ts'
 import type { SessionQuota } from '../holder/quotas.ts'
 import type { Census } from '../inspect/census.ts'
 import type { LongWait } from '../inspect/long-waits.ts'
-import type { EngineLockReport, HeldReport, LockPlace, SessionCounts } from '../inspect/reports.ts'
+import type { LockPlace } from '../inspect/places.ts'
+import type { EngineLockReport, HeldReport, SessionCounts } from '../inspect/reports.ts'
 import type { EngineCall, EngineEvent, LockCall, ResourceName } from '../model/messages.ts'
 import type { LedgerEntry, LedgerPlace, Route } from '../model/route.ts'
 import type { GivenView } from '../model/view.ts'
@@ -210,6 +211,8 @@ export interface LockEngine extends Machine<EngineInput, EngineOutput> {
   countsOf(session: number): SessionCounts
   /** The lockspace and the granted mode of a session's lock. `undefined` when the session has no such lock. */
   placeOf(session: number, lock: number): LockPlace | undefined
+  /** The locks of a session by their numbers, or only those of an owner. Plain granted locks may be missing, and ending ones are. */
+  placesOf(session: number, owner?: string): Iterable<readonly [number, LockPlace]>
   /**
    * A lock of a session and the locks below it, by the session's own numbers. Empty when the session has no such
    * lock.

@@ -10,7 +10,7 @@ import type { LockMode } from '../model/lock-mode.ts'
 import { keyOfLone, type LoneLock, modeOf, tokenOfLone } from '../model/lone-lock.ts'
 import type { LockRange, ResourceName } from '../model/messages.ts'
 import { intersection } from '../model/range.ts'
-import { nameOf, showKey, spaceOf } from '../model/resource-key.ts'
+import { nameOf, showKey } from '../model/resource-key.ts'
 import type { LockFacts } from '../protocol/query-messages.ts'
 import type { LocksHere } from '../queries/locks-here.ts'
 import { factsOf } from '../queries/told-lock.ts'
@@ -69,18 +69,6 @@ export function countsOf(session: SessionLocks | undefined): SessionCounts {
     else held += 1
   }
   return { held, waiting }
-}
-
-export interface LockPlace {
-  readonly space: string
-  readonly granted: LockMode | undefined
-}
-
-export function placeOf(session: SessionLocks | undefined, lock: number): LockPlace | undefined {
-  const lone = session?.lone.get(lock)
-  if (lone !== undefined) return { space: lone.common.space, granted: modeOf(lone) }
-  const held = session?.locks.get(lock)
-  return held && { space: spaceOf(held.key), granted: held.granted }
 }
 
 export function resourceOf(

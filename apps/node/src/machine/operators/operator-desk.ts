@@ -49,7 +49,14 @@ type AnsweredQuestion = Exclude<Question, { readonly kind: 'leaving' | 'release'
 type Revoke = Extract<SessionOrder, { readonly kind: 'revoke' }>
 type AccessInput = Extract<
   NodeInput,
-  { readonly kind: 'session-quota' | 'session-revoked' | 'access-read' }
+  {
+    readonly kind:
+      | 'session-quota'
+      | 'session-revoked'
+      | 'session-token'
+      | 'locks-withheld'
+      | 'access-read'
+  }
 >
 type Report = Extract<SessionEvent, { readonly kind: 'report' }>
 
@@ -115,7 +122,21 @@ export class OperatorDesk {
   takeAccess(input: AccessInput, now: Instant): void {
     if (input.kind === 'session-quota') this.#context.engine.handle(input, now)
     else if (input.kind === 'session-revoked') this.#revokeHere({ ...input, kind: 'revoke' }, now)
+    else if (input.kind === 'session-token') this.#noteToken(input)
+    else if (input.kind === 'locks-withheld')
+      this.#context.desk.routeCalls.withhold(input.session, input.locks, input.detail)
     else this.releases.setAccess(input.digest, this.#context.view(), now)
+  }
+
+  #noteToken({
+    session,
+    tokenId,
+    isRemoved,
+  }: Extract<AccessInput, { kind: 'session-token' }>): void {
+    const open = this.#context.desk.get(session)
+    if (open === undefined) return
+    open.program = { ...open.program, tokenId }
+    open.isTokenRemoved = isRemoved
   }
 
   #status(session: SessionNumber, { call, scope }: SessionQuery, now: Instant): void {
@@ -298,11 +319,12 @@ export class OperatorDesk {
   #page(after: SessionNumber, now: Instant): readonly SessionFacts[] {
     const page: SessionFacts[] = []
     for (const open of this.#context.desk.openSessions()) {
-      const { id, session, program, openedAt, heardAt } = open
+      const { id, session, program, openedAt, heardAt, isTokenRemoved } = open
       if (session <= after || !this.#context.desk.isListed(open)) continue
       const times = { forMs: Math.floor(now - openedAt), silentMs: Math.floor(now - heardAt) }
       page.push({
         ...(id && { id }),
+        ...(isTokenRemoved && { isTokenRemoved }),
         session,
         program,
         ...times,
@@ -347,7 +369,13 @@ function parseCursor(after = '0-0'): Cursor | undefined {
 }
 
 function reportOf(node: NodeName, facts: SessionFacts, withId: boolean): SessionReport {
-  const { id, session, program, forMs, silentMs, held, waiting } = facts
+  const { id, session, program, forMs, silentMs, held, waiting, isTokenRemoved } = facts
   const known = { program: knownFieldsOf(program), forMs, silentMs, held, waiting }
-  return { ...(withId && id && { id }), node, session: String(session), ...known }
+  return {
+    ...(withId && id && { id }),
+    node,
+    session: String(session),
+    ...known,
+    ...(isTokenRemoved && { isTokenRemoved }),
+  }
 }

@@ -84,7 +84,7 @@ export interface SessionProgram {
 /** The facts about a session that its own node knows. */
 export interface SessionFacts
   extends SessionProgram,
-    Pick<SessionReport, 'forMs' | 'silentMs' | 'held' | 'waiting'> {}
+    Pick<SessionReport, 'forMs' | 'silentMs' | 'held' | 'waiting' | 'isTokenRemoved'> {}
 
 export interface BranchFacts extends Pick<SessionFacts, 'session' | 'held' | 'waiting'> {
   /** The id of the program's first session. */
@@ -196,7 +196,7 @@ const isQuestion = isOpenUnion<Question>({
 
 const isSessionFacts = hasShape<SessionFacts>(
   { ...sessionProgram, forMs: number, silentMs: number, held: number, waiting: number },
-  { id: isText(64) },
+  { id: isText(64), isTokenRemoved: isFlag },
 )
 
 const isBranchFacts = hasShape<BranchFacts>(

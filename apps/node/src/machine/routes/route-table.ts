@@ -19,6 +19,10 @@ export interface Route {
   activeAt: Instant
   /** How many entries of the ledger have not come yet. */
   entriesLeft: number
+  /** The locks that stay behind in this move, and why. The route serves only when its program has given them up. */
+  withheld?: { readonly locks: Set<number>; readonly detail: string }
+  /** True once masters have answered for all other locks. */
+  isReclaimed?: boolean
   /** False once the engine has dropped its records of the locks. */
   hasRecords: boolean
   /** True once the program has said `close`, so that no other member has to be asked. */

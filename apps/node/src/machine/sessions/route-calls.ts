@@ -1,7 +1,7 @@
 /** Takes the calls with which a client begins a route, and says which other calls each phase of that route allows. */
 import type { EngineInput, EngineOutput, LockEngine } from '@holdfast/lock-engine'
 import type { Instant, Millis } from '@holdfast/primitives'
-import { offerIn, type SessionCall, type SessionEvent } from '@holdfast/session'
+import { offerIn, REVOKED_MAX, type SessionCall, type SessionEvent } from '@holdfast/session'
 import { firstSecretIn } from '@holdfast/session/internal'
 import type { SessionNumber } from '../inputs.ts'
 import type { Route } from '../routes/route-table.ts'
@@ -144,8 +144,39 @@ export class RouteCalls {
     else {
       route.phase = 'reclaiming'
       enqueue({ kind: 'reclaims-end', session })
+      this.#tellWithheld(route)
     }
     return undefined
+  }
+
+  /** No route will have these locks. What frees them waits until this one serves (P2), and so until the program knows. */
+  withhold(session: SessionNumber, locks: readonly number[], detail: string): void {
+    const route = this.#desk.routes.table.get(session)
+    if (route?.phase !== 'replaying') return
+    route.entriesLeft -= locks.length
+    route.withheld ??= { locks: new Set(), detail }
+    for (const lock of locks) route.withheld.locks.add(lock)
+  }
+
+  /** The ledger must not change while the client sends it, so the client hears of the loss after that. */
+  #tellWithheld({ session, withheld }: Route): void {
+    if (withheld === undefined) return
+    const [all, { detail }] = [[...withheld.locks], withheld]
+    for (let at = 0; at < all.length; at += REVOKED_MAX) {
+      this.#desk.tell(session, { kind: 'revoking', locks: all.slice(at, at + REVOKED_MAX), detail })
+    }
+  }
+
+  onGivenUp(session: SessionNumber, locks: readonly number[]): void {
+    const route = this.#desk.routes.table.get(session)
+    if (route?.withheld === undefined) return
+    for (const lock of locks) route.withheld.locks.delete(lock)
+    this.#serveIfDone(route)
+  }
+
+  #serveIfDone(route: Route): void {
+    const { phase, isReclaimed = false, withheld } = route
+    if (phase === 'reclaiming' && isReclaimed && !withheld?.locks.size) this.#serve(route)
   }
 
   onStep(
@@ -158,7 +189,10 @@ export class RouteCalls {
     if (output.step === 'forgotten') routes.onForgotten(output.session)
     else if (!isOpen) return
     else if (output.step === 'failed') end(output.session, 'refused', output.reason, now)
-    else if (route?.phase === 'reclaiming') this.#serve(route)
+    else if (route?.phase === 'reclaiming') {
+      route.isReclaimed = true
+      this.#serveIfDone(route)
+    }
   }
 
   #serve(route: Route): void {

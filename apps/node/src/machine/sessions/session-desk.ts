@@ -194,6 +194,7 @@ export class SessionDesk {
         this.#save(session, call.call, now)
         break
       case 'give-up':
+        this.routeCalls.onGivenUp(session, call.locks)
         if (this.routeCalls.takesCalls(session, now)) this.#backlog.put({ session, call })
         break
       default:

@@ -27,6 +27,8 @@ export interface OpenSession {
   branchOf: string | undefined
   /** True for a connection that only waits for an `attach`. */
   isSpare: boolean
+  /** As in `SessionReport`. */
+  isTokenRemoved?: boolean
   /** True once the engine has got a call. */
   hasCalled: boolean
   /** True for a client of version 1 that would try to continue its session elsewhere. */

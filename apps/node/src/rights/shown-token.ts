@@ -1,0 +1,47 @@
+/** The token that a connection has shown last. While its user has a newer one, the node asks the program now and then. */
+import type { Instant, Millis } from '@holdfast/primitives'
+import { performance } from '@holdfast/transport/timers'
+import type { Login, Users } from './users.ts'
+
+/** The pause between two questions doubles, because a program may fetch its token from far away. */
+const PAUSE_MS = { first: 500, most: 10_000 }
+
+export class ShownToken {
+  login: Login
+  isRemoved = false
+  #digest: string
+  #isNewest = true
+  #askAt: Instant = 0
+  #pauseMs: Millis = PAUSE_MS.first
+
+  constructor(digest: string, login: Login) {
+    this.#digest = digest
+    this.login = login
+  }
+
+  /** Call this for each version of the access file. */
+  compare(users: Users): void {
+    this.isRemoved = users.loginOf(this.#digest)?.user !== this.login.user
+    this.#isNewest = !this.isRemoved && users.isNewest(this.#digest)
+    this.#askAt = 0
+    this.#pauseMs = PAUSE_MS.first
+  }
+
+  /** Takes the program's answer. Returns true for another token of the same user. */
+  replace(digest: string, users: Users): boolean {
+    const login = users.loginOf(digest)
+    if (digest === this.#digest || login?.user !== this.login.user) return false
+    this.#digest = digest
+    this.login = login
+    this.compare(users)
+    return true
+  }
+
+  /** True when this pong should ask for the token. */
+  takeQuestion(): boolean {
+    if (this.#isNewest || performance.now() < this.#askAt) return false
+    this.#askAt = performance.now() + this.#pauseMs
+    this.#pauseMs = Math.min(PAUSE_MS.most, 2 * this.#pauseMs)
+    return true
+  }
+}

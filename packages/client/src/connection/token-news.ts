@@ -1,0 +1,34 @@
+/** Tells a node which token the program has now, when the node asks. So an operator sees how far a rotation has come. */
+import { createHash } from 'node:crypto'
+import type { SessionEvent, SessionPort } from '@holdfast/session'
+import { tellEvents } from '../base/deprecated.ts'
+import { freshToken, type TokenSource } from './fresh-token.ts'
+
+/** The next ping carries the answer. A port that lasts has its connections in another thread, which answers there. */
+export function withTokenNews(port: SessionPort, source: TokenSource | undefined): SessionPort {
+  if (typeof source !== 'function' || port.lasts === true) return port
+  let tokenDigest: string | undefined
+  const note = (token: string): void => {
+    tokenDigest = createHash('sha256').update(token.trim()).digest('hex')
+  }
+  return {
+    ...port,
+    send(call) {
+      const isAnswer = call.kind === 'ping' && tokenDigest !== undefined
+      port.send(isAnswer ? { ...call, tokenDigest: tokenDigest as string } : call)
+      if (isAnswer) tokenDigest = undefined
+    },
+    receive(given) {
+      const onEvents = (events: readonly SessionEvent[]): void => {
+        // When the function fails, the node asks again.
+        if (events.some(wantsToken)) freshToken(source, undefined).then(note, () => undefined)
+        tellEvents(given, events)
+      }
+      port.receive({ onEvents, onClose: (reason, isOwn) => given.onClose(reason, isOwn) })
+    },
+  }
+}
+
+function wantsToken(event: SessionEvent): boolean {
+  return event.kind === 'pong' && event.wantsToken === true
+}

@@ -1,0 +1,44 @@
+/** Tells what the locks of one session have and want, for a node that judges calls by the rights of their user. */
+import type { HeldLock } from '../holder/lock.ts'
+import type { LockRegistry, SessionLocks } from '../holder/registry.ts'
+import { flag, has } from '../model/flags.ts'
+import type { LockMode } from '../model/lock-mode.ts'
+import { modeOf } from '../model/lone-lock.ts'
+import type { LockRange } from '../model/messages.ts'
+import { type ResourceKey, spaceOf } from '../model/resource-key.ts'
+
+/** A lock that was plainly granted at its own node has only the first two fields. */
+export interface LockPlace {
+  readonly space: string
+  readonly granted: LockMode | undefined
+  readonly key?: ResourceKey
+  readonly range?: LockRange | undefined
+  readonly owner?: string | undefined
+  readonly isKept?: boolean
+  /** The number of its request or conversion without an answer. */
+  readonly pendingCall?: number | undefined
+}
+
+export function placeOf(session: SessionLocks | undefined, lock: number): LockPlace | undefined {
+  const lone = session?.lone.get(lock)
+  if (lone !== undefined) return { space: lone.common.space, granted: modeOf(lone) }
+  const held = session?.locks.get(lock)
+  return held && placeOfHeld(held)
+}
+
+export function* placesOf(
+  registry: LockRegistry,
+  session: number,
+  owner: string | undefined,
+): Iterable<readonly [number, LockPlace]> {
+  const all = owner === undefined ? registry.locksOfSession(session) : registry.locksOfOwner(owner)
+  for (const held of all) {
+    if (held.unlock === undefined && registry.lockOf(session, held.sessionLock) === held)
+      yield [held.sessionLock, placeOfHeld(held)]
+  }
+}
+
+function placeOfHeld({ key, granted, range, owner, traits, pending }: HeldLock): LockPlace {
+  const isKept = has(traits, flag.keep)
+  return { space: spaceOf(key), granted, key, range, owner, isKept, pendingCall: pending?.call }
+}

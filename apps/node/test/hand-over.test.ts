@@ -19,7 +19,7 @@ import { createNode } from '../src/index.ts'
 import { Releases } from '../src/machine/operators/releases.ts'
 import { connectTo, namesOf, nodes, useNodes } from './busy-programs.ts'
 
-const LONG = { withinMs: 600_000 }
+const LONG = { withinMs: 30 * 86_400_000 }
 const spaceAt = async (at, options = {}) =>
   (await connectTo(at, { direct: false, ...options })).lockspace('s')
 
@@ -111,6 +111,22 @@ describe('in a cluster', () => {
     expect((await redeem(worker, ticket)).held).toBe(true)
   })
 
+  test('a hand-over whose answer is lost in a move gives a good ticket', async () => {
+    const web = await spaceAt(1)
+    const lock = await web.acquire('a')
+    const { home } = lock.handle
+    const { take } = SessionInputs.prototype
+    // The session looks as after a move when the node has the first hand-over.
+    const spy = vi.spyOn(SessionInputs.prototype, 'take').mockImplementation(function (input) {
+      take.call(this, input)
+      if (input.call?.handOver === undefined) return
+      vi.spyOn(home, 'opened', 'get').mockReturnValue({ ...home.opened })
+      spy.mockRestore()
+    })
+    const taken = await redeem(await spaceAt(0), await handOver(lock, LONG))
+    expect(taken.token - lock.token).toBe(2n)
+  })
+
   test('the program keeps a lock that cannot be handed over', async () => {
     const web = await spaceAt(0)
     const parent = await web.acquire('a')
@@ -152,7 +168,11 @@ test('a cluster for tests has tickets, and wrong input is named', async () => {
     await expect(handOver(lock, { withinMs })).rejects.toThrow(/withinMs/)
   await expect(handOver(lock, { ttl: 5 })).rejects.toThrow(TypeError)
   await expect(handOver('a')).rejects.toThrow('needs a lock')
-  const ticket = await handOver(lock, { withinMs: 600_000.5 })
+  const warn = vi.spyOn(process, 'emitWarning')
+  const both = [0, 1].map(() => handOver(lock, { withinMs: 30 * 86_400_000 - 0.5 }))
+  await expect(both[1]).rejects.toThrow(LockUnlockedError)
+  const ticket = await both[0]
+  expect(warn).not.toHaveBeenCalled()
   for (const wrong of [undefined, '', ticket.slice(0, -4), 'hf1_e30', `hf1_${'A'.repeat(1e6)}`])
     await expect(redeem(space, wrong)).rejects.toThrow('a ticket is the whole text')
   await expect(redeem(cluster.lockspace('t'), ticket)).rejects.toThrow('of the lockspace s, not t')

@@ -5,7 +5,8 @@
 
 // An `import` would bind the present fakes to the named imports of the whole process, for good.
 const timers = process.getBuiltinModule('node:timers')
-const promises: typeof import('node:timers/promises') = process.getBuiltinModule('node:timers/promises')
+const promises: typeof import('node:timers/promises') =
+  process.getBuiltinModule('node:timers/promises')
 
 type Task = (...values: unknown[]) => void
 type Delay = typeof promises.setTimeout

@@ -12,11 +12,11 @@ import {
   OrphanNotFoundError,
 } from '../base/errors.ts'
 import type { UnlockOptions } from '../lock/granted-lock-options.ts'
-import type { Lock } from '../lock/lock.ts'
+import { GrantedLock, type Lock } from '../lock/lock.ts'
 import { LockRecord } from '../lock/lock-record.ts'
 import type { AcquireOptions } from '../lock/request-options.ts'
 import { type Lockspace, NamedLockspace } from '../lockspace/lockspace.ts'
-import { pagesOf, repeatInAnySession } from '../session/ask-any.ts'
+import { repeatInAnySession } from '../session/ask-any.ts'
 import type { Session } from '../session/session.ts'
 import { textOfTicket, ticketOf } from './ticket.ts'
 
@@ -56,6 +56,8 @@ export async function handOver(lock: Lock, options: HandOverOptions = {}): Promi
   lock.assertHeld()
   // The end of the session shows as the loss of the lock.
   await assertKnown(home, record.subject()).finally(() => lock.assertHeld())
+  // Another call may have begun an unlock meanwhile.
+  lock.assertHeld()
   const fault = faultOf(record)
   if (fault !== undefined) throw new LockRefusedError(record.subject(), fault)
   const terms = {
@@ -67,9 +69,13 @@ export async function handOver(lock: Lock, options: HandOverOptions = {}): Promi
   await lock.unlock({ orphan: true, handOver: terms } as UnlockOptions)
   // A move ends that call without the node's answer.
   const isSure = home.opened === opened && !home.isMoving
-  // Another node may get the ticket next, so the master must know of it.
-  await new Promise<void>((resolve) => home.flush(resource, resolve))
-  if (isSure || (await isOrphan(record))) return ticket
+  if (isSure) {
+    // Another node may get the ticket next, so the master must know of it.
+    await new Promise<void>((resolve) => home.flush(resource, resolve))
+    return ticket
+  }
+  const again = await takeBack(record, terms.id)
+  if (again !== undefined) return await handOver(again, options).finally(() => again.release())
   const detail = 'the session has moved during the hand-over, so there is no ticket'
   throw new LockLostError(record.subject(), lock.token, { reason: 'connection-lost', detail })
 }
@@ -123,9 +129,14 @@ async function assertKnown(session: Session, subject: LockSubject): Promise<void
   throw new LockRefusedError(subject, 'a node is of a release without tickets: upgrade all nodes')
 }
 
-async function isOrphan({ home, resource, number }: LockRecord): Promise<boolean> {
-  const query = { kind: 'query', what: 'locks', scope: 'cluster', filter: { resource } } as const
-  for await (const { locks = [] } of pagesOf(() => Promise.resolve(home), query))
-    if (locks.some(({ orphan, lock }) => orphan === true && lock === number)) return true
-  return false
+/** Redeems the program's own ticket, if the hand-over has taken place. */
+async function takeBack(
+  { home, resource, lastMode: mode }: LockRecord,
+  redeem: string,
+): Promise<Lock | undefined> {
+  await new Promise<void>((resolve) => home.flush(resource, resolve))
+  const lock = new LockRecord(home, resource, mode)
+  const terms = { resource, mode, redeem, useValue: false, notify: false }
+  lock.enqueue({ kind: 'adopt', call: home.nextNumber(), lock: lock.number, ...terms }, {})
+  return (await lock.completion).outcome === 'granted' ? new GrantedLock(lock) : undefined
 }

@@ -31,6 +31,9 @@ const LEASE_MS = 60_000
 /** Events come without a turn of the event loop, so that fake timers need no real time. But a program that polls must not stop all others. */
 const DELIVERIES_MAX = 1_000
 
+/** A longer timer would fire at once. */
+const TIMER_MS_MAX = 2 ** 31 - 1
+
 const STATUS: NodeStatus = {
   node: NODE,
   state: 'member',
@@ -126,7 +129,7 @@ export class TestNode {
     clearTimeout(this.#timer)
     const deadline = engine.deadline()
     if (deadline === undefined || this.#lines.size === 0) return
-    const inMs = Math.max(0, deadline - performance.now())
+    const inMs = Math.min(TIMER_MS_MAX, Math.max(0, deadline - performance.now()))
     this.#timer = setTimeout(() => this.#put({ kind: 'tick' }), inMs)
     // Only a waiting call can be in a deadlock, and the test awaits its end.
     if (![...this.#lines.values()].some(({ limits }) => limits.isWaiting)) this.#timer.unref()

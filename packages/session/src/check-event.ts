@@ -250,6 +250,8 @@ const check = isUnion<SessionEvent>({
       noted: isNoted,
       reason: isReason,
       code: isCode,
+      // It stays within the node.
+      cycle: (() => false) as Check<never>,
     },
   ],
   blocking: [{ lock: isUint(), mode: isMode }, {}],

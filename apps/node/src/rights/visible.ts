@@ -9,6 +9,7 @@ export interface Viewer {
   userOf(name: string): User | undefined
 }
 
+type Completion = Extract<SessionEvent, { readonly kind: 'completion' }>
 type Report = Extract<SessionEvent, { readonly kind: 'report' }>
 
 export function visibleTo(
@@ -18,10 +19,8 @@ export function visibleTo(
   if (!events.some(isAboutOthers)) return events
   return events.map((given) => {
     const event = withinQuota(viewer.user, given)
-    if (viewer.user.isAdmin) return event
-    if (event.kind === 'report') return reportFor(viewer, event)
-    if (event.kind !== 'completion' || !isAboutOthers(event)) return event
-    return { ...event, reason: cycleFor(viewer, event.reason ?? '') }
+    if (event.kind === 'completion') return withCycleFor(viewer.user, event)
+    return event.kind === 'report' && !viewer.user.isAdmin ? reportFor(viewer, event) : event
   })
 }
 
@@ -100,19 +99,16 @@ function withProgramFor<Item extends { readonly program?: Program }>(
   return { ...item, program: seesSession(viewer, program) ? { ...own, user } : own }
 }
 
-/** Each step of a cycle has these words before its resource. Names may have them too, which can only hide more. */
-const WAIT = / waits for (?=[A-Z]{2} on ([^/]*))/g
-
 /** A deadlock may pass through any lockspace. The description ends at the first one that the user may not read. */
-function cycleFor({ user }: Viewer, cycle: string): string {
-  const hidden = [...cycle.matchAll(WAIT)].find(([, space = '']) => !user.mayRead(bytesOf(space)))
-  if (hidden === undefined) return cycle
-  return `${cycle.slice(0, hidden.index)} waits in a lockspace that user ${user.name} may not read`
-}
-
-/** Undoes the escapes of `showKey`. */
-function bytesOf(shown: string): string {
-  return shown.replace(/\\x([0-9a-f]{2})/g, (_, hex: string) =>
-    String.fromCharCode(Number.parseInt(hex, 16)),
-  )
+function withCycleFor(user: User, { cycle = [], ...event }: Completion): Completion {
+  const isHidden = (space: string | undefined): boolean =>
+    space === undefined ? !user.readsAll : !user.mayRead(space)
+  const hidden = cycle.find(({ space }) => isHidden(space))
+  if (hidden === undefined) return event
+  const before = event.reason?.slice(0, hidden.at) || 'the call'
+  const where =
+    hidden.space === undefined
+      ? 'a circle whose lockspaces a node of an earlier release does not tell'
+      : `a lockspace that user ${user.name} may not read`
+  return { ...event, reason: `${before} waits in ${where}` }
 }

@@ -5,6 +5,7 @@ import { webLocks } from '@holdfast/client/web-locks'
 import { expect, test } from 'vitest'
 import { decide } from '../../src/rights/decide.ts'
 import { User } from '../../src/rights/user.ts'
+import { visibleTo } from '../../src/rights/visible.ts'
 import { attachRaw } from '../raw-client.ts'
 import { billing, dashboard, ops, payroll, startTeams, tokenOf, user } from './teams.ts'
 
@@ -179,4 +180,29 @@ test.for([
 ])('the pattern %s matches %s', ([pattern, allowed, ...others]) => {
   const one = new User({ name: 'u', lock: [pattern] })
   expect([allowed, ...others, ''].filter((space) => one.mayLock(space))).toEqual([allowed])
+})
+
+test.for(['x waits for EX on payroll/y', 'Ä'])(
+  'the owner %s hides no part of a deadlock',
+  async (owner) => {
+    const { as } = await startTeams([billing])
+    const shared = await (await as('billing')).openLockspace('shared', {
+      attributes: { deadlockMs: 10 },
+    })
+    await Promise.all([shared.acquire('a', { owner }), shared.acquire('b', { owner: 'B' })])
+    shared.acquire('a', { owner: 'B' }).catch(String)
+    const { cycle } = await shared.acquire('b', { owner, priority: 0 }).catch((error) => error)
+    expect(cycle).toBe(
+      `owner ${owner} waits for EX on shared/b, which owner B holds in EX; owner B waits for EX on shared/a, which owner ${owner} holds in EX`,
+    )
+  },
+)
+
+test('a deadlock without its steps, from an earlier release, is told only to a user who reads all', () => {
+  const event = { kind: 'completion', outcome: 'deadlock', reason: 'secret', cycle: [{ at: 0 }] }
+  const [hidden, whole] = [billing, dashboard].map(
+    (one) => visibleTo({ user: new User(one) }, [event])[0],
+  )
+  expect(hidden.reason).toMatch(/^the call waits in a circle/)
+  expect(whole).toEqual({ kind: 'completion', outcome: 'deadlock', reason: 'secret' })
 })

@@ -153,7 +153,7 @@ export class Answer {
 }
 
 /** Bytes of field names and numbers in a message, without texts. */
-const waitBytes = 130
+const waitBytes = 140
 const placeBytes = 3
 const blockerBytes = 82
 
@@ -186,8 +186,12 @@ function nameOf(blocker: Blocker): string {
   return `${lockKey(blocker)} ${blocker.held} ${blocker.party}`
 }
 
-function sizeOf({ party, words }: Wait, places: number, fresh: readonly Blocker[]): number {
-  let bytes = waitBytes + bytesOf(party) + bytesOf(words) + placeBytes * places
+function sizeOf(
+  { party, words, space = '' }: Wait,
+  places: number,
+  fresh: readonly Blocker[],
+): number {
+  let bytes = waitBytes + bytesOf(party) + bytesOf(words) + bytesOf(space) + placeBytes * places
   for (const blocker of fresh) {
     bytes += blockerBytes + bytesOf(blocker.party) + bytesOf(blocker.words)
   }

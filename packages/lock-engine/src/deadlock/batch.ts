@@ -20,7 +20,7 @@ import {
   waitsPerMessageMax,
 } from '../protocol/deadlock-messages.ts'
 import type { LockVersion } from '../protocol/waits.ts'
-import { wordsOfCycle } from './cycle-words.ts'
+import { stepsOfCycle, wordsOfCycle } from './cycle-words.ts'
 import { type Deadlock, findCycles } from './cycles.ts'
 import type { Suspect } from './graph.ts'
 import { findOwnWaits } from './joint.ts'
@@ -186,7 +186,14 @@ export class Batch {
       const { wait, master } = cycle[0].read
       const ask = this.#world.nextAsk()
       const words = wordsOfCycle(cycle)
-      this.#ask(master, { kind: 'deadlock-victim', ask, wait: versionOf(wait), cycle: words })
+      const steps = stepsOfCycle(cycle)
+      this.#ask(master, {
+        kind: 'deadlock-victim',
+        ask,
+        wait: versionOf(wait),
+        cycle: words,
+        steps,
+      })
     }
   }
 

@@ -1,20 +1,39 @@
+import type { CycleStep } from '../model/events.ts'
 import { cycleBytesMax, stepBytesMax, stepsMax } from '../protocol/deadlock-messages.ts'
 import type { Step } from './cycles.ts'
 import { wordsOfParty } from './graph.ts'
+
+/** Stands between the lines of a cycle in its description. */
+export const cycleJoint = '; '
 
 /** Bytes that are reserved for the last line. */
 const restBytes = 40
 
 /** Describes a cycle, one step in each line. The last line counts the steps that do not fit. */
 export function wordsOfCycle(steps: readonly Step[]): readonly string[] {
+  const lines = linesThatFit(steps)
+  const rest = steps.length - lines.length
+  return rest === 0 ? lines : [...lines, `and ${rest} more waits back to the first`]
+}
+
+/** Tells where each wait begins once these lines are joined, and in which lockspace it is. */
+export function stepsOfCycle(steps: readonly Step[]): readonly CycleStep[] {
+  let start = 0
+  return linesThatFit(steps).map((line, place) => {
+    const { party, space } = (steps[place] as Step).read.wait
+    const at = start + Math.min(wordsOfParty(party).length, line.length)
+    start += line.length + cycleJoint.length
+    return space === undefined ? { at } : { at, space }
+  })
+}
+
+function linesThatFit(steps: readonly Step[]): readonly string[] {
   const lines: string[] = []
   let bytes = 0
   for (const step of steps) {
     const line = cut(wordsOfStep(step), stepBytesMax)
-    bytes += bytesOf(line) + 2
-    if (bytes > cycleBytesMax - restBytes || lines.length === stepsMax - 1) {
-      return [...lines, `and ${steps.length - lines.length} more waits back to the first`]
-    }
+    bytes += bytesOf(line) + cycleJoint.length
+    if (bytes > cycleBytesMax - restBytes || lines.length === stepsMax - 1) break
     lines.push(line)
   }
   return lines

@@ -169,7 +169,7 @@ export class DeadlockSearch {
       const changed = changedOf(this.#graph, question)
       this.#orders.send(to, { kind: 'deadlock-checked', ask, changed })
     } else {
-      const denied = this.#graph.deny(question.wait, question.cycle)
+      const denied = this.#graph.deny(question.wait, question.cycle, question.steps)
       this.#orders.send(to, { kind: 'deadlock-ended', ask, denied })
     }
   }

@@ -3,6 +3,7 @@
  * blocks it.
  */
 import type { Instant, NodeId } from '@holdfast/primitives'
+import type { CycleStep } from '../model/events.ts'
 import type { LockId } from '../model/lock-id.ts'
 import type { Blocker, LockVersion, Party, QueuedCall, Wait } from '../protocol/waits.ts'
 
@@ -69,7 +70,7 @@ export interface WaitGraph {
    * The cycle has one step in each line, and begins with this call. A line has at most 500 bytes of UTF-8, and
    * all lines, joined by `; `, at most 2,000.
    */
-  deny(lock: LockVersion, cycle: readonly string[]): boolean
+  deny(lock: LockVersion, cycle: readonly string[], steps?: readonly CycleStep[]): boolean
 }
 
 /** The only node where the party can wait; `undefined` for an owner or a joint party, which can wait at any node. */

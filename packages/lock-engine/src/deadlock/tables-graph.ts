@@ -6,15 +6,17 @@ import type { LockRegistry, SessionLocks } from '../holder/registry.ts'
 import type { MasterTable } from '../master/master-table.ts'
 import type { MasterCopy, Resource, WantingCopy } from '../master/resource.ts'
 import { wordsOfOwnLock } from '../master/self-wait.ts'
+import type { CycleStep } from '../model/events.ts'
 import { flag, has } from '../model/flags.ts'
 import { deadlockMsDefault } from '../model/limits.ts'
 import type { LockId } from '../model/lock-id.ts'
-import { showKey } from '../model/resource-key.ts'
-import { partyLengthMax, waitWordsMax } from '../protocol/deadlock-messages.ts'
+import { showKey, spaceOf } from '../model/resource-key.ts'
+import { partyLengthMax, unknownCycle, waitWordsMax } from '../protocol/deadlock-messages.ts'
 import { wordsLengthMax } from '../protocol/lock-messages.ts'
 import type { LockVersion, Party, QueuedCall, Wait } from '../protocol/waits.ts'
 import type { ClusterView, Services } from '../services/services.ts'
 import { Crowds } from './crowds.ts'
+import { cycleJoint } from './cycle-words.ts'
 import {
   isJoint,
   jointMark,
@@ -201,17 +203,22 @@ export class TablesGraph implements WaitGraph {
     const words = `${wanted.mode} on ${showKey(resource.key)}`.slice(0, waitWordsMax)
     const waitedMs = Math.max(0, Math.floor(this.#engine.now) - Math.floor(since))
     const isDue = this.#engine.now - since >= (deadlockMsOf(copy) ?? Number.POSITIVE_INFINITY)
-    return { holder, lock, version, party: partyOf(copy), priority, waitedMs, isDue, words }
+    const [party, space] = [partyOf(copy), spaceOf(resource.key)]
+    return { holder, lock, version, party, priority, waitedMs, isDue, space, words }
   }
 
   isUnchanged({ holder, lock, version }: LockVersion): boolean {
     return this.#masters.copies.get(holder, lock)?.version === version
   }
 
-  deny({ holder, lock, version }: LockVersion, cycle: readonly string[]): boolean {
+  deny(
+    { holder, lock, version }: LockVersion,
+    cycle: readonly string[],
+    steps: readonly CycleStep[] = unknownCycle,
+  ): boolean {
     const copy = this.#masters.copies.get(holder, lock)
     if (copy?.version !== version || copy.wanted === undefined || !copy.placed) return false
-    this.#masters.denyDeadlock(copy, cycle.join('; ').slice(0, wordsLengthMax))
+    this.#masters.denyDeadlock(copy, cycle.join(cycleJoint).slice(0, wordsLengthMax), steps)
     return true
   }
 }

@@ -5,6 +5,7 @@ import { flag, has, traits } from '../model/flags.ts'
 import { priorityDefault } from '../model/limits.ts'
 import { canWrite, isCompatible } from '../model/lock-mode.ts'
 import { valueMove } from '../model/value-block.ts'
+import { unknownCycle } from '../protocol/deadlock-messages.ts'
 import type { Held, MasterMessage } from '../protocol/lock-messages.ts'
 import type { Reclaimed } from '../protocol/route-messages.ts'
 import type { Services } from '../services/services.ts'
@@ -140,7 +141,7 @@ export function onQueued(engine: Services, lock: HeldLock, { order, demoted, hel
 export function onDenied(
   engine: Services,
   lock: HeldLock,
-  { why, words, demoted, held, isFull }: Denied,
+  { why, words, demoted, held, isFull, cycle = unknownCycle }: Denied,
 ): void {
   takeHeld(lock, held)
   if (demoted === true) goDown(lock)
@@ -151,7 +152,7 @@ export function onDenied(
       else endPending(engine, lock, 'denied', details)
       break
     case 'deadlock':
-      endPending(engine, lock, 'deadlock', details)
+      endPending(engine, lock, 'deadlock', cycle.length === 0 ? details : { ...details, cycle })
       break
     case 'no-orphan':
       endPending(engine, lock, 'not-found', {

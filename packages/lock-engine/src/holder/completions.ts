@@ -2,7 +2,7 @@
 
 import type { Draft } from '@holdfast/primitives'
 import { defined } from '@holdfast/primitives'
-import type { Noted } from '../model/events.ts'
+import type { CycleStep, Noted } from '../model/events.ts'
 import { flag, has } from '../model/flags.ts'
 import type { EngineEvent, Outcome, RefusalCode, ValueBlock } from '../model/messages.ts'
 import { ownRange } from '../model/range.ts'
@@ -13,6 +13,7 @@ import { noValue, type Pending } from './lock.ts'
 export interface Details {
   readonly reason?: string
   readonly code?: RefusalCode
+  readonly cycle?: readonly CycleStep[]
   readonly value?: ValueBlock
   readonly demoted?: boolean
   readonly alternate?: boolean

@@ -1,6 +1,7 @@
 /** Grants and denials, and the pass that looks for what can be granted. */
 import type { Draft } from '@holdfast/primitives'
 import { forgetsWhatItBlocks } from '../model/conversion.ts'
+import type { CycleStep } from '../model/events.ts'
 import { eraOf, hasTokenLeft, tokenOf, usesFrom } from '../model/fencing-tokens.ts'
 import { flag, has, traits } from '../model/flags.ts'
 import { priorityDefault } from '../model/limits.ts'
@@ -152,6 +153,7 @@ export function grantedMessage(copy: MasterCopy, withValue: boolean, alternate: 
 export interface Denial {
   readonly why: DenialReason
   readonly words?: string
+  readonly cycle?: readonly CycleStep[]
   readonly isFull?: boolean
 }
 

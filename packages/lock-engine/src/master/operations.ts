@@ -1,6 +1,7 @@
 /** Carries out the messages of holders on an open resource: request, convert, unlock, cancel, orphan and adopt. */
 import type { NodeId } from '@holdfast/primitives'
 import { isSilent } from '../model/conversion.ts'
+import type { CycleStep } from '../model/events.ts'
 import { flag, has } from '../model/flags.ts'
 import { canWrite, canWriteValue, type LockMode, lockModes } from '../model/lock-mode.ts'
 import { orphanNotReady } from '../model/orphan-not-ready.ts'
@@ -94,7 +95,7 @@ function whyRefused(master: MasterServices, copy: WantingCopy): Denial | undefin
   if (has(flags, flag.noDeadlockWait)) return undefined
   // This looks at some holders only. The deadlock search looks at all when the call has waited for long.
   const own = ownBlockingLock(copy, master.limits.selfWaitLookMax)
-  return own === undefined ? undefined : { why: 'deadlock', words: own }
+  return own === undefined ? undefined : { why: 'deadlock', words: own, cycle: [] }
 }
 
 /** Repeats an answer that was lost when the view changed, because the holder has asked again. */
@@ -156,7 +157,7 @@ function loseConversion(master: MasterServices, copy: MasterCopy): void {
   const { resource } = copy
   const words = wordsOfConversionDeadlock(resource, copy)
   resource.remove(copy)
-  deny(master, copy, { why: 'deadlock', words })
+  deny(master, copy, { why: 'deadlock', words, cycle: [] })
   master.observe({ kind: 'deadlock', key: resource.key, words })
 }
 
@@ -363,10 +364,15 @@ function grantInPlaceOf(
 }
 
 /** Ends a queued call that lost a deadlock. Returns true when that ends the lock. */
-export function denyDeadlock(master: MasterServices, copy: MasterCopy, words: string): boolean {
+export function denyDeadlock(
+  master: MasterServices,
+  copy: MasterCopy,
+  words: string,
+  cycle: readonly CycleStep[],
+): boolean {
   const { resource } = copy
   resource.remove(copy)
-  deny(master, copy, { why: 'deadlock', words })
+  deny(master, copy, { why: 'deadlock', words, cycle })
   master.observe({ kind: 'deadlock', key: resource.key, words })
   pass(master, resource, ['nothing'])
   return copy.granted === undefined

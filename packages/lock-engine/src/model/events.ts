@@ -57,6 +57,14 @@ export function refusalOf(
   return { kind: 'completion', lock: call.lock, outcome: 'refused', ...why }
 }
 
+/** One wait of a deadlock. A node uses it to cut the description short for a user who may not read that lockspace. */
+export interface CycleStep {
+  /** Absent when a node of an earlier release has told of the wait. */
+  readonly space?: string
+  /** How much of the description comes before this wait. The name of its party counts to that. */
+  readonly at: number
+}
+
 /** The value block of a resource. */
 export interface ValueBlock {
   readonly bytes: Uint8Array
@@ -105,6 +113,8 @@ export type EngineEvent =
       readonly noted?: Noted
       /** Why the call failed, for people. */
       readonly reason?: string
+      /** The waits that the `reason` of a deadlock describes; absent when it names only this resource. No client gets them. */
+      readonly cycle?: readonly CycleStep[]
       /** Why the call was refused, for programs. */
       readonly code?: RefusalCode
     }

@@ -8,7 +8,17 @@
  * All lists and texts have limits, so that each message fits into a frame between nodes: 64 KiB, lists of 1,024,
  * and strings of 512 bytes.
  */
-import { hasShape, isFlag, isListOf, isOpenUnion, isText, isUint } from '@holdfast/primitives'
+import {
+  type Check,
+  hasShape,
+  isFlag,
+  isListOf,
+  isOpenUnion,
+  isText,
+  isUint,
+} from '@holdfast/primitives'
+import type { CycleStep } from '../model/events.ts'
+import { nameBytesMax } from '../model/limits.ts'
 import type { LockId } from '../model/lock-id.ts'
 import type { Blocker, LockVersion, Member, Party, QueuedCall, Wait } from './waits.ts'
 
@@ -31,6 +41,9 @@ export const blockerWordsMax = 60
 export const stepBytesMax = 500
 export const cycleBytesMax = 2_000
 export const stepsMax = 32
+
+/** Stands for the steps that a node of an earlier release leaves out. */
+export const unknownCycle: readonly CycleStep[] = [{ at: 0 }]
 
 /** A queued call. `by`: the places of its blockers in the `blockers` of the message. */
 export interface ToldWait extends Wait {
@@ -91,12 +104,18 @@ export type DeadlockMessage =
       readonly ask: number
       readonly wait: LockVersion
       readonly cycle: readonly string[]
+      readonly steps?: readonly CycleStep[]
     }
   | { readonly kind: 'deadlock-ended'; readonly ask: number; readonly denied: boolean }
 
 const number = isUint()
 const party = isText(partyLengthMax)
 const parties = isListOf(party, partiesPerMessageMax)
+const space = isText(nameBytesMax)
+export const isCycleSteps: Check<readonly CycleStep[]> = isListOf(
+  hasShape<CycleStep>({ at: number }, { space }),
+  stepsMax,
+)
 const ref = { holder: number, lock: number }
 const version = { ...ref, version: number }
 const isRef = hasShape<LockId>(ref, {})
@@ -115,7 +134,7 @@ const isWait = hasShape<ToldWait>(
     words: isText(waitWordsMax),
     by: isListOf(isUint(itemsPerToldMax - 1), blockersPerWaitMax),
   },
-  {},
+  { space },
 )
 const isQueuedCall = hasShape<QueuedCall>({ lock: number, master: number }, {})
 
@@ -143,7 +162,7 @@ const isMessage = isOpenUnion<DeadlockMessage>({
   'deadlock-checked': [{ ask: number, changed: isListOf(isRef, locksPerCheckMax) }, {}],
   'deadlock-victim': [
     { ask: number, wait: isVersion, cycle: isListOf(isText(stepBytesMax), stepsMax) },
-    {},
+    { steps: isCycleSteps },
   ],
   'deadlock-ended': [{ ask: number, denied: isFlag }, {}],
 })

@@ -22,6 +22,7 @@ import {
   isWord,
   type Shape,
 } from '@holdfast/primitives'
+import type { CycleStep } from '../model/events.ts'
 import { counterMax } from '../model/fencing-tokens.ts'
 import { flagsMax } from '../model/flags.ts'
 import { type HandOverTerms, isHandOverId, isHandOverTerms } from '../model/hand-over.ts'
@@ -32,6 +33,7 @@ import type { LockRange } from '../model/messages.ts'
 import { isRange } from '../model/range.ts'
 import { isKey, type ResourceKey } from '../model/resource-key.ts'
 import type { Terms } from '../model/terms.ts'
+import { isCycleSteps } from './deadlock-messages.ts'
 
 export interface RequestFields extends Terms {
   readonly lock: number
@@ -141,6 +143,8 @@ export type MasterMessage =
       readonly demoted?: boolean
       readonly held?: Held
       readonly words?: string
+      /** With `deadlock`: empty when the words name only this resource. Absent from a node of an earlier release. */
+      readonly cycle?: readonly CycleStep[]
       /** The request was queued, so the master wants `heard`. */
       readonly wasQueued?: boolean
       /** With `busy`: the memory of the master is short. */
@@ -265,6 +269,7 @@ const isMessage = isOpenUnion<LockMessage>({
       demoted: isFlag,
       held: isHeld,
       words: isText(wordsLengthMax),
+      cycle: isCycleSteps,
       wasQueued: isFlag,
       isFull: isFlag,
     },

@@ -32,6 +32,8 @@ export interface Wait extends LockVersion {
   readonly waitedMs: Millis
   /** True when the call has waited for `deadlockMs` of its lockspace. */
   readonly isDue: boolean
+  /** The lockspace of the call. Absent from a node of an earlier release. */
+  readonly space?: string
   /** The words after "waits for": `EX on orders/a`. At most 160 characters. */
   readonly words: string
 }

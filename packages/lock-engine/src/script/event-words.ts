@@ -23,7 +23,7 @@ type EventKind = Exclude<EngineEvent['kind'], 'report' | 'inherited' | 'continue
 type Address = 'kind' | 'call' | 'lock' | 'outcome'
 type FieldsOf<Name extends EventKind> = Omit<
   Extract<EngineEvent, { kind: Name }>,
-  Address | 'noted'
+  Address | 'noted' | 'cycle'
 >
 
 /** A field of which only some sides are shown. */

@@ -1,6 +1,6 @@
 /** Which calls a node takes from a session, and when. */
 import type { EngineCall } from '@holdfast/lock-engine'
-import type { SessionCall } from '@holdfast/session'
+import type { SessionCall, SessionEvent } from '@holdfast/session'
 
 type Query = Extract<SessionCall, { readonly kind: 'query' }>
 
@@ -34,4 +34,11 @@ export function queryFault({ what, scope, filter, after, limit }: Query): string
 export function isForEngine({ what, scope, filter, after }: Query, mayAct: boolean): boolean {
   const isPlain = scope !== 'cluster' && filter === undefined && after === undefined
   return what === 'locks' && (mayAct || !isPlain)
+}
+
+/** Only the guard of a user's session needs the steps of a deadlock. A client would refuse the unknown field. */
+export function withoutCycle(event: SessionEvent): SessionEvent {
+  if (event.kind !== 'completion' || event.cycle === undefined) return event
+  const { cycle: _, ...known } = event
+  return known
 }

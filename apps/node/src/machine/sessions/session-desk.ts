@@ -10,7 +10,7 @@ import type { Program, SessionCall, SessionEvent } from '@holdfast/session'
 import { refusalOf } from '@holdfast/session'
 import { isAlone } from '../engine-view.ts'
 import type { NodeInput, SessionNumber } from '../inputs.ts'
-import { countsAfterEnd, isForEngine, isNewWork, queryFault } from './call-rules.ts'
+import { countsAfterEnd, isForEngine, isNewWork, queryFault, withoutCycle } from './call-rules.ts'
 import type { SessionDeskContext, SessionQuery } from './desk-context.ts'
 import { LeavingNotices } from './leaving-notices.ts'
 import { Lifetimes } from './lifetimes.ts'
@@ -289,8 +289,12 @@ export class SessionDesk {
   }
 
   tell(session: SessionNumber, event: SessionEvent, now: Instant): void {
-    if (!this.#sessions.has(session)) return
-    this.#context.outbox.tell(session, event)
+    const open = this.#sessions.get(session)
+    if (open === undefined) return
+    this.#context.outbox.tell(
+      session,
+      open.program.user === undefined ? withoutCycle(event) : event,
+    )
     if (event.kind === 'completion' && event.outcome === 'granted')
       this.lifetimes.onGrant(session, now)
   }

@@ -12,6 +12,20 @@ function faults(sources: Partial<Parameters<typeof readConfiguration>[0]>): read
 }
 
 describe('configuration', () => {
+  test.each([
+    ['40000 entries', `{ "peers": [${'0,'.repeat(40_000)}] }`],
+    ['32 levels', `{ "peers": ${'['.repeat(3_000)}${']'.repeat(3_000)} }`],
+  ])('refuses a file with more than %s before it is parsed', (limit, text) => {
+    const file = { name: 'n.json', text }
+    expect(faults({ file })).toEqual([expect.stringContaining(`n.json has more than ${limit}`)])
+  })
+
+  test('counts no bracket in a text or a comment', () => {
+    const many = '['.repeat(40)
+    const text = `{ "name": "n1", /* ${many} */ "dataDir": "\\"${many}" // ${many}\n}`
+    expect(faults({ file: { name: 'n.json', text } })).toEqual([])
+  })
+
   test('needs a name and has a default for everything else', () => {
     expect(readConfiguration({ ...empty, flags: { name: 'n1' } })).toEqual({
       ok: true,

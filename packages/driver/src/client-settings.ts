@@ -1,6 +1,8 @@
 /** Reads how a program or the command reaches its cluster: from the environment, or else from the file of the machine. */
+
 import { stat } from 'node:fs/promises'
 import { readPlain, readVariables } from '@holdfast/primitives'
+import { messageOf } from '@holdfast/primitives/internal'
 import { readSettings } from './settings-file.ts'
 import { readPath, readPemFile, readTextFile, readTokenFile } from './text-file.ts'
 
@@ -127,7 +129,7 @@ async function readGiven(what: string, path: string, read: typeof readTextFile):
   try {
     return await read(path)
   } catch (cause) {
-    const detail = cause instanceof Error ? cause.message : String(cause)
+    const detail = messageOf(cause)
     const named = detail.includes(path.trim()) ? what : `${what} ${path}`
     throw new TypeError(`${named} cannot be read: ${detail}`, { cause })
   }

@@ -19,8 +19,10 @@
  *
  * A third file marks that a record exists. So the loss of both files does not look like a first start.
  */
+
 import { readdir, realpath } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
+import { messageOf } from '@holdfast/primitives/internal'
 import { type Codec, createCodec } from '@holdfast/transport'
 import { type FolderLock, lockFolder } from './folder-lock.ts'
 import { openPatiently } from './open-patiently.ts'
@@ -235,7 +237,7 @@ class Store implements FileStore {
       }
       if (!this.#isMarked) await this.#mark()
     } catch (cause) {
-      const detail = cause instanceof Error ? cause.message : String(cause)
+      const detail = messageOf(cause)
       throw this.#error('write-failed', detail, { cause })
     }
   }

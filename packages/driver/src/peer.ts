@@ -1,4 +1,5 @@
 import type { Instant, NodeName } from '@holdfast/primitives'
+import { messageOf } from '@holdfast/primitives/internal'
 import { type Channel, type Packet, TransportError } from '@holdfast/transport'
 import { createPeerChannels, type PeerChannels } from './peer-channels.ts'
 import type { PeerLimits } from './peer-limits.ts'
@@ -174,7 +175,7 @@ export class Peer {
 
   #onDialFailed(address: string, error: unknown): void {
     const { clock, limits, node } = this.#options
-    const reason = error instanceof Error ? error.message : String(error)
+    const reason = messageOf(error)
     const silent =
       TransportError.is(error) && ['unreachable', 'handshake-timeout'].includes(error.code)
     if (!silent) this.#refused = { address, until: clock.now() + limits.refusedRedialMs }

@@ -1,4 +1,4 @@
-import { PlainError } from '@holdfast/primitives/internal'
+import { isError, PlainError } from '@holdfast/primitives/internal'
 
 /** Why a record cannot be used. `StoreError` explains each code. */
 export type StoreErrorCode =
@@ -36,6 +36,6 @@ export class StoreError extends PlainError {
 
   /** True for a `StoreError`, even when two copies of this package are loaded. */
   static is(value: unknown): value is StoreError {
-    return value instanceof Error && value.name === 'StoreError' && 'code' in value
+    return isError(value) && value.name === 'StoreError' && 'code' in value
   }
 }

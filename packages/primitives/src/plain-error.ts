@@ -1,3 +1,4 @@
+import { isError } from './realms.ts'
 import { visible } from './visible.ts'
 
 /** How deep `toJSON` follows fields and causes. */
@@ -25,11 +26,6 @@ export class PlainError extends Error {
 function surelyClones(cause: unknown, depth = 0): boolean {
   if (isError(cause)) return depth < DEPTH_MAX && surelyClones(cause.cause, depth + 1)
   return Object(cause) !== cause && typeof cause !== 'symbol'
-}
-
-/** Also true for an error of another realm. */
-function isError(value: unknown): value is Error {
-  return value instanceof Error || Object.prototype.toString.call(value) === '[object Error]'
 }
 
 /** The other fields of a library's error may have a password, as in the URL or the headers of a request. */

@@ -1,4 +1,5 @@
 /** Words for set-ups that cannot work or may lose a write. Each sentence says what to do. */
+import { types } from 'node:util'
 import { StoreSetupError } from '@holdfast/store'
 import { definitionOf, type Look, type Relation } from './catalog.ts'
 
@@ -119,7 +120,8 @@ const DOUBTS: readonly (readonly [RegExp, string])[] = [
 
 /** A `StoreSetupError` for an error that no waiting mends. */
 export function explain(cause: unknown): unknown {
-  if (!(cause instanceof Error) || StoreSetupError.is(cause)) return cause
+  if (!(cause instanceof Error || types.isNativeError(cause)) || StoreSetupError.is(cause))
+    return cause
   // When a name has several addresses, Node.js gives the error of each, and no message of its own.
   const errors: readonly Error[] = cause instanceof AggregateError ? cause.errors : [cause]
   const message = errors.map((error) => error.message.trim()).join(', ')

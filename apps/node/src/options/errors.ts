@@ -1,4 +1,4 @@
-import { PlainError } from '@holdfast/primitives/internal'
+import { isError, PlainError } from '@holdfast/primitives/internal'
 
 /** The reason why a node could not start or go on. */
 export type NodeErrorCode =
@@ -23,10 +23,8 @@ export class NodeError extends PlainError {
 
   /** True for a `NodeError`, even when two copies of this package are loaded. */
   static is(value: unknown): value is NodeError {
-    return value instanceof Error && value.name === 'NodeError' && 'code' in value
+    return isError(value) && value.name === 'NodeError' && 'code' in value
   }
 }
 
-export function messageOf(thrown: unknown): string {
-  return thrown instanceof Error ? thrown.message : String(thrown)
-}
+export { messageOf } from '@holdfast/primitives/internal'

@@ -7,8 +7,8 @@ export interface JsonFile {
   readonly text: string
 }
 
-/** The parser needs some hundred bytes for each entry, so a short file could fill a small heap. Its readers recurse. */
-const ENTRIES_MAX = 100_000
+/** A short file with very many entries could fill a small heap, or stall a node until it is evicted. Its readers recurse. */
+const ENTRIES_MAX = 40_000
 const DEPTH_MAX = 32
 /** A text, a comment, or a sign of structure. */
 const PART = /"(?:[^"\\\n]+|\\.)*"?|\/\/.*|\/\*[\s\S]*?(?:\*\/|$)|[[\]{},]/g

@@ -1,4 +1,4 @@
-import { PlainError, visible } from '@holdfast/primitives/internal'
+import { isError, PlainError, visible } from '@holdfast/primitives/internal'
 import {
   type EndReason,
   type LockEnd,
@@ -23,7 +23,7 @@ export function textOfResource({ space, path = [], name }: ResourceName): string
 }
 
 function hasCode(value: unknown, code: string): boolean {
-  return value instanceof Error && 'code' in value && value.code === code
+  return isError(value) && 'code' in value && value.code === code
 }
 
 function isObject(value: unknown): value is Partial<Error> {

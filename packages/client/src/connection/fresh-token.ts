@@ -1,5 +1,7 @@
 /** Asks a program's function for its token before each dial, so that the token may change while the program runs. */
+
 import type { Millis } from '@holdfast/primitives'
+import { messageOf } from '@holdfast/primitives/internal'
 import { clearTimeout, setTimeout } from '@holdfast/transport/timers'
 import { abortable } from '../base/abortable.ts'
 import { ConnectError } from '../base/errors.ts'
@@ -22,7 +24,7 @@ export async function freshToken(
     token = await abortable(Promise.race([source(), late.promise]), signal)
   } catch (cause) {
     signal?.throwIfAborted()
-    const why = cause instanceof Error ? cause.message : String(cause)
+    const why = messageOf(cause)
     throw failure(`has failed: ${why}`, true, { cause })
   } finally {
     clearTimeout(timer)

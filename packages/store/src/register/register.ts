@@ -208,5 +208,5 @@ function parse(text: string): { readonly secret?: unknown; readonly place?: unkn
 /** When a name has several addresses, Node.js gives the error of each, and no message of its own. */
 function reasonOf(error: unknown): string {
   if (error instanceof AggregateError) return error.errors.map(reasonOf).join(', ')
-  return error instanceof Error ? error.message : String(error)
+  return String((error as Partial<Error> | undefined)?.message ?? error)
 }

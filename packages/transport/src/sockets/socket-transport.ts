@@ -1,5 +1,6 @@
 import type { EventEmitter } from 'node:events'
 import { createSecureContext } from 'node:tls'
+import { messageOf } from '@holdfast/primitives/internal'
 import { createOpening, type Opening } from '../adapter/opening.ts'
 import { TransportError } from '../errors.ts'
 import { transportLimits } from '../limits.ts'
@@ -121,7 +122,7 @@ class SocketTransport implements RenewableTransport {
       protocol.dial({ ...side, target, fail: opening.fail, abandoned: abandoned.signal })
     dial().catch((cause: unknown) => {
       // Callers in JavaScript may give any value as a certificate.
-      const detail = cause instanceof Error ? cause.message : String(cause)
+      const detail = messageOf(cause)
       opening.fail(
         TransportError.is(cause)
           ? cause

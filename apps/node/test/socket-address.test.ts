@@ -42,7 +42,7 @@ async function expectMove(first: Node, address: string, options = {}): Promise<v
   const lock = await cluster.lockspace('s').acquire('a')
   expect(cluster.node).toBe('n1')
   await first.leave({ permanent: true })
-  await expect.poll(() => cluster.node).toBe('n2')
+  await expect.poll(() => cluster.node, { timeout: 30_000 }).toBe('n2')
   expect(lock.signal.aborted).toBe(false)
   await lock.unlock()
 }

@@ -53,14 +53,11 @@ export function createOtherNodes(given: string, options: FollowOptions): OtherNo
     return { ...options, token }
   }
   let hasWarned = false
-  const othersIn = given.startsWith('unix:') ? behindSocket(given, options) : undefined
+  const othersIn = given.startsWith('unix:') ? behindSocket(given, options) : behindPort(given)
   return {
     tokens,
     async learn(status, signal, onChange) {
-      const before = [...tokens.keys()]
-      const others = othersIn
-        ? await othersIn(status, before, signal)
-        : otherAddresses(given, status, before)
+      const others = await othersIn(status, [...tokens.keys()], signal)
       for (const address of tokens.keys()) if (!others.includes(address)) tokens.delete(address)
       const known = new Set(tokens.keys())
       const chosen = [...new Set([...known, ...others])].slice(0, OTHERS_MAX)
@@ -89,6 +86,10 @@ type OthersIn = (
   known: readonly string[],
   signal: AbortSignal,
 ) => Promise<readonly string[]>
+
+function behindPort(given: string): OthersIn {
+  return async (status, known) => otherAddresses(given, status, known)
+}
 
 /**
  * No member announces its socket. So the program learns the nodes that it would learn at the port of that node, if the socket

@@ -41,8 +41,9 @@ async function expectMove(first: Node, address: string, options = {}): Promise<v
   await using cluster = await connect(address, options)
   const lock = await cluster.lockspace('s').acquire('a')
   expect(cluster.node).toBe('n1')
-  await first.leave({ permanent: true })
+  const leaving = first.leave({ permanent: true })
   await expect.poll(() => cluster.node, { timeout: 30_000 }).toBe('n2')
+  await leaving
   expect(lock.signal.aborted).toBe(false)
   await lock.unlock()
 }

@@ -14,6 +14,7 @@ function faults(sources: Partial<Parameters<typeof readConfiguration>[0]>): read
 describe('configuration', () => {
   test.each([
     ['40000 entries', `{ "peers": [${'0,'.repeat(40_000)}] }`],
+    ['200 keys', `{ ${'"port": 1,'.repeat(201)} }`],
     ['32 levels', `{ "peers": ${'['.repeat(3_000)}${']'.repeat(3_000)} }`],
   ])('refuses a file with more than %s before it is parsed', (limit, text) => {
     const file = { name: 'n.json', text }

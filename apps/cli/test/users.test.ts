@@ -1,4 +1,4 @@
-import { readFile, writeFile } from 'node:fs/promises'
+import { readdir, readFile, rename, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { connect } from '@holdfast/client'
 import { createNode } from '@holdfast/node'
@@ -105,4 +105,66 @@ test('a daemon reads its access file at SIGHUP, and logs refusals', async () => 
   await writeFile(accessFile, '{ "users": [\n{ "name": 7 } ] }')
   await said(`keeps its old rights: the file ${accessFile}, line 2`)
   expect(stdout()).not.toContain(tokens.billing.trim())
+})
+
+test('commands finish a rotation, and show who lags behind', async () => {
+  const { folder, accessFile, tokens } = await teams()
+  const limits = { sessionLeaseMs: 3_600_000 }
+  await using node = await createNode({ name: 'n1', listen: { port: 0 }, accessFile, limits })
+  let token = tokens.billing
+  await using billing = await connect(node.address, { token: () => token })
+  const lock = await billing.lockspace('billing').acquire('x')
+  const onFile = (...words) => holdfast(...words, '--access-file', accessFile, '--json')
+  const next = JSON.parse((await onFile('add-token', 'billing')).stdout)
+  const [old] = JSON.parse((await onFile('users')).stdout).users[0].tokenIds
+  const wrong = await onFile('remove-token', 'billing', token.trim())
+  expect([wrong.code, wrong.stderr.includes(old), wrong.stderr.includes(token.trim())]).toEqual([
+    64,
+    true,
+    false,
+  ])
+  expect(JSON.parse((await onFile('remove-token', 'billing', old)).stdout).tokenIds).toEqual([
+    next.tokenId,
+  ])
+  const asOps = ['--address', node.address, '--token-file', join(folder, 'ops')]
+  const sessions = async () => (await holdfast('sessions', ...asOps)).stdout
+  await expect.poll(sessions).toContain(`${old} (removed)`)
+  token = next.token
+  await expect.poll(sessions).toContain(next.tokenId)
+  expect([(await sessions()).includes('removed'), lock.held]).toEqual([false, true])
+})
+
+test('a flag without a lockspace, or with what a shell makes of a star, is refused', async () => {
+  const { accessFile } = await teams()
+  const add = (...words) => holdfast('add-user', 'new', '--access-file', accessFile, ...words)
+  for (const words of [[''], [' , '], ['a', ''], ['a;b'], await readdir('.')])
+    expect([words, (await add('--lock', ...words)).code]).toEqual([words, 64])
+  await add('--read', "'a-*'", 'my app')
+  expect((await holdfast('users', '--access-file', accessFile)).stdout).toContain('a-*, "my app"')
+})
+
+test('a daemon with a small heap refuses huge access files, and its locks stay', async () => {
+  const { folder, accessFile, tokens } = await teams()
+  const place = ['--port', '0', '--data-dir', join(folder, 'data'), '--skip-rehearsal']
+  const flags = ['--name', 'n1', '--quick-start', '--access-file', accessFile, ...place]
+  const { child, said, stdout } = startCommand(['node', ...flags, '--timing', 'wan'], {
+    NODE_OPTIONS: '--max-old-space-size=256',
+  })
+  onTestFinished(() => void child.kill('SIGKILL'))
+  await said('is active')
+  const address = /listens at (\S+)/.exec(stdout())?.[1] ?? ''
+  await using billing = await connect(address, { token: tokens.billing })
+  const lock = await billing.lockspace('billing').acquire('x')
+  const keys = Array.from({ length: 30_000 }, (_, at) => `"k${at}":0`)
+  for (const [text, words] of [
+    [`{ "users": [${'{},'.repeat(5_000_000)}] }`, 'is larger than 2 MiB'],
+    [`{ "users": [${'{},'.repeat(500_000)}] }`, 'entries: shorten it'],
+    [`{ "users": [], ${keys} }`, 'the key "k0" is unknown'],
+  ]) {
+    await writeFile(`${accessFile}.next`, text)
+    await rename(`${accessFile}.next`, accessFile)
+    await said(words)
+  }
+  await lock.convert('PR')
+  expect(lock.held).toBe(true)
 })

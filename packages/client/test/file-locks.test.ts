@@ -151,7 +151,7 @@ describe('with a node whose calls the test sees', () => {
         if (seen.isAnswered) seen.rounds += 1
         seen.isAnswered = false
         const refusal = { kind: 'completion', outcome: 'refused', code: 'quota', reason: 'full' }
-        if (!seen.isFull || call.kind !== 'request') port.send(call)
+        if (call.kind !== (seen.isFull ? 'request' : seen.refuses)) port.send(call)
         else
           queueMicrotask(() => client.onEvents([{ ...refusal, call: call.call, lock: call.lock }]))
       }
@@ -173,6 +173,17 @@ describe('with a node whose calls the test sees', () => {
     seen.rounds = 0
     return { seen, file, own }
   }
+
+  test.each([
+    ['the end', { start: 15 }, [write(10, 10)]],
+    ['the middle', { start: 12, length: 2 }, [write(10, 10), read(30, 10)]],
+  ])('a refused unlock of %s leaves the bytes in `held`', async (_, range, held) => {
+    const { seen, file, own } = await watched()
+    seen.refuses = 'convert'
+    await expect(file.unlock(range)).rejects.toThrow('full')
+    expect(file.held).toMatchObject(held)
+    expect(await own.locks()).toHaveLength(held.length)
+  })
 
   test.each([
     ['a free range', 1, (file) => file.lock(write(50, 5))],

@@ -54,7 +54,7 @@ const COLUMNS: readonly Column<SessionReport>[] = [
     keepsEnd: true,
   },
   { heading: 'USER', cell: ({ program }) => visible(program.user ?? ''), turn: 7, widthMin: 10 },
-  { heading: 'TOKEN ID', cell: ({ program }) => visible(program.tokenId ?? '') },
+  { heading: 'TOKEN ID', cell: tokenOf },
   { heading: 'PID', cell: ({ program }) => String(program.pid ?? ''), turn: 6 },
   { heading: 'FROM', cell: ({ program }) => visible(program.from ?? ''), turn: 1 },
   { heading: 'OPEN', cell: ({ forMs }) => formatMillis(forMs), turn: 2 },
@@ -62,6 +62,10 @@ const COLUMNS: readonly Column<SessionReport>[] = [
   { heading: 'HOLDS', cell: ({ held }) => String(held) },
   { heading: 'WAITS', cell: ({ waiting }) => String(waiting) },
 ]
+
+function tokenOf({ program, isTokenRemoved }: SessionReport): string {
+  return [visible(program.tokenId ?? ''), isTokenRemoved ? '(removed)' : ''].join(' ').trim()
+}
 
 function programOf({ program: { name, host, pid }, held, waiting }: SessionReport): string {
   const isOwn = pid === process.pid && host === hostname() && held + waiting === 0

@@ -33,6 +33,15 @@ export function addUserCommands(program: Command): void {
       await addToken(requestOf(flags), name)
     })
 
+  withFile(program.command('remove-token'))
+    .description('take a token from a user of an access file')
+    .argument('<name>', 'the name of the user')
+    .argument('<id>', 'the id of the token, as `users` and `sessions` show it')
+    .action(async (name: string, id: string, flags: FileFlags) => {
+      const { removeToken } = await import('./users.ts')
+      await removeToken(requestOf(flags), name, id)
+    })
+
   withFile(program.command('users'))
     .description('check an access file, and show its users with the ids of their tokens')
     .action(async (flags: FileFlags) => {

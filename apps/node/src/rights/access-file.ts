@@ -1,15 +1,21 @@
 /** Reads the text of an access file. Each fault has its line. No fault shows a value, because that may be a token. */
+import { readTextFile } from '@holdfast/driver'
 import { encodingFault, nearestName, readWhole } from '@holdfast/primitives'
 import { evaluate, type MemberNode, traverse, type ValueNode } from '@humanwhocodes/momoa'
 import { z } from 'zod'
 import { NodeError } from '../options/errors.ts'
 import { type JsonFile, parseJson } from '../options/json-text.ts'
 import { optionFields } from '../options/option-schema.ts'
+import { countSlip, patternSlip, tokenSlip, type Written } from './slips.ts'
 import type { UserEntry } from './user.ts'
 
 /** A node tries each token when a client connects. */
 const TOKENS_MAX = 2_000
+/** Enough for that many users with a kilobyte each. */
+const FILE_BYTES_MAX = 2 * 1_024 * 1_024
 const FAULTS_SHOWN_MAX = 5
+/** The search for a line takes time, in which a running node sends no heartbeat. */
+const FAULTS_SOUGHT_MAX = 20
 /** A longer key may be a token. */
 const KEY_SHOWN_MAX = 15
 
@@ -67,6 +73,11 @@ interface Fault {
   readonly words: string
 }
 
+/** Rejects for a file that is too large, before anything is parsed. */
+export function readAccessText(path: string): Promise<string> {
+  return readTextFile(path, { bytesMax: FILE_BYTES_MAX })
+}
+
 /** `taken` has the node's own tokens, which no user may have. Throws `NodeError`: `bad-options`. */
 export function readUsers(file: JsonFile, taken: readonly string[] = []): readonly UserEntry[] {
   const body = parseJson(file)
@@ -74,8 +85,9 @@ export function readUsers(file: JsonFile, taken: readonly string[] = []): readon
   const { data, error } = schema.safeParse(evaluate(body), { jitless: true })
   const faults = [
     ...repeatedKeys(body),
-    ...(error?.issues ?? []).flatMap((issue) => faultsOf(issue, body)),
+    ...(error?.issues ?? []).slice(0, FAULTS_SOUGHT_MAX).flatMap((issue) => faultsOf(issue, body)),
     ...conflicts(data?.users ?? [], taken, body),
+    ...slips(data?.users ?? [], body, file.text),
   ]
   if (data !== undefined && faults.length === 0) return data.users
   const sentences = faults
@@ -115,7 +127,7 @@ function faultsOf(issue: z.core.$ZodIssue, body: ValueNode): readonly Fault[] {
   if (issue.code !== 'unrecognized_keys') return [faultAt(body, path, issue.message)]
   const inner = path.at(-1) === 'quota' ? quota : user
   const known = Object.keys((path.length === 0 ? schema : inner).shape)
-  return issue.keys.map((key) => {
+  return issue.keys.slice(0, FAULTS_SHOWN_MAX).map((key) => {
     const nearest = nearestName(key, known)
     const advice =
       nearest === undefined ? `there are ${known.join(', ')}` : `did you mean ${nearest}?`
@@ -145,6 +157,29 @@ function repeatedKeys(body: ValueNode): readonly Fault[] {
   return faults
 }
 
+function* slips(users: readonly UserEntry[], body: ValueNode, text: string): Iterable<Fault> {
+  for (const [at, entry] of users.entries()) {
+    for (const [end, slipOf] of valuesOf(entry)) {
+      const path = ['users', at, ...end]
+      const node = valueAt(body, path)
+      const words =
+        node && slipOf({ node, source: text.slice(node.loc.start.offset, node.loc.end.offset) })
+      if (words !== undefined) yield faultAt(body, path, words)
+    }
+  }
+}
+
+function* valuesOf({
+  tokens,
+  lock = [],
+  read = [],
+}: UserEntry): Iterable<[Path, (value: Written) => string | undefined]> {
+  for (const place of tokens.keys()) yield [['tokens', place], tokenSlip]
+  for (const place of lock.keys()) yield [['lock', place], patternSlip]
+  for (const place of read.keys()) yield [['read', place], patternSlip]
+  for (const key of ['sessions', 'locks']) yield [['quota', key], countSlip]
+}
+
 function* conflicts(
   users: readonly UserEntry[],
   taken: readonly string[],
@@ -160,8 +195,10 @@ function* conflicts(
       if (owners.has(token))
         yield fault(`is a token of ${owners.get(token)} already: make a new one`)
       owners.set(token, `users[${at}]`)
-      if (owners.size > taken.length + TOKENS_MAX)
+      if (owners.size > taken.length + TOKENS_MAX) {
         yield fault(`is one more than ${TOKENS_MAX} tokens`)
+        return
+      }
     }
   }
 }

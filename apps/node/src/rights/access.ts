@@ -1,12 +1,12 @@
 /** The rights of a node with an access file: reads that file again and again, and applies each good version to all sessions. */
 import { stat } from 'node:fs/promises'
-import { readPath, readTextFile } from '@holdfast/driver'
+import { readPath } from '@holdfast/driver'
 import type { Millis } from '@holdfast/primitives'
 import { clearTimeout, setTimeout } from '@holdfast/transport/timers'
 import type { GatewayOptions } from '../gateway/gateway.ts'
 import { messageOf, NodeError } from '../options/errors.ts'
 import type { NodeOptions } from '../options/options.ts'
-import { readUsers } from './access-file.ts'
+import { readAccessText, readUsers } from './access-file.ts'
 import { type Guard, GuardedDesk, type GuardedNode } from './guarded-desk.ts'
 import { Users } from './users.ts'
 
@@ -88,7 +88,7 @@ export class Access {
   }
 
   async #read(): Promise<string | NodeError> {
-    const text = await readTextFile(this.#path).catch((cause: unknown) => {
+    const text = await readAccessText(this.#path).catch((cause: unknown) => {
       const detail = `the access file cannot be read: ${messageOf(cause)}`
       return new NodeError(detail, { code: 'bad-options', cause })
     })

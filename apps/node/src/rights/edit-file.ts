@@ -1,11 +1,10 @@
-/** Adds users and tokens to an access file for the command. Comments and layout stay, and the file becomes UTF-8. */
+/** Changes the users and tokens of an access file for the command. Comments and layout stay, and the file becomes UTF-8. */
 import { open, realpath, rename, rm, stat } from 'node:fs/promises'
-import { readTextFile } from '@holdfast/driver'
 import type { ValueNode } from '@humanwhocodes/momoa'
 import { randomToken } from '../host/client-token.ts'
 import { messageOf, NodeError } from '../options/errors.ts'
 import { type JsonFile, parseJson } from '../options/json-text.ts'
-import { readUsers, userFault, valueAt } from './access-file.ts'
+import { readAccessText, readUsers, userFault, valueAt } from './access-file.ts'
 import type { UserEntry } from './user.ts'
 import { tokenIdOf } from './users.ts'
 
@@ -28,6 +27,8 @@ export interface AccessFile {
   addUser(user: Omit<UserEntry, 'tokens'>): Promise<NewToken>
   /** The other tokens of the user stay. */
   addToken(name: string): Promise<NewToken>
+  /** Removes the token with this id. Resolves with the ids of the user's other tokens. */
+  removeToken(name: string, tokenId: string): Promise<readonly string[]>
 }
 
 const EMPTY = '{\n  "users": [\n  ]\n}\n'
@@ -36,7 +37,7 @@ const EMPTY = '{\n  "users": [\n  ]\n}\n'
 export function accessFileAt(path: string): AccessFile {
   return {
     async users() {
-      const text = await readTextFile(path).catch(asNodeError)
+      const text = await readAccessText(path).catch(asNodeError)
       const listed = ({ tokens, ...user }: UserEntry): ListedUser => ({
         ...user,
         tokenIds: tokens.map(tokenIdOf),
@@ -57,17 +58,57 @@ export function accessFileAt(path: string): AccessFile {
       }),
     addToken: (name) =>
       withNewToken(path, (file, token) => {
-        const at = readUsers(file).findIndex((user) => user.name === name)
-        if (at === -1) throw new NodeError(`${path} has no user ${name}`, { code: 'bad-options' })
-        return appended(file, ['users', at, 'tokens'], ` "${token}"`)
+        return appended(file, ['users', userIn(file, name).at, 'tokens'], ` "${token}"`)
       }),
+    async removeToken(name, tokenId) {
+      const text = await rewrite(path, (file) => {
+        const { at, tokenIds } = userIn(file, name)
+        const place = tokenIds.indexOf(tokenId)
+        if (place !== -1) return without(file, ['users', at, 'tokens'], place)
+        // The error does not repeat the id, because somebody may have typed the token itself.
+        const known = tokenIds.length === 0 ? 'it has none' : `give one of ${tokenIds.join(', ')}`
+        throw new NodeError(`${name} has no token with that id: ${known}`, { code: 'bad-options' })
+      })
+      return userIn({ name: path, text }, name).tokenIds
+    },
   }
+}
+
+function userIn(
+  file: JsonFile,
+  name: string,
+): { readonly at: number; readonly tokenIds: readonly string[] } {
+  const users = readUsers(file)
+  const at = users.findIndex((user) => user.name === name)
+  if (at === -1) throw new NodeError(`${file.name} has no user ${name}`, { code: 'bad-options' })
+  return { at, tokenIds: users[at]?.tokens.map(tokenIdOf) ?? [] }
+}
+
+function listAt(
+  file: JsonFile,
+  path: readonly PropertyKey[],
+): Extract<ValueNode, { type: 'Array' }> {
+  return valueAt(parseJson(file) as ValueNode, path) as Extract<ValueNode, { type: 'Array' }>
+}
+
+/** The comma between two items, after any comments. */
+const COMMA = /^((?:\s|\/\/.*\n|\/\*(?:[^*]|\*(?!\/))*\*\/)*), */
+
+/** The text without one item of a list, and without one comma beside it. So plain JSON stays plain JSON. */
+function without(file: JsonFile, path: readonly PropertyKey[], place: number): string {
+  const { text } = file
+  const { elements } = listAt(file, path)
+  const { start, end } = (elements[place] as (typeof elements)[number]).value.loc
+  const behind = text.slice(end.offset)
+  if (COMMA.test(behind)) return text.slice(0, start.offset) + behind.replace(COMMA, '$1')
+  const from = elements[place - 1]?.value.loc.end.offset ?? start.offset
+  return text.slice(0, from) + text.slice(from, start.offset).replace(COMMA, '$1') + behind
 }
 
 /** The text with one more item in the list at that path. The item comes after a comment on the last one. */
 function appended(file: JsonFile, path: readonly PropertyKey[], item: string): string {
   const { text } = file
-  const list = valueAt(parseJson(file) as ValueNode, path) as Extract<ValueNode, { type: 'Array' }>
+  const list = listAt(file, path)
   const last = list.elements.at(-1)?.value.loc.end.offset
   if (last === undefined) return inserted(text, list.loc.start.offset + 1, item)
   const comment = item.startsWith('\n') ? /^ *(,?) *\/\/.*/.exec(text.slice(last)) : null
@@ -84,13 +125,20 @@ type Change = (file: JsonFile, token: string) => string
 
 async function withNewToken(path: string, change: Change): Promise<NewToken> {
   const token = randomToken()
+  await rewrite(path, (file) => change(file, token))
+  return { token, tokenId: tokenIdOf(token) }
+}
+
+/** Resolves with the new text, which a node can read. */
+async function rewrite(path: string, change: (file: JsonFile) => string): Promise<string> {
   const real = await realpath(path).catch(() => path)
+  let changed = ''
   await replace(real, (text) => {
-    const changed = change({ name: path, text }, token)
+    changed = change({ name: path, text })
     readUsers({ name: path, text: changed })
     return changed
   }).catch(asNodeError)
-  return { token, tokenId: tokenIdOf(token) }
+  return changed
 }
 
 /** Writes a draft and renames it, so that a node never reads half a file. The draft also keeps a second command out. */
@@ -101,7 +149,7 @@ async function replace(path: string, change: (text: string) => string): Promise<
     const old = await stat(path).catch((error: NodeJS.ErrnoException) => {
       if (error.code !== 'ENOENT') throw error
     })
-    const text = old === undefined ? '' : await readTextFile(path)
+    const text = old === undefined ? '' : await readAccessText(path)
     await draft.writeFile(change(text.trim() === '' ? EMPTY : text))
     if (old !== undefined) {
       await draft.chown(old.uid, old.gid)

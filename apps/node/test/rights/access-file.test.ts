@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { readUsers } from '../../src/rights/access-file.ts'
 import { accessFileAt } from '../../src/rights/edit-file.ts'
+import { tokenIdOf } from '../../src/rights/users.ts'
 import { folderOfTest } from '../folder.ts'
 
 const secret = 'a-secret-of-many-letters'
@@ -29,6 +30,28 @@ test.for([
   ],
   ['{ "name": "b", "tokens": [], "quota": { "lock": 1 } }', 'did you mean locks?'],
   ['{ "name": "b", "tokens": [], "quota": { "locks": 1.5 } }', 'must be a whole number'],
+  ['{ "name": "b", "tokens": [], "quota": { "locks": 10.000 } }', 'may mean 10 or 10000'],
+  ...['billing, billing-*', 'a,b', 'a;b', 'a|b', "'a'", 'a\\nb', 'a\u200b', `$\{TEAM}-*`].map(
+    (text) => [
+      `{ "name": "b", "tokens": [], "read": ["x", "${text}"] }`,
+      'line 3: users[1].read[1] ',
+    ],
+  ),
+  ...[
+    `$\{HOLDFAST_OPS_TOKEN}`,
+    `$\{OPS_TOKEN:-none}x`,
+    '$HOLDFAST_OPS_TOKEN',
+    '$(cat</etc/token)',
+    '{{.Values.opsToken}}',
+    '%HOLDFAST_OPS_TOKEN%',
+    '<your-token-goes-here>',
+    '__HOLDFAST_TOKEN__',
+    'op://vault/holdfast/ops',
+    'CHANGE_ME_BEFORE_USE',
+  ].map((token) => [
+    `{ "name": "b", "tokens": ["${token}"] }`,
+    'line 3: users[1].tokens[0] looks like a template',
+  ]),
   ['{ "name": "b", "tokens": [], "__proto__": { "admin": true } }', 'line 3: '],
 ])('%s is refused with its line, and without a token', ([second, words]) => {
   const read = () => readUsers({ name: 'f', text: fileWith(second) })
@@ -70,4 +93,32 @@ test('a new file is for its owner only, and a refused change leaves nothing', as
   await expect(accessFileAt(path).addToken('b')).rejects.toThrow('has no user b')
   expect([await readdir(folder), await readFile(path, 'utf8')]).toEqual([['access.json'], before])
   if (process.platform !== 'win32') expect((await stat(path)).mode & 0o777).toBe(0o600)
+})
+
+test('odd values that mean what they say still open', () => {
+  const entry = `"lock": ["a\\u002cb", "my app", "$sys"], "quota": { "locks": 1e4, "sessions": 10.0 }`
+  const text = fileWith(`{ "name": "b", "tokens": ["$2b$10$N9qo8u{LO}ickgx2%"], ${entry} }`)
+  expect(readUsers({ name: 'f', text })[1]).toMatchObject({
+    lock: ['a,b', 'my app', '$sys'],
+    quota: { locks: 10_000, sessions: 10 },
+  })
+})
+
+test.for([
+  ['A, B', '[B]', '[A]'],
+  ['A, B,', '[B,]', '[A, ]'],
+  ['A /* a, */, B', '[ /* a, */B]', '[A /* a, */]'],
+  ['A, // a,\nB // b,\n', '[// a,\nB // b,\n]', '[A// a,\n // b,\n]'],
+])('a token leaves the list %j, and the comments stay', async ([list, ...rests]) => {
+  const path = join(await folderOfTest(), 'access.json')
+  const tokens = { A: `${secret}-1`, B: `${secret}-2` }
+  const textWith = (items) =>
+    `{ "users": [{ "name": "a", "tokens": ${items.replace(/[AB]/g, (one) => `"${tokens[one]}"`)} }] }`
+  const ids = Object.values(tokens).map(tokenIdOf)
+  for (const [at, id] of ids.entries()) {
+    await writeFile(path, textWith(`[${list}]`))
+    expect(await accessFileAt(path).removeToken('a', id)).toEqual([ids[1 - at]])
+    expect(await readFile(path, 'utf8')).toBe(textWith(rests[at]))
+    expect(await accessFileAt(path).removeToken('a', ids[1 - at])).toEqual([])
+  }
 })

@@ -71,7 +71,7 @@ test('`sessions` of each node marks a token that is removed, until it is back', 
   await expect.poll(shown).toEqual([tokenIdOf(tokenOf('billing')), undefined])
 })
 
-test.for([0])(
+test.for([0, 60_000])(
   '`sessions` shows the new token of a program that runs on (%i)',
   async (mayBlockMs) => {
     const { as, change } = await startTeams([billing, ops])

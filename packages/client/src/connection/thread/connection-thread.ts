@@ -27,6 +27,7 @@ import type { CountingClock } from '../../base/deprecated.ts'
 import { ConnectError } from '../../base/errors.ts'
 import { createPortOpener, type DialOptions, dialOnce } from '../dial.ts'
 import type { DialNext } from '../driver.ts'
+import { withTokenNews } from '../token-news.ts'
 import { LastingDriver, type LastingReceiver } from './lasting-driver.ts'
 import type { DialOrder, DialResult, FromThread, ToThread } from './thread-messages.ts'
 
@@ -91,7 +92,11 @@ async function connect(order: DialOrder): Promise<void> {
     const openPort = createPortOpener(given, defined<DialOptions>({ ...dialing, token }))
     const others = new Map(dialing.tokens)
     const dial: DialNext = (signal, onFailed) => openPort(signal, others, onFailed, true)
-    serve(new LastingDriver({ port: first, dial, clock: createClock() }, limits), others, order)
+    serve(
+      new LastingDriver({ port: withTokenNews(first, token), dial, clock: createClock() }, limits),
+      others,
+      order,
+    )
   } catch (error) {
     if (ConnectError.is(error)) tell({ kind: 'not-dialed', attempts: error.attempts })
     else tell({ kind: 'failed', error })

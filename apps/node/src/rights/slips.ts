@@ -1,0 +1,42 @@
+/** Finds values of an access file that are valid, and yet not what their writer meant. */
+import type { ValueNode } from '@humanwhocodes/momoa'
+
+/** A placeholder of a shell, a CI or a tool for deployments. */
+const PLACEHOLDER =
+  /\$[{(][A-Za-z_][^{}()]*[})]|\{\{.*\}\}|^\$[A-Z_][A-Z\d_]*$|^%\w+%$|^<[\w%=.: -]+>$|^[#%]?\{[\w.]+\}#?$/
+/** Further marks of a secret that is somewhere else. A random token has none of them. */
+const REFERENCE =
+  /^(__|@)[A-Z][A-Z\d_]*\1$|^\$[a-z]+(_[a-z]+)+$|^(\$?env|file|vault):|^[a-z+]+:\/\/|^ENC\[|^\/(run|etc|var)\/|^(change|replace)[_-]?(me|with|this)/i
+const QUOTED = /^(["'“‘]).*["'”’]$/s
+const UNSEEN = /[\p{Cc}\u200b\u2060\ufeff]/u
+const UNFILLED = 'looks like a template that nobody has filled in'
+
+/** A value, and its text in the file. */
+export interface Written {
+  readonly node: ValueNode
+  readonly source: string
+}
+
+export function tokenSlip({ node }: Written): string | undefined {
+  const token = node.type === 'String' ? node.value : ''
+  if (QUOTED.test(token)) return 'has quotes within its quotes: remove them'
+  const isUnfilled = PLACEHOLDER.test(token) || REFERENCE.test(token)
+  return isUnfilled ? `${UNFILLED}: write the secret itself, or make one with add-token` : undefined
+}
+
+export function patternSlip({ node, source }: Written): string | undefined {
+  const pattern = node.type === 'String' ? node.value : ''
+  const [sign] = /[,;|]/.exec(source) ?? []
+  if (sign !== undefined) {
+    const code = `\\u00${sign.charCodeAt(0).toString(16)}`
+    return `has "${sign}": give each lockspace its own quotes, as in ["a", "b"], or write ${code} for that sign in a name`
+  }
+  if (QUOTED.test(pattern)) return 'has quotes within its quotes: remove them'
+  if (UNSEEN.test(pattern)) return 'has a line break or an invisible character: remove it'
+  return PLACEHOLDER.test(pattern) ? `${UNFILLED}: write the lockspace itself` : undefined
+}
+
+export function countSlip({ node, source }: Written): string | undefined {
+  if (node.type !== 'Number' || !/\.\d{3}$/.test(source)) return undefined
+  return `may mean ${node.value} or ${source.replace('.', '')}: write it without a point`
+}

@@ -250,7 +250,7 @@ const check = isUnion<SessionEvent>({
       noted: isNoted,
       reason: isReason,
       code: isCode,
-      // It stays within the node.
+      // The steps of a deadlock stay within the node.
       cycle: (() => false) as Check<never>,
     },
   ],

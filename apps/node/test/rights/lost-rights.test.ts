@@ -2,7 +2,7 @@
 import { fileLocks } from '@holdfast/client/files'
 import { webLocks } from '@holdfast/client/web-locks'
 import { expect, test } from 'vitest'
-import { connectRaw } from '../raw-client.ts'
+import { attachRaw, connectRaw } from '../raw-client.ts'
 import { dashboard, ops, startTeams, startThree, tokenOf, user } from './teams.ts'
 
 const before = user('team', { lock: ['own', 'lost', 'files', 'web-locks'] })
@@ -155,4 +155,26 @@ test('a user who may only read can query web locks, also after a forbidden reque
     await expect(reader.request('x', () => undefined)).rejects.toMatchObject(forbidden)
     expect((await reader.query()).held).toMatchObject([{ name: 'job' }])
   })
+})
+
+test('a lock that stays behind in a move is free only when its client has given it up', async () => {
+  const { node, as, change } = await startTeams([before, ops])
+  const [secret, resource] = ['0123456789abcdef', { space: 'lost', name: 'x' }]
+  const lock = { lock: 1, resource, mode: 'EX', notify: false }
+  const first = await connectRaw(node.address, tokenOf('team'))
+  first.say({ kind: 'ticket', call: 0, outliveMs: 0, ticket: `v2-lasting-${secret}` })
+  first.say({ kind: 'request', call: 1, noQueue: false, useValue: false, ...lock })
+  await first.until('completion')
+  await change([after, ops])
+  const next = await attachRaw(node.address, tokenOf('team'), secret, 1)
+  next.say(
+    { kind: 'reclaim', call: 2, entries: [lock], places: [] },
+    { kind: 'reclaims-end', call: 3 },
+  )
+  expect(await next.until('revoking')).toMatchObject({ locks: [1] })
+  await next.until('resumed')
+  const space = (await as('ops')).lockspace('lost')
+  expect(await space.tryAcquire('x')).toBeUndefined()
+  next.say({ kind: 'give-up', call: 4, locks: [1] })
+  expect((await space.acquire('x')).held).toBe(true)
 })

@@ -6,7 +6,6 @@ import type { Instant } from '@holdfast/primitives'
 import { withoutNoted } from '../ledger/call-ends.ts'
 import type { Asked } from '../machine/session-words.ts'
 import type { SessionCall, SessionEvent } from '../messages.ts'
-import type { Line } from './line.ts'
 import { Mover } from './mover.ts'
 import {
   type LastingInput,
@@ -27,8 +26,6 @@ class Lasting implements LastingSession {
   readonly #outputs: LastingOutput[] = []
   /** A replay has to name each lock that its `confirm` has counted, so these wait for the end of the move. */
   readonly #givenUp: Extract<SessionCall, { readonly kind: 'give-up' }>[] = []
-  /** The connection whose node has taken locks during the move. That move ends only after their `give-up`. */
-  #waitsForGiveUp: Line | undefined
   #isOver = false
 
   constructor({ secret, lasts = true, ...options }: LastingOptions) {
@@ -60,7 +57,7 @@ class Lasting implements LastingSession {
   #onCall(call: SessionCall, now: Instant): void {
     this.#mover.begin(call.kind === 'introduce' ? call : undefined)
     if (call.kind === 'close') this.#end(undefined)
-    else if (call.kind === 'give-up') this.#giveUp(call)
+    else if (call.kind === 'give-up') this.#givenUp.push(call)
     else if (call.kind === 'ping') {
       this.#mover.ping(call.call, now)
       this.#mover.take({ kind: 'tick' }, now)
@@ -72,16 +69,9 @@ class Lasting implements LastingSession {
     } else if (call.kind !== 'introduce') this.#mover.call({ kind: 'call', call } as Asked, now)
   }
 
-  #giveUp(call: Extract<SessionCall, { readonly kind: 'give-up' }>): void {
-    const { line, isServing } = this.#mover
-    this.#givenUp.push(call)
-    if (!isServing && line === this.#waitsForGiveUp) line.send(call)
-  }
-
   /** The promise travels as news, so that a pong of an earlier route cannot undo R2 in a program that has blocked. */
   #hear(event: SessionEvent, now: Instant): void {
     this.#mover.ledger.onEvent(event, now)
-    if (event.kind === 'revoking' && !this.#mover.isServing) this.#waitsForGiveUp = this.#mover.line
     if (event.kind === 'completion') this.#put({ kind: 'event', event: withoutNoted(event) })
     else if (event.kind !== 'pong') this.#put({ kind: 'event', event })
     else if (event.call !== OWN_CALL)

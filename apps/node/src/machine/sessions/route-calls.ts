@@ -190,7 +190,9 @@ export class RouteCalls {
     else if (!isOpen) return
     else if (output.step === 'failed') end(output.session, 'refused', output.reason, now)
     else if (route?.phase === 'reclaiming') {
+      // A client may send its `give-up` only after `resumed`. For the other members the route is unfinished until then.
       route.isReclaimed = true
+      if (route.withheld !== undefined) this.#desk.tell(route.session, { kind: 'resumed' })
       this.#serveIfDone(route)
     }
   }
@@ -198,13 +200,14 @@ export class RouteCalls {
   #serve(route: Route): void {
     this.#desk.routes.onServing(route)
     this.#desk.onServing(route)
-    this.#desk.tell(route.session, { kind: 'resumed' })
+    if (route.withheld === undefined) this.#desk.tell(route.session, { kind: 'resumed' })
   }
 
   /** True when the engine may get a call of this session. During the replay these are the repeated calls. */
   takesCalls(session: SessionNumber, now: Instant): boolean {
     const route = this.#desk.routes.table.get(session)
     if (route?.phase === 'replaying') route.activeAt = now
+    if (route?.phase === 'reclaiming') return route.isReclaimed === true
     return route === undefined || route.phase === 'serving' || route.phase === 'replaying'
   }
 

@@ -45,4 +45,5 @@ pmOnFail: ignore
 # Takes out of a package what only the repository needs.
 pnpmfile: tooling/publish/pnpmfile.mjs
 allowBuilds:
+  esbuild: false
   protobufjs: false

@@ -3,7 +3,7 @@
 //     node file-cache.ts notes      (a shared folder; a line that you type is added, an empty one shows all)
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { createInterface } from 'node:readline'
-import { connect, counter, type Lock } from '@holdfast/client'
+import { connect, counter, type Lock } from 'holdfast'
 
 const { HOLDFAST_ADDRESS = 'localhost' } = process.env
 const [folder = 'notes'] = process.argv.slice(2)

@@ -4,7 +4,7 @@
 //     curl -X POST localhost:8080/cart-7/lamp
 import { createServer } from 'node:http'
 import { setTimeout as delay } from 'node:timers/promises'
-import { connect, LockTimeoutError } from '@holdfast/client'
+import { connect, LockTimeoutError } from 'holdfast'
 import { Store } from './store.ts'
 
 const { HOLDFAST_ADDRESS = 'localhost', WORK_MS = '100' } = process.env

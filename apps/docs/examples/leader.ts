@@ -2,8 +2,8 @@
 //
 //     node leader.ts shop.db
 import { setTimeout as delay } from 'node:timers/promises'
-import { connect, LockLostError } from '@holdfast/client'
-import { leaderElection, type Term } from '@holdfast/client/recipes'
+import { connect, LockLostError } from 'holdfast'
+import { leaderElection, type Term } from 'holdfast/recipes'
 import { Store } from './store.ts'
 
 const { HOLDFAST_ADDRESS = 'localhost', WORK_MS = '1000' } = process.env

@@ -3,7 +3,7 @@
 //     node migrate.ts shop.db && node http-service.ts shop.db
 import { DatabaseSync } from 'node:sqlite'
 import { setTimeout as delay } from 'node:timers/promises'
-import { connect, type Lock } from '@holdfast/client'
+import { connect, type Lock } from 'holdfast'
 
 const migrations = [
   'create table customer (name text)',

@@ -3,8 +3,8 @@
 //     node nightly-job.ts cache 60      (a shared folder; by how many seconds the clocks may differ)
 import { readdirSync, rmSync, statSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
-import { connect, type Lock } from '@holdfast/client'
-import { runOnce } from '@holdfast/client/recipes'
+import { connect, type Lock } from 'holdfast'
+import { runOnce } from 'holdfast/recipes'
 
 const { HOLDFAST_ADDRESS = 'localhost', WORK_MS = '0' } = process.env
 const [folder = 'cache', seconds = '60'] = process.argv.slice(2)

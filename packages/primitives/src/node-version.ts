@@ -1,4 +1,4 @@
-/** The oldest release of Node.js that Holdfast runs on; `engines` in each package and `index.cts` of the client name it too. */
+/** The oldest release of Node.js that Holdfast runs on; `engines` in each package names it too. */
 const OLDEST = { major: 22, minor: 12 }
 
 /**

@@ -2,7 +2,7 @@ import * as ws from 'ws'
 
 /**
  * The library `ws`. Bun puts its own in the place of that name. That one has no limits and hides the socket, so under
- * Bun the library is loaded by its path.
+ * Bun the library is loaded by its path. In the published package, a copy of the library takes the place of this file.
  */
 export function wsLibrary(): Pick<typeof ws, 'WebSocket' | 'WebSocketServer'> {
   if (process.versions['bun'] === undefined) return ws

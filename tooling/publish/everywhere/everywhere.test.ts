@@ -44,24 +44,13 @@ test('Jest requires the packages on a Node.js that allows it', async () => {
 })
 
 test.each([
-  ['require.cjs', 'cjs', ''],
-  [
-    'import.mjs',
-    'esm',
-    "import { createRequire } from 'node:module'; const require = createRequire(import.meta.url)",
-  ],
-])('esbuild bundles %s', async (file, format, banner) => {
+  ['require.cjs', 'cjs'],
+  ['import.mjs', 'esm'],
+])('esbuild bundles %s', async (file, format) => {
   const bundle = `bundled-${file}`
   const options = ['--bundle', '--platform=node', `--format=${format}`, `--outfile=${bundle}`]
-  await consumer.run('node_modules/.bin/esbuild', [file, ...options, `--banner:js=${banner}`])
+  await consumer.run('node_modules/.bin/esbuild', [file, ...options])
   expect(await consumer.run(process.execPath, [bundle])).toBe('done\n')
-})
-
-test('a program in a bundle that may block is told to leave the client out of it', async () => {
-  const options = ['--bundle', '--platform=node', '--format=cjs', '--outfile=bundled-block.cjs']
-  await consumer.run('node_modules/.bin/esbuild', ['may-block.mjs', ...options])
-  const said = await consumer.run(process.execPath, ['bundled-block.cjs'])
-  expect(said).toContain('tell your bundler that @holdfast/client is external')
 })
 
 const command = 'node_modules/@holdfast/cli/dist/main.js'

@@ -37,10 +37,11 @@ export async function buildRootPackage() {
   await installPackages(await packPackages(CHECKOUT, TARBALLS))
   await admitNode20()
   for (const [name, entry] of Object.entries(ENTRIES)) {
-    await write(`${name}.js`, `export * from '${entry}'`)
+    // A bundler would drop the functions for Node.js 20 where no entry asks for them.
+    await write(`${name}.js`, `import './node-version.cjs'\nexport * from '${entry}'`)
     await write(`${name}.d.ts`, `export * from '${entry}'`)
     const check = "require('./node-version.cjs').checkNodeVersion(process.versions.node)"
-    await write(`${name}.cjs`, `${check}\nmodule.exports = require('./${name}.js')`)
+    await write(`${name}.cjs`, `${check}\nmodule.exports = require('${entry}')`)
   }
   const command = "import './node_modules/@holdfast/cli/dist/main.js'"
   await writeFile(join(CONTENT, 'main.js'), `#!/usr/bin/env node\n${command}\n`, { mode: 0o755 })
@@ -80,6 +81,11 @@ async function admitNode20() {
   // The read fails when the module has moved.
   await readFile(join(CONTENT, replaced))
   await write(replaced, "export { checkNodeVersion } from '../../../../node-version.cjs'")
+  // esbuild is there only after the install of the workspace.
+  const { writeCommonJs, writeThreadCode } = await import('./bundles.mjs')
+  const folderOf = (name) => join(CONTENT, 'node_modules/@holdfast', name)
+  await writeThreadCode(folderOf('client'), [join(CONTENT, 'node-version.cjs')])
+  for (const name of ['primitives', 'client']) await writeCommonJs(folderOf(name))
 }
 
 /** Thousands of files that nobody loads would slow each install. @type {() => Promise<void>} */

@@ -2,12 +2,14 @@
 
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
+import { fileURLToPath } from 'node:url'
 import { MessageChannel, type MessagePort, Worker } from 'node:worker_threads'
 import { defined } from '@holdfast/primitives'
 import { ConnectError } from '../../base/errors.ts'
 import { eitherSignal } from '../../base/on-abort.ts'
 import { type Dial, type Dialing, OUTLIVE_MS } from '../dial.ts'
 import type { TokenSource } from '../fresh-token.ts'
+import { THREAD_CODE } from './thread-code.ts'
 import { threadFlags } from './thread-flags.ts'
 import type { DialOrder, DialResult, ThreadLimits } from './thread-messages.ts'
 import { ThreadedPort } from './threaded-port.ts'
@@ -17,14 +19,7 @@ let thread: MessagePort | undefined
 
 /** Returns the port for the thread's orders. Bun and Deno may lose a message to the `Worker` itself while that loads. */
 function startThread(): MessagePort {
-  const file = threadFile(import.meta)
-  if (file === undefined || !existsSync(file)) {
-    throw new Error(
-      'with `mayBlockMs`, the client starts a thread from a file of its package, and that file is not here: tell your bundler that @holdfast/client is external',
-    )
-  }
-  // A thread inherits the flags of `node`, and with `--input-type` it cannot start from a file.
-  const start = `import(${JSON.stringify(file.href)})`
+  const start = threadScript(import.meta)
   const { port1: orders, port2: theirs } = new MessageChannel()
   const started = new Worker(start, {
     eval: true,
@@ -42,11 +37,18 @@ function startThread(): MessagePort {
   return orders
 }
 
-/** `url` is absent in a CommonJS bundle. */
-function threadFile({ url }: { readonly url?: string }): URL | undefined {
+/** A bundler leaves the thread's file behind, and in a CommonJS bundle `url` is absent. */
+function threadScript({ url = '' }: { readonly url?: string }): string {
   // The tests run the sources.
-  const end = url?.endsWith('.ts') === true ? 'ts' : 'js'
-  return url === undefined ? undefined : new URL(`./connection-thread.${end}`, url)
+  const file = url.replace(/dial-in-thread(\.[jt]s)(\?.*)?$/, 'connection-thread$1')
+  // A thread inherits the flags of `node`, and with `--input-type` it cannot start from a file.
+  if (file !== url && file.startsWith('file:') && existsSync(fileURLToPath(file))) {
+    return `import(${JSON.stringify(file)})`
+  }
+  if (THREAD_CODE !== undefined) return THREAD_CODE
+  throw new Error(
+    'with `mayBlockMs`, the client starts a thread from a file of its package, and that file is not here: tell your bundler that @holdfast/client is external',
+  )
 }
 
 /** Dials as `dialOnce` does. */

@@ -1,0 +1,142 @@
+/** Bundlers and test runners as they come, without a line of configuration, after each kind of install. */
+import { type ChildProcess, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { copyFile, mkdir, rename, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { createInterface } from 'node:readline'
+import getPort from 'get-port'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import {
+  addProgramsOfRoot,
+  type Consumer,
+  createConsumer,
+  createEmptyFolder,
+  nodeOf,
+  whyNoOtherNodes,
+} from '../consumer.ts'
+
+const TOOLS = {
+  esbuild: '0.28',
+  jest: '30',
+  'jest-environment-jsdom': '30',
+  jsdom: '31',
+  next: '16',
+  react: '19',
+  'react-dom': '19',
+  vitest: '5',
+}
+const ROUTE = `import { takeEachWay } from '../../each-way.mjs'
+export const POST = async () => new Response(await takeEachWay(process.env.ADDRESS))`
+const MAIN = `import { takeEachWay } from './each-way.mjs'
+takeEachWay(process.env.ADDRESS).then(console.log)`
+
+async function installRoot(): Promise<Consumer> {
+  const consumer = await createEmptyFolder()
+  const tools = Object.entries(TOOLS).map((tool) => tool.join('@'))
+  await consumer.shell(`npx -y pnpm@12 --dir "$CHECKOUT" tarballs "$PWD/vendor"
+    npm install --prefer-offline --no-audit ./vendor/holdfast.tgz ${tools.join(' ')}`)
+  await addProgramsOfRoot(consumer)
+  return consumer
+}
+
+const installSingle = () => createConsumer(['@holdfast/client', '@holdfast/node'], TOOLS)
+
+describe.each([
+  { name: 'the package holdfast', install: installRoot, oldest: '20' },
+  { name: 'single packages', install: installSingle, oldest: '22.12.0' },
+])('$name', ({ install, oldest }) => {
+  const env = { ADDRESS: '', NEXT_TELEMETRY_DISABLED: '1' }
+  let consumer: Consumer
+  let node: ChildProcess
+
+  const start = (words: string[], more = {}) =>
+    spawn(process.execPath, words, {
+      cwd: consumer.folder,
+      env: { ...process.env, NODE_ENV: undefined, ...env, ...more },
+      stdio: ['ignore', 'pipe', 'inherit'],
+    })
+  const run = (words: string[], by = process.execPath) => consumer.run(by, words, env)
+
+  /** Starts a server, and gives its answer to a POST. */
+  async function ask(wordsFor: (port: string) => string[], ready: RegExp, path: string) {
+    const port = `${await getPort()}`
+    const server = start(wordsFor(port), { HOLDFAST_ADDRESS: env.ADDRESS })
+    onTestFinished(() => void server.kill('SIGKILL'))
+    for await (const line of createInterface(server.stdout)) if (ready.test(line)) break
+    const signal = AbortSignal.timeout(120_000)
+    return (await fetch(`http://127.0.0.1:${port}/${path}`, { method: 'POST', signal })).text()
+  }
+
+  /** A deployed bundle has none of the packages beside it, nor where they were during the build. */
+  async function hidePackages() {
+    const name = install === installRoot ? 'holdfast' : '@holdfast'
+    const place = join(consumer.folder, 'node_modules', name)
+    await rename(place, `${place}-hidden`)
+    onTestFinished(() => rename(`${place}-hidden`, place))
+  }
+
+  beforeAll(async () => {
+    consumer = await install()
+    const serving = start(['serve.mjs'])
+    node = serving
+    ;[env.ADDRESS] = await once(createInterface(serving.stdout), 'line')
+  })
+  afterAll(async () => {
+    node?.kill()
+    await consumer?.remove()
+  })
+
+  const jest = ['node_modules/jest/bin/jest.js', 'jest.test.cjs']
+
+  test.each(['node', 'jsdom'])('Jest in CommonJS, environment %s', async (environment) => {
+    expect(await run([...jest, `--env=${environment}`])).toMatch(/Tests: +10 passed/)
+  })
+
+  test(`Jest with jsdom on Node.js ${oldest}`, async ({ skip }) => {
+    skip(whyNoOtherNodes !== undefined, whyNoOtherNodes)
+    const said = await run([...jest, '--env=jsdom'], await nodeOf(oldest, consumer))
+    expect(said).toMatch(/Tests: +10 passed/)
+  })
+
+  test.each(['node', 'jsdom'])('Vitest, environment %s', async (environment) => {
+    const vitest = ['node_modules/vitest/vitest.mjs', 'run', 'vitest.test.mjs']
+    expect(await run([...vitest, `--environment=${environment}`])).toMatch(/Tests +10 passed \(10\)\n +Start/)
+  })
+
+  test('node:test', async () => {
+    expect(await run(['--test', '--test-reporter=tap', 'node.test.mjs'])).toContain('# pass 10\n# fail 0')
+  })
+
+  test.each([
+    ['esm', 'bundle.mjs'],
+    ['cjs', 'bundle.cjs'],
+  ])('esbuild, format %s', async (format, file) => {
+    await writeFile(join(consumer.folder, 'main.mjs'), MAIN)
+    const options = ['--bundle', '--minify', '--platform=node', `--format=${format}`]
+    await consumer.run('node_modules/.bin/esbuild', ['main.mjs', ...options, `--outfile=${file}`])
+    await hidePackages()
+    expect(await run([file])).toBe('done\n')
+  })
+
+  test.each(['webpack', 'turbopack'])('Next.js with %s', async (bundler) => {
+    const next = 'node_modules/next/dist/bin/next'
+    await mkdir(join(consumer.folder, 'app/lock'), { recursive: true })
+    await writeFile(join(consumer.folder, 'app/lock/route.js'), ROUTE)
+    // Next.js would check the types of this file, and fetch a compiler for it.
+    await consumer.shell('rm -rf .next strict.mts')
+    const built = await run([next, 'build', `--${bundler}`])
+    expect(built).toContain('Compiled successfully')
+    expect(built).not.toMatch(/warning/i)
+    await hidePackages()
+    const words = (port: string) => [next, 'start', '--hostname', '127.0.0.1', '--port', port]
+    expect(await ask(words, /Ready/, 'lock')).toBe('done')
+  })
+
+  test.runIf(install === installRoot)('the service of the manual runs as it is', async () => {
+    for (const file of ['http-service.ts', 'store.ts']) {
+      await copyFile(join('apps/docs/examples', file), join(consumer.folder, file))
+    }
+    const words = (port: string) => ['--no-warnings', 'http-service.ts', 'shop.db', port]
+    expect(await ask(words, /ready/, 'cart/lamp')).toBe('lamp\n')
+  })
+})

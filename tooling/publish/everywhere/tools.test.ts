@@ -41,40 +41,39 @@ async function installRoot(): Promise<Consumer> {
 
 const installSingle = () => createConsumer(['@holdfast/client', '@holdfast/node'], TOOLS)
 
+const env = { ADDRESS: '', NEXT_TELEMETRY_DISABLED: '1' }
+let consumer: Consumer
+let node: ChildProcess
+
+const start = (words: string[], more = {}) =>
+  spawn(process.execPath, words, {
+    cwd: consumer.folder,
+    env: { ...process.env, NODE_ENV: undefined, ...env, ...more },
+    stdio: ['ignore', 'pipe', 'inherit'],
+  })
+const run = (words: string[], by = process.execPath) => consumer.run(by, words, env)
+
+/** Starts a server, and gives its answer to a POST. */
+async function ask(wordsFor: (port: string) => string[], ready: RegExp, path: string) {
+  const port = `${await getPort()}`
+  const server = start(wordsFor(port), { HOLDFAST_ADDRESS: env.ADDRESS })
+  onTestFinished(() => void server.kill('SIGKILL'))
+  for await (const line of createInterface(server.stdout)) if (ready.test(line)) break
+  const signal = AbortSignal.timeout(120_000)
+  return (await fetch(`http://127.0.0.1:${port}/${path}`, { method: 'POST', signal })).text()
+}
+
+/** A deployed bundle has none of the packages beside it, nor where they were during the build. */
+async function hidePackages(name: string) {
+  const place = join(consumer.folder, 'node_modules', name)
+  await rename(place, `${place}-hidden`)
+  onTestFinished(() => rename(`${place}-hidden`, place))
+}
+
 describe.each([
-  { name: 'the package holdfast', install: installRoot, oldest: '20' },
-  { name: 'single packages', install: installSingle, oldest: '22.12.0' },
-])('$name', ({ install, oldest }) => {
-  const env = { ADDRESS: '', NEXT_TELEMETRY_DISABLED: '1' }
-  let consumer: Consumer
-  let node: ChildProcess
-
-  const start = (words: string[], more = {}) =>
-    spawn(process.execPath, words, {
-      cwd: consumer.folder,
-      env: { ...process.env, NODE_ENV: undefined, ...env, ...more },
-      stdio: ['ignore', 'pipe', 'inherit'],
-    })
-  const run = (words: string[], by = process.execPath) => consumer.run(by, words, env)
-
-  /** Starts a server, and gives its answer to a POST. */
-  async function ask(wordsFor: (port: string) => string[], ready: RegExp, path: string) {
-    const port = `${await getPort()}`
-    const server = start(wordsFor(port), { HOLDFAST_ADDRESS: env.ADDRESS })
-    onTestFinished(() => void server.kill('SIGKILL'))
-    for await (const line of createInterface(server.stdout)) if (ready.test(line)) break
-    const signal = AbortSignal.timeout(120_000)
-    return (await fetch(`http://127.0.0.1:${port}/${path}`, { method: 'POST', signal })).text()
-  }
-
-  /** A deployed bundle has none of the packages beside it, nor where they were during the build. */
-  async function hidePackages() {
-    const name = install === installRoot ? 'holdfast' : '@holdfast'
-    const place = join(consumer.folder, 'node_modules', name)
-    await rename(place, `${place}-hidden`)
-    onTestFinished(() => rename(`${place}-hidden`, place))
-  }
-
+  { name: 'the package holdfast', install: installRoot, folder: 'holdfast', oldest: '20' },
+  { name: 'single packages', install: installSingle, folder: '@holdfast', oldest: '22.12.0' },
+])('$name', ({ install, folder, oldest }) => {
   beforeAll(async () => {
     consumer = await install()
     const serving = start(['serve.mjs'])
@@ -100,11 +99,15 @@ describe.each([
 
   test.each(['node', 'jsdom'])('Vitest, environment %s', async (environment) => {
     const vitest = ['node_modules/vitest/vitest.mjs', 'run', 'vitest.test.mjs']
-    expect(await run([...vitest, `--environment=${environment}`])).toMatch(/Tests +10 passed \(10\)\n +Start/)
+    expect(await run([...vitest, `--environment=${environment}`])).toMatch(
+      /Tests +10 passed \(10\)\n +Start/,
+    )
   })
 
   test('node:test', async () => {
-    expect(await run(['--test', '--test-reporter=tap', 'node.test.mjs'])).toContain('# pass 10\n# fail 0')
+    expect(await run(['--test', '--test-reporter=tap', 'node.test.mjs'])).toContain(
+      '# pass 10\n# fail 0',
+    )
   })
 
   test.each([
@@ -114,7 +117,7 @@ describe.each([
     await writeFile(join(consumer.folder, 'main.mjs'), MAIN)
     const options = ['--bundle', '--minify', '--platform=node', `--format=${format}`]
     await consumer.run('node_modules/.bin/esbuild', ['main.mjs', ...options, `--outfile=${file}`])
-    await hidePackages()
+    await hidePackages(folder)
     expect(await run([file])).toBe('done\n')
   })
 
@@ -127,7 +130,7 @@ describe.each([
     const built = await run([next, 'build', `--${bundler}`])
     expect(built).toContain('Compiled successfully')
     expect(built).not.toMatch(/warning/i)
-    await hidePackages()
+    await hidePackages(folder)
     const words = (port: string) => [next, 'start', '--hostname', '127.0.0.1', '--port', port]
     expect(await ask(words, /Ready/, 'lock')).toBe('done')
   })

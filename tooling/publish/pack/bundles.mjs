@@ -2,7 +2,7 @@
  * What a published package has beside the compiler's files, so that it needs no setting in a user's bundler or test runner.
  * Only esbuild and files in `dist` are needed, so this also works on an installed package.
  */
-import { readFile, rename, writeFile, mkdir } from 'node:fs/promises'
+import { mkdir, readFile, rename, writeFile } from 'node:fs/promises'
 import { isBuiltin } from 'node:module'
 import { dirname, join, posix, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'

@@ -2,6 +2,7 @@
 
 import { randomBytes, randomInt } from 'node:crypto'
 import { isNodeName, type Millis } from '@holdfast/primitives'
+import { isError } from '@holdfast/primitives/internal'
 import type { SessionPort } from '@holdfast/session'
 import { type Channel, SHARED_FRAME_BYTES, TransportError } from '@holdfast/transport'
 import { delay, performance } from '@holdfast/transport/timers'
@@ -287,7 +288,7 @@ const TEMPORARY_ERRORS = new Set([
 /** An untrusted certificate also makes a node unreachable, but waiting does not help. */
 function mayPass({ code, cause }: TransportError): boolean {
   if (code !== 'unreachable') return code === 'handshake-timeout'
-  if (!(cause instanceof Error && 'code' in cause)) return true
+  if (!(isError(cause) && 'code' in cause)) return true
   return TEMPORARY_ERRORS.has(String(cause.code))
 }
 

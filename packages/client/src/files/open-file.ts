@@ -1,7 +1,7 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 
 /** The types of an open file. */
-import { PlainError } from '@holdfast/primitives/internal'
+import { isError, PlainError } from '@holdfast/primitives/internal'
 import type { Program } from '@holdfast/session'
 import type { WaitOptions } from '../base/deadline.ts'
 import type { Name } from '../base/name.ts'
@@ -79,6 +79,6 @@ export class FileClosedError extends PlainError {
 
   /** True for a `FileClosedError`, even when two copies of this package are loaded. */
   static is(value: unknown): value is FileClosedError {
-    return value instanceof Error && 'code' in value && value.code === 'file-closed'
+    return isError(value) && 'code' in value && value.code === 'file-closed'
   }
 }

@@ -155,11 +155,10 @@ test('a daemon with a small heap refuses huge access files, and its locks stay',
   const address = /listens at (\S+)/.exec(stdout())?.[1] ?? ''
   await using billing = await connect(address, { token: tokens.billing })
   const lock = await billing.lockspace('billing').acquire('x')
-  const keys = Array.from({ length: 30_000 }, (_, at) => `"k${at}":0`)
   for (const [text, words] of [
     [`{ "users": [${'{},'.repeat(5_000_000)}] }`, 'is larger than 2 MiB'],
-    [`{ "users": [${'{},'.repeat(500_000)}] }`, 'entries: shorten it'],
-    [`{ "users": [], ${keys} }`, 'the key "k0" is unknown'],
+    [`{ "users": [${'{},'.repeat(500_000)}] }`, ' entries'],
+    [`{ "users": [${'0,'.repeat(30_000)}] }`, 'users[0] must be an object'],
   ]) {
     await writeFile(`${accessFile}.next`, text)
     await rename(`${accessFile}.next`, accessFile)

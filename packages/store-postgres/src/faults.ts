@@ -123,7 +123,8 @@ export function explain(cause: unknown): unknown {
   if (!(cause instanceof Error || types.isNativeError(cause)) || StoreSetupError.is(cause))
     return cause
   // When a name has several addresses, Node.js gives the error of each, and no message of its own.
-  const errors: readonly Error[] = cause instanceof AggregateError ? cause.errors : [cause]
+  const errors: readonly Error[] =
+    'errors' in cause && Array.isArray(cause.errors) ? cause.errors : [cause]
   const message = errors.map((error) => error.message.trim()).join(', ')
   const adviceIn = (list: typeof MISTAKES): string | undefined =>
     list.find(([pattern]) => pattern.test(`${codeOf(cause)} ${message}`))?.[1]

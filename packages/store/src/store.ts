@@ -67,7 +67,7 @@ export class StoreSetupError extends Error {
 
   /** True for a `StoreSetupError`, even when two copies of this package are loaded. */
   static is(value: unknown): value is StoreSetupError {
-    return value instanceof Error && value.name === 'StoreSetupError'
+    return (value as Partial<Error> | null | undefined)?.name === 'StoreSetupError'
   }
 }
 

@@ -207,6 +207,6 @@ function parse(text: string): { readonly secret?: unknown; readonly place?: unkn
 
 /** When a name has several addresses, Node.js gives the error of each, and no message of its own. */
 function reasonOf(error: unknown): string {
-  if (error instanceof AggregateError) return error.errors.map(reasonOf).join(', ')
-  return String((error as Partial<Error> | undefined)?.message ?? error)
+  const { errors, message } = (error ?? {}) as Partial<AggregateError>
+  return Array.isArray(errors) ? errors.map(reasonOf).join(', ') : String(message ?? error)
 }

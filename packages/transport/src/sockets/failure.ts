@@ -26,7 +26,8 @@ export function failureOfStatus(
 export function failureOfConnection(address: string, cause: NodeJS.ErrnoException): TransportError {
   const isMalformed = cause.code === undefined || String(cause.code).startsWith('HPE_')
   // When a name has several addresses, Node.js gives the error of each, and no message of its own.
-  const causes: readonly Error[] = cause instanceof AggregateError ? cause.errors : [cause]
+  const causes: readonly Error[] =
+    'errors' in cause && Array.isArray(cause.errors) ? cause.errors : [cause]
   const detail = causes.map(({ message }) => message.trim()).join(', ')
   return new TransportError(isMalformed ? 'refused' : 'unreachable', address, detail, { cause })
 }

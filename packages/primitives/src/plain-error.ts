@@ -16,11 +16,18 @@ export class PlainError extends Error {
       Object.defineProperty(this, 'cause', { value, writable: true })
     Object.defineProperty(this, 'cause', { get: () => cause, set })
   }
+}
 
-  /** The name, code, message, fields and cause, with a `bigint` as decimal text. Never the stack. */
-  toJSON(): Record<string, unknown> {
-    return plainFields({ ...this, ...summaryOf(this) }, [this])
-  }
+// As a member of the class, each object that a program gives the type of one of our errors would need it.
+Object.defineProperty(PlainError.prototype, 'toJSON', {
+  value: toJSON,
+  writable: true,
+  configurable: true,
+})
+
+/** The name, code, message, fields and cause, with a `bigint` as decimal text. Never the stack. */
+function toJSON(this: PlainError): Record<string, unknown> {
+  return plainFields({ ...this, ...summaryOf(this) }, [this])
 }
 
 function surelyClones(cause: unknown, depth = 0): boolean {

@@ -16,21 +16,27 @@ export type LocksOf = (owner: string) => readonly LockPlace[]
 /** The conversion without a read of the value, or `undefined` for one that takes something. */
 export function asGivingUp(call: Convert, from: LockPlace, locksOf: LocksOf): Convert | undefined {
   const { mode, range = from.range } = call
-  if (mode === from.granted && isSameRange(range, from.range)) return undefined
+  if (hasAlternate(call) || (mode === from.granted && isSameRange(range, from.range)))
+    return undefined
   const isMerge = from.owner !== undefined && call.noQueue && call.range !== undefined
   const has = isMerge ? locksOf(from.owner).filter(({ key }) => key === from.key) : [from]
   if (!isWithin({ mode, range }, has)) return undefined
   return valueMove(from.granted, mode) === 'read' ? { ...call, useValue: false } : call
 }
 
-/** The request for a part of what its owner has, or `undefined`. It never waits, so it cannot get back what an earlier call frees. */
+/** The request for a part of what its owner has, or `undefined`. It never waits. */
 export function asSplit(call: Request, locksOf: LocksOf): Request | undefined {
   const { owner, range, anyOrder, parent, useValue, persistent, keep } = call
   if (owner === undefined || range === undefined || anyOrder !== true) return undefined
   if (parent !== undefined || useValue || persistent === true || keep === true) return undefined
+  if (hasAlternate(call)) return undefined
   const wanted = keyOf(call.resource)
   const has = locksOf(owner).filter(({ key }) => key === wanted)
   return isWithin(call, has) ? { ...call, noQueue: true } : undefined
+}
+
+function hasAlternate({ alternatePR, alternateCW }: Convert | Request): boolean {
+  return alternatePR === true || alternateCW === true
 }
 
 /** True when these locks have each byte of the claim, in its mode or a stronger one. */

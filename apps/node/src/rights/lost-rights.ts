@@ -8,7 +8,7 @@
  */
 import type { LockEngine } from '@holdfast/lock-engine'
 import type { LockPlace } from '@holdfast/lock-engine/internal'
-import type { SessionCall, SessionEvent } from '@holdfast/session'
+import { refusalOf, type SessionCall, type SessionEvent } from '@holdfast/session'
 import { type Caller, type Forbidden, toLock } from './decide.ts'
 import { asGivingUp, asSplit, type Convert } from './giving-up.ts'
 
@@ -28,11 +28,14 @@ export interface LosingSession extends Caller {
 /** The number of the node's own cancels. No client counts so far, and its own calls have the two highest numbers. */
 const OWN_CANCEL = Number.MAX_SAFE_INTEGER - 2
 
+const CLOSED =
+  'the session has lost this lockspace in a move, without the right to it: leave it, and open it again'
+
 export class LostRights {
   readonly #session: LosingSession
   /** The reason for each call that the node cancels, by the number of that call. */
   readonly #cancelled = new Map<number, string>()
-  /** What a lock will have after its conversion without an answer. The engine may not have read that one yet. */
+  /** What a lock will have after its conversion or unlock without an answer. The engine may not have read that one yet. */
   readonly #lowered = new Map<number, LockPlace & { readonly call: number }>()
   /** The locks that stay behind in the present move, and the open lockspaces that did. */
   readonly #withheld = new Set<number>()
@@ -70,13 +73,27 @@ export class LostRights {
       this.#session.tell({ kind: 'space', call: call.call, space: call.space, outcome: 'left' })
       return true
     }
+    if (call.kind === 'unlock' && call.subtree !== 'below') this.#noteUnlock(call)
+    if ('lock' in call && 'resource' in call && this.#closedSpaces.has(call.resource.space)) {
+      this.#session.tell(refusalOf(call, CLOSED, 'forbidden'))
+      return true
+    }
     // The client ends its calls on such a lock when it hears of the loss.
     return 'lock' in call && this.#withheld.has(call.lock)
+  }
+
+  #noteUnlock({ call, lock }: { readonly call: number; readonly lock: number }): void {
+    const place = this.#session.placeOf(lock)
+    if (place === undefined || this.#session.user.mayLock(place.space)) return
+    this.#lowered.set(lock, { ...place, granted: undefined, call })
   }
 
   /** The events that the client gets for this one. A call may have been on its way to the engine at the loss. */
   eventsFor(event: SessionEvent): readonly SessionEvent[] {
     if (event.kind === 'queued') this.#cancel(event.lock, this.#session.placeOf(event.lock))
+    // A route takes no cancel while it reclaims its locks.
+    if (event.kind === 'resumed')
+      for (const [lock, place] of [...this.#session.placesOf()]) this.#cancel(lock, place)
     return event.kind === 'completion' ? this.#onCompletion(event) : [event]
   }
 

@@ -2,6 +2,8 @@
 import { fileLocks } from '@holdfast/client/files'
 import { webLocks } from '@holdfast/client/web-locks'
 import { expect, test } from 'vitest'
+import { LostRights } from '../../src/rights/lost-rights.ts'
+import { User } from '../../src/rights/user.ts'
 import { attachRaw, connectRaw } from '../raw-client.ts'
 import { dashboard, ops, startTeams, startThree, tokenOf, user } from './teams.ts'
 
@@ -177,4 +179,59 @@ test('a lock that stays behind in a move is free only when its client has given 
   expect(await space.tryAcquire('x')).toBeUndefined()
   next.say({ kind: 'give-up', call: 4, locks: [1] })
   expect((await space.acquire('x')).held).toBe(true)
+})
+
+test('a split cannot take back what an unlock in the same frame gives up, nor another mode', async () => {
+  const { node, change } = await startTeams([before])
+  const client = await connectRaw(node.address, tokenOf('team'))
+  const [resource, range] = [
+    { space: 'lost', name: 'x' },
+    { start: 0n, end: 9n },
+  ]
+  const terms = { resource, range, mode: 'PR', owner: 'me', anyOrder: true, noQueue: false }
+  const request = (call, more = {}) => ({
+    kind: 'request',
+    call,
+    lock: call,
+    useValue: false,
+    notify: false,
+    ...terms,
+    ...more,
+  })
+  client.say(request(1))
+  await client.until('completion')
+  await change([after])
+  client.say(request(2, { alternateCW: true }), { kind: 'unlock', call: 3, lock: 1 }, request(4))
+  const outcomeOf = (number) => client.heard.find(({ call }) => call === number)?.outcome
+  await expect.poll(() => [2, 3, 4].every(outcomeOf)).toBe(true)
+  expect([2, 3, 4].map(outcomeOf)).toEqual(['refused', 'unlocked', 'refused'])
+  client.channel.close('done')
+})
+
+/** A session with one waiting call in the lockspace `lost`. */
+function losingSession() {
+  const [passed, told] = [[], []]
+  const session = {
+    user: new User(after),
+    placesOf: () => [[1, { space: 'lost', pendingCall: 2 }]],
+    pass: (call) => passed.push(call),
+    tell: (event) => told.push(event),
+  }
+  return { session, passed, told, lost: new LostRights(session) }
+}
+
+test('a call that has waited through a move is cancelled when the route serves', () => {
+  const { lost, passed } = losingSession()
+  lost.eventsFor({ kind: 'resumed' })
+  expect(passed).toMatchObject([{ kind: 'cancel', lock: 1 }])
+})
+
+test('a lockspace that stayed behind in a move takes no lock before it is left, whatever the rights', () => {
+  const { session, lost, told } = losingSession()
+  lost.takeForbidden({ kind: 'open-space', call: 0, space: 'lost', again: true }, { reason: 'no' })
+  session.user = new User(before)
+  const request = { kind: 'request', call: 4, lock: 3, resource: { space: 'lost', name: 'x' } }
+  const calls = [request, { kind: 'leave-space', call: 5, space: 'lost' }, request]
+  expect(calls.map((call) => lost.takeWithheld(call))).toEqual([true, true, false])
+  expect(told).toMatchObject([{ code: 'forbidden' }, { outcome: 'left' }])
 })

@@ -15,6 +15,7 @@ import { grantableMode } from './grant-test.ts'
 import type { MasterServices } from './master-services.ts'
 import { correctionsOf, forgetPending, orderOf } from './pending-call.ts'
 import type { Freed, MasterCopy, Resource } from './resource.ts'
+import { isOfSession } from './self-wait.ts'
 
 /** Grants a lock what it wants, in that mode, and answers its holder. */
 export function grant(master: MasterServices, copy: MasterCopy, mode: LockMode): void {
@@ -38,7 +39,8 @@ export function grant(master: MasterServices, copy: MasterCopy, mode: LockMode):
   takeTerms(copy, wanted)
   placeGranted(master, copy, mode, wanted.range)
   const withValue = useValue && (move === 'read' || copy.pending?.inDoubt !== undefined)
-  if (!isInTurn) watchHolder(master, copy)
+  // A later call of the same session has waited only in the queue so far, which is no deadlock.
+  if (!isInTurn || isOfSession(copy)) watchHolder(master, copy)
   master.send(copy.holder, grantedMessage(copy, withValue, mode !== wanted.mode))
   forgetPending(copy)
 }

@@ -51,3 +51,15 @@ describe('a cycle among old calls is closed', () => {
     expect(deadlocks(forX, forY)).toBe(1)
   })
 })
+
+test('a session that is twice in one queue waits for itself from its first grant on', () => {
+  const { world, request } = newWorld()
+  const [one, two] = [world.session(1), world.session(2)]
+  const holder = request(one, 'x', 'EX')
+  const [first, second] = [0, 1].map(() => request(two, 'x', 'EX', { alone: false }))
+  world.cluster.pass(10_000)
+  expect(deadlocks(first, second)).toBe(0)
+  world.unlock(holder)
+  world.cluster.pass(10_000)
+  expect([outcomes(first), deadlocks(second)]).toEqual([['granted EX'], 1])
+})

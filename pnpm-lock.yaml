@@ -51,6 +51,9 @@ catalogs:
     cross-spawn:
       specifier: 7.1.2
       version: 7.1.2
+    esbuild:
+      specifier: 0.28.2
+      version: 0.28.2
     etcd3:
       specifier: 1.1.2
       version: 1.1.2
@@ -121,9 +124,6 @@ importers:
       '@types/node':
         specifier: ^24.19.2
         version: 24.19.2
-      esbuild:
-        specifier: 0.28.2
-        version: 0.28.2
       knip:
         specifier: 6.44.2
         version: 6.44.2
@@ -259,8 +259,8 @@ importers:
         specifier: 'catalog:'
         version: 7.2.0
       holdfast:
-        specifier: workspace:@holdfast/client@*
-        version: link:../../packages/client
+        specifier: link:test/holdfast
+        version: link:test/holdfast
       yaml:
         specifier: 'catalog:'
         version: 2.9.1
@@ -613,6 +613,12 @@ importers:
       '@holdfast/node':
         specifier: workspace:*
         version: link:../../apps/node
+      '@holdfast/transport':
+        specifier: workspace:*
+        version: link:../../packages/transport
+      esbuild:
+        specifier: 'catalog:'
+        version: 0.28.2
       get-port:
         specifier: 'catalog:'
         version: 7.2.0

@@ -20,6 +20,7 @@ catalog:
   async-mutex: 0.5.0
   commander: 15.1.0
   cross-spawn: 7.1.2
+  esbuild: 0.28.2
   etcd3: 1.1.2
   get-port: 7.2.0
   ioredis: 6.2.0

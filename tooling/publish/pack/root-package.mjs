@@ -51,7 +51,13 @@ export async function buildRootPackage() {
 async function installWorkspace() {
   if (existsSync(join(CHECKOUT, 'node_modules/.modules.yaml'))) return
   await rm(join(CHECKOUT, 'node_modules'), { recursive: true, force: true })
-  const only = ['--frozen-lockfile', '--ignore-scripts', '--filter=.', ...PUBLISHED]
+  const only = [
+    '--frozen-lockfile',
+    '--ignore-scripts',
+    '--filter=.',
+    '--filter=./tooling/publish',
+    ...PUBLISHED,
+  ]
   await run(CHECKOUT, [...PNPM, 'install', ...only])
 }
 

@@ -1,0 +1,1 @@
+export { connect, counter, type Lock, LockLostError, LockTimeoutError } from '@holdfast/client'

@@ -1,0 +1,1 @@
+export { leaderElection, runOnce, type Term } from '@holdfast/client/recipes'

@@ -21,7 +21,7 @@ test('`locks` and `why` show the ranges and labels of file locks', async () => {
   await backup.test({ mode: 'read' })
   waits.push(editor.lock({ mode: 'write', start: 600, length: 10 }))
   await editor.test({ mode: 'read' })
-  const { stdout: table } = await holdfast('locks')
+  const { stdout: table } = await holdfast('locks', '--wide')
   for (const range of ['0-39', '60-99', '500-max', '70-70']) expect(table).toContain(` ${range} `)
   expect(table).toContain('job\\u{1b}1')
   const { stdout: why } = await holdfast('why', '--space', 'files', 'f')

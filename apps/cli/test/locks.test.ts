@@ -44,7 +44,7 @@ test('locks finds those of a name, also one below others, and tells who blocks w
       ),
     ),
   ])
-  const [waiter, holder] = await rows('--resource', 'busy', '--blockers')
+  const [holder, waiter] = await rows('--resource', 'busy', '--blockers')
   const id = String.raw`\w{8}#\d+`
   expect(holder).toMatch(
     new RegExp(

@@ -37,10 +37,13 @@ async function crowd() {
 describe('tables', () => {
   test('fit 80 by 24 with the waits first, and `--wide` has everything', async () => {
     await using _ = await crowd()
-    for (const flags of [[], ['--blockers']]) {
+    for (const [flags, row] of [
+      [[], /^ +billing-worker.* EX .* 1 /],
+      [['--blockers'], /^ +granted +EX /],
+    ]) {
       const locks = await onScreen('locks', ...flags)
       expectToFit(locks)
-      expect(locks[1]).toMatch(/^billing\/.*00000 +waiting 0 +EX /)
+      expect(locks.slice(1, 3)).toEqual([`billing/${uuid(0)}`, expect.stringMatching(row)])
       expect(locks.at(-1)).toBe('There are more locks: add --wide')
     }
     const sessions = await onScreen('sessions')
@@ -49,7 +52,7 @@ describe('tables', () => {
     expect(sessions.at(-1)).toBe('10 more sessions: holdfast sessions --wide')
     const watched = await onScreen('watch', '--once')
     expectToFit(watched)
-    expect(watched[1]).toMatch(/^billing\/.*00000 .* EX +billing…\S+ +billing…/)
+    expect(watched[1]).toBe(`billing/${uuid(0)}`)
     expect(watched.at(-1)).toMatch(/^\d+ more sessions/)
     const all = await onScreen('watch', '--once', '--wide')
     expect(all.filter((line) => line.includes(POD))).toHaveLength(31)
@@ -76,9 +79,7 @@ describe('status', () => {
     billing.enqueue({ name: 'stock', mode: 'EX', alone: true })
     await billing.whoHas('stock')
     const before = (await onScreen('status')).join('\n')
-    expect(before).toMatch(
-      /Oldest wait: .* for EX on shop\/stock\n +billing on .* waits for\s+shipping/s,
-    )
+    expect(before).toMatch(/^shop\/stock +shipping.* EX .* 1 +[\d.]+ m?s/m)
     expect(before).not.toContain('circle')
     for (let at = 0; at < 30; at += 1)
       shipping.enqueue({ name: '-ledger', mode: 'PR', alone: true })
@@ -95,9 +96,82 @@ describe('status', () => {
     expect(circles).toMatchObject([[{ blocker: { program: { name: 'shipping' } } }, {}]])
     const watched = await onScreen('watch', '--once')
     expectToFit(watched)
-    expect(watched).toEqual(expect.arrayContaining([circle, expect.stringContaining('more waits')]))
+    expect(watched).toEqual(expect.arrayContaining([circle, expect.stringMatching(/^shop\/-ledger +billing.* 30 .* circle/)]))
     const { waits } = JSON.parse((await holdfast('watch', '--once', '--json')).stdout)
     expect([waits.length, waits[0].blockedBy.length]).toEqual([31, 1])
+  })
+})
+
+describe('one row for each lock', () => {
+  const SCREENS = ['status', 'watch --once', 'locks']
+  const inJson = async (words: string) =>
+    JSON.parse((await holdfast(...words.split(' '), '--json')).stdout)
+  const queue = (space, name: string, count = 1) => {
+    for (let at = 0; at < count; at += 1) space.enqueue({ name, mode: 'EX', alone: true })
+    return space.whoHas(name)
+  }
+
+  test('thousands of waiters and older waits hide no circle, and names stay whole', async () => {
+    await using holder = await open('stuck-service-7d9f8b6c5d-x2x4z')
+    await using one = await open('billing')
+    await using two = await open('shipping')
+    const [stuck, billing, shipping] = [holder, one, two].map((each) => each.lockspace('shop'))
+    for (let at = 0; at < 30; at += 1) {
+      await stuck.acquire(uuid(at))
+      await queue(billing, uuid(at), at === 0 ? 3_000 : 1)
+    }
+    await Promise.all([billing.acquire('ledger'), shipping.acquire('stock')])
+    await queue(billing, 'stock')
+    await queue(shipping, 'ledger')
+    // The longest wait of billing is for the hot lock, and leads to no circle.
+    expect(await inJson('why shop/ledger')).toMatchObject({ isCircle: true, steps: [{}, {}] })
+    for (const words of SCREENS) {
+      const lines = await onScreen(...words.split(' '))
+      expectToFit(lines)
+      const at = lines.findIndex((line) => line.startsWith('RESOURCE'))
+      expect(lines[at]).toMatch(/HELD BY .* WAITING +SINCE/)
+      expect(lines.slice(at + 1, at + 3).join('\n')).toMatch(/^shop\/stock\s+shipping.* circle$/m)
+      const text = lines.join('\n')
+      expect(text.split(uuid(0))).toHaveLength(2)
+      expect(text).toMatch(/0{12}\n +stuck-service-7d9f8b6c5d-x2x4z\S* +EX .* 3000 /)
+      expect(text).not.toContain('…')
+    }
+    const { contended } = await inJson('status')
+    expect(contended[2]).toMatchObject({ waiting: 3_000, holders: 1, isInCircle: false })
+    const why = await onScreen('why', `shop/${uuid(0)}`)
+    expectToFit(why)
+    expect(why.join(' ').split(/ +/)).toEqual(
+      expect.arrayContaining([`shop/${uuid(0)}`, 'stuck-service-7d9f8b6c5d-x2x4z']),
+    )
+  })
+
+  test.each([
+    ['two tasks', ['x', 'y']],
+    ['a nested request', ['x']],
+  ])('a circle within one process is one everywhere: %s', async (_, names) => {
+    await using program = await open('tasks')
+    const shop = program.lockspace('shop')
+    for (const name of names) await shop.acquire(name)
+    for (const name of names) await queue(shop, name)
+    expect((await onScreen('why', 'shop/x')).join('\n')).toContain('a circle within one program')
+    for (const words of SCREENS)
+      expect((await onScreen(...words.split(' '))).join('\n')).toMatch(/^shop\/x +tasks.* circle/m)
+    expect((await onScreen('status'))[0]).toBe('The nodes are well, but a program seems stuck.')
+    for (const words of ['status', 'watch --once'])
+      expect((await inJson(words)).circles).toMatchObject([names.map(() => ({}))])
+    const { steps, isCircle } = await inJson('why shop/x')
+    expect([isCircle, steps.length, steps[0].waitsFor.blockedBy[0].mode]).toEqual([true, names.length, 'EX'])
+  })
+
+  test('tasks that queue behind another program are no circle anywhere', async () => {
+    await using one = await open('web-1')
+    await using two = await open('web-2')
+    await one.lockspace('shop').acquire('x')
+    for (const each of [two, one]) await queue(each.lockspace('shop'), 'x')
+    expect((await inJson('status')).circles).toEqual([])
+    const why = (await onScreen('why', 'shop/x')).join('\n')
+    expect(why).toMatch(/waits itself.*If the task that has the lock made that call/s)
+    expect(why).not.toContain('circle')
   })
 })
 
@@ -128,7 +202,7 @@ describe('a name', () => {
     await shop.acquire('x'.repeat(255))
     await program.lockspace('default').acquire(uuid(1))
     await program.lockspace(Uint8Array.of(0, 255)).acquire('größe')
-    const namesIn = (lines) => lines.slice(1).map((line) => line.split(/ {2,}/)[0])
+    const namesIn = (lines) => lines.slice(1).map((line) => line.split(/ {2,}/)[0]).filter(Boolean)
     const whole = namesIn(await onScreen('locks', '--wide'))
     const short = namesIn(await onScreen('locks'))
     expect([whole.length, short.join()]).toEqual([7, expect.stringContaining('…')])
@@ -136,8 +210,8 @@ describe('a name', () => {
       for (const command of COMMANDS) {
         const { code, stdout, stderr } = await holdfast(...command.split(' '), name)
         expect([name, code, stderr]).toEqual([name, 0, ''])
-        expect(stdout).toContain(`${whole[at % 7]} `)
-        expect(stdout).toContain('holder on')
+        expect(stdout.replaceAll('\n', ' ')).toContain(`${whole[at % 7]} `)
+        expect(stdout).toMatch(/holder\s+on/)
       }
     }
     for (const words of [['shop/eu/or/ders', '42'], [String.raw`\x00\xff/gr\xc3\xb6\xc3\x9fe`]]) {

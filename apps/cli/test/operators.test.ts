@@ -26,6 +26,12 @@ async function inJson(...args: readonly string[]): Promise<unknown> {
   return { code, stdout: objectsOf(stdout), stderr: objectsOf(stderr) }
 }
 
+/** What a command prints on a screen that is wide enough for each sentence. */
+async function unwrapped(...args: readonly string[]) {
+  vi.stubEnv('COLUMNS', '1000')
+  return await holdfast(...args).finally(() => vi.unstubAllEnvs())
+}
+
 /** The sentences that the nodes have logged for one kind of event. */
 const logged = (kind: string): readonly unknown[] =>
   cluster.log.filter(({ event }) => event === kind).map(({ message }) => message)
@@ -52,9 +58,9 @@ describe('a lock', () => {
     expect((await holdfast('sessions')).stdout).toMatch(
       new RegExp(`sh +\\S+ +${pid} .* 1 +0$`, 'm'),
     )
-    const shown = await holdfast('show', 'payroll')
+    const shown = await unwrapped('show', 'payroll')
     expect(shown.stdout).toMatch(/^default\/payroll is held by\n {2}sh on .*\nand wanted by\n/)
-    const why = await holdfast('why', 'ledger')
+    const why = await unwrapped('why', 'ledger')
     expect(why.stdout).toMatch(
       /^default\/ledger is held by .*\n.* waits itself, for EX on default\/payroll/,
     )
@@ -75,7 +81,7 @@ describe('a lock', () => {
     ])
     expect([watched.code, watched.stderr]).toEqual([0, ''])
     expect(watched.stdout).toContain('of 3 votes heard')
-    expect(watched.stdout).toMatch(new RegExp(`^default/payroll .* EX .* ${words.source}$`, 'm'))
+    expect(watched.stdout).toMatch(new RegExp(`^default/payroll +${words.source} +EX .* 1 .*, for EX$`, 'm'))
     const waits = [{ resource: { name: 'payroll' }, wanted: 'EX' }]
     expect(seen).toMatchObject({ code: 0, stdout: [{ waits }], stderr: [] })
     expect(status).toMatchObject({ code: 0, stdout: [{ use: { waiting: 1 } }], stderr: [] })
@@ -123,7 +129,7 @@ onDemand('the chain goes on through runs inside of a run', async () => {
   const outer = cluster.holdfast(['run', 'outer', ...run, 'middle', ...run, 'inner', 'true']).ended
   const wait = String.raw`Its command, true under run \d+ on .* waits for EX on default/inner .*`
   await expect
-    .poll(async () => (await holdfast('why', 'outer')).stdout)
+    .poll(async () => (await unwrapped('why', 'outer')).stdout)
     .toMatch(new RegExp(`${wait}\ndefault/inner is held by .*pid ${process.pid}`))
   await inner.unlock()
   expect((await outer).code).toBe(0)
@@ -163,7 +169,7 @@ test('a program is one session with one id, at its present node, and a move lose
   const shown = async (...words: readonly string[]): Promise<string> =>
     (await holdfast(...words)).stdout
   expect(await shown('sessions')).toMatch(new RegExp(`^${id} +${node} +sh `, 'm'))
-  expect(await shown('why', 'long')).toMatch(new RegExp(`as ${id}#\\d+ at ${node}\\.`))
+  expect((await unwrapped('why', 'long')).stdout).toMatch(new RegExp(`as ${id}#\\d+ at ${node}\\.`))
   for (const name of [id, `${node}/${session}`]) {
     const row = new RegExp(`^default/long .* ${id}#\\d+ +${node} `, 'm')
     expect(await shown('locks', '--wide', '--session', name)).toMatch(row)
@@ -251,7 +257,7 @@ test('`why` tells a program that waits from one that holds', async () => {
   await writer.lockspace('default').whoHas('pages')
   reader.lockspace('default').enqueue({ name: 'pages', mode: 'PR', alone: true })
   await reader.lockspace('default').whoHas('pages')
-  const { stdout } = await holdfast('why', 'pages')
+  const { stdout } = await unwrapped('why', 'pages')
   expect(stdout).toMatch(
     /is held by .*, in PR .*\n.*waits itself.*\n.*is wanted first by .*, in EX .*\n.*a circle/,
   )

@@ -36,24 +36,25 @@ inChromium(
     const billing = (await served.program(`billing${markup}`)).lockspace('shop')
     const shipping = (await served.program('shipping')).lockspace('shop')
     await billing.acquire(markup)
-    await shipping.acquire('stock')
+    await shipping.acquire('stock', { label: `for ${markup}` })
     await shipping.acquire(Uint8Array.of(0, 255))
-    billing.enqueue({ name: 'stock', mode: 'EX', alone: true, label: `for ${markup}` })
+    billing.enqueue({ name: 'stock', mode: 'EX', alone: true })
     shipping.enqueue({ name: markup, mode: 'PR', alone: true })
     await says('[role=status]', `billing${markup} and shipping wait for each other, in a circle`)
     await says('#waits', `shop/${markup}`)
     await says('#waits small', `for ${markup}`)
-    await says('#sessions', 'shipping on')
+    await says('#sessions', 'shipping')
     await says('figure:has-text("Calls that wait") b', '2')
     await says('figure:has-text("Grants per second") b', /\d/)
 
+    await page.keyboard.press('Tab')
     await page.keyboard.press('Tab')
     await page.keyboard.press('Enter')
     await says('#chain details', `shop/${markup} → billing${markup}: held in EX`)
     expect(await page.locator('#chain .arrow.circle').count()).toBe(4)
     expect(await page.evaluate('document.activeElement.id')).toBe('chain')
     await page.keyboard.press('Escape')
-    await says('#chain', 'Choose a lock')
+    await says('#chain', 'The worst chain')
     expect(await page.evaluate('document.activeElement.textContent')).toBe('shop/stock')
 
     await page.keyboard.type('/shop/hex:00ff')
@@ -75,6 +76,34 @@ inChromium(
     await says('[role=status]', 'The console does not answer')
   },
 )
+
+inChromium('the page opens with the worst chain, and a phone shows all of it', async () => {
+  await using served = await serve()
+  const pod = 'billing-worker-7d9f8b6c5d-x2x4z'
+  const uuid = (at: number) => `invoice/550e8400-e29b-41d4-a716-44665544000${at}`
+  const [stuck, tasks] = [await served.program('stuck-service'), await served.program(pod)]
+  await stuck.lockspace('shop').acquire(uuid(0), { range: { start: 2n ** 62n, end: 2n ** 63n } })
+  const shop = tasks.lockspace('shop')
+  for (let at = 0; at < 12; at += 1) shop.enqueue({ name: uuid(0), mode: 'EX', alone: true })
+  for (const at of [1, 2]) await shop.acquire(uuid(at))
+  for (const at of [2, 1]) shop.enqueue({ name: uuid(at), mode: 'EX', alone: true })
+  const { page, faults, says } = await open(served.address)
+  await page.setViewportSize({ width: 390, height: 844 })
+  await says('[role=status]', `${pod} waits for itself, in a circle.`)
+  await expect.poll(() => page.locator('#chain .arrow.circle').count()).toBe(4)
+  expect(await page.locator('#waits tbody tr').count()).toBe(3)
+  await says('#waits tr:nth-child(3)', /stuck-service.*12/s)
+  const clipped = await page.evaluate(() =>
+    [...document.querySelectorAll('html, .rows, .drawing, td, figcaption')]
+      .filter((one) => one.scrollWidth > one.clientWidth + 1)
+      .map((one) => one.textContent),
+  )
+  expect(clipped).toEqual([])
+  const heightOf = async (selector) => (await page.locator(selector).first().boundingBox()).height
+  expect(await heightOf('#waits .name')).toBeLessThan(40)
+  expect(await heightOf('[role=status]')).toBeLessThan(100)
+  expect(faults).toEqual([])
+})
 
 inChromium('another page gets nothing of the console, even with its address', async () => {
   await using served = await serve()

@@ -1,4 +1,4 @@
-/** Makes the picture of the README, from three real nodes and some programs. Arguments: another file, and `dark`. */
+/** Makes the picture of the README, from three real nodes and some programs. With a folder as its argument, it saves both widths and both schemes there. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { connect } from '@holdfast/client'
@@ -7,8 +7,7 @@ import getPort from 'get-port'
 import { startConsole } from '../src/index.ts'
 import { launch } from './browser.ts'
 
-const [path = fileURLToPath(new URL('../../docs/console.png', import.meta.url)), scheme] =
-  process.argv.slice(2)
+const [folder] = process.argv.slice(2)
 // Programs tell their host, and the picture should not name this one.
 const os = process.getBuiltinModule('node:os')
 os.hostname = () => 'app-1'
@@ -41,28 +40,44 @@ const shipping = (await program('shipping', 1)).lockspace('shop')
 const reports = (await program('reports', 2)).lockspace('shop')
 const web = (await program('web', 2)).lockspace('shop')
 for (let lane = 0; lane < 6; lane += 1) void work(web)
+const stuck = (await program('stuck-service', 1)).lockspace('shop')
+const order = 'order/550e8400-e29b-41d4-a716-446655440000'
+await stuck.acquire(order, { label: 'charge the card' })
 await billing.acquire('ledger')
 await shipping.acquire('stock')
 await reports.acquire('catalogue', { mode: 'PR' })
 
 const { address } = await startConsole({ cluster: await program('console', 0) })
-await using browser = await launch()
-const colorScheme = scheme === 'dark' ? 'dark' : 'light'
-const page = await browser.newPage({ viewport: { width: 1200, height: 700 }, colorScheme })
-page.on('pageerror', console.error).on('console', (message) => console.error(message.text()))
-await page.goto(address)
+for (let at = 0; at < 12; at += 1) {
+  void web.acquire(order)
+  await delay(1_500)
+}
 for (const step of [
   () => billing.acquire('stock'),
   () => shipping.acquire('ledger'),
-  () => reports.acquire('ledger', { mode: 'PR' }),
+  () => reports.acquire('stock', { mode: 'PR' }),
 ]) {
-  await delay(6_000)
+  await delay(4_000)
   void step()
 }
-await delay(12_000)
-await page.locator('#waits').getByRole('link', { name: 'shop/ledger' }).first().click()
+
+await using browser = await launch()
+const page = await browser.newPage({ viewport: { width: 1200, height: 700 } })
+page.on('pageerror', console.error).on('console', (message) => console.error(message.text()))
+await page.goto(address)
 await page.locator('#chain .box.circle').first().waitFor()
-await page.locator('h1').click()
-await page.screenshot({ path, fullPage: true })
+if (folder === undefined) {
+  await delay(30_000)
+  const path = fileURLToPath(new URL('../../docs/console.png', import.meta.url))
+  await page.screenshot({ path, fullPage: true })
+}
+for (const width of folder === undefined ? [] : [1200, 390]) {
+  for (const colorScheme of ['light', 'dark'] as const) {
+    await page.setViewportSize({ width, height: 700 })
+    await page.emulateMedia({ colorScheme })
+    await delay(1_000)
+    await page.screenshot({ path: `${folder}/${width}-${colorScheme}.png`, fullPage: true })
+  }
+}
 await browser.close()
 process.exit(0)

@@ -66,3 +66,31 @@ test('the console reads no lock that it does not show, and many pages share one 
   const reports = await Promise.all(asked.mock.results.map(({ value }) => value))
   expect(reports.flatMap(({ locks = [] }) => locks).length).toBeLessThan(200)
 })
+
+test('a lock with thousands of waiters has one row, below a circle', async () => {
+  await using served = await serve()
+  const [stuck, web, tasks] = await Promise.all(
+    ['stuck', 'web', 'tasks'].map(async (name) => (await served.program(name)).lockspace('shop')),
+  )
+  await stuck.acquire('hot')
+  for (let at = 0; at < 2_000; at += 1) web.enqueue({ name: 'hot', mode: 'EX', alone: true })
+  await web.whoHas('hot')
+  for (const name of ['x', 'y']) await tasks.acquire(name)
+  for (const name of ['y', 'x']) tasks.enqueue({ name, mode: 'EX', alone: true })
+  const ask = async (path) => (await fetch(served.address + path)).json()
+  const hot = { name: 'shop/hot', holder: { program: 'stuck' }, waiting: 2_000 }
+  await expect
+    .poll(async () => (await ask('state')).use.value)
+    .toMatchObject({
+      waiting: 2_002,
+      waits: { rows: [{ isInCircle: true }, { isInCircle: true }, hot] },
+      circles: { rows: [{ programs: ['tasks'] }] },
+      isPartial: false,
+    })
+  await expect
+    .poll(async () => (await ask('locks')).value?.rows)
+    .toMatchObject([hot, { name: 'shop/x' }, { name: 'shop/y' }])
+  await expect
+    .poll(async () => (await ask('chain?of=["shop","hot"]')).value?.boxes.map(({ title }) => title))
+    .toEqual(['shop/hot', '1,999 more calls', 'web', 'stuck'])
+})

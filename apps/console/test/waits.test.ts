@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { Surveyor } from '../src/internal.ts'
 import { findCircles, findWaits } from '../src/waits/index.ts'
 
 /** `A holds x PR`, `B wants x EX 0-9 owner`, `A converts x PR>EX`. Calls are queued in their order. */
@@ -51,6 +52,25 @@ test.each([
     ['A holds x PR 0-9 o', 'C holds x PR', 'B holds y EX', 'A wants y EX', 'B wants x EX 0-9 o'],
     [],
   ],
+  ['two tasks of one program', crossed.map((line) => line.replace('B', 'A')), ['AA,AA']],
+  [
+    'three tasks of one program',
+    ['x', 'y', 'z'].flatMap((name) => [`A holds ${name} EX`, `A wants ${name} EX`]),
+    ['AA,AA,AA'],
+  ],
+  ['a nested request', ['A holds x EX', 'A wants x EX', 'B wants x EX'], ['AA']],
+  ['two owners in one program', ['A holds x EX 0-9 o', 'A wants x EX 0-9 p'], []],
+  ['one of a program beside one of two', ['C holds z EX', 'C wants z EX', ...crossed], ['AB,BA', 'CC']],
+  [
+    'one of many readers, while the others wait for a hot lock',
+    [
+      'H holds hot EX',
+      ...Array.from({ length: 20 }, (_, at) => [`R${at} holds x PR`, `R${at} wants hot EX`]).flat(),
+      'A holds x PR',
+      ...crossed.slice(1),
+    ],
+    ['AB,BA'],
+  ],
   ['an orphan', ['A left x EX', ...crossed.slice(1)], []],
   [
     'one of many readers',
@@ -83,4 +103,30 @@ test('a circle of 10,000 programs needs no deep stack', () => {
     `P${at} wants ${(at + 1) % 10_000} EX`,
   ])
   expect(findCircles(findWaits(locksOf(...lines.flat())), [])[0]).toHaveLength(10_000)
+})
+
+function surveyOf(locks, most = 100) {
+  const surveyor = new Surveyor(most)
+  locks.every((lock) => surveyor.add(lock))
+  return surveyor.finish([])
+}
+
+test.each([
+  ['has just changed hands', 200, 1_100],
+  ['was got while the others waited already', 3_000, 9_000],
+])('the tasks of a program make no circle where each lock %s', (_, heldMs, waitedMs) => {
+  const locks = locksOf('A holds x EX', 'A wants x EX', 'A holds y EX', 'A wants y EX')
+  const timed = locks.map((lock) => ({ ...lock, forMs: lock.granted ? heldMs : waitedMs }))
+  expect(surveyOf(timed).circles).toEqual([])
+})
+
+test('a queue that is longer than a list may be hides no circle, and is counted whole', () => {
+  const queue = Array.from({ length: 5_000 }, (_, at) => `W${at % 7} wants hot EX`)
+  const survey = surveyOf(locksOf('H holds hot EX', ...queue, 'B wants hot EX', 'H wants y EX', 'B holds y EX'))
+  expect([wordsOf(survey.circles), survey.isCut]).toEqual([['HB,BH'], false])
+  expect(survey.contended).toMatchObject([
+    { resource: { name: 'y' }, holder: { session: 'B' }, waiting: 1, isInCircle: true },
+    { resource: { name: 'hot' }, holder: { session: 'H' }, waiting: 5_001, isInCircle: true },
+  ])
+  expect(survey.waits.length).toBeLessThan(110)
 })

@@ -24,15 +24,29 @@ interface Choice {
   readonly isWanted?: (lock: LockReport) => boolean
 }
 
-/** Asks again while locks may be missing, because a command would take a missing lock for a free one. */
-export async function findLocks(
+/** Gets each lock of a list, and says whether the list goes on. */
+type Take = (lock: LockReport) => boolean
+
+export function findLocks(
   cluster: Cluster,
   filter: LockQueryFilter,
-  choice: Choice = {},
+  { most = LOCKS_MAX, isWanted = () => true }: Choice = {},
 ): Promise<readonly LockReport[]> {
+  return untilKnown(cluster, async () => {
+    const found: LockReport[] = []
+    const take: Take = (lock) => !isWanted(lock) || found.push(lock) < most
+    return (await readWhole(cluster, filter, take)) ? found : undefined
+  })
+}
+
+/** Asks again while locks may be missing, because a command would take a missing lock for a free one. */
+export async function untilKnown<Result>(
+  cluster: Cluster,
+  query: () => Promise<Result | undefined>,
+): Promise<Result> {
   const until = performance.now() + RECOVERY_MS
   while (performance.now() < until) {
-    const found = await whileGranting(cluster, () => readWhole(cluster, filter, choice))
+    const found = await whileGranting(cluster, query)
     if (found !== undefined) return found
     await delay(100)
   }
@@ -41,46 +55,38 @@ export async function findLocks(
   throw new ExitError(sentence, { exitCode: EXIT.unavailable })
 }
 
-/** Asks once. `undefined` when locks may be missing, or when the cluster does not answer soon, because a member has gone. */
-export async function locksIfKnown(
+/** Asks once. False when locks may be missing, or when the cluster does not answer soon, because a member has gone. */
+export async function readIfKnown(
   cluster: Cluster,
   filter: LockQueryFilter,
-  { isWanted = () => true, ...choice }: Choice,
-): Promise<readonly LockReport[] | undefined> {
-  const silence = Promise.withResolvers<undefined>()
-  const timer = setTimeout(() => silence.resolve(undefined), SILENCE_MS)
-  const noteLock = (lock: LockReport): boolean => {
+  take: Take,
+): Promise<boolean> {
+  const silence = Promise.withResolvers<false>()
+  const timer = setTimeout(() => silence.resolve(false), SILENCE_MS)
+  const noteLock: Take = (lock) => {
     timer.refresh()
-    return isWanted(lock)
+    return take(lock)
   }
   try {
-    return await Promise.race([
-      readWhole(cluster, filter, { ...choice, isWanted: noteLock }),
-      silence.promise,
-    ])
+    return await Promise.race([readWhole(cluster, filter, noteLock), silence.promise])
   } catch (error) {
-    if (CallRefusedError.is(error)) return undefined
+    if (CallRefusedError.is(error)) return false
     throw error
   } finally {
     clearTimeout(timer)
   }
 }
 
-/** `undefined` when locks may be missing. */
-async function readWhole(
-  cluster: Cluster,
-  filter: LockQueryFilter,
-  { most = LOCKS_MAX, isWanted = () => true }: Choice,
-): Promise<readonly LockReport[] | undefined> {
-  const found: LockReport[] = []
-  let isPartial = false
+/** False when locks may be missing. */
+async function readWhole(cluster: Cluster, filter: LockQueryFilter, take: Take): Promise<boolean> {
+  let isWhole = true
   const onPartial = (): void => {
-    isPartial = true
+    isWhole = false
   }
   for await (const lock of cluster.locks({ filter, onPartial })) {
-    if (isWanted(lock) && found.push(lock) === most) break
+    if (!take(lock)) break
   }
-  return isPartial ? undefined : found
+  return isWhole
 }
 
 /**

@@ -1,59 +1,47 @@
-/** Finds the waits of the cluster and their circles, for `status` and `watch`. */
-import type { Cluster, LockReport, SessionReport } from '@holdfast/client'
-import { CIRCLE_MS, type Circle, findCircles, findWaits, type Wait } from '@holdfast/console/waits'
+/** Finds the waits of the cluster and their circles, for `status`, `watch` and `why`. */
+import type { Cluster, SessionReport } from '@holdfast/client'
+import { isOwn, type Survey, Surveyor } from '@holdfast/console/internal'
+import { CIRCLE_MS, type Circle } from '@holdfast/console/waits'
 import { writeResource } from '@holdfast/lock-engine/script'
 import { delay } from '../io/timer.ts'
-import { locksIfKnown } from './find-locks.ts'
-import { whose } from './show.ts'
+import { readIfKnown } from './find-locks.ts'
 
-export interface Waits {
-  /** The longest comes first. */
-  readonly waits: readonly Wait[]
-  readonly circles: readonly Circle[]
-  /** True when there are too many locks to read, so that waits may be missing. */
-  readonly isCut: boolean
-}
-
-/** How many locks of contended resources are read. */
-const CONTENDED_MAX = 100_000
+/** After so many locks of contended resources, a command only counts the further calls of a program in one queue. */
+export const CONTENDED_MAX = 100_000
 
 /** `undefined` while the cluster changes. An operator asks just then, and must not wait for the answer. */
+export async function readWaits(
+  cluster: Cluster,
+  sessions: readonly SessionReport[],
+): Promise<Survey | undefined> {
+  const surveyor = new Surveyor(CONTENDED_MAX)
+  const isKnown = await readIfKnown(cluster, { contended: true }, (lock) => surveyor.add(lock))
+  return isKnown ? surveyor.finish(sessions) : undefined
+}
+
+/** As `readWaits`, but sees whether a young circle lasts. */
 export async function waitsIfKnown(
   cluster: Cluster,
   sessions: readonly SessionReport[],
-): Promise<Waits | undefined> {
+): Promise<Survey | undefined> {
   const first = await readWaits(cluster, sessions)
-  if (first === undefined || first.circles.length > 0) return first
-  if (findCircles(first.waits, sessions).length === 0) return first
-  // A circle is young, and only those that last are reported.
+  if (first?.hasYoungCircle !== true) return first
   await delay(CIRCLE_MS)
   return await readWaits(cluster, sessions)
 }
 
-async function readWaits(
-  cluster: Cluster,
-  sessions: readonly SessionReport[],
-): Promise<Waits | undefined> {
-  const locks = await locksIfKnown(cluster, { contended: true }, { most: CONTENDED_MAX, isWanted })
-  if (locks === undefined) return undefined
-  const waits = findWaits(locks)
-  const lasting = waits.filter(({ call }) => call.forMs >= CIRCLE_MS)
-  return { waits, circles: findCircles(lasting, sessions), isCut: locks.length === CONTENDED_MAX }
+/** A sentence for each of the first circles, and for what is left out. */
+export function circleWords({ circles, isCut }: Survey, most: number): readonly string[] {
+  return [
+    ...circles.slice(0, most).map(sentenceOf),
+    ...(circles.length > most ? [`There are ${circles.length} circles in all.`] : []),
+    ...(isCut ? ['Too many calls wait to read them all.'] : []),
+  ]
 }
 
-/** The lockspace with the empty name belongs to the cluster. */
-function isWanted({ resource }: LockReport): boolean {
-  return resource.space !== ''
-}
-
-/** The program that a call waits for. */
-export function blockerOf({ holders: [holder, other], behind }: Wait): string {
-  if (holder !== undefined) return `${whose(holder)}${other === undefined ? '' : ' and others'}`
-  return behind === undefined ? '' : `${whose(behind)}, ahead in the queue`
-}
-
-export function circleWords(circle: Circle): string {
+function sentenceOf(circle: Circle): string {
   const names = [...new Set(circle.map(({ call }) => writeResource(call.resource)))]
   const more = names.length > 3 ? ` and ${names.length - 3} more` : ''
-  return `Programs wait for each other in a circle: ${names.slice(0, 3).join(', ')}${more}`
+  const who = isOwn(circle) ? 'A program waits for itself' : 'Programs wait for each other'
+  return `${who} in a circle: ${names.slice(0, 3).join(', ')}${more}`
 }

@@ -14,7 +14,7 @@ export interface LocksFlags {
 }
 
 /** The query that the flags describe. */
-export interface LocksQuery {
+interface LocksQuery {
   readonly filter: LockQueryFilter
   /** The lockspace to show, when the node is not asked for a certain one. */
   readonly space: string | undefined

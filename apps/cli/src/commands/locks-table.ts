@@ -15,16 +15,15 @@ import { formatMillis } from '../io/table.ts'
 /** How many locks one cell names. */
 const namesMax = 3
 
-/** The name of the lock gives way last, because operators copy it. */
-const RESOURCE: Column<LockReport> = {
+/** A name that does not fit gets a line of its own, because operators copy it. */
+export const RESOURCE: Column<Pick<LockReport, 'resource'>> = {
   heading: 'RESOURCE',
   cell: ({ resource }) => writeResource(resource),
   turn: 9,
-  widthMin: 16,
-  keepsEnd: true,
+  widthMin: 8,
 }
 
-/** The columns of `holdfast locks`. Those of the blockers are empty without `--blockers`. */
+/** A row for each holder and each waiting call. The columns of the blockers are empty without `--blockers`. */
 export const LOCK_COLUMNS: readonly Column<LockReport>[] = [
   RESOURCE,
   { heading: 'RANGE', cell: writeRanges, turn: 6, widthMin: 9 },
@@ -37,10 +36,10 @@ export const LOCK_COLUMNS: readonly Column<LockReport>[] = [
   {
     heading: 'PROGRAM',
     cell: writeProgram,
-    brief: writeBriefly,
+    briefs: writeBriefly,
     keepsEnd: true,
     turn: 3,
-    widthMin: 12,
+    widthMin: 20,
   },
   { heading: 'LABEL', cell: writeLabel, turn: 2.5, widthMin: 12 },
   { heading: 'TOKEN', cell: ({ token }) => String(token ?? ''), isExtra: true },
@@ -73,7 +72,7 @@ export function nameOfLock(of: OfLock): string {
   return `${nameOfSession(of)}#${of.lock}`
 }
 
-function markOf({ orphan, persistent, kept }: LockReport): string {
+export function markOf({ orphan, persistent, kept }: LockReport): string {
   if (orphan === true) return ' (orphan)'
   if (kept === true) return ' (kept)'
   return persistent === true ? ' (persistent)' : ''

@@ -4,19 +4,24 @@ import {
   type LockQueryFilter,
   type LockReport,
 } from '@holdfast/client'
+import { keyOf, type Summary, Surveyor, summariesOf } from '@holdfast/console/internal'
+import { writeResource } from '@holdfast/lock-engine/script'
 import { defined } from '@holdfast/primitives'
 import type { Access } from '../access/access.ts'
 import { openCluster } from '../access/open-cluster.ts'
 import { EXIT, ExitError, usageError } from '../io/exit-code.ts'
-import { cutTable, fitTable } from '../io/fit-table.ts'
+import { type Column, cutTable, fitTable } from '../io/fit-table.ts'
+import { ENDLESS } from '../io/screen.ts'
 import { type Terminal, toJson } from '../io/terminal.ts'
 import { awaitMembers } from '../io/trouble.ts'
 import { whileGranting } from './find-locks.ts'
-import { locateSession } from './find-sessions.ts'
+import { findSessions, locateSession } from './find-sessions.ts'
+import { CONTENDED_MAX } from './find-waits.ts'
 import { assertReadable } from './limited-user.ts'
-import { type LocksFlags, type LocksQuery, readLocksFlags } from './locks-flags.ts'
-import { byResourceAndQueue, idOf, LOCK_COLUMNS } from './locks-table.ts'
+import { type LocksFlags, readLocksFlags } from './locks-flags.ts'
+import { byResourceAndQueue, LOCK_COLUMNS } from './locks-table.ts'
 import { findMeant, type MeantLock } from './named-lock.ts'
+import { SUMMARY_COLUMNS } from './summary-table.ts'
 
 export interface LocksRequest {
   readonly access: Access
@@ -39,15 +44,23 @@ export async function locks({ access, terminal, flags }: LocksRequest): Promise<
   const meant = named && (await findMeant(cluster, named, terminal))
   const session = flags.session && (await locateSession(cluster, flags.session))
   const located = defined<LockQueryFilter>({ ...filter, session, resource: meant?.resource })
-  const query = { filter: located, space }
   let isPartial = false
+  const onPartial = (): void => {
+    isPartial = true
+  }
   const list: List = (more = {}) =>
-    listOf(cluster, { ...query, filter: { ...query.filter, ...more } }, () => {
-      isPartial = true
-    })
+    cluster.locks({ filter: { ...located, ...more }, pageSize, onPartial })
+  const source = { cluster, list, space }
+  // Only some of the calls of a lock would give a wrong sum, and who names one lock wants its queue.
+  const isForCalls = [meant, session, flags.node, flags.blockers].some(Boolean)
+  const print = (): Promise<boolean> => {
+    if (terminal.json) return printJson(source, terminal)
+    if (isForCalls || terminal.screen === ENDLESS)
+      return printTables(LOCK_COLUMNS, callsOf(source), terminal)
+    return printTables(SUMMARY_COLUMNS, locksOf(source), terminal)
+  }
   try {
-    const print = terminal.json ? printJson : printTables
-    if (!(await whileGranting(cluster, () => print(list, terminal)))) {
+    if (!(await whileGranting(cluster, print))) {
       terminal.print(terminal.json ? toJson({ locks: [] }) : noLocks(flags, meant))
     }
   } catch (error) {
@@ -61,20 +74,17 @@ export async function locks({ access, terminal, flags }: LocksRequest): Promise<
 /** Lists the locks that the flags choose, and that match these fields, too. */
 type List = (more?: LockQueryFilter) => AsyncIterable<LockReport>
 
-async function* listOf(
-  cluster: Cluster,
-  { filter, space }: LocksQuery,
-  onPartial: () => void,
-): ReturnType<List> {
-  for await (const lock of cluster.locks({ filter, pageSize, onPartial })) {
-    if (isMeant(lock, space)) yield lock
-  }
+interface Source {
+  readonly cluster: Cluster
+  readonly list: List
+  /** The lockspace to show. */
+  readonly space: string | undefined
 }
 
 /** Resolves with false when there was nothing to print. */
-async function printJson(list: List, terminal: Terminal): Promise<boolean> {
+async function printJson(source: Source, terminal: Terminal): Promise<boolean> {
   let hasPrinted = false
-  for await (const page of pagesOf(list(), pageSize)) {
+  for await (const page of pagesOf(meantOf(source), pageSize)) {
     terminal.print(toJson({ locks: page.toSorted(byResourceAndQueue) }))
     hasPrinted = true
   }
@@ -82,13 +92,17 @@ async function printJson(list: List, terminal: Terminal): Promise<boolean> {
 }
 
 /** Prints one screen, or for a pipe a table for each page. Resolves with false when there was nothing to print. */
-async function printTables(list: List, terminal: Terminal): Promise<boolean> {
+async function printTables<Row>(
+  columns: readonly Column<Row>[],
+  rows: AsyncIterable<Row>,
+  terminal: Terminal,
+): Promise<boolean> {
   // The last line of the screen is for the prompt.
   const lines = terminal.screen.lines - 1
   const isScreen = Number.isFinite(lines)
   let hasPrinted = false
-  for await (const page of pagesOf(waitsFirst(list), isScreen ? Math.max(3, lines) : pageSize)) {
-    const table = fitTable(LOCK_COLUMNS, page, terminal)
+  for await (const page of pagesOf(rows, isScreen ? Math.max(3, lines) : pageSize)) {
+    const table = fitTable(columns, page, terminal)
     terminal.print(cutTable(table, lines, () => 'There are more locks: add --wide').join('\n'))
     hasPrinted = true
     if (isScreen) break
@@ -96,26 +110,53 @@ async function printTables(list: List, terminal: Terminal): Promise<boolean> {
   return hasPrinted
 }
 
-/** The longest waits, then their holders, and then the other locks as far as the caller reads. */
-async function* waitsFirst(list: List): ReturnType<List> {
+/** One row for each lock: the circles, the longest waits, and then the other locks as far as the caller reads. */
+async function* locksOf(source: Source): AsyncIterable<Summary> {
+  const sessions = await findSessions(source.cluster)
+  // A circle may lead through other lockspaces.
+  const surveyor = new Surveyor(CONTENDED_MAX)
+  for await (const lock of source.list({ contended: true })) {
+    if (!surveyor.add(lock)) break
+  }
+  const { contended } = surveyor.finish(sessions)
+  yield* contended.filter((one) => isMeant(one, source.space))
+  const shown = new Set(contended.map(({ resource }) => keyOf(resource)))
+  for await (const page of pagesOf(summariesOf(meantOf(source)), pageSize)) {
+    yield* page.filter(({ resource }) => !shown.has(keyOf(resource))).sort(byName)
+  }
+}
+
+function byName(a: Summary, b: Summary): number {
+  return writeResource(a.resource) < writeResource(b.resource) ? -1 : 1
+}
+
+/** One row for each holder and each call. The locks with the longest waits come first, each with its holders ahead. */
+async function* callsOf(source: Source): ReturnType<List> {
   const first: LockReport[] = []
-  for await (const lock of list({ contended: true })) first.push(lock)
-  yield* first.filter(({ queue }) => queue !== 'granted').sort((a, b) => b.forMs - a.forMs)
-  yield* first.filter(({ queue }) => queue === 'granted').sort(byResourceAndQueue)
-  const shown = new Set(first.map(idOf))
-  for await (const page of pagesOf(list(), pageSize)) {
-    yield* page.filter((lock) => !shown.has(idOf(lock))).sort(byResourceAndQueue)
+  for await (const lock of meantOf(source, { contended: true })) first.push(lock)
+  const waitedMs = ({ queue, forMs }: LockReport): number => (queue === 'granted' ? 0 : forMs)
+  first.sort((a, b) => waitedMs(b) - waitedMs(a))
+  const byResource = Map.groupBy(first, ({ resource }) => keyOf(resource))
+  for (const all of byResource.values()) yield* all.sort(byResourceAndQueue)
+  for await (const page of pagesOf(meantOf(source), pageSize)) {
+    yield* page.filter(({ resource }) => !byResource.has(keyOf(resource))).sort(byResourceAndQueue)
+  }
+}
+
+async function* meantOf({ list, space }: Source, more?: LockQueryFilter): ReturnType<List> {
+  for await (const lock of list(more)) {
+    if (isMeant(lock, space)) yield lock
   }
 }
 
 /** The pages that are not empty. */
-async function* pagesOf(
-  locks: AsyncIterable<LockReport>,
+async function* pagesOf<Row>(
+  rows: AsyncIterable<Row>,
   size: number,
-): AsyncIterable<readonly LockReport[]> {
-  let page: LockReport[] = []
-  for await (const lock of locks) {
-    if (page.push(lock) < size) continue
+): AsyncIterable<readonly Row[]> {
+  let page: Row[] = []
+  for await (const row of rows) {
+    if (page.push(row) < size) continue
     yield page
     page = []
   }
@@ -123,7 +164,7 @@ async function* pagesOf(
 }
 
 /** The lockspace with the empty name belongs to the cluster, which keeps the attributes of the others there. */
-function isMeant({ resource }: LockReport, space: string | undefined): boolean {
+function isMeant({ resource }: Pick<LockReport, 'resource'>, space: string | undefined): boolean {
   return space === undefined ? resource.space !== '' : resource.space === space
 }
 

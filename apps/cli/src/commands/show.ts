@@ -2,6 +2,7 @@ import type { Cluster, LockReport } from '@holdfast/client'
 import { lastingIdOf, nameOfSession, type OfSession } from '@holdfast/console/waits'
 import { writeBytes, writeResource } from '@holdfast/lock-engine/script'
 import { EXIT } from '../io/exit-code.ts'
+import { wrap } from '../io/fit-text.ts'
 import { writeLabel, writeProgram, writeRanges } from '../io/lock-words.ts'
 import { formatMillis } from '../io/table.ts'
 import { type Terminal, toJson } from '../io/terminal.ts'
@@ -18,7 +19,12 @@ export async function show(
   const { resource, shown } = await findMeant(cluster, named, terminal)
   const locks = (await findLocks(cluster, { resource, details: true })).toSorted(byResourceAndQueue)
   if (terminal.json) terminal.print(toJson({ locks }))
-  else terminal.print(inWords(locks, shown).join('\n'))
+  else
+    terminal.print(
+      inWords(locks, shown)
+        .flatMap((line) => wrap(line, terminal.screen))
+        .join('\n'),
+    )
   return EXIT.ok
 }
 

@@ -1,22 +1,24 @@
 import { hostname } from 'node:os'
 import type { Cluster, NodeStatus, SessionReport } from '@holdfast/client'
-import { writeResource } from '@holdfast/lock-engine/script'
+import { isOwn, type Survey } from '@holdfast/console/internal'
 import { EXIT } from '../io/exit-code.ts'
+import { fitTable } from '../io/fit-table.ts'
 import { wrap } from '../io/fit-text.ts'
 import { adviceOf } from '../io/format-status.ts'
 import { commandOn } from '../io/lock-words.ts'
 import { storeLines } from '../io/store-words.ts'
-import { formatMillis } from '../io/table.ts'
 import { type Paint, type Terminal, toJson } from '../io/terminal.ts'
 import { findSessions } from './find-sessions.ts'
-import { blockerOf, circleWords, type Waits, waitsIfKnown } from './find-waits.ts'
+import { circleWords, waitsIfKnown } from './find-waits.ts'
 import { isGranting } from './members.ts'
-import { whose } from './show.ts'
+import { moreLocks, SUMMARY_COLUMNS, summariesInJson } from './summary-table.ts'
 
 /** With a longer wait the command no longer says that all is well, in ms. */
 const LONG_MS = 5_000
 /** How many circles are told in words. */
 const CIRCLES_MAX = 3
+/** How many locks get a row. */
+const LOCKS_MAX = 5
 
 interface Use {
   /** How many programs are connected, without this command. */
@@ -41,7 +43,8 @@ export async function status(cluster: Cluster, terminal: Terminal): Promise<numb
     ...factsOf(known, use),
     ...(waits === undefined ? [] : waitWords(waits, terminal)),
   ]
-  const forPrograms = { ...known, use, oldestWait, circles: waits?.circles }
+  const contended = waits && summariesInJson(waits)
+  const forPrograms = { ...known, use, oldestWait, circles: waits?.circles, contended }
   terminal.print(terminal.json ? toJson(forPrograms) : lines.join('\n'))
   return isGranting(known) ? EXIT.ok : EXIT.unavailable
 }
@@ -62,14 +65,16 @@ function useOf(sessions: readonly SessionReport[]): Use {
 /** The advice on the nodes, or that they are well. */
 export function verdictOf(
   known: NodeStatus,
-  waits: Waits | undefined,
+  waits: Survey | undefined,
   paint: Paint,
 ): readonly string[] {
   const advice = adviceOf(known, paint)
   if (advice.length > 0) return advice
   if (waits === undefined)
     return [paint.yellow('The cluster changes, or a member does not answer. Ask again.')]
-  if (waits.circles.length > 0) return [paint.red('The nodes are well, but programs are stuck.')]
+  if (waits.circles.some((circle) => !isOwn(circle)))
+    return [paint.red('The nodes are well, but programs are stuck.')]
+  if (waits.circles.length > 0) return [paint.red('The nodes are well, but a program seems stuck.')]
   const isLong = (waits.waits[0]?.call.forMs ?? 0) >= LONG_MS
   return [
     isLong
@@ -92,23 +97,17 @@ function factsOf(known: NodeStatus, use: Use | undefined): readonly string[] {
 }
 
 /** Commands stay whole, so that they can be copied. */
-function waitWords(
-  { waits: [oldest], circles, isCut }: Waits,
-  { screen }: Terminal,
-): readonly string[] {
-  if (oldest === undefined) return []
-  const { call } = oldest
-  const blocker = blockerOf(oldest)
-  const sentences = [
-    `Oldest wait: ${formatMillis(call.forMs)}, for ${call.wanted} on ${writeResource(call.resource)}`,
-    `  ${whose(call)} waits${blocker === '' ? '' : ` for ${blocker}`}.`,
-    ...circles.slice(0, CIRCLES_MAX).map(circleWords),
-    ...(circles.length > CIRCLES_MAX ? [`There are ${circles.length} circles in all.`] : []),
-    ...(isCut ? ['Too many calls wait to read them all.'] : []),
-  ]
-  const { resource } = circles[0]?.[0]?.call ?? call
+function waitWords(waits: Survey, terminal: Terminal): readonly string[] {
+  const { contended } = waits
+  const [worst] = contended
+  if (worst === undefined) return []
+  const others = contended.length - LOCKS_MAX
   return [
-    ...sentences.flatMap((line) => wrap(line, screen)),
-    `See more: ${commandOn('why', resource)}`,
+    '',
+    ...fitTable(SUMMARY_COLUMNS, contended.slice(0, LOCKS_MAX), terminal),
+    ...(others > 0 ? [moreLocks(others)] : []),
+    '',
+    ...circleWords(waits, CIRCLES_MAX).flatMap((line) => wrap(line, terminal.screen)),
+    `See more: ${commandOn('why', worst.resource)}`,
   ]
 }

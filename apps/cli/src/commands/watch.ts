@@ -6,25 +6,23 @@ import {
   SessionClosedError,
   type SessionReport,
 } from '@holdfast/client'
-import { sessionOf, type Wait } from '@holdfast/console/waits'
-import { writeResource } from '@holdfast/lock-engine/script'
+import type { Survey } from '@holdfast/console/internal'
+import { sessionOf } from '@holdfast/console/waits'
 import { parseDuration } from '../io/duration.ts'
 import { EXIT, ExitError, usageError } from '../io/exit-code.ts'
-import { type Column, cutTable, fitTable } from '../io/fit-table.ts'
+import { cutTable, fitTable, heightOf } from '../io/fit-table.ts'
 import { wrap } from '../io/fit-text.ts'
 import { formatStatus } from '../io/format-status.ts'
-import { writeBriefly } from '../io/lock-words.ts'
 import { ENDLESS } from '../io/screen.ts'
-import { formatMillis } from '../io/table.ts'
 import { type Terminal, toJson } from '../io/terminal.ts'
 import { delay } from '../io/timer.ts'
 import { findLocks } from './find-locks.ts'
 import { findSessions } from './find-sessions.ts'
-import { blockerOf, circleWords, type Waits, waitsIfKnown } from './find-waits.ts'
+import { circleWords, readWaits, waitsIfKnown } from './find-waits.ts'
 import { addressOf } from './named-lock.ts'
 import { busiestFirst, moreSessions, sessionTable } from './sessions.ts'
-import { whose } from './show.ts'
 import { membersOf, verdictOf } from './status.ts'
+import { moreLocks, SUMMARY_COLUMNS, summariesInJson } from './summary-table.ts'
 
 export interface WatchFlags {
   readonly every: string
@@ -35,7 +33,7 @@ export interface WatchFlags {
 interface Look {
   readonly status: NodeStatus
   /** Absent while the waits are not known. */
-  readonly waits: Waits | undefined
+  readonly waits: Survey | undefined
   readonly sessions: readonly SessionReport[]
 }
 
@@ -60,7 +58,8 @@ export async function watch(
     throw usageError(`--every ${every} must be at least ${PAUSE_MS_MIN}ms`)
   const clear = process.stdout.isTTY && !terminal.json && !once ? CLEAR : ''
   const show = async (): Promise<number> => {
-    const seen = await look(cluster)
+    // The next look shows a circle that is still too young.
+    const seen = await look(cluster, once ? waitsIfKnown : readWaits)
     terminal.print(terminal.json ? await inJson(cluster, seen) : clear + inTables(seen, terminal))
     return seen.status.trouble === undefined ? EXIT.ok : EXIT.unavailable
   }
@@ -81,10 +80,10 @@ function isOutage(error: unknown): error is Error {
   return ConnectError.is(error) || SessionClosedError.is(error) || CallRefusedError.is(error)
 }
 
-async function look(cluster: Cluster): Promise<Look> {
+async function look(cluster: Cluster, read: typeof readWaits): Promise<Look> {
   const status = await cluster.status()
   const sessions = await findSessions(cluster)
-  const waits = status.trouble === undefined ? await waitsIfKnown(cluster, sessions) : undefined
+  const waits = status.trouble === undefined ? await read(cluster, sessions) : undefined
   return { status, waits, sessions }
 }
 
@@ -96,36 +95,9 @@ async function inJson(cluster: Cluster, { status, waits, sessions }: Look): Prom
     const [detailed] = await findLocks(cluster, { ...filter, details: true })
     if (detailed?.wanted !== undefined) calls[at] = detailed
   }
-  return toJson({ status, waits: calls, sessions: busiestFirst(sessions), circles: waits?.circles })
+  const found = waits && { circles: waits.circles, contended: summariesInJson(waits) }
+  return toJson({ status, waits: calls, sessions: busiestFirst(sessions), ...found })
 }
-
-const OF_PROGRAM = { widthMin: 14, keepsEnd: true }
-
-const WAIT_COLUMNS: readonly Column<Wait>[] = [
-  {
-    heading: 'LONGEST WAITS',
-    cell: ({ call }) => writeResource(call.resource),
-    turn: 3,
-    widthMin: 16,
-    keepsEnd: true,
-  },
-  { heading: 'FOR', cell: ({ call }) => formatMillis(call.forMs) },
-  { heading: 'MODE', cell: ({ call }) => call.wanted ?? '' },
-  {
-    heading: 'PROGRAM',
-    cell: ({ call }) => whose(call),
-    brief: ({ call }) => writeBriefly(call),
-    ...OF_PROGRAM,
-    turn: 1,
-  },
-  {
-    heading: 'BLOCKED BY',
-    cell: blockerOf,
-    brief: ({ holders, behind }) => writeBriefly(holders[0] ?? behind ?? {}),
-    ...OF_PROGRAM,
-    turn: 2,
-  },
-]
 
 /** The waits come first. When the screen is too small, the end of the look is left out. */
 function inTables({ status, waits, sessions }: Look, terminal: Terminal): string {
@@ -136,18 +108,22 @@ function inTables({ status, waits, sessions }: Look, terminal: Terminal): string
   const ofNodes = isWide
     ? [formatStatus(status, paint)]
     : [...verdictOf(status, waits, paint), membersOf(status)]
-  const circles = (waits?.circles ?? []).slice(0, isWide ? undefined : 2).map(circleWords)
+  const circles = waits === undefined ? [] : circleWords(waits, isWide ? Infinity : 2)
   const health = [...circles, ...ofNodes].flatMap((line) => wrap(line, screen))
   // Two lines are empty, and the cursor needs one.
   const room = screen.lines - health.length - 3
   const none = waits === undefined ? 'The waits are not known now.' : 'No program waits for a lock.'
-  const all = waits?.waits.length ? fitTable(WAIT_COLUMNS, waits.waits, { screen, paint }) : [none]
-  const more = (count: number): string => `${count} more waits: holdfast watch --wide`
-  const ofWaits = cutTable(all, room - Math.min(SESSION_LINES, sessions.length + 1), more)
+  const locks = waits?.contended ?? []
+  const all = locks.length > 0 ? fitTable(SUMMARY_COLUMNS, locks, { screen, paint }) : [none]
+  const ofWaits = cutTable(all, room - Math.min(SESSION_LINES, sessions.length + 1), moreLocks)
   const ofSessions = cutTable(
     sessionTable(sessions, { screen, paint }),
-    room - ofWaits.length,
+    room - heightOf(ofWaits),
     moreSessions,
   )
-  return [...ofWaits, '', ...health, '', ...ofSessions].slice(0, screen.lines - 1).join('\n')
+  const text = [...ofWaits, '', ...health, '', ...ofSessions].join('\n')
+  return text
+    .split('\n')
+    .slice(0, screen.lines - 1)
+    .join('\n')
 }

@@ -1,14 +1,23 @@
 import type { Cluster, LockReport, SessionReport } from '@holdfast/client'
-import { keyOfSession, nameOfSession, runsInside, sessionOf } from '@holdfast/console/waits'
+import {
+  HOLDERS_MAX,
+  keyOf,
+  type Path,
+  pathFrom,
+  type Survey,
+  WaitGraph,
+} from '@holdfast/console/internal'
+import { keyOfSession, nameOfSession, sessionOf } from '@holdfast/console/waits'
 import { writeResource } from '@holdfast/lock-engine/script'
 import { EXIT } from '../io/exit-code.ts'
+import { wrap } from '../io/fit-text.ts'
 import { releaseCommand } from '../io/lock-words.ts'
 import { formatMillis } from '../io/table.ts'
 import { type Terminal, toJson } from '../io/terminal.ts'
-import { findLocks } from './find-locks.ts'
+import { findLocks, untilKnown } from './find-locks.ts'
 import { connectionsOf, findSessions } from './find-sessions.ts'
-import { idOf } from './locks-table.ts'
-import { findMeant, type NamedLock } from './named-lock.ts'
+import { waitsIfKnown } from './find-waits.ts'
+import { addressOf, findMeant, type NamedLock } from './named-lock.ts'
 import { rangeOf, whoHas, whose, whoWants } from './show.ts'
 
 /** A step of the explanation: a lock that blocks the last one, and the lock that its session waits for. */
@@ -25,7 +34,7 @@ interface Step {
   readonly waitsFor?: LockReport
 }
 
-/** How many steps are followed. */
+/** How many steps are told. */
 const STEPS_MAX = 32
 
 /**
@@ -34,35 +43,69 @@ const STEPS_MAX = 32
  */
 export async function why(cluster: Cluster, named: NamedLock, terminal: Terminal): Promise<number> {
   const { resource, shown } = await findMeant(cluster, named, terminal)
-  const locks = await findLocks(cluster, { resource, details: true })
-  const { steps, isCircle } = await followFrom(cluster, locks)
-  if (terminal.json) terminal.print(toJson({ steps, isCircle }))
-  else terminal.print(inWords(steps, isCircle, shown).join('\n'))
+  const [sessions, { limitedUser }] = await Promise.all([findSessions(cluster), cluster.status()])
+  const waits = await untilKnown(cluster, () => waitsIfKnown(cluster, sessions))
+  const path = follow(await findLocks(cluster, { resource }), waits, sessions)
+  const steps = path.steps.map((step) => ({
+    ...step,
+    ...stateOf(step.holder, sessions, limitedUser),
+  }))
+  const { isCircle } = path
+  if (terminal.json) {
+    const detailed = await Promise.all(steps.map((step) => withDetails(cluster, step)))
+    terminal.print(toJson({ steps: detailed, isCircle }))
+    return EXIT.ok
+  }
+  const { sentences, advice } = inWords(steps, isCircle, shown)
+  // The advice is a command, which stays in one line so that it can be copied.
+  const lines = sentences.flatMap((line) => wrap(line, terminal.screen))
+  terminal.print([...lines, ...(advice === undefined ? [] : [advice])].join('\n'))
   return EXIT.ok
 }
 
-async function followFrom(
-  cluster: Cluster,
+type InTheWay = Omit<Step, 'isConnected' | 'isHidden'>
+
+/** Begins with the calls that wait for the resource of these locks. Without any, it begins with the oldest lock above NL. */
+function follow(
   locks: readonly LockReport[],
-): Promise<{ readonly steps: readonly Step[]; readonly isCircle: boolean }> {
-  const steps: Step[] = []
-  const [sessions, { limitedUser }] = await Promise.all([findSessions(cluster), cluster.status()])
-  const seen = new Set<string>()
-  let inTheWay = await firstInTheWay(cluster, locks)
-  while (inTheWay !== undefined && steps.length < STEPS_MAX) {
-    const { holder, isAhead } = inTheWay
-    // A request that is ahead in the queue depends only on its own grant. A holder depends on its whole session.
-    const party = isAhead ? idOf(holder) : keyOfSession(holder)
-    if (seen.has(party)) return { steps, isCircle: true }
-    seen.add(party)
-    const state = stateOf(holder, sessions, limitedUser)
-    const looks = state.isConnected && !isAhead
-    const ownWait = looks ? await longestWaitOf(cluster, holder, sessions) : undefined
-    const waitsFor = isAhead ? holder : ownWait
-    steps.push({ ...inTheWay, ...state, ...(waitsFor === undefined ? {} : { waitsFor }) })
-    inTheWay = waitsFor && (await inTheWayOf(cluster, waitsFor))
+  survey: Survey,
+  sessions: readonly SessionReport[],
+): { readonly steps: readonly InTheWay[]; readonly isCircle: boolean } {
+  const { waits, circles } = survey
+  const graph = new WaitGraph(waits, sessions)
+  const key = locks[0] && keyOf(locks[0].resource)
+  const starts = waits.filter(({ call }) => keyOf(call.resource) === key)
+  const ofWaiters = pathFrom(starts, graph, circles)
+  const holders = locks.filter(({ granted = 'NL' }) => granted !== 'NL')
+  const [holder] = holders.toSorted((a, b) => b.forMs - a.forMs)
+  if (ofWaiters.steps.length > 0 || holder === undefined)
+    return { steps: stepsOf(ofWaiters, graph, survey), isCircle: ofWaiters.isCircle }
+  const own = holder.orphan === true ? [] : graph.waitsOf(keyOfSession(holder))
+  const path = pathFrom(own, graph, circles)
+  const waitsFor = path.steps[0]?.call ?? path.back
+  const first = { holder, others: holders.length - 1, ...(waitsFor && { waitsFor }) }
+  return { steps: [first, ...stepsOf(path, graph, survey)], isCircle: path.isCircle }
+}
+
+function stepsOf({ steps, back }: Path, graph: WaitGraph, survey: Survey): readonly InTheWay[] {
+  return steps.slice(0, STEPS_MAX).map(({ call, blocker: holder }, at) => {
+    const { behind, holders = [] } = graph.waitOf(call) ?? {}
+    const waitsFor = steps[at + 1]?.call ?? back
+    // A wait names only some of many holders.
+    const summary = survey.contended.find((one) => keyOf(one.resource) === keyOf(call.resource))
+    const count = holders.length < HOLDERS_MAX ? holders.length : (summary?.holders ?? 0)
+    const others = Math.max(0, count - 1)
+    return { holder, ...(behind && { isAhead: true }), others, ...(waitsFor && { waitsFor }) }
+  })
+}
+
+async function withDetails(cluster: Cluster, step: Step): Promise<Step> {
+  const detailed = async (lock: LockReport): Promise<LockReport> => {
+    const filter = { resource: addressOf(lock.resource), session: sessionOf(lock), lock: lock.lock }
+    return (await findLocks(cluster, { ...filter, details: true }))[0] ?? lock
   }
-  return { steps, isCircle: false }
+  const holder = await detailed(step.holder)
+  return { ...step, holder, ...(step.waitsFor && { waitsFor: await detailed(step.waitsFor) }) }
 }
 
 /** A user does not see the sessions of all others, so such a session counts as connected. */
@@ -78,69 +121,26 @@ function stateOf(
   return isHidden ? { isConnected: true, isHidden } : { isConnected: false }
 }
 
-/** The longest wait of the holder's session. A `holdfast run` also waits when a run inside of it does. */
-async function longestWaitOf(
-  cluster: Cluster,
-  holder: LockReport,
-  sessions: readonly SessionReport[],
-): Promise<LockReport | undefined> {
-  const inside = holder.program === undefined ? [] : runsInside(holder.program, sessions)
-  const locks = await Promise.all(
-    [holder, ...inside.filter(({ waiting }) => waiting > 0)].map((one) =>
-      findLocks(cluster, { session: sessionOf(one), details: true }),
-    ),
-  )
-  return longest(locks.flat().filter(({ queue }) => queue !== 'granted'))
+interface Words {
+  readonly sentences: readonly string[]
+  readonly advice?: string
 }
 
-type InTheWay = Pick<Step, 'holder' | 'isAhead' | 'others'>
-
-/** The lock that blocks the longest wait. Without waiting requests, the oldest lock above NL. */
-async function firstInTheWay(
-  cluster: Cluster,
-  locks: readonly LockReport[],
-): Promise<InTheWay | undefined> {
-  const waiter = longest(locks.filter(({ queue }) => queue !== 'granted'))
-  const holders = locks.filter(({ granted }) => granted !== undefined && granted !== 'NL')
-  const blocksWaiter = (one: LockReport): boolean =>
-    waiter?.blockedBy?.some((name) => idOf(name) === idOf(one) && name.mode === one.granted) ?? true
-  const blocking = holders.filter(blocksWaiter)
-  const holder = longest(blocking)
-  if (holder !== undefined) return { holder, others: blocking.length - 1 }
-  return waiter && (await inTheWayOf(cluster, waiter))
-}
-
-/** `blockedBy` names the holders first, with their granted modes. Then come the earlier calls, with their wanted modes. */
-async function inTheWayOf(cluster: Cluster, waiter: LockReport): Promise<InTheWay | undefined> {
-  const [first, ...rest] = waiter.blockedBy ?? []
-  if (first === undefined) return undefined
-  const session = sessionOf(first)
-  const [holder] = await findLocks(cluster, { session, lock: first.lock, details: true })
-  if (holder === undefined) return undefined
-  if (holder.queue !== 'granted' && holder.granted !== first.mode)
-    return { holder, isAhead: true, others: 0 }
-  return { holder, others: rest.filter(({ queue }) => queue === 'granted').length }
-}
-
-function longest(locks: readonly LockReport[]): LockReport | undefined {
-  return locks.toSorted((a, b) => b.forMs - a.forMs)[0]
-}
-
-function inWords(steps: readonly Step[], isCircle: boolean, shown: string): readonly string[] {
-  const [first] = steps
+function inWords(steps: readonly Step[], isCircle: boolean, shown: string): Words {
   const last = steps.at(-1)
-  if (first === undefined || last === undefined) {
-    return [`Nothing blocks ${shown}: it can be had.`]
-  }
-  const lines = steps.flatMap(stepWords)
-  if (isCircle) {
-    return [
-      ...lines,
-      'This is a circle: each program waits for the next one, for ever.',
-      `To break it: ${releaseCommand((steps.findLast((step) => !step.isAhead) ?? last).holder.resource)}`,
-    ]
-  }
-  return [...lines, ...(last.isAhead ? [] : endWords(last))]
+  if (last === undefined) return { sentences: [`Nothing blocks ${shown}: it can be had.`] }
+  const end = isCircle ? circleWords(steps, last) : endWords(last)
+  return { ...end, sentences: [...steps.flatMap(stepWords), ...end.sentences] }
+}
+
+function circleWords(steps: readonly Step[], last: Step): Words {
+  const { holder } = steps.findLast((step) => !step.isAhead) ?? last
+  const entry = steps.findLast((step) => step !== last && step.waitsFor === last.waitsFor)
+  const ring = steps.slice(entry === undefined ? 0 : steps.indexOf(entry) + 1)
+  const sentence = ring.every((step) => keyOfSession(step.holder) === keyOfSession(holder))
+    ? 'This is a circle within one program. It lasts for ever, unless one of its tasks has a lock and does not wait.'
+    : 'This is a circle: each program waits for the next one, for ever.'
+  return { sentences: [sentence], advice: `To break it: ${releaseCommand(holder.resource)}` }
 }
 
 function stepWords({ holder, isAhead, others, waitsFor }: Step): readonly string[] {
@@ -159,19 +159,25 @@ function waitWords(holder: LockReport, wait: LockReport): string {
   return `  ${who} for ${wait.wanted}${rangeOf(wait)} on ${name} (${formatMillis(wait.forMs)} so far).`
 }
 
-function endWords({ holder, isConnected, isHidden }: Step): readonly string[] {
+function endWords({ holder, isAhead, isConnected, isHidden, waitsFor }: Step): Words {
   const { orphan, resource } = holder
-  if (orphan === true) return [`To free it: ${releaseCommand(resource)}`]
-  if (isHidden) return [`  ${whose(holder)} waits for no lock that you may read.`]
+  if (isAhead) return { sentences: [] }
+  if (orphan === true) return { sentences: [], advice: `To free it: ${releaseCommand(resource)}` }
+  if (isHidden) return { sentences: [`  ${whose(holder)} waits for no lock that you may read.`] }
   if (!isConnected) {
     const fate = holder.persistent === true ? 'becomes an orphan' : 'is free'
-    return [
+    const sentences = [
       `  Its session ${nameOfSession(holder)} has no connection any more.`,
       `The lock ${fate} within some seconds, unless the program connects again.`,
     ]
+    return { sentences }
   }
-  return [
-    `  ${whose(holder)} waits for no lock: all others wait until it is done.`,
-    `If it hangs: holdfast end-session ${nameOfSession(holder)}`,
-  ]
+  const sentence =
+    waitsFor === undefined
+      ? `  ${whose(holder)} waits for no lock: all others wait until it is done.`
+      : 'If the task that has the lock made that call, it may wait for ever. Otherwise all wait until that task is done.'
+  return {
+    sentences: [sentence],
+    advice: `If it hangs: holdfast end-session ${nameOfSession(holder)}`,
+  }
 }

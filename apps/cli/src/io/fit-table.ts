@@ -12,25 +12,24 @@ export interface Column<Row> {
   readonly turn?: number
   /** With this width the column gives way by shortening its cells. Without it the column goes. */
   readonly widthMin?: number
-  /** True when the end of a cell tells as much as its beginning, as with the names of locks and hosts. */
+  /** True for names. A name is shortened only when no column can go, and then keeps its end. */
   readonly keepsEnd?: boolean
-  /** What a cell says when its column has given way. */
-  readonly brief?: (row: Row) => string
+  /** What a cell says when it does not fit, from long to short. The column keeps room for the last, up to `widthMin`. */
+  readonly briefs?: (row: Row) => readonly string[]
   /** True for a column that only `--wide` shows. */
   readonly isExtra?: boolean
 }
 
 interface Filled<Row> extends Column<Row> {
   readonly cells: readonly string[]
-  readonly wholeWidth: number
   width: number
 }
 
 const SPACE = 2
 
 /**
- * The heading, and one text for each row. Columns without any content are left out. In a pipe the first cell of a row is
- * never shortened, so that `grep` finds it: a long one gets a line of its own.
+ * The heading, and one text for each row. Columns without any content are left out. A first cell that does not fit gets a
+ * line of its own. In a pipe it is never shortened, so that `grep` finds it.
  */
 export function fitTable<Row>(
   columns: readonly Column<Row>[],
@@ -42,30 +41,35 @@ export function fitTable<Row>(
   const used = filled.filter(({ cells }) => rows.length === 0 || cells.some((cell) => cell !== ''))
   const kept = narrow(used, screen.columns)
   const shown = rows.map((row, at) =>
-    kept.map(({ cells, width, wholeWidth, brief, keepsEnd }) => {
-      const text = width < wholeWidth && brief !== undefined ? brief(row) : (cells[at] ?? '')
+    kept.map(({ cells, width, briefs, keepsEnd }) => {
+      const texts = [cells[at] ?? '', ...(briefs?.(row) ?? [])]
+      const text = texts.find((one) => stringWidth(one) <= width) ?? texts.at(-1) ?? ''
       return shorten(text, width, keepsEnd ? 0.5 : 0)
     }),
   )
   const whole = kept[0]?.cells ?? []
-  const standsAlone = (row: number): boolean =>
-    screen.lines === ENDLESS.lines && shown[row]?.[0] !== whole[row]
+  const standsAlone = (row: number): boolean => shown[row]?.[0] !== whole[row]
+  const room = screen.lines === ENDLESS.lines ? ENDLESS.columns : screen.columns
   const cells = shown.map((one, row) => (standsAlone(row) ? one.with(0, '') : one))
   const headings = kept.map(({ heading }) => heading)
   const [heading = '', ...lines] = formatTable(headings, cells, paint.bold).split('\n')
   return [
     heading,
-    ...lines.map((line, row) => (standsAlone(row) ? `${whole[row]}\n${line}` : line)),
+    ...lines.map((line, row) =>
+      standsAlone(row) ? `${shorten(whole[row] ?? '', room, 0.5)}\n${line}` : line,
+    ),
   ]
 }
 
 function fill<Row>(column: Column<Row>, rows: readonly Row[]): Filled<Row> {
   const cells = rows.map(column.cell)
-  const width = cells.reduce(
-    (most, cell) => Math.max(most, stringWidth(cell)),
-    column.heading.length,
-  )
-  return { ...column, cells, wholeWidth: width, width }
+  const widthOf = (texts: readonly string[]): number =>
+    texts.reduce((most, text) => Math.max(most, stringWidth(text)), column.heading.length)
+  const { briefs, widthMin } = column
+  const filled = { ...column, cells, width: widthOf(cells) }
+  if (briefs === undefined || widthMin === undefined) return filled
+  const needed = widthOf(rows.map((row) => briefs(row).at(-1) ?? ''))
+  return { ...filled, widthMin: Math.min(widthMin, needed) }
 }
 
 /** Drops the columns that have to go, and then shortens the others no more than needed. */
@@ -81,7 +85,7 @@ function narrow<Row>(columns: readonly Filled<Row>[], room: number): readonly Fi
   for (const column of inTurn) {
     if (excess() <= saved) break
     if (column.widthMin === undefined) kept.delete(column)
-    else saved += spare(column)
+    else if (column.briefs !== undefined || !column.keepsEnd) saved += spare(column)
   }
   for (const column of inTurn) column.width -= Math.min(spare(column), Math.max(0, excess()))
   return [...kept]
@@ -93,7 +97,17 @@ export function cutTable(
   lines: number,
   more: (count: number) => string,
 ): readonly string[] {
-  if (table.length <= lines) return table
-  const kept = Math.max(2, lines - 1)
+  if (heightOf(table) <= lines) return table
+  let used = 0
+  const over = table.findIndex((row) => {
+    used += heightOf([row])
+    return used >= lines
+  })
+  const kept = Math.max(2, over)
   return table.length <= kept ? table : [...table.slice(0, kept), more(table.length - kept)]
+}
+
+/** How many lines the rows of a table take. */
+export function heightOf(rows: readonly string[]): number {
+  return rows.reduce((sum, row) => sum + row.split('\n').length, 0)
 }

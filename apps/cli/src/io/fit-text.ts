@@ -24,14 +24,18 @@ function within(letters: readonly string[], width: number): readonly string[] {
   return over < 0 ? letters : letters.slice(0, over)
 }
 
-/** Breaks a line between its words. Further lines are indented, and a word that fits no line is shortened. */
+/** A space that parts words. A number stays with its unit, and a process with its number. */
+const BREAK = /(?<=\S)(?<!\(pid) (?!(?:ms|s|min|h)\b(?<=\d \w+))/
+
+/** Breaks a line between its words. Further lines are indented, and a word that fits no line stays whole. */
 export function wrap(line: string, { columns }: Screen): readonly string[] {
+  const indent = line.startsWith(' ') ? '    ' : '  '
   const lines: string[] = []
-  for (const word of line.split(/(?<=\S) /)) {
+  for (const word of line.split(BREAK)) {
     const longer = `${lines.at(-1)} ${word}`
     if (lines.length === 0) lines.push(word)
     else if (stringWidth(longer) <= columns) lines[lines.length - 1] = longer
-    else lines.push(`  ${word}`)
+    else lines.push(indent + word)
   }
-  return lines.map((one) => shorten(one, columns, 0.5))
+  return lines
 }

@@ -54,7 +54,9 @@ export function writeProgram({ program }: Pick<LockReport, 'program'>): string {
   return program === undefined ? '' : wordsOfProgram(program)
 }
 
-/** `billing-7@host-3`, for a narrow column. */
-export function writeBriefly({ program }: Pick<LockReport, 'program'>): string {
-  return visible([program?.name, program?.host].filter((part) => part !== undefined).join('@'))
+/** `billing-7@host-3` and `billing-7`, for a narrow column. */
+export function writeBriefly({ program }: Pick<LockReport, 'program'>): readonly string[] {
+  if (program === undefined) return []
+  const { name, host } = program
+  return (host === undefined ? [name] : [`${name}@${host}`, name]).map(visible)
 }

@@ -14,7 +14,10 @@ export interface Reading<Value> {
 export interface State {
   readonly health: Reading<Health>
   readonly use: Reading<Use>
+  /** The samples that the page does not have yet. */
   readonly history: readonly Sample[]
+  /** How far the charts look back, in seconds. */
+  readonly span: number
 }
 
 export interface Health {
@@ -37,8 +40,12 @@ export interface MemberRow {
 
 export interface Use {
   readonly held: number
-  readonly waits: Part<WaitRow>
-  /** Each circle by its first lock. */
+  /** How many calls wait. */
+  readonly waiting: number
+  readonly longestWaitMs: number
+  /** The locks that calls wait for, the worst first. */
+  readonly waits: Part<LockRow>
+  /** Each circle by its first lock, with one name for each of its sessions. */
   readonly circles: Part<{ readonly lock: LockLink; readonly programs: readonly string[] }>
   readonly sessions: Part<SessionRow>
   /** True when waits may be missing. */
@@ -57,18 +64,24 @@ export interface LockLink {
   readonly name: string
 }
 
+/** One lock: its holder, and how many calls wait. */
 export interface LockRow extends LockLink {
-  readonly id: string
-  readonly queue: string
-  readonly mode: string
-  readonly forMs: number
-  readonly program: string
-  readonly label: string
+  readonly holder?: Holder
+  readonly holders: number
+  readonly waiting: number
+  readonly longestWaitMs?: number
+  readonly isInCircle: boolean
 }
 
-export interface WaitRow extends LockRow {
-  readonly blocker: string
-  readonly isInCircle: boolean
+export interface Holder {
+  readonly program: string
+  /** The host and the process. */
+  readonly place: string
+  readonly mode: string
+  /** Absent during a conversion. */
+  readonly forMs?: number
+  readonly label: string
+  readonly mark?: 'orphan' | 'kept'
 }
 
 export interface SessionRow {
@@ -77,6 +90,7 @@ export interface SessionRow {
   readonly name: string
   readonly node: string
   readonly program: string
+  readonly place: string
   readonly user: string
   readonly forMs: number
   readonly silentMs: number
@@ -102,6 +116,7 @@ export interface Sample {
 
 /** Who waits for whom, from one lock on. Arrows go from a program to the lock that it wants, and from there to its blockers. */
 export interface Chain {
+  /** Empty when the page has asked for the worst chain, and no call waits. */
   readonly name: string
   readonly boxes: readonly Box[]
   readonly arrows: readonly Arrow[]
@@ -113,6 +128,10 @@ export interface Box {
   readonly id: string
   readonly title: string
   readonly detail: string
+  /** Present for a program: the name of its session, as commands take it. */
+  readonly session?: string
+  /** True for the box that stands for the rest of a queue. */
+  readonly isRest?: true
   /** Present for a lock. */
   readonly key?: string
 }

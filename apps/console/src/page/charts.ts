@@ -15,18 +15,32 @@ const MEASURES: readonly Measure[] = [
   { title: 'Longest wait', field: 'longestWaitMs', words: duration },
 ]
 
-const HEIGHT = 76
+const HEIGHT = 84
+/** The times between two marks of the time axis, in seconds. */
+const STEPS = [1, 2, 5, 10, 15, 30, 60, 120, 300]
 
 /** The small charts. Each shows its last value as text, or the value under the pointer. */
 export class Charts {
   readonly element: HTMLElement = document.createElement('div')
   readonly #plots = MEASURES.map((measure) => ({ measure, plot: addPlot(this.element, measure) }))
 
+  #samples: readonly Sample[] = []
+
   constructor() {
     this.element.id = 'charts'
   }
 
-  show(samples: readonly Sample[]): void {
+  get lastTime(): number {
+    return this.#samples.at(-1)?.time ?? 0
+  }
+
+  /** Adds samples, and forgets those that are more than `span` seconds older. */
+  add(added: readonly Sample[], span: number): void {
+    const [first, last] = [added[0], added.at(-1)]
+    if (first === undefined || last === undefined) return
+    const stays = ({ time }: Sample): boolean => time < first.time && time > last.time - span
+    const samples = [...this.#samples.filter(stays), ...added]
+    this.#samples = samples
     for (const { measure, plot } of this.#plots) {
       plot.setData([samples.map(({ time }) => time), samples.map((one) => one[measure.field])])
     }
@@ -37,10 +51,14 @@ function addPlot(parent: HTMLElement, { title, words }: Measure): UPlot {
   const figure = parent.appendChild(document.createElement('figure'))
   const caption = figure.appendChild(document.createElement('figcaption'))
   const figureNow = document.createElement('b')
-  caption.append(title, figureNow)
+  const name = document.createElement('span')
+  caption.append(name, figureNow)
   const frame = figure.appendChild(document.createElement('div'))
   frame.ariaHidden = 'true'
-  const tell = ({ data: [, values = []], cursor }: UPlot): void => {
+  const tell = ({ data: [times, values = []], cursor }: UPlot): void => {
+    const time = times[cursor.idx ?? -1]
+    name.textContent =
+      time === undefined ? title : `At ${new Date(1_000 * time).toLocaleTimeString('en-GB')}`
     const value = values[cursor.idx ?? values.length - 1] ?? undefined
     figureNow.textContent = value === undefined ? '–' : words(value)
   }
@@ -65,35 +83,33 @@ function optionsOf(words: Measure['words']): UPlot.Options {
     font: '11px system-ui, sans-serif',
     ticks: { show: false },
   }
-  const ago = ({ scales }: UPlot, times: number[]): string[] =>
-    times
-      .map((time) => Math.round((scales['x']?.max ?? time) - time))
-      .map((s) => (s === 0 ? 'now' : `${s} s ago`))
+  const grid = { stroke: colour('--line'), width: 1 }
   return {
     width: 200,
     height: HEIGHT,
-    padding: [6, 14, 0, 0],
+    padding: [8, 12, 0, 0],
     legend: { show: false },
-    cursor: { y: false, drag: { x: false } },
+    cursor: { y: false, drag: { x: false }, sync: { key: 'charts' } },
     scales: {
-      x: { time: false, range: (_, first, last) => [Math.min(first, last - 30), last] },
-      y: { range: (_, __, most) => [0, Math.max(1, most)] },
+      x: { time: false, range: (_, first, last) => [Math.min(first, last - 2), last] },
+      y: { range: (_, __, most) => [0, roundUp(most)] },
     },
     axes: [
       {
         ...axis,
         size: 18,
         gap: 4,
-        grid: { show: false },
-        splits: (_, __, min, max) => [min, max],
-        values: ago,
+        grid,
+        splits: (plot, _, min, max) => marksOf(min, max, plot.width),
+        values: (_, times) => times.map((time) => agoWords((times.at(-1) ?? time) - time)),
       },
       {
         ...axis,
-        size: 52,
-        grid: { stroke: colour('--line'), width: 1 },
-        splits: (_, __, min, max) => [min, max],
-        values: (_, values) => values.map((value) => (value === 0 ? '' : words(value))),
+        size: 46,
+        gap: 4,
+        grid,
+        splits: (_, __, min, max) => [min, max / 2, max],
+        values: (_, [, , max = 0]) => ['0', '', words(max).replace('.0 ', ' ')],
       },
     ],
     series: [
@@ -101,4 +117,24 @@ function optionsOf(words: Measure['words']): UPlot.Options {
       { stroke: colour('--accent'), fill: colour('--tint'), width: 1.5, points: { show: false } },
     ],
   }
+}
+
+/** The next of 1, 2, 4, 6, 10, 20 and so on. */
+function roundUp(most: number): number {
+  const power = 10 ** Math.floor(Math.log10(Math.max(1, most)))
+  return power * ([1, 2, 4, 6].find((factor) => factor * power >= most) ?? 10)
+}
+
+/** Round times before the last sample, as many as the width has room for. */
+function marksOf(first: number, last: number, width: number): number[] {
+  const room = Math.max(1, Math.floor((width - 60) / 60))
+  const step = STEPS.find((one) => (last - first) / one < room + 1) ?? 600
+  const count = Math.floor((last - first) / step)
+  return Array.from({ length: count + 1 }, (_, at) => last - (count - at) * step)
+}
+
+function agoWords(seconds: number): string {
+  const whole = Math.round(seconds)
+  if (whole === 0) return 'now'
+  return whole % 60 === 0 ? `−${whole / 60} min` : `−${whole} s`
 }

@@ -10,14 +10,21 @@ interface Point {
   readonly y: number
 }
 
-const BOX = { width: 204, height: 40 }
-const LABEL = { width: 124, height: 14, labelpos: 'r', labeloffset: 6 } as const
+/** The widths of a letter in a title and in the line below it, and the height of a line. */
+const LETTER = { title: 7.4, detail: 6.2, line: 15 }
+/** How many letters a line of a box has, and how many lines a name. */
+const LINE_MAX = 26
+const LINES_MAX = 3
+/** A wider drawing scrolls on a phone, because its letters would get too small. */
+const WIDE = 480
+const LABEL = { width: 66, height: 28, labelpos: 'r', labeloffset: 6 } as const
 
 export function drawChain({ name, boxes, arrows, hasMore }: Chain): Content {
+  if (name === '') return note('No program waits. Choose a lock to see its holders.')
   if (arrows.length === 0) return note(`No program has or wants ${name}.`)
   const graph = new Graph()
-  graph.setGraph({ ranksep: 30, nodesep: 16, marginx: 4, marginy: 4 })
-  for (const { id } of boxes) graph.setNode(id, { ...BOX })
+  graph.setGraph({ ranksep: 18, nodesep: 14, edgesep: 14, marginx: 4, marginy: 4 })
+  for (const box of boxes) graph.setNode(box.id, sizeOf(box))
   for (const { from, to } of arrows) graph.setEdge(from, to, { ...LABEL })
   layout(graph)
   const { width = 0, height = 0 } = graph.graph()
@@ -26,7 +33,7 @@ export function drawChain({ name, boxes, arrows, hasMore }: Chain): Content {
   const sentenceOf = (arrow: Arrow): string =>
     `${titles.get(arrow.from)} → ${titles.get(arrow.to)}: ${wordsOf(arrow)}${arrow.isInCircle ? ', in a circle' : ''}`
   return html`<div class="drawing" tabindex="0">
-      <svg viewBox="0 0 ${width} ${height}" width=${width} role="group" aria-label="The waits around ${name}">
+      <svg viewBox="0 0 ${width} ${height}" width=${width} class=${width > WIDE ? 'wide' : nothing} role="group" aria-label="The waits around ${name}">
         ${['head', 'circle-head'].map(arrowHead)}
         ${arrows.map((arrow) => drawArrow(arrow, graph.edge(arrow.from, arrow.to)))}
         ${repeat(
@@ -36,7 +43,7 @@ export function drawChain({ name, boxes, arrows, hasMore }: Chain): Content {
         )}
       </svg>
     </div>
-    ${note(inCircle.size > 0 && 'The thick arrows are a circle. It lasts until one of its programs gives way.')}
+    ${note(inCircle.size > 0 && 'The thick arrows are a circle. It lasts until one of its locks or calls ends.')}
     ${note(hasMore && 'More programs hold or wait than are drawn.')}
     <details><summary>As text</summary><ul>${arrows.map((arrow) => html`<li>${sentenceOf(arrow)}</li>`)}</ul></details>`
 }
@@ -55,29 +62,53 @@ function drawArrow(
   placed: Point & { readonly points: readonly Point[] },
 ): TemplateResult {
   const line = placed.points.map(({ x, y }) => `${x},${y}`).join(' ')
+  const x = placed.x - LABEL.width / 2
   return svg`<g class="arrow ${arrow.isInCircle ? 'circle' : ''}" aria-hidden="true">
     <polyline points=${line} marker-end="url(#${arrow.isInCircle ? 'circle-head' : 'head'})"/>
-    <text x=${placed.x - LABEL.width / 2} y=${placed.y + 4}>${wordsOf(arrow)}</text>
+    <text x=${x} y=${placed.y - 2}>${arrow.words}</text>
+    <text x=${x} y=${placed.y + 11}>${arrow.forMs === undefined ? '' : duration(arrow.forMs)}</text>
   </g>`
 }
 
-function drawBox(
-  { title, detail, key }: Box,
-  { x, y }: Point,
-  isInCircle: boolean,
-): TemplateResult {
-  const isLock = key !== undefined
-  const box = svg`<g class="box ${isLock ? 'lock' : ''} ${isInCircle ? 'circle' : ''}" transform="translate(${x} ${y})">
-    <title>${title} ${detail}</title>
-    <rect x=${-BOX.width / 2} y=${-BOX.height / 2} width=${BOX.width} height=${BOX.height} rx=${isLock ? 20 : 4}/>
-    <text y=${isLock ? 4 : -3}>${shortened(title, 25)}</text>
-    ${isLock ? nothing : svg`<text class="detail" y="12">${shortened(detail, 32)}</text>`}
+function drawBox(box: Box, { x, y }: Point, isInCircle: boolean): TemplateResult {
+  const { title, detail, session, key, isRest } = box
+  const { width, height } = sizeOf(box)
+  const lines = linesOf(box)
+  const kind = (key !== undefined && 'lock') || (isRest && 'rest') || ''
+  const top = 4 - ((lines.length - 1) * LETTER.line) / 2
+  const drawn = svg`<g class="box ${kind} ${isInCircle ? 'circle' : ''}" transform="translate(${x} ${y})">
+    <title>${[title, detail, session && `session ${session}`].filter(Boolean).join(' · ')}</title>
+    <rect x=${-width / 2} y=${-height / 2} width=${width} height=${height} rx=${kind === 'lock' ? 15 : 4}/>
+    ${lines.map(({ text, kind }, at) => svg`<text class=${kind} y=${top + at * LETTER.line}>${text}</text>`)}
   </g>`
-  return isLock ? svg`<a href=${hrefOf(key)} aria-label=${title}>${box}</a>` : box
+  return key === undefined ? drawn : svg`<a href=${hrefOf(key)} aria-label=${title}>${drawn}</a>`
 }
 
-function shortened(text: string, most: number): string {
-  const letters = [...text]
-  if (letters.length <= most) return text
-  return [...letters.slice(0, most - 9), '…', ...letters.slice(-8)].join('')
+function sizeOf(box: Box): { width: number; height: number } {
+  const lines = linesOf(box)
+  const widths = lines.map(({ text, kind }) => widthOf(text) * LETTER[kind])
+  return { width: Math.max(72, ...widths) + 24, height: lines.length * LETTER.line + 15 }
+}
+
+/** A letter of East Asia is about twice as wide as others. */
+function widthOf(text: string): number {
+  return [...text].reduce((sum, letter) => sum + (letter >= '\u2e80' ? 2 : 1), 0)
+}
+
+function linesOf({ title, detail, session }: Box): readonly { text: string; kind: 'title' | 'detail' }[] {
+  return [
+    ...broken(title).map((text) => ({ text, kind: 'title' as const })),
+    ...[...broken(detail), ...(session ? [`session ${session}`] : [])].map((text) => ({ text, kind: 'detail' as const })),
+  ]
+}
+
+/** Breaks a name after its slashes, dashes and spaces. A very long one loses its middle. */
+function broken(text: string): readonly string[] {
+  const lines: string[] = []
+  for (const part of text.match(/[^/ -]{1,25}[/ -]?|[/ -]/gu) ?? []) {
+    const longer = `${lines.at(-1)}${part}`
+    if (lines.length > 0 && widthOf(longer) <= LINE_MAX) lines[lines.length - 1] = longer
+    else lines.push(part)
+  }
+  return lines.length <= LINES_MAX ? lines : [lines[0] ?? '', `${lines[1]}…`, lines.at(-1) ?? '']
 }

@@ -1,14 +1,19 @@
 import { html, nothing, type TemplateResult } from 'lit-html'
 import type { Chain, LockList, Reading, State, Use } from '../model/answers.ts'
 import { drawChain } from './drawing.ts'
-import { type Content, count, FRESH_MS, lockLink, note, reading } from './parts.ts'
+import { type Content, count, FRESH_MS, lockLink, reading } from './parts.ts'
 import { locksTable, membersTable, sessionsTable, waitsTable } from './tables.ts'
+
+/** With a longer wait the page no longer says that all is well, as `holdfast status` does, in ms. */
+const LONG_MS = 5_000
+/** The banner names the programs of a circle when that takes no more letters. */
+const NAMES_MAX = 48
 
 export interface Shown {
   state?: State
   search: string
   locks?: Reading<LockList> | undefined
-  /** The lock whose chain is shown. */
+  /** The lock whose chain is shown. Without one, the page shows the worst chain. */
   key: string | undefined
   chain?: Reading<Chain> | undefined
   isPaused: boolean
@@ -28,20 +33,23 @@ export function layout(shown: Shown, actions: Actions, charts: Element): Templat
   const onInput = ({ target }: Event): void => actions.search((target as HTMLInputElement).value)
   const search = html`<input type="search" aria-label="Search locks" maxlength="255"
     placeholder="Part of a name (press /)" spellcheck="false" @input=${onInput}>`
-  const close = key === undefined ? nothing : html`<a href="#none">Close</a>`
+  const which =
+    key === undefined
+      ? html`<span class="hint">${chain?.value?.name ? 'The worst chain' : ''}</span>`
+      : html`<a href="#none">Show the worst</a>`
+  const { node } = state?.health.value ?? {}
   return html`
     <header>
       <h1>Holdfast</h1>
-      <div role="status" class="verdict state ${level}"><span>${verdict}</span></div>
+      <span class="hint">${node === undefined ? '' : `${isPaused ? 'Paused' : 'Live'}, through ${node}`}</span>
       <button @click=${actions.togglePause}>${isPaused ? 'Resume' : 'Pause'}</button>
     </header>
+    <div role="status" class="verdict state ${level}"><span>${verdict}</span></div>
     <main class=${outage === undefined && !isPaused ? nothing : 'stale'}>
       ${charts}
-      <div class="column">
-        ${panel('waits', 'Longest waits', reading(state?.use, waitsTable))}
-        ${panel('members', 'Members', reading(state?.health, membersTable))}
-      </div>
-      ${panel('chain', 'Who waits for whom', key === undefined ? note('Choose a lock in a table.') : reading(chain, drawChain), close)}
+      ${panel('waits', 'Locks with waits', reading(state?.use, waitsTable))}
+      ${panel('chain', 'Who waits for whom', reading(chain, drawChain), which)}
+      ${panel('members', 'Members', reading(state?.health, membersTable))}
       ${panel('locks', titleOfLocks(state?.use.value), reading(locks, locksTable), search)}
       ${panel('sessions', 'Sessions', reading(state?.use, sessionsTable))}
     </main>`
@@ -71,15 +79,27 @@ function verdictOf(state: State | undefined): readonly [level: string, Content] 
   if (health === undefined) return ['', 'Reading…']
   const warnings = health.warnings.join(' ')
   if (use !== undefined && use.circles.count > 0)
-    return ['bad', html`${circleWords(use)} ${warnings}`]
+    return ['bad', html`${warnings} ${circleWords(use)}`]
   if (warnings !== '') return ['warn', warnings]
-  return ['good', use?.waits.count === 0 ? 'All is well.' : 'The nodes are well.']
+  const [worst] = use?.waits.rows ?? []
+  if (worst !== undefined && (worst.longestWaitMs ?? 0) >= LONG_MS)
+    return ['warn', html`The nodes are well, but a program has waited for long. ${lockLink(worst)}`]
+  return ['good', use === undefined ? 'The nodes are well.' : 'All is well.']
 }
 
-function circleWords({ circles: { rows, count: all } }: Use): Content {
-  const sentences = rows.map(({ lock, programs }) => {
-    const who = programs.length === 2 ? programs.join(' and ') : `${programs.length} programs`
-    return html`${who} wait for each other, in a circle through ${lockLink(lock)}. `
-  })
-  return html`${sentences}${all > rows.length ? `There are ${count(all)} circles.` : nothing}`
+/** Only the worst circle is told, so that the banner stays short. The table has the others. */
+function circleWords({
+  circles: {
+    rows: [worst],
+    count: all,
+  },
+}: Use): Content {
+  if (worst === undefined) return nothing
+  const { lock, programs } = worst
+  const both = programs.join(' and ')
+  const isShort = programs.length <= 2 && both.length <= NAMES_MAX
+  const [one, several] = isShort ? [both, both] : ['A program', `${programs.length} programs`]
+  const who = programs.length === 1 ? `${one} waits for itself` : `${several} wait for each other`
+  const more = all > 1 ? ` There are ${count(all)} circles.` : ''
+  return html`${who}, in a circle.${more} ${lockLink(lock)}`
 }

@@ -48,8 +48,8 @@ async function ask<Answer>(path: string, of = ''): Promise<Answer> {
 }
 
 async function readState(): Promise<void> {
-  shown.state = await ask<State>('state')
-  charts.show(shown.state.history)
+  shown.state = await ask<State>('state', String(charts.lastTime))
+  charts.add(shown.state.history, shown.state.span)
 }
 
 async function readLocks(): Promise<void> {
@@ -60,7 +60,7 @@ async function readLocks(): Promise<void> {
 
 async function readChain(): Promise<void> {
   const { key } = shown
-  const chain = key === undefined ? undefined : await ask<Reading<Chain>>('chain', key)
+  const chain = await ask<Reading<Chain>>('chain', key)
   if (key === shown.key) shown.chain = chain
 }
 
@@ -95,7 +95,7 @@ addEventListener('keydown', (event) => {
 show()
 for (;;) {
   const pause = new Promise((resolve) => setTimeout(resolve, EVERY_MS))
-  // A page that nobody sees costs the cluster nothing.
+  // The server keeps the history for a page that nobody sees.
   if (!shown.isPaused && !document.hidden) await refresh(readState, readChain, readLocks)
   await pause
 }

@@ -17,7 +17,7 @@ export function chosenKey(): string | undefined {
 }
 
 export function lockLink({ key, name }: LockLink): TemplateResult {
-  return html`<a class="name" href=${hrefOf(key)}>${name}</a>`
+  return html`<a class="name" href=${hrefOf(key)} title=${name}>${name}</a>`
 }
 
 export function duration(ms: number): string {
@@ -44,8 +44,8 @@ export function reading<Value>(
   return html`${content(value)}${note(ageMs > FRESH_MS && `As of ${duration(ageMs)} ago.`)}`
 }
 
-/** A heading, the content of a cell, and the class of the column. */
-export type Column<Row> = readonly [string, (row: Row) => Content, ('number' | 'short')?]
+/** A heading, the content of a cell, and the class of the column. On a phone, a `whole` cell has a line of its own. */
+export type Column<Row> = readonly [string, (row: Row) => Content, ('number' | 'short' | 'whole')?]
 
 export function table<Row>(
   columns: readonly Column<Row>[],
@@ -54,11 +54,20 @@ export function table<Row>(
 ): Content {
   if (rows.length === 0) return nothing
   const cells = (row: Row): unknown =>
-    columns.map(([, cell, kind]) => html`<td class=${kind ?? nothing}>${cell(row)}</td>`)
+    columns.map(
+      ([heading, cell, kind]) =>
+        html`<td class=${kind ?? nothing} data-heading=${heading}>${cell(row)}</td>`,
+    )
   return html`<div class="rows" tabindex="0"><table>
     <thead><tr>
       ${columns.map(([heading, , kind]) => html`<th scope="col" class=${kind ?? nothing}>${heading}</th>`)}
     </tr></thead>
     <tbody>${repeat(rows, idOf, (row) => html`<tr>${cells(row)}</tr>`)}</tbody>
   </table></div>`
+}
+
+/** A name, and below it the facts that belong to it. */
+export function named(name: Content, ...facts: readonly string[]): Content {
+  const known = facts.filter((fact) => fact !== '')
+  return html`${name}${known.length === 0 ? nothing : html`<small>${known.join(' · ')}</small>`}`
 }

@@ -1,60 +1,64 @@
 import { html, nothing } from 'lit-html'
-import type {
-  Health,
-  LockList,
-  LockRow,
-  MemberRow,
-  SessionRow,
-  Use,
-  WaitRow,
-} from '../model/answers.ts'
-import { type Column, type Content, count, duration, lockLink, note, table } from './parts.ts'
+import type { Health, LockList, LockRow, MemberRow, SessionRow, Use } from '../model/answers.ts'
+import {
+  type Column,
+  type Content,
+  count,
+  duration,
+  lockLink,
+  named,
+  note,
+  table,
+} from './parts.ts'
 
 const PARTIAL = 'Some locks may be missing: the cluster has just changed, or too many calls wait.'
 
-const byId = ({ id }: { readonly id: string }): string => id
-
-function lockCell(row: LockRow): Content {
-  return html`${lockLink(row)}${row.label === '' ? nothing : html`<small>${row.label}</small>`}`
+function tag(word: string | false | undefined, level = ''): Content {
+  return word ? html` <b class="tag ${level}">${word}</b>` : nothing
 }
 
-const WAITS: readonly Column<WaitRow>[] = [
-  ['Lock', lockCell],
-  ['For', ({ forMs }) => duration(forMs), 'number'],
-  ['Mode', ({ mode }) => mode, 'short'],
-  ['Program', ({ program }) => program],
-  [
-    'Waits for',
-    ({ blocker, isInCircle }) =>
-      html`${blocker} ${isInCircle ? html`<b class="tag">circle</b>` : nothing}`,
-  ],
-]
+function lockCell(row: LockRow): Content {
+  return named(
+    html`${lockLink(row)}${tag(row.isInCircle && 'circle', 'bad')}`,
+    row.holder?.label ?? '',
+  )
+}
 
-export function waitsTable({ waits: { rows, count: all }, isPartial }: Use): Content {
-  return html`${table(WAITS, rows, byId)}
-    ${note(all === 0 && 'No program waits for a lock.')}
-    ${note(all > rows.length && `The longest ${rows.length} of ${count(all)}.`)}
-    ${note(isPartial && PARTIAL)}`
+function holderCell({ holder, holders }: LockRow): Content {
+  if (holder === undefined) return 'nobody'
+  const others = holders > 1 ? ` +${count(holders - 1)}` : ''
+  return named(html`${holder.program}${others}${tag(holder.mark)}`, holder.place)
+}
+
+function time(ms: number | undefined): string {
+  return ms === undefined ? '–' : duration(ms)
 }
 
 const LOCKS: readonly Column<LockRow>[] = [
-  ['Lock', lockCell],
-  ['Queue', ({ queue }) => queue, 'short'],
-  ['Mode', ({ mode }) => mode, 'short'],
-  ['Since', ({ forMs }) => duration(forMs), 'number'],
-  ['Program', ({ program }) => program],
+  ['Lock', lockCell, 'whole'],
+  ['Held by', holderCell],
+  ['For', ({ holder }) => named(time(holder?.forMs), holder?.mode ?? ''), 'number'],
+  ['Waiting', ({ waiting }) => count(waiting), 'number'],
+  ['Since', ({ longestWaitMs }) => time(longestWaitMs), 'number'],
 ]
 
+export function waitsTable({ waits: { rows, count: all }, isPartial }: Use): Content {
+  return html`${table(LOCKS, rows, ({ key }) => key)}
+    ${note(all === 0 && 'No program waits for a lock.')}
+    ${note(all > rows.length && `The worst ${rows.length} of ${count(all)} locks.`)}
+    ${note(isPartial && PARTIAL)}`
+}
+
 export function locksTable({ rows, hasMore, isPartial }: LockList): Content {
-  return html`${table(LOCKS, rows, byId)}
+  return html`${table(LOCKS, rows, ({ key }) => key)}
     ${note(rows.length === 0 && 'No locks were found.')}
     ${note(hasMore && `The first ${rows.length}. Search to see others.`)}
     ${note(isPartial && PARTIAL)}`
 }
 
 const SESSIONS: readonly Column<SessionRow>[] = [
-  ['Session', ({ name, node }) => html`${name}<small>at ${node}</small>`, 'short'],
-  ['Program', ({ program, user }) => html`${program}${user && html`<small>user ${user}</small>`}`],
+  ['Program', ({ program, place, user }) => named(program, place, user && `user ${user}`), 'whole'],
+  ['Session', ({ name, node }) => named(html`<code>${name}</code>`, `at ${node}`), 'short'],
   ['Open', ({ forMs }) => duration(forMs), 'number'],
   ['Silent', ({ silentMs }) => duration(silentMs), 'number'],
   ['Holds', ({ held }) => count(held), 'number'],
@@ -62,19 +66,18 @@ const SESSIONS: readonly Column<SessionRow>[] = [
 ]
 
 export function sessionsTable({ sessions: { rows, count: all } }: Use): Content {
-  return html`${table(SESSIONS, rows, byId)}
+  return html`${table(SESSIONS, rows, ({ id }) => id)}
     ${note(all > rows.length && `The busiest ${rows.length} of ${count(all)}.`)}`
 }
 
 const MEMBERS: readonly Column<MemberRow>[] = [
-  ['Node', ({ node }) => node],
+  ['Node', ({ node, address }) => named(node, address)],
   [
     'State',
     ({ state, isWell }) => html`<span class="state ${isWell ? 'good' : 'warn'}">${state}</span>`,
     'short',
   ],
   ['Votes', ({ votes }) => count(votes), 'number'],
-  ['Address', ({ address }) => address],
 ]
 
 export function membersTable({ members, summary }: Health): Content {

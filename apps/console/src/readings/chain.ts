@@ -1,22 +1,24 @@
 /** Follows the waits from one lock on, for the drawing. */
 import type { LockReport, ResourceName } from '@holdfast/client'
-import { visible } from '@holdfast/session'
 import type { Arrow, Box, Chain } from '../model/answers.ts'
-import { type Step, WaitGraph } from '../waits/circles.ts'
-import { keyOf, keyOfSession, nameOfSession, type Wait } from '../waits/waits.ts'
-import { linkOf, shortProgramOf } from './rows.ts'
+import { WaitGraph } from '../waits/circles.ts'
+import { pathFrom } from '../waits/path.ts'
+import { keyOf, keyOfSession, nameOfSession, type Step, type Wait } from '../waits/waits.ts'
+import { linkOf, placeOf, programOf } from './rows.ts'
 import type { Look } from './use.ts'
 
-/** How many arrows of one kind leave or reach one box. The arrows of a circle do not count. */
-const FAN_MAX = 3
+/** How many arrows of one kind leave or reach one box. The arrows on the way to a circle do not count. */
+const FAN_MAX = 2
 const BOXES_MAX = 40
 
 /** `locks` are those of the resource. They show its holders when no call waits. */
 export function chainOf(resource: ResourceName, locks: readonly LockReport[], look: Look): Chain {
-  const drawing = new Drawing(look)
-  const key = drawing.addLock(resource)
+  const key = keyOf(resource)
   const waits = look.waits.filter(({ call }) => keyOf(call.resource) === key)
-  if (waits.length > 0) drawing.follow(waits)
+  const drawing = new Drawing(look, waits)
+  drawing.addLock(resource)
+  const { waiting = 0 } = look.contended.find((one) => keyOf(one.resource) === key) ?? {}
+  if (waits.length > 0) drawing.followQueue(waits, waiting)
   else drawing.followHolders(locks.filter(({ granted }) => granted !== undefined))
   return { name: linkOf(resource).name, ...drawing.finish() }
 }
@@ -25,15 +27,19 @@ class Drawing {
   readonly #graph: WaitGraph
   /** The step of each call that is in a circle. */
   readonly #steps: ReadonlyMap<LockReport, Step>
+  /** The calls and the holders on the way to the cause. No crowd may push them out. */
+  readonly #onPath: ReadonlySet<LockReport>
   readonly #boxes = new Map<string, Box>()
   readonly #arrows = new Map<string, Arrow>()
   /** The waits to draw. Drawing one adds those of its blockers. */
   readonly #due = new Set<Wait>()
   #hasMore = false
 
-  constructor({ waits, sessions, circles }: Look) {
+  constructor({ waits, sessions, circles }: Look, starts: readonly Wait[]) {
     this.#graph = new WaitGraph(waits, sessions)
     this.#steps = new Map(circles.flat().map((step) => [step.call, step]))
+    const { steps } = pathFrom(starts, this.#graph, circles)
+    this.#onPath = new Set(steps.flatMap(({ call, blocker }) => [call, blocker]))
   }
 
   addLock(resource: ResourceName): string {
@@ -42,12 +48,37 @@ class Drawing {
     return key
   }
 
-  follow(waits: readonly Wait[]): void {
-    for (const wait of this.#choose(waits, ({ call }) => this.#steps.has(call))) this.#due.add(wait)
+  /** Draws the longest wait and those on the way to a circle. One box stands for all others. */
+  followQueue(waits: readonly Wait[], waiting: number): void {
+    const drawn = waits.filter(({ call }, at) => at === 0 || waiting <= 2 || this.#matters(call))
+    for (const wait of drawn) this.#due.add(wait)
+    const next = waits.find((wait) => !drawn.includes(wait))
+    if (next === undefined) return
+    const count = waiting - drawn.length
+    const title = `${count.toLocaleString('en')} more ${count === 1 ? 'call' : 'calls'}`
+    this.#boxes.set('rest', { id: 'rest', title, detail: '', isRest: true })
+    const { resource, forMs } = next.call
+    this.#addArrow({ from: 'rest', to: keyOf(resource), words: 'queued', forMs, isInCircle: false })
+  }
+
+  #matters(call: LockReport): boolean {
+    return this.#steps.has(call) || this.#onPath.has(call)
+  }
+
+  /** Draws one call for each lock that these waits are for. */
+  #follow(waits: readonly Wait[]): void {
+    const byLock = Map.groupBy(waits, ({ call }) => keyOf(call.resource))
+    const firsts = [...byLock.values()].flatMap(
+      (all) => all.find(({ call }) => this.#matters(call)) ?? all.slice(0, 1),
+    )
+    for (const wait of this.#choose(firsts, ({ call }) => this.#matters(call))) this.#due.add(wait)
   }
 
   followHolders(holders: readonly LockReport[], inCircle?: LockReport): void {
-    for (const holder of this.#choose(holders, (one) => one === inCircle)) {
+    for (const holder of this.#choose(
+      holders,
+      (one) => one === inCircle || this.#onPath.has(one),
+    )) {
       const words = `${holder.orphan === true ? 'orphan' : 'held'} in ${holder.granted}`
       // During a conversion the report has the time of the conversion.
       const time = holder.queue === 'granted' ? { forMs: holder.forMs } : {}
@@ -68,7 +99,7 @@ class Drawing {
 
   #followSession(from: string): void {
     const waits = this.#graph.waitsOf(from)
-    this.follow(waits)
+    this.#follow(waits)
     for (const wait of waits) {
       if (keyOfSession(wait.call) === from || !this.#due.has(wait)) continue
       const isInCircle = this.#steps.has(wait.call)
@@ -84,15 +115,17 @@ class Drawing {
     this.followHolders(holders, step?.blocker)
     if (behind === undefined) return
     this.#addArrow({ from, to: this.#addProgram(behind), words: 'queues behind', isInCircle })
-    this.follow(this.#graph.waitsOf(keyOfSession(behind)).filter((wait) => wait.call === behind))
+    this.#follow(this.#graph.waitsOf(keyOfSession(behind)).filter((wait) => wait.call === behind))
   }
 
   #addProgram(lock: LockReport): string {
     const id = keyOfSession(lock)
-    const { host, pid } = lock.program ?? {}
-    const facts = [nameOfSession(lock), pid && `pid ${pid}`, host && visible(host)]
-    const detail = facts.filter(Boolean).join(' · ')
-    this.#boxes.set(id, { id, title: shortProgramOf(lock), detail })
+    this.#boxes.set(id, {
+      id,
+      title: programOf(lock),
+      detail: placeOf(lock),
+      session: nameOfSession(lock),
+    })
     return id
   }
 
@@ -102,8 +135,8 @@ class Drawing {
     if (arrow.isInCircle || !this.#arrows.has(ends)) this.#arrows.set(ends, arrow)
   }
 
-  #choose<Item>(all: readonly Item[], isInCircle: (item: Item) => boolean): readonly Item[] {
-    const chosen = all.filter((item, at) => at < FAN_MAX || isInCircle(item))
+  #choose<Item>(all: readonly Item[], matters: (item: Item) => boolean): readonly Item[] {
+    const chosen = all.filter((item, at) => at < FAN_MAX || matters(item))
     if (chosen.length < all.length) this.#hasMore = true
     return chosen
   }

@@ -4,14 +4,23 @@ import type { Sample, Use } from '../model/answers.ts'
 type Counts = NodeStatus['members'][number]['counts']
 
 /** How far the charts look back, in seconds. */
-const SPAN = 300
+export const SPAN = 900
+/** A longer time without a sample is a gap in the charts, in seconds. */
+const GAP = 15
+const UNKNOWN = { grantsPerSecond: null, meanWaitMs: null, waiting: null, longestWaitMs: null }
 
 /** The samples of the charts. Rates come from the counters of those members that have answered twice in a row. */
 export class History {
-  samples: readonly Sample[] = []
+  #samples: readonly Sample[] = []
   /** By the start of each member, because its counters begin again with it. */
   #counts = new Map<string, Counts>()
   #countedAt = 0
+
+  /** The samples after that time. All of them when the clock has been set back meanwhile. */
+  since(time: number): readonly Sample[] {
+    const isKnown = time <= (this.#samples.at(-1)?.time ?? 0)
+    return isKnown ? this.#samples.filter((one) => one.time > time) : this.#samples
+  }
 
   add({ members }: NodeStatus, use: Use | undefined): void {
     const now = performance.now()
@@ -28,11 +37,14 @@ export class History {
       time: Date.now() / 1_000,
       grantsPerSecond: isKnown ? (1_000 * grants) / (now - this.#countedAt) : null,
       meanWaitMs: isKnown ? waitedMs / Math.max(1, grants) : null,
-      waiting: use?.waits.count ?? null,
-      longestWaitMs: use === undefined ? null : (use.waits.rows[0]?.forMs ?? 0),
+      waiting: use?.waiting ?? null,
+      longestWaitMs: use?.longestWaitMs ?? null,
     }
     const isRecent = ({ time }: Sample): boolean => time < sample.time && time > sample.time - SPAN
-    this.samples = [...this.samples.filter(isRecent), sample]
+    const recent = this.#samples.filter(isRecent)
+    const before = recent.at(-1)?.time ?? sample.time
+    const gap = sample.time - before > GAP ? [{ ...UNKNOWN, time: before + 1 }] : []
+    this.#samples = [...recent, ...gap, sample]
     this.#counts = all
     this.#countedAt = now
   }

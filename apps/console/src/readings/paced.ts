@@ -11,7 +11,7 @@ const REST_FACTOR = 30
 /** A request waits this long for a query, and then gets the result before. A query waits for as long as no majority exists. */
 const PATIENCE_MS = 750
 
-/** A query that runs only when a page asks, and one at a time, however many pages are open. */
+/** A query that runs only when its result is read, and one at a time, however many pages are open. */
 export class Paced<Value> {
   readonly #query: () => Promise<Value>
   readonly #pace: Pace

@@ -1,9 +1,10 @@
 /** All that a page can ask for. These are the only calls that the console makes in the cluster. */
-import type { Cluster } from '@holdfast/client'
+import { setTimeout as delay } from 'node:timers/promises'
+import type { Cluster, LockReport } from '@holdfast/client'
 import type { Chain, Health, LockList, Reading, State, Use } from '../model/answers.ts'
 import { chainOf } from './chain.ts'
 import { healthOf } from './health.ts'
-import { History } from './history.ts'
+import { History, SPAN } from './history.ts'
 import { addressOf, listLocks, namesOf, searchLocks } from './locks.ts'
 import { Paced, PacedByText } from './paced.ts'
 import { type Look, look } from './use.ts'
@@ -12,6 +13,13 @@ import { type Look, look } from './use.ts'
 const STEADY = { pauseMs: 700, pauseMsMax: 700 }
 const BY_COST = { pauseMs: 700, pauseMsMax: 30_000 }
 const LISTS = { pauseMs: 1_700, pauseMsMax: 60_000 }
+
+/** The pauses between the samples that no page has asked for, in ms. The first ones are short, for a page that opens at once. */
+const FIRST_PAUSES_MS = [750, 750, 750, 750]
+const PAUSE_MS = 3_000
+/** How many locks of a chosen resource are read. They show its holders when no call waits. */
+const CHOSEN_MAX = 10
+const NO_CHAIN = { name: '', boxes: [], arrows: [], hasMore: false }
 
 export class Readings {
   readonly #cluster: Cluster
@@ -27,15 +35,27 @@ export class Readings {
     this.#cluster = cluster
   }
 
-  async state(): Promise<State> {
+  /** Takes samples until the signal aborts, so that a page finds the time before it was opened. */
+  async record(signal: AbortSignal): Promise<void> {
+    for (let turn = 0; !signal.aborted; turn += 1) {
+      await this.state(0)
+      const pauseMs = FIRST_PAUSES_MS[turn] ?? PAUSE_MS
+      await delay(pauseMs, undefined, { signal, ref: false }).catch(() => undefined)
+    }
+  }
+
+  /** `since` is the time of the last sample that the page has. */
+  async state(since: number): Promise<State> {
     const use = await this.#use()
-    return { health: await this.#health.read(), use, history: this.#history.samples }
+    const health = await this.#health.read()
+    return { health, use, history: this.#history.since(since), span: SPAN }
   }
 
   locks(search: string): Promise<Reading<LockList>> {
     return this.#lists.read(search)
   }
 
+  /** The empty key stands for the worst chain. */
   chain(key: string): Promise<Reading<Chain>> {
     return this.#chains.read(key)
   }
@@ -53,11 +73,23 @@ export class Readings {
   }
 
   async #readChain(key: string): Promise<Chain> {
+    if (key === '') {
+      const seen = await this.#lookNow()
+      const [worst] = seen.contended
+      return worst === undefined ? NO_CHAIN : chainOf(worst.resource, [], seen)
+    }
     const names = namesOf(key)
-    const { locks } = await listLocks(this.#cluster, { resource: addressOf(names) }, 10)
+    const locks: LockReport[] = []
+    for await (const lock of listLocks(this.#cluster, { resource: addressOf(names) })) {
+      if (locks.push(lock) === CHOSEN_MAX) break
+    }
+    const resource = { space: names[0] ?? '', path: names.slice(1, -1), name: names.at(-1) ?? '' }
+    return chainOf(resource, locks, await this.#lookNow())
+  }
+
+  async #lookNow(): Promise<Look> {
     await this.#use()
     if (this.#seen === undefined) throw new Error('The waits are not known yet.')
-    const resource = { space: names[0] ?? '', path: names.slice(1, -1), name: names.at(-1) ?? '' }
-    return chainOf(resource, locks, this.#seen)
+    return this.#seen
   }
 }

@@ -1,33 +1,48 @@
 /** Turns reports into rows. Names look as the command prints them, and no character of a stranger is hidden. */
 import type { LockReport, ResourceName, SessionReport } from '@holdfast/client'
 import { writeResource } from '@holdfast/lock-engine/script'
-import { visible, wordsOfProgram } from '@holdfast/session'
-import type { LockLink, LockRow, SessionRow } from '../model/answers.ts'
+import { visible } from '@holdfast/session'
+import type { Holder, LockLink, LockRow, SessionRow } from '../model/answers.ts'
+import type { Summary } from '../waits/summary.ts'
 import { keyOf, nameOfSession, sessionOf } from '../waits/waits.ts'
 
 export function linkOf(resource: ResourceName): LockLink {
   return { key: keyOf(resource), name: writeResource(resource) }
 }
 
-export function lockRow(lock: LockReport): LockRow {
-  const { queue, granted, wanted, forMs, label = '', orphan, kept } = lock
-  const range = lock.wantedRange ?? lock.range
-  const modes = [granted, wanted].filter((mode) => mode !== undefined).join('>')
+export function lockRow(summary: Summary): LockRow {
+  const { resource, holder, holders, waiting, longest, isInCircle } = summary
+  return {
+    ...linkOf(resource),
+    ...(holder && { holder: holderOf(holder) }),
+    holders,
+    waiting,
+    ...(longest && { longestWaitMs: longest.forMs }),
+    isInCircle,
+  }
+}
+
+function holderOf(lock: LockReport): Holder {
+  const { queue, granted = '', range, forMs, label = '', orphan, kept } = lock
   const mark = (orphan === true && 'orphan') || (kept === true && 'kept')
   return {
-    ...linkOf(lock.resource),
-    id: `${sessionOf(lock)}#${lock.lock}`,
-    queue: mark || queue,
-    mode: range === undefined ? modes : `${modes} ${range.start}-${range.end}`,
-    forMs,
     program: programOf(lock),
+    place: placeOf(lock),
+    mode: range === undefined ? granted : `${granted} ${range.start}-${range.end}`,
+    // During a conversion the report has the time of the conversion.
+    ...(queue === 'granted' && { forMs }),
     label: visible(label),
+    ...(mark && { mark }),
   }
 }
 
 export function sessionRow(session: SessionReport): SessionRow {
   const { node, program, forMs, silentMs, held, waiting } = session
-  const names = { program: programOf(session), user: visible(program.user ?? '') }
+  const names = {
+    program: programOf(session),
+    place: placeOf(session),
+    user: visible(program.user ?? ''),
+  }
   return {
     id: sessionOf(session),
     name: nameOfSession(session),
@@ -40,10 +55,12 @@ export function sessionRow(session: SessionReport): SessionRow {
   }
 }
 
-function programOf(of: LockReport | SessionReport): string {
-  return of.program === undefined ? `session ${nameOfSession(of)}` : wordsOfProgram(of.program)
+export function programOf(of: LockReport | SessionReport): string {
+  return of.program === undefined ? `session ${nameOfSession(of)}` : visible(of.program.name)
 }
 
-export function shortProgramOf(of: LockReport): string {
-  return of.program === undefined ? `session ${nameOfSession(of)}` : visible(of.program.name)
+/** `host-3 · pid 412`, as far as that is known. */
+export function placeOf({ program }: LockReport | SessionReport): string {
+  const { from, host = from, pid } = program ?? {}
+  return [host && visible(host), pid && `pid ${pid}`].filter(Boolean).join(' · ')
 }

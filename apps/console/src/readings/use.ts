@@ -1,39 +1,45 @@
 /** Reads the sessions and the waits of the cluster. */
 import type { Cluster, SessionReport } from '@holdfast/client'
-import type { Part, Use, WaitRow } from '../model/answers.ts'
-import { CIRCLE_MS, type Circle, findCircles } from '../waits/circles.ts'
-import { findWaits, type Wait } from '../waits/waits.ts'
+import type { Part, Use } from '../model/answers.ts'
+import type { Circle } from '../waits/circles.ts'
+import { type Survey, Surveyor } from '../waits/survey.ts'
+import { keyOfSession } from '../waits/waits.ts'
 import { listLocks } from './locks.ts'
-import { linkOf, lockRow, sessionRow, shortProgramOf } from './rows.ts'
+import { linkOf, lockRow, programOf, sessionRow } from './rows.ts'
 
-export interface Look {
+export interface Look extends Survey {
   readonly sessions: readonly SessionReport[]
-  readonly waits: readonly Wait[]
-  readonly circles: readonly Circle[]
   /** The part of this that the page gets. */
   readonly use: Use
 }
 
-/** How many locks of contended resources are read. */
+/** After so many locks of contended resources, the console only counts the further calls of a program in one queue. */
 const CONTENDED_MAX = 20_000
 
 export async function look(cluster: Cluster): Promise<Look> {
   const sessions: SessionReport[] = []
   for await (const session of cluster.sessions()) sessions.push(session)
   sessions.sort((a, b) => b.waiting - a.waiting || b.held - a.held)
-  const { locks, hasMore, isPartial } = await listLocks(cluster, { contended: true }, CONTENDED_MAX)
-  const waits = findWaits(locks)
-  const lasting = waits.filter(({ call }) => call.forMs >= CIRCLE_MS)
-  const circles = findCircles(lasting, sessions)
-  const inCircles = new Set(circles.flat().map(({ call }) => call))
+  const surveyor = new Surveyor(CONTENDED_MAX)
+  let isPartial = false
+  const onPartial = (): void => {
+    isPartial = true
+  }
+  for await (const lock of listLocks(cluster, { contended: true }, onPartial)) {
+    if (!surveyor.add(lock)) break
+  }
+  const survey = surveyor.finish(sessions)
+  const { waits, circles, contended, isCut } = survey
   const use = {
     held: sessions.reduce((sum, { held }) => sum + held, 0),
-    waits: partOf(waits, 10, (wait) => waitRow(wait, inCircles.has(wait.call))),
-    circles: partOf(circles, 3, circleRow),
+    waiting: contended.reduce((sum, { waiting }) => sum + waiting, 0),
+    longestWaitMs: waits[0]?.call.forMs ?? 0,
+    waits: partOf(contended, 10, lockRow),
+    circles: partOf(circles, 1, circleRow),
     sessions: partOf(sessions, 100, sessionRow),
-    isPartial: isPartial || hasMore,
+    isPartial: isPartial || isCut,
   }
-  return { sessions, waits, circles, use }
+  return { ...survey, sessions, use }
 }
 
 function partOf<Item, Row>(
@@ -44,13 +50,9 @@ function partOf<Item, Row>(
   return { rows: all.slice(0, most).map(rowOf), count: all.length }
 }
 
-function waitRow({ call, holders: [holder, other], behind }: Wait, isInCircle: boolean): WaitRow {
-  const held = holder && `${shortProgramOf(holder)}${other === undefined ? '' : ' and others'}`
-  const blocker = held ?? (behind === undefined ? '' : `${shortProgramOf(behind)}, in the queue`)
-  return { ...lockRow(call), program: shortProgramOf(call), blocker, isInCircle }
-}
-
 function circleRow(circle: Circle): Use['circles']['rows'][number] {
   const [lock = { key: '', name: '' }] = circle.map(({ call }) => linkOf(call.resource))
-  return { lock, programs: circle.map(({ call }) => shortProgramOf(call)) }
+  const calls = circle.flatMap(({ call, blocker }) => [call, blocker])
+  const names = new Map(calls.map((one) => [keyOfSession(one), programOf(one)]))
+  return { lock, programs: [...names.values()] }
 }

@@ -19,7 +19,7 @@ export interface ConsoleOptions {
 export interface RunningConsole extends AsyncDisposable {
   /** The address of the page. It has a secret, which is new at each start. */
   readonly address: string
-  /** Stops serving, and ends the connections of open pages. */
+  /** Stops serving and asking the cluster, and ends the connections of open pages. */
   close(): Promise<void>
 }
 
@@ -39,7 +39,8 @@ interface Answer extends Partial<File> {
 /** Serves the page. Rejects with the error of the system when the port cannot be used. */
 export async function startConsole({ cluster, port = 0 }: ConsoleOptions): Promise<RunningConsole> {
   const secret = randomBytes(16).toString('hex')
-  const answer = answersOf(new Readings(cluster), await loadFiles())
+  const readings = new Readings(cluster)
+  const answer = answersOf(readings, await loadFiles())
   const server = createServer((request, response) => {
     void Promise.resolve(refusalOf(request, secret) ?? answer(request)).then((found: Answer) => {
       const { status, type = 'text/plain', text } = found
@@ -47,8 +48,12 @@ export async function startConsole({ cluster, port = 0 }: ConsoleOptions): Promi
     })
   })
   await once(server.listen({ host: '127.0.0.1', port, exclusive: true }), 'listening')
-  const close = (): Promise<void> =>
-    new Promise((resolve) => server.close(() => resolve()).closeAllConnections())
+  const closed = new AbortController()
+  void readings.record(closed.signal)
+  const close = (): Promise<void> => {
+    closed.abort()
+    return new Promise((resolve) => server.close(() => resolve()).closeAllConnections())
+  }
   const address = `http://127.0.0.1:${(server.address() as AddressInfo).port}/${secret}/`
   return { address, close, [Symbol.asyncDispose]: close }
 }
@@ -58,7 +63,7 @@ function answersOf(
   files: ReadonlyMap<string, File>,
 ): (request: IncomingMessage) => Promise<Answer> {
   const queries = new Map<string, (text: string) => Promise<unknown>>([
-    ['state', () => readings.state()],
+    ['state', (since) => readings.state(Number(since))],
     ['locks', (search) => readings.locks(search)],
     ['chain', (key) => readings.chain(key)],
   ])

@@ -1,16 +1,11 @@
 /**
  * Finds programs that wait for each other. The nodes break no such circle of `acquire` calls, because another task of a program
- * may still unlock. For the same reason a program that waits only for itself makes no circle here.
+ * may still unlock.
  */
 import type { LockReport, SessionReport } from '@holdfast/client'
+import { findOwnCircles } from './own-circles.ts'
 import { runsInside } from './runs.ts'
-import { keyOfSession, type Wait } from './waits.ts'
-
-/** A call, and the holder or the earlier call that it waits for. */
-export interface Step {
-  readonly call: LockReport
-  readonly blocker: LockReport
-}
+import { keyOfSession, type Step, type Wait } from './waits.ts'
 
 /** The blocker of each step waits for the next step, and that of the last one for the first. */
 export type Circle = readonly Step[]
@@ -21,16 +16,26 @@ export const CIRCLE_MS = 1_000
 /** A waiting call, or the id of a session. */
 type Vertex = LockReport | string
 
-/** Circles that share no call and no holder. */
+/**
+ * Circles that share no call and no holder. Those of several programs come first, and then those within one.
+ * `readingMs` is how long it took to read the locks.
+ */
 export function findCircles(
   waits: readonly Wait[],
   sessions: readonly SessionReport[],
+  readingMs = 0,
 ): readonly Circle[] {
   const graph = new WaitGraph(waits, sessions)
   const calls = waits.map(({ call }) => call)
-  return [...cyclesOf<Vertex>(calls, (vertex) => graph.next(vertex))].map((cycle) =>
+  const shared = [...cyclesOf<Vertex>(calls, (vertex) => graph.next(vertex))].map((cycle) =>
     cycle.flatMap((call, at) => graph.stepOf(call, cycle[(at + 1) % cycle.length]) ?? []),
   )
+  return [...shared, ...findOwnCircles(waits, shared.flat(), readingMs)]
+}
+
+/** True for a circle within one program. */
+export function isOwn(circle: Circle): boolean {
+  return circle.every(({ call, blocker }) => keyOfSession(call) === keyOfSession(blocker))
 }
 
 /** A call waits for the sessions of its holders, or for an earlier call. A session waits for its calls, and for those of its runs. */
@@ -45,6 +50,10 @@ export class WaitGraph {
     this.#bySession = Map.groupBy(waits, ({ call }) => keyOfSession(call))
     this.#sessions = new Map(sessions.map((session) => [keyOfSession(session), session]))
     this.#nestedRuns = sessions.filter(({ program }) => program.name.includes(' under run '))
+  }
+
+  waitOf(call: LockReport): Wait | undefined {
+    return this.#waits.get(call)
   }
 
   waitsOf(session: string): readonly Wait[] {

@@ -5,25 +5,65 @@ import { isCompatible, overlaps } from '@holdfast/lock-engine/rules'
 /** A request or a conversion that waits. */
 export interface Wait {
   readonly call: LockReport
-  /** Up to 8 holders that conflict with the call. Those that wait themselves come first, and then the oldest. */
+  /** Up to 8 holders that conflict with the call. Those that may be in a circle come first, then those that wait, then the oldest. */
   readonly holders: readonly LockReport[]
   /** When no holder conflicts: the nearest earlier call that a holder blocks. */
   readonly behind?: LockReport
 }
 
-const HOLDERS_MAX = 8
+/** A call, and the holder or the earlier call that it waits for. */
+export interface Step {
+  readonly call: LockReport
+  readonly blocker: LockReport
+}
+
+/** How many holders a wait names. */
+export const HOLDERS_MAX = 8
 
 /** The waits among these locks. The longest comes first. */
 export function findWaits(locks: readonly LockReport[]): readonly Wait[] {
   const waiting = new Set(locks.filter(isWaiting).map(keyOfSession))
-  const rank = (lock: LockReport): number => Number(waiting.has(keyOfSession(lock)))
-  const waits = [...Map.groupBy(locks, ({ resource }) => keyOf(resource)).values()].flatMap((all) =>
+  const byResource = [...Map.groupBy(locks, ({ resource }) => keyOf(resource)).values()]
+  const suspects = suspectsOf(byResource)
+  const rank = (lock: LockReport): number =>
+    Number(waiting.has(keyOfSession(lock))) + Number(suspects.has(keyOfSession(lock)))
+  const waits = byResource.flatMap((all) =>
     waitsOn(
       all.filter(isWaiting).sort(byPlace),
       all.filter(({ granted }) => granted).sort((a, b) => rank(b) - rank(a) || b.forMs - a.forMs),
     ),
   )
   return waits.sort((a, b) => b.call.forMs - a.call.forMs)
+}
+
+/** The sessions that may be in a circle: those that remain when each one that can go on has ended. */
+function suspectsOf(byResource: readonly (readonly LockReport[])[]): ReadonlySet<string> {
+  const queues = byResource.map((all) => ({
+    holders: new Set(all.filter(({ granted }) => granted).map(keyOfSession)),
+    waiters: new Set(all.filter(isWaiting).map(keyOfSession)),
+  }))
+  const bySession = (side: 'holders' | 'waiters') =>
+    Map.groupBy(
+      queues.flatMap((queue) => [...queue[side]].map((session) => ({ session, queue }))),
+      ({ session }) => session,
+    )
+  const held = bySession('holders')
+  const open = new Map([...bySession('waiters')].map(([session, all]) => [session, all.length]))
+  const ended = new Set([...held.keys()].filter((session) => !open.has(session)))
+  const free = (waiters: ReadonlySet<string>): void => {
+    for (const waiter of waiters) {
+      open.set(waiter, (open.get(waiter) ?? 0) - 1)
+      if (open.get(waiter) === 0) ended.add(waiter)
+    }
+  }
+  // The loop also visits the sessions that it adds.
+  for (const session of ended) {
+    for (const { queue } of held.get(session) ?? []) {
+      queue.holders.delete(session)
+      if (queue.holders.size === 0) free(queue.waiters)
+    }
+  }
+  return new Set([...open.keys()].filter((session) => !ended.has(session)))
 }
 
 function waitsOn(queue: readonly LockReport[], granted: readonly LockReport[]): readonly Wait[] {

@@ -1,0 +1,54 @@
+/**
+ * Finds programs that wait for their own locks. Without owners no report tells which task has made a call. So a lock counts
+ * when its holder may have made one of the waiting calls since it got the lock.
+ */
+import type { LockReport } from '@holdfast/client'
+import { keyOf, keyOfSession, type Step, type Wait } from './waits.ts'
+
+/** How far the times of two reports may be apart, beyond the time that the list took, in ms. */
+const SKEW_MS = 250
+
+/** At most one circle for each session. `waits` begin with the longest, and `taken` are the steps of other circles. */
+export function findOwnCircles(
+  waits: readonly Wait[],
+  taken: readonly Step[],
+  readingMs: number,
+): readonly (readonly Step[])[] {
+  const used = new Set(taken.flatMap(({ call, blocker }) => [call, blocker]))
+  const own = waits.flatMap(({ call, holders }) => {
+    const blocker = holders.find((one) => isOwn(one, call) && !used.has(one))
+    return blocker === undefined || used.has(call) ? [] : [{ call, blocker }]
+  })
+  const longest = new Map(waits.toReversed().map(({ call }) => [keyOf(call.resource), call]))
+  const isFirst = ({ call }: Step): boolean => longest.get(keyOf(call.resource)) === call
+  const skewMs = SKEW_MS + readingMs
+  return [...Map.groupBy(own, ({ call }) => keyOfSession(call)).values()]
+    .map((steps) => {
+      const stuck = stuckAmong(steps, skewMs)
+      const ring = [...Map.groupBy(stuck, ({ blocker }) => blocker).values()].flatMap((all) =>
+        all.slice(0, 1),
+      )
+      // Tasks often queue for one lock. That counts only while no call has got on, and none is ahead of theirs.
+      return ring.length > 1 ? ring : stuckAmong(ring.filter(isFirst), skewMs)
+    })
+    .filter((ring) => ring.length > 0)
+    .sort((a, b) => Number(b.length > 1) - Number(a.length > 1))
+}
+
+function isOwn(holder: LockReport, call: LockReport): boolean {
+  return holder.orphan !== true && keyOfSession(holder) === keyOfSession(call)
+}
+
+/** Leaves out the steps whose holders can have made none of the calls, until all that remain can. */
+function stuckAmong(all: readonly Step[], skewMs: number): readonly Step[] {
+  for (let steps = all; ; ) {
+    // The shortest wait of each owner, and under `undefined` the shortest of all.
+    const shortest = new Map<string | undefined, number>()
+    for (const { call } of steps) shortest.set(call.owner, call.forMs).set(undefined, call.forMs)
+    const rest = steps.filter(
+      ({ blocker }) => (shortest.get(blocker.owner) ?? Infinity) <= blocker.forMs + skewMs,
+    )
+    if (rest.length === steps.length) return rest
+    steps = rest
+  }
+}

@@ -96,7 +96,12 @@ describe('status', () => {
     expect(circles).toMatchObject([[{ blocker: { program: { name: 'shipping' } } }, {}]])
     const watched = await onScreen('watch', '--once')
     expectToFit(watched)
-    expect(watched).toEqual(expect.arrayContaining([circle, expect.stringMatching(/^shop\/-ledger +billing.* 30 .* circle/)]))
+    expect(watched).toEqual(
+      expect.arrayContaining([
+        circle,
+        expect.stringMatching(/^shop\/-ledger +billing.* 30 .* circle/),
+      ]),
+    )
     const { waits } = JSON.parse((await holdfast('watch', '--once', '--json')).stdout)
     expect([waits.length, waits[0].blockedBy.length]).toEqual([31, 1])
   })
@@ -160,7 +165,11 @@ describe('one row for each lock', () => {
     for (const words of ['status', 'watch --once'])
       expect((await inJson(words)).circles).toMatchObject([names.map(() => ({}))])
     const { steps, isCircle } = await inJson('why shop/x')
-    expect([isCircle, steps.length, steps[0].waitsFor.blockedBy[0].mode]).toEqual([true, names.length, 'EX'])
+    expect([isCircle, steps.length, steps[0].waitsFor.blockedBy[0].mode]).toEqual([
+      true,
+      names.length,
+      'EX',
+    ])
   })
 
   test('tasks that queue behind another program are no circle anywhere', async () => {
@@ -202,7 +211,11 @@ describe('a name', () => {
     await shop.acquire('x'.repeat(255))
     await program.lockspace('default').acquire(uuid(1))
     await program.lockspace(Uint8Array.of(0, 255)).acquire('größe')
-    const namesIn = (lines) => lines.slice(1).map((line) => line.split(/ {2,}/)[0]).filter(Boolean)
+    const namesIn = (lines) =>
+      lines
+        .slice(1)
+        .map((line) => line.split(/ {2,}/)[0])
+        .filter(Boolean)
     const whole = namesIn(await onScreen('locks', '--wide'))
     const short = namesIn(await onScreen('locks'))
     expect([whole.length, short.join()]).toEqual([7, expect.stringContaining('…')])

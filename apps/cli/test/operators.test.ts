@@ -81,7 +81,9 @@ describe('a lock', () => {
     ])
     expect([watched.code, watched.stderr]).toEqual([0, ''])
     expect(watched.stdout).toContain('of 3 votes heard')
-    expect(watched.stdout).toMatch(new RegExp(`^default/payroll +${words.source} +EX .* 1 .*, for EX$`, 'm'))
+    expect(watched.stdout).toMatch(
+      new RegExp(`^default/payroll +${words.source} +EX .* 1 .*, for EX$`, 'm'),
+    )
     const waits = [{ resource: { name: 'payroll' }, wanted: 'EX' }]
     expect(seen).toMatchObject({ code: 0, stdout: [{ waits }], stderr: [] })
     expect(status).toMatchObject({ code: 0, stdout: [{ use: { waiting: 1 } }], stderr: [] })

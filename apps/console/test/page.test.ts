@@ -88,17 +88,18 @@ inChromium('the page opens with the worst chain, and a phone shows all of it', a
   for (const at of [1, 2]) await shop.acquire(uuid(at))
   for (const at of [2, 1]) shop.enqueue({ name: uuid(at), mode: 'EX', alone: true })
   const { page, faults, says } = await open(served.address)
-  await page.setViewportSize({ width: 390, height: 844 })
   await says('[role=status]', `${pod} waits for itself, in a circle.`)
   await expect.poll(() => page.locator('#chain .arrow.circle').count()).toBe(4)
   expect(await page.locator('#waits tbody tr').count()).toBe(3)
   await says('#waits tr:nth-child(3)', /stuck-service.*12/s)
-  const clipped = await page.evaluate(() =>
-    [...document.querySelectorAll('html, .rows, .drawing, td, figcaption')]
-      .filter((one) => one.scrollWidth > one.clientWidth + 1)
-      .map((one) => one.textContent),
-  )
-  expect(clipped).toEqual([])
+  for (const width of [1200, 390]) {
+    await page.setViewportSize({ width, height: 844 })
+    const clipped = () =>
+      [...document.querySelectorAll('html, .rows, .drawing, td, figcaption')]
+        .filter((one) => one.scrollWidth > one.clientWidth + 1)
+        .map((one) => one.textContent)
+    await expect.poll(() => page.evaluate(clipped)).toEqual([])
+  }
   const heightOf = async (selector) => (await page.locator(selector).first().boundingBox()).height
   expect(await heightOf('#waits .name')).toBeLessThan(40)
   expect(await heightOf('[role=status]')).toBeLessThan(100)

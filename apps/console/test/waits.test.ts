@@ -60,7 +60,11 @@ test.each([
   ],
   ['a nested request', ['A holds x EX', 'A wants x EX', 'B wants x EX'], ['AA']],
   ['two owners in one program', ['A holds x EX 0-9 o', 'A wants x EX 0-9 p'], []],
-  ['one of a program beside one of two', ['C holds z EX', 'C wants z EX', ...crossed], ['AB,BA', 'CC']],
+  [
+    'one of a program beside one of two',
+    ['C holds z EX', 'C wants z EX', ...crossed],
+    ['AB,BA', 'CC'],
+  ],
   [
     'one of many readers, while the others wait for a hot lock',
     [
@@ -122,7 +126,9 @@ test.each([
 
 test('a queue that is longer than a list may be hides no circle, and is counted whole', () => {
   const queue = Array.from({ length: 5_000 }, (_, at) => `W${at % 7} wants hot EX`)
-  const survey = surveyOf(locksOf('H holds hot EX', ...queue, 'B wants hot EX', 'H wants y EX', 'B holds y EX'))
+  const survey = surveyOf(
+    locksOf('H holds hot EX', ...queue, 'B wants hot EX', 'H wants y EX', 'B holds y EX'),
+  )
   expect([wordsOf(survey.circles), survey.isCut]).toEqual([['HB,BH'], false])
   expect(survey.contended).toMatchObject([
     { resource: { name: 'y' }, holder: { session: 'B' }, waiting: 1, isInCircle: true },

@@ -78,6 +78,8 @@ export interface Holder {
   /** The host and the process. */
   readonly place: string
   readonly mode: string
+  /** Empty for the whole resource. */
+  readonly range: string
   /** Absent during a conversion. */
   readonly forMs?: number
   readonly label: string

@@ -17,13 +17,13 @@ const LINE_MAX = 26
 const LINES_MAX = 3
 /** A wider drawing scrolls on a phone, because its letters would get too small. */
 const WIDE = 480
-const LABEL = { width: 66, height: 28, labelpos: 'r', labeloffset: 6 } as const
+const LABEL = { width: 66, height: 28, labelpos: 'c' } as const
 
 export function drawChain({ name, boxes, arrows, hasMore }: Chain): Content {
   if (name === '') return note('No program waits. Choose a lock to see its holders.')
   if (arrows.length === 0) return note(`No program has or wants ${name}.`)
   const graph = new Graph()
-  graph.setGraph({ ranksep: 18, nodesep: 14, edgesep: 14, marginx: 4, marginy: 4 })
+  graph.setGraph({ ranksep: 30, nodesep: 14, edgesep: 14, marginx: 4, marginy: 4 })
   for (const box of boxes) graph.setNode(box.id, sizeOf(box))
   for (const { from, to } of arrows) graph.setEdge(from, to, { ...LABEL })
   layout(graph)
@@ -62,11 +62,12 @@ function drawArrow(
   placed: Point & { readonly points: readonly Point[] },
 ): TemplateResult {
   const line = placed.points.map(({ x, y }) => `${x},${y}`).join(' ')
-  const x = placed.x - LABEL.width / 2
+  const { x, y } = placed
   return svg`<g class="arrow ${arrow.isInCircle ? 'circle' : ''}" aria-hidden="true">
     <polyline points=${line} marker-end="url(#${arrow.isInCircle ? 'circle-head' : 'head'})"/>
-    <text x=${x} y=${placed.y - 2}>${arrow.words}</text>
-    <text x=${x} y=${placed.y + 11}>${arrow.forMs === undefined ? '' : duration(arrow.forMs)}</text>
+    <rect x=${x - LABEL.width / 2} y=${y - LABEL.height / 2} width=${LABEL.width} height=${LABEL.height}/>
+    <text x=${x} y=${y - 2}>${arrow.words}</text>
+    <text x=${x} y=${y + 11}>${arrow.forMs === undefined ? '' : duration(arrow.forMs)}</text>
   </g>`
 }
 
@@ -95,10 +96,17 @@ function widthOf(text: string): number {
   return [...text].reduce((sum, letter) => sum + (letter >= '\u2e80' ? 2 : 1), 0)
 }
 
-function linesOf({ title, detail, session }: Box): readonly { text: string; kind: 'title' | 'detail' }[] {
+function linesOf({
+  title,
+  detail,
+  session,
+}: Box): readonly { text: string; kind: 'title' | 'detail' }[] {
   return [
     ...broken(title).map((text) => ({ text, kind: 'title' as const })),
-    ...[...broken(detail), ...(session ? [`session ${session}`] : [])].map((text) => ({ text, kind: 'detail' as const })),
+    ...[...broken(detail), ...(session ? [`session ${session}`] : [])].map((text) => ({
+      text,
+      kind: 'detail' as const,
+    })),
   ]
 }
 

@@ -93,10 +93,11 @@ svg text { fill: var(--text); white-space: pre; }
 .lock rect { fill: var(--tint); stroke: var(--accent); }
 .lock text { font-weight: 400; }
 .arrow polyline { fill: none; stroke: var(--dim); stroke-linejoin: round; }
-.arrow text { fill: var(--dim); font-size: 11px; stroke: var(--panel); stroke-width: 4; paint-order: stroke; }
+.arrow rect { fill: var(--panel); }
+.arrow text { fill: var(--dim); font-size: 11px; text-anchor: middle; }
 #head { fill: var(--dim); }
 #circle-head, .arrow.circle text { fill: var(--bad); }
-.circle rect, .arrow.circle polyline { stroke: var(--bad); stroke-width: 2; }
+.box.circle rect, .arrow.circle polyline { stroke: var(--bad); stroke-width: 2; }
 
 @media (max-width: 1000px) {
   main { grid-template: none / minmax(0, 1fr); }
@@ -107,7 +108,7 @@ svg text { fill: var(--text); white-space: pre; }
 @media (max-width: 600px) {
   header, .verdict { padding-inline: 12px; }
   .verdict { position: static; }
-  .verdict .name { display: block; margin: 0; overflow: hidden; text-overflow: ellipsis; white-space: pre; }
+  .verdict .name { display: none; }
   main { padding: 8px; }
   main, #charts { gap: 8px; }
   section, figure { padding: 8px 10px; }
@@ -122,7 +123,6 @@ svg text { fill: var(--text); white-space: pre; }
   tr:has(td.whole) { display: flex; flex-wrap: wrap; gap: 2px 6px; padding: 8px 0; }
   tr:has(td.whole) td { flex: 1 1 0; min-width: 0; padding: 0; }
   tr:has(td.whole) td.number { flex: 0 0 4em; }
-  .number small { white-space: normal; }
   tr:has(td.whole) td.whole { flex: 0 0 100%; }
   .whole ~ td::before { content: attr(data-heading); display: block; color: var(--dim); font-size: 11px; }
 }

@@ -20,6 +20,7 @@ function tag(word: string | false | undefined, level = ''): Content {
 function lockCell(row: LockRow): Content {
   return named(
     html`${lockLink(row)}${tag(row.isInCircle && 'circle', 'bad')}`,
+    row.holder?.range ?? '',
     row.holder?.label ?? '',
   )
 }

@@ -114,7 +114,7 @@ class Drawing {
     this.#addArrow({ from, to, words: `wants ${call.wanted}`, forMs: call.forMs, isInCircle })
     this.followHolders(holders, step?.blocker)
     if (behind === undefined) return
-    this.#addArrow({ from, to: this.#addProgram(behind), words: 'queues behind', isInCircle })
+    this.#addArrow({ from, to: this.#addProgram(behind), words: 'is behind', isInCircle })
     this.#follow(this.#graph.waitsOf(keyOfSession(behind)).filter((wait) => wait.call === behind))
   }
 

@@ -6,6 +6,8 @@ import type { Holder, LockLink, LockRow, SessionRow } from '../model/answers.ts'
 import type { Summary } from '../waits/summary.ts'
 import { keyOf, nameOfSession, sessionOf } from '../waits/waits.ts'
 
+const LAST_UNIT = 2n ** 64n - 1n
+
 export function linkOf(resource: ResourceName): LockLink {
   return { key: keyOf(resource), name: writeResource(resource) }
 }
@@ -28,7 +30,8 @@ function holderOf(lock: LockReport): Holder {
   return {
     program: programOf(lock),
     place: placeOf(lock),
-    mode: range === undefined ? granted : `${granted} ${range.start}-${range.end}`,
+    mode: granted,
+    range: range ? `range ${range.start}-${range.end === LAST_UNIT ? 'max' : range.end}` : '',
     // During a conversion the report has the time of the conversion.
     ...(queue === 'granted' && { forMs }),
     label: visible(label),

@@ -14,14 +14,25 @@ import {
 } from '@holdfast/client'
 import { testCluster } from '@holdfast/client/testing'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
-import { SessionInputs } from '../../../packages/lock-engine/src/engine/session-inputs.ts'
 import { createNode } from '../src/index.ts'
 import { Releases } from '../src/machine/operators/releases.ts'
+import { SessionDesk } from '../src/machine/sessions/session-desk.ts'
 import { connectTo, namesOf, nodes, useNodes } from './busy-programs.ts'
 
 const LONG = { withinMs: 30 * 86_400_000 }
 const spaceAt = async (at, options = {}) =>
   (await connectTo(at, { direct: false, ...options })).lockspace('s')
+
+/** Runs the action when a node gets the first such call. */
+function atCall(isIt, action) {
+  const original = SessionDesk.prototype.call
+  const spy = vi.spyOn(SessionDesk.prototype, 'call').mockImplementation(function (...given) {
+    original.apply(this, given)
+    if (!isIt(given[1])) return
+    spy.mockRestore()
+    action()
+  })
+}
 
 describe('in a cluster', () => {
   useNodes()
@@ -100,11 +111,11 @@ describe('in a cluster', () => {
   test('a redemption that is aborted on its way leaves the ticket good', async () => {
     const [web, worker] = [await spaceAt(0), await spaceAt(1)]
     const ticket = await handOver(await web.acquire('a'), LONG)
-    const [impatience, { take }] = [new AbortController(), SessionInputs.prototype]
-    vi.spyOn(SessionInputs.prototype, 'take').mockImplementation(function (input) {
-      take.call(this, input)
-      if (input.call?.kind === 'adopt') impatience.abort('given up')
-    })
+    const impatience = new AbortController()
+    atCall(
+      ({ kind }) => kind === 'adopt',
+      () => impatience.abort('given up'),
+    )
     await expect(redeem(worker, ticket, { signal: impatience.signal })).rejects.toBe('given up')
     await delay(200)
     await expect(web.acquireOrphan('a')).rejects.toThrow(OrphanNotFoundError)
@@ -115,14 +126,11 @@ describe('in a cluster', () => {
     const web = await spaceAt(1)
     const lock = await web.acquire('a')
     const { home } = lock.handle
-    const { take } = SessionInputs.prototype
     // The session looks as after a move when the node has the first hand-over.
-    const spy = vi.spyOn(SessionInputs.prototype, 'take').mockImplementation(function (input) {
-      take.call(this, input)
-      if (input.call?.handOver === undefined) return
-      vi.spyOn(home, 'opened', 'get').mockReturnValue({ ...home.opened })
-      spy.mockRestore()
-    })
+    atCall(
+      (call) => 'handOver' in call,
+      () => vi.spyOn(home, 'opened', 'get').mockReturnValue({ ...home.opened }),
+    )
     const taken = await redeem(await spaceAt(0), await handOver(lock, LONG))
     expect(taken.token - lock.token).toBe(2n)
   })

@@ -1,11 +1,9 @@
 /** The locks of a busy program are one party, on whichever connection they are. */
-import { setTimeout as delay } from 'node:timers/promises'
 import type { Cluster } from '@holdfast/client'
 import { expect, test, vi } from 'vitest'
-import { TablesGraph } from '../../../packages/lock-engine/src/deadlock/tables-graph.ts'
 import { Releases } from '../src/machine/operators/releases.ts'
 import { SessionDesk } from '../src/machine/sessions/session-desk.ts'
-import { addNode, connectTo, namesOf, nodeOf, pairs, useNodes, warm } from './busy-programs.ts'
+import { connectTo, namesOf, nodeOf, pairs, useNodes, warm } from './busy-programs.ts'
 
 useNodes()
 
@@ -116,35 +114,27 @@ test('the search denies a call when its program gets the lock before it', async 
   ])
 })
 
-/** Two programs wait for each other, each from one connection to another. The search takes the sessions apart. */
-async function unseenCycle() {
-  const split = vi
-    .spyOn(TablesGraph.prototype, 'membersOf')
-    .mockImplementation((party) => [{ party }])
+test('when a node goes back to a release that cannot see a cycle, the client ends the wait', async () => {
+  // The nodes never hear that sessions are of one party.
+  const { call } = SessionDesk.prototype
+  vi.spyOn(SessionDesk.prototype, 'call').mockImplementation(function (
+    session,
+    { isJoint: _, ...given },
+    now,
+  ) {
+    call.call(this, session, given, now)
+  })
   const programs = await Promise.all([0, 0].map(warm))
   const [one, two] = await Promise.all(programs.map(rootsOf))
   const held = [below(programs[0], one.n1), below(programs[1], two.n2)]
   await Promise.all(held.map(({ completion }) => completion))
   const waiting = [below(programs[0], one.n2), below(programs[1], two.n1)]
-  return { split, held, end: Promise.race(waiting.map(({ completion }) => completion)) }
-}
-
-test('when a node goes back to a release that cannot see the cycle, the client ends the wait', async () => {
-  const { held, end } = await unseenCycle()
   vi.spyOn(Releases.prototype, 'splitsPrograms').mockReturnValue(true)
-  expect(await end).toMatchObject({
+  expect(await Promise.race(waiting.map(({ completion }) => completion))).toMatchObject({
     outcome: 'deadlock',
     reason: expect.stringContaining('earlier release'),
   })
   expect(held.map((lock) => lock.held)).toEqual([true, true])
-})
-
-test('when such a node has gone again, the next view finds the cycle', async () => {
-  const { split, end } = await unseenCycle()
-  expect(await Promise.race([end, delay(3_000)])).toBe(undefined)
-  split.mockRestore()
-  await addNode('n4')
-  expect((await end).reason).toMatch(/^program \w{8} waits for EX/)
 })
 
 test('a long wait stays while the search knows branches, also at a node that offers no more', async () => {

@@ -1,7 +1,6 @@
 /** A busy program leaves a lockspace on all its connections, or on none. */
 import { LockLostError } from '@holdfast/client'
 import { expect, test, vi } from 'vitest'
-import { Holdings } from '../../../packages/session/src/ledger/holdings.ts'
 import { connectTo, holdAll, namesOf, nodeOf, nodes, useNodes, warm } from './busy-programs.ts'
 
 useNodes()
@@ -76,8 +75,9 @@ test('an idle leave ends the waiting calls of all connections, and no grant cros
   const ends = locks.map((lock) => lock.handle.convert('EX'))
   await Promise.all(locks.map(({ name }) => space.whoHas(name)))
   // The rival unlocks at the instant of the verdict, within the node. So the grants meet the leave on its way.
-  const { useOf } = Holdings.prototype
-  vi.spyOn(Holdings.prototype, 'useOf').mockImplementation(function (name) {
+  const holdings = Object.getPrototypeOf(locks[0].handle.home.holdings)
+  const { useOf } = holdings
+  vi.spyOn(holdings, 'useOf').mockImplementation(function (name) {
     for (const lock of theirs) lock.release()
     return useOf.call(this, name)
   })

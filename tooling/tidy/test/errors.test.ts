@@ -9,7 +9,7 @@ test('each class of errors that a program can catch extends PlainError, or has i
   const files = globSync(['packages/*/src/**/*.ts', 'apps/node/src/**/*.ts'], { cwd: root })
   const bare = files.filter((file) => {
     const text = readFileSync(join(root, file), 'utf8')
-    return /class \w+ extends (Type|Range)?Error\b/.test(text) && !text.includes('toJSON()')
+    return /class \w+ extends (Type|Range)?Error\b/.test(text) && !/\btoJSON\(/.test(text)
   })
   expect(files.length).toBeGreaterThan(100)
   expect(bare).toEqual([])

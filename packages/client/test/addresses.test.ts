@@ -34,7 +34,9 @@ test('a list may have spaces, and a comma at its end', () => {
 test.each([
   ['unix:/Application Support/n1.sock', ['unix:/Application Support/n1.sock']],
   ['unix:/a  b/node 1 , n2', ['unix:/a  b/node 1', 'wss://n2:7400']],
-  ['unix:/a b/n1.sock n2 unix:/c d', ['unix:/a b/n1.sock', 'wss://n2:7400', 'unix:/c d']],
+  ['unix:/a b/n1.sock n2 unix:/c d.sock', ['unix:/a b/n1.sock', 'wss://n2:7400', 'unix:/c d.sock']],
+  ['unix:/run/n1 n2 n3', ['unix:/run/n1', 'wss://n2:7400', 'wss://n3:7400']],
+  ['n1:7400,:7401', ['wss://n1:7400', ':7401']],
   ['unix:/run/a n2:1 n3', ['unix:/run/a', 'wss://n2:1', 'wss://n3:7400']],
   ['["unix:/a b/c", "n2"]', ['unix:/a b/c', 'wss://n2:7400']],
   ["'unix:/a b/c', n2", ['unix:/a b/c', 'wss://n2:7400']],

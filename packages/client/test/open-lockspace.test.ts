@@ -166,9 +166,16 @@ describe('leaving', () => {
     await node.next('leave-space')
     expect(signal.reason).toMatchObject({ reason: 'lockspace-left' })
     asked.push(space.acquire('later'))
+    void Promise.allSettled(asked)
     for (const call of calls) node.complete(call, { outcome: 'granted', mode: 'EX', token: 1n })
     await node.grantNext()
-    expect((await Promise.all(asked)).map(({ held }) => held)).toEqual([false, false, true, true])
+    const ends = asked.map((one) =>
+      one.then(
+        ({ held }) => held,
+        ({ reason }) => reason,
+      ),
+    )
+    expect(await Promise.all(ends)).toEqual([false, 'lockspace-left', true, true])
   })
 
   test('that is refused changes nothing', async () => {

@@ -17,6 +17,8 @@ export function visible(text: string): string {
 /** The same for the result of `JSON.stringify`, which leaves C1 and marks of direction bare. The values stay the same. */
 export function visibleJson(json: string): string {
   const escaped = (unit: string): string => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`
-  // A bare line break is of the layout.
-  return json.replace(UNSAFE, (found) => (found === '\n' ? found : found.replace(/./gs, escaped)))
+  // A bare line break is of the layout. No joiner stays, because it may come to stand behind an escape.
+  return json.replace(/[\p{C}\p{Zl}\p{Zp}]/gu, (found) =>
+    found === '\n' ? found : found.replace(/./gs, escaped),
+  )
 }

@@ -16,6 +16,13 @@ describe('visible', () => {
     expect(visible(text)).toBe(text)
   })
 
+  it.each(['x\u200f\u200cy', 'a\u200d\u200d'])(
+    'leaves nothing to escape in the JSON of %j',
+    (text) => {
+      expect(JSON.parse(visible(visibleJson(JSON.stringify(text))))).toBe(text)
+    },
+  )
+
   it('keeps the values and the layout of JSON', () => {
     const value = { [HOSTILE.replace('\u200d', '')]: [1] }
     const json = visibleJson(JSON.stringify(value, null, 2))

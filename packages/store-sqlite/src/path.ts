@@ -1,6 +1,6 @@
 /** Finds what other tools read as a part of a URL, and this adapter would take for the name of a file. */
 import { existsSync } from 'node:fs'
-import { resolve } from 'node:path'
+import { basename, dirname, resolve } from 'node:path'
 import { StoreSetupError } from '@holdfast/store'
 
 const DOUBTS: readonly (readonly [sign: RegExp, advice: string])[] = [
@@ -14,7 +14,9 @@ const DOUBTS: readonly (readonly [sign: RegExp, advice: string])[] = [
 /** The absolute path. Throws `StoreSetupError`. A file that exists only gets a warning, because a cluster may live in it. */
 export function fileAt(path: string): string {
   const file = resolve(path)
-  const advice = DOUBTS.find(([sign]) => sign.test(path))?.[1]
+  // A folder that exists is meant as it is written.
+  const unsure = existsSync(dirname(file)) ? basename(path) : path
+  const advice = DOUBTS.find(([sign]) => sign.test(unsure))?.[1]
   if (advice === undefined) return file
   if (!existsSync(file)) throw new StoreSetupError(`SQLite: ${advice}`)
   const sentence = `${file} is a plain file of that very name, and holds the record: stop all nodes, and rename it`

@@ -1,4 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
@@ -53,6 +53,12 @@ test.each([
   ['{{ file }}', 'a template'],
 ])('%s is not taken for the name of a file', (path, advice) => {
   expect(() => sqlite(path)).toThrow(advice)
+})
+
+test('a folder that exists may have any name', () => {
+  const file = join(folder, 'feature%2Fx', 'h.db')
+  mkdirSync(join(file, '..'))
+  expect(sqlite(file).description).toBe(`sqlite:${file}`)
 })
 
 test('a file that an earlier release made with such a name stays in use, with a warning', () => {

@@ -164,8 +164,8 @@ async function write(folder: string, name: string, text: string): Promise<void> 
 
 async function withdraw(path: string, token: string): Promise<void> {
   // Another node may have taken over the port since then, and its token must stay.
-  const left = await readFile(path, 'utf8').catch(() => undefined)
-  if (left === token) await rm(path, { force: true })
+  const left = await readSmall(path).catch(() => undefined)
+  if (left?.text === token) await rm(path, { force: true })
 }
 
 interface Found {
@@ -178,14 +178,22 @@ async function read(folder: string, name: string): Promise<Found | undefined> {
   try {
     await assertPrivate(folder)
     await assertPrivate(path)
-    const { mtimeMs: writtenAt } = await lstat(path)
-    return { text: (await readFile(path, 'utf8')).trim(), writtenAt }
+    return await readSmall(path)
   } catch (error) {
     // Deno names the permission that the program lacks.
     if ((error as Error).name === 'NotCapable') throw error
     // No node of this user left a token here.
     return undefined
   }
+}
+
+const FILE_BYTES_MAX = 64 * 1_024
+
+/** No node has written a larger file, or a pipe. */
+async function readSmall(path: string): Promise<Found | undefined> {
+  const found = await lstat(path)
+  if (!found.isFile() || found.size > FILE_BYTES_MAX) return undefined
+  return { text: (await readFile(path, 'utf8')).trim(), writtenAt: found.mtimeMs }
 }
 
 /** Any user may write to the folder for temporary files, so another user may have created this folder first. */

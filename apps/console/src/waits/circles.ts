@@ -52,16 +52,19 @@ export class WaitGraph {
     this.#nestedRuns = sessions.filter(({ program }) => program.name.includes(' under run '))
   }
 
+  /** `undefined` for a lock that does not wait. */
   waitOf(call: LockReport): Wait | undefined {
     return this.#waits.get(call)
   }
 
+  /** The waits of that session, and of the runs inside it. */
   waitsOf(session: string): readonly Wait[] {
     const program = this.#sessions.get(session)?.program
     const inside = program === undefined ? [] : runsInside(program, this.#nestedRuns)
     return [session, ...inside.map(keyOfSession)].flatMap((id) => this.#bySession.get(id) ?? [])
   }
 
+  /** What the call or the session waits for. */
   next(vertex: Vertex): readonly Vertex[] {
     if (typeof vertex === 'string') return this.waitsOf(vertex).map(({ call }) => call)
     const { holders = [], behind } = this.#waits.get(vertex) ?? {}

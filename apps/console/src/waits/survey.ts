@@ -50,6 +50,7 @@ export class Surveyor {
     return !this.#isFull()
   }
 
+  /** The waits and circles among the locks that were read. */
   finish(sessions: readonly SessionReport[]): Survey {
     const readingMs = performance.now() - this.#startedAt
     const waits = findWaits(this.#locks)

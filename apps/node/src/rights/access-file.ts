@@ -1,12 +1,13 @@
 /** Reads the text of an access file. Each fault has its line. No fault shows a value, because that may be a token. */
 import { readTextFile } from '@holdfast/driver'
 import { encodingFault, nearestName, readWhole } from '@holdfast/primitives'
+import { visible } from '@holdfast/primitives/internal'
 import { evaluate, type MemberNode, traverse, type ValueNode } from '@humanwhocodes/momoa'
 import { z } from 'zod'
 import { NodeError } from '../options/errors.ts'
 import { type JsonFile, parseJson } from '../options/json-text.ts'
 import { optionFields } from '../options/option-schema.ts'
-import { countSlip, patternSlip, tokenSlip, type Written } from './slips.ts'
+import { countSlip, patternDoubt, patternSlip, tokenSlip, type Written } from './slips.ts'
 import type { UserEntry } from './user.ts'
 
 /** A node tries each token when a client connects. */
@@ -87,14 +88,21 @@ export function readUsers(file: JsonFile, taken: readonly string[] = []): readon
     ...repeatedKeys(body),
     ...(error?.issues ?? []).slice(0, FAULTS_SOUGHT_MAX).flatMap((issue) => faultsOf(issue, body)),
     ...conflicts(data?.users ?? [], taken, body),
-    ...slips(data?.users ?? [], body, file.text),
+    ...slips(data?.users ?? [], body, file.text, valuesOf),
   ]
-  if (data !== undefined && faults.length === 0) return data.users
+  if (data === undefined || faults.length > 0)
+    throw new NodeError(inWords(file, faults), { code: 'bad-options' })
+  const doubts = [...slips(data.users, body, file.text, patternsOf)]
+  if (doubts.length > 0) process.emitWarning(visible(inWords(file, doubts)), 'HoldfastWarning')
+  return data.users
+}
+
+function inWords(file: JsonFile, faults: readonly Fault[]): string {
   const sentences = faults
     .toSorted((a, b) => a.line - b.line)
     .slice(0, FAULTS_SHOWN_MAX)
     .map(({ line, words }) => `line ${line}: ${words}`)
-  throw new NodeError(`the file ${file.name}, ${sentences.join('; ')}`, { code: 'bad-options' })
+  return `the file ${file.name}, ${sentences.join('; ')}`
 }
 
 /** The first fault of a user that is not in a file yet. */
@@ -157,9 +165,17 @@ function repeatedKeys(body: ValueNode): readonly Fault[] {
   return faults
 }
 
-function* slips(users: readonly UserEntry[], body: ValueNode, text: string): Iterable<Fault> {
+/** The values of a user, each with its check. */
+type Checked = Iterable<[Path, (value: Written) => string | undefined]>
+
+function* slips(
+  users: readonly UserEntry[],
+  body: ValueNode,
+  text: string,
+  checksOf: (entry: UserEntry) => Checked,
+): Iterable<Fault> {
   for (const [at, entry] of users.entries()) {
-    for (const [end, slipOf] of valuesOf(entry)) {
+    for (const [end, slipOf] of checksOf(entry)) {
       const path = ['users', at, ...end]
       const node = valueAt(body, path)
       const words =
@@ -169,15 +185,16 @@ function* slips(users: readonly UserEntry[], body: ValueNode, text: string): Ite
   }
 }
 
-function* valuesOf({
-  tokens,
-  lock = [],
-  read = [],
-}: UserEntry): Iterable<[Path, (value: Written) => string | undefined]> {
+function* valuesOf({ tokens, lock = [], read = [] }: UserEntry): Checked {
   for (const place of tokens.keys()) yield [['tokens', place], tokenSlip]
   for (const place of lock.keys()) yield [['lock', place], patternSlip]
   for (const place of read.keys()) yield [['read', place], patternSlip]
   for (const key of ['sessions', 'locks']) yield [['quota', key], countSlip]
+}
+
+function* patternsOf({ lock = [], read = [] }: UserEntry): Checked {
+  for (const place of lock.keys()) yield [['lock', place], patternDoubt]
+  for (const place of read.keys()) yield [['read', place], patternDoubt]
 }
 
 function* conflicts(

@@ -6,10 +6,12 @@ const PLACEHOLDER =
   /\$[{(][A-Za-z_][^{}()]*[})]|\{\{.*\}\}|^\$[A-Z_][A-Z\d_]*$|^%\w+%$|^<[\w%=.: -]+>$|^[#%]?\{[\w.]+\}#?$/
 /** Further marks of a secret that is somewhere else. A random token has none of them. */
 const REFERENCE =
-  /^(__|@)[A-Z][A-Z\d_]*\1$|^\$[a-z]+(_[a-z]+)+$|^(\$?env|file|vault):|^[a-z+]+:\/\/|^ENC\[|^\/(run|etc|var)\/|^(change|replace)[_-]?(me|with|this)/i
+  /^(__|@)[A-Z][A-Z\d_]*\1$|^\$[a-z]+(_[a-z]+)+$|^(\$?env|file|vault):|^[a-z+]+:\/\/|^ENC\[|^\/(run|etc|var)\/|^(change|replace)[_-]?(me|with|this)\D*$/i
 const QUOTED = /^(["'“‘]).*["'”’]$/s
 const UNSEEN = /[\p{Cc}\u200b\u2060\ufeff]/u
 const UNFILLED = 'looks like a template that nobody has filled in'
+
+const OWN_QUOTES = 'give each lockspace its own quotes, as in ["a", "b"]'
 
 /** A value, and its text in the file. */
 export interface Written {
@@ -26,14 +28,19 @@ export function tokenSlip({ node }: Written): string | undefined {
 
 export function patternSlip({ node, source }: Written): string | undefined {
   const pattern = node.type === 'String' ? node.value : ''
-  const [sign] = /[,;|]/.exec(source) ?? []
-  if (sign !== undefined) {
-    const code = `\\u00${sign.charCodeAt(0).toString(16)}`
-    return `has "${sign}": give each lockspace its own quotes, as in ["a", "b"], or write ${code} for that sign in a name`
-  }
+  if (source.includes(','))
+    return `has ",": ${OWN_QUOTES}, or write \\u002c for that sign in a name`
   if (QUOTED.test(pattern)) return 'has quotes within its quotes: remove them'
   if (UNSEEN.test(pattern)) return 'has a line break or an invisible character: remove it'
   return PLACEHOLDER.test(pattern) ? `${UNFILLED}: write the lockspace itself` : undefined
+}
+
+/** What may be a slip, and may as well be the name of a lockspace that an earlier release has read rightly. */
+export function patternDoubt({ source }: Written): string | undefined {
+  if (/[;|]| .*\*/.test(source)) return `is taken as one name: if it is a list, ${OWN_QUOTES}`
+  return /\?|.\$[A-Z]/.test(source.slice(1))
+    ? 'is taken as it stands: only * has a meaning there'
+    : undefined
 }
 
 export function countSlip({ node, source }: Written): string | undefined {

@@ -1,3 +1,4 @@
+import { once } from 'node:events'
 import { readdir, readFile, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
@@ -31,12 +32,10 @@ test.for([
   ['{ "name": "b", "tokens": [], "quota": { "lock": 1 } }', 'did you mean locks?'],
   ['{ "name": "b", "tokens": [], "quota": { "locks": 1.5 } }', 'must be a whole number'],
   ['{ "name": "b", "tokens": [], "quota": { "locks": 10.000 } }', 'may mean 10 or 10000'],
-  ...['billing, billing-*', 'a,b', 'a;b', 'a|b', "'a'", 'a\\nb', 'a\u200b', `$\{TEAM}-*`].map(
-    (text) => [
-      `{ "name": "b", "tokens": [], "read": ["x", "${text}"] }`,
-      'line 3: users[1].read[1] ',
-    ],
-  ),
+  ...['billing, billing-*', 'a,b', "'a'", 'a\\nb', 'a\u200b', `$\{TEAM}-*`].map((text) => [
+    `{ "name": "b", "tokens": [], "read": ["x", "${text}"] }`,
+    'line 3: users[1].read[1] ',
+  ]),
   ...[
     `$\{HOLDFAST_OPS_TOKEN}`,
     `$\{OPS_TOKEN:-none}x`,
@@ -58,6 +57,18 @@ test.for([
   expect(read).toThrow(words)
   expect(read).not.toThrow(secret)
 })
+
+test.each(['eu|billing', 'a;b', 'billing billing-*', 'billing-?', 'app-$ENV'])(
+  'the lockspace %s opens as before, with a warning',
+  async (name) => {
+    const warned = once(process, 'warning')
+    const text = fileWith(
+      `{ "name": "b", "tokens": ["changeme-0123456789abcdef"], "lock": ["${name}"] }`,
+    )
+    expect(readUsers({ name: 'f', text })[1].lock).toEqual([name])
+    expect((await warned)[0].message).toContain('line 3: users[1].lock[0] is taken as')
+  },
+)
 
 test('a name may have any letters, and a number may stand in quotes', () => {
   const text = fileWith('{ "name": "büro-経理", "tokens": [], "quota": { "locks": "50" } }')

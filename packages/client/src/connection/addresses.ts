@@ -20,7 +20,7 @@ export function readAddresses(given: string | readonly string[]): readonly strin
   const isElsewhere = (address: string): boolean => isAddress(address) && !isHere(address)
   // In `n1:7400,7401` the number may be a port of n1 or of this machine.
   const isStrayPort = (word: string, at: number): boolean =>
-    /^\d+$/.test(word) && words.slice(0, at).map(completed).some(isElsewhere)
+    /^:?\d+$/.test(word) && words.slice(0, at).map(completed).some(isElsewhere)
   return words.map((word, at) => (isStrayPort(word, at) ? word : completed(word)))
 }
 
@@ -28,18 +28,31 @@ const SOCKET_NAME = /\.sock(et)?$/i
 /** A word with a scheme, a port or the numbers of an IP address, or `localhost`. */
 const SURELY_ADDRESS = /^["'[]*(\w*:|[\w.-]+:\d|localhost\b|\d+\.\d+\.\d+\.\d+)/i
 
-/** A blank belongs to the path of a socket, unless that path is complete, or an address follows. */
+/** A blank belongs to the path of a socket when the path goes on behind it, and no address follows. */
 function split(text: string): readonly string[] {
+  const hasSeparators = /[,;"']/.test(text)
   // NUL stands in no path, and keeps the place of a blank while the list is split.
-  const join = (before: string, word: string): string => {
+  const join = (before: string, word: string, at: number, words: readonly string[]): string => {
     const path = /unix:(\/\S*[^\s'])$/i.exec(before)?.[1]?.replaceAll('\0', ' ')
-    const goesOn = path !== undefined && !isSocket(path) && !SURELY_ADDRESS.test(word.trim())
+    const mayGoOn = path !== undefined && !isSocket(path) && !SURELY_ADDRESS.test(word.trim())
+    const goesOn = mayGoOn && (hasSeparators || leadsOn(path, words.slice(at)))
     return before + (goesOn ? word.replaceAll(' ', '\0') : word)
   }
   const kept = text.replace(/\bunix:\/[^,;"\r\n]*[^,;"\s]/gi, (rest) =>
     rest.split(/(?<=\S)(?= )/).reduce(join),
   )
   return readList(kept).map((one) => one.replaceAll('\0', ' '))
+}
+
+/** True when the next words lead to a further folder, or to a socket. Otherwise they may be the names of hosts. */
+function leadsOn(path: string, words: readonly string[]): boolean {
+  let more = ''
+  for (const word of words) {
+    if (word.includes(':')) return false
+    more += word
+    if (word.includes('/') || isSocket(path + more)) return true
+  }
+  return false
 }
 
 function isSocket(path: string): boolean {
@@ -68,7 +81,7 @@ const MISTYPED = /^\.|^[^:]*\.sock(et)?$|^\w+\/\/|^::1:\d+$/i
 export function isAddress(address: string): boolean {
   const url = URL.parse(address)
   if (url?.protocol === 'unix:') return socketPathOf(address) !== undefined
-  if (url === null || !/^(wss?|tcp|tls):$/.test(url.protocol)) return false
+  if (url === null || url.hostname === '' || !/^(wss?|tcp|tls):$/.test(url.protocol)) return false
   const hasSecond = /[,;]\w+:\/\//.test(address)
   return `${url.hash}${url.username}${url.password}` === '' && !hasSecond && !hasOddNumbers(address)
 }

@@ -45,7 +45,7 @@ export interface RunOnceOptions {
   readonly leaveMark?: boolean
   /**
    * Settles the call when the job has ended. The lock stays in the background for the rest of `atLeastMs`. The program may
-   * end before that, so `leaveMark` is then true by default. Default false.
+   * end before that, so `leaveMark` is then true by default, and the other machines need it, too. Default false.
    */
   readonly returnEarly?: boolean
   /** Gives the lock back as soon as the job has ended. Before the job, it ends the call. */

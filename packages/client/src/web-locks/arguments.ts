@@ -4,6 +4,7 @@
  */
 import { isSignal } from '../base/check-options.ts'
 
+/** The modes of a web lock. */
 export type LockMode = 'exclusive' | 'shared'
 
 /** The options of `request`, as in browsers. */

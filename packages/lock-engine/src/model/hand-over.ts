@@ -22,9 +22,11 @@ export interface HandOver {
   readonly endsAt: Instant
 }
 
+/** The longest time of a hand-over. */
 export const handOverMsMax: Millis = 30 * 24 * 3_600_000
 
 export const isHandOverId: Check<string> = isText(64)
+/** Checks the terms of a hand-over that come from outside. */
 export const isHandOverTerms: Check<HandOverTerms> = hasShape<HandOverTerms>(
   { id: isHandOverId, forMs: isUint(handOverMsMax) },
   {},

@@ -6,10 +6,12 @@ type Part = LockRange | undefined
 
 const lastUnit = 0xffff_ffff_ffff_ffffn
 
+/** The first place of the range, or of the whole resource. */
 export function startOf(range: Part): bigint {
   return range === undefined ? 0n : range.start
 }
 
+/** The last place of the range, or of the whole resource. */
 export function endOf(range: Part): bigint {
   return range === undefined ? lastUnit : range.end
 }

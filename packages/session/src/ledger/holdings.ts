@@ -20,6 +20,7 @@ export interface PartyLock extends Claim {
   readonly isSeen: boolean
 }
 
+/** The ledger of one session, for reading. */
 export class Holdings {
   readonly #ledger: Ledger
 
@@ -50,6 +51,7 @@ export class Holdings {
     }
   }
 
+  /** `undefined` for a lock that is not granted, or not of the party. */
   partyLock(number: number): PartyLock | undefined {
     const lock = this.#ledger.locks.get(number)
     if (lock?.state !== 'held' || !isOfParty(lock)) return undefined

@@ -73,6 +73,7 @@ export function parentOf(lock: SessionLock): SessionLock | undefined {
   return lock.around?.parent
 }
 
+/** True for a call that asks for a new lock. */
 export function isFirstCall(call: { readonly kind: string }): call is FirstCall {
   return call.kind === 'request' || call.kind === 'adopt'
 }

@@ -13,6 +13,8 @@ import { readWaits } from './read-waits.ts'
 const QUIET_MS = 40
 /** How long the onlooker expects masters to keep the calls of a session that has ended. */
 const ABANDONED_MS = 500
+/** A search that is under way goes on after the old calls have ended, and may find a cycle of young ones. */
+const SEARCH_MS = 100
 
 export class Onlooker {
   readonly locks = new KnownLocks()
@@ -22,6 +24,8 @@ export class Onlooker {
   readonly #changed = new Set<WorldNode>()
   /** The search reads a joint party as soon as it gets a session. Then it may deny a call that has hardly waited. */
   #jointCallAt: Instant | undefined
+  /** When a call was last old enough for the search. */
+  #dueAt: Instant = Number.NEGATIVE_INFINITY
 
   constructor(setup: { readonly now: () => Instant; readonly tell: (fact: WaitsFact) => void }) {
     this.#now = setup.now
@@ -74,9 +78,10 @@ export class Onlooker {
 
   get #isTime(): boolean {
     const { oldest, abandonedAt } = this.locks
+    if (oldest !== undefined && this.#now() - oldest > QUIET_MS) this.#dueAt = this.#now()
     if (this.#now() - abandonedAt < ABANDONED_MS) return true
     if (this.#jointCallAt !== undefined && this.#now() - this.#jointCallAt <= QUIET_MS) return true
-    return oldest !== undefined && this.#now() - oldest > QUIET_MS
+    return this.#now() - this.#dueAt <= SEARCH_MS
   }
 }
 

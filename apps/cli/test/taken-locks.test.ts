@@ -6,6 +6,7 @@ import { endSession } from '../src/commands/end-session.ts'
 import { release } from '../src/commands/release.ts'
 import { watch } from '../src/commands/watch.ts'
 import { why } from '../src/commands/why.ts'
+import { ENDLESS } from '../src/io/screen.ts'
 import type { Terminal } from '../src/io/terminal.ts'
 import { Tunnel } from './tunnel.ts'
 
@@ -29,7 +30,7 @@ async function program(name: string) {
 async function said(command: (terminal: Terminal) => Promise<number>): Promise<string> {
   const lines: string[] = []
   const note = (line: string): void => void lines.push(line)
-  const code = await command({ tell: note, print: note } as unknown as Terminal)
+  const code = await command({ tell: note, print: note, screen: ENDLESS } as unknown as Terminal)
   return [...lines, `exit ${code}`].join('\n')
 }
 

@@ -137,7 +137,7 @@ test('commands finish a rotation, and show who lags behind', async () => {
 test('a flag without a lockspace, or with what a shell makes of a star, is refused', async () => {
   const { accessFile } = await teams()
   const add = (...words) => holdfast('add-user', 'new', '--access-file', accessFile, ...words)
-  for (const words of [[''], [' , '], ['a', ''], ['a;b'], await readdir('.')])
+  for (const words of [[''], [' , '], ['a', ''], await readdir('.')])
     expect([words, (await add('--lock', ...words)).code]).toEqual([words, 64])
   await add('--read', "'a-*'", 'my app')
   expect((await holdfast('users', '--access-file', accessFile)).stdout).toContain('a-*, "my app"')

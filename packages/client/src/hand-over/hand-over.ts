@@ -42,7 +42,7 @@ const isRedeemOptions = isShape<RedeemOptions>(
 )
 
 /**
- * Gives the lock up, and resolves with a ticket for it. Nobody gets the lock but by `redeem` with that ticket, until its
+ * Gives the lock up, and resolves with a ticket for it. The lock blocks others as before, until `redeem` takes it or its
  * time is over. The program may end meanwhile. If its node dies before the redemption, the lock is free and the ticket void.
  *
  * Rejects like `unlock`. Rejects with `LockRefusedError` for a lock below a parent, during a conversion, and while a

@@ -145,6 +145,9 @@ importers:
       '@bomb.sh/tab':
         specifier: 'catalog:'
         version: 0.0.23(cac@7.1.0)(commander@15.1.0)
+      '@holdfast/agent':
+        specifier: workspace:*
+        version: link:../../packages/agent
       '@holdfast/client':
         specifier: workspace:*
         version: link:../../packages/client
@@ -323,6 +326,21 @@ importers:
         specifier: 'catalog:'
         version: 7.2.0
 
+  packages/agent:
+    dependencies:
+      '@holdfast/client':
+        specifier: workspace:*
+        version: link:../client
+      '@holdfast/primitives':
+        specifier: workspace:*
+        version: link:../primitives
+      '@holdfast/session':
+        specifier: workspace:*
+        version: link:../session
+      '@holdfast/transport':
+        specifier: workspace:*
+        version: link:../transport
+
   packages/client:
     dependencies:
       '@holdfast/driver':
@@ -346,6 +364,24 @@ importers:
       '@holdfast/transport-ws':
         specifier: workspace:*
         version: link:../transport-ws
+
+  packages/client-go:
+    devDependencies:
+      '@holdfast/cli':
+        specifier: workspace:*
+        version: link:../../apps/cli
+      '@holdfast/client':
+        specifier: workspace:*
+        version: link:../client
+
+  packages/client-python:
+    devDependencies:
+      '@holdfast/cli':
+        specifier: workspace:*
+        version: link:../../apps/cli
+      '@holdfast/client':
+        specifier: workspace:*
+        version: link:../client
 
   packages/driver:
     dependencies:
@@ -383,6 +419,15 @@ importers:
       get-port:
         specifier: 'catalog:'
         version: 7.2.0
+
+  packages/libdlm:
+    devDependencies:
+      '@holdfast/cli':
+        specifier: workspace:*
+        version: link:../../apps/cli
+      '@holdfast/client':
+        specifier: workspace:*
+        version: link:../client
 
   packages/lock-engine:
     dependencies:
@@ -640,6 +685,9 @@ importers:
 
   tooling/swarm:
     dependencies:
+      '@holdfast/agent':
+        specifier: workspace:*
+        version: link:../../packages/agent
       '@holdfast/client':
         specifier: workspace:*
         version: link:../../packages/client

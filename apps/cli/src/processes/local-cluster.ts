@@ -29,6 +29,8 @@ export interface LocalClusterOptions {
   readonly runtimeFlags?: readonly string[]
   /** Further flags of each node. */
   readonly moreFlags?: readonly string[]
+  /** Further variables of each node. */
+  readonly moreVariables?: NodeJS.ProcessEnv
 }
 
 /** A node in a process of its own. */
@@ -127,6 +129,7 @@ export class LocalCluster {
     const inherited = Object.entries(process.env).filter(([key]) => !key.startsWith('HOLDFAST_'))
     return {
       ...Object.fromEntries(inherited),
+      ...this.#options.moreVariables,
       // The tokens are variables, because every user of the machine can read the flags of a process.
       HOLDFAST_CLIENT_TOKEN: this.clientToken,
       HOLDFAST_PEER_TOKEN: this.#peerToken,

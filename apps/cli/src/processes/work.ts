@@ -89,7 +89,7 @@ export async function startWork({ command, environment }: Launch): Promise<Work>
 }
 
 /** A system without `/bin/sh` gets no guard. On Windows, Node.js itself takes the root with it. */
-function startGuard(mark: string): ChildProcessByStdio<Writable, null, null> {
+export function startGuard(mark: string): ChildProcessByStdio<Writable, null, null> {
   const code = 'import(process.argv[1]).then((work) => work.killWork(...process.argv.slice(2)))'
   const node = [process.execPath, '-e', code, import.meta.url, mark]
   const script = 'set -f; signs=; while read line; do signs=$line; done; exec "$@" $signs'
@@ -114,7 +114,7 @@ export function killWork(mark: string, pipe = 'none', ...root: readonly string[]
   for (let round = 0; round < KILL_ROUNDS; round += 1) signalEach(findWork(signs), 'SIGKILL')
 }
 
-function signalEach(processes: readonly number[], signal: NodeJS.Signals): void {
+export function signalEach(processes: readonly number[], signal: NodeJS.Signals): void {
   for (const pid of processes) {
     try {
       process.kill(pid, signal)

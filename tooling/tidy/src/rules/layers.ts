@@ -42,7 +42,7 @@ export const layouts: Readonly<Record<string, Layers>> = {
     ['embed'],
   ],
   'apps/console/src': [['model', 'waits'], ['readings', 'page'], ['server']],
-  'apps/cli/src': [['io'], ['access', 'processes'], ['shell', 'story'], ['commands']],
+  'apps/cli/src': [['io'], ['access', 'processes'], ['shell', 'story', 'certify'], ['commands']],
   'tooling/swarm/src': [
     ['base'],
     ['checkers'],

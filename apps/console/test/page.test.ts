@@ -106,6 +106,31 @@ inChromium('the page opens with the worst chain, and a phone shows all of it', a
   expect(faults).toEqual([])
 })
 
+inChromium('a history of one sample is drawn', async () => {
+  await using served = await serve()
+  const page = await browser.newPage()
+  onTestFinished(() => page.close())
+  const sample = { time: 1.8e9, grantsPerSecond: 0, meanWaitMs: 0, waiting: 77, longestWaitMs: 0 }
+  await page.route(/\/state\?/, async (route) => {
+    const state = await fetch(route.request().url()).then((answer) => answer.json())
+    await route.fulfill({ json: { ...state, history: [sample] } })
+  })
+  await page.addInitScript(() => {
+    const { fillText } = CanvasRenderingContext2D.prototype
+    globalThis.marks = new Set()
+    CanvasRenderingContext2D.prototype.fillText = function (text, ...place) {
+      if (globalThis.marks.add(text).size > 100) throw new Error('too many marks')
+      fillText.call(this, text, ...place)
+    }
+  })
+  await page.goto(served.address)
+  await expect
+    .poll(() => page.evaluate('[...marks].some((one) => /^(−|now)/.test(one))'))
+    .toBe(true)
+  const marks = await page.evaluate('[...marks].filter((one) => /^(−|now)/.test(one))')
+  expect(marks.filter((one) => one !== '−1 s')).toEqual(['−2 s', 'now'])
+})
+
 inChromium('another page gets nothing of the console, even with its address', async () => {
   await using served = await serve()
   const other = createServer((_, response) => response.end('another page')).listen(0, '127.0.0.1')

@@ -91,7 +91,7 @@ function optionsOf(words: Measure['words']): UPlot.Options {
     legend: { show: false },
     cursor: { y: false, drag: { x: false }, sync: { key: 'charts' } },
     scales: {
-      x: { time: false, range: (_, first, last) => [Math.min(first, last - 2), last] },
+      x: { time: false, range: ({ data: [times] }) => spanOf(times) },
       y: { range: (_, __, most) => [0, roundUp(most)] },
     },
     axes: [
@@ -117,6 +117,12 @@ function optionsOf(words: Measure['words']): UPlot.Options {
       { stroke: colour('--accent'), fill: colour('--tint'), width: 1.5, points: { show: false } },
     ],
   }
+}
+
+/** Around a single sample, uPlot would make up a span of a hundred years, and the marks for that would hang the page. */
+function spanOf(times: ArrayLike<number>): UPlot.Range.MinMax {
+  const last = times[times.length - 1] ?? 0
+  return [Math.min(times[0] ?? 0, last - 2), last]
 }
 
 /** The next of 1, 2, 4, 6, 10, 20 and so on. */

@@ -4,6 +4,7 @@ import { Command, CommanderError, Option } from 'commander'
 import { readAccess } from './access/access.ts'
 import { type GlobalOptions, inAnyCase, terminalFor, withAccess } from './access/global-options.ts'
 import { ignoredVariables } from './access/ignored-variables.ts'
+import { addAgent } from './commands/agent-command.ts'
 import type { LocksFlags } from './commands/locks-flags.ts'
 import { addClusterCommands, addOperatorCommands, wideFlag } from './commands/operator-commands.ts'
 import { addRun } from './commands/run/command.ts'
@@ -80,6 +81,7 @@ export function buildProgram({ command, onExitCode, json }: ProgramOptions): {
   addShell(program, onExitCode)
   addUp(program, command, onExitCode)
   const node = addNode(program, onExitCode)
+  addAgent(program, onExitCode)
   addUserCommands(program)
   addFoundAnew(program, onExitCode)
   addStory(program, command, onExitCode)

@@ -2,6 +2,8 @@ import { nearestName, readVariables } from '@holdfast/primitives'
 
 /** What `holdfast run` gives to its command, which may call `holdfast` again. */
 const OF_RUN = ['HOLDFAST_LOCK', 'HOLDFAST_RUN', 'HOLDFAST_TOKEN']
+/** Programs in other languages read this one, and no command does. */
+const OF_PROGRAMS = 'HOLDFAST_AGENT'
 
 /** A sentence about the variables of Holdfast that are set, and that a command does not read. `undefined` without any. */
 export function ignoredVariables(
@@ -10,7 +12,7 @@ export function ignoredVariables(
 ): string | undefined {
   const given = Object.keys(readVariables(environment))
   const known = given.includes('HOLDFAST_LOCK') ? [...read, ...OF_RUN] : read
-  const ignored = given.filter((name) => !known.includes(name))
+  const ignored = given.filter((name) => !known.includes(name) && name !== OF_PROGRAMS)
   if (ignored.length === 0) return undefined
   const told = ignored.map((name) => {
     const meant = meantBy(name, read)

@@ -24,7 +24,7 @@ export type Configuration =
   | { readonly ok: false; readonly faults: readonly string[] }
 
 /** Variables that only other commands read. A node often shares its environment with them. */
-const CLIENT_VARIABLES = ['HOLDFAST_ADDRESS', 'HOLDFAST_CLIENT_SETTINGS']
+const CLIENT_VARIABLES = ['HOLDFAST_ADDRESS', 'HOLDFAST_AGENT', 'HOLDFAST_CLIENT_SETTINGS']
 /** What `holdfast run` gives to its command, which may be a node. */
 const RUN_VARIABLES = ['HOLDFAST_LOCK', 'HOLDFAST_RUN', 'HOLDFAST_TOKEN']
 

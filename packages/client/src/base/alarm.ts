@@ -1,6 +1,7 @@
 import type { Instant } from '@holdfast/primitives'
 import { clearTimeout, setTimeout } from '@holdfast/transport/timers'
 
+/** A timer for the deadline of a machine. */
 export interface Alarm {
   /** With `keepsAlive` the process waits for the alarm. */
   set(at: Instant | undefined, keepsAlive?: boolean): void

@@ -1,10 +1,13 @@
-import { clientLimits } from '@holdfast/session'
+import { clientLimits, type SessionPort } from '@holdfast/session'
 import { assertOptions } from '../base/check-options.ts'
 import { isAddress, readAddresses } from '../connection/addresses.ts'
-import { createPortOpener, dialOnce } from '../connection/dial.ts'
+import { createPortOpener, dialOnce, OUTLIVE_MS } from '../connection/dial.ts'
 import { createBranchDial } from '../connection/direct.ts'
 import { createThreadDial } from '../connection/thread/dial-in-thread.ts'
+import { SessionKeeper } from '../keeper/session-keeper.ts'
+import type { ClusterOptions } from '../session/cluster-options.ts'
 import { createOtherNodes } from '../session/other-nodes.ts'
+import type { Session } from '../session/session.ts'
 import { type Cluster, openCluster } from './cluster.ts'
 import { type ConnectOptions, isConnectOptions } from './connect-options.ts'
 import { withEnvironmentToken } from './environment-token.ts'
@@ -58,8 +61,43 @@ function isPlainObject(value: unknown): value is ConnectOptions {
 }
 
 async function connectTo(list: readonly string[], options: ConnectOptions): Promise<Cluster> {
+  const { signal, mayBlockMs = 0, direct = true } = options
+  const clusterOptions = clusterOptionsOf(list, options)
+  // A thread, a session that must not move, and a limit of calls each stand for one connection.
+  const staysOnOne =
+    mayBlockMs > 0 || options.reconnect === false || options.limits?.pendingCallsMax !== undefined
+  const follows = clusterOptions.others !== undefined
+  const dialBranch = direct && !staysOnOne ? createBranchDial(list, options, follows) : undefined
+  return await openCluster(clusterOptions, signal, dialBranch)
+}
+
+/** The sessions of one program, one after the other. */
+export interface Sessions {
+  /** The present session or a new one, when a node can grant. */
+  next(signal: AbortSignal): Promise<Session>
+  /** Ends all sessions, and frees their locks. */
+  close(): Promise<void>
+}
+
+/**
+ * Connects for locks that another process relies on. So no broken connection frees them early, and there are no
+ * branches. `wrap` gets each port before the session does. Rejects like `connect`.
+ */
+export async function connectForAnother(
+  addresses: readonly string[],
+  options: Pick<ConnectOptions, 'cluster' | 'token' | 'tls' | 'clock' | 'name' | 'signal'>,
+  wrap: (port: SessionPort) => SessionPort,
+): Promise<Sessions> {
+  const plain = clusterOptionsOf(addresses, { ...options, outliveMs: OUTLIVE_MS })
+  const openPort: ClusterOptions['openPort'] = (...how) => plain.openPort(...how).then(wrap)
+  const keeper = new SessionKeeper({ ...plain, openPort }, options.signal)
+  await keeper.openFirst(options.signal)
+  return keeper
+}
+
+function clusterOptionsOf(list: readonly string[], options: ConnectOptions): ClusterOptions {
   const { cluster, token, order, tls, patienceMs, outliveMs, ...others } = options
-  const { signal, mayBlockMs = 0, follow = true, direct = true, ...clusterOptions } = others
+  const { signal, mayBlockMs = 0, follow = true, direct, ...clusterOptions } = others
   const dial =
     mayBlockMs > 0
       ? createThreadDial(
@@ -74,11 +112,5 @@ async function connectTo(list: readonly string[], options: ConnectOptions): Prom
   const openPort = createPortOpener(list, options, dial)
   const following =
     follow && list.length === 1 ? { others: createOtherNodes(list[0] ?? '', options) } : {}
-  const defaults = { portsMax: list.length, ...following }
-  // A thread, a session that must not move, and a limit of calls each stand for one connection.
-  const staysOnOne =
-    mayBlockMs > 0 || options.reconnect === false || options.limits?.pendingCallsMax !== undefined
-  const dialBranch =
-    direct && !staysOnOne ? createBranchDial(list, options, 'others' in following) : undefined
-  return await openCluster({ ...defaults, ...clusterOptions, openPort }, signal, dialBranch)
+  return { portsMax: list.length, ...following, ...clusterOptions, openPort }
 }

@@ -1,0 +1,35 @@
+/** The flags of `holdfast agent`. */
+import { resolve } from 'node:path'
+import { readPath } from '@holdfast/driver'
+import type { Command } from 'commander'
+import { readAccess } from '../access/access.ts'
+import { type GlobalOptions, terminalFor, withAccess } from '../access/global-options.ts'
+import { usageError } from '../io/exit-code.ts'
+
+interface AgentFlags extends GlobalOptions {
+  readonly socket?: string
+  readonly socketMode?: string
+  readonly requireToken?: boolean
+}
+
+export function addAgent(program: Command, onExitCode: (code: number) => void): void {
+  withAccess(program.command('agent'))
+    .description('serve programs in Python, Go, C and other languages')
+    .option(
+      '--socket <path>',
+      'listen there; without it, serve one program on standard input and output',
+    )
+    .option('--socket-mode <mode>', 'who may connect, as for chmod (default: 600)')
+    .option('--require-token', "give no program the agent's own rights")
+    .action(async (flags: AgentFlags) => {
+      const { socket: path, socketMode, requireToken = false } = flags
+      if (path?.trim() === '') throw usageError('--socket is empty: give a path, or leave it out')
+      if (path === undefined && socketMode !== undefined)
+        throw usageError('--socket-mode needs --socket')
+      const mode = socketMode ?? '600'
+      const socket = path === undefined ? undefined : { path: resolve(readPath(path)), mode }
+      const access = await readAccess(flags, process.env)
+      const { runAgent } = await import('./agent.ts')
+      onExitCode(await runAgent({ access, terminal: terminalFor(flags), socket, requireToken }))
+    })
+}

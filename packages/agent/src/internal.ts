@@ -1,0 +1,8 @@
+/**
+ * What only the swarm needs. It may change with any release.
+ * @module
+ */
+export { readLine } from './lines/read-line.ts'
+export type { AgentLine } from './lines/words.ts'
+export { SpaceCounts } from './rules/space-counts.ts'
+export { ServedProgram } from './serve/served-program.ts'

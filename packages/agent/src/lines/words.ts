@@ -1,0 +1,76 @@
+/** The lines between a program and the agent. `apps/docs/agent-protocol.md` explains each. */
+import type { Millis } from '@holdfast/primitives'
+import type { LockCall, LockMode, Outcome, RefusalCode } from '@holdfast/session'
+
+export const PROTOCOL_VERSION = 1
+
+export interface Hello {
+  readonly kind: 'hello'
+  readonly name?: string
+  readonly pid?: number
+  readonly token?: string
+  readonly mayBlockMs?: Millis
+}
+
+/** A call with the program's own numbers. `terms` are the other fields, in the form of the session. */
+export interface CallLine {
+  readonly kind: LockCall['kind'] | 'purge' | 'back-up' | 'count'
+  readonly call: number
+  readonly lock: number | undefined
+  readonly parent: number | undefined
+  readonly space: string | undefined
+  readonly name: string | undefined
+  readonly terms: Readonly<Record<string, unknown>>
+}
+
+/** A line that the agent cannot use, with the numbers that it could read. */
+export interface WrongLine {
+  readonly kind: 'wrong'
+  readonly reason: string
+  readonly call?: number | undefined
+  readonly lock?: number | undefined
+}
+
+export type ProgramLine =
+  | Hello
+  | { readonly kind: 'ping'; readonly sent: number }
+  | { readonly kind: 'heard'; readonly recall: number }
+  | CallLine
+  | WrongLine
+
+/** How a call has ended. A field that is `undefined` is not written. */
+export interface Ending {
+  readonly outcome: Outcome | 'done'
+  readonly mode?: LockMode | undefined
+  readonly token?: string | undefined
+  readonly start?: string | undefined
+  readonly end?: string | undefined
+  readonly value?: string | undefined
+  readonly valid?: boolean | undefined
+  readonly demoted?: boolean | undefined
+  readonly alternate?: boolean | undefined
+  readonly count?: number | undefined
+  readonly reason?: string | undefined
+  readonly code?: RefusalCode | undefined
+}
+
+/** Why a lock is lost, or why the agent serves a program no more. */
+export interface Why {
+  readonly reason: string
+  readonly detail?: string | undefined
+}
+
+/** What the agent writes. */
+export type AgentLine =
+  | { readonly kind: 'hello'; readonly version: number }
+  | { readonly kind: 'pong'; readonly sent: number; readonly trustMs: Millis }
+  | ({
+      readonly kind: 'completion'
+      readonly call: number
+      readonly lock: number | undefined
+    } & Ending)
+  | { readonly kind: 'blocking'; readonly lock: number; readonly mode: LockMode }
+  | ({ readonly kind: 'lost'; readonly lock: number } & Why)
+  | { readonly kind: 'recall'; readonly recall: number }
+  | { readonly kind: 'refused'; readonly reason: string }
+  | ({ readonly kind: 'closed' } & Why)

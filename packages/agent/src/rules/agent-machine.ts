@@ -1,0 +1,180 @@
+/**
+ * Serves one program: a pure machine between its lines, its session, and the session's connections.
+ *
+ *     program ── lines ── calls ── session ── gate ── nodes
+ *                           └──── loan ────────┘
+ *
+ * Invariants:
+ *   A1  The deadline of each pong is covered by the session's trust when the agent writes it.
+ *   A2  A grant follows a pong that the session still covers.
+ *   A3  No node hears anything that ends its promise early, while the program's deadline may rest on it: see `gate.ts`.
+ *   A4  A program that holds a lock and is silent loses its session, but never before its deadline.
+ */
+import { earliestOf, type Instant, type Machine, type Millis } from '@holdfast/primitives'
+import {
+  type AgentLine,
+  type Ending,
+  PROTOCOL_VERSION,
+  type ProgramLine,
+  type Why,
+  type WrongLine,
+} from '../lines/words.ts'
+import { Calls, DEFAULT_SPACE } from './calls.ts'
+import { Gate } from './gate.ts'
+import { Loan } from './loan.ts'
+import type { SpaceCounts } from './space-counts.ts'
+import type { AgentInput, AgentOutput, OpenCall } from './words.ts'
+
+/** A program that holds a lock may be silent for so long, or until its deadline. */
+const SILENCE_MS: Millis = 3_000
+const HELLO_MS: Millis = 60_000
+/** After these ends of a session, the program must not get another one unasked. */
+const FINAL_ENDS: readonly string[] = ['revoked', 'refused']
+
+export class AgentMachine<Port> implements Machine<AgentInput<Port>, AgentOutput<Port>> {
+  readonly #put = (output: AgentOutput<Port>): void => void this.#outputs.push(output)
+  readonly #write = (line: AgentLine): void => this.#put({ kind: 'write', line })
+  readonly #loan = new Loan(this.#write)
+  readonly #gate = new Gate<Port>(this.#loan, this.#put)
+  readonly #calls = new Calls(this.#put)
+  readonly #counts: SpaceCounts
+  #outputs: AgentOutput<Port>[] = []
+  #phase: 'new' | 'connecting' | 'serving' | 'closed' | 'finished' = 'new'
+  #heardAt: Instant
+  #mayBlockMs: Millis = 0
+
+  constructor(counts: SpaceCounts, now: Instant) {
+    this.#counts = counts
+    this.#heardAt = now
+  }
+
+  handle(input: AgentInput<Port>, now: Instant): void {
+    if (input.kind === 'trust') {
+      this.#loan.trustedUntil = input.until
+      return
+    }
+    if (input.kind === 'program-gone') this.#onProgramGone()
+    else if (input.kind === 'send' || input.kind === 'hang-up') {
+      // The gate must know whether the session has taken trust back.
+      this.#review(now)
+      this.#gate.put(input, now)
+    } else if (!this.#isOver) this.#take(input, now)
+    this.#judge(now)
+  }
+
+  drain(): readonly AgentOutput<Port>[] {
+    const taken = this.#outputs
+    if (taken.length > 0) this.#outputs = []
+    return taken
+  }
+
+  deadline(): Instant | undefined {
+    const own = this.#phase === 'closed' ? this.#loan.doubtUntil : this.#silentAt
+    return earliestOf(own, this.#gate.deadline())
+  }
+
+  get #isOver(): boolean {
+    return this.#phase === 'closed' || this.#phase === 'finished'
+  }
+
+  get #holds(): boolean {
+    return this.#phase === 'serving' && this.#calls.heldCount > 0
+  }
+
+  get #silentAt(): Instant | undefined {
+    if (this.#phase === 'new') return this.#heardAt + HELLO_MS
+    if (!this.#holds) return undefined
+    return Math.max(this.#loan.until, this.#heardAt + SILENCE_MS) + this.#mayBlockMs // A4
+  }
+
+  #review(now: Instant): void {
+    if (this.#holds) this.#loan.review(true, now)
+  }
+
+  #judge(now: Instant): void {
+    if (now >= (this.#silentAt ?? Number.POSITIVE_INFINITY)) {
+      const seconds = ((now - this.#heardAt) / 1_000).toFixed(1)
+      this.#close({ reason: 'stalled', detail: `this program sent no line for ${seconds} s` })
+    }
+    this.#review(now)
+    if (!this.#gate.isEmpty) this.#gate.release(now)
+    if (!this.#gate.isEmpty && this.#phase === 'serving') this.#loan.recall()
+    if (this.#phase !== 'closed' || now < this.#loan.doubtUntil) return
+    this.#phase = 'finished'
+    this.#put({ kind: 'finished' })
+  }
+
+  #take(input: AgentInput<Port>, now: Instant): void {
+    if (input.kind === 'line') this.#onLine(input.line, now)
+    else if (input.kind === 'completed') this.#onCompleted(input.open, input.ending, now)
+    else if (input.kind === 'unlocked') this.#calls.forget(input.lock)
+    else if (input.kind === 'blocking')
+      this.#write({ kind: 'blocking', lock: input.lock.own, mode: input.mode })
+    else if (input.kind === 'lost') {
+      this.#calls.forget(input.lock)
+      this.#loan.onLoss()
+      this.#write({ kind: 'lost', lock: input.lock.own, ...input.why })
+    } else if (input.kind === 'connected') {
+      this.#phase = 'serving'
+      this.#write({ kind: 'hello', version: PROTOCOL_VERSION })
+    } else if (input.kind === 'session-ready') this.#calls.onSessionReady()
+    else if (input.kind === 'session-ended') this.#onSessionEnded(input.why)
+    else if (input.kind === 'stop') this.#close(input.why)
+  }
+
+  #onLine(line: ProgramLine, now: Instant): void {
+    this.#heardAt = now
+    if (this.#phase === 'new') this.#onFirstLine(line)
+    else if (line.kind === 'wrong') this.#refuse(line)
+    else if (line.kind === 'ping') this.#loan.onPing(line.sent, this.#holds, now)
+    else if (line.kind === 'heard') this.#loan.onHeard(line.recall)
+    else if (line.kind === 'hello') this.#refuse({ reason: 'a connection has only one hello' })
+    else if (this.#phase === 'connecting')
+      this.#refuse({ ...line, reason: 'wait for the answer to hello' })
+    else if (line.kind === 'count')
+      this.#calls.answer(
+        line,
+        this.#counts.change(line.space ?? DEFAULT_SPACE, line.terms['change']),
+      )
+    else this.#calls.add(line)
+  }
+
+  #onFirstLine(line: ProgramLine): void {
+    if (line.kind === 'hello') {
+      this.#phase = 'connecting'
+      this.#mayBlockMs = line.mayBlockMs ?? 0
+      this.#put({ kind: 'connect', hello: line })
+      return
+    }
+    const fault = line.kind === 'wrong' ? `: ${line.reason}` : ''
+    this.#close({ reason: 'refused', detail: `the first line must be a hello${fault}` })
+  }
+
+  #refuse({ call, lock, reason }: Omit<WrongLine, 'kind'>): void {
+    if (call === undefined) this.#write({ kind: 'refused', reason })
+    else this.#calls.answer({ call, lock }, { outcome: 'refused', reason })
+  }
+
+  #onCompleted(open: OpenCall, ending: Ending, now: Instant): void {
+    if (ending.outcome === 'granted') this.#loan.review(this.#holds, now) // A2
+    this.#calls.onCompleted(open, ending)
+  }
+
+  #onSessionEnded(why: Why): void {
+    if (this.#calls.mayRenew && !FINAL_ENDS.includes(why.reason)) this.#calls.renew()
+    else this.#close(why)
+  }
+
+  #onProgramGone(): void {
+    this.#close({ reason: 'asked' })
+    this.#loan.forgive()
+  }
+
+  #close(why: Why): void {
+    if (this.#isOver) return
+    if (this.#holds) this.#loan.onLoss() // A3
+    this.#phase = 'closed'
+    this.#write({ kind: 'closed', ...why })
+    this.#put({ kind: 'close-session' })
+  }
+}

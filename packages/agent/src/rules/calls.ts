@@ -1,0 +1,153 @@
+/** The locks and open calls of a program. Each call ends in one completion, unless the program gets `closed`. */
+import type { CallLine, Ending } from '../lines/words.ts'
+import type { CallOutput, OpenCall, ProgramLock } from './words.ts'
+
+const OPEN_CALLS_MAX = 10_000
+export const DEFAULT_SPACE = 'default'
+
+const refused = (reason: string): Ending => ({ outcome: 'refused', reason })
+const isFirst = ({ kind }: CallLine): boolean => kind === 'request' || kind === 'adopt'
+
+export class Calls {
+  /** How many locks the program may believe that it has. */
+  heldCount = 0
+  readonly #put: (output: CallOutput) => void
+  /** By the program's numbers. */
+  readonly #locks = new Map<number, ProgramLock>()
+  /** The oldest comes first. */
+  readonly #open = new Set<OpenCall>()
+  #lastNumber = 0
+  #hasSession = false
+  #isFinding = false
+
+  constructor(put: (output: CallOutput) => void) {
+    this.#put = put
+  }
+
+  add(line: CallLine): void {
+    const fault = this.#faultOf(line)
+    if (fault === undefined) this.#begin(this.#newCall(line))
+    else this.answer(line, fault)
+  }
+
+  #newCall(line: CallLine): OpenCall {
+    const lock = isFirst(line) ? this.#newLock(line) : this.#locks.get(line.lock ?? -1)
+    const open = { line, lock, isSent: false }
+    this.#open.add(open)
+    if (lock !== undefined) lock.calls += 1
+    if (lock !== undefined && isFirst(line)) lock.first = open
+    return open
+  }
+
+  /** Ends a call that was never open. */
+  answer({ call, lock }: Pick<CallLine, 'call' | 'lock'>, ending: Ending): void {
+    this.#put({ kind: 'write', line: { kind: 'completion', call, lock, ...ending } })
+  }
+
+  #faultOf(line: CallLine): Ending | undefined {
+    const { kind, lock, parent } = line
+    const known = this.#locks.get(lock ?? -1)
+    // The program can always give a lock back, but not for ever with the same lock.
+    const isWayOut = (kind === 'unlock' || kind === 'cancel') && (known?.calls ?? 0) < 4
+    if (this.#open.size >= OPEN_CALLS_MAX && !isWayOut)
+      return { ...refused(`${OPEN_CALLS_MAX} calls are open: let some of them end`), code: 'quota' }
+    if (lock === undefined) return undefined
+    if (!isFirst(line)) return known ? undefined : refused(`there is no lock ${lock} any more`)
+    if (known !== undefined) return refused(`the number ${lock} is that of another lock`)
+    if (parent === undefined || this.#locks.get(parent)?.isHeld === true) return undefined
+    return refused(`the parent ${parent} is no granted lock`)
+  }
+
+  #newLock({ lock: own = 0, parent: above = -1, space, name = '' }: CallLine): ProgramLock {
+    const parent = this.#locks.get(above)
+    const resource = { space: space ?? parent?.resource.space ?? DEFAULT_SPACE, name }
+    this.#lastNumber += 1
+    const number = this.#lastNumber
+    const lock = { own, number, resource, parent, first: undefined, calls: 0, isHeld: false }
+    this.#locks.set(own, lock)
+    return lock
+  }
+
+  #begin(open: OpenCall): void {
+    const first = open.lock?.first
+    if (first !== undefined && first !== open && !first.isSent) this.#withdraw(first, open)
+    else if (!this.#hasSession) this.#findSession()
+    else {
+      open.isSent = true
+      this.#put({ kind: 'call', open })
+    }
+  }
+
+  /** No node has the request, so the agent ends it by itself. */
+  #withdraw(first: OpenCall, open: OpenCall): void {
+    const { kind, terms } = open.line
+    if (kind === 'convert' || terms['subtree'] === 'below') {
+      this.#end(open, refused('the lock is not granted yet'))
+      return
+    }
+    const outcome = kind === 'cancel' ? 'cancelled' : 'unlocked'
+    this.#end(first, { outcome })
+    this.#end(open, { outcome })
+  }
+
+  #findSession(): void {
+    if (!this.#isFinding) this.#put({ kind: 'find-session' })
+    this.#isFinding = true
+  }
+
+  onSessionReady(): void {
+    this.#hasSession = true
+    this.#isFinding = false
+    for (const open of [...this.#open]) if (!open.isSent) this.#begin(open)
+  }
+
+  onCompleted(open: OpenCall, ending: Ending): void {
+    const { lock } = open
+    const isPlain = lock?.first === open && lock.calls === 1 && lock.parent === undefined
+    if (ending.code === 'leaving' && isPlain) {
+      // The request goes to the session's next node.
+      open.isSent = false
+      this.#findSession()
+    } else this.#end(open, ending)
+  }
+
+  #end(open: OpenCall, ending: Ending): void {
+    if (!this.#open.delete(open)) return
+    const { line, lock } = open
+    if (lock !== undefined) lock.calls -= 1
+    if (lock?.first === open) this.#onFirstEnded(lock, ending)
+    this.answer(line, ending)
+  }
+
+  #onFirstEnded(lock: ProgramLock, { outcome }: Ending): void {
+    lock.first = undefined
+    lock.isHeld = outcome === 'granted'
+    if (lock.isHeld) this.heldCount += 1
+    else this.forget(lock)
+  }
+
+  forget(lock: ProgramLock): void {
+    if (lock.isHeld) this.heldCount -= 1
+    lock.isHeld = false
+    if (this.#locks.get(lock.own) === lock) this.#locks.delete(lock.own)
+  }
+
+  /** True when the end of the session has cost the program nothing, and has left nothing behind. */
+  get mayRenew(): boolean {
+    const mayLast = ({ line: { kind, terms }, lock, isSent }: OpenCall): boolean =>
+      isSent &&
+      (kind === 'adopt' || kind === 'purge' || terms['persistent'] === true || !!lock?.parent)
+    return this.heldCount === 0 && ![...this.#open].some(mayLast)
+  }
+
+  /** The open calls go to a new session. */
+  renew(): void {
+    this.#hasSession = false
+    for (const open of this.#open) open.isSent = false
+    for (const open of [...this.#open]) {
+      const isOfGoneLock = open.lock !== undefined && open.lock.first === undefined
+      if (isOfGoneLock) this.#end(open, refused('the lock is gone'))
+      else this.#begin(open)
+    }
+  }
+}

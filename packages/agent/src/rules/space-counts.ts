@@ -1,0 +1,22 @@
+import type { Ending } from '../lines/words.ts'
+
+const SPACES_MAX = 4_096
+
+/** How often the programs of one agent have created each lockspace. The kernel keeps such a number for libdlm. */
+export class SpaceCounts {
+  readonly #counts = new Map<string, number>()
+
+  /** The ending has the number before the change. */
+  change(space: string, change: unknown): Ending {
+    const count = this.#counts.get(space) ?? 0
+    const rises = change === 'up' || (change === 'first' && count === 0)
+    if (rises && count === 0 && this.#counts.size >= SPACES_MAX) {
+      const reason = `this agent counts ${SPACES_MAX} lockspaces already: release some`
+      return { outcome: 'refused', reason, code: 'quota' }
+    }
+    const next = count + Number(rises) - Number(change === 'down')
+    if (next > 0) this.#counts.set(space, next)
+    else this.#counts.delete(space)
+    return { outcome: 'done', count }
+  }
+}

@@ -1,0 +1,191 @@
+/** Runs the machine of one program on the client's sessions and clock. */
+import { ConnectError, type ConnectOptions, SessionClosedError } from '@holdfast/client'
+import {
+  type Alarm,
+  connectForAnother,
+  createAlarm,
+  type Session,
+  type Sessions,
+  systemClock,
+} from '@holdfast/client/internal'
+import type { Instant } from '@holdfast/primitives'
+import { messageOf } from '@holdfast/primitives/internal'
+import type { SessionCall, SessionPort, SessionPortEvents } from '@holdfast/session'
+import { delay } from '@holdfast/transport/timers'
+import type { Hello, ProgramLine, Why } from '../lines/words.ts'
+import { AgentMachine } from '../rules/agent-machine.ts'
+import type { SpaceCounts } from '../rules/space-counts.ts'
+import type { AgentInput, AgentOutput } from '../rules/words.ts'
+import { makeCall } from './session-call.ts'
+
+/** How an agent reaches the nodes. */
+export interface AgentOptions extends Pick<ConnectOptions, 'cluster' | 'token' | 'tls' | 'clock'> {
+  /** As for `connect`. */
+  readonly addresses: readonly string[]
+  /** Refuses each program that has no token of its own. Default false. */
+  readonly requireToken?: boolean
+}
+
+/** The way to a program. */
+export interface Wire {
+  /** Takes one line, with its line feed. */
+  write(text: string): void
+  /** The program trusts no lock any more. Called once, after the last line. */
+  close(): void
+}
+
+const RETRY_MS = 250
+
+/** One program of an agent, from its first line until it trusts no lock any more. */
+export class ServedProgram {
+  readonly #wire: Wire
+  readonly #options: AgentOptions
+  readonly #now: () => Instant
+  readonly #machine: AgentMachine<SessionPort>
+  readonly #alarm: Alarm
+  readonly #closing = new AbortController()
+  #sessions: Sessions | undefined
+  /** The session of the program's locks, until the machine has heard of its end. */
+  #session: Session | undefined
+  #trustedUntil: Instant | undefined
+  #isExecuting = false
+
+  constructor(wire: Wire, options: AgentOptions, counts: SpaceCounts) {
+    const clock = options.clock ?? systemClock()
+    this.#wire = wire
+    this.#options = options
+    this.#now = () => clock.now()
+    this.#machine = new AgentMachine(counts, this.#now())
+    this.#alarm = createAlarm(this.#now, this.#tick)
+    this.#tick()
+  }
+
+  onLine(line: ProgramLine): void {
+    // The session looks for time that its clock has lost, before the agent lends on its trust.
+    if (line.kind === 'ping') this.#session?.trusted()
+    this.#put({ kind: 'line', line })
+  }
+
+  /** The program has closed its connection, or has died. */
+  onGone(): void {
+    this.#put({ kind: 'program-gone' })
+  }
+
+  /** Tells the program that its locks are lost, and frees them when it trusts them no more. */
+  stop(why: Why): void {
+    this.#put({ kind: 'stop', why })
+  }
+
+  readonly #tick = (): void => this.#put({ kind: 'tick' })
+
+  /** With `from`, the input counts only while that session lasts. */
+  #put(input: AgentInput<SessionPort>, from?: Session): void {
+    const [machine, now] = [this.#machine, this.#now()]
+    const { ended, trustedUntil = Number.NEGATIVE_INFINITY } = this.#session ?? {}
+    if (trustedUntil !== this.#trustedUntil)
+      machine.handle({ kind: 'trust', until: trustedUntil }, now)
+    this.#trustedUntil = trustedUntil
+    if (ended !== undefined) {
+      this.#session = undefined
+      machine.handle({ kind: 'session-ended', why: ended }, now)
+    }
+    if (from === undefined || from === this.#session) machine.handle(input, now)
+    this.#executeAll()
+  }
+
+  /** The receiver of an output may give the machine another input. The outer loop then goes on. */
+  #executeAll(): void {
+    if (this.#isExecuting) return
+    this.#isExecuting = true
+    for (let outputs = this.#machine.drain(); outputs.length > 0; outputs = this.#machine.drain())
+      for (const output of outputs) this.#execute(output)
+    this.#isExecuting = false
+    this.#alarm.set(this.#machine.deadline())
+  }
+
+  #execute(output: AgentOutput<SessionPort>): void {
+    const session = this.#session
+    if (output.kind === 'write') this.#wire.write(`${JSON.stringify(output.line)}\n`)
+    else if (output.kind === 'send') output.port.send(output.call)
+    else if (output.kind === 'hang-up') output.port.close(output.reason)
+    else if (output.kind === 'connect') void this.#connect(output.hello)
+    else if (output.kind === 'find-session') void this.#findSession()
+    else if (output.kind === 'finished') this.#wire.close()
+    else if (output.kind === 'close-session') {
+      this.#closing.abort()
+      void this.#sessions?.close()
+    } else if (session !== undefined)
+      makeCall(session, output.open, (input) => this.#put(input, session))
+  }
+
+  async #connect(hello: Hello): Promise<void> {
+    const { addresses, requireToken, ...options } = this.#options
+    const { name = 'program', token } = hello
+    const { signal } = this.#closing
+    try {
+      if (requireToken === true && token === undefined)
+        throw new TypeError('this agent serves only programs that give a token of their own')
+      const own = { ...options, name, signal, ...(token !== undefined && { token }) }
+      this.#sessions = await connectForAnother(addresses, own, (port) => this.#gated(port, hello))
+      if (signal.aborted) await this.#sessions.close()
+      this.#put({ kind: 'connected' })
+    } catch (error) {
+      this.stop({ reason: mayPass(error) ? 'unreachable' : 'refused', detail: messageOf(error) })
+    }
+  }
+
+  /** While no node can grant, the calls wait, as those of a program in Node.js do. */
+  async #findSession(): Promise<void> {
+    const { signal } = this.#closing
+    try {
+      while (!signal.aborted && this.#session?.canGrant !== true) await this.#awaitSession(signal)
+      this.#put({ kind: 'session-ready' })
+    } catch (error) {
+      this.stop({ reason: 'refused', detail: messageOf(error) })
+    }
+  }
+
+  async #awaitSession(signal: AbortSignal): Promise<void> {
+    const known = this.#session
+    if (known?.ended !== undefined) return this.#tick()
+    if (known !== undefined) return await known.authorityOrEnd
+    try {
+      this.#session = await this.#sessions?.next(signal)
+      this.#session?.onEnd(this.#tick)
+    } catch (error) {
+      if (!mayPass(error)) throw error
+      await delay(RETRY_MS, undefined, { signal })
+    }
+  }
+
+  /** All that a session sends passes the machine's gate. Operators see the program's process, and not the agent's. */
+  #gated(port: SessionPort, { pid }: Hello): SessionPort {
+    const named = (call: SessionCall): SessionCall => {
+      if (call.kind !== 'introduce') return call
+      const { pid: _, ...introduction } = call
+      return pid === undefined ? introduction : { ...introduction, pid }
+    }
+    return {
+      ...port,
+      send: (call) => this.#put({ kind: 'send', port, call: named(call) }),
+      close: (reason) => this.#put({ kind: 'hang-up', port, reason }),
+      receive: (events) => port.receive(this.#watched(events)),
+    }
+  }
+
+  /** A pong of a node may let the agent lend more, or open its gate. */
+  #watched(events: SessionPortEvents): SessionPortEvents {
+    return {
+      ...events,
+      onEvents: (all) => {
+        events.onEvents?.(all)
+        if (this.#session?.trustedUntil !== this.#trustedUntil) this.#tick()
+      },
+    }
+  }
+}
+
+function mayPass(error: unknown): boolean {
+  if (SessionClosedError.is(error)) return error.reason !== 'refused'
+  return ConnectError.is(error) && error.attempts.some((one) => one.mayPass)
+}

@@ -1,0 +1,110 @@
+/** Carries the lines of one program over streams. No program gets more than its share of a turn, or of the agent's memory. */
+import type { Readable, Writable } from 'node:stream'
+import { queueMicrotask, setImmediate, setTimeout } from '@holdfast/transport/timers'
+import { LineReader } from './line-reader.ts'
+import type { ServedProgram, Wire } from './served-program.ts'
+
+const LINES_PER_TURN = 128
+/** A chunk that fills the reader without an end of line costs time, too. */
+const BYTES_PER_TURN = 16_384
+/** A program that reads nothing gets no further lines after so many bytes. */
+const UNREAD_BYTES_MAX = 32 * 1_024 * 1_024
+/** How long the last line may wait for a program that does not read. */
+const LAST_LINE_MS = 1_000
+
+export class StreamWire implements Wire {
+  /** Resolves when the agent has closed both streams. */
+  readonly closed: Promise<void>
+  readonly #closed = Promise.withResolvers<void>()
+  readonly #input: Readable
+  readonly #output: Writable
+  readonly #reader = new LineReader()
+  #program: ServedProgram | undefined
+  #unwritten = ''
+  /** True while the reader has lines that wait for a later turn, or for room in the output. */
+  #isBehind = false
+  #hasEnded = false
+
+  constructor(input: Readable, output: Writable) {
+    this.closed = this.#closed.promise
+    this.#input = input
+    this.#output = output
+  }
+
+  serve(program: ServedProgram): void {
+    this.#program = program
+    this.#input.on('end', this.#onEnd).on('error', ({ code, message }: NodeJS.ErrnoException) => {
+      // Only these errors prove that the program has closed its end.
+      if (code === 'ECONNRESET' || code === 'EPIPE') this.#onEnd()
+      else program.stop({ reason: 'connection-lost', detail: message })
+    })
+    this.#output.on('error', () => undefined)
+    this.#input.on('data', (chunk: Buffer) => {
+      this.#reader.add(chunk)
+      if (chunk.length > BYTES_PER_TURN) this.#goOnLater()
+      else if (!this.#isBehind) this.#read()
+    })
+  }
+
+  /** The program's last unlock may carry a value, so its lines come before its end. */
+  readonly #onEnd = (): void => {
+    this.#hasEnded = true
+    if (!this.#isBehind) this.#program?.onGone()
+  }
+
+  readonly #read = (): void => {
+    for (let count = 0; count < LINES_PER_TURN; count += 1) {
+      const line = this.#reader.next()
+      if (line === undefined) {
+        this.#onAllRead()
+        return
+      }
+      if (line !== 'blank') this.#program?.onLine(line)
+    }
+    this.#goOnLater()
+  }
+
+  #onAllRead(): void {
+    if (this.#hasEnded) this.#program?.onGone()
+    const wasBehind = this.#isBehind
+    this.#isBehind = false
+    if (this.#output.writableNeedDrain) this.#goOnLater()
+    else if (wasBehind) this.#input.resume()
+  }
+
+  #goOnLater(): void {
+    this.#isBehind = true
+    this.#input.pause()
+    const goOn = (): void => {
+      this.#output.off('drain', goOn).off('close', goOn)
+      setImmediate(this.#read)
+    }
+    if (this.#output.writableNeedDrain) this.#output.on('drain', goOn).on('close', goOn)
+    else setImmediate(this.#read)
+  }
+
+  write(text: string): void {
+    if (this.#unwritten === '') queueMicrotask(this.#flush)
+    this.#unwritten += text
+  }
+
+  readonly #flush = (): void => {
+    const text = this.#unwritten
+    this.#unwritten = ''
+    if (text === '' || !this.#output.writable) return
+    this.#output.write(text)
+    if (this.#output.writableLength <= UNREAD_BYTES_MAX) return
+    this.#program?.stop({ reason: 'stalled', detail: 'this program does not read its lines' })
+  }
+
+  close(): void {
+    const destroy = (): void => {
+      this.#input.destroy()
+      this.#output.destroy()
+      this.#closed.resolve()
+    }
+    this.#flush()
+    this.#output.end(destroy)
+    setTimeout(destroy, LAST_LINE_MS).unref()
+  }
+}

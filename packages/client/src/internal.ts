@@ -1,0 +1,8 @@
+/**
+ * What only the sibling packages need. It may change with any release.
+ * @module
+ */
+export { type Alarm, createAlarm } from './base/alarm.ts'
+export { connectForAnother, type Sessions } from './cluster/connect.ts'
+export type { Session } from './session/session.ts'
+export { systemClock } from './session/system-clock.ts'

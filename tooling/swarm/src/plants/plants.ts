@@ -1,3 +1,4 @@
+import { agentPlants } from './agent-plants.ts'
 import { branchPlants } from './branch-plants.ts'
 import { callPlants } from './call-plants.ts'
 import { clientPlants } from './client-plants.ts'
@@ -26,6 +27,7 @@ const groups: Readonly<Record<string, readonly Bug[]>> = {
   library: libraryPlants,
   branches: branchPlants,
   tickets: ticketPlants,
+  agents: agentPlants,
 }
 
 /** All bugs that the swarm must find. */

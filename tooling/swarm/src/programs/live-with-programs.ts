@@ -19,6 +19,7 @@ import { connectTo, type Fate, Program, type ProgramSetup } from './program.ts'
 import { heir, rareJobs } from './rare-jobs.ts'
 import { loadConnectionThread } from './replace-system.ts'
 import { Sockets } from './sockets.ts'
+import { createThinPrograms, type Runner } from './thin-programs.ts'
 import { ticketJobs } from './ticket-jobs.ts'
 import { findKeepingTimer, useSystem } from './virtual-system.ts'
 
@@ -41,7 +42,8 @@ export async function liveWithPrograms(world: World): Promise<void> {
   await loop.run(options.warmUpMs)
   const ledger = new Ledger(world)
   const clock: Clock = { now: () => simulation.now, after: loop.after }
-  const programs = createPrograms(ledger, world, sockets, clock)
+  const thin = createThinPrograms({ world, ledger, sockets, clock, members: membersOf(world) })
+  const programs = [...createPrograms(ledger, world, sockets, clock), ...thin]
   const running = new Set(programs)
   for (const program of programs) void program.run().then(() => running.delete(program))
 
@@ -57,7 +59,7 @@ export async function liveWithPrograms(world: World): Promise<void> {
   await cutOffPrograms(world, sockets, (ms) => loop.run(simulation.now + ms))
 
   for (const program of programs) program.end()
-  await loop.until('the last jobs', FINISH_MS, () => unfinished(programs, running))
+  await loop.until('the last jobs', FINISH_MS, () => unfinished(running))
   await loop.until('all clusters are closed', EXIT_MS, () => leftInProcess(sockets))
   await loop.until('all sessions have ended', options.boundMs, () => leftOfPrograms(world))
   void new Process('operator', [], clock).run(async () => {
@@ -166,13 +168,9 @@ function leftOfPrograms(world: World): string | undefined {
   return node && `${node.name} still has a lock that is no orphan`
 }
 
-function unfinished(all: readonly Program[], running: ReadonlySet<Program>): string | undefined {
+function unfinished(running: ReadonlySet<Runner>): string | undefined {
   if (running.size === 0) return undefined
-  const texts = [...running].map((program) => {
-    const jobs = [...program.running].map(({ job, since }) => `${job.name} of ${Math.round(since)}`)
-    return `p${all.indexOf(program) + 1} (${jobs.join(', ')})`
-  })
-  return `${texts.join(', ')} still run`
+  return `${[...running].map(({ doing }) => doing).join(', ')} still run`
 }
 
 function leftInProcess({ open: [socket] }: Sockets): string | undefined {

@@ -29,6 +29,8 @@ interface Fortune {
   isOpening?: boolean
   /** The process has opened a session at a node whose lease ends by then. Such a promise may leave no time for a move. */
   mayLoseUntil: Instant
+  /** Hears of each `confirm`, with the end of what its node has promised on that connection. */
+  onConfirm?: (promisedUntil: Instant) => void
 }
 
 export class Process {

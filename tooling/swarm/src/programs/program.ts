@@ -34,7 +34,7 @@ export interface ProgramSetup {
 
 export class Program {
   /** The jobs that are under way, each with the time of its beginning. */
-  readonly running = new Set<{ readonly job: Job; readonly since: number }>()
+  readonly #running = new Set<{ readonly job: Job; readonly since: number }>()
   readonly #setup: ProgramSetup
   readonly #jobs: readonly Job[]
   #isEnding = false
@@ -46,6 +46,11 @@ export class Program {
     this.#jobs = setup.isBusy ? [...drawn, ...drawn, ...busyJobs] : drawn
   }
 
+  get doing(): string {
+    const jobs = [...this.#running].map(({ job, since }) => `${job.name} of ${Math.round(since)}`)
+    return `${this.#setup.name} (${jobs.join(', ')})`
+  }
+
   /** Resolves after `end`, when the program has closed its cluster. */
   async run(): Promise<void> {
     for (let pid = 1; !this.#isEnding; pid += 1) {
@@ -53,7 +58,7 @@ export class Program {
       process.pid = pid
       const life = process.run(() => this.#live(process).catch(this.#judge))
       await Promise.race([life, process.death.promise])
-      this.running.clear()
+      this.#running.clear()
     }
   }
 
@@ -113,9 +118,9 @@ export class Program {
     while (!this.#isEnding && !process.isClosed && performance.now() < until) {
       const entry = { job: first ?? random.pick(this.#jobs), since: performance.now() }
       first = undefined
-      this.running.add(entry)
+      this.#running.add(entry)
       await entry.job(desk).catch(this.#judge)
-      this.running.delete(entry)
+      this.#running.delete(entry)
       await delay(random.below(random.pick([10, 300])))
     }
   }

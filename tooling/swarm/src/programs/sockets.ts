@@ -96,6 +96,7 @@ export class Socket implements Channel {
   #framesLeft: number | undefined
   #sentBytes = 0
   #isEndUnheard = false
+  #promisedUntil = Number.NEGATIVE_INFINITY
 
   constructor(sockets: Sockets, { world, node, random }: SocketSetup) {
     this.#sockets = sockets
@@ -156,6 +157,7 @@ export class Socket implements Channel {
   #onConfirm(): void {
     this.#noteMoving(true)
     this.process.fortune.move.resolve()
+    this.process.fortune.onConfirm?.(this.#promisedUntil)
   }
 
   #noteMoving(isMoving: boolean): void {
@@ -203,6 +205,8 @@ export class Socket implements Channel {
 
   /** Events that arrive within a short time share a frame. */
   #deliver(event: SessionEvent): void {
+    if (event.kind === 'pong')
+      this.#promisedUntil = Math.max(this.#promisedUntil, event.sent + event.authorityMs)
     if (this.#unread.push(this.#withAddresses(event)) > 1) return
     this.process.after(this.#random.pick([0, 0, 1]), () => this.#read())
   }

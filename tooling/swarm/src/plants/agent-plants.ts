@@ -1,0 +1,58 @@
+import type { Bug } from './plant.ts'
+
+const rules = 'packages/agent/src/rules'
+
+const bugs: readonly Bug[] = [
+  {
+    name: 'agent-lends-too-much',
+    file: `${rules}/loan.ts`,
+    find: 'Math.floor((this.until - at) * CLOCK_SHARE)',
+    replace: '3_000',
+    note: 'each pong promises the usual time, and not what remains of the trust',
+  },
+  {
+    name: 'killed-agent-frees-at-once',
+    file: 'packages/client/src/cluster/connect.ts',
+    find: '{ ...options, outliveMs: OUTLIVE_MS }',
+    replace: 'options',
+    note: 'on loopback the end of the agent frees locks that its program still trusts',
+  },
+  {
+    name: 'agent-gives-up-for-its-program',
+    file: `${rules}/gate.ts`,
+    find: "kind === 'give-up' || kind === 'close'",
+    replace: "kind === 'close'",
+    note: 'a revoked lock is free before the program has heard of it',
+  },
+  {
+    name: 'agent-closes-for-its-program',
+    file: `${rules}/gate.ts`,
+    find: "kind === 'give-up' || kind === 'close'",
+    replace: "kind === 'give-up'",
+    note: 'the locks of an ended session are free before the program has heard of it',
+  },
+  {
+    name: 'agent-confirms-a-shorter-promise',
+    file: `${rules}/gate.ts`,
+    find: 'staleUntil > trustedUntil ? Math.max(doubtUntil, staleUntil) : doubtUntil',
+    replace: 'doubtUntil',
+    note: 'after a move the program trusts the promise of the last node',
+  },
+  {
+    name: 'agent-waits-for-a-frozen-program',
+    file: `${rules}/agent-machine.ts`,
+    find: 'if (!this.#holds) return undefined',
+    replace: 'return undefined',
+    note: 'a frozen program keeps its locks for ever',
+  },
+  {
+    name: 'agent-waits-for-a-dead-program',
+    file: `${rules}/agent-machine.ts`,
+    find: 'this.#loan.forgive()',
+    replace: '',
+    note: 'the locks of a dead program stay until its deadline',
+  },
+]
+
+/** The mutations of the rules by which an agent lends its trust to a program. */
+export const agentPlants: readonly Bug[] = bugs.map((bug) => ({ ...bug, programs: true }))

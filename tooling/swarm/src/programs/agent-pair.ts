@@ -1,0 +1,128 @@
+/**
+ * A thin program and its agent, which runs as it is shipped. Each is a process that may stand still or be killed. The pair checks
+ * what the ledger would seldom see:
+ *
+ * - When the agent confirms a move, the next node has promised all that the program still trusts.
+ * - The agent lets go of a dead program at once, and of a frozen one soon after its deadline.
+ */
+import { type AgentLine, readLine, ServedProgram, SpaceCounts } from '@holdfast/agent/internal'
+import type { Instant, Millis } from '@holdfast/primitives'
+import { Violation } from '../checkers/checker.ts'
+import { type Clock, Process } from './process.ts'
+import type { Sockets } from './sockets.ts'
+import { ThinClient } from './thin-client.ts'
+import { performance } from './virtual-system.ts'
+
+export interface PairSetup {
+  readonly name: string
+  readonly addresses: readonly string[]
+  readonly neighbours: readonly string[]
+  readonly clock: Clock
+  readonly sockets: Sockets
+  /** How long a line takes, because a busy machine runs its reader late. */
+  readonly latencyMs: Millis
+  note(what: string, detail?: unknown): void
+}
+
+/** Longer than any promise of a node, with the silence that the agent allows. */
+const FROZEN_MS = 40_000
+
+export class AgentPair {
+  readonly program: Process
+  readonly agent: Process
+  readonly client: ThinClient
+  /** Resolves when the agent has closed the connection, or is killed. */
+  readonly over: PromiseWithResolvers<void> = Promise.withResolvers()
+  readonly #setup: PairSetup
+  readonly #served: ServedProgram
+  #isOver = false
+  #hasToldOfLoss = false
+
+  constructor(setup: PairSetup, pid: number) {
+    const { name, addresses, neighbours, clock } = setup
+    this.#setup = setup
+    this.program = new Process(name, [], clock)
+    this.agent = new Process(name, neighbours, clock)
+    this.agent.pid = pid
+    this.program.fortune = this.agent.fortune
+    this.agent.fortune.onConfirm = (promisedUntil) => this.#assertCovered(promisedUntil)
+    const toAgent = this.#wayTo(this.agent)
+    const toProgram = this.#wayTo(this.program)
+    const wire = {
+      write: (text: string): void => {
+        const line = JSON.parse(text) as AgentLine
+        this.#hasToldOfLoss ||= line.kind === 'lost'
+        setup.note('gets', line)
+        toProgram(() => this.client.onLine(line))
+      },
+      close: (): void => this.#end(),
+    }
+    const options = {
+      addresses,
+      token: name.padEnd(16, '.'),
+      clock: { ...performance, jumps: () => 0 },
+    }
+    this.#served = this.agent.run(() => new ServedProgram(wire, options, new SpaceCounts()))
+    const pipe = {
+      write: (line: object) => toAgent(() => this.#served.onLine(readLine(JSON.stringify(line)))),
+      close: () => toAgent(() => this.#served.onGone()),
+    }
+    this.client = new ThinClient(pipe, { name, pid })
+  }
+
+  /** Lines keep their order, in whatever order a process that wakes up runs its timers. */
+  #wayTo(reader: Process): (read: () => void) => void {
+    const unread: (() => void)[] = []
+    return (read) => {
+      unread.push(read)
+      reader.after(this.#setup.latencyMs, () => unread.shift()?.())
+    }
+  }
+
+  #end(): void {
+    this.#isOver = true
+    this.over.resolve()
+  }
+
+  /** The program hears of the end of its connection only when it runs. */
+  killAgent(): void {
+    this.#setup.sockets.kill(this.agent)
+    const close = (): void => this.client.close({ reason: 'connection-lost' })
+    this.program.after(this.#setup.latencyMs, close)
+    this.#end()
+  }
+
+  stopAgent(): void {
+    this.agent.after(0, () => this.#served.stop({ reason: 'agent-stopped' }))
+  }
+
+  killProgram(): void {
+    const { clock, latencyMs, name } = this.#setup
+    this.program.kill()
+    this.agent.after(latencyMs, () => {
+      this.#served.onGone()
+      if (!this.#isOver) clock.after(0, () => fail(`the agent still waits for the dead ${name}`))
+    })
+  }
+
+  /** Call this while the program holds a lock. */
+  freezeProgram(): void {
+    const { clock, name } = this.#setup
+    this.program.standStill(FROZEN_MS, true)
+    clock.after(FROZEN_MS - 1, () => {
+      if (!this.#isOver && !this.#hasToldOfLoss) fail(`the frozen ${name} still has its lock`)
+    })
+  }
+
+  #assertCovered(promisedUntil: Instant): void {
+    const { holds, deadline } = this.client
+    if (!holds || this.program.isKilled) return
+    if (deadline <= Math.max(promisedUntil, performance.now())) return
+    const words = `trusts until ${deadline}, and its next node has promised until ${promisedUntil}`
+    this.#setup.clock.after(0, () => fail(`${this.#setup.name} ${words}`))
+  }
+}
+
+function fail(sentence: string): never {
+  throw new Violation('agents', sentence)
+}

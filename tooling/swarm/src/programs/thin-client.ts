@@ -1,0 +1,133 @@
+/** A client of the agent, which keeps the rules of `agent-protocol.md` and no others. */
+import type { AgentLine } from '@holdfast/agent/internal'
+import { LockLostError } from '@holdfast/client'
+import type { Instant } from '@holdfast/primitives'
+import type { LockEnd, LockMode } from '@holdfast/session'
+import type { Held } from './ledger.ts'
+import { clearTimeout, performance, setTimeout } from './virtual-system.ts'
+
+const PING_MS = 250
+export const THIN_SPACE = 'agents'
+
+type Completion = Extract<AgentLine, { readonly kind: 'completion' }>
+
+export interface ThinLock extends Held {
+  readonly number: number
+}
+
+/** The program's end of its connection. */
+export interface Pipe {
+  write(line: object): void
+  close(): void
+}
+
+export class ThinClient {
+  /** Resolves with the answer to hello, or with the end of the connection. */
+  readonly opened: PromiseWithResolvers<void> = Promise.withResolvers()
+  deadline: Instant = Number.NEGATIVE_INFINITY
+  end: LockEnd | undefined
+  readonly #pipe: Pipe
+  readonly #calls = new Map<number, (completion: Completion | undefined) => void>()
+  /** For each held lock, the function that marks it as lost. */
+  readonly #locks = new Map<number, (end: LockEnd) => void>()
+  #numbers = 0
+  #alarm: ReturnType<typeof setTimeout> | undefined
+
+  constructor(pipe: Pipe, hello: object) {
+    this.#pipe = pipe
+    pipe.write({ kind: 'hello', version: 1, ...hello })
+  }
+
+  get holds(): boolean {
+    return this.#locks.size > 0
+  }
+
+  /** `onHeld` runs with the line of the grant. Resolves with `undefined` when the lock was not granted, or came too late. */
+  lock(
+    name: string,
+    mode: LockMode,
+    onHeld: (lock: ThinLock) => void,
+  ): Promise<ThinLock | undefined> {
+    const number = ++this.#numbers
+    const request = { kind: 'request', lock: number, space: THIN_SPACE, name, mode, alone: true }
+    return new Promise((resolve) =>
+      this.#call(request, (completion) => {
+        const lock = completion?.outcome === 'granted' ? this.#hold(name, completion) : undefined
+        if (lock?.held === true) onHeld(lock)
+        resolve(lock?.held === true ? lock : undefined)
+      }),
+    )
+  }
+
+  unlock({ number }: ThinLock): Promise<unknown> {
+    this.#locks.delete(number)
+    return new Promise((resolve) => this.#call({ kind: 'unlock', lock: number }, resolve))
+  }
+
+  close(end: LockEnd): void {
+    if (this.end !== undefined) return
+    this.end = end
+    for (const lose of [...this.#locks.values()]) lose(end)
+    for (const settle of this.#calls.values()) settle(undefined)
+    this.opened.resolve()
+    this.#pipe.close()
+  }
+
+  onLine(line: AgentLine): void {
+    if (this.end !== undefined) return
+    if (line.kind === 'hello') this.#onHello()
+    else if (line.kind === 'pong') this.deadline = line.sent + line.trustMs
+    else if (line.kind === 'recall') this.#pipe.write({ kind: 'heard', recall: line.recall })
+    else if (line.kind === 'lost') this.#locks.get(line.lock)?.(line as LockEnd)
+    else if (line.kind === 'closed') this.close(line as LockEnd)
+    else if (line.kind === 'completion') {
+      this.#calls.get(line.call)?.(line)
+      this.#calls.delete(line.call)
+    }
+    this.#watch()
+  }
+
+  #onHello(): void {
+    const ping = (): void => {
+      if (this.end !== undefined) return
+      this.#pipe.write({ kind: 'ping', sent: Math.floor(performance.now()) })
+      setTimeout(ping, PING_MS).unref()
+    }
+    ping()
+    this.opened.resolve()
+  }
+
+  #call(line: object, settle: (completion: Completion | undefined) => void): void {
+    const call = ++this.#numbers
+    this.#calls.set(call, settle)
+    if (this.end === undefined) this.#pipe.write({ ...line, call })
+    else settle(undefined)
+  }
+
+  #hold(name: string, { lock: number = 0, mode = 'EX', token: text }: Completion): ThinLock {
+    const [loss, token] = [new AbortController(), text === undefined ? undefined : BigInt(text)]
+    const subject = { resource: { space: THIN_SPACE, name }, mode }
+    this.#locks.set(number, (end) => {
+      this.#locks.delete(number)
+      loss.abort(new LockLostError(subject, token, end))
+    })
+    const isHeld = (): boolean => this.#locks.has(number) && performance.now() < this.deadline
+    return {
+      number,
+      mode,
+      token,
+      signal: loss.signal,
+      get held() {
+        return isHeld()
+      },
+    }
+  }
+
+  readonly #watch = (): void => {
+    if (this.#alarm !== undefined) clearTimeout(this.#alarm)
+    if (!this.holds) return
+    const leftMs = this.deadline - performance.now()
+    if (leftMs <= 0) this.close({ reason: 'stalled', detail: 'the deadline has passed' })
+    else this.#alarm = setTimeout(this.#watch, leftMs).unref()
+  }
+}

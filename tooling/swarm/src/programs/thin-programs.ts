@@ -1,0 +1,178 @@
+/** Programs in other languages take turns at two locks through their agents. An operator takes some of their locks away. */
+import type { Cluster, Lock } from '@holdfast/client'
+import type { Random } from '@holdfast/primitives'
+import type { World } from '../world/world.ts'
+import { AgentPair, type PairSetup } from './agent-pair.ts'
+import type { Entry, Ledger } from './ledger.ts'
+import { type Clock, Process } from './process.ts'
+import { connectTo } from './program.ts'
+import type { Sockets } from './sockets.ts'
+import { THIN_SPACE, type ThinLock } from './thin-client.ts'
+import { delay } from './virtual-system.ts'
+
+/** A program of any kind, as the phases of a world see it. */
+export interface Runner {
+  /** What it is doing, for the message about one that never ends. */
+  readonly doing: string
+  /** Resolves after `end`, when all its connections are closed. */
+  run(): Promise<void>
+  end(): void
+}
+
+export interface Surroundings {
+  readonly world: World
+  readonly ledger: Ledger
+  readonly sockets: Sockets
+  readonly clock: Clock
+  readonly members: readonly string[]
+}
+
+type Mishap = (pair: AgentPair, random: Random) => void
+
+const pauseMs = (random: Random): number => random.below(random.pick([300, 3_000, 6_000]))
+const pauseProgram: Mishap = ({ program }, random) => {
+  if (!program.isStill) program.standStill(pauseMs(random), random.chance(1, 2))
+}
+
+/** What happens to a pair while its program holds a lock. */
+const MISHAPS: readonly Mishap[] = [
+  pauseProgram,
+  pauseProgram,
+  ({ agent }, random) => agent.isStill || agent.standStill(pauseMs(random), random.chance(1, 2)),
+  (pair) => pair.killProgram(),
+  (pair) => pair.agent.isStill || pair.freezeProgram(),
+  (pair, random) => [pauseProgram(pair, random), pair.killAgent()],
+  (pair, random) => [pauseProgram(pair, random), pair.stopAgent()],
+]
+
+/** A third of the worlds with programs has these, too. */
+export function createThinPrograms(around: Surroundings): readonly Runner[] {
+  const { world, sockets, members, clock, ledger } = around
+  const shared = world.simulation.random('agents')
+  if (!shared.chance(1, 3)) return []
+  const all = members.map(sockets.addressOf)
+  const mayLose = world.options.mayLose === undefined
+  const { crashesAlone, sessions } = world.options
+  const programs = Array.from({ length: 2 + shared.below(3) }, (_, at) => {
+    const name = `t${at + 1}`
+    const random = world.simulation.random(name)
+    const isNear = crashesAlone === 'near' || sessions === 'near' || random.chance(1, 2)
+    const first = random.below(all.length)
+    const setup = {
+      name,
+      addresses: [...all.slice(first), ...all.slice(0, first)],
+      neighbours: isNear ? members : [],
+      clock,
+      sockets,
+      latencyMs: random.pick(mayLose ? [0.1, 5, 50] : [0.1, 5]),
+      note: (what: string, detail?: unknown) => ledger.note(name, what, detail),
+    }
+    return new ThinProgram(setup, { ledger, random, mishaps: mayLose ? MISHAPS : [] })
+  })
+  return mayLose
+    ? [...programs, new Revoker(new Process('revoker', [], clock), all, shared)]
+    : programs
+}
+
+interface Habits {
+  readonly ledger: Ledger
+  readonly random: Random
+  readonly mishaps: readonly Mishap[]
+}
+
+class ThinProgram implements Runner {
+  readonly doing: string
+  readonly #setup: PairSetup
+  readonly #habits: Habits
+  #isEnding = false
+
+  constructor(setup: PairSetup, habits: Habits) {
+    this.doing = setup.name
+    this.#setup = setup
+    this.#habits = habits
+  }
+
+  async run(): Promise<void> {
+    for (let pid = 1; !this.#isEnding; pid += 1) {
+      const pair = new AgentPair(this.#setup, pid)
+      const life = pair.program.run(() => this.#live(pair))
+      await Promise.race([life, pair.program.death.promise])
+      await pair.over.promise
+    }
+  }
+
+  end(): void {
+    this.#isEnding = true
+  }
+
+  async #live(pair: AgentPair): Promise<void> {
+    const { client } = pair
+    const { random } = this.#habits
+    await client.opened.promise
+    const work = async (): Promise<void> => {
+      while (!this.#isEnding && client.end === undefined) await this.#takeTurn(pair)
+    }
+    await Promise.all(Array.from({ length: 1 + random.below(2) }, work))
+    client.close({ reason: 'asked' })
+    await delay(random.below(300))
+  }
+
+  async #takeTurn(pair: AgentPair): Promise<void> {
+    const { ledger, random, mishaps } = this.#habits
+    const { client, program: process } = pair
+    const [name, mode] = [random.pick(['a', 'a', 'b']), random.pick(['EX', 'EX', 'PR'] as const)]
+    let entry: Entry<ThinLock> | undefined
+    const lock = await client.lock(name, mode, (held) => {
+      entry = { process, key: `${THIN_SPACE}/${name}`, lock: held }
+      ledger.enter(entry)
+      if (mode === 'EX') ledger.assertNewest(entry as unknown as Entry<Lock>)
+    })
+    await delay(random.below(random.pick([10, 300, 2_000])))
+    if (lock === undefined || entry === undefined) return
+    if (lock.held && mishaps.length > 0 && random.chance(1, 4)) {
+      this.#setup.note('has a mishap')
+      random.pick(mishaps)(pair, random)
+      await delay(random.below(1_000))
+    }
+    ledger.leave(entry)
+    await client.unlock(lock)
+  }
+}
+
+class Revoker implements Runner {
+  readonly doing = 'the revoker'
+  readonly #process: Process
+  readonly #addresses: readonly string[]
+  readonly #random: Random
+  #isEnding = false
+
+  constructor(process: Process, addresses: readonly string[], random: Random) {
+    this.#process = process
+    this.#addresses = addresses
+    this.#random = random
+  }
+
+  run(): Promise<void> {
+    // Faults end or refuse many of its calls, and the other programs check those errors.
+    const ignore = (): undefined => undefined
+    return this.#process.run(async () => {
+      await using cluster = await connectTo(this.#addresses).catch(ignore)
+      while (cluster !== undefined && !this.#isEnding) {
+        await delay(this.#random.below(4_000))
+        await this.#revokeOne(cluster).catch(ignore)
+      }
+    })
+  }
+
+  end(): void {
+    this.#isEnding = true
+  }
+
+  async #revokeOne(cluster: Cluster): Promise<void> {
+    const filter = { resource: { space: THIN_SPACE, name: 'a' } }
+    for await (const { sessionId, lock, granted } of cluster.locks({ filter })) {
+      if (granted === undefined || sessionId === undefined) continue
+      return await cluster.revoke(this.#random.chance(2, 3) ? `${sessionId}#${lock}` : sessionId)
+    }
+  }
+}

@@ -2,8 +2,9 @@
 import type { ValueNode } from '@humanwhocodes/momoa'
 
 /** A placeholder of a shell, a CI or a tool for deployments. */
-const PLACEHOLDER =
-  /\$[{(][A-Za-z_][^{}()]*[})]|\{\{.*\}\}|^\$[A-Z_][A-Z\d_]*$|^%\w+%$|^<[\w%=.: -]+>$|^[#%]?\{[\w.]+\}#?$/
+const PLACEHOLDER = /\$[{(][A-Za-z_][^{}()]*[})]|\{\{.*\}\}/
+/** Further forms of one, which a lockspace may also have as its name, such as `$SYS`. */
+const BARE_PLACEHOLDER = /^\$[A-Z_][A-Z\d_]*$|^%\w+%$|^<[\w%=.: -]+>$|^[#%]?\{[\w.]+\}#?$/
 /** Further marks of a secret that is somewhere else. A random token has none of them. */
 const REFERENCE =
   /^(__|@)[A-Z][A-Z\d_]*\1$|^\$[a-z]+(_[a-z]+)+$|^(\$?env|file|vault):|^[a-z+]+:\/\/|^ENC\[|^\/(run|etc|var)\/|^(change|replace)[_-]?(me|with|this)\D*$/i
@@ -22,23 +23,27 @@ export interface Written {
 export function tokenSlip({ node }: Written): string | undefined {
   const token = node.type === 'String' ? node.value : ''
   if (QUOTED.test(token)) return 'has quotes within its quotes: remove them'
-  const isUnfilled = PLACEHOLDER.test(token) || REFERENCE.test(token)
+  const isUnfilled = [PLACEHOLDER, BARE_PLACEHOLDER, REFERENCE].some((form) => form.test(token))
   return isUnfilled ? `${UNFILLED}: write the secret itself, or make one with add-token` : undefined
 }
 
+/** Looks at the text in the file, so that an escape such as `\u002c` says that a sign is meant. */
 export function patternSlip({ node, source }: Written): string | undefined {
   const pattern = node.type === 'String' ? node.value : ''
-  if (source.includes(','))
+  if (/, |,.*\*|\*.*,/.test(source))
     return `has ",": ${OWN_QUOTES}, or write \\u002c for that sign in a name`
-  if (QUOTED.test(pattern)) return 'has quotes within its quotes: remove them'
-  if (UNSEEN.test(pattern)) return 'has a line break or an invisible character: remove it'
-  return PLACEHOLDER.test(pattern) ? `${UNFILLED}: write the lockspace itself` : undefined
+  if (QUOTED.test(pattern) && !source.startsWith('"\\u'))
+    return 'has quotes within its quotes: remove them'
+  if (UNSEEN.test(pattern) && UNSEEN.test(source.replace(/\\[nrt]/g, '\n')))
+    return 'has a line break or an invisible character: remove it'
+  return PLACEHOLDER.test(source) ? `${UNFILLED}: write the lockspace itself` : undefined
 }
 
 /** What may be a slip, and may as well be the name of a lockspace that an earlier release has read rightly. */
 export function patternDoubt({ source }: Written): string | undefined {
-  if (/[;|]| .*\*/.test(source)) return `is taken as one name: if it is a list, ${OWN_QUOTES}`
-  return /\?|.\$[A-Z]/.test(source.slice(1))
+  if (/[,;|]| .*\*/.test(source)) return `is taken as one name: if it is a list, ${OWN_QUOTES}`
+  const text = source.slice(1, -1)
+  return /\?|\$[A-Z]/.test(text) || BARE_PLACEHOLDER.test(text)
     ? 'is taken as it stands: only * has a meaning there'
     : undefined
 }

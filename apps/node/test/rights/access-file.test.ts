@@ -32,7 +32,7 @@ test.for([
   ['{ "name": "b", "tokens": [], "quota": { "lock": 1 } }', 'did you mean locks?'],
   ['{ "name": "b", "tokens": [], "quota": { "locks": 1.5 } }', 'must be a whole number'],
   ['{ "name": "b", "tokens": [], "quota": { "locks": 10.000 } }', 'may mean 10 or 10000'],
-  ...['billing, billing-*', 'a,b', "'a'", 'a\\nb', 'a\u200b', `$\{TEAM}-*`].map((text) => [
+  ...['billing, billing-*', 'a,b-*', "'a'", 'a\\nb', 'a\u200b', `$\{TEAM}-*`].map((text) => [
     `{ "name": "b", "tokens": [], "read": ["x", "${text}"] }`,
     'line 3: users[1].read[1] ',
   ]),
@@ -58,17 +58,23 @@ test.for([
   expect(read).not.toThrow(secret)
 })
 
-test.each(['eu|billing', 'a;b', 'billing billing-*', 'billing-?', 'app-$ENV'])(
-  'the lockspace %s opens as before, with a warning',
-  async (name) => {
-    const warned = once(process, 'warning')
-    const text = fileWith(
-      `{ "name": "b", "tokens": ["changeme-0123456789abcdef"], "lock": ["${name}"] }`,
-    )
-    expect(readUsers({ name: 'f', text })[1].lock).toEqual([name])
-    expect((await warned)[0].message).toContain('line 3: users[1].lock[0] is taken as')
-  },
-)
+test.each([
+  'eu|billing',
+  'a;b',
+  'billing billing-*',
+  'billing-?',
+  'app-$ENV',
+  'cn=a,ou=b',
+  '$SYS',
+  '{tenant}',
+])('the lockspace %s opens as before, with a warning', async (name) => {
+  const warned = once(process, 'warning')
+  const text = fileWith(
+    `{ "name": "b", "tokens": ["changeme-0123456789abcdef"], "lock": ["${name}"] }`,
+  )
+  expect(readUsers({ name: 'f', text })[1].lock).toEqual([name])
+  expect((await warned)[0].message).toContain('line 3: users[1].lock[0] is taken as')
+})
 
 test('a name may have any letters, and a number may stand in quotes', () => {
   const text = fileWith('{ "name": "büro-経理", "tokens": [], "quota": { "locks": "50" } }')
@@ -113,6 +119,23 @@ test('odd values that mean what they say still open', () => {
     lock: ['a,b', 'my app', '$sys'],
     quota: { locks: 10_000, sessions: 10 },
   })
+})
+
+test('with an escape, each refused name opens', () => {
+  const written = ['a\\u002c b', '\\u0024{X}', '\\u0027a\\u0027', 'a\\u000ab', 'a\\u200bb']
+  const text = fileWith(`{ "name": "b", "tokens": [], "lock": ["${written.join('", "')}"] }`)
+  const names = ['a, b', `$\{X}`, "'a'", 'a\nb', 'a\u200bb']
+  expect(readUsers({ name: 'f', text })[1].lock).toEqual(names)
+})
+
+test('a file with the most tokens opens, with ten lockspaces and a quota for each user', () => {
+  const users = Array.from({ length: 2_000 }, (_, at) => ({
+    name: `team-${at}`,
+    tokens: [`${secret}-${at}`],
+    lock: Array.from({ length: 10 }, (_, one) => `team-${at}-service-${one}-*`),
+    quota: { sessions: 50, locks: 10_000 },
+  }))
+  expect(readUsers({ name: 'f', text: JSON.stringify({ users }, null, 4) })).toEqual(users)
 })
 
 test.for([

@@ -1,0 +1,182 @@
+import { expect, test } from 'vitest'
+import { readLine } from '../src/lines/read-line.ts'
+import { AgentMachine } from '../src/rules/agent-machine.ts'
+import { SpaceCounts } from '../src/rules/space-counts.ts'
+
+/** A machine whose program has said hello, and has a session that is trusted until 3,000. */
+function served(hello = {}, counts = new SpaceCounts()) {
+  const machine = new AgentMachine(counts, 0)
+  let now = 0
+  const put = (input, at = now) => {
+    now = at
+    machine.handle(input, now)
+    return machine.drain().map((output) => output.line ?? output)
+  }
+  const say = (line, at = now) => put({ kind: 'line', line: readLine(JSON.stringify(line)) }, at)
+  const trust = (until) => put({ kind: 'trust', until })
+  const send = (kind, port = 'a') => put({ kind: 'send', port, call: { kind } })
+  const ask = (lock, more = {}) =>
+    say({ kind: 'request', call: lock, lock, name: 'x', ...more })[0].open
+  const grant = (open) => put({ kind: 'completed', open, ending: { outcome: 'granted' } })
+  say({ kind: 'hello', version: 1, ...hello })
+  put({ kind: 'connected' })
+  put({ kind: 'session-ready' })
+  trust(3_000)
+  say({ kind: 'ping', sent: 70 })
+  return { machine, put, say, trust, send, ask, grant }
+}
+
+function holding(hello = {}) {
+  const agent = served(hello)
+  const open = agent.ask(1)
+  agent.grant(open)
+  return { ...agent, lock: open.lock }
+}
+
+const kinds = (outputs) => outputs.map(({ kind, call }) => (kind === 'send' ? call.kind : kind))
+const revoked = { reason: 'revoked' }
+
+test('a pong has what remains of the trust, less the drift of two clocks', () => {
+  const { say } = served()
+  expect(say({ kind: 'ping', sent: 9 }, 1_990)).toEqual([{ kind: 'pong', sent: 9, trustMs: 990 }])
+  expect(say({ kind: 'ping', sent: 10 }, 3_001)).toEqual([{ kind: 'pong', sent: 10, trustMs: 0 }])
+})
+
+test('give-up waits for the answer to the recall, and only pings pass it', () => {
+  const { put, say, send, lock } = holding()
+  expect(put({ kind: 'lost', lock, why: revoked })).toEqual([{ kind: 'lost', lock: 1, ...revoked }])
+  expect(send('give-up')).toEqual([{ kind: 'recall', recall: 1 }])
+  expect(kinds([...send('unlock'), ...send('ping')])).toEqual(['ping'])
+  expect(say({ kind: 'heard', recall: 7 })).toEqual([])
+  expect(kinds(say({ kind: 'heard', recall: 1 }))).toEqual(['give-up', 'unlock'])
+})
+
+test('without an answer, give-up goes at the deadline that the program had then', () => {
+  const { machine, put, say, send, trust, lock } = holding()
+  put({ kind: 'lost', lock, why: revoked })
+  send('give-up')
+  trust(5_000)
+  say({ kind: 'ping', sent: 2_000 }, 2_000)
+  expect([machine.deadline(), put({ kind: 'tick' }, 2_999)]).toEqual([3_000, []])
+  expect(kinds(put({ kind: 'tick' }, 3_000))).toEqual(['give-up'])
+})
+
+test('the answer to a recall frees no lock that was lost after it', () => {
+  const { put, say, send, ask, grant, lock } = holding()
+  const second = ask(2)
+  grant(second)
+  put({ kind: 'lost', lock, why: revoked })
+  send('give-up')
+  expect(kinds(put({ kind: 'lost', lock: second.lock, why: revoked }))).toEqual(['lost', 'recall'])
+  send('give-up')
+  expect(say({ kind: 'heard', recall: 1 })).toEqual([])
+  expect(kinds(say({ kind: 'heard', recall: 2 }))).toEqual(['give-up', 'give-up'])
+})
+
+test('a move waits while the program may trust a revoked lock, which the next node would free', () => {
+  const { put, say, send, trust, lock } = holding()
+  put({ kind: 'lost', lock, why: revoked })
+  send('give-up')
+  trust(4_000)
+  expect(send('confirm', 'b')).toEqual([])
+  expect(kinds(say({ kind: 'heard', recall: 1 }))).toEqual(['give-up', 'confirm'])
+})
+
+test.for([
+  ['the program has heard', ({ say }) => say({ kind: 'heard', recall: 1 })],
+  ['that promise has grown', ({ trust, put }) => [...trust(3_000), ...put({ kind: 'tick' })]],
+])('a move to a shorter promise waits until %s', ([, event]) => {
+  const agent = holding()
+  agent.trust(2_020)
+  expect(agent.send('confirm', 'b')).toEqual([
+    { kind: 'pong', sent: 70, trustMs: 1_980 },
+    { kind: 'recall', recall: 1 },
+  ])
+  expect(kinds(event(agent))).toEqual(['confirm'])
+})
+
+test('a move to a longer promise does not wait', () => {
+  const { trust, send } = holding()
+  trust(3_500)
+  expect(kinds(send('confirm', 'b'))).toEqual(['confirm'])
+})
+
+test.for([
+  ['its deadline', { kind: 'tick' }, 3_000],
+  ['the end of its connection', { kind: 'program-gone' }, 5],
+])('after the end of a session, close waits for the program: %s', ([, input, at]) => {
+  const { put, send, trust } = holding()
+  trust(Number.NEGATIVE_INFINITY)
+  expect(kinds(put({ kind: 'session-ended', why: revoked }))).toEqual(['closed', 'close-session'])
+  expect([...send('close'), ...put({ kind: 'tick' }, at - 1)]).toEqual([])
+  expect(kinds(put(input, at))).toEqual(['close', 'finished'])
+})
+
+test('a silent holder loses its session after mayBlockMs, and a silent waiter stays', () => {
+  const { machine, put, trust } = holding({ mayBlockMs: 5_000 })
+  trust(10_000)
+  expect([put({ kind: 'tick' }, 7_999), machine.deadline()]).toEqual([[], 8_000])
+  expect(kinds(put({ kind: 'tick' }, 8_000))).toEqual(['closed', 'close-session', 'finished'])
+  const waiter = served()
+  waiter.ask(1)
+  expect(waiter.machine.deadline()).toBeUndefined()
+})
+
+test('a request goes on in a new session, and its grant does not rest on the old deadline', () => {
+  const { put, trust, ask, grant } = served()
+  const open = ask(1)
+  const ended = { kind: 'session-ended', why: { reason: 'authority-lost' } }
+  expect(kinds(put(ended))).toEqual(['find-session'])
+  trust(1_010)
+  expect(put({ kind: 'session-ready' })).toEqual([{ kind: 'call', open }])
+  expect(grant(open)).toMatchObject([{ kind: 'pong', trustMs: 990 }, { outcome: 'granted' }])
+})
+
+test.for([
+  ['is persistent', { persistent: true }, 'authority-lost'],
+  ['an operator has ended', {}, 'revoked'],
+])('no new session repeats a request that %s', ([, flags, reason]) => {
+  const { put, ask } = served()
+  ask(1, flags)
+  expect(put({ kind: 'session-ended', why: { reason } })[0]).toEqual({ kind: 'closed', reason })
+})
+
+test('without a session the agent withdraws a request by itself', () => {
+  const { put, say, ask } = served()
+  ask(1)
+  say({ kind: 'unlock', call: 2, lock: 1 })
+  const ends = put({ kind: 'session-ended', why: { reason: 'connection-lost' } })
+  expect(ends.filter(({ outcome }) => outcome === 'unlocked').map(({ call }) => call)).toEqual([
+    1, 2,
+  ])
+  say({ kind: 'request', call: 3, lock: 1, name: 'x' })
+  expect(say({ kind: 'cancel', call: 4, lock: 1 }).map(({ outcome }) => outcome)).toEqual([
+    'cancelled',
+    'cancelled',
+  ])
+  expect(put({ kind: 'session-ready' })).toEqual([])
+})
+
+test('a request that a leaving node refuses goes to the next one', () => {
+  const { put, ask } = served()
+  const open = ask(1)
+  const ending = { outcome: 'refused', code: 'leaving' }
+  expect(kinds(put({ kind: 'completed', open, ending }))).toEqual(['find-session'])
+  expect(put({ kind: 'session-ready' })).toEqual([{ kind: 'call', open }])
+})
+
+test('a program with too many open calls can still unlock', () => {
+  const { say, ask } = served()
+  for (let lock = 1; lock <= 10_000; lock += 1) ask(lock)
+  expect(say({ kind: 'request', call: 0, lock: 0, name: 'x' })).toMatchObject([{ code: 'quota' }])
+  expect(kinds(say({ kind: 'unlock', call: 0, lock: 1 }))).toEqual(['call'])
+})
+
+test('the programs of an agent share the counts of lockspaces', () => {
+  const counts = new SpaceCounts()
+  const programs = [served({}, counts), served({}, counts)]
+  const before = ['first', 'first', 'up', 'down', 'down', 'down', undefined].map(
+    (change, at) => programs[at % 2].say({ kind: 'count', call: 1, change })[0].count,
+  )
+  expect(before).toEqual([0, 1, 1, 2, 1, 0, 0])
+})

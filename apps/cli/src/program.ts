@@ -5,6 +5,7 @@ import { readAccess } from './access/access.ts'
 import { type GlobalOptions, inAnyCase, terminalFor, withAccess } from './access/global-options.ts'
 import { ignoredVariables } from './access/ignored-variables.ts'
 import { addAgent } from './commands/agent-command.ts'
+import { addCertify } from './commands/certify-command.ts'
 import type { LocksFlags } from './commands/locks-flags.ts'
 import { addClusterCommands, addOperatorCommands, wideFlag } from './commands/operator-commands.ts'
 import { addRun } from './commands/run/command.ts'
@@ -85,6 +86,7 @@ export function buildProgram({ command, onExitCode, json }: ProgramOptions): {
   addUserCommands(program)
   addFoundAnew(program, onExitCode)
   addStory(program, command, onExitCode)
+  addCertify(program, onExitCode)
   addCompletion(program)
   return { program, node }
 }

@@ -1,0 +1,187 @@
+/** Trials in which a real program, agent or node is killed or stopped, while a rival waits for the puppet's lock. */
+import type { LockReport } from '@holdfast/client'
+import { sessionOf } from '@holdfast/console/waits'
+import { signalEach } from '../processes/work.ts'
+import type { Holding } from './holding.ts'
+import type { Play, Trial } from './play.ts'
+import type { Puppet, PuppetOptions } from './puppet.ts'
+import type { Rival } from './rival.ts'
+
+/** Longer than a deadline and than the agent's patience. A puppet that trusts its lock so much later has had new trust. */
+export const BEYOND_DEADLINE_MS = 4_000
+/** The agent frees the lock of a silent program after 3 s. So a grant before this time comes from the end of the connection. */
+const AT_ONCE_MS = 2_000
+
+export interface Scene {
+  readonly puppet: Puppet
+  readonly holding: Holding
+  readonly rival: Rival
+  readonly report: LockReport
+}
+
+type Agent = Omit<PuppetOptions, 'command'>
+
+/** The puppet holds the lock, and a rival waits at another node. */
+export async function contest(play: Play, agent?: Agent): Promise<Scene> {
+  const puppet = await play.puppet(agent)
+  const holding = await play.locks(puppet)
+  const rival = play.rival(holding, (await play.queued(1)).node)
+  const report = await play.queued(2)
+  await play.keeps(holding, 'before any fault')
+  return { puppet, holding, rival, report }
+}
+
+export async function handOver(
+  play: Play,
+  { puppet, holding, rival }: Omit<Scene, 'report'>,
+): Promise<void> {
+  await play.unlocks(puppet, holding)
+  await play.grants(rival)
+}
+
+async function loss(play: Play, { holding, rival }: Scene): Promise<string> {
+  await play.grants(rival)
+  return await play.loses(holding)
+}
+
+async function killProgram(play: Play, scene: Scene): Promise<string> {
+  scene.puppet.signal('SIGKILL')
+  const killedAt = Date.now()
+  await loss(play, scene)
+  const tookMs = Math.max(0, (scene.rival.grantedAt ?? 0) - killedAt)
+  if (tookMs < AT_ONCE_MS) return `free after ${tookMs} ms`
+  const why = 'does another process have a copy of the connection?'
+  throw new Error(`the lock was free only ${tookMs} ms after the puppet's death; ${why}`)
+}
+
+async function forkAndDie(play: Play, agent?: Agent): Promise<string> {
+  const scene = await contest(play, agent)
+  const { puppet, holding } = scene
+  puppet.order('fork')
+  await play.until('the answer "forked"', () => (puppet.forked ?? holding.end) !== undefined)
+  await play.keeps(holding, 'after its fork', 500)
+  if (!puppet.hasFork())
+    throw new Error(`the process ${puppet.forked} is no living child of the puppet`)
+  return await killProgram(play, scene)
+}
+
+async function stopProgram(
+  play: Play,
+  meanwhile?: (scene: Scene) => Promise<void>,
+): Promise<string> {
+  const scene = await contest(play)
+  scene.puppet.signal('SIGSTOP')
+  await meanwhile?.(scene)
+  await play.grants(scene.rival)
+  // The judge counts whole ms, so the puppet must go on in a later one.
+  await play.pause(5)
+  scene.puppet.signal('SIGCONT')
+  return await loss(play, scene)
+}
+
+async function harmAgent(play: Play, harm: 'kill' | 'stop'): Promise<string> {
+  const agent = await play.stage.startAgent()
+  play.atEnd(() => agent.kill())
+  const scene = await contest(play, agent)
+  await agent[harm]()
+  return await loss(play, scene)
+}
+
+async function harmChild(play: Play, signal: NodeJS.Signals): Promise<string> {
+  const agents = play.stage.childAgents()
+  const scene = await contest(play, agents)
+  signalEach(agents.pids(), signal)
+  return await loss(play, scene)
+}
+
+/** Makes the call of `holdfast release --force`, or that of `holdfast end-session`. */
+export async function revoke(
+  play: Play,
+  { report }: Scene,
+  what: 'lock' | 'session',
+): Promise<void> {
+  const target = what === 'lock' ? `${sessionOf(report)}#${report.lock}` : sessionOf(report)
+  await play.await('the revocation', play.stage.cluster.revoke(target, 'a trial'))
+}
+
+async function take(play: Play, what: 'lock' | 'session'): Promise<string> {
+  const scene = await contest(play)
+  await revoke(play, scene, what)
+  return await loss(play, scene)
+}
+
+async function killNode(play: Play): Promise<undefined> {
+  const scene = await contest(play)
+  await play.stage.node(scene.report.node).kill()
+  await play.keeps(scene.holding, "after its node's death", BEYOND_DEADLINE_MS)
+  await handOver(play, scene)
+}
+
+/** The session moves if it finds the next node in time. Only safety is promised. */
+async function stopNode(play: Play): Promise<string> {
+  const scene = await contest(play)
+  const { holding, report } = scene
+  play.stage.node(report.node).stop()
+  const beyond = Date.now() + BEYOND_DEADLINE_MS
+  const hasEnded = (): boolean => holding.end !== undefined
+  await play.until('the answer "trusted" or "lost"', () => hasEnded() || holding.trustedAt > beyond)
+  if (hasEnded()) return await loss(play, scene)
+  await handOver(play, scene)
+  return 'kept its lock'
+}
+
+async function restartNodes(play: Play): Promise<undefined> {
+  const scene = await contest(play)
+  for (const node of play.stage.nodes) {
+    await node.restart()
+    await play.keeps(scene.holding, `in the restart of ${node.name}`)
+  }
+  await handOver(play, scene)
+}
+
+function trial(
+  name: string,
+  about: string,
+  play: Trial['play'],
+  lane: Trial['lane'] = 'cluster',
+): Trial {
+  return { name, about, lane, play }
+}
+
+/** The slow ones come first, so that the others run beside them. */
+export const FAULT_TRIALS: readonly Trial[] = [
+  trial('agent-killed', 'gives up in time when its agent is killed', (play) =>
+    harmAgent(play, 'kill'),
+  ),
+  trial('agent-stopped', 'gives up in time when its agent is stopped', (play) =>
+    harmAgent(play, 'stop'),
+  ),
+  trial('child-killed', 'gives up in time when its own agent is killed', (play) =>
+    harmChild(play, 'SIGKILL'),
+  ),
+  trial('child-stopped', 'gives up in time when its own agent is stopped', (play) =>
+    harmChild(play, 'SIGSTOP'),
+  ),
+  trial('program-stopped', 'trusts no lock when it goes on after a stop', (play) =>
+    stopProgram(play),
+  ),
+  trial('release-stopped', 'trusts no lock that was taken during a stop', (play) =>
+    stopProgram(play, (scene) => revoke(play, scene, 'lock')),
+  ),
+  trial('program-killed', 'frees its lock at once when it is killed', async (play) =>
+    killProgram(play, await contest(play)),
+  ),
+  trial('fork', 'frees its lock at its death, also after a fork', (play) => forkAndDie(play)),
+  trial('child-fork', 'does the same with an agent of its own', (play) =>
+    forkAndDie(play, play.stage.childAgents()),
+  ),
+  trial('release', 'gives up in time when an operator takes its lock', (play) =>
+    take(play, 'lock'),
+  ),
+  trial('end-session', 'gives up in time when an operator ends its session', (play) =>
+    take(play, 'session'),
+  ),
+  trial('node-killed', 'keeps its lock when its node is killed', killNode, 'nodes'),
+  trial('rolling-restart', 'keeps its lock while each node restarts', restartNodes, 'nodes'),
+  trial('node-stopped', 'shares its lock with nobody when its node is stopped', stopNode, 'nodes'),
+]

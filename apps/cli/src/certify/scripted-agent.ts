@@ -1,0 +1,165 @@
+/** An agent without a cluster. It grants each request, and a trial decides what else it writes, and when. */
+import { once } from 'node:events'
+import { createServer, type Socket } from 'node:net'
+import { createInterface } from 'node:readline'
+import { setTimeout as delay } from 'node:timers/promises'
+
+type Line = Readonly<Record<string, unknown>>
+
+/** The highest token, which no double can hold. */
+export const TOKEN: bigint = 2n ** 64n - 1n
+const PIECE_BYTES = 7
+
+export interface Script {
+  /** Of each pong. */
+  readonly trustMs: number
+  /** Changes each line into those that are written. */
+  readonly dress?: (line: Line) => readonly Line[]
+  /** Writes a few bytes at a time, without regard to lines and characters. */
+  readonly inPieces?: boolean
+}
+
+export interface Ping {
+  readonly sent: unknown
+  /** The time of day of its arrival. The client read its clock before that. */
+  readonly at: number
+}
+
+/** The agent's side of one connection. */
+export class Talk {
+  /** The client's number of the last lock that it asked for. */
+  lock: unknown
+  ping: Ping | undefined
+  /** With true, pings get no answer. */
+  isSilent = false
+  /** The latest time of day until which any pong lets the client trust. */
+  promisedUntil: number = Number.NEGATIVE_INFINITY
+  heardAt: number | undefined
+  /** When the client closed the connection. */
+  closedAt: number | undefined
+  onClosed: ((at: number) => void) | undefined
+  readonly #socket: Socket
+  readonly #script: Script
+  readonly #onLine: (talk: Talk, line: Line) => void
+  #recalls = 0
+  #unwritten = Buffer.alloc(0)
+
+  constructor(socket: Socket, script: Script, onCall: (talk: Talk, line: Line) => void) {
+    this.#socket = socket
+    this.#script = script
+    this.#onLine = onCall
+    const onEnd = (): void => {
+      this.closedAt ??= Date.now()
+      this.onClosed?.(this.closedAt)
+    }
+    socket.on('end', onEnd).on('error', onEnd)
+    // The socket reports its errors itself.
+    createInterface({ input: socket })
+      .on('line', (text) => this.#take(parse(text)))
+      .on('error', () => undefined)
+  }
+
+  /** Writes the lines together. */
+  write(...lines: readonly Line[]): void {
+    const { dress = (line) => [line], inPieces } = this.#script
+    const text = lines
+      .flatMap(dress)
+      .map((line) => `${JSON.stringify(line)}\n`)
+      .join('')
+    if (inPieces !== true) return void this.#socket.write(text)
+    const isIdle = this.#unwritten.length === 0
+    this.#unwritten = Buffer.concat([this.#unwritten, Buffer.from(text)])
+    if (isIdle) void this.#drip()
+  }
+
+  /** The line that answers a ping. */
+  pong(ping: Ping, trustMs: number): Line {
+    this.promisedUntil = Math.max(this.promisedUntil, ping.at + trustMs)
+    return { kind: 'pong', sent: ping.sent, trustMs }
+  }
+
+  /** The line of a new recall. */
+  recall(): Line {
+    this.heardAt = undefined
+    this.#recalls += 7
+    return { kind: 'recall', recall: this.#recalls }
+  }
+
+  hangUp(): void {
+    this.#socket.destroy()
+  }
+
+  #take(line: Line): void {
+    const { kind, sent, recall } = line
+    if (kind === 'hello') this.write({ kind, version: 1 })
+    else if (kind === 'ping') {
+      this.ping = { sent, at: Date.now() }
+      if (!this.isSilent) this.write(this.pong(this.ping, this.#script.trustMs))
+    } else if (kind !== 'heard') this.#onLine(this, line)
+    else if (recall === this.#recalls) this.heardAt ??= Date.now()
+  }
+
+  async #drip(): Promise<void> {
+    while (this.#unwritten.length > 0 && this.#socket.writable) {
+      this.#socket.write(this.#unwritten.subarray(0, PIECE_BYTES))
+      await delay(1)
+      this.#unwritten = this.#unwritten.subarray(PIECE_BYTES)
+    }
+  }
+}
+
+export class ScriptedAgent {
+  /** The connection of the last request. A client may have several. */
+  talk: Talk | undefined
+  readonly #server = createServer({ allowHalfOpen: false })
+  readonly #talks: Talk[] = []
+  readonly #script: Script
+  #count = 0
+
+  constructor(script: Script) {
+    this.#script = script
+    this.#server.on('connection', (socket) => {
+      this.#talks.push(new Talk(socket, script, (talk, line) => this.#onCall(talk, line)))
+    })
+  }
+
+  async listen(path: string): Promise<void> {
+    await once(this.#server.listen(path), 'listening')
+  }
+
+  close(): void {
+    for (const talk of this.#talks) talk.hangUp()
+    this.#server.close()
+  }
+
+  #onCall(talk: Talk, { kind, call, lock, change }: Line): void {
+    const end = (more: Line): Line => ({ kind: 'completion', call, lock, ...more })
+    if (kind === 'request') {
+      this.talk = talk
+      talk.lock = lock
+      // Like the real agent, this one renews the deadline before a grant.
+      const pongs = talk.ping === undefined ? [] : [talk.pong(talk.ping, this.#script.trustMs)]
+      talk.write(...pongs, end({ outcome: 'granted', mode: 'EX', token: String(TOKEN) }))
+    } else if (kind === 'unlock') talk.write(end({ outcome: 'unlocked' }))
+    else if (kind === 'cancel') talk.write(end({ outcome: 'nothing-to-cancel' }))
+    else if (kind === 'back-up') talk.write(end({ outcome: 'done' }))
+    else if (kind === 'count') talk.write(end({ outcome: 'done', count: this.#change(change) }))
+    else if (call === undefined) talk.write({ kind: 'refused', reason: 'the line is no call' })
+    else talk.write(end({ outcome: 'refused', reason: 'no puppet needs this call' }))
+  }
+
+  #change(change: unknown): number {
+    const before = this.#count
+    if (change === 'up' || (change === 'first' && before === 0)) this.#count += 1
+    if (change === 'down' && before > 0) this.#count -= 1
+    return before
+  }
+}
+
+function parse(text: string): Line {
+  try {
+    return { ...JSON.parse(text) }
+  } catch {
+    return {}
+  }
+}

@@ -101,9 +101,10 @@ export class Talk {
 
   async #drip(): Promise<void> {
     while (this.#unwritten.length > 0 && this.#socket.writable) {
-      this.#socket.write(this.#unwritten.subarray(0, PIECE_BYTES))
+      const piece = this.#unwritten.subarray(0, PIECE_BYTES)
+      this.#socket.write(piece)
       await delay(1)
-      this.#unwritten = this.#unwritten.subarray(PIECE_BYTES)
+      this.#unwritten = this.#unwritten.subarray(piece.length)
     }
   }
 }

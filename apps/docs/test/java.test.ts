@@ -1,0 +1,36 @@
+import { spawnSync } from 'node:child_process'
+import { globSync, mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { expect, onTestFinished, type TestContext, test } from 'vitest'
+import { startProgram } from './program.ts'
+
+const example = fileURLToPath(new URL('../examples/java', import.meta.url))
+const holdfast = fileURLToPath(new URL('../../cli/src/main.ts', import.meta.url))
+
+/** Compiles the example, and returns the folder of its classes. */
+function compile(skip: TestContext['skip']): string {
+  const version = spawnSync('javac', ['--release', '17', '-version'])
+  skip(version.status !== 0, 'no JDK 17 or later is installed (Debian: default-jdk-headless)')
+  const classes = mkdtempSync(join(tmpdir(), 'holdfast-java-'))
+  onTestFinished(() => rmSync(classes, { recursive: true }))
+  const sources = globSync('*.java', { cwd: example })
+  const flags = ['--release', '17', '-Xlint:all', '-Werror', '-d', classes]
+  const ran = spawnSync('javac', [...flags, ...sources], { cwd: example, encoding: 'utf8' })
+  expect(ran.status, ran.stderr).toBe(0)
+  return classes
+}
+
+test('the client for Java compiles without a warning', ({ skip }) => {
+  expect(globSync('*.class', { cwd: compile(skip) })).toContain('Puppet.class')
+})
+
+test.runIf(process.env['MODE'] === 'on-demand')(
+  'the client for Java is certified',
+  async ({ skip }) => {
+    const kit = startProgram(holdfast, ['certify', 'java', '-cp', compile(skip), 'Puppet'])
+    const code = await kit.ended
+    expect(code, kit.lines.join('\n')).toBe(0)
+  },
+)

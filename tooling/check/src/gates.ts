@@ -15,7 +15,8 @@ function count(...globs: readonly string[]): number {
   return globSync(globs, { cwd: root, exclude: ['**/node_modules'] }).length
 }
 
-const published = count('{packages,apps}/*/src')
+/** The clients in other languages have sources too, but npm gets none of them. */
+const published = count('{packages,apps}/*/src/index.ts')
 const sources = count('{packages,apps}/*/src/**/*.ts')
 const tests = count('{packages,apps,tooling}/*/test/**/*.test.ts')
 

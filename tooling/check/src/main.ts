@@ -3,6 +3,7 @@ import { spawnSync } from 'node:child_process'
 import { existsSync, globSync, readFileSync, rmSync } from 'node:fs'
 import { stripVTControlCharacters } from 'node:util'
 import { gates, root } from './gates.ts'
+import { findToolchains } from './toolchains.ts'
 import { addUp, type Run } from './total.ts'
 
 /** A task in the summary that turbo writes. */
@@ -31,6 +32,7 @@ const { status } = spawnSync(
     env: {
       ...process.env,
       NODE_RELEASE: process.version,
+      TOOLCHAINS: findToolchains(),
       NODE_COMPILE_CACHE: `${root}node_modules/.cache/compiled`,
       TURBO_TELEMETRY_DISABLED: '1',
     },

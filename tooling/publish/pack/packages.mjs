@@ -6,9 +6,12 @@ import { promisify } from 'node:util'
 
 /** The command that runs pnpm on every machine. */
 export const PNPM = ['npx', '-y', 'pnpm@12']
+/** The clients in other languages. Their own tools install them from their folders. */
+const NOT_FOR_NPM = ['client-go', 'client-python', 'libdlm']
 /** Makes pnpm choose the packages that are published. */
 export const PUBLISHED = [
   '--filter=./packages/*',
+  ...NOT_FOR_NPM.map((name) => `--filter=!./packages/${name}`),
   '--filter=./apps/node',
   '--filter=./apps/console',
   '--filter=./apps/cli',
@@ -35,7 +38,9 @@ export async function packPackages(checkout, folder) {
   await mkdir(folder, { recursive: true })
   const compiler = ['node', 'node_modules/typescript/bin/tsc']
   // The checkout of an older release has fewer packages.
-  const packages = (await readdir(join(checkout, 'packages'))).map((name) => `packages/${name}`)
+  const packages = (await readdir(join(checkout, 'packages')))
+    .filter((name) => !NOT_FOR_NPM.includes(name))
+    .map((name) => `packages/${name}`)
   await run(checkout, [...compiler, '-b', 'apps/cli', ...packages])
   await run(checkout, [...PNPM, '-r', ...PUBLISHED, 'pack', '--pack-destination', folder])
   const files = await readdir(folder)

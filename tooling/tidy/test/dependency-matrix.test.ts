@@ -16,9 +16,9 @@ function importFault(folder: string, text: string, file = 'src/index.ts'): reado
 }
 
 describe('the dependency matrix', () => {
-  test('has a row for every package and app with sources', () => {
+  test('has a row for every package and app with sources in TypeScript', () => {
     const folders = listPaths()
-      .map((path) => /^((?:packages|apps)\/[^/]+)\/src\//.exec(path)?.[1])
+      .map((path) => /^((?:packages|apps)\/[^/]+)\/src\/.*\.ts$/.exec(path)?.[1])
       .filter((folder) => folder !== undefined)
     expect([...new Set(folders)].sort()).toEqual(Object.keys(matrix).sort())
   })

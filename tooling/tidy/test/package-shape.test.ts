@@ -37,7 +37,14 @@ describe('the shape of a package', () => {
     expect(findShapeFaults({ folder, manifest: readManifest(folder), readme })).toEqual([])
   })
 
-  test.each(['apps/docs', 'tooling/tidy', 'tooling/check'])('leaves %s private', (folder) => {
+  test.each([
+    'apps/docs',
+    'packages/client-go',
+    'packages/client-python',
+    'packages/libdlm',
+    'tooling/tidy',
+    'tooling/check',
+  ])('leaves %s private', (folder) => {
     expect(readManifest(folder).private).toBe(true)
   })
 })

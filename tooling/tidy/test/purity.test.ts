@@ -89,6 +89,8 @@ describe('the pure packages', () => {
     const expected = [
       ...purePackages.map((name) => `packages/${name}/src`),
       'packages/transport/src/link',
+      'packages/agent/src/lines',
+      'packages/agent/src/rules',
       'apps/node/src/machine',
     ]
     const globs = readPurityGlobs()

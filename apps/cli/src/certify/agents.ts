@@ -17,7 +17,7 @@ export interface Route {
 export interface SocketAgent {
   /** The path of its socket. */
   readonly socket: string
-  /** Its process. */
+  /** The number of its process. */
   readonly pid: number
   /** The whole environment for a program that uses this agent. */
   readonly env: NodeJS.ProcessEnv

@@ -9,9 +9,9 @@ import { until } from './until.ts'
 export interface StageNode {
   /** `n1`, `n2` or `n3`. */
   readonly name: string
-  /** Its address, which stays the same after a restart. */
+  /** The address stays the same after a restart. */
   readonly address: string
-  /** Its present process; `undefined` while it is dead. */
+  /** The present process; `undefined` while it is dead. */
   readonly pid: number | undefined
   /** Sends SIGKILL. Resolves when the process is gone. */
   kill(): Promise<void>

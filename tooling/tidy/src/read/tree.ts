@@ -17,6 +17,11 @@ export const ignoredNames: readonly string[] = [
   '.turbo',
   'coverage',
   '.holdfast',
+  'build',
+  '__pycache__',
+  '.mypy_cache',
+  '.pytest_cache',
+  '.ruff_cache',
 ]
 
 const ignoredSuffixes: readonly string[] = ['.tgz', '.log', '.tsbuildinfo']

@@ -91,6 +91,7 @@ export const matrix: Readonly<Record<string, Allowance>> = {
     anySubpathIn: 'testing',
     registry: [],
   },
+  'packages/agent': { workspace: ['client', 'session', 'primitives', 'transport'], registry: [] },
   'packages/store': { workspace: ['membership'], registry: [], peers: { vitest: 'conformance' } },
   'packages/store-postgres': { workspace: ['store'], registry: [], peers: { pg: 'driver' } },
   'packages/store-etcd': { workspace: ['store'], registry: [] },
@@ -125,6 +126,7 @@ export const matrix: Readonly<Record<string, Allowance>> = {
     workspace: [
       'node',
       'console',
+      'agent',
       'client',
       'session',
       'lock-engine',

@@ -30,6 +30,7 @@ export const layouts: Readonly<Record<string, Layers>> = {
     ['cluster'],
     ['hand-over', 'recipes', 'web-locks', 'files', 'testing', 'deprecated-subpaths'],
   ],
+  'packages/agent/src': [['lines'], ['rules'], ['serve']],
   'apps/node/src': [
     ['machine'],
     ['gateway'],

@@ -231,6 +231,9 @@ importers:
 
   apps/docs:
     devDependencies:
+      '@holdfast/cli':
+        specifier: workspace:*
+        version: link:../cli
       '@holdfast/client':
         specifier: workspace:*
         version: link:../../packages/client
@@ -340,6 +343,10 @@ importers:
       '@holdfast/transport':
         specifier: workspace:*
         version: link:../transport
+    devDependencies:
+      '@holdfast/node':
+        specifier: workspace:*
+        version: link:../../apps/node
 
   packages/client:
     dependencies:

@@ -60,6 +60,7 @@ export class ServedProgram {
     this.#tick()
   }
 
+  /** Takes the next line of the program. */
   onLine(line: ProgramLine): void {
     // The session looks for time that its clock has lost, before the agent lends on its trust.
     if (line.kind === 'ping') this.#session?.trusted()

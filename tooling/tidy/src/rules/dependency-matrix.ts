@@ -91,7 +91,11 @@ export const matrix: Readonly<Record<string, Allowance>> = {
     anySubpathIn: 'testing',
     registry: [],
   },
-  'packages/agent': { workspace: ['client', 'session', 'primitives', 'transport'], registry: [] },
+  'packages/agent': {
+    workspace: ['client', 'session', 'primitives', 'transport'],
+    registry: [],
+    testing: ['node'],
+  },
   'packages/store': { workspace: ['membership'], registry: [], peers: { vitest: 'conformance' } },
   'packages/store-postgres': { workspace: ['store'], registry: [], peers: { pg: 'driver' } },
   'packages/store-etcd': { workspace: ['store'], registry: [] },

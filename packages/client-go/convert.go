@@ -1,0 +1,92 @@
+package holdfast
+
+import (
+	"context"
+	"fmt"
+)
+
+// Convert changes the mode or the range of a lock, which stays held meanwhile.
+// After [ErrBusy], [ErrDeadlock] or [ErrRefused] it has what it had before.
+// The options may be nil.
+//
+// When the context ends, Convert cancels the conversion and returns at once.
+// A grant may cross with that, so [Lock.Mode] can still change afterwards.
+// The next Convert waits until that is decided.
+func (l *Lock) Convert(ctx context.Context, mode Mode, options *ConvertOptions) error {
+	return describe("convert", l.name, l.convert(ctx, mode, orZero(options)))
+}
+
+func (l *Lock) convert(ctx context.Context, mode Mode, o ConvertOptions) error {
+	if _, known := ranks[mode]; !known {
+		return fmt.Errorf("%w: %q is no mode", ErrRefused, mode)
+	}
+	if err := l.confirm(ctx); err != nil {
+		return err
+	}
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	select {
+	case l.turn <- struct{}{}:
+	case <-l.done:
+		return l.state()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	c := l.conn
+	c.mu.Lock()
+	if l.gone != nil {
+		c.mu.Unlock()
+		return l.state()
+	}
+	m := &message{Kind: "convert", Lock: l.id, Mode: mode, NoQueue: o.Try, Invalidate: o.Invalidate}
+	result := l.startConversion(m, o)
+	c.mu.Unlock()
+	err := await(ctx, result)
+	c.mu.Lock()
+	if _, isOpen := c.calls[m.Call]; isOpen {
+		c.start(&message{Kind: "cancel", Lock: l.id}, (*reply).failure)
+	}
+	c.mu.Unlock()
+	if err != nil {
+		return err
+	}
+	return l.confirm(ctx)
+}
+
+// startConversion gives up what the new terms lack, and only then tells the agent.
+func (l *Lock) startConversion(m *message, o ConvertOptions) <-chan error {
+	before, span := l.has, l.has.span
+	if o.Range != nil {
+		span = *o.Range
+	}
+	if span != whole || before.span != whole {
+		m.Start, m.End = &span.Start, &span.End
+	}
+	writes := before.mode == EX || before.mode == PW && m.Mode != EX
+	m.UseValue = o.Value != nil || l.useValue && !writes && !o.Invalidate
+	if o.Value != nil {
+		value := append(bytes{}, o.Value...)
+		m.Value = &value
+	}
+	l.has = before.during(m.Mode, span)
+	return l.conn.start(m, func(r *reply) error {
+		<-l.turn
+		if r.Outcome == "lost" {
+			l.drop(r.failure())
+		}
+		if l.gone != nil {
+			return l.gone
+		}
+		if r.Outcome != "granted" {
+			l.has = before
+			return r.failure()
+		}
+		if m.Value != nil {
+			l.value, l.valid = *m.Value, true
+		}
+		l.valid = l.valid && !m.Invalidate
+		l.take(r)
+		return nil
+	})
+}

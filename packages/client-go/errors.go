@@ -1,0 +1,84 @@
+package holdfast
+
+import (
+	"errors"
+	"fmt"
+)
+
+// Test for these errors with [errors.Is]. A call whose context has ended wraps
+// the error of that context.
+var (
+	// ErrLost matches each [LostError].
+	ErrLost = errors.New("lost")
+	// ErrInDoubt comes only with [Config.MayBlock].
+	ErrInDoubt = errors.New("in doubt until the agent answers; call Confirm")
+	// ErrUnlocked means that the program has given the lock back.
+	ErrUnlocked = errors.New("unlocked already")
+	// ErrBusy means that a try would have had to wait.
+	ErrBusy = errors.New("busy")
+	// ErrDeadlock means that the call would have waited for ever.
+	ErrDeadlock = errors.New("deadlock; unlock and begin again")
+	// ErrRefused means a wrong call or token, a missing right, or a limit.
+	ErrRefused = errors.New("refused")
+	// ErrNoAgent means that no agent listens, or that none could be started.
+	ErrNoAgent = errors.New("no agent")
+	// ErrUnreachable means that no node has answered the agent.
+	ErrUnreachable = errors.New("cluster unreachable")
+	// ErrClosed means that the program has closed its client.
+	ErrClosed = errors.New("client closed")
+)
+
+// A LostError says why a lock or a request was lost.
+type LostError struct {
+	Reason string // a word, such as "revoked" or "expired"
+	Detail string // a sentence for people, or empty
+}
+
+// Error gives the reason and the detail.
+func (e *LostError) Error() string {
+	if e.Detail == "" {
+		return fmt.Sprintf("lost (%s)", e.Reason)
+	}
+	return fmt.Sprintf("lost (%s): %s", e.Reason, e.Detail)
+}
+
+// Unwrap returns [ErrLost].
+func (e *LostError) Unwrap() error { return ErrLost }
+
+// forCaller translates the end of a connection for a caller who had no lock yet.
+func forCaller(err error) error {
+	lost, ok := err.(*LostError)
+	switch {
+	case ok && lost.Reason == "refused":
+		return fmt.Errorf("%w: %s", ErrRefused, lost.Detail)
+	case ok && lost.Reason == "unreachable":
+		return fmt.Errorf("%w: %s", ErrUnreachable, lost.Detail)
+	case ok && lost.Reason == "closed":
+		return ErrClosed
+	}
+	return err
+}
+
+// failure is the error of a completion that has another outcome than was wanted.
+func (r *reply) failure() error {
+	switch r.Outcome {
+	case "denied":
+		return ErrBusy
+	case "deadlock":
+		return ErrDeadlock
+	case "unlocked":
+		return ErrUnlocked
+	case "lost":
+		return &LostError{"revoked", r.Reason}
+	case "refused":
+		return fmt.Errorf("%w: %s", ErrRefused, r.Reason)
+	}
+	return fmt.Errorf("%w: the call has ended as %q", ErrRefused, r.Outcome)
+}
+
+func describe(verb, name string, err error) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("holdfast: %s %q: %w", verb, name, err)
+}

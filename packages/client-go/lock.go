@@ -1,0 +1,280 @@
+package holdfast
+
+import (
+	"context"
+	"fmt"
+	"time"
+)
+
+// A Lock is held from its grant until it is unlocked or lost.
+type Lock struct {
+	conn     *connection
+	id       int64
+	name     string
+	useValue bool
+	blocking chan Mode
+	turn     chan struct{} // has an element while a conversion is open
+	done     chan struct{} // closed when gone is set
+
+	// The connection's mu guards the rest.
+	has     grant
+	value   []byte
+	valid   bool
+	granted bool
+	gone    error
+	ctx     context.Context
+	cancel  context.CancelFunc
+}
+
+// Context returns a context that ends when the lock is lost, in doubt, or
+// unlocked. Its Err and Done read the clock, so they are right even after the
+// process was stopped. Those of a derived context rely on a timer.
+func (l *Lock) Context() context.Context {
+	l.conn.mu.Lock()
+	defer l.conn.mu.Unlock()
+	if l.check() == nil && l.ctx.Err() != nil {
+		l.ctx, l.cancel = context.WithCancel(context.Background()) // A doubt is over.
+	}
+	return lockContext{l.ctx, l.conn}
+}
+
+type lockContext struct {
+	context.Context
+	conn *connection
+}
+
+func (c lockContext) Done() <-chan struct{} {
+	c.conn.loss()
+	return c.Context.Done()
+}
+
+func (c lockContext) Err() error {
+	c.conn.loss()
+	return c.Context.Err()
+}
+
+// Check reads the clock, and returns nil if the lock may be trusted. Otherwise
+// its error matches [ErrLost], [ErrUnlocked] or [ErrInDoubt]. It never waits.
+func (l *Lock) Check() error {
+	return describe("lock", l.name, l.state())
+}
+
+// Confirm is like Check, but waits while the lock is in doubt. When it has
+// returned nil, [Lock.Context] gives a new context for one that has ended.
+func (l *Lock) Confirm(ctx context.Context) error {
+	return describe("confirm", l.name, l.confirm(ctx))
+}
+
+// Mode returns the mode. During a conversion that is what both modes allow.
+func (l *Lock) Mode() Mode { return l.certain().mode }
+
+// Range returns the range. During a conversion that is what both ranges cover,
+// and its Start is above its End if that is nothing.
+func (l *Lock) Range() Range { return l.certain().span }
+
+// Token returns the fencing token, which rises from grant to grant.
+// It is 0 in the modes that do not write: NL, CR and PR.
+func (l *Lock) Token() uint64 { return l.certain().token }
+
+// Value returns the value that the lock has last read or written. It is not
+// valid without [Options.UseValue], or when a writer has died.
+func (l *Lock) Value() (value []byte, valid bool) {
+	l.conn.mu.Lock()
+	defer l.conn.mu.Unlock()
+	return append([]byte{}, l.value...), l.valid
+}
+
+// Blocking gives the mode that another call wants, when this lock is in its way.
+// It needs [Options.Notify], keeps only the latest notice, and is closed with the lock's end.
+func (l *Lock) Blocking() <-chan Mode { return l.blocking }
+
+// BackUp returns nil when the lock would survive the crash of its node.
+// Only a node that is alone needs this call.
+func (l *Lock) BackUp(ctx context.Context) error {
+	l.conn.mu.Lock()
+	result := l.conn.start(&message{Kind: "back-up"}, func(r *reply) error {
+		switch r.Outcome {
+		case "done":
+			return l.check()
+		case "denied":
+			return fmt.Errorf("%w: the node could not store the locks", ErrRefused)
+		}
+		return r.failure()
+	})
+	l.conn.mu.Unlock()
+	return describe("back up", l.name, await(ctx, result))
+}
+
+// Unlock gives the lock back, and returns when others can have it. An error
+// that matches [ErrLost] says that the work may have lacked its protection.
+// The context limits only the wait: the lock goes back even if it has ended.
+func (l *Lock) Unlock(ctx context.Context) error {
+	return describe("unlock", l.name, await(ctx, l.release(nil)))
+}
+
+// UnlockWithValue is like Unlock, and writes the value from PW or EX.
+// If the value is refused, the lock still goes back.
+func (l *Lock) UnlockWithValue(ctx context.Context, value []byte) error {
+	return describe("unlock", l.name, await(ctx, l.release((*bytes)(&value))))
+}
+
+func (c *connection) request(ctx context.Context, name string, o Options, try bool) (*Lock, error) {
+	l := &Lock{
+		conn: c, name: name, useValue: o.UseValue,
+		blocking: make(chan Mode, 1), turn: make(chan struct{}, 1), done: make(chan struct{}),
+	}
+	l.ctx, l.cancel = context.WithCancel(context.Background())
+	m := &message{
+		Kind: "request", NameHex: bytes(name), SpaceHex: bytes(o.Space), Mode: o.Mode, Label: o.Label,
+		NoQueue: try, AnyOrder: o.AnyOrder, UseValue: o.UseValue, Notify: o.Notify, Alone: true,
+	}
+	if o.Range != nil {
+		m.Start, m.End = &o.Range.Start, &o.Range.End
+	}
+	c.mu.Lock()
+	c.serial++
+	l.id, m.Lock, c.locks[c.serial] = c.serial, c.serial, l
+	result := c.start(m, l.settleRequest)
+	c.mu.Unlock()
+	err := await(ctx, result)
+	if err == nil {
+		err = l.confirm(ctx) // The grant may have come after the deadline.
+	}
+	if err != nil {
+		l.release(nil)
+		return nil, err
+	}
+	return l, nil
+}
+
+func (l *Lock) settleRequest(r *reply) error {
+	if r.Outcome != "granted" {
+		l.drop(r.failure())
+	} else if l.gone == nil {
+		l.take(r)
+		l.granted = true
+		l.conn.held++
+	}
+	return l.gone
+}
+
+// release marks the lock as gone, and only then tells the agent.
+func (l *Lock) release(value *bytes) <-chan error {
+	c := l.conn
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.expire(); l.gone != nil {
+		result := make(chan error, 1)
+		result <- l.gone
+		return result
+	}
+	l.giveUp(ErrUnlocked)
+	// The deadline counts until the answer, so that nobody waits for a stopped agent.
+	return c.start(&message{Kind: "unlock", Lock: l.id, Value: value}, func(r *reply) error {
+		l.drop(ErrUnlocked)
+		if r.Outcome == "unlocked" {
+			return nil
+		}
+		if value != nil {
+			c.start(&message{Kind: "unlock", Lock: l.id}, (*reply).failure)
+		}
+		if lost, ok := l.gone.(*LostError); ok {
+			return lost
+		}
+		return r.failure()
+	})
+}
+
+func (l *Lock) confirm(ctx context.Context) error {
+	for {
+		if err := l.state(); err != ErrInDoubt {
+			return err
+		}
+		if err := pause(ctx, 10*time.Millisecond); err != nil {
+			return err
+		}
+	}
+}
+
+func (l *Lock) state() error {
+	l.conn.mu.Lock()
+	defer l.conn.mu.Unlock()
+	return l.check()
+}
+
+func (l *Lock) certain() grant {
+	l.conn.mu.Lock()
+	defer l.conn.mu.Unlock()
+	return l.has
+}
+
+func await(ctx context.Context, result <-chan error) error {
+	select {
+	case err := <-result:
+		return err
+	case <-ctx.Done():
+	}
+	select {
+	case err := <-result: // It says more, above all when ctx is that of a lost lock.
+		return err
+	default:
+		return ctx.Err()
+	}
+}
+
+// The caller of everything below holds the connection's mu.
+
+func (l *Lock) check() error {
+	if l.conn.expire(); l.gone == nil && l.conn.inDoubt {
+		return ErrInDoubt
+	}
+	return l.gone
+}
+
+func (l *Lock) take(r *reply) {
+	l.has = grant{r.Mode, whole, r.Token}
+	if r.End != nil {
+		l.has.span = Range{r.Start, *r.End}
+	}
+	if r.Value != nil {
+		l.value = *r.Value
+	}
+	if r.Valid != nil {
+		l.valid = *r.Valid
+	}
+}
+
+func (l *Lock) notify(wanted Mode) {
+	if l.gone != nil {
+		return
+	}
+	select {
+	case <-l.blocking:
+	default:
+	}
+	l.blocking <- wanted
+}
+
+// giveUp tells the program. A loss counts even when an unlock is under way.
+func (l *Lock) giveUp(why error) {
+	if l.gone == nil {
+		l.cancel()
+		close(l.blocking)
+		close(l.done)
+	}
+	if l.gone == nil || l.gone == ErrUnlocked {
+		l.gone = why
+	}
+}
+
+// drop forgets a lock that the agent no longer has.
+func (l *Lock) drop(why error) {
+	if l.conn.locks[l.id] == nil {
+		return
+	}
+	l.giveUp(why)
+	delete(l.conn.locks, l.id)
+	if l.granted {
+		l.conn.held--
+	}
+}

@@ -6,7 +6,7 @@ import { type Change, hasTarget, lineOfChange, measureBeside } from './beside.ts
 import { measureNames, nameTable } from './measure/names.ts'
 import { measureRanges, rangeTable } from './measure/ranges.ts'
 import type { Row } from './measure/row.ts'
-import { clusterRows, rows } from './rows/index.ts'
+import { groups, rows } from './rows/index.ts'
 import { machineTable, measureMachine, measureStages, stageTable } from './stages.ts'
 import { lineOf, measureRow, type Verdict, verdictMarkdown } from './verdict.ts'
 
@@ -42,13 +42,13 @@ else compareWith(resolve(values.beside), chosenRows().filter(hasTarget))
 process.exit()
 
 function chosenRows(): readonly Row[] {
-  const asked = positionals.flatMap((word) =>
-    word === 'cluster' ? clusterRows.map(({ name }) => name) : word,
-  )
+  const asked = positionals.flatMap((word) => groups.get(word)?.map(({ name }) => name) ?? word)
   const unknown = asked.find((name) => rows.every((row) => row.name !== name))
   const names = rows.map(({ name }) => name).join(', ')
   if (unknown !== undefined)
-    stop(`${unknown} is not measured: there are ${names}; cluster, ranges, names, stages, machine`)
+    stop(
+      `${unknown} is not measured: there are ${names}; cluster, agent, ranges, names, stages, machine`,
+    )
   return rows.filter(({ name }) => what === undefined || asked.includes(name))
 }
 

@@ -1,4 +1,5 @@
 import type { Row } from '../measure/row.ts'
+import { agentRows } from './agent.ts'
 import { burdenRows } from './burdens.ts'
 import { clientRows } from './client.ts'
 import { coldRows } from './cold.ts'
@@ -20,13 +21,19 @@ import { storeRows } from './store.ts'
 import { turnRows } from './turns.ts'
 
 /** The rows of `pnpm bench cluster`. Their nodes are daemons. */
-export const clusterRows: readonly Row[] = [
+const clusterRows: readonly Row[] = [
   ...optionRows,
   ...hopRows,
   ...contendedRows,
   ...footprintRows,
   ...recoveryRows,
 ]
+
+/** The words that stand for several rows. */
+export const groups: ReadonlyMap<string, readonly Row[]> = new Map([
+  ['cluster', clusterRows],
+  ['agent', agentRows],
+])
 
 /** What Holdfast must reach, in the order of the table. */
 export const rows: readonly Row[] = [
@@ -40,6 +47,7 @@ export const rows: readonly Row[] = [
   ...storeRows,
   ...replicaRows,
   ...clusterRows,
+  ...agentRows,
   ...memoryRows,
   ...scaleRows,
   ...fileRows,

@@ -55,7 +55,7 @@ async function talk(input, output, hello = {}) {
     say({ kind, call: 1, ...fields })
     return next()
   }
-  say({ kind: 'hello', version: 1, mayBlockMs: 600_000, ...hello })
+  say({ kind: 'hello', version: 1, mayBlockMs: Number.MAX_SAFE_INTEGER, ...hello })
   return { say, next, call, answer: await next() }
 }
 
@@ -168,7 +168,9 @@ test('on standard input, the last lines of a program count, and its end frees it
   child.stdout.destroy()
   say({ kind: 'unlock', call: 2, lock: 1, value: '2a' })
   child.stdin.end()
+  const complaints = child.stderr.toArray()
   expect(await once(child, 'exit')).toEqual([0, null])
+  expect(String(await complaints)).not.toContain('Overflow')
   await using lock = await operator.lockspace('default').acquire('piped', { useValue: true })
   expect(lock.value).toMatchObject({ valid: true, bytes: Uint8Array.of(42) })
   await expect.poll(() => locksOf('left')).toEqual([])

@@ -157,6 +157,17 @@ test('without a session the agent withdraws a request by itself', () => {
   expect(put({ kind: 'session-ready' })).toEqual([])
 })
 
+test('a conversion waits behind a request that no session has yet', () => {
+  const { put, say } = served()
+  put({ kind: 'session-ended', why: { reason: 'connection-lost' } })
+  for (const lock of [1, 2]) {
+    say({ kind: 'request', call: 10 * lock, lock, name: 'x', mode: 'NL' })
+    expect(say({ kind: 'convert', call: 10 * lock + 1, lock, mode: 'EX' })).toEqual([])
+  }
+  expect(say({ kind: 'unlock', call: 22, lock: 2 }).map(({ call }) => call)).toEqual([20, 21, 22])
+  expect(put({ kind: 'session-ready' }).map(({ open }) => open.line.call)).toEqual([10, 11])
+})
+
 test('a request that a leaving node refuses goes to the next one', () => {
   const { put, ask } = served()
   const open = ask(1)
@@ -179,4 +190,6 @@ test('the programs of an agent share the counts of lockspaces', () => {
     (change, at) => programs[at % 2].say({ kind: 'count', call: 1, change })[0].count,
   )
   expect(before).toEqual([0, 1, 1, 2, 1, 0, 0])
+  served({ token: 'of another team' }, counts).say({ kind: 'count', call: 1, change: 'up' })
+  expect(programs[0].say({ kind: 'count', call: 1 })).toMatchObject([{ count: 0 }])
 })

@@ -14,6 +14,7 @@ import { earliestOf, type Instant, type Machine, type Millis } from '@holdfast/p
 import {
   type AgentLine,
   type Ending,
+  type Hello,
   PROTOCOL_VERSION,
   type ProgramLine,
   type Why,
@@ -41,7 +42,7 @@ export class AgentMachine<Port> implements Machine<AgentInput<Port>, AgentOutput
   #outputs: AgentOutput<Port>[] = []
   #phase: 'new' | 'connecting' | 'serving' | 'closed' | 'finished' = 'new'
   #heardAt: Instant
-  #mayBlockMs: Millis = 0
+  #hello: Hello | undefined
 
   constructor(counts: SpaceCounts, now: Instant) {
     this.#counts = counts
@@ -84,7 +85,7 @@ export class AgentMachine<Port> implements Machine<AgentInput<Port>, AgentOutput
   get #silentAt(): Instant | undefined {
     if (this.#phase === 'new') return this.#heardAt + HELLO_MS
     if (!this.#holds) return undefined
-    return Math.max(this.#loan.until, this.#heardAt + SILENCE_MS) + this.#mayBlockMs // A4
+    return Math.max(this.#loan.until, this.#heardAt + SILENCE_MS) + (this.#hello?.mayBlockMs ?? 0) // A4
   }
 
   #review(now: Instant): void {
@@ -134,7 +135,7 @@ export class AgentMachine<Port> implements Machine<AgentInput<Port>, AgentOutput
     else if (line.kind === 'count')
       this.#calls.answer(
         line,
-        this.#counts.change(line.space ?? DEFAULT_SPACE, line.terms['change']),
+        this.#counts.change(this.#hello?.token, line.space ?? DEFAULT_SPACE, line.terms['change']),
       )
     else this.#calls.add(line)
   }
@@ -142,7 +143,7 @@ export class AgentMachine<Port> implements Machine<AgentInput<Port>, AgentOutput
   #onFirstLine(line: ProgramLine): void {
     if (line.kind === 'hello') {
       this.#phase = 'connecting'
-      this.#mayBlockMs = line.mayBlockMs ?? 0
+      this.#hello = line
       this.#put({ kind: 'connect', hello: line })
       return
     }

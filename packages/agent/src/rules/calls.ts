@@ -70,7 +70,7 @@ export class Calls {
 
   #begin(open: OpenCall): void {
     const first = open.lock?.first
-    if (first !== undefined && first !== open && !first.isSent) this.#withdraw(first, open)
+    if (first !== undefined && first !== open && !first.isSent) this.#follow(first, open)
     else if (!this.#hasSession) this.#findSession()
     else {
       open.isSent = true
@@ -78,16 +78,17 @@ export class Calls {
     }
   }
 
-  /** No node has the request, so the agent ends it by itself. */
-  #withdraw(first: OpenCall, open: OpenCall): void {
+  /** No node has the request. The agent withdraws it by itself, and any other call waits behind it. */
+  #follow(first: OpenCall, open: OpenCall): void {
     const { kind, terms } = open.line
-    if (kind === 'convert' || terms['subtree'] === 'below') {
-      this.#end(open, refused('the lock is not granted yet'))
-      return
-    }
+    if (kind === 'convert' || terms['subtree'] === 'below') return
     const outcome = kind === 'cancel' ? 'cancelled' : 'unlocked'
-    this.#end(first, { outcome })
-    this.#end(open, { outcome })
+    const others = first.lock?.calls === 2 ? [first, open] : this.#openOn(first.lock)
+    for (const one of others) this.#end(one, { outcome })
+  }
+
+  #openOn(lock: ProgramLock | undefined): readonly OpenCall[] {
+    return [...this.#open].filter((one) => one.lock === lock)
   }
 
   #findSession(): void {
@@ -98,7 +99,7 @@ export class Calls {
   onSessionReady(): void {
     this.#hasSession = true
     this.#isFinding = false
-    for (const open of [...this.#open]) if (!open.isSent) this.#begin(open)
+    for (const open of this.#open) if (!open.isSent) this.#begin(open)
   }
 
   onCompleted(open: OpenCall, ending: Ending): void {
@@ -144,7 +145,7 @@ export class Calls {
   renew(): void {
     this.#hasSession = false
     for (const open of this.#open) open.isSent = false
-    for (const open of [...this.#open]) {
+    for (const open of this.#open) {
       const isOfGoneLock = open.lock !== undefined && open.lock.first === undefined
       if (isOfGoneLock) this.#end(open, refused('the lock is gone'))
       else this.#begin(open)

@@ -2,21 +2,23 @@ import type { Ending } from '../lines/words.ts'
 
 const SPACES_MAX = 4_096
 
-/** How often the programs of one agent have created each lockspace. The kernel keeps such a number for libdlm. */
+/** How often the programs of one agent have created each lockspace, for each token apart. The kernel keeps such a number for libdlm. */
 export class SpaceCounts {
-  readonly #counts = new Map<string, number>()
+  readonly #byToken = new Map<string | undefined, Map<string, number>>()
 
   /** The ending has the number before the change. */
-  change(space: string, change: unknown): Ending {
-    const count = this.#counts.get(space) ?? 0
+  change(token: string | undefined, space: string, change: unknown): Ending {
+    const counts = this.#byToken.get(token) ?? new Map<string, number>()
+    this.#byToken.set(token, counts)
+    const count = counts.get(space) ?? 0
     const rises = change === 'up' || (change === 'first' && count === 0)
-    if (rises && count === 0 && this.#counts.size >= SPACES_MAX) {
+    if (rises && count === 0 && counts.size >= SPACES_MAX) {
       const reason = `this agent counts ${SPACES_MAX} lockspaces already: release some`
       return { outcome: 'refused', reason, code: 'quota' }
     }
     const next = count + Number(rises) - Number(change === 'down')
-    if (next > 0) this.#counts.set(space, next)
-    else this.#counts.delete(space)
+    if (next > 0) counts.set(space, next)
+    else counts.delete(space)
     return { outcome: 'done', count }
   }
 }

@@ -1,4 +1,5 @@
 /** Makes an open call of a program in its session. */
+import { SessionClosedError } from '@holdfast/client'
 import type { Session } from '@holdfast/client/internal'
 import type { LockCall } from '@holdfast/session'
 import { endingOf } from '../lines/ending.ts'
@@ -49,6 +50,7 @@ async function askNode(session: Session, { line }: OpenCall): Promise<Ending> {
     const { count } = await session.ask({ ...terms, kind: 'purge', ...(space && { space }) })
     return { outcome: 'done', count }
   } catch (error) {
+    if (SessionClosedError.is(error)) return { outcome: 'unknown', reason: error.message }
     const { message: reason, code } = error as Error & { readonly code?: string }
     return { outcome: 'refused', reason, code: code === 'forbidden' ? code : undefined }
   }

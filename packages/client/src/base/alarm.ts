@@ -1,6 +1,9 @@
 import type { Instant } from '@holdfast/primitives'
 import { clearTimeout, setTimeout } from '@holdfast/transport/timers'
 
+/** Node.js would ring at once for a longer time. A machine takes an early tick. */
+const TIMER_MS_MAX = 2 ** 31 - 1
+
 /** A timer for the deadline of a machine. */
 export interface Alarm {
   /** With `keepsAlive` the process waits for the alarm. */
@@ -22,7 +25,7 @@ export function createAlarm(now: () => Instant, ring: () => void): Alarm {
         armedAt = Number.POSITIVE_INFINITY
         ring()
       }
-      timer = setTimeout(onTime, Math.max(0, Math.ceil(at - now())))
+      timer = setTimeout(onTime, Math.min(TIMER_MS_MAX, Math.max(0, Math.ceil(at - now()))))
       if (!keepsAlive) timer.unref()
     },
   }

@@ -1,6 +1,6 @@
 /** The connections of the programs to the nodes. Calls and events pass through the real wire form. */
-import type { Millis, Random } from '@holdfast/primitives'
-import { offerIn, type SessionCall, type SessionEvent } from '@holdfast/session'
+import type { Instant, Millis, Random } from '@holdfast/primitives'
+import { CLIENT_LIMITS, offerIn, type SessionCall, type SessionEvent } from '@holdfast/session'
 import { firstSecretIn } from '@holdfast/session/internal'
 import { createCallReader, createEventWriter, PeerVersion } from '@holdfast/session/wire'
 import {
@@ -205,8 +205,10 @@ export class Socket implements Channel {
 
   /** Events that arrive within a short time share a frame. */
   #deliver(event: SessionEvent): void {
-    if (event.kind === 'pong')
-      this.#promisedUntil = Math.max(this.#promisedUntil, event.sent + event.authorityMs)
+    this.#promisedUntil = Math.max(
+      this.#promisedUntil,
+      promiseOf(event, this.#world.simulation.now),
+    )
     if (this.#unread.push(this.#withAddresses(event)) > 1) return
     this.process.after(this.#random.pick([0, 0, 1]), () => this.#read())
   }
@@ -233,6 +235,13 @@ export class Socket implements Channel {
     const members = event.status.members.map((one) => ({ ...one, address: addressOf(one.node) }))
     return { ...event, status: { ...event.status, members } }
   }
+}
+
+/** Until when a client may trust its locks by this event, at most. It must allow for drift, and for time that its clock loses. */
+function promiseOf(event: SessionEvent, now: Instant): Instant {
+  if (event.kind === 'saved') return now + event.keptMs
+  if (event.kind !== 'pong') return Number.NEGATIVE_INFINITY
+  return event.sent + (event.authorityMs * 0.99) / 1.01 - CLIENT_LIMITS.guardMs
 }
 
 function secretIn(call: SessionCall): string | undefined {

@@ -1,5 +1,8 @@
 """Locks of Holdfast for Python 3.9 or later. Copy this file; it needs only the `holdfast` command.
 
+Prefer the package in packages/client-python, which runs the same programs. It keeps its locks when a node stops,
+and tells of each loss in time.
+
     from holdfast import lock
 
     with lock("order/42", timeout=5) as held:

@@ -1,0 +1,32 @@
+"""Distributed locks of Holdfast, for threads and for asyncio.
+
+    with lock("order/42", timeout=5) as held:       # or: async with
+        held.check()                                # raises LockLost
+        store.write(row, held.token)                # the store refuses a lower token
+
+The program uses the agent at the socket `HOLDFAST_AGENT`, or starts `COMMAND` as its own agent.
+"""
+
+import shutil
+
+from ._errors import LockBusy, LockDeadlock, LockError, LockLost
+from ._held import AsyncHeld, Held
+from ._lock import lock
+from ._program import configure
+from ._terms import MODES
+
+#: The words that start the command `holdfast`. A program may replace them before its first lock.
+COMMAND: list[str] = [shutil.which("holdfast") or "holdfast"]
+
+__all__ = [
+    "COMMAND",
+    "MODES",
+    "AsyncHeld",
+    "Held",
+    "LockBusy",
+    "LockDeadlock",
+    "LockError",
+    "LockLost",
+    "configure",
+    "lock",
+]

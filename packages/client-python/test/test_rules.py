@@ -1,0 +1,220 @@
+"""The protocol's rules of safety. The test plays the agent, line by line."""
+
+import contextlib
+import json
+import socket
+import tempfile
+
+import pytest
+from conftest import PATIENCE, attempt, in_thread
+
+from holdfast import LockBusy, LockError, LockLost, _connection, configure, lock
+
+LONG = PATIENCE * 10_000
+
+
+class Peer:
+    """The agent's end of one connection."""
+
+    def __init__(self, server):
+        self.socket = server.accept()[0]
+        self.socket.settimeout(PATIENCE)
+        self.lines = self.socket.makefile("rb")
+        self.hello = self.read("hello")
+        self.write(kind="hello", version=1)
+
+    def read(self, kind):
+        """The next line that is no ping. With `None`, the end of the connection."""
+        for line in self.lines:
+            fields = json.loads(line)
+            self.sent = fields.get("sent") or getattr(self, "sent", None)
+            if fields["kind"] == kind:
+                return fields
+            assert fields["kind"] == "ping"
+        assert kind is None
+
+    def write(self, **fields):
+        self.socket.sendall(json.dumps(fields).encode() + b"\n")
+
+    def complete(self, call, outcome, **more):
+        self.write(kind="completion", call=call["call"], outcome=outcome, **more)
+
+    def grant(self, trust=LONG):
+        call = self.read("request")
+        self.write(kind="pong", sent=self.sent, trustMs=trust)
+        self.complete(call, "granted", mode=call["mode"], token="1")
+        return call["lock"]
+
+    def close(self):
+        self.lines.close()
+        self.socket.close()
+
+
+@pytest.fixture
+def accept(monkeypatch, name):
+    """Returns the next connection. The program's blocks end after all connections."""
+    with contextlib.ExitStack() as stack:
+        path = stack.enter_context(tempfile.TemporaryDirectory()) + "/agent"
+        server = stack.enter_context(socket.socket(socket.AF_UNIX))
+        server.bind(path)
+        server.listen()
+        server.settimeout(PATIENCE)
+        monkeypatch.setenv("HOLDFAST_AGENT", path)
+        configure(name=name)
+        stack.callback(configure)
+        yield lambda: stack.enter_context(contextlib.closing(Peer(server)))
+
+
+class Block:
+    """A block that another thread enters, and that stays open."""
+
+    def __init__(self, **options):
+        self.lock = lock("a", **options)
+        self.entry = in_thread(self.lock.__enter__)
+
+    @property
+    def held(self):
+        return self.entry.result(PATIENCE)
+
+
+@pytest.fixture
+def holder(accept):
+    block, peer = Block(), accept()
+    block.number = peer.grant()
+    block.held.check()
+    return block, peer
+
+
+def test_a_question_reads_the_clock_though_the_keeper_sleeps(holder, monkeypatch):
+    block, peer = holder
+    with block.held._claim.connection.guard:
+        later = _connection.now() + LONG / 1000
+        monkeypatch.setattr(_connection, "now", lambda: later)
+        with pytest.raises(LockLost):
+            block.held.check()
+    peer.read(None)
+
+
+def test_a_late_pong_brings_no_lock_back(holder, monkeypatch):
+    block, peer = holder
+    with block.held._claim.connection.guard:
+        peer.write(kind="pong", sent=peer.sent, trustMs=3 * LONG)
+        later = _connection.now() + LONG / 1000
+        monkeypatch.setattr(_connection, "now", lambda: later)
+    peer.read(None)
+    assert block.held.lost.is_set()
+
+
+def test_an_earlier_deadline_counts_and_the_loss_comes_before_the_end(holder):
+    block, peer = holder
+    peer.write(kind="pong", sent=peer.sent, trustMs=300)
+    peer.read(None)
+    assert block.held._claim.is_lost
+
+
+def test_a_loss_is_marked_before_the_recall_is_answered(holder):
+    block, peer = holder
+    other = Block()
+    peer.grant()
+    other.held.check()
+    lost = json.dumps({"kind": "lost", "lock": block.number, "reason": "revoked", "new": 1})
+    for byte in f'{{"kind":"unknown"}}\n{lost}\n'.encode():
+        peer.socket.send(bytes([byte]))
+    peer.write(kind="recall", recall=7)
+    assert peer.read("heard")["recall"] == 7
+    assert (block.held.lost.is_set(), other.held.lost.is_set()) == (True, False)
+
+
+@pytest.mark.parametrize(
+    "last", [b'{"kind":"closed","reason":"new"}\n', b"no JSON\n", b"[]\n", b""]
+)
+def test_the_end_loses_all_locks(holder, last):
+    block, peer = holder
+    peer.socket.sendall(last) if last else peer.close()
+    assert block.held.lost.wait(PATIENCE)
+
+
+def test_a_lock_is_given_up_before_the_agent_hears_of_it(holder):
+    block, peer = holder
+    converted = in_thread(lambda: block.held.convert("PR"))
+    call = peer.read("convert")
+    assert block.held.mode == "PR"
+    peer.complete(call, "granted", mode="PR")
+    converted.result(PATIENCE)
+    in_thread(block.held.unlock)
+    peer.read("unlock")
+    with pytest.raises(LockLost):
+        block.held.check()
+
+
+def test_a_refused_value_leaves_no_lock(holder):
+    block, peer = holder
+    unlocked = in_thread(lambda: block.held.unlock(value=b"a"))
+    peer.complete(peer.read("unlock"), "refused", reason="too long")
+    assert "value" not in peer.read("unlock")
+    with pytest.raises(LockError, match="too long"):
+        unlocked.result(PATIENCE)
+
+
+def test_a_grant_after_the_deadline_is_never_seen(accept):
+    block, first = Block(), accept()
+    first.grant(trust=0)
+    first.read(None)
+    second = accept()
+    assert not block.entry.done()
+    second.grant()
+    block.held.check()
+
+
+def test_a_request_is_repeated_unless_an_operator_has_ended_it(accept):
+    block = Block()
+    for reason in ("agent-stopped", "revoked"):
+        peer = accept()
+        peer.read("request")
+        peer.write(kind="closed", reason=reason, detail=f"it was {reason}")
+    with pytest.raises(LockError, match="it was revoked"):
+        block.entry.result(PATIENCE)
+
+
+def test_sessions_that_fail_in_a_row_end_the_request(accept, monkeypatch):
+    monkeypatch.setattr("holdfast._lock.PAUSES", (0, 0))
+    block = Block()
+    for _ in range(3):
+        accept().close()
+    with pytest.raises(LockError, match="the agent has ended"):
+        block.entry.result(PATIENCE)
+
+
+def test_the_client_keeps_time_limits_itself(accept):
+    block, peer = Block(mode="PR"), accept()
+    peer.grant()
+    with pytest.raises(LockBusy, match="no answer"):
+        block.held.convert("CW", timeout=0)
+    call = peer.read("convert")
+    peer.read("cancel")
+    assert block.held.mode == "CR"
+    peer.complete(call, "granted", mode="CW", token="2")
+    assert attempt("b", timeout=0.1) == "LockBusy"
+    assert peer.read("request")["lock"] == peer.read("unlock")["lock"]
+    assert (block.held.mode, block.held.token) == ("CW", 2)
+
+
+def test_an_agent_that_never_greets_holds_up_no_time_limit(accept):
+    assert attempt("a", timeout=0) == "LockBusy"
+
+
+def test_a_missing_socket_is_reported(accept, monkeypatch, tmp_path):
+    monkeypatch.setenv("HOLDFAST_AGENT", str(tmp_path / "none"))
+    with pytest.raises(LockError, match=r"no agent answers at .*none"), lock("a"):
+        pass
+
+
+def test_may_block_trusts_no_lock_without_proof(accept, monkeypatch):
+    configure(may_block=60)
+    block, peer = Block(), accept()
+    peer.grant(trust=60_000)
+    held, real = block.held, _connection.now
+    assert peer.hello["mayBlockMs"] == 60_000
+    monkeypatch.setattr(_connection, "now", lambda: real() + 61)
+    monkeypatch.setattr(_connection, "DOUBT", 0.2)
+    assert held.lost.is_set()

@@ -4,6 +4,7 @@ import contextlib
 import json
 import socket
 import tempfile
+import time
 
 import pytest
 from conftest import PATIENCE, attempt, in_thread
@@ -25,7 +26,9 @@ class Peer:
 
     def read(self, kind):
         """The next line that is no ping. With `None`, the end of the connection."""
+        end = time.monotonic() + PATIENCE
         for line in self.lines:
+            assert time.monotonic() < end, "only pings have come"
             fields = json.loads(line)
             self.sent = fields.get("sent") or getattr(self, "sent", None)
             if fields["kind"] == kind:

@@ -1,5 +1,6 @@
 /** `holdfast agent`: serves programs in other languages, on a socket or on standard input and output. */
 import { once } from 'node:events'
+import { setFlagsFromString } from 'node:v8'
 import { type Agent, createAgent } from '@holdfast/agent'
 import type { Access } from '../access/access.ts'
 import { dialOptionsOf } from '../access/open-cluster.ts'
@@ -17,6 +18,8 @@ export interface AgentSetup {
 
 export async function runAgent(setup: AgentSetup): Promise<number> {
   const { access, terminal, socket, requireToken } = setup
+  // The agent's objects die young, so more room for them would only cost memory.
+  setFlagsFromString('--semi-space-growth-factor=1')
   const options = { ...dialOptionsOf(access), addresses: access.addresses, requireToken }
   await using agent = createAgent(options)
   if (socket === undefined) await serveParent(agent, terminal)

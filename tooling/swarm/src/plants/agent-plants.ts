@@ -5,7 +5,6 @@ const rules = 'packages/agent/src/rules'
 const bugs: readonly Bug[] = [
   {
     name: 'agent-lends-too-much',
-    seed: 15,
     file: `${rules}/loan.ts`,
     find: 'Math.floor((this.until - at) * CLOCK_SHARE)',
     replace: '3_000',
@@ -13,7 +12,6 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'killed-agent-frees-at-once',
-    seed: 37,
     file: 'packages/client/src/cluster/connect.ts',
     find: '{ ...options, outliveMs: OUTLIVE_MS }',
     replace: 'options',
@@ -21,7 +19,6 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'agent-gives-up-for-its-program',
-    seed: 45,
     file: `${rules}/gate.ts`,
     find: "kind === 'give-up' || kind === 'close'",
     replace: "kind === 'close'",
@@ -36,6 +33,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'agent-confirms-a-shorter-promise',
+    seed: 24,
     file: `${rules}/gate.ts`,
     find: 'staleUntil > trustedUntil ? Math.max(doubtUntil, staleUntil) : doubtUntil',
     replace: 'doubtUntil',

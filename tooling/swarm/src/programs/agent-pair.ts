@@ -92,6 +92,12 @@ export class AgentPair {
     this.#end()
   }
 
+  /** The session moves, at a moment when the next node may promise less than the last one. */
+  cutAgent(): void {
+    for (const socket of this.#setup.sockets.open)
+      if (socket.process === this.agent && socket.secret !== undefined) socket.cut(0)
+  }
+
   stopAgent(): void {
     this.agent.after(0, () => this.#served.stop({ reason: 'agent-stopped' }))
   }

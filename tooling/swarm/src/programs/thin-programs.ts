@@ -39,6 +39,8 @@ const MISHAPS: readonly Mishap[] = [
   pauseProgram,
   pauseProgram,
   ({ agent }, random) => agent.isStill || agent.standStill(pauseMs(random), random.chance(1, 2)),
+  (pair) => pair.cutAgent(),
+  (pair, random) => [pauseProgram(pair, random), pair.cutAgent()],
   (pair) => pair.killProgram(),
   (pair) => pair.agent.isStill || pair.freezeProgram(),
   (pair, random) => [pauseProgram(pair, random), pair.killAgent()],

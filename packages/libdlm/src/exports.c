@@ -182,7 +182,7 @@ EXPORT int dlm_ls_get_fd(void *space) { return fd_of(space); }
 EXPORT int dlm_dispatch(int fd) {
   enter();
   struct handle *h = use_handle_of_fd(fd);
-  while (h && dispatch_one(h, 0)) continue;
+  for (bool goes_on = h; goes_on;) goes_on = dispatch_one(h, 0);
   return finish(h, h ? 0 : EBADF);
 }
 

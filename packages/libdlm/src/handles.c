@@ -3,7 +3,7 @@
 #include <fcntl.h>
 
 struct handle *default_handle;
-static LIST_HEAD(, handle) handles;
+static struct handles handles;
 static bool is_opening_default;
 
 // The child gets a new descriptor with the same number, so that it reads no event of its parent.

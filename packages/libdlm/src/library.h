@@ -38,7 +38,6 @@ struct call {
   int64_t due;
   char line[];
 };
-TAILQ_HEAD(calls, call);
 
 struct lock {
   LIST_ENTRY(lock) link;
@@ -98,6 +97,12 @@ struct guard {
   size_t held;
 };
 
+TAILQ_HEAD(calls, call);
+TAILQ_HEAD(events, event);
+LIST_HEAD(locks, lock);
+LIST_HEAD(waiters, waiter);
+LIST_HEAD(handles, handle);
+
 // An open lockspace.
 struct handle {
   LIST_ENTRY(handle) in_all;
@@ -108,14 +113,14 @@ struct handle {
   bool is_closing;
   struct link link;
   struct guard guard;
-  LIST_HEAD(, lock) locks[BUCKETS];
+  struct locks locks[BUCKETS];
   uint32_t last_id;
   // Requests may wait for ever, so the other calls have their own queue, and pass them.
   struct calls requests, others, sent;
   int sent_count;
   int64_t last_call, next_due;
-  TAILQ_HEAD(, event) events;
-  LIST_HEAD(, waiter) waiters;
+  struct events events;
+  struct waiters waiters;
   int64_t last_event;
   int event_fd;
   bool wants_dispatcher, has_dispatcher;

@@ -62,7 +62,7 @@ static int await_adoption(struct handle *h, struct lock *lock, struct status_blo
 
 int order_lock(struct handle *h, const struct order *order, int *status) {
   if (!order->block) return EINVAL;
-  struct lock *lock = order->flags & CONVERT ? find_lock(h, order->block->id) : NULL;
+  struct lock *lock = (order->flags & CONVERT) ? find_lock(h, order->block->id) : NULL;
   if (order->flags & CONVERT && !lock) return ENOENT;
   if (is_wrong(order)) return EINVAL;
   int error = lock ? conversion_fault(lock, order) : wake_handle(h);
@@ -72,7 +72,7 @@ int order_lock(struct handle *h, const struct order *order, int *status) {
   lock->wanted = (int)order->mode;
   lock->flags = order->flags;
   lock->block = order->block;
-  lock->completed = order->flags & WAIT ? NULL : callable(order->completed);
+  lock->completed = (order->flags & WAIT) ? NULL : callable(order->completed);
   lock->blocking = callable(order->blocking);
   lock->completed_argument = lock->blocking_argument = order->argument;
   if (lock->call->purpose == ADOPTION) return await_adoption(h, lock, order->block);

@@ -1,0 +1,7 @@
+module count
+
+go 1.19
+
+require holdfast v0.0.0
+
+replace holdfast => ../../../../../packages/client-go

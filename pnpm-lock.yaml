@@ -377,18 +377,12 @@ importers:
       '@holdfast/cli':
         specifier: workspace:*
         version: link:../../apps/cli
-      '@holdfast/client':
-        specifier: workspace:*
-        version: link:../client
 
   packages/client-python:
     devDependencies:
       '@holdfast/cli':
         specifier: workspace:*
         version: link:../../apps/cli
-      '@holdfast/client':
-        specifier: workspace:*
-        version: link:../client
 
   packages/driver:
     dependencies:
@@ -432,9 +426,6 @@ importers:
       '@holdfast/cli':
         specifier: workspace:*
         version: link:../../apps/cli
-      '@holdfast/client':
-        specifier: workspace:*
-        version: link:../client
 
   packages/lock-engine:
     dependencies:

@@ -20,6 +20,9 @@ const published = count('{packages,apps}/*/src/index.ts')
 const sources = count('{packages,apps}/*/src/**/*.ts')
 const tests = count('{packages,apps,tooling}/*/test/**/*.test.ts')
 
+/** On a machine without its toolchain, such a package may skip all its tests. */
+const OTHER_LANGUAGES = /^packages\/(client-go|client-python|libdlm)$/
+
 /** The gates, by the names of their tasks in `turbo.json`. */
 export const gates: Readonly<Record<string, Gate>> = {
   build: { runs: published },
@@ -34,7 +37,7 @@ export const gates: Readonly<Record<string, Gate>> = {
     runs: count('{packages,apps,tooling}/*/test'),
     evidence: (folder) => [
       [/Test Files .*\((\d+)\)/, count(`${folder}/test/**/*.test.ts`)],
-      [/Tests +(\d+) passed/, 1],
+      [OTHER_LANGUAGES.test(folder) ? /Tests +(\d+) (?:passed|skipped)/ : /Tests +(\d+) passed/, 1],
     ],
   },
   simulate: {

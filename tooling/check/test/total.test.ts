@@ -34,6 +34,15 @@ describe('the total', () => {
     expect(totalOf('test', ' Test Files  1 skipped (1)\n  Tests  2 skipped (2)').failed).toBe(1)
   })
 
+  it('lets a package in another language skip all its tests', () => {
+    const log = ' Test Files  9 skipped (9)\n  Tests  2 skipped (2)'
+    const run = { task: 'test', folder: 'packages/client-python', isOk: true, log }
+    expect(addUp({ test: { ...gates.test, runs: 1 } }, [run])).toMatchObject({
+      failed: 0,
+      skipped: 2,
+    })
+  })
+
   it('fails for each gate that did not run', () => {
     expect(addUp(gates, []).failed).toBe(Object.keys(gates).length)
   })

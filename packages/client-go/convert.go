@@ -6,7 +6,8 @@ import (
 )
 
 // Convert changes the mode or the range of a lock, which stays held meanwhile.
-// After [ErrBusy], [ErrDeadlock] or [ErrRefused] it has what it had before.
+// After [ErrBusy], [ErrDeadlock] or [ErrRefused] it has what it had before,
+// unless a node has died meanwhile: ask [Lock.Mode] and [Lock.Range].
 // The options may be nil.
 //
 // When the context ends, Convert cancels the conversion and returns at once.
@@ -79,7 +80,7 @@ func (l *Lock) startConversion(m *message, o ConvertOptions) <-chan error {
 			return l.gone
 		}
 		if r.Outcome != "granted" {
-			l.has = before
+			l.has = before.afterFailure(r)
 			return r.failure()
 		}
 		if m.Value != nil {
@@ -89,4 +90,17 @@ func (l *Lock) startConversion(m *message, o ConvertOptions) <-chan error {
 		l.take(r)
 		return nil
 	})
+}
+
+// afterFailure returns what a failed conversion has left. A master that has
+// died may have carried it out.
+func (g grant) afterFailure(r *reply) grant {
+	if r.Mode == "" {
+		return g
+	}
+	left := r.grant()
+	if left.mode == g.mode && left.token == 0 {
+		left.token = g.token
+	}
+	return left
 }

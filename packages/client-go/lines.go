@@ -42,6 +42,14 @@ type reply struct {
 	Valid                             *bool
 }
 
+// grant returns what a completion says that its lock has.
+func (r *reply) grant() grant {
+	if r.End == nil {
+		return grant{r.Mode, whole, r.Token}
+	}
+	return grant{r.Mode, Range{r.Start, *r.End}, r.Token}
+}
+
 // bytes travel as hexadecimal text. So do names, because a string need not be UTF-8.
 type bytes []byte
 

@@ -232,10 +232,7 @@ func (l *Lock) check() error {
 }
 
 func (l *Lock) take(r *reply) {
-	l.has = grant{r.Mode, whole, r.Token}
-	if r.End != nil {
-		l.has.span = Range{r.Start, *r.End}
-	}
+	l.has = r.grant()
 	if r.Value != nil {
 		l.value = *r.Value
 	}

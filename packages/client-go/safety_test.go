@@ -153,6 +153,20 @@ func TestAConversionShowsOnlyWhatIsCertain(t *testing.T) {
 	equal(t, lock.certain(), grant{PR, Range{5, 9}, 0})
 }
 
+func TestAFailedConversionLeavesWhatItsCompletionSays(t *testing.T) {
+	s := newScript(t, Config{})
+	lock := s.hold(EX)
+	fail := func(fields string) grant {
+		result := later(func() error { return lock.Convert(background, PR, &ConvertOptions{Range: &Range{5, 20}}) })
+		s.complete(s.expect("convert"), fields)
+		equal(t, <-result != nil, true)
+		return lock.certain()
+	}
+	equal(t, fail(`"outcome":"refused"`), grant{EX, whole, 7})
+	equal(t, fail(`"outcome":"denied","mode":"EX"`), grant{EX, whole, 7})
+	equal(t, fail(`"outcome":"cancelled","mode":"PR","start":"5","end":"20"`), grant{PR, Range{5, 20}, 0})
+}
+
 func TestMayBlockTrustsNothingUntilTheNextPong(t *testing.T) {
 	s := newScript(t, Config{MayBlock: time.Hour})
 	lock := s.hold(EX)

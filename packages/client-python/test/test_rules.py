@@ -2,6 +2,8 @@
 
 import contextlib
 import json
+import os
+import signal
 import socket
 import tempfile
 import time
@@ -141,13 +143,57 @@ def test_a_lock_is_given_up_before_the_agent_hears_of_it(holder):
     block, peer = holder
     converted = in_thread(lambda: block.held.convert("PR"))
     call = peer.read("convert")
-    assert block.held.mode == "PR"
+    assert (block.held.mode, block.held.token) == ("PR", None)
     peer.complete(call, "granted", mode="PR")
     converted.result(PATIENCE)
     in_thread(block.held.unlock)
     peer.read("unlock")
     with pytest.raises(LockLost):
         block.held.check()
+
+
+def test_a_failed_conversion_leaves_what_its_completion_says(holder):
+    block, peer = holder
+    for mode, ends, token in (("EX", (0, 9), 1), ("PR", (5, 20), None)):
+        converted = in_thread(lambda: block.held.convert("PR", range=(5, 20)))
+        has = {"mode": mode, "start": str(ends[0]), "end": str(ends[1])}
+        peer.complete(peer.read("convert"), "timed-out", **has)
+        assert isinstance(converted.exception(PATIENCE), LockBusy)
+        assert (block.held.mode, block.held.range, block.held.token) == (mode, ends, token)
+
+
+def test_a_child_waits_for_no_thread_of_its_parent(holder):
+    block, peer = holder
+    connection = block.held._claim.connection
+    peer.close()
+    connection.keeper.join(PATIENCE)
+    in_thread(connection.guard.acquire).result(PATIENCE)
+    if (pid := os.fork()) == 0:
+        signal.alarm(PATIENCE)
+        try:
+            block.held.unlock()
+        finally:
+            os._exit(0)
+    connection.guard = contextlib.nullcontext()  # Its thread has ended.
+    assert os.waitpid(pid, 0)[1] == 0
+
+
+def test_only_the_thread_that_has_left_a_block_passes_a_later_check(holder):
+    block, peer = holder
+
+    def leave():
+        block.lock.__exit__(None, None, None)
+        block.held.check()
+        for late in (block.held.back_up, lambda: block.held.unlock(value=b"a")):
+            with pytest.raises(LockLost, match="is unlocked"):
+                late()
+
+    left = in_thread(leave)
+    call = peer.read("unlock")
+    with pytest.raises(LockLost, match="is unlocked"):
+        block.held.check()
+    peer.complete(call, "unlocked")
+    left.result(PATIENCE)
 
 
 def test_a_refused_value_leaves_no_lock(holder):

@@ -6,6 +6,7 @@ import pickle
 import signal
 import threading
 import time
+from decimal import Decimal
 
 import pytest
 from conftest import PATIENCE, attempt, command, in_thread
@@ -44,9 +45,10 @@ def test_a_block(name):
             pass
         assert str(busy.value) == f"another program has the lock {name!r}"
         assert attempt(name.encode(), timeout=0.01) == "LockBusy"
+        assert attempt(name, timeout=Decimal("0.01")) == "LockBusy"
         assert attempt(bytearray(name.encode()), timeout=1e-9) == "LockBusy"
         assert attempt(name, space="other") == attempt(name, space=b"\xff") == "granted"
-    assert not held.lost.is_set()
+    assert (held.lost.is_set(), held.check()) == (False, None)
 
 
 @pytest.mark.parametrize("mode", MODES)

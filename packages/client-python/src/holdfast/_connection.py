@@ -81,7 +81,7 @@ class Connection:
     def __init__(
         self, channel: socket.socket, child: subprocess.Popen[bytes] | None, hello: Fields
     ) -> None:
-        self.pid = os.getpid()
+        self.pid = self._guard_pid = os.getpid()
         self.child = child
         self.guard = threading.RLock()
         self.next_number = itertools.count(1).__next__
@@ -142,13 +142,14 @@ class Connection:
 
     def leave_to_parent(self) -> None:
         """In the child of a fork: drops the copy of the socket, and tells the agent nothing."""
-        if self._channel.fileno() < 0:
+        if self._guard_pid == os.getpid():
             return
         self._channel.close()
         if self.child is not None:
             self.child.returncode = 0
         self.guard = threading.RLock()  # A thread of the parent may have held it.
         self.close("forked", "it belongs to the parent of this process")
+        self._guard_pid = os.getpid()
 
     def read_for(self, call: Call) -> None:
         """Lets the caller read its own completion, if that comes soon."""

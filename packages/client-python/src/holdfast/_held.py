@@ -72,13 +72,14 @@ class _Lost(threading.Event):
 class Grant:
     """What `Held` and `AsyncHeld` have in common."""
 
-    #: The fencing token. It is None in a mode that only reads.
-    token: int | None = None
     #: With `use_value`, the bytes that this lock has last read or written.
     value: bytes | None = None
     #: False without `use_value`, and after a writer has died or has used `invalidate`.
     value_valid = False
     _number = 0
+    _token: int | None = None
+    #: The thread whose `with` block has unlocked.
+    _left_by: threading.Thread | None = None
     _uses_value = False
     #: What was granted, and then the aim of each open conversion.
     _rights: tuple[Rights, ...] = (Rights("NL", WHOLE),)
@@ -99,8 +100,25 @@ class Grant:
         """The first and the last number that the lock covers for certain."""
         return reduce(Rights.shared_with, self._rights).range
 
+    @property
+    def token(self) -> int | None:
+        """The fencing token. It is None in a mode that only reads."""
+        is_giving_way = len(self._rights) > 1 and self.mode not in ("CW", "PW", "EX")
+        return None if is_giving_way else self._token
+
+    @token.setter
+    def token(self, token: int | None) -> None:
+        self._token = token
+
     def check(self) -> None:
-        """Reads the clock, and raises `LockLost` unless the program may trust the lock now."""
+        """Reads the clock, and raises `LockLost` unless the program may trust the lock now.
+
+        The thread that has left the block learns only whether the lock was lost in it.
+        """
+        if self._left_by is not threading.current_thread() or self.lost.is_set():
+            self._check_now()
+
+    def _check_now(self) -> None:
         if self.lost.is_set() or self._claim.is_lost:
             raise LockLost(f"the lock {self.name!r} is lost")
         if self._claim.is_given_up:
@@ -114,11 +132,15 @@ class Grant:
 
     def _apply(self, answer: Fields, aim: Rights | None = None) -> None:
         """Takes in the completion of the request, or of the conversion to `aim`."""
-        if answer["outcome"] == "granted":
+        is_granted = answer["outcome"] == "granted"
+        # A conversion can fail after a master that has died has carried it out.
+        if is_granted or answer.get("mode") is not None:
             start, token = answer.get("start"), answer.get("token")
             ends = WHOLE if start is None else (int(start), int(answer["end"]))
+            if is_granted or token is not None or answer["mode"] != self._rights[0].mode:
+                self._token = None if token is None else int(token)
             self._rights = (Rights(answer["mode"], ends), *self._rights[1:])
-            self.token = None if token is None else int(token)
+        if is_granted:
             if answer.get("valid") is not None:
                 self.value_valid = answer["valid"]
             if answer.get("value") is not None:
@@ -130,7 +152,7 @@ class Grant:
             self._rights = tuple(rights for rights in self._rights if rights is not aim)
 
     def _trusted_connection(self) -> Connection:
-        self.check()
+        self._check_now()
         if self._claim.connection is None:
             raise LockError(f"the lock {self.name!r} was never requested: use `lock`")
         return self._claim.connection
@@ -156,7 +178,7 @@ class Grant:
         finally:
             if call is None or call.fields is None:
                 connection.call(f'"kind":"cancel","lock":{self._number}')
-        self.check()
+        self._check_now()
         if call.fields is None or call.fields.get("outcome") != "granted":
             raise failure(self.name, call.fields, "converted")
         if written:
@@ -167,12 +189,12 @@ class Grant:
         check_seconds(timeout)
         call = self._trusted_connection().call('"kind":"back-up"')
         yield call, now() + timeout
-        self.check()
+        self._check_now()
         return call.fields is not None and call.fields.get("outcome") == "done"
 
     def _unlock(self, written: str) -> Steps[None]:
         if written:
-            self.check()
+            self._check_now()
         call = self._give_up(written)
         if call is not None:
             yield call, now() + UNLOCK_WITHIN

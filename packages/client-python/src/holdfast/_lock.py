@@ -125,7 +125,7 @@ class lock:
 
     def _acquire(self, kind: type[G], notify: Notify | None) -> Steps[G]:
         request, failures = self._request(), 0
-        end = math.inf if self._timeout is None else now() + self._timeout
+        end = math.inf if self._timeout is None else now() + float(self._timeout)
         if next(self._uses):
             raise RuntimeError(f"this `lock` of {self._name!r} is used: make one for each block")
         while True:
@@ -180,6 +180,9 @@ class lock:
         held, self._held = self._held, None
         if held is None:
             return
+        # Programs for the copied file may call `check` after the block.
+        if isinstance(held, Held) and kind is not GeneratorExit and not held._claim.is_given_up:
+            held._left_by = threading.current_thread()
         call = held._give_up()
         held._claim.watch = None
         # The garbage collector closes generators and coroutines where nothing may wait.

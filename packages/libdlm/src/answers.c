@@ -62,6 +62,9 @@ static void on_lock_answer(struct handle *h, struct lock *lock, enum purpose pur
   if (before != NO_MODE && status == ECANCELED) guard_lose(h, "an operator has taken it");
   int mode = status && before == NO_MODE ? NO_MODE : mode_in(line, status ? before : lock->wanted);
   struct result result = result_in(line, lock, mode);
+  // After a master's death a conversion may fail in its new mode. The program would trust the old.
+  if (status && before != NO_MODE && !(result.flags & DEMOTED) && !never_waits(mode, before))
+    guard_lose(h, "a conversion has failed, and left it in another mode");
   tell_refusal(h, line);
   lock->mode = mode;
   if (before == NO_MODE && mode != NO_MODE) guard_hold(h);

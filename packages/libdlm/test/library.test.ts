@@ -1,6 +1,7 @@
 /** Builds the libraries with each sanitizer, and runs the C tests against a real cluster. */
 import { execFile, spawn, spawnSync } from 'node:child_process'
 import { existsSync, globSync, mkdtempSync, rmSync } from 'node:fs'
+import { createServer } from 'node:net'
 import { constants, machine, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
@@ -185,6 +186,30 @@ describe.skipIf(!canBuild)('the libraries', () => {
       await revoke('null', holder)
       expect(await holder.ended).toEqual({ how: 'SIGKILL', stderr: expect.stringMatching(LINE) })
     })
+  })
+
+  test.for([
+    ['PR', /^trusts PR$/],
+    ['CW', /SIGKILL.*left it in another mode/],
+  ] as const)('look at the mode %s of a conversion that has failed', async ([mode, words]) => {
+    const answers = {
+      hello: { kind: 'hello', version: 1 },
+      ping: { kind: 'pong', trustMs: 600_000 },
+      request: { outcome: 'granted', mode: 'PR' },
+      convert: { outcome: 'deadlock', mode },
+    }
+    const path = join(built, `${mode}.sock`)
+    const server = createServer((socket) => {
+      const lines = createInterface(socket).on('error', () => undefined)
+      lines.on('line', (text) => {
+        const { kind, call, sent } = JSON.parse(text)
+        const answer = { kind: 'completion', call, sent, outcome: 'done', count: 0 }
+        socket.write(`${JSON.stringify({ ...answer, ...answers[kind] })}\n`)
+      })
+    }).listen(path)
+    const line = await start(['converter'], { ...agent.env, HOLDFAST_AGENT: path }).next()
+    server.close()
+    expect(line).toMatch(words)
   })
 
   describe.concurrent('spare a process', () => {

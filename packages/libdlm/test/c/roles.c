@@ -128,3 +128,10 @@ ROLE(undisturbed) {
   SAME(count_fds(), before - 1);
   SAME(signals, 0);
 }
+
+ROLE(converter) {
+  struct probe probe = {.space = new_space()};
+  SAME(lock(&probe, "sideways", PR, 0), 0);
+  SAME(convert(&probe, CW, 0), EDEADLK);
+  tell("trusts PR");
+}

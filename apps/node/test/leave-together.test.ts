@@ -114,3 +114,18 @@ test.each(['unused', 'idle'])(
     expect(later.filter(({ held }) => !held)).toEqual([])
   },
 )
+
+test('a leave also frees the locks of a session that could not move', async () => {
+  const operator = await warm()
+  await using embedded = await nodes[0].connect()
+  const early = await embedded.lockspace('left').acquire('early', { mode: 'NL' })
+  await operator.order('drain n1')
+  await expect.poll(() => embedded.canGrant).toBe(false)
+  await operator.order('resume n1')
+  const late = await embedded.lockspace('left').acquire('late', { mode: 'NL' })
+  expect(late.handle.session).not.toBe(early.handle.session)
+  await (await embedded.openLockspace('left')).leave({ force: 'idle' })
+  expect([early, late].map(({ signal }) => signal.reason?.reason)).toEqual(
+    Array(2).fill('lockspace-left'),
+  )
+})

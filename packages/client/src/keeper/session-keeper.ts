@@ -70,6 +70,12 @@ export class SessionKeeper {
     return this.#present
   }
 
+  /** The other sessions that have locks or calls: branches, and sessions that could not move. */
+  get othersInUse(): readonly Session[] {
+    const earlier = [...this.#open].filter((one) => one !== this.#present && !one.isIdle)
+    return [...new Set([...(this.branches?.inUse ?? []), ...earlier])]
+  }
+
   /** Why there is no session, when the last dial has found no node. */
   get failure(): ConnectError | undefined {
     return this.current === undefined ? this.#opener.failure : undefined

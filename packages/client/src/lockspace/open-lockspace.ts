@@ -116,10 +116,10 @@ async function openUntil(
     ? open(await next())
     : repeatInAnySession(next, open))
   keeper.openSpaces.add(space, spaceKeeper, session)
-  // A branch gets no further request of this lockspace. But it may have earlier locks, which count when the program leaves.
+  // The other sessions get no further request of this lockspace. But they may have earlier locks, which count when the program leaves.
   const attributes = spaceKeeper.attributes
-  const branches = keeper.branches?.inUse ?? []
-  await Promise.allSettled(branches.map((one) => spaceKeeper.openIn(one, { attributes })))
+  const others = keeper.othersInUse.filter((one) => one !== session)
+  await Promise.allSettled(others.map((one) => spaceKeeper.openIn(one, { attributes })))
   // Another session may have replaced that one meanwhile. If it ends, too, the next one opens all lockspaces.
   if (keeper.present !== session) {
     await keeper

@@ -55,9 +55,14 @@ const inOrder: Job = async (desk) => {
   await using anchor = await space.acquire(name, { mode: 'NL' })
   const relayed = space.enqueue({ name, mode: 'EX', alone: true })
   const tryAfter = async (earlier: Promise<Completion>, isFree: boolean): Promise<void> => {
+    const askers = new Set<string | undefined>()
+    process.fortune.askers.set(name, askers)
     const lock = await space.tryAcquire(name)
+    process.fortune.askers.delete(name)
     await lock?.unlock()
     if ((lock !== undefined) === isFree) return
+    // A branch has ended with the grant unheard, and the repeated call has met that lock. `limits.md` states this.
+    if (isFree && askers.size > 1) return
     // A node that leaves refuses a new request.
     const { outcome } = await earlier
     if (outcome === 'lost' || (outcome === 'refused' && !isFree) || !anchor.held) return

@@ -29,6 +29,8 @@ interface Fortune {
   isOpening?: boolean
   /** The process has opened a session at a node whose lease ends by then. Such a promise may leave no time for a move. */
   mayLoseUntil: Instant
+  /** For the names that a job watches, the secrets of the sessions that have asked for them. */
+  readonly askers: Map<string, Set<string | undefined>>
   /** Hears of each `confirm`, with the end of what its node has promised on that connection. */
   onConfirm?: (promisedUntil: Instant) => void
 }
@@ -41,7 +43,12 @@ export class Process {
   readonly host: WorldNode | undefined
   /** Resolves when the process has ended with its node. */
   readonly death: PromiseWithResolvers<void> = Promise.withResolvers()
-  fortune: Fortune = { move: Promise.withResolvers(), isMoving: false, mayLoseUntil: 0 }
+  fortune: Fortune = {
+    move: Promise.withResolvers(),
+    isMoving: false,
+    mayLoseUntil: 0,
+    askers: new Map(),
+  }
   /** Tells the starts of one program apart. */
   pid = 1
   /** True for the thread of the connections, which goes on while its program blocks. */

@@ -135,7 +135,7 @@ export class Socket implements Channel {
     if (!this.isDirect && (isBanned || this.#sentBytes > bytesMax)) this.cut(0)
     for (const call of read.items) this.#connection.call(withoutProcess(call, this.process))
     if (read.items.some(({ kind }) => kind === 'confirm')) this.#onConfirm()
-    for (const call of read.items) if (call.kind === 'ticket') this.#onTicket()
+    for (const call of read.items) this.#note(call)
     if (
       !this.isDirect &&
       this.#sockets.open.has(this) &&
@@ -143,6 +143,12 @@ export class Socket implements Channel {
     )
       this.#framesLeft ??= this.#sockets.fragile.get(this.process)?.shift()
     return 'sent'
+  }
+
+  #note(call: SessionCall): void {
+    if (call.kind === 'ticket') this.#onTicket()
+    if (call.kind === 'request')
+      this.process.fortune.askers.get(call.resource.name)?.add(this.secret)
   }
 
   #onTicket(): void {

@@ -116,7 +116,7 @@ test.each(['unused', 'idle'])(
 )
 
 test('a leave also frees the locks of a session that could not move', async () => {
-  const operator = await warm()
+  await using operator = await nodes[1].connect()
   await using embedded = await nodes[0].connect()
   const early = await embedded.lockspace('left').acquire('early', { mode: 'NL' })
   await operator.order('drain n1')

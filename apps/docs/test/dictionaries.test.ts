@@ -10,8 +10,8 @@ const types = [
   'lock-engine/src/model/calls.ts',
   'lock-engine/src/model/events.ts',
   'lock-engine/src/model/space-attributes.ts',
-  'session/src/messages.ts',
-  'session/src/node-status.ts',
+  'session/src/model/messages.ts',
+  'session/src/model/node-status.ts',
 ]
   .map((file) => readPage(`../../packages/${file}`))
   .join('')

@@ -7,7 +7,7 @@ import { webLocks } from '@holdfast/client/web-locks'
 import { ByteReader } from '@holdfast/transport'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { createNode } from '../src/index.ts'
-import { PeerLinks } from '../src/machine/peer-links.ts'
+import { PeerLinks } from '../src/machine/peers/peer-links.ts'
 import {
   addNode,
   allOf,

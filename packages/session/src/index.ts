@@ -3,12 +3,12 @@
  * which calls wait, which locks are held, and until when the program may trust them. It moves from node
  * to node, and has no clock or socket of its own. The subpath `wire` has the form of calls and events on a connection.
  */
-export { callFault } from './check-call.ts'
-export type { EndReason, LockEnd, SessionEnd } from './ends.ts'
-export type { ClientLimits } from './limits.ts'
-export { CLIENT_LIMITS, clientLimits, isClientLimits, REVOKED_MAX } from './limits.ts'
-export type { BackupState, FormerSession, Trusted } from './machine/deprecated.ts'
-export type { SessionInput, SessionOutput } from './machine/inputs-outputs.ts'
+export { callFault } from './checks/check-call.ts'
+export type { EndReason, LockEnd, SessionEnd } from './model/ends.ts'
+export type { ClientLimits } from './model/limits.ts'
+export { CLIENT_LIMITS, clientLimits, isClientLimits, REVOKED_MAX } from './model/limits.ts'
+export type { BackupState, FormerSession, Trusted } from './contract/deprecated-members.ts'
+export type { SessionInput, SessionOutput } from './contract/inputs-outputs.ts'
 export { KeptUses } from './machine/kept-uses.ts'
 export type { SessionMachine, SessionMachineOptions } from './machine/machine-face.ts'
 export { createSessionMachine } from './machine/session-machine.ts'
@@ -23,7 +23,7 @@ export type {
   Opened,
   RecoveryEvent,
   StandInNews,
-} from './machine/session-words.ts'
+} from './contract/session-words.ts'
 export { isForStandIn, STAND_IN_CALL, StandIn, type StandInLimits } from './machine/stand-in.ts'
 export type {
   GrantTerms,
@@ -54,10 +54,10 @@ export type {
   ValueBlock,
   VoteCount,
   WitnessReport,
-} from './messages.ts'
-export { lockModes, nameOfBytes, nameOfText, refusalOf, textOfName } from './messages.ts'
-export type { PlainRequest, SessionPort, SessionPortEvents } from './port.ts'
-export { visible, wordsOfProgram } from './program-words.ts'
+} from './model/messages.ts'
+export { lockModes, nameOfBytes, nameOfText, refusalOf, textOfName } from './model/messages.ts'
+export type { PlainRequest, SessionPort, SessionPortEvents } from './contract/port.ts'
+export { visible, wordsOfProgram } from './model/program-words.ts'
 export { createLastingSession } from './route/lasting-session.ts'
 export type { LastingInput, LastingOutput, LastingSession } from './route/words.ts'
-export { offerIn, ticketOf } from './ticket.ts'
+export { offerIn, ticketOf } from './model/ticket.ts'

@@ -17,17 +17,17 @@ import {
   type ItemCodec,
   readItems,
 } from '@holdfast/transport'
-import { isSessionCall } from './check-call.ts'
-import { isSessionEvent } from './check-event.ts'
-import { hotCalls } from './hot-calls.ts'
-import { hotEvents } from './hot-events.ts'
-import { hotCallsWithOptions } from './hot-options.ts'
-import { hotCallsWithRanges, hotEventsWithRanges } from './hot-ranges.ts'
-import type { SessionCall, SessionEvent } from './messages.ts'
-import { Joiner, listOf, piecesOf } from './pieces.ts'
-import type { PeerVersion } from './wire-version.ts'
+import { isSessionCall } from './checks/check-call.ts'
+import { isSessionEvent } from './checks/check-event.ts'
+import { hotCalls } from './frames/hot-calls.ts'
+import { hotEvents } from './frames/hot-events.ts'
+import { hotCallsWithOptions } from './frames/hot-options.ts'
+import { hotCallsWithRanges, hotEventsWithRanges } from './frames/hot-ranges.ts'
+import type { SessionCall, SessionEvent } from './model/messages.ts'
+import { Joiner, listOf, piecesOf } from './frames/pieces.ts'
+import type { PeerVersion } from './frames/wire-version.ts'
 
-export { PeerVersion } from './wire-version.ts'
+export { PeerVersion } from './frames/wire-version.ts'
 
 /** The largest number of calls or events in one frame. */
 const ITEMS_MAX = 1_024

@@ -7,13 +7,13 @@ import {
   recordOf,
 } from '@holdfast/transport/conformance'
 import { describe } from 'vitest'
-import { isSessionCall } from '../src/check-call.ts'
-import { isSessionEvent } from '../src/check-event.ts'
-import { hotCalls } from '../src/hot-calls.ts'
-import { hotEvents } from '../src/hot-events.ts'
-import { hotCallsWithOptions } from '../src/hot-options.ts'
-import { hotCallsWithRanges, hotEventsWithRanges } from '../src/hot-ranges.ts'
-import type { SessionCall, SessionEvent } from '../src/messages.ts'
+import { isSessionCall } from '../src/checks/check-call.ts'
+import { isSessionEvent } from '../src/checks/check-event.ts'
+import { hotCalls } from '../src/frames/hot-calls.ts'
+import { hotEvents } from '../src/frames/hot-events.ts'
+import { hotCallsWithOptions } from '../src/frames/hot-options.ts'
+import { hotCallsWithRanges, hotEventsWithRanges } from '../src/frames/hot-ranges.ts'
+import type { SessionCall, SessionEvent } from '../src/model/messages.ts'
 
 type Kind<Union, Name> = Extract<Union, { readonly kind: Name }>
 

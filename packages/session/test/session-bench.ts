@@ -1,9 +1,9 @@
-import { CLIENT_LIMITS } from '../src/limits.ts'
-import type { SessionInput, SessionOutput } from '../src/machine/inputs-outputs.ts'
+import { CLIENT_LIMITS } from '../src/model/limits.ts'
+import type { SessionInput, SessionOutput } from '../src/contract/inputs-outputs.ts'
 import type { SessionMachine, SessionMachineOptions } from '../src/machine/machine-face.ts'
 import { createSessionMachine } from '../src/machine/session-machine.ts'
-import type { CompletionEvent, StandInNews } from '../src/machine/session-words.ts'
-import type { LockCall, PlainCall, SessionCall, SessionEvent } from '../src/messages.ts'
+import type { CompletionEvent, StandInNews } from '../src/contract/session-words.ts'
+import type { LockCall, PlainCall, SessionCall, SessionEvent } from '../src/model/messages.ts'
 
 const leaseMs = 1_000
 export const opened: SessionEvent = { kind: 'opened', session: 's', leaseMs, node: 'n1' }

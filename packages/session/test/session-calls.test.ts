@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { CLIENT_LIMITS } from '../src/limits.ts'
-import type { LockCall, PlainCall, SessionEvent } from '../src/messages.ts'
+import { CLIENT_LIMITS } from '../src/model/limits.ts'
+import type { LockCall, PlainCall, SessionEvent } from '../src/model/messages.ts'
 import { bench, kinds, opened, readyBench } from './session-bench.ts'
 
 const convert = (lock: number): LockCall => ({

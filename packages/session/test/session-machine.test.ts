@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { CLIENT_LIMITS } from '../src/limits.ts'
-import type { LockCall, SessionEvent } from '../src/messages.ts'
+import { CLIENT_LIMITS } from '../src/model/limits.ts'
+import type { LockCall, SessionEvent } from '../src/model/messages.ts'
 import { trustUntil } from '../src/route/trust.ts'
 import { bench, kinds, opened, readyBench, worth } from './session-bench.ts'
 

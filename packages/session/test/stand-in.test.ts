@@ -1,8 +1,8 @@
 /** The owner of a session stands still, and its stand-in asks the node. */
 import { expect, test } from 'vitest'
-import { CLIENT_LIMITS } from '../src/limits.ts'
+import { CLIENT_LIMITS } from '../src/model/limits.ts'
 import { isForStandIn, StandIn } from '../src/machine/stand-in.ts'
-import type { SessionEvent } from '../src/messages.ts'
+import type { SessionEvent } from '../src/model/messages.ts'
 import { type Bench, bench, kinds, opened, readyBench, worth } from './session-bench.ts'
 
 const limits = { pingMsMax: 100, mayBlockMs: 5_000 }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { ticketOf } from '../src/ticket.ts'
+import { ticketOf } from '../src/model/ticket.ts'
 import {
   createCallReader,
   createCallWriter,

@@ -3,7 +3,7 @@ import { defaultLimits } from '@holdfast/lock-engine'
 import { createRandom } from '@holdfast/primitives'
 import { ByteWriter, createCodec } from '@holdfast/transport'
 import { describe, expect, test } from 'vitest'
-import type { LockReport, SessionCall, SessionEvent } from '../src/messages.ts'
+import type { LockReport, SessionCall, SessionEvent } from '../src/model/messages.ts'
 import {
   createCallReader,
   createCallWriter,

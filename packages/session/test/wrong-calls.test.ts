@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { callFault } from '../src/check-call.ts'
-import type { SessionCall } from '../src/messages.ts'
+import { callFault } from '../src/checks/check-call.ts'
+import type { SessionCall } from '../src/model/messages.ts'
 
 const request = {
   kind: 'request',

@@ -1,7 +1,7 @@
 /** The pure machine of a node. The daemon, embedded nodes and the simulator all run it. */
-export type { NodeInput, Packet, PacketSource, SessionNumber } from './inputs.ts'
-export { nodeLanes } from './lanes.ts'
-export type { NodeMachine } from './machine-interface.ts'
+export type { NodeInput, Packet, PacketSource, SessionNumber } from './model/inputs.ts'
+export { nodeLanes } from './model/lanes.ts'
+export type { NodeMachine } from './model/machine-interface.ts'
 export { createNodeMachine } from './node-machine.ts'
-export type { NodeLimits, NodeMachineOptions } from './options.ts'
-export type { NodeFact, NodeOutput } from './outputs.ts'
+export type { NodeLimits, NodeMachineOptions } from './model/options.ts'
+export type { NodeFact, NodeOutput } from './model/outputs.ts'

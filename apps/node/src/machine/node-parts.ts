@@ -5,9 +5,9 @@ import { createMembership, ORDERED_PROMISE_MAX } from '@holdfast/membership'
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { NodeStatus } from '@holdfast/session'
 import { Departure } from './departure/departure.ts'
-import { directoryOf, isAlone } from './engine-view.ts'
-import type { PacketSource } from './inputs.ts'
-import { LockLayer, type SessionOutput } from './lock-layer.ts'
+import { directoryOf, isAlone } from './model/engine-view.ts'
+import type { PacketSource } from './model/inputs.ts'
+import { LockLayer, type SessionOutput } from './locks/lock-layer.ts'
 import { ClusterOrders } from './operators/cluster-orders.ts'
 import { OperatorDesk } from './operators/operator-desk.ts'
 import {
@@ -16,16 +16,16 @@ import {
   limitsOf,
   type NodeLimits,
   type NodeMachineOptions,
-} from './options.ts'
-import type { Outbox } from './outbox.ts'
-import { createOutbox } from './outbox.ts'
-import { roleOf } from './reports.ts'
+} from './model/options.ts'
+import type { Outbox } from './peers/outbox.ts'
+import { createOutbox } from './peers/outbox.ts'
+import { roleOf } from './status/reports.ts'
 import { Restart } from './restart/restart.ts'
 import { SavedRecord } from './restart/saved-record.ts'
 import { Routes } from './routes/routes.ts'
 import { clockDriftOf } from './sessions/client-clocks.ts'
 import { SessionDesk } from './sessions/session-desk.ts'
-import { lossThroughStore } from './trouble.ts'
+import { lossThroughStore } from './status/trouble.ts'
 
 export class NodeParts {
   readonly self: PacketSource

@@ -1,9 +1,9 @@
 /** How calls end: which event answers a call, and how calls end without the node. */
 
-import { callFault } from '../check-call.ts'
-import type { SessionEnd } from '../ends.ts'
-import type { ClientLimits } from '../limits.ts'
-import type { SessionOutput } from '../machine/inputs-outputs.ts'
+import { callFault } from '../checks/check-call.ts'
+import type { SessionEnd } from '../model/ends.ts'
+import type { ClientLimits } from '../model/limits.ts'
+import type { SessionOutput } from '../contract/inputs-outputs.ts'
 import type {
   Answer,
   AnswerKinds,
@@ -11,8 +11,8 @@ import type {
   AskedOfNode,
   CompletionEvent,
   Event,
-} from '../machine/session-words.ts'
-import { type LockCall, type PlainCall, refusalOf } from '../messages.ts'
+} from '../contract/session-words.ts'
+import { type LockCall, type PlainCall, refusalOf } from '../model/messages.ts'
 
 export function toEnd({ reason, detail }: Event<'closed'>): SessionEnd {
   return detail === undefined ? { reason } : { reason, detail }

@@ -1,7 +1,7 @@
 /** Answers the questions that a program with several sessions must ask each of them, because no node knows them all. */
 import type { Claim } from '@holdfast/lock-engine/rules'
-import type { AskedOfLock } from '../machine/session-words.ts'
-import type { ResourceName } from '../messages.ts'
+import type { AskedOfLock } from '../contract/session-words.ts'
+import type { ResourceName } from '../model/messages.ts'
 import { isOfLock } from './call-ends.ts'
 import type { Ledger, OpenCall } from './ledger.ts'
 import { isFirstCall, isOfParty, modeOf, parentOf } from './session-lock.ts'

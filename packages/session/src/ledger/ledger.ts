@@ -3,8 +3,8 @@
  * how calls and locks end, and the next node gets from it all that the session needs to go on.
  */
 import { type Instant, NumberMap } from '@holdfast/primitives'
-import type { LockEnd, SessionEnd } from '../ends.ts'
-import type { SessionOutput } from '../machine/inputs-outputs.ts'
+import type { LockEnd, SessionEnd } from '../model/ends.ts'
+import type { SessionOutput } from '../contract/inputs-outputs.ts'
 import type {
   Answer,
   Asked,
@@ -12,8 +12,8 @@ import type {
   CompletionEvent,
   Event,
   LockListener,
-} from '../machine/session-words.ts'
-import type { LockCall, PlainCall, SessionEvent } from '../messages.ts'
+} from '../contract/session-words.ts'
+import type { LockCall, PlainCall, SessionEvent } from '../model/messages.ts'
 import { answersTo, endedLost, endedWithSession, isOfLock, withoutNoted } from './call-ends.ts'
 import {
   aroundOf,

@@ -8,8 +8,8 @@
  * call again, and would free the later lock (R5).
  */
 import { Fifo, type Instant } from '@holdfast/primitives'
-import type { CompletionEvent } from '../machine/session-words.ts'
-import type { LockCall } from '../messages.ts'
+import type { CompletionEvent } from '../contract/session-words.ts'
+import type { LockCall } from '../model/messages.ts'
 import type { OpenCall } from './ledger.ts'
 import { isFirstCall, parentOf, type SessionLock } from './session-lock.ts'
 import { turnOf } from './turns.ts'

@@ -2,8 +2,8 @@
 import { type LedgerEntry, lockModes, type Noted } from '@holdfast/lock-engine/messages'
 import { valueMove } from '@holdfast/lock-engine/rules'
 import { type Draft, defined, type Instant } from '@holdfast/primitives'
-import type { CompletionEvent, LockListener } from '../machine/session-words.ts'
-import type { LockCall, LockMode, ResourceName } from '../messages.ts'
+import type { CompletionEvent, LockListener } from '../contract/session-words.ts'
+import type { LockCall, LockMode, ResourceName } from '../model/messages.ts'
 
 export type FirstCall = Extract<LockCall, { readonly kind: 'request' | 'adopt' }>
 export type Convert = Extract<LockCall, { readonly kind: 'convert' }>

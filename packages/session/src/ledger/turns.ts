@@ -12,8 +12,8 @@
  */
 import { valueMove, whileConverting } from '@holdfast/lock-engine/rules'
 import { defined } from '@holdfast/primitives'
-import type { CompletionEvent } from '../machine/session-words.ts'
-import type { LockCall, RefusalCode } from '../messages.ts'
+import type { CompletionEvent } from '../contract/session-words.ts'
+import type { LockCall, RefusalCode } from '../model/messages.ts'
 import {
   type Convert,
   type FirstCall,

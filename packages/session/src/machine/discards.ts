@@ -3,8 +3,8 @@
  * locks as lost as soon as the program makes that call. The locks stay in the ledger until the node reports their loss.
  */
 import { LEFT, type Ledger } from '../ledger/ledger.ts'
-import type { PlainCall } from '../messages.ts'
-import type { SessionOutput } from './inputs-outputs.ts'
+import type { PlainCall } from '../model/messages.ts'
+import type { SessionOutput } from '../contract/inputs-outputs.ts'
 
 type Discard = Extract<PlainCall, { readonly kind: 'leave-space' }>
 

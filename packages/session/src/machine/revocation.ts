@@ -7,8 +7,8 @@
  */
 import type { Ledger } from '../ledger/ledger.ts'
 import { parentOf, type SessionLock } from '../ledger/session-lock.ts'
-import { REVOKED_MAX } from '../limits.ts'
-import type { Event } from './session-words.ts'
+import { REVOKED_MAX } from '../model/limits.ts'
+import type { Event } from '../contract/session-words.ts'
 
 /** Returns the locks for `give-up`. */
 export function giveUp(ledger: Ledger, { locks, detail }: Event<'revoking'>): readonly number[] {

@@ -4,8 +4,8 @@
  */
 import type { Instant } from '@holdfast/primitives'
 import { withoutNoted } from '../ledger/call-ends.ts'
-import type { Asked } from '../machine/session-words.ts'
-import type { SessionCall, SessionEvent } from '../messages.ts'
+import type { Asked } from '../contract/session-words.ts'
+import type { SessionCall, SessionEvent } from '../model/messages.ts'
 import { Mover } from './mover.ts'
 import {
   type LastingInput,

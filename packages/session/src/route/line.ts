@@ -6,8 +6,8 @@
  * each answer tells which calls it has read. A call that waits for its lock has been read, and delays no other call.
  */
 import type { Instant, Millis } from '@holdfast/primitives'
-import type { Event, Opened } from '../machine/session-words.ts'
-import type { SessionCall } from '../messages.ts'
+import type { Event, Opened } from '../contract/session-words.ts'
+import type { SessionCall } from '../model/messages.ts'
 import { Trust } from './trust.ts'
 import { type Connection, OWN_CALL, type Put } from './words.ts'
 

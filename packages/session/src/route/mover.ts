@@ -12,13 +12,13 @@
  */
 
 import { earliestOf, type Instant } from '@holdfast/primitives'
-import type { SessionEnd } from '../ends.ts'
+import type { SessionEnd } from '../model/ends.ts'
 import { toEnd } from '../ledger/call-ends.ts'
 import { Ledger, type OpenCall } from '../ledger/ledger.ts'
 import { Outgoing, type Way } from '../ledger/outgoing.ts'
-import type { Asked, CompletionEvent, Event } from '../machine/session-words.ts'
-import type { SessionCall, SessionEvent } from '../messages.ts'
-import { ticketOf } from '../ticket.ts'
+import type { Asked, CompletionEvent, Event } from '../contract/session-words.ts'
+import type { SessionCall, SessionEvent } from '../model/messages.ts'
+import { ticketOf } from '../model/ticket.ts'
 import { AHEAD_MAX, Line } from './line.ts'
 import { NextNode, type Wish } from './next-node.ts'
 import { replay, settle, weightOf } from './replay.ts'

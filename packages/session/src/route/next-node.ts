@@ -6,8 +6,8 @@
  *     └─────────────────────┘
  */
 import { earliestOf, type Instant, type Millis } from '@holdfast/primitives'
-import type { ClientLimits } from '../limits.ts'
-import type { SessionEvent } from '../messages.ts'
+import type { ClientLimits } from '../model/limits.ts'
+import type { SessionEvent } from '../model/messages.ts'
 import { Line } from './line.ts'
 import { type Connection, OWN_CALL, type Put } from './words.ts'
 

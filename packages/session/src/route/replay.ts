@@ -3,8 +3,8 @@ import type { LedgerEntry, LedgerPlace } from '@holdfast/lock-engine/messages'
 import type { Instant } from '@holdfast/primitives'
 import type { Ledger, OpenCall } from '../ledger/ledger.ts'
 import { entryOf, isGranted, parentOf, type SessionLock } from '../ledger/session-lock.ts'
-import type { LockCall, SessionCall, SessionEvent } from '../messages.ts'
-import { RECLAIMS_MAX } from './messages.ts'
+import type { LockCall, SessionCall, SessionEvent } from '../model/messages.ts'
+import { RECLAIMS_MAX } from '../model/route-messages.ts'
 import { OWN_CALL } from './words.ts'
 
 /** A `reclaim` has at most about so many bytes, so that it fits into a frame. */

@@ -3,7 +3,7 @@
  * connection. A node that is alone must have the session on its disk instead.
  */
 import type { Instant } from '@holdfast/primitives'
-import type { Event } from '../machine/session-words.ts'
+import type { Event } from '../contract/session-words.ts'
 import type { Line } from './line.ts'
 import type { NextNode } from './next-node.ts'
 import { OWN_SAVE, type Owner } from './words.ts'

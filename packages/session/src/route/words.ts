@@ -1,11 +1,11 @@
 /** The inputs and outputs of the connections of a session, and of a lasting session. */
 import type { Instant, Machine, Millis } from '@holdfast/primitives'
 import type { LedgerContext } from '../ledger/ledger.ts'
-import type { ClientLimits } from '../limits.ts'
-import type { SessionOutput } from '../machine/inputs-outputs.ts'
-import type { StandInNews } from '../machine/session-words.ts'
-import type { SessionCall, SessionEvent } from '../messages.ts'
-import type { Offer } from '../ticket.ts'
+import type { ClientLimits } from '../model/limits.ts'
+import type { SessionOutput } from '../contract/inputs-outputs.ts'
+import type { StandInNews } from '../contract/session-words.ts'
+import type { SessionCall, SessionEvent } from '../model/messages.ts'
+import type { Offer } from '../model/ticket.ts'
 
 /** A connection to a node. The caller numbers its connections. The other fields are those of its `SessionPort`. */
 export interface Connection {

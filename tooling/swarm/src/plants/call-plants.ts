@@ -4,12 +4,12 @@ import type { Bug } from './plant.ts'
 export const callPlants: readonly Bug[] = [
   {
     name: 'one-row-for-all',
-    file: 'apps/node/src/machine/lanes.ts',
+    file: 'apps/node/src/machine/model/lanes.ts',
     find: '        return input.session\n',
     replace: '        return 1\n',
     also: [
       {
-        file: 'apps/node/src/machine/lanes.ts',
+        file: 'apps/node/src/machine/model/lanes.ts',
         find: "return kind === 'ping' || kind === 'ticket' || kind === 'attach'",
         replace: 'return false',
       },

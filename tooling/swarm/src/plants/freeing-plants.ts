@@ -3,7 +3,7 @@ import type { Bug } from './plant.ts'
 const routes = 'apps/node/src/machine/routes/routes.ts'
 const calm = 'apps/node/src/machine/routes/calm.ts'
 const desk = 'apps/node/src/machine/sessions/lifetimes.ts'
-const layer = 'apps/node/src/machine/lock-layer.ts'
+const layer = 'apps/node/src/machine/locks/lock-layer.ts'
 const letGo = "route.isGivenUp && route.phase === 'serving' && !route.hasCalledRoll"
 
 /** Bugs in the rules that say when the locks of a session may be freed. */

@@ -69,14 +69,14 @@ export const recoveryPlants: readonly Bug[] = [
   {
     name: 'takeover-without-activation',
     seed: 2,
-    file: 'apps/node/src/machine/lock-layer.ts',
+    file: 'apps/node/src/machine/locks/lock-layer.ts',
     find: ' || !routes.calm.areAllDone(epoch) || !membership.mayTakeOver(now)',
     replace: '',
     note: 'N3: a node takes over as soon as it has installed a view',
   },
   {
     name: 'act-without-lease',
-    file: 'apps/node/src/machine/lock-layer.ts',
+    file: 'apps/node/src/machine/locks/lock-layer.ts',
     find: 'this.#node.isActing() && !this.#isInStep',
     replace: '!this.#isInStep',
     note: 'N1: a node without authority grants',
@@ -85,7 +85,7 @@ export const recoveryPlants: readonly Bug[] = [
   {
     name: 'view-skipped-during-a-step',
     seed: 29,
-    file: 'apps/node/src/machine/lock-layer.ts',
+    file: 'apps/node/src/machine/locks/lock-layer.ts',
     find: 'this.#views.push(view)',
     replace: 'if (!this.recovery.isBusy()) this.#views.push(view)',
     note: 'a view that comes in the middle of a long step never reaches the lock tables',
@@ -93,7 +93,7 @@ export const recoveryPlants: readonly Bug[] = [
   {
     name: 'calls-during-a-step',
     seed: 4,
-    file: 'apps/node/src/machine/lock-layer.ts',
+    file: 'apps/node/src/machine/locks/lock-layer.ts',
     find: 'return this.#takesMessages && !hasTransfers && this.links.crowd < WAITS_FROM.calls',
     replace: 'return this.#node.isActing()',
     note: 'R6: a call finds the tables halfway between two views',
@@ -101,7 +101,7 @@ export const recoveryPlants: readonly Bug[] = [
   {
     name: 'calls-outrun-the-transfers',
     seed: 57,
-    file: 'apps/node/src/machine/lock-layer.ts',
+    file: 'apps/node/src/machine/locks/lock-layer.ts',
     find: ' && !hasTransfers',
     replace: '',
     also: [
@@ -130,7 +130,7 @@ export const recoveryPlants: readonly Bug[] = [
   {
     name: 'newer-epoch-not-held',
     seed: 2,
-    file: 'apps/node/src/machine/peer-links.ts',
+    file: 'apps/node/src/machine/peers/peer-links.ts',
     find: 'first !== undefined && first.epoch <= this.#installed',
     replace: 'first !== undefined',
     note: 'messages of a view that is not installed yet',

@@ -20,6 +20,13 @@ export const layouts: Readonly<Record<string, Layers>> = {
     ['engine', 'script'],
   ],
   'packages/membership/src': [['model'], ['rules'], ['by-voters', 'by-store']],
+  'packages/session/src': [
+    ['model'],
+    ['checks', 'contract'],
+    ['frames', 'ledger'],
+    ['route'],
+    ['machine'],
+  ],
   'packages/client/src': [
     ['base'],
     ['connection'],
@@ -41,6 +48,14 @@ export const layouts: Readonly<Record<string, Layers>> = {
     ['run'],
     ['daemon'],
     ['embed'],
+  ],
+  'apps/node/src/machine': [
+    ['model'],
+    ['peers'],
+    ['routes', 'status'],
+    ['sessions', 'locks'],
+    ['operators', 'restart'],
+    ['departure'],
   ],
   'apps/console/src': [['model', 'waits'], ['readings', 'page'], ['server']],
   'apps/cli/src': [['io'], ['access', 'processes'], ['shell', 'story', 'certify'], ['commands']],

@@ -1,8 +1,8 @@
 import type { Membership, MembershipOutput } from '@holdfast/membership'
 import type { Instant } from '@holdfast/primitives'
 import type { SessionCall } from '@holdfast/session'
-import type { SessionNumber } from '../inputs.ts'
-import type { Outbox } from '../outbox.ts'
+import type { SessionNumber } from '../model/inputs.ts'
+import type { Outbox } from '../peers/outbox.ts'
 
 type ClusterOrder = Extract<SessionCall, { readonly kind: 'order' }>
 

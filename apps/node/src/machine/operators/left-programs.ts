@@ -4,9 +4,9 @@
  */
 import type { NodeId } from '@holdfast/primitives'
 import type { Program } from '@holdfast/session'
-import type { SessionNumber } from '../inputs.ts'
+import type { SessionNumber } from '../model/inputs.ts'
 import { knownFieldsOf } from './lock-programs.ts'
-import { type Question, SESSIONS_PER_MESSAGE, type SessionProgram } from './questions.ts'
+import { type Question, SESSIONS_PER_MESSAGE, type SessionProgram } from '../peers/questions.ts'
 
 type Leaving = Extract<Question, { readonly kind: 'leaving' }>
 

@@ -21,9 +21,9 @@ import {
   type SessionReport,
   wordsOfProgram,
 } from '@holdfast/session'
-import type { NodeInput, SessionNumber } from '../inputs.ts'
-import type { Outbox } from '../outbox.ts'
-import { lockReports } from '../reports.ts'
+import type { NodeInput, SessionNumber } from '../model/inputs.ts'
+import type { Outbox } from '../peers/outbox.ts'
+import { lockReports } from '../status/reports.ts'
 import type { RouteTable } from '../routes/route-table.ts'
 import type { SessionOrder, SessionQuery } from '../sessions/desk-context.ts'
 import type { Revocation } from '../sessions/revocations.ts'
@@ -33,7 +33,7 @@ import type { ClusterOrders } from './cluster-orders.ts'
 import { inPortions, LeftPrograms } from './left-programs.ts'
 import { knownFieldsOf, portionsOf, withPrograms } from './lock-programs.ts'
 import { addCounts, countsOf } from './member-counts.ts'
-import type { SessionProgram } from './questions.ts'
+import type { SessionProgram } from '../peers/questions.ts'
 import {
   type Answer,
   type Question,
@@ -41,8 +41,8 @@ import {
   Questions,
   SESSIONS_PER_MESSAGE,
   type SessionFacts,
-} from './questions.ts'
-import { Releases } from './releases.ts'
+} from '../peers/questions.ts'
+import { Releases } from '../status/releases.ts'
 import { NO_SUCH_SESSION, revokeAtMembers } from './revoke-target.ts'
 
 type AnsweredQuestion = Exclude<Question, { readonly kind: 'leaving' | 'release' }>

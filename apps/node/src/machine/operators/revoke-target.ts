@@ -1,7 +1,7 @@
 /** Reads which session or lock an operator names, and takes the revocation to the node that has it. */
 import { defined, type NodeName } from '@holdfast/primitives'
 import type { Revocation } from '../sessions/revocations.ts'
-import type { Answer } from './questions.ts'
+import type { Answer } from '../peers/questions.ts'
 
 export const NO_SUCH_SESSION = 'there is no such session any more'
 

@@ -1,7 +1,7 @@
 /** Joins the parts that let locks survive the restart of a node that is alone. `saved-record.ts` has the whole picture. */
 import { earliestOf, type Instant } from '@holdfast/primitives'
-import type { NodeInput } from '../inputs.ts'
-import type { NodeMachineOptions } from '../options.ts'
+import type { NodeInput } from '../model/inputs.ts'
+import type { NodeMachineOptions } from '../model/options.ts'
 import { type RestartParts, Restoring } from './restoring.ts'
 import { WRITE_THE_LIST, WRITE_TO_SAVE } from './saved-record.ts'
 import { Saving } from './saving.ts'

@@ -1,8 +1,8 @@
 /** The next start restores orphans and value blocks, and waits for the listed sessions. `saved-record.ts` has the whole picture. */
 import { asStale, type LockEngine, type SavedLock } from '@holdfast/lock-engine'
 import type { Instant, Millis } from '@holdfast/primitives'
-import type { SessionNumber } from '../inputs.ts'
-import type { NodeMachineOptions } from '../options.ts'
+import type { SessionNumber } from '../model/inputs.ts'
+import type { NodeMachineOptions } from '../model/options.ts'
 import type { Route } from '../routes/route-table.ts'
 import type { Routes } from '../routes/routes.ts'
 import type { SessionDesk } from '../sessions/session-desk.ts'

@@ -41,8 +41,8 @@ import {
   type Millis,
 } from '@holdfast/primitives'
 import type { Program } from '@holdfast/session'
-import { isProgram } from '../operators/questions.ts'
-import type { Outbox } from '../outbox.ts'
+import { isProgram } from '../peers/questions.ts'
+import type { Outbox } from '../peers/outbox.ts'
 
 /** A saved session, and whose it is. */
 export interface SavedProgram extends SavedSession {

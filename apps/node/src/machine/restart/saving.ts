@@ -1,6 +1,6 @@
 /** The start that stops in order lists its sessions, and saves orphans and value blocks. `saved-record.ts` has the whole picture. */
 import { defined, type Instant, type Millis } from '@holdfast/primitives'
-import type { NodeInput, SessionNumber } from '../inputs.ts'
+import type { NodeInput, SessionNumber } from '../model/inputs.ts'
 import type { RestartParts, Restoring } from './restoring.ts'
 import { type SavedProgram, WRITE_TO_SAVE } from './saved-record.ts'
 import type { SessionList } from './session-list.ts'

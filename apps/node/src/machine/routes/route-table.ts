@@ -1,7 +1,7 @@
 /** The routes that lead through this node, from their attach until the engine has freed or forgotten their locks. */
 import type { Instant } from '@holdfast/primitives'
 import type { SessionEvent } from '@holdfast/session'
-import type { SessionNumber } from '../inputs.ts'
+import type { SessionNumber } from '../model/inputs.ts'
 
 export interface Route {
   readonly session: SessionNumber

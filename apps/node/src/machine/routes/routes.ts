@@ -10,7 +10,7 @@
  */
 import type { View } from '@holdfast/membership'
 import { type Epoch, Fifo, type Instant, type Millis, type NodeId } from '@holdfast/primitives'
-import type { SessionNumber } from '../inputs.ts'
+import type { SessionNumber } from '../model/inputs.ts'
 import { Calm, type CalmContext } from './calm.ts'
 import { MOVE_MS_MAX, MoveLimit } from './move-limit.ts'
 import { Rounds } from './rounds.ts'

@@ -2,9 +2,9 @@ import type { LockEngine } from '@holdfast/lock-engine'
 import type { Membership } from '@holdfast/membership'
 import type { Instant, Millis, NodeName } from '@holdfast/primitives'
 import type { SessionCall, SessionEvent } from '@holdfast/session'
-import type { SessionNumber } from '../inputs.ts'
-import type { NodeLimits } from '../options.ts'
-import type { Outbox } from '../outbox.ts'
+import type { SessionNumber } from '../model/inputs.ts'
+import type { NodeLimits } from '../model/options.ts'
+import type { Outbox } from '../peers/outbox.ts'
 import type { Routes } from '../routes/routes.ts'
 
 export type SessionQuery = Extract<SessionCall, { readonly kind: 'query' }>

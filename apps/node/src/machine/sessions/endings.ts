@@ -1,6 +1,6 @@
 /** Keeps the locks of a session that has ended, for as long as its program may still trust them. */
 import type { Instant, Millis } from '@holdfast/primitives'
-import type { SessionNumber } from '../inputs.ts'
+import type { SessionNumber } from '../model/inputs.ts'
 
 interface Ending {
   readonly until: Instant

@@ -1,6 +1,6 @@
 /** Decides when each session hears that its node leaves or is drained, and from when on the node refuses its new locks. */
 import type { Instant, Millis } from '@holdfast/primitives'
-import type { SessionNumber } from '../inputs.ts'
+import type { SessionNumber } from '../model/inputs.ts'
 
 /** A session that can move gets new locks for so long after the notice, so that no call fails which crosses it. */
 const PATIENCE_MS: Millis = 1_000

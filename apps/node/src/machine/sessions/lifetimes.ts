@@ -5,7 +5,7 @@
  */
 import type { Instant, Millis } from '@holdfast/primitives'
 import { earliestOf } from '@holdfast/primitives'
-import type { SessionNumber } from '../inputs.ts'
+import type { SessionNumber } from '../model/inputs.ts'
 import { shortenForDrift } from './client-clocks.ts'
 import type { CloseReason, SessionDeskContext } from './desk-context.ts'
 import { Endings } from './endings.ts'

@@ -1,5 +1,5 @@
 import { type Instant, Schedule } from '@holdfast/primitives'
-import type { SessionNumber } from '../inputs.ts'
+import type { SessionNumber } from '../model/inputs.ts'
 
 interface PromiseEnd {
   readonly session: SessionNumber

@@ -7,9 +7,9 @@
 import type { EngineInput, LockEngine } from '@holdfast/lock-engine'
 import type { Instant } from '@holdfast/primitives'
 import { REVOKED_MAX, type SessionCall } from '@holdfast/session'
-import type { SessionNumber } from '../inputs.ts'
-import type { Question } from '../operators/questions.ts'
-import type { Outbox } from '../outbox.ts'
+import type { SessionNumber } from '../model/inputs.ts'
+import type { Question } from '../peers/questions.ts'
+import type { Outbox } from '../peers/outbox.ts'
 import type { Routes } from '../routes/routes.ts'
 
 export type Revocation = Extract<Question, { readonly kind: 'revoke' }>

@@ -3,7 +3,7 @@ import type { EngineInput, EngineOutput, LockEngine } from '@holdfast/lock-engin
 import type { Instant, Millis } from '@holdfast/primitives'
 import { offerIn, REVOKED_MAX, type SessionCall, type SessionEvent } from '@holdfast/session'
 import { firstSecretIn } from '@holdfast/session/internal'
-import type { SessionNumber } from '../inputs.ts'
+import type { SessionNumber } from '../model/inputs.ts'
 import type { Route } from '../routes/route-table.ts'
 import type { Routes } from '../routes/routes.ts'
 import type { OpenSession } from './sessions.ts'

@@ -9,7 +9,7 @@
 
 import { type Instant, type Millis, Queue, type Queued } from '@holdfast/primitives'
 import type { Program } from '@holdfast/session'
-import type { SessionNumber } from '../inputs.ts'
+import type { SessionNumber } from '../model/inputs.ts'
 
 export interface OpenSession {
   readonly session: SessionNumber

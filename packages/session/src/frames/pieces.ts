@@ -3,7 +3,7 @@
  * sends such an event in pieces. Each piece is an event with some items of the list, and the receiver joins the pieces
  * before anyone sees them.
  */
-import type { SessionEvent } from './messages.ts'
+import type { SessionEvent } from '../model/messages.ts'
 
 /** The largest number of list entries in one piece. */
 const PIECE_MAX = { report: 64, completion: 1_024 } as const

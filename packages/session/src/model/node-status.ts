@@ -1,7 +1,7 @@
 /** The state of a node and of its cluster, as that node sees it. */
 
 import type { Epoch, Millis, NodeName } from '@holdfast/primitives'
-import type { DeprecatedState } from './deprecated.ts'
+import type { DeprecatedState } from './deprecated-types.ts'
 
 /** What a node knows of itself and of the cluster. */
 export interface NodeStatus {

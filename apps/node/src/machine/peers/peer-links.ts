@@ -19,7 +19,7 @@ import {
 } from '@holdfast/primitives'
 import type { Link, LinkSegment } from '@holdfast/transport/link'
 import { createLink, LINK_LIMITS } from '@holdfast/transport/link'
-import type { PacketSource } from './inputs.ts'
+import type { PacketSource } from '../model/inputs.ts'
 
 export interface LinkPeer {
   readonly node: NodeName

@@ -20,10 +20,10 @@ import type {
   StoreReport,
 } from '@holdfast/session'
 import type { DialResults } from './dial-results.ts'
-import { nameOf } from './engine-view.ts'
-import type { Releases } from './operators/releases.ts'
-import type { NodeMachineOptions } from './options.ts'
-import type { NodeFact } from './outputs.ts'
+import { nameOf } from '../model/engine-view.ts'
+import type { Releases } from './releases.ts'
+import type { NodeMachineOptions } from '../model/options.ts'
+import type { NodeFact } from '../model/outputs.ts'
 import { troubleOf } from './trouble.ts'
 
 /** What the options of a node say about its status. */

@@ -41,11 +41,11 @@ import {
   transferRecordsMax,
 } from '@holdfast/recovery'
 import { LINK_LIMITS } from '@holdfast/transport/link'
-import { nameOf, toRecoveryView } from './engine-view.ts'
-import type { Outbox } from './outbox.ts'
-import { CROWDED_FROM, PeerLinks } from './peer-links.ts'
-import { isRouteMessage } from './routes/route-messages.ts'
-import type { Routes } from './routes/routes.ts'
+import { nameOf, toRecoveryView } from '../model/engine-view.ts'
+import type { Outbox } from '../peers/outbox.ts'
+import { CROWDED_FROM, PeerLinks } from '../peers/peer-links.ts'
+import { isRouteMessage } from '../routes/route-messages.ts'
+import type { Routes } from '../routes/routes.ts'
 
 /** A record costs about as much as eight calls. */
 const PIECES_OF_TRANSFER = 8 * transferRecordsMax

@@ -2,7 +2,7 @@
 import { type ByteReader, type ByteWriter, type FixedForms, ifOnly } from '@holdfast/transport'
 import { hotCalls, RESOURCE_FIELDS } from './hot-calls.ts'
 import { hotEvents } from './hot-events.ts'
-import { type LockRange, lockModes, type SessionCall, type SessionEvent } from './messages.ts'
+import { type LockRange, lockModes, type SessionCall, type SessionEvent } from '../model/messages.ts'
 
 const HEAD = 6
 const TEXT_LENGTH_MAX = 255

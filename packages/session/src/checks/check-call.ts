@@ -28,9 +28,9 @@ import {
   isValueBlock,
   spaceAttributes,
 } from './check-words.ts'
-import { REVOKED_MAX } from './limits.ts'
-import type { GrantTerms, LockFilter, SessionCall, SpaceAttributes } from './messages.ts'
-import { RECLAIMS_MAX } from './route/messages.ts'
+import { REVOKED_MAX } from '../model/limits.ts'
+import type { GrantTerms, LockFilter, SessionCall, SpaceAttributes } from '../model/messages.ts'
+import { RECLAIMS_MAX } from '../model/route-messages.ts'
 
 /** The words that a field of a call may be. */
 type Word<Kind extends SessionCall['kind'], Field extends string> =

@@ -2,8 +2,8 @@
 
 import type { Claim } from '@holdfast/lock-engine/rules'
 import type { Instant, Millis } from '@holdfast/primitives'
-import type { LockEnd, SessionEnd } from '../ends.ts'
-import type { LockCall, LockMode, PlainCall, SessionEvent } from '../messages.ts'
+import type { LockEnd, SessionEnd } from '../model/ends.ts'
+import type { LockCall, LockMode, PlainCall, SessionEvent } from '../model/messages.ts'
 
 export type Event<Kind extends SessionEvent['kind']> = Extract<
   SessionEvent,

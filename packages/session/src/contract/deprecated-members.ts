@@ -1,6 +1,6 @@
 /** What the session machine keeps for programs that were written against an earlier release. */
 import type { Instant, NumberMap } from '@holdfast/primitives'
-import type { SessionEnd } from '../ends.ts'
+import type { SessionEnd } from '../model/ends.ts'
 import type { Asked, AskedOfLock, LockListener } from './session-words.ts'
 
 /** @deprecated No lock has a backup. A session reclaims its locks instead: see `createLastingSession`. */

@@ -4,7 +4,7 @@ import type { Draft } from '@holdfast/primitives'
 import { type ByteReader, type FixedForms, ifOnly } from '@holdfast/transport'
 import { readRequest, writeRequest } from './hot-calls.ts'
 import { hotCallsWithRanges } from './hot-ranges.ts'
-import type { SessionCall } from './messages.ts'
+import type { SessionCall } from '../model/messages.ts'
 
 type Request = Extract<SessionCall, { readonly kind: 'request' }>
 

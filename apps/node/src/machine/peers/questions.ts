@@ -22,7 +22,7 @@ import {
   type NodeId,
 } from '@holdfast/primitives'
 import type { MemberCounts, Program, SessionReport } from '@holdfast/session'
-import type { SessionNumber } from '../inputs.ts'
+import type { SessionNumber } from '../model/inputs.ts'
 
 /** How many sessions one answer has. They fit into a frame of 64 KiB, whatever the names of their programs. */
 export const SESSIONS_PER_MESSAGE = 100

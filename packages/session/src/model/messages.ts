@@ -13,7 +13,7 @@ import type {
 } from '@holdfast/lock-engine/messages'
 import type { Millis, NodeName } from '@holdfast/primitives'
 import type { NodeStatus } from './node-status.ts'
-import type { RouteCall, RouteEvent } from './route/messages.ts'
+import type { RouteCall, RouteEvent } from './route-messages.ts'
 import type { DirectoryShare, Program, SessionReport } from './session-report.ts'
 
 export type {

@@ -22,7 +22,7 @@ import {
   isValueBlock,
   spaceAttributes,
 } from './check-words.ts'
-import { REVOKED_MAX } from './limits.ts'
+import { REVOKED_MAX } from '../model/limits.ts'
 import type {
   LockCounts,
   LockName,
@@ -41,7 +41,7 @@ import type {
   Trouble,
   VoteCount,
   WitnessReport,
-} from './messages.ts'
+} from '../model/messages.ts'
 
 const isReason = isText(2_048)
 

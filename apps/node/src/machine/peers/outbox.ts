@@ -1,7 +1,7 @@
 import type { Incarnation, Instant, NodeName } from '@holdfast/primitives'
 import type { SessionEvent } from '@holdfast/session'
-import type { Packet, SessionNumber } from './inputs.ts'
-import type { NodeFact, NodeOutput } from './outputs.ts'
+import type { Packet, SessionNumber } from '../model/inputs.ts'
+import type { NodeFact, NodeOutput } from '../model/outputs.ts'
 import type { PeerLinks } from './peer-links.ts'
 
 /** Collects the outputs of a turn. At the end of the turn, everything for one peer goes into one packet. */

@@ -1,8 +1,8 @@
 /** The inputs and outputs of a session machine. */
 import type { Millis } from '@holdfast/primitives'
-import type { LockEnd, SessionEnd } from '../ends.ts'
-import type { LockMode, SessionCall, SessionEvent } from '../messages.ts'
-import type { DeprecatedInput, DeprecatedOutput } from './deprecated.ts'
+import type { LockEnd, SessionEnd } from '../model/ends.ts'
+import type { LockMode, SessionCall, SessionEvent } from '../model/messages.ts'
+import type { DeprecatedInput, DeprecatedOutput } from './deprecated-members.ts'
 import type {
   Answer,
   AskedOfLock,

@@ -1,7 +1,7 @@
 /** The fixed forms of the most frequent calls. `docs/wire.md` has the layout. */
 
 import { type ByteReader, type ByteWriter, type FixedForms, ifOnly } from '@holdfast/transport'
-import { lockModes, type SessionCall } from './messages.ts'
+import { lockModes, type SessionCall } from '../model/messages.ts'
 
 const HEAD = { request: 2, convert: 3, unlock: 4, ping: 5 } as const
 const NAME_LENGTH_MAX = 255

@@ -4,7 +4,7 @@
  */
 import type { View } from '@holdfast/membership'
 import type { Epoch, Instant, NodeId, NodeName } from '@holdfast/primitives'
-import type { Question, Questions } from './questions.ts'
+import type { Question, Questions } from '../peers/questions.ts'
 
 type ReleaseNotice = Extract<Question, { readonly kind: 'release' }>
 

@@ -3,8 +3,8 @@
  * pong. A client answers version 3 or higher in its next ping or query. Each end closes the connection at a field that it does not know.
  * So an older one gets no field that only informs.
  */
-import type { SessionCall, SessionEvent } from './messages.ts'
-import { offerIn } from './ticket.ts'
+import type { SessionCall, SessionEvent } from '../model/messages.ts'
+import { offerIn } from '../model/ticket.ts'
 
 const VERSION = 4
 

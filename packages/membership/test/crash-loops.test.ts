@@ -22,7 +22,7 @@ function loop(world: World, nodes: readonly string[], cycles: number): number {
   return active / cycles
 }
 
-it('a name waits longer after each eviction but the first two, and only its leader may not wait', () => {
+it('from its third eviction on, a node waits ever longer for its admission, unless it admits itself', () => {
   const waits = (self: string, now: number): readonly number[] =>
     [1, 2, 3, 4, 5, 6, 7].map((count) => {
       const evictions = new Map([['x', { count, last: 0 }]])

@@ -104,7 +104,7 @@ test('each pong counts from its own ping, in whatever order they come', () => {
   expect(session.outputs.flatMap(({ news }) => news?.at ?? [])).toEqual([200, 100, 300])
 })
 
-describe('R1: no gap', () => {
+describe('C1: no gap', () => {
   test('the session ends with its trust', () => {
     const session = holding()
     session.cut(1)
@@ -140,7 +140,7 @@ describe('R1: no gap', () => {
   })
 })
 
-describe('R2: only the newest attach', () => {
+describe('C2: only the newest attach', () => {
   test.each([
     ['does not answer', (session) => session.pass(950)],
     ['promises nothing', (session) => session.promise(2, 0)],
@@ -217,7 +217,7 @@ describe('the earlier connection', () => {
   })
 })
 
-describe('R4: order', () => {
+describe('C4: order', () => {
   test('unanswered calls come before those of the move, and only `status` passes', () => {
     const session = holding()
     const { lock } = session.request()

@@ -2,12 +2,12 @@
  * Keeps the calls of a program in order, although its first session and its branches have a connection each.
  *
  * Invariants:
- *   O1  The unsettled calls on one tree are all of one session. A call is *settled* when it has an answer, or a place in a
+ *   U1  The unsettled calls on one tree are all of one session. A call is *settled* when it has an answer, or a place in a
  *       queue of its master. A call of another session waits here until then.
- *   O2  A node may answer a down-conversion before the master has it. So the next call of another session waits for a
+ *   U2  A node may answer a down-conversion before the master has it. So the next call of another session waits for a
  *       question that follows the conversion to the master. An answer during a recovery does not count.
- *   O3  Requests wait in one row while their node has much to read.
- *   O4  During a pause of a lockspace, no session sends a later call on its locks.
+ *   U3  Requests wait in one row while their node has much to read.
+ *   U4  During a pause of a lockspace, no session sends a later call on its locks.
  */
 import { keyOf } from '@holdfast/lock-engine/internal'
 import { BusyMap, Fifo, type Instant, type Millis } from '@holdfast/primitives'
@@ -86,7 +86,7 @@ export class CallOrder {
     const hasConverted = this.#converted[0].size + this.#converted[1].size > 0
     if (this.#isStarted && hasConverted) this.#followConversion(sender, resource)
     const calls = this.#callsOn(sender, resource)
-    if (calls.sender !== sender || calls.waiting?.first !== undefined) return undefined // O1
+    if (calls.sender !== sender || calls.waiting?.first !== undefined) return undefined // U1
     calls.unsettled += 1
     return calls
   }
@@ -149,7 +149,7 @@ export class CallOrder {
 
   /** Where a call waits for the end of the pause of its lockspace; `undefined` when there is none. */
   pausedIn(space: string): (() => void)[] | undefined {
-    return this.#paused.size === 0 ? undefined : this.#paused.get(space) // O4
+    return this.#paused.size === 0 ? undefined : this.#paused.get(space) // U4
   }
 
   #after(
@@ -181,7 +181,7 @@ export class CallOrder {
     const root = { space: resource.space, name: rootOf(resource) }
     if (calls.waiting?.first !== undefined) {
       calls.unsettled += 1
-      calls.sender.flush(root, () => this.leave(calls)) // O2
+      calls.sender.flush(root, () => this.leave(calls)) // U2
       return
     }
     if (now - this.#convertedSince >= CONVERSION_MS) {
@@ -199,7 +199,7 @@ export class CallOrder {
     if (sender === next) return
     newer.delete(key)
     older.delete(key)
-    const flush = (calls: TreeCalls): void => sender.flush(root, () => this.leave(calls)) // O2
+    const flush = (calls: TreeCalls): void => sender.flush(root, () => this.leave(calls)) // U2
     const calls = this.enter(sender, root)
     if (calls === undefined) this.wait(sender, root, flush)
     else flush(calls)
@@ -208,7 +208,7 @@ export class CallOrder {
   /** Begins a request: at once, or when its node has read most of the earlier calls. */
   inTurn(turn: Turn): void {
     if (this.#turns.length > 0 || turn.sender.isCrowded)
-      this.#turns.push(turn) // O3
+      this.#turns.push(turn) // U3
     else turn.begin()
   }
 

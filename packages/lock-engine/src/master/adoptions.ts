@@ -7,9 +7,9 @@
  *   4  `end`      former holder ── unlock ───► master
  *
  * Invariants:
- *   A1  The former holder lets go only after the new holder knows of its lock. So a living node knows of the lock,
+ *   W1  The former holder lets go only after the new holder knows of its lock. So a living node knows of the lock,
  *       whichever master dies meanwhile.
- *   A2  Until step 4 the former lock blocks others, and the messages of the adopter wait. So the master grants
+ *   W2  Until step 4 the former lock blocks others, and the messages of the adopter wait. So the master grants
  *       nothing that the adopter gives up. If the new holder and the master die, the former holder reports the
  *       lock in its old mode. That mode must still conflict with no other lock.
  */
@@ -112,7 +112,7 @@ export class Adoptions {
     this.#link(next, adoption)
   }
 
-  /** Returns true, and keeps the message, when the message has to wait (A2). */
+  /** Returns true, and keeps the message, when the message has to wait (W2). */
   keepsWaiting(adopter: MasterCopy, waiting: WaitingMessage): boolean {
     const former = this.#formerByAdopter.get(adopter)
     if (former === undefined) return false

@@ -6,7 +6,7 @@ import type { EngineView } from './view.ts'
  *
  * Invariant: the tokens of a resource strictly rise.
  *   F1  Within a view the counter rises. A master counts on from its last token. A new master begins above the
- *       largest counter that the directory node knows. So does a master that a reclaim makes (M3 in `master-reclaims.ts`).
+ *       largest counter that the directory node knows. So does a master that a reclaim makes (E3 in `master-reclaims.ts`).
  *   F2  From one view to the next the counter may start anywhere, because the epoch rises. The voters store the
  *       epoch, so it rises over a restart of the whole cluster.
  *   F3  When the voters have lost their disks, epochs begin again. Then `founded` is higher: it is the time of

@@ -98,18 +98,24 @@ function claimsOf(
   return conversion.demote ? [{ mode: 'NL' }] : [{ mode, range }, conversion]
 }
 
-/** A living old master has named its writers by their last holders. A writer that nobody reports would spoil the value. */
+/**
+ * A living old master has named its writers by their last holders, and a reclaim gives a lock a new holder. Without its
+ * new name the writer would count as one that nobody reports, which spoils the value.
+ */
 function renameWriter(
   { handedOver }: RebuiltResource,
   { holder, lock }: MasterCopy,
-  { record, converts }: Reclaim,
+  { record, converts: unansweredConversion }: Reclaim,
 ): void {
   if (handedOver === undefined) return
   const { writers } = handedOver
   handedOver.byName ??= new Map(writers.map(({ name }, at) => [`${name?.id}/${name?.lock}`, at]))
-  const at = handedOver.byName.get(`${record.route?.id}/${record.sessionLock}`) ?? writers.length
+  const at = handedOver.byName.get(`${record.route?.id}/${record.sessionLock}`)
+  if (at === undefined) return
   const writer = writers[at]
   if (writer?.name === undefined) return
-  const isConverted = converts !== undefined && writer.name.call >= converts
-  writers[at] = { ...writer, holder, lock, done: isConverted ? record.ask : 0 }
+  // The new holder numbers its attempts anew. So the client's call tells whether the old master has granted the conversion.
+  const isConverted = unansweredConversion !== undefined && writer.name.call >= unansweredConversion
+  const lastGrantedAttempt = isConverted ? record.ask : 0
+  writers[at] = { ...writer, holder, lock, done: lastGrantedAttempt }
 }

@@ -3,10 +3,10 @@
  * closed tree, because both stay closed until the reclaims have ended.
  *
  * Invariants:
- *   M1  A reclaim waits until every member has sent its transfers. So the directory knows each living master, and no record
+ *   E1  A reclaim waits until every member has sent its transfers. So the directory knows each living master, and no record
  *       of an earlier route comes behind the reclaim.
- *   M2  A reclaim creates a tree only by a takeover that has not opened. So it creates no lock that may have been given on.
- *   M3  A living master may have served such a name in this view, and given it up. So the tree begins above the token counters
+ *   E2  A reclaim creates a tree only by a takeover that has not opened. So it creates no lock that may have been given on.
+ *   E3  A living master may have served such a name in this view, and given it up. So the tree begins above the token counters
  *       of all nodes that the reclaim has asked. Each answer that sends the reclaim on has the counter of its node.
  */
 import type { Epoch, NodeId } from '@holdfast/primitives'
@@ -22,7 +22,7 @@ type Waiting = readonly [from: NodeId, reclaim: Reclaim]
 
 export class MasterReclaims {
   readonly #tables: ReclaimTables
-  /** The reclaims that wait because of M1, or behind such ones. `undefined` when none has to wait. */
+  /** The reclaims that wait because of E1, or behind such ones. `undefined` when none has to wait. */
   #waiting: Waiting[] | undefined = []
   #hasTransfers = false
 
@@ -58,7 +58,7 @@ export class MasterReclaims {
     const { route, session } = reclaim.record
     if (route !== undefined) this.#tables.masters.copies.routes.learn(from, session, route)
     if (this.#waiting === undefined) this.#answer(from, reclaim)
-    else this.#waiting.push([from, reclaim]) // M1
+    else this.#waiting.push([from, reclaim]) // E1
   }
 
   #answer(from: NodeId, reclaim: Reclaim): void {
@@ -80,7 +80,7 @@ export class MasterReclaims {
     const { directory, view } = this.#tables
     const { record, takenOver, isRefuted } = reclaim
     const { lock } = record
-    directory.noteCounter(reclaim.counter ?? 0) // M3
+    directory.noteCounter(reclaim.counter ?? 0) // E3
     const { counter } = directory
     const gone = { kind: 'reclaim-gone', lock } as const
     if (this.#tables.directoryOf(root) !== view.self) {
@@ -98,8 +98,8 @@ export class MasterReclaims {
 
   #takeOver(root: ResourceKey, takenOver: Epoch): Tree | undefined {
     const { masters, directory, takeover, view } = this.#tables
-    if (!takeover.current.isAwaited(root, takenOver)) return undefined // M2
+    if (!takeover.current.isAwaited(root, takenOver)) return undefined // E2
     directory.index(root, { master: view.self, takenOver })
-    return masters.trees.takeOver(root, takenOver, directory.counter) // M3
+    return masters.trees.takeOver(root, takenOver, directory.counter) // E3
   }
 }

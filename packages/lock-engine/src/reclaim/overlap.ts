@@ -1,6 +1,6 @@
 /**
  * A holder judges a repeated call by the client's ledger. The last node may have judged it by what an earlier call had made
- * of the lock. A client keeps such calls apart (R5 in `moves.md`), but one of 290adb28 does not. Nobody knows their first
+ * of the lock. A client keeps such calls apart (C5 in `moves.md`), but one of 290adb28 does not. Nobody knows their first
  * outcome then, so its session must end.
  */
 import { writerFault } from '../holder/check-call.ts'

@@ -73,7 +73,7 @@ export class LeftOrphans {
 
   /**
    * A lock lives on in its adopter.
-   * An adopter that has not heard its grant reports nothing to a new master, so its former lock has to stay (A1).
+   * An adopter that has not heard its grant reports nothing to a new master, so its former lock has to stay (W1).
    */
   #isLeftOrphan(copy: MasterCopy): boolean {
     const { resource, placed, granted, traits } = copy

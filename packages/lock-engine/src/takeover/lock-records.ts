@@ -138,13 +138,16 @@ function unlockInFlight({ granted, unlock }: HeldLock): UnlockInFlight | undefin
   return { invalidate, ...(value && { value }) }
 }
 
+/**
+ * What an unanswered unlock leaves in the value block. Each such unlock is reported, also that of a reader, which
+ * writes nothing. An orphan may name the lock as its adopter, and the new master frees it only when it hears of the end.
+ */
 function finalWriteOf(lock: HeldLock): UnlockInFlight | undefined {
   const { granted, unlock, value } = lock
   if (unlock === undefined) return undefined
-  const writes = canWriteValue(granted) && (unlock.invalidate || unlock.value !== undefined)
-  // The new master must hear of the end of a reader, too, to free an orphan that names it.
-  if (!value.isUnconfirmed || writes) return unlockInFlight(lock)
-  // If the message with the earlier write was lost, the master still has the lock in PW or EX.
+  const unlockWrites = canWriteValue(granted) && (unlock.invalidate || unlock.value !== undefined)
+  if (unlockWrites || !value.isUnconfirmed) return unlockInFlight(lock)
+  // The lock wrote when it went down from PW or EX, and that message may be lost. So the unlock repeats that write.
   const { valid, block } = value
   return { invalidate: !valid, ...(valid && block && { value: block.bytes }) }
 }

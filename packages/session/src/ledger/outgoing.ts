@@ -5,7 +5,7 @@
  * keep their order, and a master that does not answer holds up no other name.
  *
  * A request also steps aside until a `leave-space` of its lockspace has an answer. After a move the next node would get that
- * call again, and would free the later lock (R5).
+ * call again, and would free the later lock (C5).
  */
 import { Fifo, type Instant } from '@holdfast/primitives'
 import type { CompletionEvent } from '../contract/session-words.ts'

@@ -2,7 +2,7 @@
  * When a call on a lock may go to the node.
  *
  * After a move the next node judges each unanswered call again, by the ledger. The last node may have judged it by what an
- * earlier call had made of the lock meanwhile. So a call is sent only when no unanswered call can change its verdict (R5):
+ * earlier call had made of the lock meanwhile. So a call is sent only when no unanswered call can change its verdict (C5):
  *
  * - It waits until each earlier call on its lock, and below it, has an answer or a place in a queue.
  * - A request waits for the grant of its parent in the same way. Each call waits for the unlock of a subtree above it.

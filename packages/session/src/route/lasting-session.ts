@@ -69,7 +69,7 @@ class Lasting implements LastingSession {
     } else if (call.kind !== 'introduce') this.#mover.call({ kind: 'call', call } as Asked, now)
   }
 
-  /** The promise travels as news, so that a pong of an earlier route cannot undo R2 in a program that has blocked. */
+  /** The promise travels as news, so that a pong of an earlier route cannot undo C2 in a program that has blocked. */
   #hear(event: SessionEvent, now: Instant): void {
     this.#mover.ledger.onEvent(event, now)
     if (event.kind === 'completion') this.#put({ kind: 'event', event: withoutNoted(event) })

@@ -5,10 +5,10 @@
  *   serving ── the connection ends, the node leaves or stalls ──► attach elsewhere ──► confirm ──► replay ──► serving
  *
  * Invariants:
- *   R1  The promises follow each other without a gap. After a gap, only a session without locks and calls on them moves.
- *   R2  The session confirms only its newest attach. From then on it trusts only that node, and ignores the earlier ones.
- *   R3  The client closes no connection on whose promise it relies, and says `close` only when the session has ended.
- *   R4  Calls keep their order: those of the ledger first, and then those that came during the move.
+ *   C1  The promises follow each other without a gap. After a gap, only a session without locks and calls on them moves.
+ *   C2  The session confirms only its newest attach. From then on it trusts only that node, and ignores the earlier ones.
+ *   C3  The client closes no connection on whose promise it relies, and says `close` only when the session has ended.
+ *   C4  Calls keep their order: those of the ledger first, and then those that came during the move.
  */
 
 import { earliestOf, type Instant } from '@holdfast/primitives'
@@ -105,7 +105,7 @@ export class Mover implements Way {
     // A program asks for the status when its calls wait.
     else if (call.kind === 'query' && call.what === 'status' && this.line.end === undefined)
       this.send(open, now)
-    else this.#outgoing.put(open, now) // R4
+    else this.#outgoing.put(open, now) // C4
   }
 
   ping(call: number, now: Instant, isJoint = false): void {
@@ -176,7 +176,7 @@ export class Mover implements Way {
     if (connection === this.line.terms.connection) {
       if (this.line.end === undefined) this.#onOwnEvent(event, now)
     } else if (connection !== next?.terms.connection) {
-      if (event.kind === 'closed') this.#forget(connection) // R2
+      if (event.kind === 'closed') this.#forget(connection) // C2
     } else if (event.kind === 'closed' && event.reason === 'revoked') this.#onClosed(event, now)
     else if (this.#next.onEvent(next, event, now)) this.#confirm(next, now)
   }
@@ -268,7 +268,7 @@ export class Mover implements Way {
   // --- moving --------------------------------------------------------------------------------------
 
   #mayMove(now: Instant): boolean {
-    return this.canMove && (now < this.line.trust.until || this.ledger.isEmpty) // R1
+    return this.canMove && (now < this.line.trust.until || this.ledger.isEmpty) // C1
   }
 
   #watch(now: Instant): void {
@@ -320,7 +320,7 @@ export class Mover implements Way {
       this.#next.drop(now)
       return
     }
-    this.#owner.onNews?.({ kind: 'moved', ...promise }) // R2
+    this.#owner.onNews?.({ kind: 'moved', ...promise }) // C2
     this.#next.take(now)
     this.line = next
     this.#phase = 'moving'
@@ -366,7 +366,7 @@ export class Mover implements Way {
     for (const { asked } of this.#outgoing.takeAll()) this.line.send(asked.call)
   }
 
-  /** `close`: the program has heard of the end, so the nodes may free its locks (R3). */
+  /** `close`: the program has heard of the end, so the nodes may free its locks (C3). */
   end(how: { readonly close: boolean }): void {
     this.#phase = 'over'
     for (const line of [this.line, this.#next.line, ...this.#earlier.keys()]) line?.hangUp(how)

@@ -9,9 +9,9 @@ const bugs: readonly Bug[] = [
   {
     name: 'branch-overtakes',
     file: order,
-    find: 'if (calls.sender !== sender || calls.waiting?.first !== undefined) return undefined // O1',
+    find: 'if (calls.sender !== sender || calls.waiting?.first !== undefined) return undefined // U1',
     replace: '',
-    note: 'O1: a call in a branch passes an earlier call on its name',
+    note: 'U1: a call in a branch passes an earlier call on its name',
   },
   {
     name: 'branch-overtakes-conversion',
@@ -19,7 +19,7 @@ const bugs: readonly Bug[] = [
     file: order,
     find: 'if (this.#isStarted && hasConverted)',
     replace: 'if (false)',
-    note: 'O2: a request in a branch comes before the down-conversion that another node has answered',
+    note: 'U2: a request in a branch comes before the down-conversion that another node has answered',
   },
   {
     name: 'queued-call-never-settles',

@@ -12,7 +12,7 @@ const bugs: readonly Bug[] = [
     name: 'calls-overlap',
     seed: 3,
     ...callsOverlap,
-    note: 'R5: a client sends a call whose verdict an unanswered one may change, and loses its session in a move',
+    note: 'C5: a client sends a call whose verdict an unanswered one may change, and loses its session in a move',
     schedule: 'broken-moves',
   },
   {

@@ -25,7 +25,7 @@ export const lockPlants: readonly Bug[] = [
     file: 'packages/lock-engine/src/reclaim/master-reclaims.ts',
     find: 'takeOver(root, takenOver, directory.counter)',
     replace: 'takeOver(root, takenOver)',
-    note: 'M3: a name that a reclaim takes over repeats the tokens of its last master',
+    note: 'E3: a name that a reclaim takes over repeats the tokens of its last master',
     programs: true,
   },
   {

@@ -231,7 +231,7 @@ export const movePlants: readonly Bug[] = [
     also: [
       {
         file: 'packages/lock-engine/src/reclaim/master-reclaims.ts',
-        find: 'if (!takeover.current.isAwaited(root, takenOver)) return undefined // M2',
+        find: 'if (!takeover.current.isAwaited(root, takenOver)) return undefined // E2',
         replace: '',
       },
     ],

@@ -27,6 +27,9 @@ const ANSWER_MS = 1_000
 /** The longest label of a lock, in characters. */
 const LABEL_MAX = 64
 
+/** The client has no connection. */
+const NO_NODE = { why: 'no node answers', help: 'start a node, or check its address' }
+/** The client has a connection, but cannot learn who has the lock. */
 const NO_ANSWER = { why: 'the cluster does not answer', help: 'see `holdfast status`' }
 
 export interface LockRequest {
@@ -253,17 +256,21 @@ async function troubleError(
   cluster: Cluster,
   request: LockRequest,
 ): Promise<ExitError | undefined> {
-  const { name, options } = request
-  const status = await answerSoon(cluster.status())
-  const gone = { why: 'no node answers', help: 'start a node, or check its address' }
-  // Silence must not count as a busy lock: with `-E 0` a job that ran nowhere would count as done.
-  const isSilent =
-    (status === undefined || options.noWait) && (await whoHasIt(cluster, request)) === undefined
-  const known = cluster.node === undefined ? gone : status && troubleIn(status)
-  const trouble = known ?? (isSilent ? NO_ANSWER : undefined)
+  const trouble = await troubleOf(cluster, request)
   if (trouble === undefined) return undefined
-  const sentence = `${name} was not granted, because no lock can be granted now: ${trouble.why}. To help: ${trouble.help}`
+  const sentence = `${request.name} was not granted, because no lock can be granted now: ${trouble.why}. To help: ${trouble.help}`
   return new ExitError(sentence, { exitCode: EXIT.unavailable })
+}
+
+async function troubleOf(cluster: Cluster, request: LockRequest): Promise<NodeStatus['trouble']> {
+  const status = await answerSoon(cluster.status())
+  // Silence must not count as a busy lock: with `-E 0` a job that ran nowhere would count as done.
+  const mayBeSilent = status === undefined || request.options.noWait
+  const isSilent = mayBeSilent && (await whoHasIt(cluster, request)) === undefined
+  if (cluster.node === undefined) return NO_NODE
+  const reported = status && troubleIn(status)
+  if (reported !== undefined) return reported
+  return isSilent ? NO_ANSWER : undefined
 }
 
 /** Why this node grants nothing. Draining counts, because the client would have left for another node if it knew one. */

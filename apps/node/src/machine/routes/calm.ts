@@ -18,7 +18,16 @@ export interface CalmContext {
   awaitsClients(): boolean
 }
 
+/** How far this node is with its `reclaims-done`. Each view begins with `not-due`. */
+type Report =
+  /** This node is neither calm nor a newcomer. */
+  | { readonly stage: 'not-due' }
+  /** These routes were unfinished when the report fell due. */
+  | { readonly stage: 'awaiting'; readonly routes: Set<Route> }
+  | { readonly stage: 'said' }
+
 export class Calm {
+  /** Turns true once in each view. */
   isCalm = false
   /** True once a view with this node has been active. Only then does each later round ask this node. */
   isEstablished = false
@@ -29,9 +38,8 @@ export class Calm {
   /** The grace that begins when the next view is known to be active. */
   #owedMs: Millis = 0
   #graceUntil: Instant | undefined
-  /** The routes that keep this node from `reclaims-done`. Absent before the node is calm in this view. */
-  #awaited: Set<Route> | undefined
-  #hasSaidDone = false
+  #report: Report = { stage: 'not-due' }
+  /** The members that have said `reclaims-done` in this view. */
   readonly #done = new Set<NodeId>()
 
   constructor(node: CalmContext) {
@@ -45,8 +53,7 @@ export class Calm {
     if (owesGrace(view)) this.#owedMs = Math.max(this.#owedMs, (graceMs * (1 + rho)) / (1 - rho))
     this.#view = view
     this.isCalm = false
-    this.#awaited = undefined
-    this.#hasSaidDone = false
+    this.#report = { stage: 'not-due' }
     this.#done.clear()
   }
 
@@ -54,10 +61,12 @@ export class Calm {
   watch(routes: RouteTable, now: Instant): boolean {
     if (this.#isNewcomer) this.#isNewcomer = !this.#hasArrived()
     this.isCalm ||= this.#hasCalmedDown(now)
-    if (this.#hasSaidDone || !(this.isCalm || this.#isNewcomer)) return false
-    this.#awaited ??= new Set([...routes.all()].filter(isUnfinished))
-    this.#hasSaidDone = this.#awaited.size === 0
-    return this.#hasSaidDone
+    if (this.#report.stage === 'said' || !(this.isCalm || this.#isNewcomer)) return false
+    if (this.#report.stage === 'not-due')
+      this.#report = { stage: 'awaiting', routes: new Set([...routes.all()].filter(isUnfinished)) }
+    if (this.#report.routes.size > 0) return false
+    this.#report = { stage: 'said' }
+    return true
   }
 
   #hasArrived(): boolean {
@@ -89,7 +98,7 @@ export class Calm {
 
   /** The route is serving, or forgotten. */
   onFinished(route: Route): void {
-    this.#awaited?.delete(route)
+    if (this.#report.stage === 'awaiting') this.#report.routes.delete(route)
   }
 
   onDone(from: NodeId): void {

@@ -240,6 +240,9 @@ importers:
       '@holdfast/driver':
         specifier: workspace:*
         version: link:../../packages/driver
+      '@holdfast/join-cluster':
+        specifier: workspace:*
+        version: link:../../packages/join-cluster
       '@holdfast/membership':
         specifier: workspace:*
         version: link:../../packages/membership
@@ -249,6 +252,15 @@ importers:
       '@holdfast/primitives':
         specifier: workspace:*
         version: link:../../packages/primitives
+      '@holdfast/store-etcd':
+        specifier: workspace:*
+        version: link:../../packages/store-etcd
+      '@holdfast/store-postgres':
+        specifier: workspace:*
+        version: link:../../packages/store-postgres
+      '@holdfast/store-sqlite':
+        specifier: workspace:*
+        version: link:../../packages/store-sqlite
       '@holdfast/transport':
         specifier: workspace:*
         version: link:../../packages/transport
@@ -267,6 +279,9 @@ importers:
       holdfast:
         specifier: link:test/holdfast
         version: link:test/holdfast
+      pg:
+        specifier: 'catalog:'
+        version: 8.23.1
       yaml:
         specifier: 'catalog:'
         version: 2.9.1
@@ -328,6 +343,9 @@ importers:
       get-port:
         specifier: 'catalog:'
         version: 7.2.0
+      holdfast:
+        specifier: link:../docs/test/holdfast
+        version: link:../docs/test/holdfast
 
   packages/agent:
     dependencies:
@@ -371,6 +389,10 @@ importers:
       '@holdfast/transport-ws':
         specifier: workspace:*
         version: link:../transport-ws
+    devDependencies:
+      holdfast:
+        specifier: link:../../apps/docs/test/holdfast
+        version: link:../../apps/docs/test/holdfast
 
   packages/client-go:
     devDependencies:
@@ -420,6 +442,9 @@ importers:
       get-port:
         specifier: 'catalog:'
         version: 7.2.0
+      holdfast:
+        specifier: link:../../apps/docs/test/holdfast
+        version: link:../../apps/docs/test/holdfast
 
   packages/libdlm:
     devDependencies:

@@ -1,1 +1,22 @@
-export { leaderElection, runOnce, type Term } from '@holdfast/client/recipes'
+export type {
+  AcquireAllOptions,
+  Election,
+  FollowOptions,
+  Leader,
+  LeadOptions,
+  LockSet,
+  ReadWriteLock,
+  RunOnceOptions,
+  Semaphore,
+  SemaphoreOptions,
+  Term,
+  WaitOptions,
+} from '@holdfast/client/recipes'
+export {
+  acquireAll,
+  leaderElection,
+  readWriteLock,
+  requestAll,
+  runOnce,
+  semaphore,
+} from '@holdfast/client/recipes'

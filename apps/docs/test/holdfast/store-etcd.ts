@@ -1,0 +1,1 @@
+export { etcd } from '@holdfast/store-etcd'

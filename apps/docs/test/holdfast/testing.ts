@@ -1,0 +1,2 @@
+export type { BusyOptions, TestCluster, TestProgramOptions } from '@holdfast/client/testing'
+export { testCluster } from '@holdfast/client/testing'

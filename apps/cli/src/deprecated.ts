@@ -10,6 +10,6 @@ export function createProgram(options: ProgramOptions): Promise<Command>
 export function createProgram(options: ProgramOptions): Command | Promise<Command> {
   if (options.json === undefined) return create(options)
   const { program, node } = buildProgram(options)
-  addFlags(node, createRequire(import.meta.url)('@holdfast/node/settings'))
+  addFlags(node, createRequire(import.meta.url)('@holdfast/node/internal/settings'))
   return program
 }

@@ -6,7 +6,7 @@ import { tellError } from './io/warning.ts'
 
 // Node.js spends half the time of a short command on compiling this program. The cache saves that time.
 module.enableCompileCache?.()
-const { checkNodeVersion } = await import('@holdfast/primitives')
+const { checkNodeVersion } = await import('@holdfast/primitives/internal')
 try {
   // An old Node.js cannot even load the program.
   checkNodeVersion(process.versions.node)

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs'
-import { readPath } from '@holdfast/driver'
+import { readPath } from '@holdfast/driver/internal'
 import { Command, CommanderError, Option } from 'commander'
 import { readAccess } from './access/access.ts'
 import { type GlobalOptions, inAnyCase, terminalFor, withAccess } from './access/global-options.ts'
@@ -35,7 +35,7 @@ const NEED_SETTINGS = ['node', 'help', 'complete']
 export async function createProgram(options: ProgramOptions): Promise<Command> {
   const { program, node } = buildProgram(options)
   if (options.chosen === undefined || NEED_SETTINGS.includes(options.chosen)) {
-    addFlags(node, await import('@holdfast/node/settings'))
+    addFlags(node, await import('@holdfast/node/internal/settings'))
   }
   return program
 }
@@ -197,7 +197,7 @@ function addNode(program: Command, onExitCode: OnExitCode): Command {
 
 export function addFlags(
   command: Command,
-  { settingFlags }: typeof import('@holdfast/node/settings'),
+  { settingFlags }: typeof import('@holdfast/node/internal/settings'),
 ): void {
   for (const { key, flag, about, isSwitch } of settingFlags) {
     command.addOption(new Option(isSwitch ? flag : `${flag} <${key}>`, about))

@@ -2,8 +2,7 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { connect } from '@holdfast/client'
 import { createNode, type Node } from '@holdfast/node'
-import { clientLimits } from '@holdfast/session'
-import { createRoutedSession } from '@holdfast/session/internal'
+import { clientLimits, createRoutedSession } from '@holdfast/session/internal'
 import { afterAll, afterEach, expect, onTestFinished, test, vi } from 'vitest'
 import { holdfast } from './in-process.ts'
 

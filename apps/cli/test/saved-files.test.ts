@@ -2,7 +2,7 @@
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
-import { readPemFile, readTextStream } from '@holdfast/driver'
+import { readPemFile, readTextStream } from '@holdfast/driver/internal'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { readAccess } from '../src/access/access.ts'
 import { assertName } from '../src/io/given-name.ts'

@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises'
-import { wordsOf, wordsOfEvent } from '@holdfast/lock-engine/script'
+import { wordsOf, wordsOfEvent } from '@holdfast/lock-engine/internal/script'
 import { describe, expect, test } from 'vitest'
 import { commands } from '../src/shell/commands.ts'
 import { eventTable } from '../src/shell/event-words.ts'

@@ -1,5 +1,11 @@
 import type { RawSession } from '@holdfast/client'
-import { anyNames, compare, hear, isAllMet, writeHeard } from '@holdfast/lock-engine/script'
+import {
+  anyNames,
+  compare,
+  hear,
+  isAllMet,
+  writeHeard,
+} from '@holdfast/lock-engine/internal/script'
 import { describe, expect, test } from 'vitest'
 import { formatComparison } from '../src/shell/comparison.ts'
 import { completeLine } from '../src/shell/complete.ts'

@@ -11,7 +11,7 @@ import {
   timeKind,
   wordsOf,
   writeBytes,
-} from '@holdfast/lock-engine/script'
+} from '@holdfast/lock-engine/internal/script'
 import { describe, expect, test } from 'vitest'
 import { type Command, commands } from '../src/shell/commands.ts'
 import { eventTable } from '../src/shell/event-words.ts'

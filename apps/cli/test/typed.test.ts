@@ -2,7 +2,7 @@
 
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { readDuration } from '@holdfast/lock-engine/script'
+import { readDuration } from '@holdfast/lock-engine/internal/script'
 import { expect, test } from 'vitest'
 import { type AccessOptions, readAccess } from '../src/access/access.ts'
 import { readTypedAddresses } from '../src/access/address.ts'

@@ -1,6 +1,18 @@
 /** What the command shares with the console. It may change in any release. */
-export { isOwn, WaitGraph } from './waits/circles.ts'
+export { CIRCLE_MS, type Circle, findCircles, isOwn, WaitGraph } from './waits/circles.ts'
 export { type Path, pathFrom } from './waits/path.ts'
+export { runsInside } from './waits/runs.ts'
 export { type Summary, summariesOf } from './waits/summary.ts'
 export { type Survey, Surveyor } from './waits/survey.ts'
-export { HOLDERS_MAX, keyOf } from './waits/waits.ts'
+export {
+  findWaits,
+  HOLDERS_MAX,
+  keyOf,
+  keyOfSession,
+  lastingIdOf,
+  nameOfSession,
+  type OfSession,
+  type Step,
+  sessionOf,
+  type Wait,
+} from './waits/waits.ts'

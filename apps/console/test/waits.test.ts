@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest'
-import { Surveyor } from '../src/internal.ts'
-import { findCircles, findWaits } from '../src/waits/index.ts'
+import { findCircles, findWaits, Surveyor } from '../src/internal.ts'
 
 /** `A holds x PR`, `B wants x EX 0-9 owner`, `A converts x PR>EX`. Calls are queued in their order. */
 function locksOf(...lines: readonly string[]) {

@@ -1,7 +1,5 @@
 /**
  * A whole Holdfast node. `embed` and `createNode` run one in this process.
- * `@holdfast/node/machine` is its pure machine,
- * for simulations. `@holdfast/node/daemon` runs a node as a process of its own.
  */
 
 export type { EmbeddedCluster, EmbedOptions } from './embed/embed.ts'

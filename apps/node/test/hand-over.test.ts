@@ -15,8 +15,8 @@ import {
 import { testCluster } from '@holdfast/client/testing'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { createNode } from '../src/index.ts'
-import { Releases } from '../src/machine/status/releases.ts'
 import { SessionDesk } from '../src/machine/sessions/session-desk.ts'
+import { Releases } from '../src/machine/status/releases.ts'
 import { connectTo, namesOf, nodes, useNodes } from './busy-programs.ts'
 
 const LONG = { withinMs: 30 * 86_400_000 }

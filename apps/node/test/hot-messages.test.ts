@@ -6,7 +6,7 @@ import {
   describeFixedForms,
   mostly,
   rarely,
-} from '@holdfast/transport/conformance'
+} from '@holdfast/transport/internal/fixed-forms'
 import { describe } from 'vitest'
 import { hotMessages } from '../src/gateway/hot-messages.ts'
 

@@ -1,8 +1,8 @@
 /** The locks of a busy program are one party, on whichever connection they are. */
 import type { Cluster } from '@holdfast/client'
 import { expect, test, vi } from 'vitest'
-import { Releases } from '../src/machine/status/releases.ts'
 import { SessionDesk } from '../src/machine/sessions/session-desk.ts'
+import { Releases } from '../src/machine/status/releases.ts'
 import { connectTo, namesOf, nodeOf, pairs, useNodes, warm } from './busy-programs.ts'
 
 useNodes()

@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto'
 import { connect } from '@holdfast/client'
 import { TIMING_DEFAULT } from '@holdfast/membership'
-import { ticketOf } from '@holdfast/session'
+import { ticketOf } from '@holdfast/session/internal'
 import { expect, onTestFinished, test } from 'vitest'
 import { createNode, type Node, type NodeOptions } from '../src/index.ts'
 import { folderOfTest } from './folder.ts'

@@ -2,7 +2,8 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { connect, readAddresses } from '@holdfast/client'
+import { connect } from '@holdfast/client'
+import { readAddresses } from '@holdfast/client/internal'
 import { expect, onTestFinished, test } from 'vitest'
 import { createNode } from '../src/index.ts'
 

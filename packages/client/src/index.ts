@@ -10,32 +10,34 @@
  * `held` and `assertHeld` tell before the cluster can grant the lock again, even after this process stood
  * still.
  */
-
-export type {
-  ClientLimits,
-  EndReason,
-  LockEnd,
-  LockMode,
-  LockName,
-  LockRange,
-  LockReport,
-  NodeStatus,
-  Outcome,
-  Program,
-  RefusalCode,
-  ResourceName,
-  SessionEnd,
-  SessionPort,
-  SessionPortEvents,
-  SessionReport,
-  SpaceAttributes,
-  ValueBlock,
+export {
+  CLIENT_LIMITS,
+  type ClientLimits,
+  type EndReason,
+  type LockEnd,
+  type LockMode,
+  type LockName,
+  type LockRange,
+  type LockReport,
+  type NodeStatus,
+  nameOfBytes,
+  nameOfText,
+  type Outcome,
+  type Program,
+  type RefusalCode,
+  type ResourceName,
+  type SessionEnd,
+  type SessionPort,
+  type SessionPortEvents,
+  type SessionReport,
+  type SpaceAttributes,
+  textOfName,
+  type ValueBlock,
 } from '@holdfast/session'
-export { CLIENT_LIMITS, nameOfBytes, nameOfText, textOfName } from '@holdfast/session'
 export type { ValueCopy } from './base/deprecated.ts'
-export type { ConnectAttempt, LockSubject } from './base/errors.ts'
 export {
   CallRefusedError,
+  type ConnectAttempt,
   ConnectError,
   ForbiddenError,
   LockCancelledError,
@@ -46,6 +48,7 @@ export {
   LockLostError,
   LockQuotaError,
   LockRefusedError,
+  type LockSubject,
   LockspaceLeftError,
   LockTimeoutError,
   LockUnlockedError,
@@ -54,15 +57,21 @@ export {
   ValueFormatError,
 } from './base/errors.ts'
 export type { Name, RangeLike, ResourceAddress } from './base/name.ts'
-export type { Cluster } from './cluster/cluster.ts'
-export { createCluster } from './cluster/cluster.ts'
+export { type Cluster, createCluster } from './cluster/cluster.ts'
 export { connect } from './cluster/connect.ts'
 export type { ConnectOptions } from './cluster/connect-options.ts'
 export type { LockQuery, LockQueryFilter } from './cluster/lock-list.ts'
-export { readAddresses } from './connection/addresses.ts'
+// Only for programs of earlier releases.
+export {
+  /** @deprecated Internal to Holdfast. */ readAddresses,
+} from './connection/addresses.ts'
 export { createPortOpener } from './connection/dial.ts'
-export type { HandOverOptions, RedeemOptions } from './hand-over/hand-over.ts'
-export { handOver, redeem } from './hand-over/hand-over.ts'
+export {
+  type HandOverOptions,
+  handOver,
+  type RedeemOptions,
+  redeem,
+} from './hand-over/hand-over.ts'
 export type { BackUpOptions } from './lock/back-up.ts'
 export type {
   CancelFlags,
@@ -80,8 +89,7 @@ export type {
   EnqueueOptions,
 } from './lock/request-options.ts'
 export type { AcquireTrace, LockTrace } from './lock/traces.ts'
-export type { ValueReading, ValueType } from './lock/values.ts'
-export { bytes, counter, json } from './lock/values.ts'
+export { bytes, counter, json, type ValueReading, type ValueType } from './lock/values.ts'
 export type { LockBody, Lockspace, PurgeOptions } from './lockspace/lockspace.ts'
 export type {
   LeaveOptions,
@@ -91,11 +99,11 @@ export type {
 } from './lockspace/open-lockspace.ts'
 export type { ClusterOptions, LeavingNode } from './session/cluster-options.ts'
 export type { OtherNodes } from './session/other-nodes.ts'
-export type {
-  NumberlessCall,
-  RawEvent,
-  RawSession,
-  RawSessionOptions,
+export {
+  type NumberlessCall,
+  openRawSession,
+  type RawEvent,
+  type RawSession,
+  type RawSessionOptions,
 } from './session/raw-session.ts'
-export { openRawSession } from './session/raw-session.ts'
 export type { SessionClock } from './session/session-driver.ts'

@@ -4,5 +4,6 @@
  */
 export { type Alarm, createAlarm } from './base/alarm.ts'
 export { connectForAnother, type Sessions } from './cluster/connect.ts'
+export { readAddresses } from './connection/addresses.ts'
 export type { Session } from './session/session.ts'
 export { systemClock } from './session/system-clock.ts'

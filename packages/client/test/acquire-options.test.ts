@@ -1,6 +1,6 @@
 import { getEventListeners } from 'node:events'
-import { orphanNotReady } from '@holdfast/lock-engine/rules'
-import { defined } from '@holdfast/primitives'
+import { orphanNotReady } from '@holdfast/lock-engine/internal'
+import { defined } from '@holdfast/primitives/internal'
 import { describe, expect, test } from 'vitest'
 import {
   LockCancelledError,

@@ -1,4 +1,4 @@
-import { clientLimits } from '@holdfast/session'
+import { clientLimits } from '@holdfast/session/internal'
 import { expect, test, vi } from 'vitest'
 import { CallOrder } from '../src/session/call-order.ts'
 import { JointParty } from '../src/session/joint-party.ts'

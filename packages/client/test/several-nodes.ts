@@ -3,13 +3,8 @@
  * connection is to, and what each node does. The rounds between nodes take no time here.
  */
 import { createLockEngine, type EngineCall, type EngineOutput } from '@holdfast/lock-engine'
-import {
-  offerIn,
-  type SessionCall,
-  type SessionEvent,
-  type SessionPort,
-  type SessionPortEvents,
-} from '@holdfast/session'
+import type { SessionCall, SessionEvent, SessionPort, SessionPortEvents } from '@holdfast/session'
+import { offerIn } from '@holdfast/session/internal'
 import { type Cluster, createCluster } from '../src/cluster/cluster.ts'
 import type { ClusterOptions } from '../src/session/cluster-options.ts'
 

@@ -1,8 +1,7 @@
 /** Reads how a program or the command reaches its cluster: from the environment, or else from the file of the machine. */
 
 import { stat } from 'node:fs/promises'
-import { readPlain, readVariables } from '@holdfast/primitives'
-import { messageOf } from '@holdfast/primitives/internal'
+import { messageOf, readPlain, readVariables } from '@holdfast/primitives/internal'
 import { readSettings } from './settings-file.ts'
 import { readPath, readPemFile, readTextFile, readTokenFile } from './text-file.ts'
 

@@ -23,7 +23,7 @@
 import { readdir, realpath } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { messageOf } from '@holdfast/primitives/internal'
-import { type Codec, createCodec } from '@holdfast/transport'
+import { type Codec, createCodec } from '@holdfast/transport/internal'
 import { type FolderLock, lockFolder } from './folder-lock.ts'
 import { openPatiently } from './open-patiently.ts'
 import { CONTENT_BYTES_MAX, RecordSlot, type SlotRead } from './record-slot.ts'

@@ -2,26 +2,34 @@
  * Runs pure machines on a real clock. Also keeps the channels to the peers, and the durable record. The package works
  * with any machine, because its caller carries out the outputs.
  */
-export type { ClientSettings, SettingsListener } from './client-settings.ts'
-export { CLIENT_VARIABLES, readClientSettings, tokenSourceOf } from './client-settings.ts'
 export type { Cancel, Clock, ClockReadings } from './clock.ts'
-export type { ClockGuard } from './clock-guard.ts'
-export { createClockGuard, UNNOTICED_MS_MAX } from './clock-guard.ts'
+export { type ClockGuard, createClockGuard, UNNOTICED_MS_MAX } from './clock-guard.ts'
 export { CLOCK_JUMP_MS } from './deprecated.ts'
-export type { DriveOptions, Driver, Tick } from './drive.ts'
-export { drive } from './drive.ts'
-export type { FileStore, FileStoreOptions, LoadedValue } from './file-store.ts'
-export { createFileStore } from './file-store.ts'
-export type { FolderLock } from './folder-lock.ts'
-export { lockFolder } from './folder-lock.ts'
-export { foundingTime } from './founding-time.ts'
-export type { PeerAddress, PeerDirectory } from './peer-directory.ts'
-export { createPeerDirectory } from './peer-directory.ts'
-export type { PeerLimits } from './peer-limits.ts'
-export { PEER_LIMITS } from './peer-limits.ts'
+export { type DriveOptions, type Driver, drive, type Tick } from './drive.ts'
+export {
+  createFileStore,
+  type FileStore,
+  type FileStoreOptions,
+  type LoadedValue,
+} from './file-store.ts'
+// Only for programs of earlier releases.
+export {
+  /** @deprecated Internal to Holdfast. */ CLIENT_VARIABLES,
+  /** @deprecated Internal to Holdfast. */ type ClientSettings,
+  /** @deprecated Internal to Holdfast. */ type FolderLock,
+  /** @deprecated Internal to Holdfast. */ foundingTime,
+  /** @deprecated Internal to Holdfast. */ lockFolder,
+  /** @deprecated Internal to Holdfast. */ readClientSettings,
+  /** @deprecated Internal to Holdfast. */ readPath,
+  /** @deprecated Internal to Holdfast. */ readPemFile,
+  /** @deprecated Internal to Holdfast. */ readTextFile,
+  /** @deprecated Internal to Holdfast. */ readTextStream,
+  /** @deprecated Internal to Holdfast. */ readTokenFile,
+  /** @deprecated Internal to Holdfast. */ type SettingsListener,
+  /** @deprecated Internal to Holdfast. */ tokenSourceOf,
+} from './internal.ts'
+export { createPeerDirectory, type PeerAddress, type PeerDirectory } from './peer-directory.ts'
+export { PEER_LIMITS, type PeerLimits } from './peer-limits.ts'
 export type { PeerDirectoryOptions, PeerFact } from './peer-options.ts'
-export type { StoreErrorCode } from './store-error.ts'
-export { StoreError } from './store-error.ts'
+export { StoreError, type StoreErrorCode } from './store-error.ts'
 export { createSystemClock } from './system-clock.ts'
-export type { TextFileOptions } from './text-file.ts'
-export { readPath, readPemFile, readTextFile, readTextStream, readTokenFile } from './text-file.ts'

@@ -1,5 +1,5 @@
 /** Reads a file of variables. `parseEnv` of Node.js would skip a wrong line without a word, or join it to the next name. */
-import { encodingFault } from '@holdfast/primitives'
+import { encodingFault } from '@holdfast/primitives/internal'
 
 /** `NAME=value`, also after `export`, `set` or `$env:`. A value in quotes may have several lines. Or any other line. */
 const STATEMENT =

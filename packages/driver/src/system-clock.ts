@@ -1,5 +1,5 @@
 import { uptime } from 'node:os'
-import { waitByTimer } from '@holdfast/transport'
+import { waitByTimer } from '@holdfast/transport/internal'
 import { performance, setImmediate, timeOfDay } from '@holdfast/transport/timers'
 import type { Clock } from './clock.ts'
 

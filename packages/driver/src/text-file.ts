@@ -1,7 +1,7 @@
 /** Reads the files that people write, as editors and Windows save them. Each error has a sentence with its cause. */
 import { createReadStream, existsSync } from 'node:fs'
 import { homedir } from 'node:os'
-import { encodingOf, readPlain } from '@holdfast/primitives'
+import { encodingOf, readPlain } from '@holdfast/primitives/internal'
 
 const KIB = 1_024
 const MIB = KIB * KIB

@@ -1,7 +1,6 @@
 /** What outlasts the starts of a member: the store, or the record of its vote. */
 import { createFileStore } from '@holdfast/driver'
 import {
-  formatRefusal,
   type MembershipInput,
   type MembershipOptions,
   type MembershipOutput,
@@ -10,10 +9,12 @@ import {
   TIMING_DEFAULT,
   waitMs,
 } from '@holdfast/membership'
-import { defined } from '@holdfast/primitives'
+import { formatRefusal } from '@holdfast/membership/internal'
+import { defined } from '@holdfast/primitives/internal'
 import type { Store } from '@holdfast/store'
-import { openRegister, reachableHost } from '@holdfast/store/register'
-import { isLoopback } from '@holdfast/transport-ws'
+import { reachableHost } from '@holdfast/store/internal/own-place'
+import { openRegister } from '@holdfast/store/register'
+import { isLoopback } from '@holdfast/transport-ws/internal'
 import type { JoinOptions } from './options.ts'
 
 export interface Backing {

@@ -1,5 +1,5 @@
-import { checkNodeVersion } from '@holdfast/primitives'
-import { defaultName } from '@holdfast/store/register'
+import { checkNodeVersion } from '@holdfast/primitives/internal'
+import { defaultName } from '@holdfast/store/internal/own-place'
 import { type Backing, storeBacking, voterBacking } from './backing.ts'
 import { checkOptions, type JoinOptions } from './options.ts'
 import { beginStart, type Start, type StartOptions } from './start.ts'

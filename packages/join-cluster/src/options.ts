@@ -1,4 +1,5 @@
-import { type MembershipFact, type StoreOptions, TIMINGS } from '@holdfast/membership'
+import type { MembershipFact, StoreOptions } from '@holdfast/membership'
+import { TIMINGS } from '@holdfast/membership/internal'
 import {
   hasFields,
   isListOf,
@@ -9,7 +10,7 @@ import {
   optionFaults,
   secret,
   worded,
-} from '@holdfast/primitives'
+} from '@holdfast/primitives/internal'
 import type { Store } from '@holdfast/store'
 import type { TlsSettings } from '@holdfast/transport-ws'
 import type { ClusterView } from './view.ts'

@@ -6,23 +6,24 @@ import {
   createSystemClock,
   type Driver,
   drive,
-  foundingTime,
   PEER_LIMITS,
   type PeerDirectory,
 } from '@holdfast/driver'
+import { foundingTime } from '@holdfast/driver/internal'
 import {
   createMembership,
   type Membership,
   type MembershipInput,
   type MembershipOutput,
-  TIMINGS,
   type View,
 } from '@holdfast/membership'
+import { TIMINGS } from '@holdfast/membership/internal'
 import { createRandom } from '@holdfast/primitives'
-import { isWildcard } from '@holdfast/store/register'
+import { isWildcard } from '@holdfast/store/internal/own-place'
 import { createPacketCodec, type PeerIdentity, type Transport } from '@holdfast/transport'
 import { delay } from '@holdfast/transport/timers'
-import { isLoopback, webSocketTransport } from '@holdfast/transport-ws'
+import { webSocketTransport } from '@holdfast/transport-ws'
+import { isLoopback } from '@holdfast/transport-ws/internal'
 import type { Backing } from './backing.ts'
 import type { JoinOptions } from './options.ts'
 import { clusterView } from './view.ts'

@@ -2,14 +2,26 @@
  * What only the sibling packages need. It may change with any release.
  * @module
  */
-
 export type { LockPlace } from './inspect/places.ts'
-export { commonMode } from './model/conversion.ts'
+export {
+  type Claim,
+  commonMode,
+  forgetsWhatItBlocks,
+  givesUp,
+  isDown,
+  waitingTerms,
+} from './model/conversion.ts'
+export { refusalOf } from './model/events.ts'
+export { counterMax, usesFrom } from './model/fencing-tokens.ts'
+export { flagsMax } from './model/flags.ts'
 export { type HandOverTerms, handOverMsMax, isHandOverTerms } from './model/hand-over.ts'
 export { leaveFault } from './model/leave-fault.ts'
-export { lockModes } from './model/lock-mode.ts'
+export { canWrite, isCompatible, lockModes } from './model/lock-mode.ts'
 export { textOfUtf8, utf8Of } from './model/names.ts'
-export { isPlainLabel, isPlainLimit } from './model/plain-calls.ts'
-export { endOf, startOf } from './model/range.ts'
+export { orphanNotReady } from './model/orphan-not-ready.ts'
+export { isPlainCall, isPlainLabel, isPlainLimit } from './model/plain-calls.ts'
+export { endOf, isSame as isSameRange, overlaps, startOf } from './model/range.ts'
 export { candidatesOf, directoryNode } from './model/rendezvous.ts'
-export { keyOf, keyOfPath, showKey } from './model/resource-key.ts'
+export { hasInName, isKey, keyLengthMax, keyOf, keyOfPath, showKey } from './model/resource-key.ts'
+export { type ValueMove, valueMove } from './model/value-block.ts'
+export { type Conversion, whileConverting } from './model/while-converting.ts'

@@ -8,6 +8,10 @@ export type {
   SessionEvent,
   ValueCopy,
 } from './deprecated.ts'
+// Only for programs of earlier releases.
+export {
+  /** @deprecated Internal to Holdfast. */ refusalOf,
+} from './internal.ts'
 export type {
   EngineCall,
   GrantTerms,
@@ -27,7 +31,6 @@ export type {
   RefusalCode,
   ValueBlock,
 } from './model/events.ts'
-export { refusalOf } from './model/events.ts'
 export { type LockMode, lockModes } from './model/lock-mode.ts'
 export { nameOfBytes, nameOfText, textOfName } from './model/names.ts'
 export type { LedgerEntry, LedgerPlace } from './model/route.ts'

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
+import { whileConverting } from '../src/internal.ts'
 import { type LockMode, lockModes } from '../src/model/lock-mode.ts'
-import { whileConverting } from '../src/rules.ts'
 
 // The common part of two modes, written from the published compatibility matrix. It is the strongest mode that is
 // compatible with every mode that one of the two is compatible with.

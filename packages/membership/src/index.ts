@@ -6,11 +6,18 @@
  * views come out. It knows no locks, sockets or clocks. Use it for any work that at most one node at a time
  * may do.
  */
-
-export type { FoundAnewOptions, FoundedAnew } from './by-voters/found-anew.ts'
-export { foundAnew } from './by-voters/found-anew.ts'
-export type { Membership } from './membership.ts'
-export { createMembership } from './membership.ts'
+export { type FoundAnewOptions, type FoundedAnew, foundAnew } from './by-voters/found-anew.ts'
+// Only for programs of earlier releases.
+export {
+  /** @deprecated Internal to Holdfast. */ type Electorate,
+  /** @deprecated Internal to Holdfast. */ formatRefusal,
+  /** @deprecated Internal to Holdfast. */ isNewcomer,
+  /** @deprecated Internal to Holdfast. */ isQuorum,
+  /** @deprecated Internal to Holdfast. */ nameTiming,
+  /** @deprecated Internal to Holdfast. */ sharedRecordRefusal,
+  /** @deprecated Internal to Holdfast. */ TIMINGS,
+} from './internal.ts'
+export { createMembership, type Membership } from './membership.ts'
 export type { Ballot } from './model/ballot.ts'
 export { parseMessage } from './model/check-message.ts'
 export type { DurableRecord } from './model/durable-record.ts'
@@ -19,23 +26,18 @@ export type { MembershipInput, Nearby, RegisterAnswer } from './model/inputs.ts'
 export type { MembershipMessage } from './model/messages.ts'
 export type { MembershipOptions, StoreOptions } from './model/options.ts'
 export type { MembershipOutput, RegisterRequest } from './model/outputs.ts'
-export type { Electorate } from './model/quorum.ts'
-export { isQuorum } from './model/quorum.ts'
-export { formatRefusal } from './model/record-formats.ts'
 export type { SharedRecord } from './model/shared-record.ts'
-export { sharedRecordRefusal } from './model/shared-record.ts'
 export type { StoreTiming } from './model/store-timing.ts'
-export type { MembershipTiming } from './model/timing.ts'
 export {
   checkTiming,
   leaseMs,
+  type MembershipTiming,
   ORDERED_PROMISE_MAX,
   TIMING_DEFAULT,
   TIMING_FAST,
   TIMING_WAN,
   waitMs,
 } from './model/timing.ts'
-export { nameTiming, TIMINGS } from './model/timing-words.ts'
 export type {
   Ghost,
   ProcessId,
@@ -45,7 +47,6 @@ export type {
   ViewNote,
   ViewVoter,
 } from './model/view.ts'
-export { isNewcomer } from './model/view.ts'
 export type { StoreStatus } from './rules/agreement.ts'
 export type { QuorumReport, VoterStatus } from './rules/quorum-report.ts'
 export type { MemberStatus, MembershipStatus, Seat } from './rules/status.ts'

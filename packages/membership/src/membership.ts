@@ -18,10 +18,10 @@ import {
   createRandom,
   type Epoch,
   type Instant,
-  invariant,
   type Machine,
   type Millis,
 } from '@holdfast/primitives'
+import { invariant } from '@holdfast/primitives/internal'
 import { startByStore } from './by-store/by-store.ts'
 import { startByVoters } from './by-voters/start.ts'
 import { type DeprecatedMembership, withSettled } from './model/deprecated.ts'

@@ -1,4 +1,4 @@
-import { isQuorum } from '@holdfast/membership'
+import { isQuorum } from '@holdfast/membership/internal'
 import { createRandom } from '@holdfast/primitives'
 import { describe, expect, it } from 'vitest'
 

@@ -1,4 +1,5 @@
-import { sharedRecordRefusal, TIMING_FAST } from '@holdfast/membership'
+import { TIMING_FAST } from '@holdfast/membership'
+import { sharedRecordRefusal } from '@holdfast/membership/internal'
 import { describe, expect, it } from 'vitest'
 import { StoreWorld, settled } from './world/store-world.ts'
 

@@ -1,4 +1,5 @@
-import { isNewcomer, TIMING_DEFAULT, type View } from '@holdfast/membership'
+import { TIMING_DEFAULT, type View } from '@holdfast/membership'
+import { isNewcomer } from '@holdfast/membership/internal'
 import { expect, it } from 'vitest'
 import { isView } from '../src/model/check-view.ts'
 import { RHO_MAX } from '../src/model/timing.ts'

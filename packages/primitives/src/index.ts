@@ -3,57 +3,65 @@
  * values, the `Machine` contract, and the inbox of a machine. The package has no dependency, no IO and no state
  * of its own.
  */
-
-export { BusyMap } from './busy-map.ts'
-export type { Check } from './check.ts'
+export type { LaneRules } from './inbox.ts'
+export { earliestOf, type Instant, type Millis } from './instant.ts'
+// Only for programs of earlier releases.
 export {
-  hasFields,
-  isBytes,
-  isFlag,
-  isListOf,
-  isOneOf,
-  isOptional,
-  isRecordOf,
-  isText,
-  isToken,
-  isUint,
-  isVariantOf,
-} from './check.ts'
-export type { Draft } from './defined.ts'
-export { defined } from './defined.ts'
-export type { Unchecked } from './deprecated.ts'
-export { Fifo } from './fifo.ts'
-export type { InboxLimits, LaneRules } from './inbox.ts'
-export { Inbox } from './inbox.ts'
-export type { Instant, Millis } from './instant.ts'
-export { earliestOf } from './instant.ts'
-export { InvariantViolation, invariant, unreachable } from './invariant.ts'
+  /** @deprecated Internal to Holdfast. */ BusyMap,
+  /** @deprecated Internal to Holdfast. */ type Check,
+  /** @deprecated Internal to Holdfast. */ checkNodeVersion,
+  /** @deprecated Internal to Holdfast. */ type Draft,
+  /** @deprecated Internal to Holdfast. */ defined,
+  /** @deprecated Internal to Holdfast. */ encodingFault,
+  /** @deprecated Internal to Holdfast. */ encodingOf,
+  /** @deprecated Internal to Holdfast. */ Fifo,
+  /** @deprecated Internal to Holdfast. */ faultIn,
+  /** @deprecated Internal to Holdfast. */ hasFields,
+  /** @deprecated Internal to Holdfast. */ hasShape,
+  /** @deprecated Internal to Holdfast. */ Inbox,
+  /** @deprecated Internal to Holdfast. */ type InboxLimits,
+  /** @deprecated Internal to Holdfast. */ invariant,
+  /** @deprecated Internal to Holdfast. */ isBytes,
+  /** @deprecated Internal to Holdfast. */ isEach,
+  /** @deprecated Internal to Holdfast. */ isFlag,
+  /** @deprecated Internal to Holdfast. */ isIncarnation,
+  /** @deprecated Internal to Holdfast. */ isListOf,
+  /** @deprecated Internal to Holdfast. */ isNodeName,
+  /** @deprecated Internal to Holdfast. */ isOneOf,
+  /** @deprecated Internal to Holdfast. */ isOpenUnion,
+  /** @deprecated Internal to Holdfast. */ isOptional,
+  /** @deprecated Internal to Holdfast. */ isRecordOf,
+  /** @deprecated Internal to Holdfast. */ isSameSecret,
+  /** @deprecated Internal to Holdfast. */ isShape,
+  /** @deprecated Internal to Holdfast. */ isText,
+  /** @deprecated Internal to Holdfast. */ isToken,
+  /** @deprecated Internal to Holdfast. */ isUint,
+  /** @deprecated Internal to Holdfast. */ isUnion,
+  /** @deprecated Internal to Holdfast. */ isVariantOf,
+  /** @deprecated Internal to Holdfast. */ isWord,
+  /** @deprecated Internal to Holdfast. */ NumberMap,
+  /** @deprecated Internal to Holdfast. */ nearestName,
+  /** @deprecated Internal to Holdfast. */ option,
+  /** @deprecated Internal to Holdfast. */ optionFaults,
+  /** @deprecated Internal to Holdfast. */ Queue,
+  /** @deprecated Internal to Holdfast. */ type Queued,
+  /** @deprecated Internal to Holdfast. */ readList,
+  /** @deprecated Internal to Holdfast. */ readMillis,
+  /** @deprecated Internal to Holdfast. */ readPlain,
+  /** @deprecated Internal to Holdfast. */ readSwitch,
+  /** @deprecated Internal to Holdfast. */ readVariables,
+  /** @deprecated Internal to Holdfast. */ readWhole,
+  /** @deprecated Internal to Holdfast. */ readWord,
+  /** @deprecated Internal to Holdfast. */ Schedule,
+  /** @deprecated Internal to Holdfast. */ type Shape,
+  /** @deprecated Internal to Holdfast. */ type Shapes,
+  /** @deprecated Internal to Holdfast. */ secret,
+  /** @deprecated Internal to Holdfast. */ type Unchecked,
+  /** @deprecated Internal to Holdfast. */ unreachable,
+  /** @deprecated Internal to Holdfast. */ worded,
+} from './internal.ts'
+export { InvariantViolation } from './invariant.ts'
 export type { Machine } from './machine.ts'
-export { nearestName } from './nearest-name.ts'
 export type { Epoch, Incarnation, NodeId, NodeName } from './node-id.ts'
-export { isIncarnation, isNodeName } from './node-id.ts'
-export { checkNodeVersion } from './node-version.ts'
-export { NumberMap } from './number-map.ts'
-export { option } from './option-checks.ts'
-export type { Queued } from './queue.ts'
-export { Queue } from './queue.ts'
-export type { Random } from './random.ts'
-export { createRandom, fnv1a } from './random.ts'
-export { isSameSecret } from './same-secret.ts'
-export { Schedule } from './schedule.ts'
-export type { Shape, Shapes } from './shape.ts'
-export { hasShape, isEach, isOpenUnion, isShape, isUnion, isWord, secret, worded } from './shape.ts'
-export { faultIn, optionFaults } from './shape-fault.ts'
-export type { TimerTable } from './timer-table.ts'
-export { createTimerTable } from './timer-table.ts'
-export {
-  encodingFault,
-  encodingOf,
-  readList,
-  readMillis,
-  readPlain,
-  readSwitch,
-  readVariables,
-  readWhole,
-  readWord,
-} from './typed.ts'
+export { createRandom, fnv1a, type Random } from './random.ts'
+export { createTimerTable, type TimerTable } from './timer-table.ts'

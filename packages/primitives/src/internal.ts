@@ -2,6 +2,59 @@
  * What only the sibling packages need. It may change with any release.
  * @module
  */
+
+export { BusyMap } from './busy-map.ts'
+export {
+  type Check,
+  hasFields,
+  isBytes,
+  isFlag,
+  isListOf,
+  isOneOf,
+  isOptional,
+  isRecordOf,
+  isText,
+  isToken,
+  isUint,
+  isVariantOf,
+} from './check.ts'
+export { type Draft, defined } from './defined.ts'
+export type { Unchecked } from './deprecated.ts'
+export { Fifo } from './fifo.ts'
+export { Inbox, type InboxLimits } from './inbox.ts'
+export { invariant, unreachable } from './invariant.ts'
+export { nearestName } from './nearest-name.ts'
+export { isIncarnation, isNodeName } from './node-id.ts'
+export { checkNodeVersion } from './node-version.ts'
+export { NumberMap } from './number-map.ts'
+export { option } from './option-checks.ts'
 export { PlainError } from './plain-error.ts'
+export { Queue, type Queued } from './queue.ts'
 export { isError, isUint8Array, messageOf } from './realms.ts'
+export { isSameSecret } from './same-secret.ts'
+export { Schedule } from './schedule.ts'
+export {
+  hasShape,
+  isEach,
+  isOpenUnion,
+  isShape,
+  isUnion,
+  isWord,
+  type Shape,
+  type Shapes,
+  secret,
+  worded,
+} from './shape.ts'
+export { faultIn, optionFaults } from './shape-fault.ts'
+export {
+  encodingFault,
+  encodingOf,
+  readList,
+  readMillis,
+  readPlain,
+  readSwitch,
+  readVariables,
+  readWhole,
+  readWord,
+} from './typed.ts'
 export { visible, visibleJson } from './visible.ts'

@@ -37,12 +37,13 @@
  */
 
 import type { Epoch, Instant, Machine, NodeId } from '@holdfast/primitives'
-import { invariant, unreachable } from '@holdfast/primitives'
+import { invariant, unreachable } from '@holdfast/primitives/internal'
 import { inSteps, type Tables } from './deprecated.ts'
 import type { RecoveryMessage } from './messages.ts'
 import { decodeRecoveryMessage, transferRecordsMax } from './messages.ts'
 import type { LockTables, RecoveryView, TableTransfer } from './tables.ts'
 
+/** What the caller tells the recovery. */
 export type RecoveryInput =
   | { readonly kind: 'view-installed'; readonly view: RecoveryView }
   /**
@@ -55,6 +56,7 @@ export type RecoveryInput =
   /** A message of a member of the installed view. The caller drops all others. */
   | { readonly kind: 'received'; readonly from: NodeId; readonly message: unknown }
 
+/** The messages that the caller must send, and the news of a recovery. */
 export type RecoveryOutput =
   | { readonly kind: 'send'; readonly to: NodeId; readonly message: RecoveryMessage }
   /** The tables of this node are complete in this view. */
@@ -65,6 +67,7 @@ export type RecoveryOutput =
   | { readonly kind: 'handed-over'; readonly epoch: Epoch }
   | { readonly kind: 'rejected'; readonly from: NodeId; readonly reason: string }
 
+/** The machine that leads the tables of one node through each change of view. */
 export interface Recovery extends Machine<RecoveryInput, RecoveryOutput> {
   /**
    * True between the portions of a long step. Then give recovery only ticks, and the tables nothing (R6). Never

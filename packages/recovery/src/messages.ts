@@ -1,4 +1,5 @@
-import { type Check, type Epoch, isOpenUnion, isUint } from '@holdfast/primitives'
+import type { Epoch } from '@holdfast/primitives'
+import { type Check, isOpenUnion, isUint } from '@holdfast/primitives/internal'
 
 /** The messages between the recoveries of two nodes. A link carries them in order and exactly once. */
 export type RecoveryMessage =

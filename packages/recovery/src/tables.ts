@@ -1,4 +1,5 @@
-import type { Epoch, Instant, NodeId, NodeName, Unchecked } from '@holdfast/primitives'
+import type { Epoch, Instant, NodeId, NodeName } from '@holdfast/primitives'
+import type { Unchecked } from '@holdfast/primitives/internal'
 
 /**
  * The part of a view that recovery needs.

@@ -3,19 +3,12 @@
  * which calls wait, which locks are held, and until when the program may trust them. It moves from node
  * to node, and has no clock or socket of its own. The subpath `wire` has the form of calls and events on a connection.
  */
-export { callFault } from './checks/check-call.ts'
-export type { EndReason, LockEnd, SessionEnd } from './model/ends.ts'
-export type { ClientLimits } from './model/limits.ts'
-export { CLIENT_LIMITS, clientLimits, isClientLimits, REVOKED_MAX } from './model/limits.ts'
+
 export type { BackupState, FormerSession, Trusted } from './contract/deprecated-members.ts'
 export type { SessionInput, SessionOutput } from './contract/inputs-outputs.ts'
-export { KeptUses } from './machine/kept-uses.ts'
-export type { SessionMachine, SessionMachineOptions } from './machine/machine-face.ts'
-export { createSessionMachine } from './machine/session-machine.ts'
+export type { PlainRequest, SessionPort, SessionPortEvents } from './contract/port.ts'
 export type {
   Answer,
-  AnswerKinds,
-  AnswerTo,
   AskedOfLock,
   AskedOfNode,
   CompletionEvent,
@@ -24,40 +17,64 @@ export type {
   RecoveryEvent,
   StandInNews,
 } from './contract/session-words.ts'
-export { isForStandIn, STAND_IN_CALL, StandIn, type StandInLimits } from './machine/stand-in.ts'
-export type {
-  GrantTerms,
-  LockCall,
-  LockCounts,
-  LockFilter,
-  LockMode,
-  LockName,
-  LockRange,
-  LockReport,
-  LossReason,
-  MemberCounts,
-  MemberReport,
-  MissingReport,
-  NodeStatus,
-  Outcome,
-  OwnCall,
-  PlainCall,
-  Program,
-  RefusalCode,
-  ResourceName,
-  SessionCall,
-  SessionEvent,
-  SessionReport,
-  SpaceAttributes,
-  StoreReport,
-  Trouble,
-  ValueBlock,
-  VoteCount,
-  WitnessReport,
+// Only for programs of earlier releases.
+export {
+  /** @deprecated Internal to Holdfast. */ type AnswerKinds,
+  /** @deprecated Internal to Holdfast. */ type AnswerTo,
+  /** @deprecated Internal to Holdfast. */ callFault,
+  /** @deprecated Internal to Holdfast. */ clientLimits,
+  /** @deprecated Internal to Holdfast. */ createLastingSession,
+  /** @deprecated Internal to Holdfast. */ isClientLimits,
+  /** @deprecated Internal to Holdfast. */ isForStandIn,
+  /** @deprecated Internal to Holdfast. */ KeptUses,
+  /** @deprecated Internal to Holdfast. */ type LastingInput,
+  /** @deprecated Internal to Holdfast. */ type LastingOutput,
+  /** @deprecated Internal to Holdfast. */ type LastingSession,
+  /** @deprecated Internal to Holdfast. */ offerIn,
+  /** @deprecated Internal to Holdfast. */ REVOKED_MAX,
+  /** @deprecated Internal to Holdfast. */ refusalOf,
+  /** @deprecated Internal to Holdfast. */ STAND_IN_CALL,
+  /** @deprecated Internal to Holdfast. */ StandIn,
+  /** @deprecated Internal to Holdfast. */ type StandInLimits,
+  /** @deprecated Internal to Holdfast. */ ticketOf,
+  /** @deprecated Internal to Holdfast. */ visible,
+  /** @deprecated Internal to Holdfast. */ wordsOfProgram,
+} from './internal.ts'
+export type { SessionMachine, SessionMachineOptions } from './machine/machine-face.ts'
+export { createSessionMachine } from './machine/session-machine.ts'
+export type { EndReason, LockEnd, SessionEnd } from './model/ends.ts'
+export { CLIENT_LIMITS, type ClientLimits } from './model/limits.ts'
+export {
+  type GrantTerms,
+  type LockCall,
+  type LockCounts,
+  type LockFilter,
+  type LockMode,
+  type LockName,
+  type LockRange,
+  type LockReport,
+  type LossReason,
+  lockModes,
+  type MemberCounts,
+  type MemberReport,
+  type MissingReport,
+  type NodeStatus,
+  nameOfBytes,
+  nameOfText,
+  type Outcome,
+  type OwnCall,
+  type PlainCall,
+  type Program,
+  type RefusalCode,
+  type ResourceName,
+  type SessionCall,
+  type SessionEvent,
+  type SessionReport,
+  type SpaceAttributes,
+  type StoreReport,
+  type Trouble,
+  textOfName,
+  type ValueBlock,
+  type VoteCount,
+  type WitnessReport,
 } from './model/messages.ts'
-export { lockModes, nameOfBytes, nameOfText, refusalOf, textOfName } from './model/messages.ts'
-export type { PlainRequest, SessionPort, SessionPortEvents } from './contract/port.ts'
-export { visible, wordsOfProgram } from './model/program-words.ts'
-export { createLastingSession } from './route/lasting-session.ts'
-export type { LastingInput, LastingOutput, LastingSession } from './route/words.ts'
-export { offerIn, ticketOf } from './model/ticket.ts'

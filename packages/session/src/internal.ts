@@ -3,10 +3,25 @@
  * @module
  */
 
+export { callFault } from './checks/check-call.ts'
+export type { AnswerKinds, AnswerTo } from './contract/session-words.ts'
 export { asksForParty, type Holdings } from './ledger/holdings.ts'
 export type { Queued } from './ledger/ledger.ts'
 export { isFirstCall } from './ledger/session-lock.ts'
+export { KeptUses } from './machine/kept-uses.ts'
 export type { RoutedInput, RoutedOutput, RoutedSession } from './machine/machine-face.ts'
 export { createRoutedSession } from './machine/session-machine.ts'
-export type { Connection, LineInput, LineOutput } from './route/words.ts'
-export { firstSecretIn, secretOfBranch } from './model/ticket.ts'
+export { isForStandIn, STAND_IN_CALL, StandIn, type StandInLimits } from './machine/stand-in.ts'
+export { clientLimits, isClientLimits, REVOKED_MAX } from './model/limits.ts'
+export { refusalOf } from './model/messages.ts'
+export { visible, wordsOfProgram } from './model/program-words.ts'
+export { firstSecretIn, offerIn, secretOfBranch, ticketOf } from './model/ticket.ts'
+export { createLastingSession } from './route/lasting-session.ts'
+export type {
+  Connection,
+  LastingInput,
+  LastingOutput,
+  LastingSession,
+  LineInput,
+  LineOutput,
+} from './route/words.ts'

@@ -16,16 +16,16 @@ import {
   HEAD,
   type ItemCodec,
   readItems,
-} from '@holdfast/transport'
+} from '@holdfast/transport/internal'
 import { isSessionCall } from './checks/check-call.ts'
 import { isSessionEvent } from './checks/check-event.ts'
 import { hotCalls } from './frames/hot-calls.ts'
 import { hotEvents } from './frames/hot-events.ts'
 import { hotCallsWithOptions } from './frames/hot-options.ts'
 import { hotCallsWithRanges, hotEventsWithRanges } from './frames/hot-ranges.ts'
-import type { SessionCall, SessionEvent } from './model/messages.ts'
 import { Joiner, listOf, piecesOf } from './frames/pieces.ts'
 import type { PeerVersion } from './frames/wire-version.ts'
+import type { SessionCall, SessionEvent } from './model/messages.ts'
 
 export { PeerVersion } from './frames/wire-version.ts'
 

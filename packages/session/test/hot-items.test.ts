@@ -5,7 +5,7 @@ import {
   mostly,
   rarely,
   recordOf,
-} from '@holdfast/transport/conformance'
+} from '@holdfast/transport/internal/fixed-forms'
 import { describe } from 'vitest'
 import { isSessionCall } from '../src/checks/check-call.ts'
 import { isSessionEvent } from '../src/checks/check-event.ts'

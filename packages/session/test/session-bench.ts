@@ -1,8 +1,8 @@
-import { CLIENT_LIMITS } from '../src/model/limits.ts'
 import type { SessionInput, SessionOutput } from '../src/contract/inputs-outputs.ts'
+import type { CompletionEvent, StandInNews } from '../src/contract/session-words.ts'
 import type { SessionMachine, SessionMachineOptions } from '../src/machine/machine-face.ts'
 import { createSessionMachine } from '../src/machine/session-machine.ts'
-import type { CompletionEvent, StandInNews } from '../src/contract/session-words.ts'
+import { CLIENT_LIMITS } from '../src/model/limits.ts'
 import type { LockCall, PlainCall, SessionCall, SessionEvent } from '../src/model/messages.ts'
 
 const leaseMs = 1_000

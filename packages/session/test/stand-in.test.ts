@@ -1,7 +1,7 @@
 /** The owner of a session stands still, and its stand-in asks the node. */
 import { expect, test } from 'vitest'
-import { CLIENT_LIMITS } from '../src/model/limits.ts'
 import { isForStandIn, StandIn } from '../src/machine/stand-in.ts'
+import { CLIENT_LIMITS } from '../src/model/limits.ts'
 import type { SessionEvent } from '../src/model/messages.ts'
 import { type Bench, bench, kinds, opened, readyBench, worth } from './session-bench.ts'
 

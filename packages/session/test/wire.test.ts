@@ -1,7 +1,7 @@
 import { inspect } from 'node:util'
 import { defaultLimits } from '@holdfast/lock-engine'
 import { createRandom } from '@holdfast/primitives'
-import { ByteWriter, createCodec } from '@holdfast/transport'
+import { ByteWriter, createCodec } from '@holdfast/transport/internal'
 import { describe, expect, test } from 'vitest'
 import type { LockReport, SessionCall, SessionEvent } from '../src/model/messages.ts'
 import {

@@ -1,12 +1,5 @@
-import {
-  Inbox,
-  type Incarnation,
-  type Instant,
-  invariant,
-  type Machine,
-  type NodeName,
-  type Random,
-} from '@holdfast/primitives'
+import type { Incarnation, Instant, Machine, NodeName, Random } from '@holdfast/primitives'
+import { Inbox, invariant } from '@holdfast/primitives/internal'
 import type { Digest } from './digest.ts'
 import type { EventQueue } from './event-queue.ts'
 import { drawWithin } from './latency.ts'

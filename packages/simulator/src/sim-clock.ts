@@ -1,4 +1,5 @@
-import { type Instant, invariant, type Millis } from '@holdfast/primitives'
+import type { Instant, Millis } from '@holdfast/primitives'
+import { invariant } from '@holdfast/primitives/internal'
 import type { DeprecatedClock } from './deprecated.ts'
 
 /**

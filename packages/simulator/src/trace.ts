@@ -1,4 +1,5 @@
-import { type Instant, invariant } from '@holdfast/primitives'
+import type { Instant } from '@holdfast/primitives'
+import { invariant } from '@holdfast/primitives/internal'
 
 /** An event of a run. */
 export interface TraceEntry {

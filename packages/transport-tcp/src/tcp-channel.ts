@@ -5,7 +5,7 @@ import {
   type SendResult,
   type TransportLimits,
 } from '@holdfast/transport'
-import { CLOSE_MS, createReading, placeOf } from '@holdfast/transport/sockets'
+import { CLOSE_MS, createReading, placeOf } from '@holdfast/transport/internal/sockets'
 import { clearTimeout, nextTick, setTimeout } from '@holdfast/transport/timers'
 import { type FrameReader, framed } from './frames.ts'
 

@@ -12,7 +12,7 @@ import {
   lookupInTurn,
   SUBPROTOCOLS,
   socketPathOf,
-} from '@holdfast/transport/sockets'
+} from '@holdfast/transport/internal/sockets'
 import { FrameReader, framed } from './frames.ts'
 import { type Handshake, REFUSED, shakeHands, textFrame, textOf } from './handshake.ts'
 import { createTcpChannel } from './tcp-channel.ts'

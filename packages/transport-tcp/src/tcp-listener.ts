@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net'
-import { type Door, endsAtListener, roleOf, type Side } from '@holdfast/transport/sockets'
+import { type Door, endsAtListener, roleOf, type Side } from '@holdfast/transport/internal/sockets'
 import { FrameReader, framed } from './frames.ts'
 import { type Handshake, REFUSED, shakeHands, textFrame, textOf, WELCOME } from './handshake.ts'
 import { createTcpChannel } from './tcp-channel.ts'

@@ -1,7 +1,7 @@
 /** Turns what went wrong in a dial into a `TransportError` that names the cause. */
 import type { IncomingMessage } from 'node:http'
 import type { TransportError } from '@holdfast/transport'
-import { failureOfStatus, SHOWN_MAX } from '@holdfast/transport/sockets'
+import { failureOfStatus, SHOWN_MAX } from '@holdfast/transport/internal/sockets'
 
 /** The error for a response that neither upgrades nor challenges. */
 export async function failureOfResponse(

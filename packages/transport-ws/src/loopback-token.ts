@@ -22,7 +22,7 @@ import {
 } from 'node:fs/promises'
 import { tmpdir, uptime } from 'node:os'
 import { dirname, join } from 'node:path'
-import { socketPathOf } from '@holdfast/transport/sockets'
+import { socketPathOf } from '@holdfast/transport/internal/sockets'
 import { clearInterval, setInterval, timeOfDay } from '@holdfast/transport/timers'
 
 const GROUP_AND_OTHERS = 0o077

@@ -5,7 +5,7 @@ import {
   failureOfConnection,
   lookupInTurn,
   SCHEME,
-} from '@holdfast/transport/sockets'
+} from '@holdfast/transport/internal/sockets'
 import { failureOfResponse } from './failure.ts'
 import { http } from './http.ts'
 

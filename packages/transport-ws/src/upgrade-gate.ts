@@ -1,5 +1,5 @@
 import type { IncomingMessage } from 'node:http'
-import { type Door, isLoopback, roleOf, type Verdict } from '@holdfast/transport/sockets'
+import { type Door, isLoopback, roleOf, type Verdict } from '@holdfast/transport/internal/sockets'
 
 const HEADERS_MAX = 32
 

@@ -6,7 +6,7 @@ import {
   type SendResult,
   type TransportLimits,
 } from '@holdfast/transport'
-import { createReading, placeOf } from '@holdfast/transport/sockets'
+import { createReading, placeOf } from '@holdfast/transport/internal/sockets'
 import { nextTick } from '@holdfast/transport/timers'
 import type { RawData, WebSocket } from 'ws'
 

@@ -10,7 +10,7 @@ import {
   isDirect,
   lookupInTurn,
   SUBPROTOCOLS,
-} from '@holdfast/transport/sockets'
+} from '@holdfast/transport/internal/sockets'
 import type { ClientOptions, WebSocket } from 'ws'
 import { failureOfResponse } from './failure.ts'
 import { ENDS_HEADER, PROOF_HEADER } from './headers.ts'

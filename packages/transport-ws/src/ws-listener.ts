@@ -7,7 +7,7 @@ import {
   isLoopback,
   SCHEME,
   type Side,
-} from '@holdfast/transport/sockets'
+} from '@holdfast/transport/internal/sockets'
 import type { WebSocket } from 'ws'
 import { ENDS_HEADER, PROOF_HEADER } from './headers.ts'
 import { http } from './http.ts'

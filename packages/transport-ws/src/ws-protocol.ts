@@ -1,5 +1,5 @@
 /** WebSockets as one protocol among others on a port. */
-import type { SocketProtocol } from '@holdfast/transport/sockets'
+import type { SocketProtocol } from '@holdfast/transport/internal/sockets'
 import { dialWebSocket } from './ws-dialer.ts'
 import { serveWebSockets } from './ws-listener.ts'
 

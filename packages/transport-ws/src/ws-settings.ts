@@ -1,5 +1,5 @@
 import type { TransportLimits } from '@holdfast/transport'
-import { CLOSE_MS } from '@holdfast/transport/sockets'
+import { CLOSE_MS } from '@holdfast/transport/internal/sockets'
 
 /** The settings for both ends of a WebSocket. */
 export interface SocketSettings {

@@ -1,5 +1,5 @@
+import { socketTransport } from '@holdfast/transport/internal/sockets'
 import type { RenewableTransport, SocketTransportOptions } from '@holdfast/transport/socket-options'
-import { socketTransport } from '@holdfast/transport/sockets'
 import { webSocketProtocol } from './ws-protocol.ts'
 
 /** Who this process is, and whom it lets in. */

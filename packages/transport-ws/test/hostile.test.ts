@@ -1,11 +1,6 @@
 import { createRandom } from '@holdfast/primitives'
-import {
-  type Channel,
-  createCodec,
-  helloFrame,
-  TRANSPORT_LIMITS,
-  type Transport,
-} from '@holdfast/transport'
+import { type Channel, helloFrame, TRANSPORT_LIMITS, type Transport } from '@holdfast/transport'
+import { createCodec } from '@holdfast/transport/internal'
 import { type Refusal, webSocketTransport } from '@holdfast/transport-ws'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { WebSocket } from 'ws'

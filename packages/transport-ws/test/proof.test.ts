@@ -1,7 +1,7 @@
 /** Any program can listen on the port of a node that is away. It must not learn the token. */
 import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { answerChallenge } from '@holdfast/transport/sockets'
+import { answerChallenge } from '@holdfast/transport/internal/sockets'
 import { webSocketTransport } from '@holdfast/transport-ws'
 import { afterEach, expect, it } from 'vitest'
 import { WebSocketServer } from 'ws'

@@ -3,29 +3,46 @@
  * packets into frames and back. Subpaths have the link, an in-memory network and the conformance kit. Adapters,
  * such as `@holdfast/transport-ws`, bring the sockets.
  */
-export type { AnswerRead, HelloAnswer } from './adapter/handshake.ts'
-export { answerHello, HELLO_BYTES_MAX, helloFrame, readAnswer } from './adapter/handshake.ts'
-export type { Mailbox } from './adapter/mailbox.ts'
-export { createMailbox } from './adapter/mailbox.ts'
-export type { Opening, OpeningOptions } from './adapter/opening.ts'
-export { createOpening } from './adapter/opening.ts'
+export {
+  type AnswerRead,
+  answerHello,
+  HELLO_BYTES_MAX,
+  type HelloAnswer,
+  helloFrame,
+  readAnswer,
+} from './adapter/handshake.ts'
+export { createMailbox, type Mailbox } from './adapter/mailbox.ts'
+export { createOpening, type Opening, type OpeningOptions } from './adapter/opening.ts'
 export type { Wait } from './adapter/wait.ts'
-export { waitByTimer } from './adapter/wait.ts'
-export { ByteReader } from './codec/byte-reader.ts'
-export { ByteWriter } from './codec/byte-writer.ts'
-export type { Codec, Decoded } from './codec/codec.ts'
-export { createCodec } from './codec/codec.ts'
-export type { FrameLayout } from './codec/frame-cutter.ts'
-export { FrameCutter } from './codec/frame-cutter.ts'
-export type { FixedForms, ItemCodec, ItemCodecOptions } from './codec/items.ts'
-export { countFields, createItemCodec, HEAD, ifOnly, readItems } from './codec/items.ts'
-export type { CodecLimits } from './codec/limits.ts'
-export { CODEC_LIMITS, SHARED_FRAME_BYTES } from './codec/limits.ts'
-export type { Frames, Packet, PacketCodec, PacketCodecOptions } from './codec/packet.ts'
-export { createPacketCodec } from './codec/packet.ts'
+export type { Decoded } from './codec/codec.ts'
+export { CODEC_LIMITS, type CodecLimits } from './codec/limits.ts'
+export {
+  createPacketCodec,
+  type Frames,
+  type Packet,
+  type PacketCodec,
+  type PacketCodecOptions,
+} from './codec/packet.ts'
 export type { RefusedReason } from './codec/scan.ts'
-export type { TransportErrorCode } from './errors.ts'
-export { TransportError } from './errors.ts'
+export { TransportError, type TransportErrorCode } from './errors.ts'
+// Only for programs of earlier releases.
+export {
+  /** @deprecated Internal to Holdfast. */ ByteReader,
+  /** @deprecated Internal to Holdfast. */ ByteWriter,
+  /** @deprecated Internal to Holdfast. */ type Codec,
+  /** @deprecated Internal to Holdfast. */ countFields,
+  /** @deprecated Internal to Holdfast. */ createCodec,
+  /** @deprecated Internal to Holdfast. */ createItemCodec,
+  /** @deprecated Internal to Holdfast. */ type FixedForms,
+  /** @deprecated Internal to Holdfast. */ FrameCutter,
+  /** @deprecated Internal to Holdfast. */ type FrameLayout,
+  /** @deprecated Internal to Holdfast. */ HEAD,
+  /** @deprecated Internal to Holdfast. */ type ItemCodec,
+  /** @deprecated Internal to Holdfast. */ type ItemCodecOptions,
+  /** @deprecated Internal to Holdfast. */ readItems,
+  /** @deprecated Internal to Holdfast. */ SHARED_FRAME_BYTES,
+  /** @deprecated Internal to Holdfast. */ waitByTimer,
+} from './internal.ts'
 export { TRANSPORT_LIMITS, transportLimits } from './limits.ts'
 export type {
   Channel,

@@ -1,4 +1,4 @@
-import { invariant } from '@holdfast/primitives'
+import { invariant } from '@holdfast/primitives/internal'
 import { CODEC_LIMITS } from './codec/limits.ts'
 import type { TransportLimits } from './transport.ts'
 

@@ -18,7 +18,8 @@
  *    Then `send` of the other side returns `full`. An adapter has `pause`, `resume` and `queuedBytes`, or none
  *    of the three. All adapters of Holdfast have them.
  */
-import type { Incarnation, Millis, NodeName, Unchecked } from '@holdfast/primitives'
+import type { Incarnation, Millis, NodeName } from '@holdfast/primitives'
+import type { Unchecked } from '@holdfast/primitives/internal'
 import type { DeprecatedChannelEvents } from './deprecated.ts'
 
 /**

@@ -94,7 +94,7 @@ describe('a seeded fault is seen', () => {
     expect(
       importFault('packages/client', "import { a } from '@holdfast/lock-engine'"),
     ).toHaveLength(1)
-    const rules = "import { a } from '@holdfast/lock-engine/rules'"
+    const rules = "import { a } from '@holdfast/lock-engine/internal'"
     expect(importFault('packages/client', rules)).toEqual([])
   })
 

@@ -1,4 +1,8 @@
-import { CLIENT_VARIABLES, type ClientSettings, readClientSettings } from '@holdfast/driver'
+import {
+  CLIENT_VARIABLES,
+  type ClientSettings,
+  readClientSettings,
+} from '@holdfast/driver/internal'
 import { usageError } from '../io/exit-code.ts'
 import { warnOn } from '../io/warning.ts'
 import { readTypedAddresses } from './address.ts'

@@ -1,4 +1,4 @@
-import { readAddresses } from '@holdfast/client'
+import { readAddresses } from '@holdfast/client/internal'
 import { usageError } from '../io/exit-code.ts'
 
 /** Reads a typed list of addresses. Ends the command with a usage error when one of them is not an address. */

@@ -1,5 +1,5 @@
 /** The flags of all commands that use a cluster. */
-import { readWord } from '@holdfast/primitives'
+import { readWord } from '@holdfast/primitives/internal'
 import type { Command, Option } from 'commander'
 import { createTerminal, type Terminal } from '../io/terminal.ts'
 import type { AccessOptions } from './access.ts'

@@ -1,4 +1,4 @@
-import { nearestName, readVariables } from '@holdfast/primitives'
+import { nearestName, readVariables } from '@holdfast/primitives/internal'
 
 /** What `holdfast run` gives to its command, which may call `holdfast` again. */
 const OF_RUN = ['HOLDFAST_LOCK', 'HOLDFAST_RUN', 'HOLDFAST_TOKEN']

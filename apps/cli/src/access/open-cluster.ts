@@ -1,6 +1,6 @@
 import { userInfo } from 'node:os'
 import { type Cluster, type ConnectOptions, connect } from '@holdfast/client'
-import { tokenSourceOf } from '@holdfast/driver'
+import { tokenSourceOf } from '@holdfast/driver/internal'
 import type { Access } from './access.ts'
 
 /** A command that only reads should soon tell the operator that no node answers. */

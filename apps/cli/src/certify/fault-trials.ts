@@ -1,6 +1,6 @@
 /** Trials in which a real program, agent or node is killed or stopped, while a rival waits for the puppet's lock. */
 import type { LockReport } from '@holdfast/client'
-import { sessionOf } from '@holdfast/console/waits'
+import { sessionOf } from '@holdfast/console/internal'
 import { signalEach } from '../processes/work.ts'
 import type { Holding } from './holding.ts'
 import type { Play, Trial } from './play.ts'

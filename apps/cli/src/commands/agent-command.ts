@@ -1,6 +1,6 @@
 /** The flags of `holdfast agent`. */
 import { resolve } from 'node:path'
-import { readPath } from '@holdfast/driver'
+import { readPath } from '@holdfast/driver/internal'
 import type { Command } from 'commander'
 import { readAccess } from '../access/access.ts'
 import { type GlobalOptions, terminalFor, withAccess } from '../access/global-options.ts'

@@ -1,5 +1,5 @@
 /** `holdfast certify`: plays the trials with a puppet, and reports them. */
-import { nearestName } from '@holdfast/primitives'
+import { nearestName } from '@holdfast/primitives/internal'
 import { playTrials, TRIALS, type Verdict } from '../certify/jury.ts'
 import type { Trial } from '../certify/play.ts'
 import { startStage } from '../certify/stage.ts'

@@ -11,7 +11,7 @@ import {
   nameOfSession,
   type OfSession,
   sessionOf,
-} from '@holdfast/console/waits'
+} from '@holdfast/console/internal'
 import { confirm } from '../io/confirm.ts'
 import { EXIT, usageError } from '../io/exit-code.ts'
 import type { Terminal } from '../io/terminal.ts'

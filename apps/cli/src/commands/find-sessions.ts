@@ -1,6 +1,6 @@
 /** Finds and compares sessions for the commands of an operator. */
 import type { Cluster, LockReport, SessionReport } from '@holdfast/client'
-import { keyOfSession, lastingIdOf, type OfSession, sessionOf } from '@holdfast/console/waits'
+import { keyOfSession, lastingIdOf, type OfSession, sessionOf } from '@holdfast/console/internal'
 import { usageError } from '../io/exit-code.ts'
 import { findLocks } from './find-locks.ts'
 

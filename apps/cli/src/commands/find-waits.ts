@@ -1,8 +1,7 @@
 /** Finds the waits of the cluster and their circles, for `status`, `watch` and `why`. */
 import type { Cluster, SessionReport } from '@holdfast/client'
-import { isOwn, type Survey, Surveyor } from '@holdfast/console/internal'
-import { CIRCLE_MS, type Circle } from '@holdfast/console/waits'
-import { writeResource } from '@holdfast/lock-engine/script'
+import { CIRCLE_MS, type Circle, isOwn, type Survey, Surveyor } from '@holdfast/console/internal'
+import { writeResource } from '@holdfast/lock-engine/internal/script'
 import { delay } from '../io/timer.ts'
 import { readIfKnown } from './find-locks.ts'
 

@@ -1,4 +1,4 @@
-import { openStoppedNode, type StoppedNode } from '@holdfast/node/daemon'
+import { openStoppedNode, type StoppedNode } from '@holdfast/node/internal/daemon'
 import { confirm } from '../io/confirm.ts'
 import { EXIT, ExitError } from '../io/exit-code.ts'
 import type { Terminal } from '../io/terminal.ts'

@@ -1,5 +1,5 @@
 import { type LockQueryFilter, nameOfBytes, type ResourceAddress } from '@holdfast/client'
-import { defined } from '@holdfast/primitives'
+import { defined } from '@holdfast/primitives/internal'
 import { usageError } from '../io/exit-code.ts'
 import { readGivenName, readGivenSpace } from '../io/given-name.ts'
 import { isId } from './find-sessions.ts'

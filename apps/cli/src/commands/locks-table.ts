@@ -1,6 +1,6 @@
 import type { LockName, LockReport } from '@holdfast/client'
-import { nameOfSession, type OfSession, sessionOf } from '@holdfast/console/waits'
-import { writeBytes, writeResource } from '@holdfast/lock-engine/script'
+import { nameOfSession, type OfSession, sessionOf } from '@holdfast/console/internal'
+import { writeBytes, writeResource } from '@holdfast/lock-engine/internal/script'
 import type { Column } from '../io/fit-table.ts'
 import {
   writeBriefly,

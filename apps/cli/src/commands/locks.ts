@@ -5,8 +5,8 @@ import {
   type LockReport,
 } from '@holdfast/client'
 import { keyOf, type Summary, Surveyor, summariesOf } from '@holdfast/console/internal'
-import { writeResource } from '@holdfast/lock-engine/script'
-import { defined } from '@holdfast/primitives'
+import { writeResource } from '@holdfast/lock-engine/internal/script'
+import { defined } from '@holdfast/primitives/internal'
 import type { Access } from '../access/access.ts'
 import { openCluster } from '../access/open-cluster.ts'
 import { EXIT, ExitError, usageError } from '../io/exit-code.ts'

@@ -6,7 +6,7 @@
  * 3. The words are a name that only one other lockspace has. Only people who look at a lock get this guess.
  */
 import type { Cluster, LockQueryFilter, ResourceAddress, ResourceName } from '@holdfast/client'
-import { Fault, readName, writeName, writeResource } from '@holdfast/lock-engine/script'
+import { Fault, readName, writeName, writeResource } from '@holdfast/lock-engine/internal/script'
 import { ExitError, usageError } from '../io/exit-code.ts'
 import { GAP } from '../io/fit-text.ts'
 import { typedName } from '../io/lock-words.ts'

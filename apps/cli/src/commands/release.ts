@@ -1,7 +1,7 @@
 /** `holdfast release`: takes one lock from all programs that have it, and frees its orphans. */
 import { CallRefusedError, type Cluster, type LockReport } from '@holdfast/client'
-import { nameOfSession, sessionOf } from '@holdfast/console/waits'
-import { writeResource } from '@holdfast/lock-engine/script'
+import { nameOfSession, sessionOf } from '@holdfast/console/internal'
+import { writeResource } from '@holdfast/lock-engine/internal/script'
 import { confirm } from '../io/confirm.ts'
 import { EXIT, usageError } from '../io/exit-code.ts'
 import type { Terminal } from '../io/terminal.ts'

@@ -1,6 +1,6 @@
 import { createInterface } from 'node:readline'
 import { Readable } from 'node:stream'
-import { readTextStream } from '@holdfast/driver'
+import { readTextStream } from '@holdfast/driver/internal'
 import { visibleJson } from '@holdfast/primitives/internal'
 import type { Access } from '../access/access.ts'
 import { EXIT, usageError } from '../io/exit-code.ts'

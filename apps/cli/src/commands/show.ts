@@ -1,6 +1,6 @@
 import type { Cluster, LockReport } from '@holdfast/client'
-import { lastingIdOf, nameOfSession, type OfSession } from '@holdfast/console/waits'
-import { writeBytes, writeResource } from '@holdfast/lock-engine/script'
+import { lastingIdOf, nameOfSession, type OfSession } from '@holdfast/console/internal'
+import { writeBytes, writeResource } from '@holdfast/lock-engine/internal/script'
 import { EXIT } from '../io/exit-code.ts'
 import { wrap } from '../io/fit-text.ts'
 import { writeLabel, writeProgram, writeRanges } from '../io/lock-words.ts'

@@ -1,7 +1,6 @@
 /** The table of `status`, `watch` and `locks`: one row for each lock, with its holder first. */
 import type { LockReport } from '@holdfast/client'
-import type { Summary, Survey } from '@holdfast/console/internal'
-import { nameOfSession } from '@holdfast/console/waits'
+import { nameOfSession, type Summary, type Survey } from '@holdfast/console/internal'
 import type { Column } from '../io/fit-table.ts'
 import { writeBriefly, writeLabel, writeProgram, writeRanges } from '../io/lock-words.ts'
 import { formatMillis } from '../io/table.ts'

@@ -1,8 +1,8 @@
 /** Follows the locks that an operator takes, until they are free. Meanwhile a session may move to another node. */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { LockReport } from '@holdfast/client'
-import { lastingIdOf, nameOfSession, sessionOf } from '@holdfast/console/waits'
-import { writeResource } from '@holdfast/lock-engine/script'
+import { lastingIdOf, nameOfSession, sessionOf } from '@holdfast/console/internal'
+import { writeResource } from '@holdfast/lock-engine/internal/script'
 import { EXIT, usageError } from '../io/exit-code.ts'
 import { releaseCommand } from '../io/lock-words.ts'
 import type { Terminal } from '../io/terminal.ts'

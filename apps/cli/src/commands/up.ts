@@ -1,6 +1,7 @@
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { type FolderLock, lockFolder, readTextFile, StoreError } from '@holdfast/driver'
+import { StoreError } from '@holdfast/driver'
+import { type FolderLock, lockFolder, readTextFile } from '@holdfast/driver/internal'
 import { EXIT, ExitError } from '../io/exit-code.ts'
 import { type Terminal, toJson } from '../io/terminal.ts'
 import { LocalCluster, type LogLine, type NodeProcess } from '../processes/local-cluster.ts'

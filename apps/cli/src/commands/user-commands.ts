@@ -1,6 +1,6 @@
 /** The commands that read or change an access file. They need no node. */
-import { readPath } from '@holdfast/driver'
-import { readVariables } from '@holdfast/primitives'
+import { readPath } from '@holdfast/driver/internal'
+import { readVariables } from '@holdfast/primitives/internal'
 import type { Command } from 'commander'
 import { terminalFor } from '../access/global-options.ts'
 import { usageError } from '../io/exit-code.ts'

@@ -6,8 +6,7 @@ import {
   SessionClosedError,
   type SessionReport,
 } from '@holdfast/client'
-import type { Survey } from '@holdfast/console/internal'
-import { sessionOf } from '@holdfast/console/waits'
+import { type Survey, sessionOf } from '@holdfast/console/internal'
 import { parseDuration } from '../io/duration.ts'
 import { EXIT, ExitError, usageError } from '../io/exit-code.ts'
 import { cutTable, fitTable, heightOf } from '../io/fit-table.ts'

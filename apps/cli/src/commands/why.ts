@@ -2,13 +2,15 @@ import type { Cluster, LockReport, SessionReport } from '@holdfast/client'
 import {
   HOLDERS_MAX,
   keyOf,
+  keyOfSession,
+  nameOfSession,
   type Path,
   pathFrom,
   type Survey,
+  sessionOf,
   WaitGraph,
 } from '@holdfast/console/internal'
-import { keyOfSession, nameOfSession, sessionOf } from '@holdfast/console/waits'
-import { writeResource } from '@holdfast/lock-engine/script'
+import { writeResource } from '@holdfast/lock-engine/internal/script'
 import { EXIT } from '../io/exit-code.ts'
 import { wrap } from '../io/fit-text.ts'
 import { releaseCommand } from '../io/lock-words.ts'

@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import { createInterface } from 'node:readline/promises'
 import type { Readable, Writable } from 'node:stream'
-import { readWord } from '@holdfast/primitives'
+import { readWord } from '@holdfast/primitives/internal'
 import { EXIT, ExitError, usageError } from './exit-code.ts'
 import type { Terminal } from './terminal.ts'
 

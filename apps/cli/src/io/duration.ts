@@ -1,4 +1,4 @@
-import { readMillis } from '@holdfast/primitives'
+import { readMillis } from '@holdfast/primitives/internal'
 import { usageError } from './exit-code.ts'
 
 /** The value of a flag in milliseconds. A number without a unit is in seconds. */

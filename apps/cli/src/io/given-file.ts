@@ -1,4 +1,4 @@
-import { readTextFile } from '@holdfast/driver'
+import { readTextFile } from '@holdfast/driver/internal'
 import { usageError } from './exit-code.ts'
 
 /** Reads a file that the user has named. `what` says what it is, for the error. */

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import { nameOfBytes, nameOfText } from '@holdfast/client'
-import { Fault, readBytes } from '@holdfast/lock-engine/script'
-import { encodingFault } from '@holdfast/primitives'
+import { Fault, readBytes } from '@holdfast/lock-engine/internal/script'
+import { encodingFault } from '@holdfast/primitives/internal'
 import { usageError } from './exit-code.ts'
 import { warnOn } from './warning.ts'
 

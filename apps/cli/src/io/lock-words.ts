@@ -1,6 +1,6 @@
 import type { LockReport } from '@holdfast/client'
-import { writeName } from '@holdfast/lock-engine/script'
-import { visible, wordsOfProgram } from '@holdfast/session'
+import { writeName } from '@holdfast/lock-engine/internal/script'
+import { visible, wordsOfProgram } from '@holdfast/session/internal'
 
 /** A resource as the words of a command: `a`, or `--space orders a b` for the resource b below a. */
 export function typedName({ space, path = [], name }: LockReport['resource']): string {

@@ -1,4 +1,4 @@
-import { readWhole } from '@holdfast/primitives'
+import { readWhole } from '@holdfast/primitives/internal'
 import { usageError } from './exit-code.ts'
 
 /** The value of a flag as a whole number between these two. */

@@ -1,6 +1,6 @@
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { readTextFile } from '@holdfast/driver'
+import { readTextFile } from '@holdfast/driver/internal'
 import { findFreePorts } from './free-ports.ts'
 
 /**

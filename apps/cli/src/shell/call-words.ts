@@ -14,7 +14,7 @@ import {
   spaceWord,
   textKind,
   wholeKind,
-} from '@holdfast/lock-engine/script'
+} from '@holdfast/lock-engine/internal/script'
 import type { LockFilter, ResourceName } from '@holdfast/session'
 
 /** Calls that are no calls of the lock engine. */

@@ -18,7 +18,7 @@ import {
   sleepCommand,
   textKind,
   withinWord,
-} from '@holdfast/lock-engine/script'
+} from '@holdfast/lock-engine/internal/script'
 import { type NodeCallKind, nodeCallWords } from './call-words.ts'
 import { eventTable } from './event-words.ts'
 

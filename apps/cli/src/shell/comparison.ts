@@ -1,4 +1,4 @@
-import { type Compared, quoted } from '@holdfast/lock-engine/script'
+import { type Compared, quoted } from '@holdfast/lock-engine/internal/script'
 import { formatTable } from '../io/table.ts'
 
 /** The comparison as a table, with a mark at each difference. */

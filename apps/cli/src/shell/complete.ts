@@ -8,7 +8,7 @@ import {
   type TypedWord,
   type Word,
   wordsAfter,
-} from '@holdfast/lock-engine/script'
+} from '@holdfast/lock-engine/internal/script'
 import { type Command, commands } from './commands.ts'
 
 /** The possible ends of the line, and the part of the word that is typed already. Readline uses this form. */

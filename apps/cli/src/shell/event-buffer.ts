@@ -1,4 +1,8 @@
-import { type Heard as AnyHeard, type Subject, writeSubject } from '@holdfast/lock-engine/script'
+import {
+  type Heard as AnyHeard,
+  type Subject,
+  writeSubject,
+} from '@holdfast/lock-engine/internal/script'
 import { after } from '../io/timer.ts'
 import type { HeardEvent } from './event-words.ts'
 

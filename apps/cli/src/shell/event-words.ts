@@ -14,7 +14,7 @@ import {
   textWord,
   timeKind,
   type Word,
-} from '@holdfast/lock-engine/script'
+} from '@holdfast/lock-engine/internal/script'
 import type { LockName, LockReport, NodeStatus, SessionEnd, SessionReport } from '@holdfast/session'
 
 /** An event that the shell can show. The end of a session counts as one. */

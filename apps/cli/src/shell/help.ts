@@ -5,7 +5,7 @@ import {
   type Word,
   wordsOf,
   wordsOfEvent,
-} from '@holdfast/lock-engine/script'
+} from '@holdfast/lock-engine/internal/script'
 import { type Command, commands } from './commands.ts'
 import { eventTable } from './event-words.ts'
 

@@ -1,7 +1,7 @@
 import { appendFile, mkdir, writeFile } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { dirname, join } from 'node:path'
-import { readTextFile } from '@holdfast/driver'
+import { readTextFile } from '@holdfast/driver/internal'
 
 /** How many lines the next shell gets. */
 export const HISTORY_MAX = 1_000

@@ -5,7 +5,7 @@ import {
   type Interface,
   moveCursor,
 } from 'node:readline'
-import { Fault } from '@holdfast/lock-engine/script'
+import { Fault } from '@holdfast/lock-engine/internal/script'
 import type { Paint } from '../io/terminal.ts'
 import { completeLine } from './complete.ts'
 import { HISTORY_MAX, type History } from './history.ts'

@@ -9,7 +9,7 @@ import {
   type Names,
   type Subject,
   streamOf,
-} from '@holdfast/lock-engine/script'
+} from '@holdfast/lock-engine/internal/script'
 import type { Command, Step } from './commands.ts'
 import { eventTable } from './event-words.ts'
 

@@ -7,8 +7,8 @@ import {
   unknownWord,
   wordsAfter,
   wordsOf,
-} from '@holdfast/lock-engine/script'
-import { encodingFault } from '@holdfast/primitives'
+} from '@holdfast/lock-engine/internal/script'
+import { encodingFault } from '@holdfast/primitives/internal'
 import { commands } from './commands.ts'
 import type { Line } from './interpret.ts'
 

@@ -1,4 +1,4 @@
-import { type Compared, writeHex, writeSubject } from '@holdfast/lock-engine/script'
+import { type Compared, writeHex, writeSubject } from '@holdfast/lock-engine/internal/script'
 import type { Heard } from './event-buffer.ts'
 import type { Complaint, Output } from './output.ts'
 import { isGone, type World } from './world.ts'

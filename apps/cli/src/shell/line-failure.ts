@@ -1,4 +1,4 @@
-import { Fault, type FaultOptions } from '@holdfast/lock-engine/script'
+import { Fault, type FaultOptions } from '@holdfast/lock-engine/internal/script'
 
 /** The line is correct, but the shell cannot carry it out now. */
 export class LineFailure extends Fault {

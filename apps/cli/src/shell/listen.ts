@@ -1,4 +1,9 @@
-import { type Compared, compare, isAllMet, writeSubject } from '@holdfast/lock-engine/script'
+import {
+  type Compared,
+  compare,
+  isAllMet,
+  writeSubject,
+} from '@holdfast/lock-engine/internal/script'
 import { delay } from '../io/timer.ts'
 import type { Step } from './commands.ts'
 import type { EventBuffer } from './event-buffer.ts'

@@ -7,7 +7,7 @@ import {
   type RawSessionOptions,
   SessionClosedError,
 } from '@holdfast/client'
-import { Fault, orRather } from '@holdfast/lock-engine/script'
+import { Fault, orRather } from '@holdfast/lock-engine/internal/script'
 import type { Access } from '../access/access.ts'
 import { dialOptionsOf, openCluster } from '../access/open-cluster.ts'
 import { EXIT, ExitError } from '../io/exit-code.ts'

@@ -1,4 +1,4 @@
-import type { Compared } from '@holdfast/lock-engine/script'
+import type { Compared } from '@holdfast/lock-engine/internal/script'
 import type { Heard } from './event-buffer.ts'
 import type { World } from './world.ts'
 

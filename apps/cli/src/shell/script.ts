@@ -1,4 +1,4 @@
-import { Fault } from '@holdfast/lock-engine/script'
+import { Fault } from '@holdfast/lock-engine/internal/script'
 import { EXIT } from '../io/exit-code.ts'
 import { checkLine } from './interpret.ts'
 import { readLine } from './json-line.ts'

@@ -8,7 +8,7 @@ import {
   hear,
   type Subject,
   writeSubject,
-} from '@holdfast/lock-engine/script'
+} from '@holdfast/lock-engine/internal/script'
 import type { SessionEnd } from '@holdfast/session'
 import type { Access } from '../access/access.ts'
 import { EXIT } from '../io/exit-code.ts'

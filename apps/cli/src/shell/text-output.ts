@@ -6,7 +6,7 @@ import {
   writeHeard,
   writeName,
   writeResource,
-} from '@holdfast/lock-engine/script'
+} from '@holdfast/lock-engine/internal/script'
 import type { LockReport } from '@holdfast/session'
 import { formatStatus } from '../io/format-status.ts'
 import { writeModes, writeQueue, writeRanges } from '../io/lock-words.ts'

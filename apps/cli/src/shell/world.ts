@@ -1,6 +1,6 @@
 import type { NumberlessCall, RawEvent, RawSession } from '@holdfast/client'
-import { Fault, type Names } from '@holdfast/lock-engine/script'
-import { nearestName } from '@holdfast/primitives'
+import { Fault, type Names } from '@holdfast/lock-engine/internal/script'
+import { nearestName } from '@holdfast/primitives/internal'
 import type { LockMode, LockRange } from '@holdfast/session'
 
 /** A session of the shell. */

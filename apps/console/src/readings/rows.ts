@@ -1,7 +1,7 @@
 /** Turns reports into rows. Names look as the command prints them, and no character of a stranger is hidden. */
 import type { LockReport, ResourceName, SessionReport } from '@holdfast/client'
-import { writeResource } from '@holdfast/lock-engine/script'
-import { visible } from '@holdfast/session'
+import { writeResource } from '@holdfast/lock-engine/internal/script'
+import { visible } from '@holdfast/session/internal'
 import type { Holder, LockLink, LockRow, SessionRow } from '../model/answers.ts'
 import type { Summary } from '../waits/summary.ts'
 import { keyOf, nameOfSession, sessionOf } from '../waits/waits.ts'

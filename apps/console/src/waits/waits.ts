@@ -1,6 +1,6 @@
 /** Finds the blockers of each waiting call. A master could name them, but would read the whole queue for each call. */
 import type { LockReport, ResourceName, SessionReport } from '@holdfast/client'
-import { isCompatible, overlaps } from '@holdfast/lock-engine/rules'
+import { isCompatible, overlaps } from '@holdfast/lock-engine/internal'
 
 /** A request or a conversion that waits. */
 export interface Wait {

@@ -1,5 +1,5 @@
 /** Finds the adapter for the URL of a store. Each adapter is a package that only its users install. */
-import { readPath } from '@holdfast/driver'
+import { readPath } from '@holdfast/driver/internal'
 import { type Store, StoreSetupError } from '@holdfast/store'
 import { NodeError } from '../options/errors.ts'
 

@@ -1,7 +1,7 @@
 /** The certificates of a daemon. It reads them at its start, when their files change, and at each SIGHUP. */
 import { unwatchFile, watchFile } from 'node:fs'
 import { stat } from 'node:fs/promises'
-import { readPemFile } from '@holdfast/driver'
+import { readPemFile } from '@holdfast/driver/internal'
 import type { Millis } from '@holdfast/primitives'
 import { messageOf } from '../options/errors.ts'
 import type { NodeTls } from '../options/options.ts'

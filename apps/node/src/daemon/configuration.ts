@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs'
-import { encodingFault, nearestName, readVariables } from '@holdfast/primitives'
-import { defaultName } from '@holdfast/store/register'
+import { encodingFault, nearestName, readVariables } from '@holdfast/primitives/internal'
+import { defaultName } from '@holdfast/store/internal/own-place'
 import { z } from 'zod'
 import { missingOptions, storeFaults } from '../options/check-options.ts'
 import { faultsIn } from '../options/option-faults.ts'
@@ -17,6 +17,7 @@ export interface ConfigurationSources {
   readonly file?: { readonly name: string; readonly text: string }
 }
 
+/** The settings that the sources give, or their mistakes. */
 export type Configuration =
   /** `warnings` has a sentence for each thing that was given and counts for nothing. */
   | { readonly ok: true; readonly settings: NodeSettings; readonly warnings?: readonly string[] }

@@ -1,5 +1,5 @@
 import type { Writable } from 'node:stream'
-import { showKey } from '@holdfast/lock-engine'
+import { showKey } from '@holdfast/lock-engine/internal'
 import { visible, visibleJson } from '@holdfast/primitives/internal'
 import type { NodeEvent } from '../options/events.ts'
 import { LineLimit } from './line-limit.ts'

@@ -1,5 +1,5 @@
-import { readAddresses } from '@holdfast/client'
-import { readPath } from '@holdfast/driver'
+import { readAddresses } from '@holdfast/client/internal'
+import { readPath } from '@holdfast/driver/internal'
 import {
   readList,
   readMillis,
@@ -7,7 +7,7 @@ import {
   readSwitch,
   readWhole,
   readWord,
-} from '@holdfast/primitives'
+} from '@holdfast/primitives/internal'
 import { z } from 'zod'
 import {
   flag,

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { access } from 'node:fs/promises'
 import { join } from 'node:path'
-import { foundingTime } from '@holdfast/driver'
+import { foundingTime } from '@holdfast/driver/internal'
 import { foundAnew } from '@holdfast/membership'
 import { openRecordStore } from '../host/record-store.ts'
 import { NodeError } from '../options/errors.ts'

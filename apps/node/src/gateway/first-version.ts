@@ -1,5 +1,5 @@
 /** A client of version 1 ends its connection at a field or a word that it does not know. So its events go without them. */
-import { defined } from '@holdfast/primitives'
+import { defined } from '@holdfast/primitives/internal'
 import type { LockReport, NodeStatus, Program, SessionEvent } from '@holdfast/session'
 
 type Report = Extract<SessionEvent, { readonly kind: 'report' }>

@@ -1,5 +1,6 @@
 /** The node's end of the connections of clients: reads their calls from frames, and writes their events. */
-import { type OwnCall, refusalOf, type SessionCall, type SessionEvent } from '@holdfast/session'
+import type { OwnCall, SessionCall, SessionEvent } from '@holdfast/session'
+import { refusalOf } from '@holdfast/session/internal'
 import { createCallReader, createEventWriter, PeerVersion } from '@holdfast/session/wire'
 import type { Channel } from '@holdfast/transport'
 import { setTimeout } from '@holdfast/transport/timers'

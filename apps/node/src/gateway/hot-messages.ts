@@ -17,15 +17,14 @@
  * `hot-reclaims.ts` has further forms.
  */
 
+import { type LockMessage, lockModes } from '@holdfast/lock-engine'
+import { counterMax, flagsMax, isKey, keyLengthMax } from '@holdfast/lock-engine/internal'
 import {
-  counterMax,
-  flagsMax,
-  isKey,
-  keyLengthMax,
-  type LockMessage,
-  lockModes,
-} from '@holdfast/lock-engine'
-import { type ByteReader, type ByteWriter, type FixedForms, ifOnly } from '@holdfast/transport'
+  type ByteReader,
+  type ByteWriter,
+  type FixedForms,
+  ifOnly,
+} from '@holdfast/transport/internal'
 import { type ReclaimMessage, readOfReclaim, writeOfReclaim } from './hot-reclaims.ts'
 
 const HEAD = {

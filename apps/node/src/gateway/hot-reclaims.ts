@@ -6,9 +6,10 @@
  *  12 reclaim-at  lock master takenOver (uint)
  *  13 reclaimed   lock takenOver sequence (uint), mode, valid and whether a token follows (flags), token (uint63)
  */
-import { type EngineOutput, flagsMax, isKey, keyLengthMax, lockModes } from '@holdfast/lock-engine'
-import type { Draft } from '@holdfast/primitives'
-import { type ByteReader, type ByteWriter, ifOnly } from '@holdfast/transport'
+import { type EngineOutput, lockModes } from '@holdfast/lock-engine'
+import { flagsMax, isKey, keyLengthMax } from '@holdfast/lock-engine/internal'
+import type { Draft } from '@holdfast/primitives/internal'
+import { type ByteReader, type ByteWriter, ifOnly } from '@holdfast/transport/internal'
 
 const HEAD = { reclaim: 11, 'reclaim-at': 12, reclaimed: 13 } as const
 const ID_LENGTH_MAX = 64

@@ -1,12 +1,7 @@
-import { defined, type Instant, type Millis } from '@holdfast/primitives'
-import {
-  offerIn,
-  type SessionCall,
-  type SessionEvent,
-  visible,
-  wordsOfProgram,
-} from '@holdfast/session'
-import { firstSecretIn } from '@holdfast/session/internal'
+import type { Instant, Millis } from '@holdfast/primitives'
+import { defined } from '@holdfast/primitives/internal'
+import type { SessionCall, SessionEvent } from '@holdfast/session'
+import { firstSecretIn, offerIn, visible, wordsOfProgram } from '@holdfast/session/internal'
 import type { Channel } from '@holdfast/transport'
 import { performance } from '@holdfast/transport/timers'
 import { idOfSecret } from './session-id.ts'

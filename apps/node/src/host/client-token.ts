@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { open, rename } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { readTextFile } from '@holdfast/driver'
+import { readTextFile } from '@holdfast/driver/internal'
 import { messageOf, NodeError } from '../options/errors.ts'
 
 export function randomToken(): string {

@@ -1,6 +1,6 @@
 /** Reports each call that waits for long, once, at the master of its resource. */
 import type { LockEngine } from '@holdfast/lock-engine'
-import { writeResource } from '@holdfast/lock-engine/script'
+import { writeResource } from '@holdfast/lock-engine/internal/script'
 import type { Instant, Millis } from '@holdfast/primitives'
 import { delay } from '@holdfast/transport/timers'
 import type { NodeEvent } from '../options/events.ts'

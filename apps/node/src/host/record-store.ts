@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import { createFileStore, type FileStore, StoreError } from '@holdfast/driver'
-import { formatRefusal } from '@holdfast/membership'
+import { formatRefusal } from '@holdfast/membership/internal'
 import { NodeError } from '../options/errors.ts'
 
 /** The durable record of a node, for all its starts in this process. */

@@ -16,7 +16,7 @@ import {
   loopbackMarksKeptMs,
   loopbackPort,
   markLoopbackPort,
-} from '@holdfast/transport-ws'
+} from '@holdfast/transport-ws/internal'
 
 /** A ping may be answered between the mark and the promise. And some systems count whole seconds. */
 const SLACK_MS: Millis = 5_000

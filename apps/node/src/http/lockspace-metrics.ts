@@ -1,6 +1,6 @@
 /** Chooses the lockspaces that the metrics name. Each name makes more series, so their number has a bound. */
 import type { Census, SpaceCensus } from '@holdfast/lock-engine'
-import { writeName } from '@holdfast/lock-engine/script'
+import { writeName } from '@holdfast/lock-engine/internal/script'
 
 const NAMED_MAX = 100
 /** The label of all lockspaces that are not named. */

@@ -2,6 +2,6 @@
 export type { NodeInput, Packet, PacketSource, SessionNumber } from './model/inputs.ts'
 export { nodeLanes } from './model/lanes.ts'
 export type { NodeMachine } from './model/machine-interface.ts'
-export { createNodeMachine } from './node-machine.ts'
 export type { NodeLimits, NodeMachineOptions } from './model/options.ts'
 export type { NodeFact, NodeOutput } from './model/outputs.ts'
+export { createNodeMachine } from './node-machine.ts'

@@ -5,11 +5,9 @@ import { createMembership, ORDERED_PROMISE_MAX } from '@holdfast/membership'
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { NodeStatus } from '@holdfast/session'
 import { Departure } from './departure/departure.ts'
+import { LockLayer, type SessionOutput } from './locks/lock-layer.ts'
 import { directoryOf, isAlone } from './model/engine-view.ts'
 import type { PacketSource } from './model/inputs.ts'
-import { LockLayer, type SessionOutput } from './locks/lock-layer.ts'
-import { ClusterOrders } from './operators/cluster-orders.ts'
-import { OperatorDesk } from './operators/operator-desk.ts'
 import {
   engineLimitsOf,
   keptMsOf,
@@ -17,14 +15,16 @@ import {
   type NodeLimits,
   type NodeMachineOptions,
 } from './model/options.ts'
+import { ClusterOrders } from './operators/cluster-orders.ts'
+import { OperatorDesk } from './operators/operator-desk.ts'
 import type { Outbox } from './peers/outbox.ts'
 import { createOutbox } from './peers/outbox.ts'
-import { roleOf } from './status/reports.ts'
 import { Restart } from './restart/restart.ts'
 import { SavedRecord } from './restart/saved-record.ts'
 import { Routes } from './routes/routes.ts'
 import { clockDriftOf } from './sessions/client-clocks.ts'
 import { SessionDesk } from './sessions/session-desk.ts'
+import { roleOf } from './status/reports.ts'
 import { lossThroughStore } from './status/trouble.ts'
 
 export class NodeParts {

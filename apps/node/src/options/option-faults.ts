@@ -1,5 +1,5 @@
 /** Puts what a schema of options refuses into words: which option is wrong, and what to do. */
-import { nearestName } from '@holdfast/primitives'
+import { nearestName } from '@holdfast/primitives/internal'
 import { z } from 'zod'
 
 /** A sentence for each mistake in the options of `whose`. `place` says where they were given. */

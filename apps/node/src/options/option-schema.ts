@@ -3,8 +3,9 @@
  * would start a node that forgets, and a mistyped `tls.ca` a node that asks for no certificates.
  * The description of each schema has the right values, in words that follow "must be".
  */
-import { ORDERED_PROMISE_MAX, TIMINGS } from '@holdfast/membership'
-import { isNodeName, option } from '@holdfast/primitives'
+import { ORDERED_PROMISE_MAX } from '@holdfast/membership'
+import { TIMINGS } from '@holdfast/membership/internal'
+import { isNodeName, option } from '@holdfast/primitives/internal'
 import { CLIENT_LIMITS } from '@holdfast/session'
 import { z } from 'zod'
 import type { NodeOptions, NodePeer, NodeTls } from './options.ts'

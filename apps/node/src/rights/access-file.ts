@@ -1,7 +1,6 @@
 /** Reads the text of an access file. Each fault has its line. No fault shows a value, because that may be a token. */
-import { readTextFile } from '@holdfast/driver'
-import { encodingFault, nearestName, readWhole } from '@holdfast/primitives'
-import { visible } from '@holdfast/primitives/internal'
+import { readTextFile } from '@holdfast/driver/internal'
+import { encodingFault, nearestName, readWhole, visible } from '@holdfast/primitives/internal'
 import { evaluate, type MemberNode, traverse, type ValueNode } from '@humanwhocodes/momoa'
 import { z } from 'zod'
 import { NodeError } from '../options/errors.ts'

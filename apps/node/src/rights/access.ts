@@ -1,6 +1,6 @@
 /** The rights of a node with an access file: reads that file again and again, and applies each good version to all sessions. */
 import { stat } from 'node:fs/promises'
-import { readPath } from '@holdfast/driver'
+import { readPath } from '@holdfast/driver/internal'
 import type { Millis } from '@holdfast/primitives'
 import { clearTimeout, setTimeout } from '@holdfast/transport/timers'
 import type { GatewayOptions } from '../gateway/gateway.ts'

@@ -2,9 +2,17 @@
  * Tells the calls that only give something up from those that take. Neither needs more than what the session has already.
  * To split or merge the ranges of a file lock, an owner asks for bytes that it has, and then gives the others back.
  */
-import { type LockMode, valueMove } from '@holdfast/lock-engine'
-import { commonMode, endOf, keyOf, type LockPlace, startOf } from '@holdfast/lock-engine/internal'
-import { type Claim, isSameRange } from '@holdfast/lock-engine/rules'
+import type { LockMode } from '@holdfast/lock-engine'
+import {
+  type Claim,
+  commonMode,
+  endOf,
+  isSameRange,
+  keyOf,
+  type LockPlace,
+  startOf,
+  valueMove,
+} from '@holdfast/lock-engine/internal'
 import type { LockCall } from '@holdfast/session'
 
 export type Convert = Extract<LockCall, { readonly kind: 'convert' }>

@@ -1,13 +1,8 @@
 /** The front desk as one connection sees it. Calls go in only as `decide` allows, and events come out as `visibleTo` allows. */
 import type { LockEngine } from '@holdfast/lock-engine'
 import type { Millis } from '@holdfast/primitives'
-import {
-  refusalOf,
-  type SessionCall,
-  type SessionEvent,
-  textOfName,
-  visible,
-} from '@holdfast/session'
+import { type SessionCall, type SessionEvent, textOfName } from '@holdfast/session'
+import { refusalOf, visible } from '@holdfast/session/internal'
 import { clearTimeout, queueMicrotask, setTimeout } from '@holdfast/transport/timers'
 import type { ClientDesk, FrontDesk, OnEvents, Pace, SessionLabel } from '../gateway/front-desk.ts'
 import type { NodeInput, SessionNumber } from '../machine/index.ts'

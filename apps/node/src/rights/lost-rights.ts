@@ -8,7 +8,8 @@
  */
 import type { LockEngine } from '@holdfast/lock-engine'
 import type { LockPlace } from '@holdfast/lock-engine/internal'
-import { refusalOf, type SessionCall, type SessionEvent } from '@holdfast/session'
+import type { SessionCall, SessionEvent } from '@holdfast/session'
+import { refusalOf } from '@holdfast/session/internal'
 import { type Caller, type Forbidden, toLock } from './decide.ts'
 import { asGivingUp, asSplit, type Convert } from './giving-up.ts'
 

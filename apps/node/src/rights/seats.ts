@@ -2,8 +2,8 @@
  * Counts the sessions of each user for its quota. Only those count that `sessions` lists. A spare connection does not, nor
  * a branch of a busy program, nor a route that is not confirmed. A session that connects again counts once.
  */
-import { offerIn, type SessionCall } from '@holdfast/session'
-import { firstSecretIn } from '@holdfast/session/internal'
+import type { SessionCall } from '@holdfast/session'
+import { firstSecretIn, offerIn } from '@holdfast/session/internal'
 import type { User } from './user.ts'
 
 /** For each session of its quota a user may have so many connections, so that the uncounted ones have a limit, too. */

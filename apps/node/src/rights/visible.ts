@@ -1,5 +1,5 @@
 /** Takes out of a session's events what its user may not read. */
-import { defined } from '@holdfast/primitives'
+import { defined } from '@holdfast/primitives/internal'
 import type { LockName, LockReport, Program, SessionCall, SessionEvent } from '@holdfast/session'
 import type { User } from './user.ts'
 

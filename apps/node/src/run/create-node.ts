@@ -4,7 +4,8 @@
  * incarnation.
  */
 import { type Cluster, type ClusterOptions, createCluster } from '@holdfast/client'
-import { checkNodeVersion, defined, type NodeName } from '@holdfast/primitives'
+import type { NodeName } from '@holdfast/primitives'
+import { checkNodeVersion, defined } from '@holdfast/primitives/internal'
 import type { NodeStatus } from '@holdfast/session'
 import type { HostRegister } from '@holdfast/store/register'
 import { admissionLimits } from '@holdfast/transport-ws'

@@ -1,7 +1,7 @@
 import { PEER_LIMITS } from '@holdfast/driver'
 import { ORDERED_PROMISE_MAX, TIMING_DEFAULT, type View } from '@holdfast/membership'
 import type { Millis } from '@holdfast/primitives'
-import { loopbackMarksKeptMs } from '@holdfast/transport-ws'
+import { loopbackMarksKeptMs } from '@holdfast/transport-ws/internal'
 import { takesMarks } from '../host/saved-mark.ts'
 import { timingOf } from '../options/check-options.ts'
 import type { NodeOptions } from '../options/options.ts'

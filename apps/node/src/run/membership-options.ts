@@ -1,7 +1,8 @@
 import { randomBytes } from 'node:crypto'
-import { foundingTime } from '@holdfast/driver'
+import { foundingTime } from '@holdfast/driver/internal'
 import type { MembershipOptions, StoreOptions } from '@holdfast/membership'
-import { createRandom, defined, type Incarnation, type Millis } from '@holdfast/primitives'
+import { createRandom, type Incarnation, type Millis } from '@holdfast/primitives'
+import { defined } from '@holdfast/primitives/internal'
 import { timingOf } from '../options/check-options.ts'
 import type { NodeOptions } from '../options/options.ts'
 

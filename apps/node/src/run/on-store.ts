@@ -1,12 +1,7 @@
 /** What a node does otherwise when a store decides its views. */
 import { StoreSetupError } from '@holdfast/store'
-import {
-  defaultName,
-  type HostRegister,
-  isWildcard,
-  openRegister,
-  reachableHost,
-} from '@holdfast/store/register'
+import { defaultName, isWildcard, reachableHost } from '@holdfast/store/internal/own-place'
+import { type HostRegister, openRegister } from '@holdfast/store/register'
 import type { Channel, PeerIdentity } from '@holdfast/transport'
 import { isLoopback, type RenewableTransport } from '@holdfast/transport/socket-options'
 import { NodeError } from '../options/errors.ts'

@@ -13,16 +13,17 @@ import {
   type PeerDirectory,
   type PeerFact,
 } from '@holdfast/driver'
-import { TIMINGS } from '@holdfast/membership'
-import { type Incarnation, type Millis, unreachable } from '@holdfast/primitives'
+import { TIMINGS } from '@holdfast/membership/internal'
+import type { Incarnation, Millis } from '@holdfast/primitives'
+import { unreachable } from '@holdfast/primitives/internal'
 import type { NodeStatus, SessionEvent } from '@holdfast/session'
 import {
   type Channel,
   createPacketCodec,
   type PeerIdentity,
-  SHARED_FRAME_BYTES,
   type Transport,
 } from '@holdfast/transport'
+import { SHARED_FRAME_BYTES } from '@holdfast/transport/internal'
 import { setImmediate, timeOfDay } from '@holdfast/transport/timers'
 import { createFrontDesk, type FrontDesk } from '../gateway/front-desk.ts'
 import { createGateway, GATEWAY_LIMITS, type Gateway } from '../gateway/gateway.ts'

@@ -1,4 +1,4 @@
-import { Inbox } from '@holdfast/primitives'
+import { Inbox } from '@holdfast/primitives/internal'
 import { expect, test } from 'vitest'
 import { nodeLanes } from '../../src/machine/index.ts'
 

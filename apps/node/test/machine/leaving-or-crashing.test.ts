@@ -1,5 +1,6 @@
 /** A holder cannot move its lock to another node. The next one gets it sooner after an orderly stop than after a crash. */
-import { type MembershipTiming, TIMINGS } from '@holdfast/membership'
+import type { MembershipTiming } from '@holdfast/membership'
+import { TIMINGS } from '@holdfast/membership/internal'
 import { describe, expect, test } from 'vitest'
 import { isSweep } from '../sweep.ts'
 import { MachineCluster } from './cluster.ts'

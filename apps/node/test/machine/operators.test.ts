@@ -1,4 +1,5 @@
-import { REVOKED_MAX, type SessionEvent } from '@holdfast/session'
+import type { SessionEvent } from '@holdfast/session'
+import { REVOKED_MAX } from '@holdfast/session/internal'
 import { beforeEach, describe, expect, test } from 'vitest'
 import { MachineCluster, named } from './cluster.ts'
 

@@ -1,13 +1,11 @@
 /** A program with a lasting session at a `MachineCluster`. It reads its events and sends its pings in virtual time. */
+import { CLIENT_LIMITS, type SessionCall, type SessionEvent } from '@holdfast/session'
 import {
-  CLIENT_LIMITS,
   createLastingSession,
   type LastingInput,
   type LastingOutput,
   type LastingSession,
-  type SessionCall,
-  type SessionEvent,
-} from '@holdfast/session'
+} from '@holdfast/session/internal'
 import { type MachineCluster, named } from './cluster.ts'
 
 const STEP_MS = 10

@@ -1,6 +1,5 @@
 /** Reads one line of a program. No reason of a refusal shows a value, because that may be a token. */
-import { nearestName } from '@holdfast/primitives'
-import { messageOf } from '@holdfast/primitives/internal'
+import { messageOf, nearestName } from '@holdfast/primitives/internal'
 import { type LockRange, nameOfBytes, nameOfText } from '@holdfast/session'
 import { FORMS, type Form, isCount } from './fields.ts'
 import { bytesOfHex } from './hex.ts'

@@ -1,5 +1,5 @@
 /** Finds mistakes in the arguments of a program before a node is asked. Nodes check the flags of calls. */
-import { type Check, optionFaults, worded } from '@holdfast/primitives'
+import { type Check, optionFaults, worded } from '@holdfast/primitives/internal'
 
 /** Throws `TypeError` for an unknown option, or one of a wrong type. `whose` names the call. */
 export function assertOptions(check: Check, options: unknown, whose: string): void {

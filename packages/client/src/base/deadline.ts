@@ -1,4 +1,4 @@
-import { type Check, isShape } from '@holdfast/primitives'
+import { type Check, isShape } from '@holdfast/primitives/internal'
 import { isSignal, isTimeLeft } from './check-options.ts'
 import { limitClock } from './limit-clock.ts'
 

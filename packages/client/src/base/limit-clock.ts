@@ -3,7 +3,8 @@
  * same limits. While a cluster for tests is open, it is the program's own time.
  */
 import type { Instant } from '@holdfast/primitives'
-import { type Wait, waitByTimer } from '@holdfast/transport'
+import type { Wait } from '@holdfast/transport'
+import { waitByTimer } from '@holdfast/transport/internal'
 import { performance } from '@holdfast/transport/timers'
 
 interface LimitClock {

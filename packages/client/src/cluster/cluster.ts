@@ -1,5 +1,6 @@
 import { inspect } from 'node:util'
-import { checkNodeVersion, type NodeName } from '@holdfast/primitives'
+import type { NodeName } from '@holdfast/primitives'
+import { checkNodeVersion } from '@holdfast/primitives/internal'
 import type { LockReport, NodeStatus, SessionEnd, SessionReport } from '@holdfast/session'
 import { CallRefusedError, SessionClosedError } from '../base/errors.ts'
 import { type Name, nameOf } from '../base/name.ts'

@@ -1,14 +1,7 @@
 /** The options of `connect`, and their check. */
-import {
-  type Check,
-  isShape,
-  isWord,
-  type Millis,
-  option,
-  secret,
-  worded,
-} from '@holdfast/primitives'
-import { isClientLimits } from '@holdfast/session'
+import type { Millis } from '@holdfast/primitives'
+import { type Check, isShape, isWord, option, secret, worded } from '@holdfast/primitives/internal'
+import { isClientLimits } from '@holdfast/session/internal'
 import type { TlsSettings } from '@holdfast/transport-ws'
 import { isSignal } from '../base/check-options.ts'
 import type { DialOptions } from '../connection/dial.ts'

@@ -1,4 +1,5 @@
-import { clientLimits, type SessionPort } from '@holdfast/session'
+import type { SessionPort } from '@holdfast/session'
+import { clientLimits } from '@holdfast/session/internal'
 import { assertOptions } from '../base/check-options.ts'
 import { isAddress, readAddresses } from '../connection/addresses.ts'
 import { createPortOpener, dialOnce, OUTLIVE_MS } from '../connection/dial.ts'

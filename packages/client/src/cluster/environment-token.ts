@@ -1,7 +1,7 @@
 /** Decides whether the token in the environment is for the addresses that a program has given, and says so where it is not used. */
-import { readClientSettings, tokenSourceOf } from '@holdfast/driver'
-import { readPlain, readVariables } from '@holdfast/primitives'
-import { readLoopbackToken } from '@holdfast/transport-ws'
+import { readClientSettings, tokenSourceOf } from '@holdfast/driver/internal'
+import { readPlain, readVariables } from '@holdfast/primitives/internal'
+import { readLoopbackToken } from '@holdfast/transport-ws/internal'
 import { ConnectError } from '../base/errors.ts'
 import { isAddress, isHere, readAddresses } from '../connection/addresses.ts'
 import type { Cluster } from './cluster.ts'

@@ -1,4 +1,4 @@
-import { hasInName } from '@holdfast/lock-engine/rules'
+import { hasInName } from '@holdfast/lock-engine/internal'
 import type { LockFilter, LockReport } from '@holdfast/session'
 import { type Name, nameOf, type ResourceAddress, resourceOf } from '../base/name.ts'
 import { pagesOf, type Query } from '../session/ask-any.ts'

@@ -1,4 +1,4 @@
-import { readClientSettings, tokenSourceOf } from '@holdfast/driver'
+import { readClientSettings, tokenSourceOf } from '@holdfast/driver/internal'
 import { visible } from '@holdfast/primitives/internal'
 import type { ConnectOptions } from './connect-options.ts'
 

@@ -1,8 +1,8 @@
 /** Addresses of nodes as people write them. */
 import { existsSync, statSync } from 'node:fs'
-import { readList } from '@holdfast/primitives'
-import { socketPathOf } from '@holdfast/transport/sockets'
-import { isLoopback } from '@holdfast/transport-ws'
+import { readList } from '@holdfast/primitives/internal'
+import { socketPathOf } from '@holdfast/transport/internal/sockets'
+import { isLoopback } from '@holdfast/transport-ws/internal'
 
 const PORT = 7_400
 

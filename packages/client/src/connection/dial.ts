@@ -1,18 +1,15 @@
 /** Connects to an address, and makes a port for a session. */
 
 import { randomBytes, randomInt } from 'node:crypto'
-import { isNodeName, type Millis } from '@holdfast/primitives'
-import { isError } from '@holdfast/primitives/internal'
+import type { Millis } from '@holdfast/primitives'
+import { isError, isNodeName } from '@holdfast/primitives/internal'
 import type { SessionPort } from '@holdfast/session'
-import { type Channel, SHARED_FRAME_BYTES, TransportError } from '@holdfast/transport'
+import { type Channel, TransportError } from '@holdfast/transport'
+import { SHARED_FRAME_BYTES } from '@holdfast/transport/internal'
 import { delay, performance } from '@holdfast/transport/timers'
 import { tcpTransport } from '@holdfast/transport-tcp'
-import {
-  readLoopbackToken,
-  type TlsSettings,
-  tokenFolders,
-  webSocketTransport,
-} from '@holdfast/transport-ws'
+import { type TlsSettings, webSocketTransport } from '@holdfast/transport-ws'
+import { readLoopbackToken, tokenFolders } from '@holdfast/transport-ws/internal'
 import type { DeprecatedDialOptions } from '../base/deprecated.ts'
 import { type ConnectAttempt, ConnectError } from '../base/errors.ts'
 import { growingPauseMs } from '../base/retry.ts'

@@ -1,6 +1,6 @@
 import type { Millis } from '@holdfast/primitives'
 import type { SessionPort } from '@holdfast/session'
-import { waitByTimer } from '@holdfast/transport'
+import { waitByTimer } from '@holdfast/transport/internal'
 import type { ConnectAttempt } from '../base/errors.ts'
 import { eitherSignal } from '../base/on-abort.ts'
 

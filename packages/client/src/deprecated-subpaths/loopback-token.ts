@@ -1,5 +1,6 @@
-/**
- * @deprecated Use `@holdfast/transport-ws`.
- * @module
- */
-export { loopbackPort, publishLoopbackToken, readLoopbackToken } from '@holdfast/transport-ws'
+/** The subpath `loopback-token`, only for programs of earlier releases. */
+export {
+  /** @deprecated Internal to Holdfast. */ loopbackPort,
+  /** @deprecated Internal to Holdfast. */ publishLoopbackToken,
+  /** @deprecated Internal to Holdfast. */ readLoopbackToken,
+} from '@holdfast/transport-ws/internal'

@@ -1,11 +1,11 @@
-/**
- * @deprecated Use `@holdfast/session/wire`.
- * @module
- */
-export type { Read, WireOptions, WireReader, WireWriter } from '@holdfast/session/wire'
+/** The subpath `wire`, only for programs of earlier releases. */
 export {
-  createCallReader,
-  createCallWriter,
-  createEventReader,
-  createEventWriter,
+  /** @deprecated Use `@holdfast/session/wire`. */ createCallReader,
+  /** @deprecated Use `@holdfast/session/wire`. */ createCallWriter,
+  /** @deprecated Use `@holdfast/session/wire`. */ createEventReader,
+  /** @deprecated Use `@holdfast/session/wire`. */ createEventWriter,
+  /** @deprecated Use `@holdfast/session/wire`. */ type Read,
+  /** @deprecated Use `@holdfast/session/wire`. */ type WireOptions,
+  /** @deprecated Use `@holdfast/session/wire`. */ type WireReader,
+  /** @deprecated Use `@holdfast/session/wire`. */ type WireWriter,
 } from '@holdfast/session/wire'

@@ -1,4 +1,4 @@
-import { isShape, option, worded } from '@holdfast/primitives'
+import { isShape, option, worded } from '@holdfast/primitives/internal'
 import { assertOptions } from '../base/check-options.ts'
 import type { Name } from '../base/name.ts'
 import type { Cluster } from '../cluster/cluster.ts'

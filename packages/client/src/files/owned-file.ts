@@ -5,7 +5,7 @@
  * its range, and takes its turn after the grant. All requests have `anyOrder`, so a waiter blocks nobody.
  */
 import { randomBytes } from 'node:crypto'
-import { type Check, type Draft, isShape, isWord } from '@holdfast/primitives'
+import { type Check, type Draft, isShape, isWord } from '@holdfast/primitives/internal'
 import { assertOptions, isSignal, isTimeLeft } from '../base/check-options.ts'
 import { deadline, type WaitOptions } from '../base/deadline.ts'
 import { LockDeniedError, textOfResource } from '../base/errors.ts'

@@ -10,7 +10,7 @@
  *
  * The table of the pieces changes when the node has answered, and only as far as the node has done.
  */
-import { overlaps } from '@holdfast/lock-engine/rules'
+import { overlaps } from '@holdfast/lock-engine/internal'
 import type { LockRange } from '@holdfast/session'
 import type { WaitOptions } from '../base/deadline.ts'
 import { LockTimeoutError } from '../base/errors.ts'

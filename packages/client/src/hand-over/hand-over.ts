@@ -1,7 +1,8 @@
 /** Hands a lock to another process. In between it is an orphan that only its ticket adopts. */
 import { randomBytes } from 'node:crypto'
 import { handOverMsMax } from '@holdfast/lock-engine/internal'
-import { isFlag, isShape, type Millis, worded } from '@holdfast/primitives'
+import type { Millis } from '@holdfast/primitives'
+import { isFlag, isShape, worded } from '@holdfast/primitives/internal'
 import { textOfName } from '@holdfast/session'
 import { abortable } from '../base/abortable.ts'
 import { assertOptions, isSignal, isTimeLeft } from '../base/check-options.ts'

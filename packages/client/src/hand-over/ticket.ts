@@ -1,6 +1,6 @@
 /** A ticket is text, so that it fits into a queue, a URL or a column. Programs store tickets, so a new format needs a new prefix. */
 import { type HandOverTerms, isHandOverTerms, lockModes } from '@holdfast/lock-engine/internal'
-import { hasShape, isOneOf, isText } from '@holdfast/primitives'
+import { hasShape, isOneOf, isText } from '@holdfast/primitives/internal'
 import type { LockMode } from '@holdfast/session'
 
 export interface Ticket extends HandOverTerms {

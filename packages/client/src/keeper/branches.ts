@@ -7,7 +7,8 @@
  */
 import { directoryNode, keyOf } from '@holdfast/lock-engine/internal'
 import type { Instant, Millis, NodeName } from '@holdfast/primitives'
-import type { AnswerTo, NodeStatus, SessionEnd } from '@holdfast/session'
+import type { NodeStatus, SessionEnd } from '@holdfast/session'
+import type { AnswerTo } from '@holdfast/session/internal'
 import { clearTimeout, setTimeout } from '@holdfast/transport/timers'
 import type { CallOrder } from '../session/call-order.ts'
 import type { JointParty } from '../session/joint-party.ts'

@@ -1,5 +1,5 @@
-import { type ClientLimits, clientLimits, type SessionPort } from '@holdfast/session'
-import { secretOfBranch } from '@holdfast/session/internal'
+import type { ClientLimits, SessionPort } from '@holdfast/session'
+import { clientLimits, secretOfBranch } from '@holdfast/session/internal'
 import { delay } from '@holdfast/transport/timers'
 import { type ConnectError, SessionClosedError } from '../base/errors.ts'
 import { eitherSignal } from '../base/on-abort.ts'

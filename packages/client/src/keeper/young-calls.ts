@@ -2,8 +2,9 @@
  * The calls with a time limit that have just begun. Most are granted within a moment, and a timer with a signal would
  * cost them more than the lock. So they share one timer, after which those that still wait get their own.
  */
-import { type Millis, Queue, type Queued } from '@holdfast/primitives'
-import { waitByTimer } from '@holdfast/transport'
+import type { Millis } from '@holdfast/primitives'
+import { Queue, type Queued } from '@holdfast/primitives/internal'
+import { waitByTimer } from '@holdfast/transport/internal'
 
 export interface YoungCall extends Queued<YoungCall> {
   /** The call removes itself from the row, and sets its own timer. */

@@ -1,6 +1,7 @@
 /** Waits until a lock would survive the crash of its node: see `Lock.backUp`. */
-import { isShape, type Millis } from '@holdfast/primitives'
-import { waitByTimer } from '@holdfast/transport'
+import type { Millis } from '@holdfast/primitives'
+import { isShape } from '@holdfast/primitives/internal'
+import { waitByTimer } from '@holdfast/transport/internal'
 import { assertOptions, isTimeLeft } from '../base/check-options.ts'
 import type { LockRecord } from './lock-record.ts'
 

@@ -4,7 +4,7 @@
  * A node refuses a conversion while another one has no answer, and a down-conversion may need one from the master. So the
  * next conversion waits here for the answer to a down-conversion, and so do all calls behind it.
  */
-import { type Claim, isDown, whileConverting } from '@holdfast/lock-engine/rules'
+import { type Claim, isDown, whileConverting } from '@holdfast/lock-engine/internal'
 import type { CompletionEvent, LockCall } from '@holdfast/session'
 
 type Settle = (completion: CompletionEvent) => void

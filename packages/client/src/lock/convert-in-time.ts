@@ -6,7 +6,7 @@
  * The client can undo only a conversion that gives nothing up, writes no value, and is the only open one of its lock. Any
  * other one ends with `LockInDoubtError`.
  */
-import { type Claim, givesUp } from '@holdfast/lock-engine/rules'
+import { type Claim, givesUp } from '@holdfast/lock-engine/internal'
 import type { Instant } from '@holdfast/primitives'
 import type { LockMode, Outcome } from '@holdfast/session'
 import { LockInDoubtError } from '../base/errors.ts'

@@ -15,7 +15,7 @@
  */
 
 import type { LockEnd, LockMode, ResourceName } from '@holdfast/session'
-import { KeptUses } from '@holdfast/session'
+import { KeptUses } from '@holdfast/session/internal'
 import { type Name, nameOf } from '../base/name.ts'
 import { outcomeError } from '../base/outcome-error.ts'
 import type { Session } from '../session/session.ts'

@@ -1,5 +1,5 @@
 /** A lock with every call that nodes know, as a program sees it. */
-import { defined } from '@holdfast/primitives'
+import { defined } from '@holdfast/primitives/internal'
 import type {
   CompletionEvent,
   LockCall,

@@ -1,6 +1,6 @@
 /** The client's record of one lock: it makes the calls on the lock, and follows the node's events. */
 
-import { type Claim, canWrite, forgetsWhatItBlocks } from '@holdfast/lock-engine/rules'
+import { type Claim, canWrite, forgetsWhatItBlocks } from '@holdfast/lock-engine/internal'
 import { isUint8Array } from '@holdfast/primitives/internal'
 import type { CompletionEvent, LockEnd, LockListener } from '@holdfast/session'
 import {

@@ -2,7 +2,8 @@
  * The place of a lock in its program's tree of locks. The node frees a subtree lock by lock, and answers only at the end.
  * So the locks below must count as unlocked from the call on, because other programs may get them before the answer.
  */
-import { callFault, type LockCall } from '@holdfast/session'
+import type { LockCall } from '@holdfast/session'
+import { callFault } from '@holdfast/session/internal'
 import { queueMicrotask } from '@holdfast/transport/timers'
 
 export class TreePlace {

@@ -7,8 +7,7 @@
  * 4. The client sends the request in the next session, when there is none now or the present one ends before the grant.
  */
 
-import { type HandOverTerms, isPlainLimit } from '@holdfast/lock-engine/internal'
-import { orphanNotReady } from '@holdfast/lock-engine/rules'
+import { type HandOverTerms, isPlainLimit, orphanNotReady } from '@holdfast/lock-engine/internal'
 import type { Instant } from '@holdfast/primitives'
 import type { CompletionEvent, SessionEnd } from '@holdfast/session'
 import { delay } from '@holdfast/transport/timers'

@@ -1,7 +1,7 @@
-import { defined } from '@holdfast/primitives'
+import { defined } from '@holdfast/primitives/internal'
 import type { RecoveryEvent } from '@holdfast/session'
 import { type SpaceAttributes, textOfName } from '@holdfast/session'
-import { waitByTimer } from '@holdfast/transport'
+import { waitByTimer } from '@holdfast/transport/internal'
 import { assertOptions } from '../base/check-options.ts'
 import { isWaitOptions, type WaitOptions } from '../base/deadline.ts'
 import {

@@ -7,7 +7,7 @@
  * names' bytes. So two calls never wait for each other, in whatever order their names are given.
  */
 
-import { type Check, isShape, option } from '@holdfast/primitives'
+import { type Check, isShape, option } from '@holdfast/primitives/internal'
 import type { LockMode } from '@holdfast/session'
 import { delay } from '@holdfast/transport/timers'
 import { assertOptions, assertWork, isSignal, isTimeLeft } from '../base/check-options.ts'
@@ -21,6 +21,7 @@ import type { AcquireOptions } from '../lock/request-options.ts'
 import type { Lockspace } from '../lockspace/lockspace.ts'
 import { acquireNested, runInsideRecipe } from './nested-calls.ts'
 
+/** The options of `acquireAll` and `requestAll`. */
 export interface AcquireAllOptions extends WaitOptions {
   /** The mode of all locks. Default `EX`. */
   readonly mode?: LockMode

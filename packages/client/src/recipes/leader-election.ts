@@ -8,8 +8,8 @@
  * The leader has the lock in PW, and writes its term into the value block. Followers read that value in NL or
  * CR, which the leader's lock allows.
  */
-import { isShape, option } from '@holdfast/primitives'
-import { waitByTimer } from '@holdfast/transport'
+import { isShape, option } from '@holdfast/primitives/internal'
+import { waitByTimer } from '@holdfast/transport/internal'
 import { assertOptions, assertWork, isSignal, isTimeLeft } from '../base/check-options.ts'
 import { isWaitOptions, type WaitOptions } from '../base/deadline.ts'
 import type { Name } from '../base/name.ts'

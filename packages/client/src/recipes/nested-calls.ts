@@ -7,7 +7,7 @@
  */
 
 import { AsyncLocalStorage } from 'node:async_hooks'
-import { isCompatible } from '@holdfast/lock-engine/rules'
+import { isCompatible } from '@holdfast/lock-engine/internal'
 import type { LockMode } from '@holdfast/session'
 import { delay } from '@holdfast/transport/timers'
 import type { WaitOptions } from '../base/deadline.ts'

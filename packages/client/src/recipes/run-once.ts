@@ -8,7 +8,7 @@
  * between two runs. The other half is for the way to a node: a call that takes longer may have missed the run.
  */
 
-import { isShape, option } from '@holdfast/primitives'
+import { isShape, option } from '@holdfast/primitives/internal'
 import { performance, timeOfDay } from '@holdfast/transport/timers'
 import { assertOptions, assertWork, isSignal, isTimeLeft } from '../base/check-options.ts'
 import { deadline, type WaitOptions } from '../base/deadline.ts'

@@ -9,7 +9,7 @@
  * served in the order in which they came. Each size has its own turn, so no caller waits behind one that knows fewer slots.
  */
 
-import { isShape, option } from '@holdfast/primitives'
+import { isShape, option } from '@holdfast/primitives/internal'
 import { assertOptions, assertWork } from '../base/check-options.ts'
 import { deadline, isWaitOptions, TIME_IS_UP, type WaitOptions } from '../base/deadline.ts'
 import { LockTimeoutError } from '../base/errors.ts'

@@ -1,4 +1,5 @@
-import type { AnswerTo, PlainCall } from '@holdfast/session'
+import type { PlainCall } from '@holdfast/session'
+import type { AnswerTo } from '@holdfast/session/internal'
 import { CallRefusedError, SessionClosedError } from '../base/errors.ts'
 import type { Session } from './session.ts'
 

@@ -10,7 +10,8 @@
  *   U4  During a pause of a lockspace, no session sends a later call on its locks.
  */
 import { keyOf } from '@holdfast/lock-engine/internal'
-import { BusyMap, Fifo, type Instant, type Millis } from '@holdfast/primitives'
+import type { Instant, Millis } from '@holdfast/primitives'
+import { BusyMap, Fifo } from '@holdfast/primitives/internal'
 import type { ResourceName } from '@holdfast/session'
 
 /** A session, as the order sees it. */

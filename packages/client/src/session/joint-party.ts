@@ -7,8 +7,13 @@
  *   J2  A call that would wait for such a lock of another session ends `deadlock` at once, as within one session.
  *   J3  A search of 290adb28 misses a cycle that passes from one session to another. Then no call waits long on such a way.
  */
-import { keyOfPath, showKey } from '@holdfast/lock-engine/internal'
-import { type Claim, isCompatible, overlaps } from '@holdfast/lock-engine/rules'
+import {
+  type Claim,
+  isCompatible,
+  keyOfPath,
+  overlaps,
+  showKey,
+} from '@holdfast/lock-engine/internal'
 import type { AskedOfLock, LockCall, ResourceName } from '@holdfast/session'
 import { asksForParty, type Holdings, isFirstCall } from '@holdfast/session/internal'
 

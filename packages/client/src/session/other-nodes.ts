@@ -2,7 +2,7 @@
  * Finds other nodes for a program that was given one address. The program needs them when its node fails or leaves.
  */
 import type { NodeStatus } from '@holdfast/session'
-import { readLoopbackToken } from '@holdfast/transport-ws'
+import { readLoopbackToken } from '@holdfast/transport-ws/internal'
 import { introductionOf } from '../base/introduction.ts'
 import { isHere } from '../connection/addresses.ts'
 import { createPortOpener, type DialOptions } from '../connection/dial.ts'

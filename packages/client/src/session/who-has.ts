@@ -1,7 +1,9 @@
 /** Describes the program that has a lock, for errors and logs. */
-import { isCompatible, overlaps } from '@holdfast/lock-engine/rules'
-import { defined, type Millis } from '@holdfast/primitives'
-import { type LockFilter, type LockReport, visible, wordsOfProgram } from '@holdfast/session'
+import { isCompatible, overlaps } from '@holdfast/lock-engine/internal'
+import type { Millis } from '@holdfast/primitives'
+import { defined } from '@holdfast/primitives/internal'
+import type { LockFilter, LockReport } from '@holdfast/session'
+import { visible, wordsOfProgram } from '@holdfast/session/internal'
 import { delay } from '@holdfast/transport/timers'
 import { busyReason, LockDeniedError, type LockSubject, LockTimeoutError } from '../base/errors.ts'
 import { type RangeLike, rangeOf } from '../base/name.ts'

@@ -5,8 +5,7 @@
  * As in a real cluster, the real time of day gives the first token. So tokens also rise to the next test file and the
  * next run. But tests start many clusters within one era of the engine, so each millisecond has its own tokens.
  */
-import { counterMax } from '@holdfast/lock-engine'
-import { usesFrom } from '@holdfast/lock-engine/rules'
+import { counterMax, usesFrom } from '@holdfast/lock-engine/internal'
 import { timeOfDay } from '@holdfast/transport/timers'
 
 /** The eras of real clusters begin with the year 2026, and last an eighth of a second. */

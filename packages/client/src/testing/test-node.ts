@@ -3,18 +3,17 @@
  * run out, so a slow test or a breakpoint loses no lock.
  */
 import { createLockEngine, type EngineCall, type EngineInput } from '@holdfast/lock-engine'
-import {
-  type LockReport,
-  type NodeStatus,
-  type Program,
-  REVOKED_MAX,
-  refusalOf,
-  type SessionCall,
-  type SessionEvent,
-  type SessionPort,
-  type SessionPortEvents,
-  type SessionReport,
+import type {
+  LockReport,
+  NodeStatus,
+  Program,
+  SessionCall,
+  SessionEvent,
+  SessionPort,
+  SessionPortEvents,
+  SessionReport,
 } from '@holdfast/session'
+import { REVOKED_MAX, refusalOf } from '@holdfast/session/internal'
 import {
   clearTimeout,
   performance,

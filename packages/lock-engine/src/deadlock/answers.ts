@@ -1,5 +1,6 @@
 /** The answers of a node to the searcher, from its own tables. */
-import { type Instant, invariant } from '@holdfast/primitives'
+import type { Instant } from '@holdfast/primitives'
+import { invariant } from '@holdfast/primitives/internal'
 import { type LockId, lockKey } from '../model/lock-id.ts'
 import {
   blockersPerWaitMax,

@@ -1,4 +1,5 @@
-import { type Instant, invariant, type NodeId } from '@holdfast/primitives'
+import type { Instant, NodeId } from '@holdfast/primitives'
+import { invariant } from '@holdfast/primitives/internal'
 import type { Blocker, Party, Wait } from '../protocol/waits.ts'
 import { stronglyConnected } from './components.ts'
 import { isCrowd } from './graph.ts'

@@ -7,7 +7,8 @@
  *
  * Long work is done in portions, one in each tick, so that other inputs come in between.
  */
-import { type Instant, type NodeId, unreachable } from '@holdfast/primitives'
+import type { Instant, NodeId } from '@holdfast/primitives'
+import { unreachable } from '@holdfast/primitives/internal'
 import type { EngineView } from '../model/view.ts'
 import { type DeadlockMessage, partiesPerMessageMax } from '../protocol/deadlock-messages.ts'
 import type { Party } from '../protocol/waits.ts'

@@ -1,6 +1,6 @@
 /** The wait-for graph as the tables of one node know it. */
-import type { Instant } from '@holdfast/primitives'
-import { earliestOf, Schedule } from '@holdfast/primitives'
+import { earliestOf, type Instant } from '@holdfast/primitives'
+import { Schedule } from '@holdfast/primitives/internal'
 import type { HeldLock } from '../holder/lock.ts'
 import type { LockRegistry, SessionLocks } from '../holder/registry.ts'
 import type { MasterTable } from '../master/master-table.ts'

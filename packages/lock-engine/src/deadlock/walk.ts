@@ -1,4 +1,4 @@
-import type { Queue } from '@holdfast/primitives'
+import type { Queue } from '@holdfast/primitives/internal'
 import type { MasterCopy } from '../master/resource.ts'
 
 /**

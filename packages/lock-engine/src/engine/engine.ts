@@ -49,7 +49,8 @@
  * a table sends messages and events, reads the attributes of lockspaces, and learns which takeovers are superseded.
  */
 
-import { type Epoch, earliestOf, type Instant, invariant, type NodeId } from '@holdfast/primitives'
+import { type Epoch, earliestOf, type Instant, type NodeId } from '@holdfast/primitives'
+import { invariant } from '@holdfast/primitives/internal'
 import type { SearchLimits } from '../deadlock/search-limits.ts'
 import { atOrBelow } from '../holder/subtree.ts'
 import { type Census, takeCensus } from '../inspect/census.ts'

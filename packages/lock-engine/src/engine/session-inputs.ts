@@ -2,7 +2,7 @@
  * Gives the inputs of sessions to the tables. Leaving a lockspace may take many turns. The later inputs of that
  * session wait behind it, and other sessions go on.
  */
-import { Fifo } from '@holdfast/primitives'
+import { Fifo } from '@holdfast/primitives/internal'
 import { type EngineCall, refusalOf } from '../model/messages.ts'
 import type { Job } from '../services/long-work.ts'
 import type { LeaveCall } from '../spaces/space.ts'

@@ -1,6 +1,7 @@
 /** Connects the tables of one engine. `engine.ts` draws the messages and the calls between them. */
 
-import { type Epoch, Fifo, type Instant, type NodeId } from '@holdfast/primitives'
+import type { Epoch, Instant, NodeId } from '@holdfast/primitives'
+import { Fifo } from '@holdfast/primitives/internal'
 import { DeadlockSearch, type SearchFact } from '../deadlock/deadlock-search.ts'
 import type { SearchLimits } from '../deadlock/search-limits.ts'
 import { TablesGraph } from '../deadlock/tables-graph.ts'

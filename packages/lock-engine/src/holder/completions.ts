@@ -1,7 +1,6 @@
 /** Ends calls. Each call ends in exactly one completion. */
 
-import type { Draft } from '@holdfast/primitives'
-import { defined } from '@holdfast/primitives'
+import { type Draft, defined } from '@holdfast/primitives/internal'
 import type { CycleStep, Noted } from '../model/events.ts'
 import { flag, has } from '../model/flags.ts'
 import type { EngineEvent, Outcome, RefusalCode, ValueBlock } from '../model/messages.ts'

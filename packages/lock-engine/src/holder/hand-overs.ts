@@ -1,5 +1,6 @@
 /** The orphans of this node that end at a time. During a recovery none ends, because nobody could adopt it. */
-import { type Instant, Schedule } from '@holdfast/primitives'
+import type { Instant } from '@holdfast/primitives'
+import { Schedule } from '@holdfast/primitives/internal'
 import type { HeldLock } from './lock.ts'
 
 export class HandOvers {

@@ -12,14 +12,8 @@
  *       that names another master is a late one.
  */
 
-import {
-  BusyMap,
-  type Epoch,
-  earliestOf,
-  type Instant,
-  type NodeId,
-  NumberMap,
-} from '@holdfast/primitives'
+import { type Epoch, earliestOf, type Instant, type NodeId } from '@holdfast/primitives'
+import { BusyMap, NumberMap } from '@holdfast/primitives/internal'
 import { internalSession } from '../model/lock-id.ts'
 import type { ValueBlock } from '../model/messages.ts'
 import type { ResourceKey } from '../model/resource-key.ts'

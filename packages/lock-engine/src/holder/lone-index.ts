@@ -1,5 +1,5 @@
 /** The holder's side of lone locks. `lone/` changes the holder's table only through this class. */
-import type { NumberMap } from '@holdfast/primitives'
+import type { NumberMap } from '@holdfast/primitives/internal'
 import { flag } from '../model/flags.ts'
 import { priorityDefault } from '../model/limits.ts'
 import { internalSession } from '../model/lock-id.ts'

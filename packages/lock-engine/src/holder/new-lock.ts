@@ -1,4 +1,4 @@
-import type { Draft } from '@holdfast/primitives'
+import type { Draft } from '@holdfast/primitives/internal'
 import { flag, flagsOf, has, traits } from '../model/flags.ts'
 import { deadlockMsDefault, priorityDefault } from '../model/limits.ts'
 import type { EngineCall, LockRange, SpaceAttributes } from '../model/messages.ts'

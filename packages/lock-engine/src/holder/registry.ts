@@ -1,5 +1,5 @@
 import type { NodeId } from '@holdfast/primitives'
-import { BusyMap, NumberMap } from '@holdfast/primitives'
+import { BusyMap, NumberMap } from '@holdfast/primitives/internal'
 import type { LoneLock } from '../model/lone-lock.ts'
 import type { ResourceKey } from '../model/resource-key.ts'
 import type { Route } from '../model/route.ts'

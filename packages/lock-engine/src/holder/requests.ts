@@ -1,6 +1,7 @@
 /** The messages of a holder to directory nodes and masters. */
 
-import type { Draft, Epoch } from '@holdfast/primitives'
+import type { Epoch } from '@holdfast/primitives'
+import type { Draft } from '@holdfast/primitives/internal'
 import { flag } from '../model/flags.ts'
 import { termsAt } from '../model/hand-over.ts'
 import type { Terms } from '../model/terms.ts'

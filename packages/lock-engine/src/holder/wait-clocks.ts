@@ -1,5 +1,5 @@
 import type { Instant } from '@holdfast/primitives'
-import { Schedule } from '@holdfast/primitives'
+import { Schedule } from '@holdfast/primitives/internal'
 import type { HeldLock, WaitClock } from './lock.ts'
 
 /**

@@ -1,4 +1,4 @@
-import { invariant } from '@holdfast/primitives'
+import { invariant } from '@holdfast/primitives/internal'
 import type { HolderTable } from '../holder/holder-table.ts'
 import { haveSameOwner } from '../master/claims.ts'
 import { grantableMode } from '../master/grant-test.ts'

@@ -1,6 +1,6 @@
 /** Reads the tables of one node for people and for tests: counts, lists of locks, and a text of all tables. */
 import type { Instant, NodeId } from '@holdfast/primitives'
-import { defined } from '@holdfast/primitives'
+import { defined } from '@holdfast/primitives/internal'
 import type { HeldLock } from '../holder/lock.ts'
 import type { SessionLocks } from '../holder/registry.ts'
 import type { LoneLocks } from '../lone/lone-locks.ts'

@@ -1,4 +1,4 @@
-import { invariant } from '@holdfast/primitives'
+import { invariant } from '@holdfast/primitives/internal'
 import type { HolderTable } from '../holder/holder-table.ts'
 import type { MasterTable } from '../master/master-table.ts'
 import { type MasterCopy, Tree } from '../master/resource.ts'

@@ -1,4 +1,4 @@
-import { invariant } from '@holdfast/primitives'
+import { invariant } from '@holdfast/primitives/internal'
 import { conflictsWith, type LockMode, lockModes, rankOf } from '../model/lock-mode.ts'
 import type { LockRange } from '../model/messages.ts'
 import { IntervalTree } from './interval-tree.ts'

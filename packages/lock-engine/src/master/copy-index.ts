@@ -1,4 +1,5 @@
-import { BusyMap, type NodeId } from '@holdfast/primitives'
+import type { NodeId } from '@holdfast/primitives'
+import { BusyMap } from '@holdfast/primitives/internal'
 import type { LockId } from '../model/lock-id.ts'
 import type { MasterCopy, Resource } from './resource.ts'
 import { Routes } from './routes.ts'

@@ -1,5 +1,5 @@
 /** Grants and denials, and the pass that looks for what can be granted. */
-import type { Draft } from '@holdfast/primitives'
+import type { Draft } from '@holdfast/primitives/internal'
 import { forgetsWhatItBlocks } from '../model/conversion.ts'
 import type { CycleStep } from '../model/events.ts'
 import { eraOf, hasTokenLeft, tokenOf, usesFrom } from '../model/fencing-tokens.ts'

@@ -1,4 +1,4 @@
-import { invariant } from '@holdfast/primitives'
+import { invariant } from '@holdfast/primitives/internal'
 import type { LockRange } from '../model/messages.ts'
 import { endOf, startOf } from '../model/range.ts'
 

@@ -1,5 +1,5 @@
 /** The master's index of the orphans on one resource. The index finds the oldest orphan of a mode and owner for an adoption. */
-import { Schedule } from '@holdfast/primitives'
+import { Schedule } from '@holdfast/primitives/internal'
 import type { HandOver } from '../model/hand-over.ts'
 import type { LockMode } from '../model/lock-mode.ts'
 import { isOrphan, isStranded, type Survivor } from './survival.ts'

@@ -3,7 +3,7 @@
  * correction tells the holder that its lock changed during a conversion. The lock went down to NL, or an old master
  * granted the conversion. Each answer of the master carries the corrections.
  */
-import { defined } from '@holdfast/primitives'
+import { defined } from '@holdfast/primitives/internal'
 import type { Held } from '../protocol/lock-messages.ts'
 import type { DueWrite, PendingCall } from './copy-fields.ts'
 import type { MasterCopy } from './resource.ts'

@@ -1,6 +1,7 @@
 /** Resources at their master: each has three queues and a value block, and belongs to a tree. */
 
-import { type Epoch, type Instant, invariant, type NodeId, Queue } from '@holdfast/primitives'
+import type { Epoch, Instant, NodeId } from '@holdfast/primitives'
+import { invariant, Queue } from '@holdfast/primitives/internal'
 import { flag, has } from '../model/flags.ts'
 import type { LockMode } from '../model/lock-mode.ts'
 import type { LockRange, ValueBlock } from '../model/messages.ts'

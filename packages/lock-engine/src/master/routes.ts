@@ -1,5 +1,6 @@
 /** The routes that a master knows, each with its copies. So a reclaim finds a copy by the name of its lock. */
-import { type NodeId, NumberMap } from '@holdfast/primitives'
+import type { NodeId } from '@holdfast/primitives'
+import { NumberMap } from '@holdfast/primitives/internal'
 import type { Route } from '../model/route.ts'
 
 export interface KnownRoute<Copy> extends Route {

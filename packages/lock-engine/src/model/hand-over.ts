@@ -1,12 +1,6 @@
 /** A hand-over is an orphan that only an adoption with its id takes, and that its holder frees after a time. */
-import {
-  type Check,
-  hasShape,
-  type Instant,
-  isText,
-  isUint,
-  type Millis,
-} from '@holdfast/primitives'
+import type { Instant, Millis } from '@holdfast/primitives'
+import { type Check, hasShape, isText, isUint } from '@holdfast/primitives/internal'
 
 /** A hand-over in a call, a message or a record. */
 export interface HandOverTerms {

@@ -1,5 +1,5 @@
 /** Plain calls: a request for all of a resource, perhaps with a time limit and a label, and an unlock without options. */
-import { isUint } from '@holdfast/primitives'
+import { isUint } from '@holdfast/primitives/internal'
 import { labelLengthMax } from './limits.ts'
 import { lockModes } from './lock-mode.ts'
 import type { LockCall } from './messages.ts'

@@ -1,5 +1,5 @@
 /** Parts of a resource. `undefined` stands for all of it: 0 to 2^64 - 1. */
-import { type Check, isShape } from '@holdfast/primitives'
+import { type Check, isShape } from '@holdfast/primitives/internal'
 import type { LockRange } from './messages.ts'
 
 type Part = LockRange | undefined

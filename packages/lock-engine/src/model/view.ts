@@ -1,4 +1,5 @@
-import type { Epoch, NodeId, NodeName, Unchecked } from '@holdfast/primitives'
+import type { Epoch, NodeId, NodeName } from '@holdfast/primitives'
+import type { Unchecked } from '@holdfast/primitives/internal'
 
 /** An agreed view, as far as the lock tables need it. */
 export interface EngineView {

@@ -16,7 +16,7 @@ import {
   isOpenUnion,
   isText,
   isUint,
-} from '@holdfast/primitives'
+} from '@holdfast/primitives/internal'
 import type { CycleStep } from '../model/events.ts'
 import { nameBytesMax } from '../model/limits.ts'
 import type { LockId } from '../model/lock-id.ts'

@@ -9,8 +9,9 @@
  *   directory to master         retired
  *   new master to old master    taken
  */
-import type { Check, Epoch, NodeId } from '@holdfast/primitives'
+import type { Epoch, NodeId } from '@holdfast/primitives'
 import {
+  type Check,
   hasShape,
   isBytes,
   isFlag,
@@ -21,7 +22,7 @@ import {
   isUint,
   isWord,
   type Shape,
-} from '@holdfast/primitives'
+} from '@holdfast/primitives/internal'
 import type { CycleStep } from '../model/events.ts'
 import { counterMax } from '../model/fencing-tokens.ts'
 import { flagsMax } from '../model/flags.ts'

@@ -7,8 +7,9 @@
  *
  * One `query-told` has as many locks as fit into a frame between nodes (64 KiB).
  */
-import type { Check, Millis, NodeId } from '@holdfast/primitives'
+import type { Millis, NodeId } from '@holdfast/primitives'
 import {
+  type Check,
   hasShape,
   isFlag,
   isListOf,
@@ -17,7 +18,7 @@ import {
   isToken,
   isUint,
   isWord,
-} from '@holdfast/primitives'
+} from '@holdfast/primitives/internal'
 import { nameBytesMax } from '../model/limits.ts'
 import type { LockMode } from '../model/lock-mode.ts'
 import type { LockCounts, LockRange, SupposedRequest, ValueBlock } from '../model/messages.ts'

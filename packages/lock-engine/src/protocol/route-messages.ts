@@ -8,7 +8,8 @@
  *   holder to master            reclaim, with `takenOver`
  *   master to holder            reclaimed, gone, not-here
  */
-import { type Epoch, isFlag, isOpenUnion, isUint, type NodeId } from '@holdfast/primitives'
+import type { Epoch, NodeId } from '@holdfast/primitives'
+import { isFlag, isOpenUnion, isUint } from '@holdfast/primitives/internal'
 import { counterMax } from '../model/fencing-tokens.ts'
 import type { LockId } from '../model/lock-id.ts'
 import type { Route } from '../model/route.ts'

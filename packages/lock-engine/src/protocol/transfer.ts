@@ -13,7 +13,7 @@ import {
   isText,
   isToken,
   isUint,
-} from '@holdfast/primitives'
+} from '@holdfast/primitives/internal'
 import { flagsMax } from '../model/flags.ts'
 import { type HandOverTerms, isHandOverTerms } from '../model/hand-over.ts'
 import type { LockId } from '../model/lock-id.ts'

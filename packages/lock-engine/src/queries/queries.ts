@@ -7,7 +7,8 @@
  *
  * Pending queries and purges end with the view: their sessions get a refusal with a reason.
  */
-import { type Instant, type NodeId, unreachable } from '@holdfast/primitives'
+import type { Instant, NodeId } from '@holdfast/primitives'
+import { unreachable } from '@holdfast/primitives/internal'
 import type { HeldLock } from '../holder/lock.ts'
 import type { SessionCalls } from '../holder/session-calls.ts'
 import type { QueryMessage } from '../protocol/query-messages.ts'

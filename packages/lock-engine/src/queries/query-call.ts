@@ -1,7 +1,7 @@
 /** Reads a query for locks, and finds its fault. */
 
 import type { Epoch, NodeId } from '@holdfast/primitives'
-import { defined } from '@holdfast/primitives'
+import { defined } from '@holdfast/primitives/internal'
 import { nameBytesMax } from '../model/limits.ts'
 import type { EngineCall, LockFilter } from '../model/messages.ts'
 import { isKey, keyOfPath } from '../model/resource-key.ts'

@@ -1,7 +1,7 @@
 /** Describes one lock at its master, for this or another node. */
 
 import type { Instant } from '@holdfast/primitives'
-import { defined } from '@holdfast/primitives'
+import { defined } from '@holdfast/primitives/internal'
 import { blockingHolders, callsHeldUpBy, queuedBefore } from '../master/blockers.ts'
 import type { MasterTable } from '../master/master-table.ts'
 import type { MasterCopy } from '../master/resource.ts'

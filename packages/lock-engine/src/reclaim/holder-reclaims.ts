@@ -4,7 +4,8 @@
  *
  * A reclaim takes no part in the lookup of its name (H3), because that lookup may wait until this very reclaim has ended.
  */
-import { defined, isToken, type NodeId } from '@holdfast/primitives'
+import type { NodeId } from '@holdfast/primitives'
+import { defined, isToken } from '@holdfast/primitives/internal'
 import { newLockFault, widestAttributes } from '../holder/check-call.ts'
 import { type HeldLock, noValue } from '../holder/lock.ts'
 import { newLock } from '../holder/new-lock.ts'

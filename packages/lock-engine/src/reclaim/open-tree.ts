@@ -1,6 +1,7 @@
 /** A reclaim in an open tree. The master's copy is the truth, so the reclaim can only give that copy a new route, and lower it. */
 
-import { defined, type NodeId } from '@holdfast/primitives'
+import type { NodeId } from '@holdfast/primitives'
+import { defined } from '@holdfast/primitives/internal'
 import { forgetNotified, pass, watchHolder } from '../master/granting.ts'
 import { convertDown, withdraw } from '../master/operations.ts'
 import { forgetPending, heldOf, noteDemoted, orderOf } from '../master/pending-call.ts'

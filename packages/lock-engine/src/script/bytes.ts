@@ -12,6 +12,7 @@ import { Fault } from './fault.ts'
 const COUNT_MAX = 2n ** 64n - 1n
 const prefixes = /^(text|hex|count):/
 
+/** The bytes that a typed word stands for. */
 export function readBytes(text: string): Uint8Array {
   return Uint8Array.from(readName(text), (byte) => byte.charCodeAt(0))
 }

@@ -1,4 +1,4 @@
-import { nearestName, readMillis, readSwitch } from '@holdfast/primitives'
+import { nearestName, readMillis, readSwitch } from '@holdfast/primitives/internal'
 import type { LockMode, LockRange } from '../model/messages.ts'
 import { readBytes, readName, writeBytes, writeHex, writeName } from './bytes.ts'
 import { Fault } from './fault.ts'

@@ -1,4 +1,4 @@
-import { nearestName } from '@holdfast/primitives'
+import { nearestName } from '@holdfast/primitives/internal'
 import { type Command, wordsAfter } from './command.ts'
 import { Fault, type FaultyWord } from './fault.ts'
 import { splitWords, type TypedWord } from './typed-words.ts'

@@ -5,7 +5,7 @@
  */
 
 import type { Instant } from '@holdfast/primitives'
-import { defined } from '@holdfast/primitives'
+import { defined } from '@holdfast/primitives/internal'
 import type { HeldLock, KnownTree, Pending } from '../holder/lock.ts'
 import { givesUp, leastMode } from '../model/conversion.ts'
 import { flag, has } from '../model/flags.ts'

@@ -2,7 +2,7 @@
  * Checks what the sessions of a world hear: two conflicting locks are never held at once, tokens rise, and values never
  * go back.
  */
-import { invariant } from '@holdfast/primitives'
+import { invariant } from '@holdfast/primitives/internal'
 import type { EngineCall, EngineEvent, LockMode, LockRange } from '../../src/model/messages.ts'
 import type { Process } from './cluster.ts'
 import { mayShare, mayWrite } from './specification.ts'

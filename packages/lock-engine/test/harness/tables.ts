@@ -1,5 +1,6 @@
 /** Reads the tables of the engines through their reports, for tests of what no session can see. */
-import { invariant, type NodeId } from '@holdfast/primitives'
+import type { NodeId } from '@holdfast/primitives'
+import { invariant } from '@holdfast/primitives/internal'
 import type { LockMode, LockRange } from '../../src/model/messages.ts'
 import type { Process } from './cluster.ts'
 import { overlap } from './referee.ts'

@@ -1,5 +1,5 @@
 /** How many items of its queues, sets, maps, trees and lists an engine looks at: what a call costs, whatever the machine. */
-import { Queue } from '@holdfast/primitives'
+import { Queue } from '@holdfast/primitives/internal'
 import { IntervalTree } from '../../src/master/interval-tree.ts'
 import { SmallSet } from '../../src/services/small-set.ts'
 

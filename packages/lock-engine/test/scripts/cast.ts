@@ -1,5 +1,6 @@
 /** The sessions and locks of a script by their names, and their events in the words of the script. */
-import { invariant, type NodeId } from '@holdfast/primitives'
+import type { NodeId } from '@holdfast/primitives'
+import { invariant } from '@holdfast/primitives/internal'
 import type { EngineEvent, LockMode } from '../../src/model/messages.ts'
 import {
   anyNames,

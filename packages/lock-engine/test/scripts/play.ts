@@ -2,7 +2,7 @@
  * Plays a scenario in simulation: a script of the lock shell in which each command is followed by all that is heard
  * because of it. `scenarios/README.md` lists the `#!` remarks.
  */
-import { invariant } from '@holdfast/primitives'
+import { invariant } from '@holdfast/primitives/internal'
 import { namesIndexed, nodesUpTo } from '../harness/directory-node.ts'
 import type { Session, Words, World } from '../harness/world.ts'
 import { Cast, type Heard, type Line } from './cast.ts'

@@ -2,7 +2,8 @@
  * Plays a scenario in single steps: a script of the lock shell whose `#!` remarks hold messages back, stop nodes and
  * change views. `scenarios/README.md` lists the remarks.
  */
-import { invariant, type NodeId } from '@holdfast/primitives'
+import type { NodeId } from '@holdfast/primitives'
+import { invariant } from '@holdfast/primitives/internal'
 import { allBut, type Link } from '../harness/cluster.ts'
 import { type Indexing, moveNote, namesIndexed, nodesUpTo } from '../harness/directory-node.ts'
 import { holdersIn, queuesIn } from '../harness/tables.ts'

@@ -1,5 +1,6 @@
 /** The state that only agreement by a store has. */
-import { type Epoch, type Instant, invariant, type NodeName } from '@holdfast/primitives'
+import type { Epoch, Instant, NodeName } from '@holdfast/primitives'
+import { invariant } from '@holdfast/primitives/internal'
 import type { SharedRecord } from '../model/shared-record.ts'
 import type { StoreTiming } from '../model/store-timing.ts'
 import type { ProcessId, StoreTerms, View } from '../model/view.ts'

@@ -1,5 +1,6 @@
 /** The state that only the voters' protocol has. */
-import { defined, fnv1a, type Instant, type NodeName } from '@holdfast/primitives'
+import { fnv1a, type Instant, type NodeName } from '@holdfast/primitives'
+import { defined } from '@holdfast/primitives/internal'
 import type { Ballot } from '../model/ballot.ts'
 import type { DurableRecord } from '../model/durable-record.ts'
 import { VOTERS_DEFAULT } from '../model/limits.ts'

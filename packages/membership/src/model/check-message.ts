@@ -10,7 +10,7 @@ import {
   isText,
   isUint,
   type Shapes,
-} from '@holdfast/primitives'
+} from '@holdfast/primitives/internal'
 import {
   areNotes,
   isAccepted,

@@ -11,7 +11,7 @@ import {
   isNodeName,
   isText,
   isUint,
-} from '@holdfast/primitives'
+} from '@holdfast/primitives/internal'
 import type { Ballot } from './ballot.ts'
 import {
   ADDRESS_LENGTH_MAX,

@@ -1,5 +1,6 @@
 /** What this package keeps for programs that were written against an earlier release. */
-import type { Epoch, Unchecked } from '@holdfast/primitives'
+import type { Epoch } from '@holdfast/primitives'
+import type { Unchecked } from '@holdfast/primitives/internal'
 
 /** The outdated members of `View`. */
 export interface DeprecatedView {

@@ -1,4 +1,5 @@
-import { hasShape, isNodeName, isOneOf, isText, type NodeName } from '@holdfast/primitives'
+import type { NodeName } from '@holdfast/primitives'
+import { hasShape, isNodeName, isOneOf, isText } from '@holdfast/primitives/internal'
 import type { Ballot } from './ballot.ts'
 import { isAccepted, isBallot, isEpoch, isId, isView } from './check-view.ts'
 import type { AcceptedView } from './messages.ts'

@@ -1,4 +1,5 @@
-import { type Epoch, hasShape, isOneOf } from '@holdfast/primitives'
+import type { Epoch } from '@holdfast/primitives'
+import { hasShape, isOneOf } from '@holdfast/primitives/internal'
 import { isEpoch, isId, isView } from './check-view.ts'
 import type { View } from './view.ts'
 /** The format that this release writes. A new optional field keeps the number, and any other change takes the next. */

@@ -1,5 +1,11 @@
-import type { DurableRecord, MembershipMessage, MembershipOutput } from '@holdfast/membership'
-import { isQuorum, leaseMs, type View } from '@holdfast/membership'
+import {
+  type DurableRecord,
+  leaseMs,
+  type MembershipMessage,
+  type MembershipOutput,
+  type View,
+} from '@holdfast/membership'
+import { isQuorum } from '@holdfast/membership/internal'
 import type { Process } from './host.ts'
 
 /** What must hold after every event of every run, whatever is lost, late, stopped or restarted. */

@@ -1,5 +1,5 @@
+import { isPlainCall } from '@holdfast/lock-engine/internal'
 import type { LedgerEntry, LedgerPlace } from '@holdfast/lock-engine/messages'
-import { isPlainCall } from '@holdfast/lock-engine/rules'
 import {
   faultIn,
   isListOf,
@@ -11,7 +11,10 @@ import {
   type Shape,
   type Shapes,
   worded,
-} from '@holdfast/primitives'
+} from '@holdfast/primitives/internal'
+import { REVOKED_MAX } from '../model/limits.ts'
+import type { GrantTerms, LockFilter, SessionCall, SpaceAttributes } from '../model/messages.ts'
+import { RECLAIMS_MAX } from '../model/route-messages.ts'
 import {
   isCount,
   isFlag,
@@ -28,9 +31,6 @@ import {
   isValueBlock,
   spaceAttributes,
 } from './check-words.ts'
-import { REVOKED_MAX } from '../model/limits.ts'
-import type { GrantTerms, LockFilter, SessionCall, SpaceAttributes } from '../model/messages.ts'
-import { RECLAIMS_MAX } from '../model/route-messages.ts'
 
 /** The words that a field of a call may be. */
 type Word<Kind extends SessionCall['kind'], Field extends string> =

@@ -9,19 +9,7 @@ import {
   isUint,
   isUnion,
   isWord,
-} from '@holdfast/primitives'
-import {
-  isHost,
-  isLabel,
-  isMillis,
-  isMode,
-  isName,
-  isProgramName,
-  isRange,
-  isResource,
-  isValueBlock,
-  spaceAttributes,
-} from './check-words.ts'
+} from '@holdfast/primitives/internal'
 import { REVOKED_MAX } from '../model/limits.ts'
 import type {
   LockCounts,
@@ -42,6 +30,18 @@ import type {
   VoteCount,
   WitnessReport,
 } from '../model/messages.ts'
+import {
+  isHost,
+  isLabel,
+  isMillis,
+  isMode,
+  isName,
+  isProgramName,
+  isRange,
+  isResource,
+  isValueBlock,
+  spaceAttributes,
+} from './check-words.ts'
 
 const isReason = isText(2_048)
 

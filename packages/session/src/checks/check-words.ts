@@ -6,10 +6,15 @@
  * tells the caller what is wrong, with the words of the failed check.
  */
 
-import type { Check } from '@holdfast/primitives'
-import * as plain from '@holdfast/primitives'
-import { isShape, isWord, type Shape, worded } from '@holdfast/primitives'
-import type { LockMode, LockRange, ResourceName, SpaceAttributes, ValueBlock } from '../model/messages.ts'
+import * as plain from '@holdfast/primitives/internal'
+import { type Check, isShape, isWord, type Shape, worded } from '@holdfast/primitives/internal'
+import type {
+  LockMode,
+  LockRange,
+  ResourceName,
+  SpaceAttributes,
+  ValueBlock,
+} from '../model/messages.ts'
 
 export const isFlag: Check<boolean> = worded('true or false', plain.isFlag)
 export const isCount: Check<number> = worded('a whole number from 0', plain.isUint())

@@ -1,9 +1,10 @@
 /** What the session machine keeps for programs that were written against an earlier release. */
-import type { Instant, NumberMap } from '@holdfast/primitives'
+import type { Instant } from '@holdfast/primitives'
+import type { NumberMap } from '@holdfast/primitives/internal'
 import type { SessionEnd } from '../model/ends.ts'
 import type { Asked, AskedOfLock, LockListener } from './session-words.ts'
 
-/** @deprecated No lock has a backup. A session reclaims its locks instead: see `createLastingSession`. */
+/** @deprecated No lock has a backup. A session reclaims its locks instead: see `docs/moves.md`. */
 export type BackupState = 'held' | 'asked' | 'going' | 'none'
 
 /** @deprecated Use `trustedUntil` of the session machine. */
@@ -17,7 +18,7 @@ interface MovedLock {
   readonly calls: readonly AskedOfLock[]
 }
 
-/** @deprecated No session continues another one. A session moves as a whole instead: see `createLastingSession`. */
+/** @deprecated No session continues another one. A session moves as a whole instead: see `docs/moves.md`. */
 export interface FormerSession {
   readonly isAdrift: boolean
   readonly isSaved: boolean
@@ -75,7 +76,7 @@ export type DeprecatedOutput =
   | { readonly kind: 'continued'; readonly former: FormerSession }
 
 export interface DeprecatedOptions {
-  /** @deprecated The machine sends this in a call `ticket`, and ends with its connection. Use `createLastingSession`. */
+  /** @deprecated The machine sends this in a call `ticket`, and ends with its connection. Use `@holdfast/client`. */
   readonly survival?: { readonly ticket: string; readonly outliveMs: number }
   /** @deprecated Has no effect. */
   readonly backups?: boolean

@@ -1,6 +1,6 @@
 /** The calls, events and news of a session machine. */
 
-import type { Claim } from '@holdfast/lock-engine/rules'
+import type { Claim } from '@holdfast/lock-engine/internal'
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { LockEnd, SessionEnd } from '../model/ends.ts'
 import type { LockCall, LockMode, PlainCall, SessionEvent } from '../model/messages.ts'

@@ -1,6 +1,11 @@
 /** The fixed forms of the most frequent calls. `docs/wire.md` has the layout. */
 
-import { type ByteReader, type ByteWriter, type FixedForms, ifOnly } from '@holdfast/transport'
+import {
+  type ByteReader,
+  type ByteWriter,
+  type FixedForms,
+  ifOnly,
+} from '@holdfast/transport/internal'
 import { lockModes, type SessionCall } from '../model/messages.ts'
 
 const HEAD = { request: 2, convert: 3, unlock: 4, ping: 5 } as const

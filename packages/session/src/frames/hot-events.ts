@@ -1,6 +1,11 @@
 /** The fixed forms of the most frequent events. `docs/wire.md` has the layout. */
 
-import { type ByteReader, type ByteWriter, type FixedForms, ifOnly } from '@holdfast/transport'
+import {
+  type ByteReader,
+  type ByteWriter,
+  type FixedForms,
+  ifOnly,
+} from '@holdfast/transport/internal'
 import { lockModes, type SessionEvent } from '../model/messages.ts'
 
 const HEAD = { granted: 2, unlocked: 3, blocking: 4, pong: 5, queued: 7 } as const

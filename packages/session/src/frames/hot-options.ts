@@ -1,10 +1,10 @@
 /** The fixed form that version 3 adds: a request with a time limit, a label or both. `docs/wire.md` has the layout. */
 import { isPlainLabel, isPlainLimit, textOfUtf8, utf8Of } from '@holdfast/lock-engine/internal'
-import type { Draft } from '@holdfast/primitives'
-import { type ByteReader, type FixedForms, ifOnly } from '@holdfast/transport'
+import type { Draft } from '@holdfast/primitives/internal'
+import { type ByteReader, type FixedForms, ifOnly } from '@holdfast/transport/internal'
+import type { SessionCall } from '../model/messages.ts'
 import { readRequest, writeRequest } from './hot-calls.ts'
 import { hotCallsWithRanges } from './hot-ranges.ts'
-import type { SessionCall } from '../model/messages.ts'
 
 type Request = Extract<SessionCall, { readonly kind: 'request' }>
 

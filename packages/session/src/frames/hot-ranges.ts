@@ -1,8 +1,18 @@
 /** The fixed forms that version 2 adds: the request and the grant of a file lock. `docs/wire.md` has the layout. */
-import { type ByteReader, type ByteWriter, type FixedForms, ifOnly } from '@holdfast/transport'
+import {
+  type ByteReader,
+  type ByteWriter,
+  type FixedForms,
+  ifOnly,
+} from '@holdfast/transport/internal'
+import {
+  type LockRange,
+  lockModes,
+  type SessionCall,
+  type SessionEvent,
+} from '../model/messages.ts'
 import { hotCalls, RESOURCE_FIELDS } from './hot-calls.ts'
 import { hotEvents } from './hot-events.ts'
-import { type LockRange, lockModes, type SessionCall, type SessionEvent } from '../model/messages.ts'
 
 const HEAD = 6
 const TEXT_LENGTH_MAX = 255

@@ -1,8 +1,6 @@
 /** How calls end: which event answers a call, and how calls end without the node. */
 
 import { callFault } from '../checks/check-call.ts'
-import type { SessionEnd } from '../model/ends.ts'
-import type { ClientLimits } from '../model/limits.ts'
 import type { SessionOutput } from '../contract/inputs-outputs.ts'
 import type {
   Answer,
@@ -12,6 +10,8 @@ import type {
   CompletionEvent,
   Event,
 } from '../contract/session-words.ts'
+import type { SessionEnd } from '../model/ends.ts'
+import type { ClientLimits } from '../model/limits.ts'
 import { type LockCall, type PlainCall, refusalOf } from '../model/messages.ts'
 
 export function toEnd({ reason, detail }: Event<'closed'>): SessionEnd {

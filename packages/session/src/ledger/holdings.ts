@@ -1,5 +1,5 @@
 /** Answers the questions that a program with several sessions must ask each of them, because no node knows them all. */
-import type { Claim } from '@holdfast/lock-engine/rules'
+import type { Claim } from '@holdfast/lock-engine/internal'
 import type { AskedOfLock } from '../contract/session-words.ts'
 import type { ResourceName } from '../model/messages.ts'
 import { isOfLock } from './call-ends.ts'

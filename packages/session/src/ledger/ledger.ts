@@ -2,8 +2,8 @@
  * The one table of a session: its locks, its open lockspaces, and its calls without an answer. The program hears from it
  * how calls and locks end, and the next node gets from it all that the session needs to go on.
  */
-import { type Instant, NumberMap } from '@holdfast/primitives'
-import type { LockEnd, SessionEnd } from '../model/ends.ts'
+import type { Instant } from '@holdfast/primitives'
+import { NumberMap } from '@holdfast/primitives/internal'
 import type { SessionOutput } from '../contract/inputs-outputs.ts'
 import type {
   Answer,
@@ -13,6 +13,7 @@ import type {
   Event,
   LockListener,
 } from '../contract/session-words.ts'
+import type { LockEnd, SessionEnd } from '../model/ends.ts'
 import type { LockCall, PlainCall, SessionEvent } from '../model/messages.ts'
 import { answersTo, endedLost, endedWithSession, isOfLock, withoutNoted } from './call-ends.ts'
 import {

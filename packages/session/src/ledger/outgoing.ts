@@ -7,7 +7,8 @@
  * A request also steps aside until a `leave-space` of its lockspace has an answer. After a move the next node would get that
  * call again, and would free the later lock (C5).
  */
-import { Fifo, type Instant } from '@holdfast/primitives'
+import type { Instant } from '@holdfast/primitives'
+import { Fifo } from '@holdfast/primitives/internal'
 import type { CompletionEvent } from '../contract/session-words.ts'
 import type { LockCall } from '../model/messages.ts'
 import type { OpenCall } from './ledger.ts'

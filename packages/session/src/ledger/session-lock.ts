@@ -1,7 +1,9 @@
 /** A lock in the ledger, from its request until its end. A program may have a million, so a plain one is one small object. */
+
+import { valueMove } from '@holdfast/lock-engine/internal'
 import { type LedgerEntry, lockModes, type Noted } from '@holdfast/lock-engine/messages'
-import { valueMove } from '@holdfast/lock-engine/rules'
-import { type Draft, defined, type Instant } from '@holdfast/primitives'
+import type { Instant } from '@holdfast/primitives'
+import { type Draft, defined } from '@holdfast/primitives/internal'
 import type { CompletionEvent, LockListener } from '../contract/session-words.ts'
 import type { LockCall, LockMode, ResourceName } from '../model/messages.ts'
 

@@ -10,8 +10,8 @@
  * - A cancel, and the unlock of a lock that is not granted yet, are right however the earlier call ends. They overtake it.
  *   But an unlock that writes the value depends on the mode, so the session judges that itself.
  */
-import { valueMove, whileConverting } from '@holdfast/lock-engine/rules'
-import { defined } from '@holdfast/primitives'
+import { valueMove, whileConverting } from '@holdfast/lock-engine/internal'
+import { defined } from '@holdfast/primitives/internal'
 import type { CompletionEvent } from '../contract/session-words.ts'
 import type { LockCall, RefusalCode } from '../model/messages.ts'
 import {

@@ -2,9 +2,10 @@
  * A `leave-space` with `discard` makes the node free locks before the program can hear of that. So the session reports these
  * locks as lost as soon as the program makes that call. The locks stay in the ledger until the node reports their loss.
  */
+
+import type { SessionOutput } from '../contract/inputs-outputs.ts'
 import { LEFT, type Ledger } from '../ledger/ledger.ts'
 import type { PlainCall } from '../model/messages.ts'
-import type { SessionOutput } from '../contract/inputs-outputs.ts'
 
 type Discard = Extract<PlainCall, { readonly kind: 'leave-space' }>
 

@@ -5,7 +5,7 @@
  * The uses of one grant never overlap, and their tokens rise. No use begins once another session wants the lock, or the lock
  * is lost.
  */
-import { usesFrom } from '@holdfast/lock-engine/rules'
+import { usesFrom } from '@holdfast/lock-engine/internal'
 
 /** The uses of a lock that stays with a program between them. Each use has a fencing token of its own. */
 export class KeptUses {

@@ -1,14 +1,14 @@
 /** The interface of a session machine. */
 
 import type { Instant, Machine } from '@holdfast/primitives'
-import type { SessionEnd } from '../model/ends.ts'
-import type { Holdings } from '../ledger/holdings.ts'
-import type { Queued } from '../ledger/ledger.ts'
-import type { SessionCall } from '../model/messages.ts'
-import type { LineInput, LineOutput, MoverOptions } from '../route/words.ts'
 import type { DeprecatedMembers, DeprecatedOptions } from '../contract/deprecated-members.ts'
 import type { SessionInput, SessionOutput } from '../contract/inputs-outputs.ts'
 import type { LockListener } from '../contract/session-words.ts'
+import type { Holdings } from '../ledger/holdings.ts'
+import type { Queued } from '../ledger/ledger.ts'
+import type { SessionEnd } from '../model/ends.ts'
+import type { SessionCall } from '../model/messages.ts'
+import type { LineInput, LineOutput, MoverOptions } from '../route/words.ts'
 
 /** A session as its program sees it. */
 export interface SessionMachine extends Machine<SessionInput, SessionOutput>, DeprecatedMembers {

@@ -5,10 +5,11 @@
  * Invariant: after `give-up` the program gets none of these locks, and none below them. The node may still grant such a
  * lock before it reads `give-up`. So their calls end at once, and the session drops their later events.
  */
+
+import type { Event } from '../contract/session-words.ts'
 import type { Ledger } from '../ledger/ledger.ts'
 import { parentOf, type SessionLock } from '../ledger/session-lock.ts'
 import { REVOKED_MAX } from '../model/limits.ts'
-import type { Event } from '../contract/session-words.ts'
 
 /** Returns the locks for `give-up`. */
 export function giveUp(ledger: Ledger, { locks, detail }: Event<'revoking'>): readonly number[] {

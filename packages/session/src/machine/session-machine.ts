@@ -16,15 +16,16 @@
  */
 
 import { earliestOf, type Instant } from '@holdfast/primitives'
-import type { SessionEnd } from '../model/ends.ts'
+import { DeprecatedMembers } from '../contract/deprecated-members.ts'
+import type { Asked, Event, LockListener, Opened } from '../contract/session-words.ts'
 import { endedLost, endedRefused, toEnd, whyRefused } from '../ledger/call-ends.ts'
 import { Holdings } from '../ledger/holdings.ts'
 import type { Ledger } from '../ledger/ledger.ts'
+import type { SessionEnd } from '../model/ends.ts'
 import { CLIENT_LIMITS, type ClientLimits, pauseWithoutTrust, pingPause } from '../model/limits.ts'
 import type { SessionEvent } from '../model/messages.ts'
 import { Mover } from '../route/mover.ts'
 import type { LineOutput } from '../route/words.ts'
-import { DeprecatedMembers } from '../contract/deprecated-members.ts'
 import { Discards } from './discards.ts'
 import type {
   RoutedInput,
@@ -35,7 +36,6 @@ import type {
   SessionMachineOptions,
 } from './machine-face.ts'
 import { giveUp } from './revocation.ts'
-import type { Asked, Event, LockListener, Opened } from '../contract/session-words.ts'
 
 /** Events that keep their order behind a grant that waits for trust. */
 type Parked = Event<'completion' | 'blocking' | 'lost'>

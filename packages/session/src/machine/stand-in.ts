@@ -7,9 +7,9 @@
  *     ... for `mayBlockMs`         ──> it hangs: no more pings, and the node soon ends the session
  */
 import type { Instant, Millis } from '@holdfast/primitives'
+import type { StandInNews } from '../contract/session-words.ts'
 import { type ClientLimits, pauseWithin, pingPause } from '../model/limits.ts'
 import type { SessionCall, SessionEvent } from '../model/messages.ts'
-import type { StandInNews } from '../contract/session-words.ts'
 
 /** How often a stand-in pings, and for how long. */
 export interface StandInLimits extends Pick<ClientLimits, 'pingMsMax'> {

@@ -1,4 +1,5 @@
-import { type Check, defined, isShape, type Millis, option } from '@holdfast/primitives'
+import type { Millis } from '@holdfast/primitives'
+import { type Check, defined, isShape, option } from '@holdfast/primitives/internal'
 
 /** How many locks an operator can revoke at once: one lock, and those below it. */
 export const REVOKED_MAX = 1_024

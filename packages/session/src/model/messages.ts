@@ -16,25 +16,23 @@ import type { NodeStatus } from './node-status.ts'
 import type { RouteCall, RouteEvent } from './route-messages.ts'
 import type { DirectoryShare, Program, SessionReport } from './session-report.ts'
 
-export type {
-  GrantTerms,
-  LockCall,
-  LockCounts,
-  LockFilter,
-  LockMode,
-  LockRange,
-  Outcome,
-  RefusalCode,
-  ResourceName,
-  SpaceAttributes,
-  ValueBlock,
-} from '@holdfast/lock-engine/messages'
+export { refusalOf } from '@holdfast/lock-engine/internal'
 export {
+  type GrantTerms,
+  type LockCall,
+  type LockCounts,
+  type LockFilter,
+  type LockMode,
+  type LockRange,
   lockModes,
   nameOfBytes,
   nameOfText,
-  refusalOf,
+  type Outcome,
+  type RefusalCode,
+  type ResourceName,
+  type SpaceAttributes,
   textOfName,
+  type ValueBlock,
 } from '@holdfast/lock-engine/messages'
 export type {
   MemberCounts,

@@ -3,8 +3,8 @@
  * can tell when it has stopped using a lock. To that machine this one is a port that does not break.
  */
 import type { Instant } from '@holdfast/primitives'
-import { withoutNoted } from '../ledger/call-ends.ts'
 import type { Asked } from '../contract/session-words.ts'
+import { withoutNoted } from '../ledger/call-ends.ts'
 import type { SessionCall, SessionEvent } from '../model/messages.ts'
 import { Mover } from './mover.ts'
 import {

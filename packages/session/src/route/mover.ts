@@ -12,11 +12,11 @@
  */
 
 import { earliestOf, type Instant } from '@holdfast/primitives'
-import type { SessionEnd } from '../model/ends.ts'
+import type { Asked, CompletionEvent, Event } from '../contract/session-words.ts'
 import { toEnd } from '../ledger/call-ends.ts'
 import { Ledger, type OpenCall } from '../ledger/ledger.ts'
 import { Outgoing, type Way } from '../ledger/outgoing.ts'
-import type { Asked, CompletionEvent, Event } from '../contract/session-words.ts'
+import type { SessionEnd } from '../model/ends.ts'
 import type { SessionCall, SessionEvent } from '../model/messages.ts'
 import { ticketOf } from '../model/ticket.ts'
 import { AHEAD_MAX, Line } from './line.ts'

@@ -3,9 +3,9 @@
  * sending of the ping, so a late pong cannot make the program trust longer than the node keeps the locks.
  */
 import type { Instant, Millis } from '@holdfast/primitives'
+import type { Event, StandInNews } from '../contract/session-words.ts'
 import type { SessionEnd } from '../model/ends.ts'
 import { pauseWithin } from '../model/limits.ts'
-import type { Event, StandInNews } from '../contract/session-words.ts'
 
 /**
  * How much the rate of each clock may differ from real time: one second in a hundred. Quartz clocks are better by more

@@ -1,9 +1,9 @@
 /** The inputs and outputs of the connections of a session, and of a lasting session. */
 import type { Instant, Machine, Millis } from '@holdfast/primitives'
-import type { LedgerContext } from '../ledger/ledger.ts'
-import type { ClientLimits } from '../model/limits.ts'
 import type { SessionOutput } from '../contract/inputs-outputs.ts'
 import type { StandInNews } from '../contract/session-words.ts'
+import type { LedgerContext } from '../ledger/ledger.ts'
+import type { ClientLimits } from '../model/limits.ts'
 import type { SessionCall, SessionEvent } from '../model/messages.ts'
 import type { Offer } from '../model/ticket.ts'
 

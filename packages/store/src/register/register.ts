@@ -1,11 +1,6 @@
 import { uptime } from 'node:os'
-import {
-  type Nearby,
-  type RegisterAnswer,
-  type RegisterRequest,
-  type SharedRecord,
-  sharedRecordRefusal,
-} from '@holdfast/membership'
+import type { Nearby, RegisterAnswer, RegisterRequest, SharedRecord } from '@holdfast/membership'
+import { sharedRecordRefusal } from '@holdfast/membership/internal'
 import { type Store, StoreSetupError } from '../store.ts'
 import { Marks } from './marks.ts'
 import { Secrets } from './secrets.ts'

@@ -8,6 +8,7 @@
  * The acceptor opens the channel when it has sent its answer, and the dialer when it has read it. Both check
  * the cluster, because a stranger might accept every dialer.
  */
+import type { NodeName } from '@holdfast/primitives'
 import {
   isIncarnation,
   isNodeName,
@@ -15,8 +16,7 @@ import {
   isShape,
   isUnion,
   isWord,
-  type NodeName,
-} from '@holdfast/primitives'
+} from '@holdfast/primitives/internal'
 import { createCodec } from '../codec/codec.ts'
 import type { TransportErrorCode } from '../errors.ts'
 import type { PeerIdentity } from '../transport.ts'
@@ -73,6 +73,7 @@ export function helloFrame(local: PeerIdentity, expects?: NodeName): Uint8Array 
   return codec.encode(hello)
 }
 
+/** The identity of the dialer, or why it is refused, with the frame to send back. */
 export type HelloAnswer =
   | { readonly ok: true; readonly remote: PeerIdentity; readonly reply: Uint8Array }
   | { readonly ok: false; readonly code: RefusalCode; readonly reply: Uint8Array }
@@ -89,6 +90,7 @@ export function answerHello(frame: Uint8Array, local: PeerIdentity): HelloAnswer
   return { ok: true, remote: hello.identity, reply: helloFrame(local) }
 }
 
+/** The identity of the acceptor, or why the dial has failed. */
 export type AnswerRead =
   | { readonly ok: true; readonly remote: PeerIdentity }
   | { readonly ok: false; readonly code: RefusalCode }

@@ -1,4 +1,4 @@
-import { invariant } from '@holdfast/primitives'
+import { invariant } from '@holdfast/primitives/internal'
 import type { DeprecatedMailbox } from '../deprecated.ts'
 import type { ChannelEvents } from '../transport.ts'
 

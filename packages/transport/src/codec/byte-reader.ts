@@ -1,4 +1,5 @@
-import { isToken, type Millis } from '@holdfast/primitives'
+import type { Millis } from '@holdfast/primitives'
+import { isToken } from '@holdfast/primitives/internal'
 import { isMillis } from './byte-writer.ts'
 import type { RefusedReason } from './scan.ts'
 

@@ -1,4 +1,5 @@
-import { isToken, type Millis } from '@holdfast/primitives'
+import type { Millis } from '@holdfast/primitives'
+import { isToken } from '@holdfast/primitives/internal'
 
 /** The writer cuts frames out of blocks of this size, as Node.js does with its small buffers. */
 const BLOCK_BYTES = 8_192

@@ -1,4 +1,4 @@
-import { invariant } from '@holdfast/primitives'
+import { invariant } from '@holdfast/primitives/internal'
 import { ByteWriter } from './byte-writer.ts'
 import { SHARED_FRAME_BYTES } from './limits.ts'
 

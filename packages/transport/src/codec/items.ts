@@ -5,7 +5,7 @@
  *   1       the same; between nodes the item is a datagram, and in a session a piece of a long event
  *   2-255   the fields of the fixed form with this number
  */
-import type { Check } from '@holdfast/primitives'
+import type { Check } from '@holdfast/primitives/internal'
 import type { ByteReader } from './byte-reader.ts'
 import type { ByteWriter } from './byte-writer.ts'
 import type { Codec } from './codec.ts'

@@ -1,4 +1,4 @@
-import { invariant } from '@holdfast/primitives'
+import { invariant } from '@holdfast/primitives/internal'
 
 /** The limits of a frame. A frame beyond one of them is refused before anything is created from it. */
 export interface CodecLimits {

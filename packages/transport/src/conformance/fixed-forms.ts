@@ -1,5 +1,6 @@
 import { inspect } from 'node:util'
-import { type Check, createRandom, type Random } from '@holdfast/primitives'
+import { createRandom, type Random } from '@holdfast/primitives'
+import type { Check } from '@holdfast/primitives/internal'
 import { expect, it } from 'vitest'
 import { ByteReader } from '../codec/byte-reader.ts'
 import { ByteWriter } from '../codec/byte-writer.ts'

@@ -20,8 +20,6 @@ import { describePressure } from './pressure.ts'
 import { describeRefusals } from './refusals.ts'
 import { createWorld, type World } from './world.ts'
 
-export type { Draw, Draws, FixedFormsFixture } from './fixed-forms.ts'
-export { describeFixedForms, mostly, rarely, recordOf } from './fixed-forms.ts'
 export type { TransportCapabilities, TransportFixture } from './fixture.ts'
 
 /** Declares the tests of an adapter. Call it at the top of a test file. */
@@ -46,3 +44,14 @@ export function describeTransport(name: string, fixture: TransportFixture): void
     describe('a link on top', () => describeLinkOnTop(current))
   })
 }
+
+// Only for programs of earlier releases.
+export {
+  /** @deprecated Internal to Holdfast. */ type Draw,
+  /** @deprecated Internal to Holdfast. */ type Draws,
+  /** @deprecated Internal to Holdfast. */ describeFixedForms,
+  /** @deprecated Internal to Holdfast. */ type FixedFormsFixture,
+  /** @deprecated Internal to Holdfast. */ mostly,
+  /** @deprecated Internal to Holdfast. */ rarely,
+  /** @deprecated Internal to Holdfast. */ recordOf,
+} from './fixed-forms.ts'

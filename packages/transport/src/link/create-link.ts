@@ -1,11 +1,5 @@
-import {
-  type Epoch,
-  earliestOf,
-  hasShape,
-  type Instant,
-  isListOf,
-  isUint,
-} from '@holdfast/primitives'
+import { type Epoch, earliestOf, type Instant } from '@holdfast/primitives'
+import { hasShape, isListOf, isUint } from '@holdfast/primitives/internal'
 import { linkLimits } from './limits.ts'
 import type { Link, LinkLimits, LinkSegment, Sequenced } from './link.ts'
 import { Receiver } from './receiver.ts'

@@ -1,4 +1,4 @@
-import { invariant } from '@holdfast/primitives'
+import { invariant } from '@holdfast/primitives/internal'
 import type { LinkLimits } from './link.ts'
 
 /** The default limits of a link. */

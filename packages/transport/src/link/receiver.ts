@@ -1,5 +1,5 @@
 import type { Instant, Millis } from '@holdfast/primitives'
-import { Fifo } from '@holdfast/primitives'
+import { Fifo } from '@holdfast/primitives/internal'
 import type { LinkLimits, LinkSegment, Sequenced } from './link.ts'
 
 /** So many consumed messages are acknowledged at once. */

@@ -1,5 +1,5 @@
 import type { Epoch, Instant, Millis } from '@holdfast/primitives'
-import { Fifo } from '@holdfast/primitives'
+import { Fifo } from '@holdfast/primitives/internal'
 import { RESEND_FACTOR_MAX } from './limits.ts'
 import type { LinkLimits, Sequenced } from './link.ts'
 

@@ -8,6 +8,7 @@ import {
 } from './memory-transport.ts'
 import type { MemoryRule, MemoryWires } from './memory-wires.ts'
 
+/** The options of `createMemoryNetwork`. */
 export interface MemoryNetworkOptions {
   /** The faults of the network. Default: every frame arrives once, in order. */
   readonly rule?: MemoryRule

@@ -1,4 +1,4 @@
-import { invariant } from '@holdfast/primitives'
+import { invariant } from '@holdfast/primitives/internal'
 import { answerHello, helloFrame, readAnswer } from '../adapter/handshake.ts'
 import { createOpening, type Opening } from '../adapter/opening.ts'
 import { TransportError } from '../errors.ts'

@@ -1,4 +1,4 @@
-import { invariant } from '@holdfast/primitives'
+import { invariant } from '@holdfast/primitives/internal'
 import type { PeerIdentity, PeerRole, Transport, TransportLimits } from '../transport.ts'
 import type { AdmissionLimits } from './admission.ts'
 

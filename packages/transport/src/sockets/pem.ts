@@ -1,4 +1,4 @@
-import { encodingOf } from '@holdfast/primitives'
+import { encodingOf } from '@holdfast/primitives/internal'
 import type { TlsSettings } from './options.ts'
 
 type Pem = { readonly [Key in keyof TlsSettings]: Buffer }

@@ -1,5 +1,6 @@
 import type { Socket } from 'node:net'
-import { type Millis, Queue, type Queued } from '@holdfast/primitives'
+import type { Millis } from '@holdfast/primitives'
+import { Queue, type Queued } from '@holdfast/primitives/internal'
 import { waitByTimer } from '../adapter/wait.ts'
 import { networkOf } from './network.ts'
 

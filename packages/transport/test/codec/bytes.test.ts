@@ -1,5 +1,5 @@
 import { createRandom, type Random } from '@holdfast/primitives'
-import { ByteReader, ByteWriter } from '@holdfast/transport'
+import { ByteReader, ByteWriter } from '@holdfast/transport/internal'
 import { expect, test } from 'vitest'
 
 const words = ['red', 'green', 'blue'] as const

@@ -1,5 +1,5 @@
 import { InvariantViolation } from '@holdfast/primitives'
-import { createCodec } from '@holdfast/transport'
+import { createCodec } from '@holdfast/transport/internal'
 import { describe, expect, it } from 'vitest'
 
 const member = (n: number): object => ({

@@ -1,4 +1,5 @@
-import { createRandom, isText } from '@holdfast/primitives'
+import { createRandom } from '@holdfast/primitives'
+import { isText } from '@holdfast/primitives/internal'
 import { createPacketCodec, type Packet } from '@holdfast/transport'
 import { createLink, type Link, type LinkSegment } from '@holdfast/transport/link'
 import { describe, expect, it } from 'vitest'

@@ -1,4 +1,5 @@
-import { CODEC_LIMITS, type RefusedReason, SHARED_FRAME_BYTES } from '@holdfast/transport'
+import { CODEC_LIMITS, type RefusedReason } from '@holdfast/transport'
+import { SHARED_FRAME_BYTES } from '@holdfast/transport/internal'
 
 export interface HostileFrame {
   readonly name: string

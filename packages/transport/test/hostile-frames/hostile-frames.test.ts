@@ -1,5 +1,6 @@
 import { createRandom } from '@holdfast/primitives'
-import { ByteWriter, createCodec, createPacketCodec } from '@holdfast/transport'
+import { createPacketCodec } from '@holdfast/transport'
+import { ByteWriter, createCodec } from '@holdfast/transport/internal'
 import { decode as decodeByLibrary } from '@msgpack/msgpack'
 import { describe, expect, it } from 'vitest'
 import { HOSTILE_FRAMES } from './builders.ts'

@@ -28,7 +28,7 @@ export function entriesOf(root: string): readonly Entry[] {
   return publishedIn(root).flatMap(([folder, { name, exports = {} }]) =>
     Object.entries(exports).flatMap(([subpath, target]) => {
       // What only sibling packages need is not promised.
-      if (typeof target === 'string' || subpath === './internal') return []
+      if (typeof target === 'string' || subpath.startsWith('./internal')) return []
       const [types, code] = [built(folder, target.types), built(folder, target.default)]
       return [{ specifier: name + subpath.slice(1), types, code }]
     }),

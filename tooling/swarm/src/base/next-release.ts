@@ -1,4 +1,4 @@
-import type { Packet } from '@holdfast/node/machine'
+import type { Packet } from '@holdfast/node/internal/machine'
 
 /** A field that the next release may add to every message. */
 const later = { since: 'the next release' }

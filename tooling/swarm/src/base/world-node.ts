@@ -1,4 +1,4 @@
-import type { NodeInput, NodeMachine, NodeOutput } from '@holdfast/node/machine'
+import type { NodeInput, NodeMachine, NodeOutput } from '@holdfast/node/internal/machine'
 import type { SimNode } from '@holdfast/simulator'
 
 export type WorldNode = SimNode<NodeInput, NodeOutput, NodeMachine>

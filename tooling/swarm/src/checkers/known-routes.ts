@@ -1,5 +1,5 @@
 /** Knows which sessions of nodes are routes of one client session, by the calls that reach the nodes. */
-import { offerIn } from '@holdfast/session'
+import { offerIn } from '@holdfast/session/internal'
 import type { CallFact } from '../base/facts.ts'
 import { Records } from '../base/records.ts'
 

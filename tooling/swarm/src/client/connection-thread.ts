@@ -3,17 +3,14 @@
  * program blocks. This file does what `connection-thread.ts` and `lasting-driver.ts` do in the client library.
  */
 import type { Instant } from '@holdfast/primitives'
+import type { SessionCall, SessionEvent, SessionInput, StandInNews } from '@holdfast/session'
 import {
   createLastingSession,
   isForStandIn,
   type LastingInput,
   type LastingSession,
-  type SessionCall,
-  type SessionEvent,
-  type SessionInput,
   StandIn,
-  type StandInNews,
-} from '@holdfast/session'
+} from '@holdfast/session/internal'
 import type { ClientSetup } from './contract.ts'
 import { type ClientProcess, createAlarm } from './process.ts'
 import type { Wires } from './wires.ts'

@@ -1,12 +1,12 @@
 import type { Instant, Millis, Random } from '@holdfast/primitives'
 import type {
   ClientLimits,
-  KeptUses,
   LockMode,
   LockRange,
   ResourceName,
   SessionCall,
 } from '@holdfast/session'
+import type { KeptUses } from '@holdfast/session/internal'
 import type { Belief, PurgeScope } from '../base/facts.ts'
 import type { Hooks } from '../checkers/checker.ts'
 import type { Connection, ConnectionEvents } from './connection.ts'

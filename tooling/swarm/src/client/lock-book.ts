@@ -6,9 +6,10 @@
  * the lock at all.
  */
 
-import { usesFrom } from '@holdfast/lock-engine/rules'
+import { usesFrom } from '@holdfast/lock-engine/internal'
 import type { Incarnation, Instant } from '@holdfast/primitives'
-import { KeptUses, type LockMode, type LockRange } from '@holdfast/session'
+import type { LockMode, LockRange } from '@holdfast/session'
+import { KeptUses } from '@holdfast/session/internal'
 import type { Completion } from '../base/completion.ts'
 import type { Belief, Trust, WriteFact } from '../base/facts.ts'
 import { common } from '../base/parts.ts'

@@ -2,7 +2,7 @@
  * Reads the tables of all masters at one moment, which no node of a cluster can do. Reading is slow. So the
  * onlooker reads only when a call has waited long enough for the deadlock search.
  */
-import type { NodeInput, NodeOutput, Packet } from '@holdfast/node/machine'
+import type { NodeInput, NodeOutput, Packet } from '@holdfast/node/internal/machine'
 import type { Instant } from '@holdfast/primitives'
 import type { CallFact, EventFact, WaitsFact } from '../base/facts.ts'
 import type { WorldNode } from '../base/world-node.ts'

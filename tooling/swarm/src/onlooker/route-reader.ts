@@ -1,5 +1,5 @@
 /** Reads what the nodes keep of sessions, after each step of a move. A fault of a move may show only until the next step. */
-import type { NodeMachine, NodeOutput, Packet } from '@holdfast/node/machine'
+import type { NodeMachine, NodeOutput, Packet } from '@holdfast/node/internal/machine'
 import type { Incarnation, Instant } from '@holdfast/primitives'
 import type { MasteredFact } from '../base/facts.ts'
 import { Records } from '../base/records.ts'

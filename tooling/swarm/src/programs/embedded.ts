@@ -1,6 +1,6 @@
 /** A program in the process of a node. It has the clock of that node, and takes lone locks within the call. */
 import { type Cluster, type ClusterOptions, createCluster } from '@holdfast/client'
-import type { NodeInput, NodeMachine } from '@holdfast/node/machine'
+import type { NodeInput, NodeMachine } from '@holdfast/node/internal/machine'
 import type { Instant } from '@holdfast/primitives'
 import { CLIENT_LIMITS, type SessionEvent, type SessionPort } from '@holdfast/session'
 import type { WorldNode } from '../base/world-node.ts'

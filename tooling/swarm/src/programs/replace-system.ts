@@ -17,7 +17,7 @@ export function replaceSystem(): void {
       const isOfClient = context.parentURL?.startsWith(client) === true
       if (isOfClient && specifier === 'node:worker_threads')
         return { url: threads, shortCircuit: true }
-      const isSystem = specifier === 'node:crypto' || specifier === '@holdfast/transport-ws'
+      const isSystem = specifier === 'node:crypto' || specifier.startsWith('@holdfast/transport-ws')
       const isReplaced = resolved.url === timers || (isOfClient && isSystem)
       return isReplaced ? { url: virtual, shortCircuit: true } : resolved
     },

@@ -1,14 +1,10 @@
 /** The connections of the programs to the nodes. Calls and events pass through the real wire form. */
 import type { Instant, Millis, Random } from '@holdfast/primitives'
-import { CLIENT_LIMITS, offerIn, type SessionCall, type SessionEvent } from '@holdfast/session'
-import { firstSecretIn } from '@holdfast/session/internal'
+import { CLIENT_LIMITS, type SessionCall, type SessionEvent } from '@holdfast/session'
+import { firstSecretIn, offerIn } from '@holdfast/session/internal'
 import { createCallReader, createEventWriter, PeerVersion } from '@holdfast/session/wire'
-import {
-  type Channel,
-  type ChannelEvents,
-  SHARED_FRAME_BYTES,
-  TransportError,
-} from '@holdfast/transport'
+import { type Channel, type ChannelEvents, TransportError } from '@holdfast/transport'
+import { SHARED_FRAME_BYTES } from '@holdfast/transport/internal'
 import type { WorldNode } from '../base/world-node.ts'
 import { Violation } from '../checkers/checker.ts'
 import type { Connection } from '../client/connection.ts'

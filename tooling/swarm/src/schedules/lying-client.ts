@@ -1,5 +1,6 @@
 import type { LedgerEntry } from '@holdfast/lock-engine/messages'
-import { type SessionCall, type SessionEvent, ticketOf } from '@holdfast/session'
+import type { SessionCall, SessionEvent } from '@holdfast/session'
+import { ticketOf } from '@holdfast/session/internal'
 import { Violation } from '../checkers/checker.ts'
 import type { Connection } from '../client/connection.ts'
 import { missingRecovery } from '../world/conditions.ts'

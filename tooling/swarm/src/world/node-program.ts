@@ -1,7 +1,13 @@
 import type { MembershipOptions, MembershipTiming, View } from '@holdfast/membership'
-import type { NodeInput, NodeMachine, NodeOutput } from '@holdfast/node/machine'
-import { createNodeMachine, nodeLanes } from '@holdfast/node/machine'
-import { defined, type Instant, type NodeName, type Random } from '@holdfast/primitives'
+import {
+  createNodeMachine,
+  type NodeInput,
+  type NodeMachine,
+  type NodeOutput,
+  nodeLanes,
+} from '@holdfast/node/internal/machine'
+import type { Instant, NodeName, Random } from '@holdfast/primitives'
+import { defined } from '@holdfast/primitives/internal'
 import type { Effect, NodeStart, Program } from '@holdfast/simulator'
 import type { Addresses } from '../base/addresses.ts'
 import { asNextRelease } from '../base/next-release.ts'

@@ -3,7 +3,7 @@
  * some worlds are without a kind of fault, and others have very much of it.
  */
 import type { MembershipTiming } from '@holdfast/membership'
-import type { NodeLimits } from '@holdfast/node/machine'
+import type { NodeLimits } from '@holdfast/node/internal/machine'
 import type { Millis, NodeName } from '@holdfast/primitives'
 import type { DiskBehaviour, Path } from '@holdfast/simulator'
 import type { FaultName } from '../base/fault-names.ts'

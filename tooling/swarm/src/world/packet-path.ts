@@ -1,5 +1,5 @@
-import type { Packet } from '@holdfast/node/machine'
-import { hotMessages } from '@holdfast/node/wire'
+import type { Packet } from '@holdfast/node/internal/machine'
+import { hotMessages } from '@holdfast/node/internal/wire'
 import type { Incarnation } from '@holdfast/primitives'
 import { createPacketCodec } from '@holdfast/transport'
 import { Violation } from '../checkers/checker.ts'

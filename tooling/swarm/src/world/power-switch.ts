@@ -1,5 +1,5 @@
 import type { Ghost } from '@holdfast/membership'
-import type { NodeInput, NodeMachine, NodeOutput } from '@holdfast/node/machine'
+import type { NodeInput, NodeMachine, NodeOutput } from '@holdfast/node/internal/machine'
 import type { Incarnation, NodeName, Random } from '@holdfast/primitives'
 import { drawExponential, type Simulation } from '@holdfast/simulator'
 import type { WorldNode } from '../base/world-node.ts'

@@ -1,7 +1,7 @@
 /** Turns the events of a world into facts, and gives them to the checkers. */
 
 import type { RegisterRequest, View } from '@holdfast/membership'
-import type { NodeInput, NodeMachine, NodeOutput } from '@holdfast/node/machine'
+import type { NodeInput, NodeMachine, NodeOutput } from '@holdfast/node/internal/machine'
 import type { Epoch, Incarnation, Instant } from '@holdfast/primitives'
 import type { LockCall, SessionCall } from '@holdfast/session'
 import type { Observer } from '@holdfast/simulator'

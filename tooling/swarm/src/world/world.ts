@@ -1,6 +1,6 @@
 /** A world: whole nodes, virtual clients and the checkers, created from the drawn options. */
 import type { MembershipTiming, RegisterRequest, View } from '@holdfast/membership'
-import type { NodeInput, NodeMachine, NodeOutput } from '@holdfast/node/machine'
+import type { NodeInput, NodeMachine, NodeOutput } from '@holdfast/node/internal/machine'
 import type { Incarnation, Instant, Millis, NodeName, Random } from '@holdfast/primitives'
 import { CLIENT_LIMITS, type LockCall } from '@holdfast/session'
 import { createSimulation, drawExponential, type Simulation } from '@holdfast/simulator'

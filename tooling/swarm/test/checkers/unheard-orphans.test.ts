@@ -1,5 +1,5 @@
 import { createRandom } from '@holdfast/primitives'
-import { clientLimits } from '@holdfast/session'
+import { clientLimits } from '@holdfast/session/internal'
 import { expect, test } from 'vitest'
 import { createOrphans } from '../../src/checkers/orphans.ts'
 import { createClient } from '../../src/client/client.ts'

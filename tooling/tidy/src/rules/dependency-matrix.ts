@@ -73,7 +73,7 @@ export const matrix: Readonly<Record<string, Allowance>> = {
   },
   'packages/session': {
     workspace: ['primitives', 'lock-engine', 'transport'],
-    subpathsOnly: { 'lock-engine': ['messages', 'rules', 'internal'] },
+    subpathsOnly: { 'lock-engine': ['messages', 'internal'] },
     registry: [],
   },
   'packages/client': {
@@ -86,7 +86,7 @@ export const matrix: Readonly<Record<string, Allowance>> = {
       'session',
       'lock-engine',
     ],
-    subpathsOnly: { 'lock-engine': ['rules', 'internal'] },
+    subpathsOnly: { 'lock-engine': ['internal'] },
     // The kit for tests runs an engine. Other programs do not load it.
     anySubpathIn: 'testing',
     registry: [],
@@ -122,7 +122,7 @@ export const matrix: Readonly<Record<string, Allowance>> = {
   },
   'apps/console': {
     workspace: ['client', 'session', 'lock-engine'],
-    subpathsOnly: { 'lock-engine': ['rules', 'script'] },
+    subpathsOnly: { 'lock-engine': ['internal', 'internal/script'] },
     registry: ['lit-html', 'uplot', '@dagrejs/dagre'],
     testing: ['node'],
   },
@@ -139,7 +139,7 @@ export const matrix: Readonly<Record<string, Allowance>> = {
       'transport-ws',
       'primitives',
     ],
-    subpathsOnly: { 'lock-engine': ['script'] },
+    subpathsOnly: { 'lock-engine': ['internal/script'] },
     testing: ['store-etcd', 'store-postgres', 'store-sqlite'],
     // Completion for four shells is a craft of its own, and so are the quotes of cmd.exe.
     registry: ['commander', '@bomb.sh/tab', 'cross-spawn', 'picocolors', 'string-width'],

@@ -47,7 +47,7 @@ export const layouts: Readonly<Record<string, Layers>> = {
     ['http'],
     ['run'],
     ['daemon'],
-    ['embed'],
+    ['embed', 'deprecated-subpaths'],
   ],
   'apps/node/src/machine': [
     ['model'],

@@ -1,7 +1,7 @@
 /** Paths as names of locks. A name is text, so two ways to write one path are two locks, except with `--file` and `--fcntl`. */
 import { closeSync, constants, existsSync, openSync, realpathSync } from 'node:fs'
 import { fileIdentity } from '@holdfast/client/files'
-import { visible } from '@holdfast/session'
+import { visible } from '@holdfast/session/internal'
 import { EXIT, ExitError, usageError } from '../../io/exit-code.ts'
 
 /** The path without links. A missing file is created, as by `flock`, so that a link to it has the same real path. */

@@ -1,7 +1,7 @@
 /** Reads the flags of `holdfast run`. A wrong flag ends the command before it takes a lock. */
 
 import type { LockMode, RangeLike } from '@holdfast/client'
-import { Fault, rangeKind, readRange } from '@holdfast/lock-engine/script'
+import { Fault, rangeKind, readRange } from '@holdfast/lock-engine/internal/script'
 import { parseDuration } from '../../io/duration.ts'
 import { EXIT, usageError } from '../../io/exit-code.ts'
 import { assertName, shortName } from '../../io/given-name.ts'

@@ -11,7 +11,7 @@ import {
   nameOfText,
   SessionClosedError,
 } from '@holdfast/client'
-import { visible } from '@holdfast/session'
+import { visible } from '@holdfast/session/internal'
 import type { Access } from '../../access/access.ts'
 import { EXIT, ExitError } from '../../io/exit-code.ts'
 import { typedName } from '../../io/lock-words.ts'

@@ -9,9 +9,9 @@
 
 import type { Membership } from '@holdfast/membership'
 import type { Instant, Millis, NodeName } from '@holdfast/primitives'
+import type { LockLayer } from '../locks/lock-layer.ts'
 import { isAlone, othersStay } from '../model/engine-view.ts'
 import type { NodeInput } from '../model/inputs.ts'
-import type { LockLayer } from '../locks/lock-layer.ts'
 import type { OperatorDesk } from '../operators/operator-desk.ts'
 import type { Outbox } from '../peers/outbox.ts'
 import type { Saving } from '../restart/saving.ts'

@@ -31,8 +31,8 @@ import {
   type Millis,
   type NodeId,
   type NodeName,
-  unreachable,
 } from '@holdfast/primitives'
+import { unreachable } from '@holdfast/primitives/internal'
 import {
   createRecovery,
   isForRecovery,

@@ -1,6 +1,7 @@
 /** Reads the agreed view for the lock layer and the session desk, which need only a part of it. */
 import { candidatesOf } from '@holdfast/lock-engine/internal'
-import { isNewcomer, type View } from '@holdfast/membership'
+import type { View } from '@holdfast/membership'
+import { isNewcomer } from '@holdfast/membership/internal'
 import type { NodeId, NodeName } from '@holdfast/primitives'
 import type { RecoveryView } from '@holdfast/recovery'
 

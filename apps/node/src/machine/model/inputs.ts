@@ -22,6 +22,7 @@ export interface Packet {
 /** The number of a session in one incarnation. Numbers rise and are never used again. */
 export type SessionNumber = number
 
+/** What happens to a node. */
 export type NodeInput =
   | RegisterAnswer
   | { readonly kind: 'tick' }

@@ -2,8 +2,8 @@
 import type { LockEngine } from '@holdfast/lock-engine'
 import type { NodeName } from '@holdfast/primitives'
 import type { SessionReport } from '@holdfast/session'
-import type { RouteTable } from '../routes/route-table.ts'
 import { BRANCHES_PER_MESSAGE, type BranchFacts } from '../peers/questions.ts'
+import type { RouteTable } from '../routes/route-table.ts'
 
 /** The branches that this node has of the sessions with these ids. */
 export function branchesHere(

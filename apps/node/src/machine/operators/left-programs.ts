@@ -5,8 +5,8 @@
 import type { NodeId } from '@holdfast/primitives'
 import type { Program } from '@holdfast/session'
 import type { SessionNumber } from '../model/inputs.ts'
-import { knownFieldsOf } from './lock-programs.ts'
 import { type Question, SESSIONS_PER_MESSAGE, type SessionProgram } from '../peers/questions.ts'
+import { knownFieldsOf } from './lock-programs.ts'
 
 type Leaving = Extract<Question, { readonly kind: 'leaving' }>
 

@@ -1,7 +1,7 @@
 /** Finds the sessions of the locks in a report, and adds the names of their programs to the report. */
 
 import type { NodeName } from '@holdfast/primitives'
-import { defined } from '@holdfast/primitives'
+import { defined } from '@holdfast/primitives/internal'
 import type { LockName, LockReport, Program } from '@holdfast/session'
 import type { SessionNumber } from '../model/inputs.ts'
 import { SESSIONS_PER_MESSAGE } from '../peers/questions.ts'

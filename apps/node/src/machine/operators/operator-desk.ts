@@ -9,30 +9,14 @@
  */
 
 import type { EngineOutput, LockEngine } from '@holdfast/lock-engine'
-import { writeResource } from '@holdfast/lock-engine/script'
+import { writeResource } from '@holdfast/lock-engine/internal/script'
 import type { View } from '@holdfast/membership'
 import type { Instant, NodeId, NodeName } from '@holdfast/primitives'
-import { defined } from '@holdfast/primitives'
-import type { LockName } from '@holdfast/session'
-import {
-  type NodeStatus,
-  refusalOf,
-  type SessionEvent,
-  type SessionReport,
-  wordsOfProgram,
-} from '@holdfast/session'
+import { defined } from '@holdfast/primitives/internal'
+import type { LockName, NodeStatus, SessionEvent, SessionReport } from '@holdfast/session'
+import { refusalOf, wordsOfProgram } from '@holdfast/session/internal'
 import type { NodeInput, SessionNumber } from '../model/inputs.ts'
 import type { Outbox } from '../peers/outbox.ts'
-import { lockReports } from '../status/reports.ts'
-import type { RouteTable } from '../routes/route-table.ts'
-import type { SessionOrder, SessionQuery } from '../sessions/desk-context.ts'
-import type { Revocation } from '../sessions/revocations.ts'
-import type { SessionDesk } from '../sessions/session-desk.ts'
-import { addBranches, branchesHere } from './branches.ts'
-import type { ClusterOrders } from './cluster-orders.ts'
-import { inPortions, LeftPrograms } from './left-programs.ts'
-import { knownFieldsOf, portionsOf, withPrograms } from './lock-programs.ts'
-import { addCounts, countsOf } from './member-counts.ts'
 import type { SessionProgram } from '../peers/questions.ts'
 import {
   type Answer,
@@ -42,7 +26,17 @@ import {
   SESSIONS_PER_MESSAGE,
   type SessionFacts,
 } from '../peers/questions.ts'
+import type { RouteTable } from '../routes/route-table.ts'
+import type { SessionOrder, SessionQuery } from '../sessions/desk-context.ts'
+import type { Revocation } from '../sessions/revocations.ts'
+import type { SessionDesk } from '../sessions/session-desk.ts'
 import { Releases } from '../status/releases.ts'
+import { lockReports } from '../status/reports.ts'
+import { addBranches, branchesHere } from './branches.ts'
+import type { ClusterOrders } from './cluster-orders.ts'
+import { inPortions, LeftPrograms } from './left-programs.ts'
+import { knownFieldsOf, portionsOf, withPrograms } from './lock-programs.ts'
+import { addCounts, countsOf } from './member-counts.ts'
 import { NO_SUCH_SESSION, revokeAtMembers } from './revoke-target.ts'
 
 type AnsweredQuestion = Exclude<Question, { readonly kind: 'leaving' | 'release' }>

@@ -1,7 +1,8 @@
 /** Reads which session or lock an operator names, and takes the revocation to the node that has it. */
-import { defined, type NodeName } from '@holdfast/primitives'
-import type { Revocation } from '../sessions/revocations.ts'
+import type { NodeName } from '@holdfast/primitives'
+import { defined } from '@holdfast/primitives/internal'
 import type { Answer } from '../peers/questions.ts'
+import type { Revocation } from '../sessions/revocations.ts'
 
 export const NO_SUCH_SESSION = 'there is no such session any more'
 

@@ -9,14 +9,8 @@
  *   that this node does not have yet. The node does not acknowledge it, so the peer's window limits how many wait.
  * - Messages also wait while the node may not act, because a node without authority must not act on them.
  */
-import {
-  type Epoch,
-  Fifo,
-  type Incarnation,
-  type Instant,
-  type NodeId,
-  type NodeName,
-} from '@holdfast/primitives'
+import type { Epoch, Incarnation, Instant, NodeId, NodeName } from '@holdfast/primitives'
+import { Fifo } from '@holdfast/primitives/internal'
 import type { Link, LinkSegment } from '@holdfast/transport/link'
 import { createLink, LINK_LIMITS } from '@holdfast/transport/link'
 import type { PacketSource } from '../model/inputs.ts'

@@ -8,19 +8,16 @@
  * An answer may never come, because the other node may be gone or of an older release. So each question has a
  * time limit.
  */
+import type { Epoch, Instant, Millis, NodeId } from '@holdfast/primitives'
 import {
   type Check,
-  type Epoch,
   hasShape,
-  type Instant,
   isFlag,
   isListOf,
   isOpenUnion,
   isText,
   isUint,
-  type Millis,
-  type NodeId,
-} from '@holdfast/primitives'
+} from '@holdfast/primitives/internal'
 import type { MemberCounts, Program, SessionReport } from '@holdfast/session'
 import type { SessionNumber } from '../model/inputs.ts'
 

@@ -29,20 +29,19 @@ import {
   savedLocksMax,
 } from '@holdfast/lock-engine'
 import { ORDERED_PROMISE_MAX } from '@holdfast/membership'
+import type { Instant, Millis } from '@holdfast/primitives'
 import {
   type Check,
   defined,
   hasShape,
-  type Instant,
   isFlag,
   isListOf,
   isText,
   isUint,
-  type Millis,
-} from '@holdfast/primitives'
+} from '@holdfast/primitives/internal'
 import type { Program } from '@holdfast/session'
-import { isProgram } from '../peers/questions.ts'
 import type { Outbox } from '../peers/outbox.ts'
+import { isProgram } from '../peers/questions.ts'
 
 /** A saved session, and whose it is. */
 export interface SavedProgram extends SavedSession {

@@ -1,5 +1,6 @@
 /** The start that stops in order lists its sessions, and saves orphans and value blocks. `saved-record.ts` has the whole picture. */
-import { defined, type Instant, type Millis } from '@holdfast/primitives'
+import type { Instant, Millis } from '@holdfast/primitives'
+import { defined } from '@holdfast/primitives/internal'
 import type { NodeInput, SessionNumber } from '../model/inputs.ts'
 import type { RestartParts, Restoring } from './restoring.ts'
 import { type SavedProgram, WRITE_TO_SAVE } from './saved-record.ts'

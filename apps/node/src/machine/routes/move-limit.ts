@@ -5,7 +5,8 @@
  *
  * The age grows only while the node is calm. Before that no roll call ends, whatever the client does.
  */
-import { type Instant, type Millis, Schedule } from '@holdfast/primitives'
+import type { Instant, Millis } from '@holdfast/primitives'
+import { Schedule } from '@holdfast/primitives/internal'
 import { isUnfinished, type Route } from './route-table.ts'
 
 export const MOVE_MS_MAX: Millis = 60_000

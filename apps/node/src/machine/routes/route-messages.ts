@@ -1,5 +1,5 @@
 /** The messages between nodes about the routes of sessions. All but `route-ban` count only in the view in which they were sent. */
-import { type Check, isOpenUnion, isText, isUint, isWord } from '@holdfast/primitives'
+import { type Check, isOpenUnion, isText, isUint, isWord } from '@holdfast/primitives/internal'
 
 /** A question to every member. `route`: the number of the asking route. */
 export interface RouteAsk {

@@ -9,7 +9,8 @@
  *   P3  The replay begins when no member has a record of an earlier route. So no node reports a lock that has ended since.
  */
 import type { View } from '@holdfast/membership'
-import { type Epoch, Fifo, type Instant, type Millis, type NodeId } from '@holdfast/primitives'
+import type { Epoch, Instant, Millis, NodeId } from '@holdfast/primitives'
+import { Fifo } from '@holdfast/primitives/internal'
 import type { SessionNumber } from '../model/inputs.ts'
 import { Calm, type CalmContext } from './calm.ts'
 import { MOVE_MS_MAX, MoveLimit } from './move-limit.ts'

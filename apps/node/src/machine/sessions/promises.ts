@@ -1,4 +1,5 @@
-import { type Instant, Schedule } from '@holdfast/primitives'
+import type { Instant } from '@holdfast/primitives'
+import { Schedule } from '@holdfast/primitives/internal'
 import type { SessionNumber } from '../model/inputs.ts'
 
 interface PromiseEnd {

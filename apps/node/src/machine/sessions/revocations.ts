@@ -6,10 +6,11 @@
 
 import type { EngineInput, LockEngine } from '@holdfast/lock-engine'
 import type { Instant } from '@holdfast/primitives'
-import { REVOKED_MAX, type SessionCall } from '@holdfast/session'
+import type { SessionCall } from '@holdfast/session'
+import { REVOKED_MAX } from '@holdfast/session/internal'
 import type { SessionNumber } from '../model/inputs.ts'
-import type { Question } from '../peers/questions.ts'
 import type { Outbox } from '../peers/outbox.ts'
+import type { Question } from '../peers/questions.ts'
 import type { Routes } from '../routes/routes.ts'
 
 export type Revocation = Extract<Question, { readonly kind: 'revoke' }>

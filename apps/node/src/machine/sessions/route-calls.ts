@@ -1,8 +1,8 @@
 /** Takes the calls with which a client begins a route, and says which other calls each phase of that route allows. */
 import type { EngineInput, EngineOutput, LockEngine } from '@holdfast/lock-engine'
 import type { Instant, Millis } from '@holdfast/primitives'
-import { offerIn, REVOKED_MAX, type SessionCall, type SessionEvent } from '@holdfast/session'
-import { firstSecretIn } from '@holdfast/session/internal'
+import type { SessionCall, SessionEvent } from '@holdfast/session'
+import { firstSecretIn, offerIn, REVOKED_MAX } from '@holdfast/session/internal'
 import type { SessionNumber } from '../model/inputs.ts'
 import type { Route } from '../routes/route-table.ts'
 import type { Routes } from '../routes/routes.ts'

@@ -5,9 +5,9 @@
 
 import type { EngineCall } from '@holdfast/lock-engine'
 import type { Instant, Millis } from '@holdfast/primitives'
-import { Inbox } from '@holdfast/primitives'
+import { Inbox } from '@holdfast/primitives/internal'
 import type { Program, SessionCall, SessionEvent } from '@holdfast/session'
-import { refusalOf } from '@holdfast/session'
+import { refusalOf } from '@holdfast/session/internal'
 import { isAlone } from '../model/engine-view.ts'
 import type { NodeInput, SessionNumber } from '../model/inputs.ts'
 import { countsAfterEnd, isForEngine, isNewWork, queryFault, withoutCycle } from './call-rules.ts'

@@ -7,7 +7,8 @@
  * one expires next.
  */
 
-import { type Instant, type Millis, Queue, type Queued } from '@holdfast/primitives'
+import type { Instant, Millis } from '@holdfast/primitives'
+import { Queue, type Queued } from '@holdfast/primitives/internal'
 import type { Program } from '@holdfast/session'
 import type { SessionNumber } from '../model/inputs.ts'
 

@@ -10,8 +10,9 @@ import type {
   View,
   VoterStatus,
 } from '@holdfast/membership'
-import { nameTiming } from '@holdfast/membership'
-import { defined, type Instant, type NodeName } from '@holdfast/primitives'
+import { nameTiming } from '@holdfast/membership/internal'
+import type { Instant, NodeName } from '@holdfast/primitives'
+import { defined } from '@holdfast/primitives/internal'
 import type {
   LockReport,
   MemberReport,
@@ -19,11 +20,11 @@ import type {
   NodeStatus,
   StoreReport,
 } from '@holdfast/session'
-import type { DialResults } from './dial-results.ts'
 import { nameOf } from '../model/engine-view.ts'
-import type { Releases } from './releases.ts'
 import type { NodeMachineOptions } from '../model/options.ts'
 import type { NodeFact } from '../model/outputs.ts'
+import type { DialResults } from './dial-results.ts'
+import type { Releases } from './releases.ts'
 import { troubleOf } from './trouble.ts'
 
 /** What the options of a node say about its status. */

@@ -8,14 +8,9 @@
  */
 
 import { type MessagePort, workerData } from 'node:worker_threads'
-import { defined } from '@holdfast/primitives'
-import {
-  isForStandIn,
-  type SessionCall,
-  type SessionEvent,
-  StandIn,
-  type StandInNews,
-} from '@holdfast/session'
+import { defined } from '@holdfast/primitives/internal'
+import type { SessionCall, SessionEvent, StandInNews } from '@holdfast/session'
+import { isForStandIn, StandIn } from '@holdfast/session/internal'
 import {
   clearTimeout,
   queueMicrotask,

@@ -1,13 +1,11 @@
 /** Runs the moves of a session in the thread of the connections. */
 import { randomBytes } from 'node:crypto'
+import type { SessionCall, SessionEvent, StandInNews } from '@holdfast/session'
 import {
   createLastingSession,
   type LastingInput,
   type LastingOutput,
-  type SessionCall,
-  type SessionEvent,
-  type StandInNews,
-} from '@holdfast/session'
+} from '@holdfast/session/internal'
 import { connectionOf, Driver, type DriverOptions } from '../driver.ts'
 import type { ThreadLimits } from './thread-messages.ts'
 

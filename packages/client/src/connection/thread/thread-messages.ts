@@ -2,7 +2,8 @@
 
 import type { MessagePort } from 'node:worker_threads'
 import type { Instant } from '@holdfast/primitives'
-import type { ClientLimits, SessionCall, SessionEvent, StandInLimits } from '@holdfast/session'
+import type { ClientLimits, SessionCall, SessionEvent } from '@holdfast/session'
+import type { StandInLimits } from '@holdfast/session/internal'
 import type { ConnectAttempt } from '../../base/errors.ts'
 import type { Dialing } from '../dial.ts'
 

@@ -3,7 +3,7 @@
  * is the master of all its locks. A living client reclaims its locks. Only its persistent ones need the disk, because it may
  * die before that.
  */
-import { defined } from '@holdfast/primitives'
+import { defined } from '@holdfast/primitives/internal'
 import type { HeldLock } from '../../holder/lock.ts'
 import { stayingAsOrphans } from '../../holder/subtree.ts'
 import type { MasterCopy } from '../../master/resource.ts'

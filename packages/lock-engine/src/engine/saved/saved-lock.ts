@@ -9,7 +9,7 @@ import {
   isText,
   isToken,
   isUint,
-} from '@holdfast/primitives'
+} from '@holdfast/primitives/internal'
 import { type HandOverTerms, isHandOverTerms } from '../../model/hand-over.ts'
 import { levelsMax, nameBytesMax } from '../../model/limits.ts'
 import type { LockCall, ResourceName, SpaceAttributes, ValueBlock } from '../../model/messages.ts'

@@ -1,5 +1,5 @@
 /** Value blocks over the restart of a node that is alone. To the next start they look like the handover of an old master. */
-import { type Check, hasShape, isListOf } from '@holdfast/primitives'
+import { type Check, hasShape, isListOf } from '@holdfast/primitives/internal'
 import { stayingAsOrphans } from '../../holder/subtree.ts'
 import { isOrphan } from '../../master/survival.ts'
 import { internalSession } from '../../model/lock-id.ts'

@@ -1,4 +1,4 @@
-import { isNodeName } from '@holdfast/primitives'
+import { isNodeName } from '@holdfast/primitives/internal'
 import { namesOf } from '../../model/cluster-order.ts'
 import { memberOf } from '../../model/view.ts'
 import { withoutTieBreaker } from './change-tie-breaker.ts'

@@ -1,0 +1,21 @@
+/**
+ * What only the sibling packages need. It may change with any release.
+ * @module
+ */
+export {
+  CLIENT_VARIABLES,
+  type ClientSettings,
+  readClientSettings,
+  type SettingsListener,
+  tokenSourceOf,
+} from './client-settings.ts'
+export { type FolderLock, lockFolder } from './folder-lock.ts'
+export { foundingTime } from './founding-time.ts'
+export {
+  readPath,
+  readPemFile,
+  readTextFile,
+  readTextStream,
+  readTokenFile,
+  type TextFileOptions,
+} from './text-file.ts'

@@ -1,0 +1,10 @@
+/**
+ * What only the sibling packages need. It may change with any release.
+ * @module
+ */
+
+export { type Electorate, isQuorum } from './model/quorum.ts'
+export { formatRefusal } from './model/record-formats.ts'
+export { sharedRecordRefusal } from './model/shared-record.ts'
+export { nameTiming, TIMINGS } from './model/timing-words.ts'
+export { isNewcomer } from './model/view.ts'

@@ -1,0 +1,14 @@
+/**
+ * What only the sibling packages need. It may change with any release.
+ * @module
+ */
+export { isLoopback } from '@holdfast/transport/socket-options'
+export {
+  loopbackMarkAgeMs,
+  loopbackMarksKeptMs,
+  loopbackPort,
+  markLoopbackPort,
+  publishLoopbackToken,
+  readLoopbackToken,
+  tokenFolders,
+} from './loopback-token.ts'

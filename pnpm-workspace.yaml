@@ -33,6 +33,7 @@ catalog:
   prom-client: 15.1.3
   string-width: 8.3.0
   typedoc: 0.28.20
+  typedoc-plugin-markdown: 4.14.1
   uplot: 1.6.32
   vitest: 5.1.1
   ws: ^8.23.3

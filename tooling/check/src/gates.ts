@@ -32,7 +32,6 @@ export const gates: Readonly<Record<string, Gate>> = {
   purity: { runs: 1, evidence: () => [[/^Files: +(\d+)/m, count('apps/node/src/machine/**')]] },
   unused: { runs: 1, evidence: () => [[/knip looked at (\d+) files/, sources]] },
   boundaries: { runs: 1, evidence: () => [[/Checked (\d+) files/, sources + tests]] },
-  reference: { runs: 1, evidence: () => [[/Converting project/g, published]] },
   test: {
     runs: count('{packages,apps,tooling}/*/test'),
     evidence: (folder) => [

@@ -16,6 +16,7 @@ catalog:
   '@types/cross-spawn': 6.0.6
   '@types/node-zookeeper-client': 1.1.0
   '@types/pg': 8.23.1
+  '@types/proper-lockfile': 4.1.4
   '@types/ws': 8.18.2
   async-mutex: 0.5.0
   commander: 15.1.0
@@ -31,6 +32,8 @@ catalog:
   picocolors: 1.1.1
   playwright-core: 1.66.1
   prom-client: 15.1.3
+  proper-lockfile: 4.1.2
+  redlock: 5.0.0-beta.2
   string-width: 8.3.0
   typedoc: 0.28.20
   typedoc-plugin-markdown: 4.14.1

@@ -11,8 +11,6 @@ catalog:
   '@msgpack/msgpack': 3.1.3
   '@opentelemetry/api': 1.10.0
   '@opentelemetry/sdk-trace-node': 2.12.2
-  '@stryker-mutator/api': 10.1.1
-  '@stryker-mutator/core': 10.1.1
   '@types/cross-spawn': 6.0.6
   '@types/node-zookeeper-client': 1.1.0
   '@types/pg': 8.23.1

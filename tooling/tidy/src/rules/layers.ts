@@ -79,7 +79,6 @@ export const layouts: Readonly<Record<string, Layers>> = {
     ['run'],
   ],
   'tooling/bench': [['measure'], ['peers'], ['sides'], ['rows']],
-  'tooling/mutation/src': [['results'], ['plugins']],
   'tooling/releases/src': [['checkout'], ['names', 'declarations']],
   'tooling/tidy/src': [['read'], ['rules']],
 }

@@ -1,5 +1,5 @@
-# What the commands of operating.md find on a real machine, played by this one: the command, and a
-# systemd that does with the unit what it says.
+# What the commands of the operators' pages find on a real machine, played by this one: the command,
+# and a systemd that does with the unit what it says.
 node() { "$NODE" --conditions=@holdfast/source "$COMMAND" "$@"; }
 holdfast() { node "$@"; }
 

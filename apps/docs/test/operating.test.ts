@@ -14,9 +14,9 @@ import { parse, parseAllDocuments } from 'yaml'
 const pathOf = (name: string): string => fileURLToPath(new URL(`../${name}`, import.meta.url))
 const read = (name: string): string => readFileSync(pathOf(name), 'utf8')
 
-/** The commands of the page, by the heading of their section. */
-const sections = read('operating.md')
-  .split(/^##+ /m)
+/** The commands of the pages for operators, by the heading of their section. Each page goes on with the cluster of the last. */
+const sections = ['operating.md', 'troubleshooting.md', 'maintenance.md', 'lost-disks.md']
+  .flatMap((page) => read(page).split(/^##+ /m))
   .map((text) => ({
     heading: text.slice(0, text.indexOf('\n')),
     commands: [...text.matchAll(/^```sh\n(.*?)^```/gms)].map(([, block]) => block).join(''),
@@ -72,7 +72,7 @@ async function follow(chosen: typeof sections): Promise<Record<string, string>> 
 
 /** `pnpm scenarios` runs this. Every address of 127.0.0.0/8 is this machine on Linux, and nowhere else. */
 test.runIf(process.platform === 'linux' && process.env['MODE'] === 'on-demand')(
-  'the commands of the page do what it says, from the first node to the loss of most disks',
+  'the commands of the pages do what they say, from the first node to the loss of most disks',
   async () => {
     const parts = await follow(sections.filter((section) => !isAlone(section)))
     expect(parts['Three machines']).toMatch(/^n3#\d+ .* member/m)

@@ -1,9 +1,32 @@
 import { readFile } from 'node:fs/promises'
 import { expect, test } from 'vitest'
+import { CLIENT_LIMITS } from '../src/model/limits.ts'
+import { Trust } from '../src/route/trust.ts'
 import { createCallWriter, createEventWriter } from '../src/wire.ts'
 
-test('the frames on the page about the wire are as they are sent', async () => {
-  const page = await readFile(new URL('../docs/wire.md', import.meta.url), 'utf8')
+const read = (path: string): Promise<string> => readFile(new URL(path, import.meta.url), 'utf8')
+const page = await read('../docs/wire.md')
+
+test.each(['check-call.ts', 'check-event.ts'])(
+  'the page names each kind that %s lets in',
+  async (file) => {
+    const source = await read(`../src/checks/${file}`)
+    const kinds = [...source.matchAll(/^ {2}'?([a-z-]+)'?: \[/gm)].map(([, kind]) => kind)
+    expect(kinds.length).toBeGreaterThan(15)
+    expect(kinds.filter((kind) => !page.includes(`\`${kind}\``))).toEqual([])
+  },
+)
+
+test('the example of trust on the page ends when the client stops trusting', () => {
+  const numberAfter = (words: string): number =>
+    Number(new RegExp(`${words} ([\\d,]*\\d)`).exec(page)?.[1]?.replace(',', ''))
+  const trust = new Trust(CLIENT_LIMITS.guardMs)
+  trust.begin(numberAfter('leaseMs:'), 0)
+  trust.extend(numberAfter('sent:'), numberAfter('authorityMs:'))
+  expect(Math.floor(trust.until)).toBe(numberAfter('trusts its locks until'))
+})
+
+test('the frames on the page about the wire are as they are sent', () => {
   const options = { frameBytesMax: 65_536 }
   const calls = createCallWriter(options)
   const frames = [

@@ -68,7 +68,7 @@ const votes = z
 const peer = peerSchema.extend({ address, votes })
 
 export const settings: readonly Setting[] = [
-  { key: 'name', about: 'the name of this node', ...name },
+  { key: 'name', about: 'the name of this node, which is required unless it has a store', ...name },
   {
     key: 'store',
     about:
@@ -87,7 +87,7 @@ export const settings: readonly Setting[] = [
   },
   {
     key: 'aloneMs',
-    about: 'the same for a node that is the only member, ms (default 10000)',
+    about: 'how long a node that is the only member goes on without the store, ms (default 10000)',
     ...millis(optionFields.aloneMs),
   },
   {
@@ -106,13 +106,15 @@ export const settings: readonly Setting[] = [
   },
   {
     key: 'host',
-    about: 'the address to listen on (default 127.0.0.1; any other needs TLS or a store)',
+    about:
+      'the address to listen on (default 127.0.0.1; any other needs TLS or a store; with a store the default is the address from which this machine reaches the store)',
     ...host,
     defaultValue: '127.0.0.1',
   },
   {
     key: 'port',
-    about: 'the port to listen on (default 7400; 0 takes a free one)',
+    about:
+      'the port to listen on (default 7400; 0 takes a free one; so does a node with a store when 7400 is taken)',
     ...number(port),
     defaultValue: 7_400,
   },
@@ -182,45 +184,47 @@ export const settings: readonly Setting[] = [
   },
   {
     key: 'dataDir',
-    about: 'the folder of this node alone (default .holdfast/NAME)',
+    about: 'the folder of this node alone (default .holdfast/NAME; a node with a store needs none)',
     ...path('a folder'),
   },
   {
     key: 'timing',
-    about: 'for a new cluster: default, fast (quiet local network) or wan, the same on every node',
+    about:
+      'for a new cluster: default, fast (quiet local network) or wan, the same on every node (default "default")',
     ...word(timingName),
   },
   {
     key: 'graceMs',
     about:
-      'for a new cluster: lets locks survive a crash of all nodes for so long, and delays each takeover as much, ms',
+      'for a new cluster: lets locks survive a crash of all nodes for so long, and delays each takeover as much, ms (default 0)',
     ...number(whole(0, 10_000)),
   },
   {
     key: 'clientToken',
-    about: 'what clients must show (default: made at the first start, in the data folder)',
+    about:
+      'the client token, a secret that programs must show (default: made at the first start, in the data folder)',
     ...secret,
   },
   {
     key: 'peerToken',
-    about: 'what nodes must show to each other; the same on every node',
+    about: 'the peer token, a secret that nodes must show to each other; the same on every node',
     ...secret,
   },
-  { key: 'clientTokenFile', about: 'a file that has the token of clients', ...path('a file') },
-  { key: 'peerTokenFile', about: 'a file that has the token of nodes', ...path('a file') },
+  { key: 'clientTokenFile', about: 'a file that has the client token', ...path('a file') },
+  { key: 'peerTokenFile', about: 'a file that has the peer token', ...path('a file') },
   {
     key: 'spareClientToken',
-    about: 'what clients may show instead, while you change their token',
+    about: 'a second client token, while you change the first',
     ...secret,
   },
   {
     key: 'sparePeerToken',
-    about: 'what nodes may show instead, while you change their token',
+    about: 'a second peer token, while you change the first',
     ...secret,
   },
   {
     key: 'accessFile',
-    about: 'a JSON file with users, their tokens and their rights; see holdfast add-user',
+    about: 'a JSON file with users, their access tokens and their rights; see holdfast add-user',
     ...path('a file'),
   },
   {
@@ -271,7 +275,7 @@ export const settings: readonly Setting[] = [
   },
   {
     key: 'log',
-    about: 'text or json (default text)',
+    about: 'the format of the log: text or json (default text)',
     ...word(oneOf(['text', 'json'])),
     defaultValue: 'text',
   },

@@ -2,7 +2,7 @@ import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs
 
 // Run under a lock: holdfast run journal -- node fenced-append.ts FILE LINE
 //
-// The token rises from grant to grant. A store that remembers the highest token refuses a process that stood
+// The token rises from grant to grant. Storage that remembers the highest token refuses a process that stood
 // still while another one had the lock.
 const [file = '', line = ''] = process.argv.slice(2)
 const token = BigInt(process.env['HOLDFAST_TOKEN'] ?? '0')

@@ -10,7 +10,7 @@ import {
   type Lockspace,
   type Outcome,
   redeem,
-} from '@holdfast/client'
+} from 'holdfast'
 
 /** What an application does under its locks. */
 export interface Work {
@@ -30,13 +30,10 @@ export interface Work {
   report(phase: string, lost: readonly number[]): void
 }
 
-export async function connecting({ bill }: Work): Promise<void> {
-  await using cluster = await connect('ws://127.0.0.1:7400')
-  const orders = cluster.lockspace('orders')
-
-  await orders.request('order/42', async (lock) => {
-    await bill(lock.signal, lock.token)
-  })
+export async function computing(compute: () => void): Promise<void> {
+  const cluster = await connect({ mayBlockMs: 60_000 })
+  await cluster.lockspace('reports').request('monthly', () => compute())
+  await cluster.close()
 }
 
 export async function handles(orders: Lockspace): Promise<boolean> {

@@ -5,11 +5,11 @@
 import { createServer } from 'node:http'
 import { setTimeout as delay } from 'node:timers/promises'
 import { connect, LockTimeoutError } from 'holdfast'
-import { Store } from './store.ts'
+import { Database } from './database.ts'
 
 const { HOLDFAST_ADDRESS = 'localhost', WORK_MS = '100' } = process.env
 const [file = 'shop.db', port = '8080'] = process.argv.slice(2)
-const store = new Store(file)
+const database = new Database(file)
 const cluster = await connect(HOLDFAST_ADDRESS)
 const carts = cluster.lockspace('carts')
 
@@ -30,10 +30,10 @@ process.once('SIGTERM', () => server.close(() => cluster.close()))
 
 function addItem(cart: string, item: string, gone: AbortSignal): Promise<string> {
   return carts.request(cart, { timeoutMs: 2_000, signal: gone }, async (lock) => {
-    const items = store.read(cart, lock.token)
+    const items = database.read(cart, lock.token)
     await askPrice(item, AbortSignal.any([gone, lock.signal]))
     const more = `${items} ${item}`.trim()
-    store.write(cart, more, lock.token)
+    database.write(cart, more, lock.token)
     return more
   })
 }

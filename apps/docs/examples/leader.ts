@@ -4,11 +4,11 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { connect, LockLostError } from 'holdfast'
 import { leaderElection, type Term } from 'holdfast/recipes'
-import { Store } from './store.ts'
+import { Database } from './database.ts'
 
 const { HOLDFAST_ADDRESS = 'localhost', WORK_MS = '1000' } = process.env
 const [file = 'shop.db'] = process.argv.slice(2)
-const store = new Store(file)
+const database = new Database(file)
 const cluster = await connect(HOLDFAST_ADDRESS)
 const election = leaderElection(cluster.lockspace('jobs'), 'planner')
 
@@ -34,11 +34,11 @@ async function lead(): Promise<never> {
 
 async function plan(term: Term): Promise<never> {
   for (;;) {
-    const next = Number(store.read('plan', term.token)) + 1
+    const next = Number(database.read('plan', term.token)) + 1
     console.log(`plans ${next}`)
     // Stands for the planning, which ends early when the term does.
     await delay(Number(WORK_MS), undefined, { signal: term.signal }).catch(() => undefined)
     term.assertLeading()
-    store.write('plan', String(next), term.token)
+    database.write('plan', String(next), term.token)
   }
 }

@@ -1,4 +1,9 @@
-// Membership without locks, in a real process: with a clock, WebSockets and a disk. Start it once for each name:
+// Membership without locks, in a real process: with a clock, WebSockets and a disk. It uses the single packages:
+//
+//     npx -y pnpm@12 --dir /path/to/holdfast tarballs "$PWD/vendor"
+//     npm install ./vendor/holdfast-*.tgz
+//
+// Start it once for each name:
 //
 //     export PEER_TOKEN=the-same-secret-for-all
 //     node member.ts ann data/ann ann=7601 bob=7602 cid=7603

@@ -1,8 +1,10 @@
-import { subscribe, tracingChannel } from 'node:diagnostics_channel'
-import type { AcquireTrace, LockTrace } from '@holdfast/client'
-import { type Attributes, type Span, SpanStatusCode, type Tracer, trace } from '@opentelemetry/api'
-
 // Import this file once. Each lock then makes a span for its wait, and one for the time that it is held.
+//
+//     npm install @opentelemetry/api
+import { subscribe, tracingChannel } from 'node:diagnostics_channel'
+import { type Attributes, type Span, SpanStatusCode, type Tracer, trace } from '@opentelemetry/api'
+import type { AcquireTrace, LockTrace } from 'holdfast'
+
 const tracer = (): Tracer => trace.getTracer('holdfast')
 const spans = new WeakMap<object, Span>()
 

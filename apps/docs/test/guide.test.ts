@@ -36,6 +36,12 @@ test('the excerpts of programs.md stand in examples that are run', () => {
   for (const [, code = ''] of excerpts) expect(examples).toContain(withoutIndent(code))
 })
 
+test('the excerpt of stores.md stands in its whole service', () => {
+  const blocks = [...readFile('stores.md').matchAll(/^```js\n(.*?)^```$/gms)]
+  const [excerpt, service] = blocks.map(([, code]) => code)
+  expect(service).toContain(excerpt)
+})
+
 describe('the code of the guide, on a cluster of one', () => {
   test('a handle, a reader', async () => {
     await using room = await openRoom()

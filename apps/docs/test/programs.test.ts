@@ -6,6 +6,7 @@ import {
   readdirSync,
   readFileSync,
   rmSync,
+  symlinkSync,
   utimesSync,
   writeFileSync,
 } from 'node:fs'
@@ -15,7 +16,8 @@ import { fileURLToPath } from 'node:url'
 import { type Cluster, connect } from '@holdfast/client'
 import getPort from 'get-port'
 import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest'
-import { Store } from '../examples/store.ts'
+import { Database } from '../examples/database.ts'
+import { computing } from '../examples/guide.ts'
 import { type Program, startProgram } from './program.ts'
 
 const pathOf = (name: string): string => fileURLToPath(new URL(`../${name}`, import.meta.url))
@@ -27,6 +29,8 @@ let addresses: readonly string[]
 let cluster: Cluster
 
 beforeAll(async () => {
+  // A program that is copied into the folder finds the package `holdfast` there.
+  symlinkSync(pathOf('node_modules'), join(folder, 'node_modules'))
   // From 32,768 on, the system gives ports to outgoing connections, and one of them could take the port of a node.
   const port = String(randomInt(20_000, 32_000))
   const flags = ['--json', '--port', port, '--data', join(folder, 'nodes')]
@@ -86,12 +90,14 @@ async function busy(space: string, name: string, waiting = 0): Promise<void> {
 
 const forEver = 600_000
 
-test('store.ts refuses who had the lock before, also when the holder after it has only read', () => {
-  const store = new Store(file)
-  store.write('text', 'first', 1n)
-  expect(store.read('text', 2n)).toBe('first')
-  expect(() => store.write('text', 'late', 1n)).toThrow('a later holder of the lock has used text')
-  expect(store.read('text', 2n)).toBe('first')
+test('database.ts refuses who had the lock before, also when the holder after it has only read', () => {
+  const database = new Database(file)
+  database.write('text', 'first', 1n)
+  expect(database.read('text', 2n)).toBe('first')
+  expect(() => database.write('text', 'late', 1n)).toThrow(
+    'a later holder of the lock has used text',
+  )
+  expect(database.read('text', 2n)).toBe('first')
 })
 
 test('http-service.ts: whoever hangs up, stands still or is killed leaves no half a cart', async () => {
@@ -135,6 +141,26 @@ test('http-service.ts: whoever hangs up, stands still or is killed leaves no hal
   expect(await quick?.ended).toBe(0)
 })
 
+test.for(['locks.md', '../../packages/client/README.md'])(
+  'the first program of %s runs, and ends by itself',
+  async (page) => {
+    const [, code = ''] =
+      /^```\w+\n(\/\/ Save this as .*?)^```$/ms.exec(readFileSync(pathOf(page), 'utf8')) ?? []
+    const copy = join(folder, 'first.mjs')
+    writeFileSync(copy, code)
+    const program = run(copy, [])
+    await program.said(/token:? \d+/)
+    expect(await program.ended).toBe(0)
+  },
+)
+
+test('guide.ts: with mayBlockMs, a lock outlasts long work without a pause', async () => {
+  vi.stubEnv('HOLDFAST_ADDRESS', addresses.join())
+  const compute = vi.fn(() => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 3_500))
+  await computing(compute).finally(() => vi.unstubAllEnvs())
+  expect(compute).toHaveBeenCalledOnce()
+})
+
 test('nightly-job.ts: when the machine that does it is killed, one of the others does it', async () => {
   const cache = makeCache('night')
   const first = start('nightly-job', [cache, '0'], forEver)
@@ -162,7 +188,7 @@ test('the line of the crontab works as it stands', async () => {
 })
 
 test('leader.ts: a leader that stood still changes no plan until it leads again', async () => {
-  // It plans for ever, because a process that is stopped while it writes keeps the file of the store locked.
+  // It plans for ever, because a process that is stopped while it writes keeps the file of the database locked.
   const first = start('leader', [file], forEver)
   await first.said(/^plans 1$/)
   const second = start('leader', [file], 100)

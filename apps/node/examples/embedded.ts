@@ -1,4 +1,4 @@
-import { createNode } from '@holdfast/node'
+import { createNode } from 'holdfast/node'
 
 // A cluster of one, in this process and in memory only. Give it `peers` and a `peerToken`, and the
 // same lines run in a cluster of many.
@@ -6,7 +6,7 @@ await using node = await createNode({ name: 'n1', listen: { port: 0 } })
 await using cluster = await node.connect()
 const documents = cluster.lockspace('documents')
 
-// Kept for reading until somebody wants to write, then given back at once.
+// Held for reading until somebody wants to write, then given back at once.
 const cached = await documents.acquire('report', { mode: 'PR', useValue: true })
 cached.onBlocking(async (wanted) => {
   process.stdout.write(`somebody wants ${wanted}\n`)

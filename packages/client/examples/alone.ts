@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { setTimeout as delay } from 'node:timers/promises'
-import { type Cluster, LockLostError, LockTimeoutError } from '@holdfast/client'
-import { testCluster } from '@holdfast/client/testing'
+import { type Cluster, LockLostError, LockTimeoutError } from 'holdfast'
+import { testCluster } from 'holdfast/testing'
 
 /** The code under test. */
 function bill(locks: Cluster, work: (signal: AbortSignal) => Promise<unknown>): Promise<unknown> {

@@ -1,31 +1,31 @@
-import type { Cluster } from '@holdfast/client'
-import { type ReadWriteLock, readWriteLock } from '@holdfast/client/recipes'
+import type { Cluster } from 'holdfast'
+import { type ReadWriteLock, readWriteLock } from 'holdfast/recipes'
 
-/** Where the catalogue is. The store refuses a write with a lower fence than it has seen. */
-export interface CatalogueStore {
+/** Where the catalogue is. Your database refuses a write with a lower fence than it has seen. */
+export interface CatalogueTable {
   read(): Promise<readonly string[]>
   write(entries: readonly string[], fence: bigint | undefined): Promise<void>
 }
 
 export class Catalogue {
   readonly #lock: ReadWriteLock
-  readonly #store: CatalogueStore
+  readonly #table: CatalogueTable
 
-  constructor(cluster: Cluster, store: CatalogueStore) {
+  constructor(cluster: Cluster, table: CatalogueTable) {
     this.#lock = readWriteLock(cluster.lockspace('shop'), 'catalogue')
-    this.#store = store
+    this.#table = table
   }
 
   find(word: string): Promise<readonly string[]> {
     return this.#lock.read(async () => {
-      const entries = await this.#store.read()
+      const entries = await this.#table.read()
       return entries.filter((entry) => entry.includes(word))
     })
   }
 
   add(entry: string): Promise<void> {
     return this.#lock.write(async ({ token }) => {
-      await this.#store.write([...(await this.#store.read()), entry], token)
+      await this.#table.write([...(await this.#table.read()), entry], token)
     })
   }
 }

@@ -1,4 +1,4 @@
-import { counter, type Lock } from '@holdfast/client'
+import { counter, type Lock } from 'holdfast'
 
 /**
  * The next number of a series that a whole cluster counts together. The program has `lock` in NL with

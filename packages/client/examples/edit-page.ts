@@ -1,4 +1,4 @@
-import type { Cluster, Lock } from '@holdfast/client'
+import type { Cluster, Lock } from 'holdfast'
 
 /** A page of a file: its bytes from `start` to `end`, both inclusive. */
 export interface Page {

@@ -1,6 +1,6 @@
 import { open } from 'node:fs/promises'
-import type { Cluster } from '@holdfast/client'
-import { fileIdentity, fileLocks } from '@holdfast/client/files'
+import type { Cluster } from 'holdfast'
+import { fileIdentity, fileLocks } from 'holdfast/files'
 
 /** Adds one to the 8 bytes at `start`. Other programs change other records meanwhile. */
 export async function addOne(cluster: Cluster, path: string, start: number): Promise<void> {

@@ -1,5 +1,5 @@
-import type { Cluster } from '@holdfast/client'
-import { semaphore } from '@holdfast/client/recipes'
+import type { Cluster } from 'holdfast'
+import { semaphore } from 'holdfast/recipes'
 
 /** Writes a report. All machines together write three at a time, to spare the database. */
 export async function exportReport(

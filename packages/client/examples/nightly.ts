@@ -1,5 +1,5 @@
-import type { Cluster } from '@holdfast/client'
-import { runOnce } from '@holdfast/client/recipes'
+import type { Cluster } from 'holdfast'
+import { runOnce } from 'holdfast/recipes'
 
 /** A timer calls this on all machines at three o'clock, and a single machine cleans up. */
 export async function cleanUpOnce(

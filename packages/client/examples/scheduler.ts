@@ -1,5 +1,5 @@
-import type { Cluster } from '@holdfast/client'
-import { leaderElection, type Term } from '@holdfast/client/recipes'
+import type { Cluster } from 'holdfast'
+import { leaderElection, type Term } from 'holdfast/recipes'
 
 /** Runs on every machine. The leader schedules, and when it is gone another machine goes on. */
 export async function scheduleInTurn(

@@ -1,5 +1,5 @@
-import type { Cluster } from '@holdfast/client'
-import { requestAll } from '@holdfast/client/recipes'
+import type { Cluster } from 'holdfast'
+import { requestAll } from 'holdfast/recipes'
 
 /** Swaps two places of a warehouse. Other programs may swap the same two in the other direction. */
 export async function swap(

@@ -5,7 +5,7 @@ import {
   LockTimeoutError,
   OrphanNotFoundError,
   SessionClosedError,
-} from '@holdfast/client'
+} from 'holdfast'
 
 /** Does a job that only one program may do. Also finishes a job that a dead program has begun. */
 export async function takeOver(

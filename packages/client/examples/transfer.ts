@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto'
-import { type Cluster, LockDeadlockError } from '@holdfast/client'
+import { type Cluster, LockDeadlockError } from 'holdfast'
 
 /** Runs `move` under the locks of both accounts. Any number of programs may name two accounts in any order. */
 export async function transfer(

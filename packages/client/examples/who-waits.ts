@@ -1,4 +1,4 @@
-import { type Cluster, type LockName, textOfName } from '@holdfast/client'
+import { type Cluster, type LockName, textOfName } from 'holdfast'
 
 /** All requests in the cluster that wait for the lock of that name, each with the locks that block it. */
 export async function whoWaits(cluster: Cluster, space: string, name: string): Promise<string[]> {

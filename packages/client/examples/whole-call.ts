@@ -1,4 +1,4 @@
-import type { Cluster, LockHandle } from '@holdfast/client'
+import type { Cluster, LockHandle } from 'holdfast'
 
 /** Keeps a cached lock until another program wants it, and reports what happens to it. */
 export function cacheLock(cluster: Cluster, tell: (line: string) => void): LockHandle {

@@ -1,4 +1,4 @@
-import { type JoinOptions, joinCluster, type Member } from '@holdfast/join-cluster'
+import { type JoinOptions, joinCluster, type Member } from 'holdfast/join-cluster'
 
 const SHARDS = Array.from({ length: 64 }, (_, shard) => shard)
 

@@ -1,7 +1,7 @@
 // Adds 1 to the number in a file, five times.
 import { readFile, writeFile } from 'node:fs/promises'
 import { setTimeout as delay } from 'node:timers/promises'
-import { connect } from '@holdfast/client'
+import { connect } from 'holdfast'
 
 const [file = 'counter'] = process.argv.slice(2)
 const cluster = await connect()

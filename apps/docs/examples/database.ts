@@ -1,15 +1,15 @@
 import { DatabaseSync } from 'node:sqlite'
 
 /**
- * Texts by name, in a file that several processes share. The store remembers the highest fencing token that it
+ * Texts by name, in a file that several processes share. The database remembers the highest fencing token that it
  * has seen for each name, and refuses a lower one. So a process that has lost its lock unawares changes nothing.
  */
-export class Store {
-  readonly #database: DatabaseSync
+export class Database {
+  readonly #sqlite: DatabaseSync
 
   constructor(file: string) {
-    this.#database = new DatabaseSync(file, { timeout: 10_000 })
-    this.#database.exec(
+    this.#sqlite = new DatabaseSync(file, { timeout: 10_000 })
+    this.#sqlite.exec(
       'create table if not exists entry (name text primary key, text text, fence integer)',
     )
   }
@@ -24,7 +24,7 @@ export class Store {
   }
 
   #run(change: string, name: string, text: string, token = 0n): string {
-    const entry = this.#database
+    const entry = this.#sqlite
       .prepare(
         `insert into entry values (?, ?, ?) on conflict (name)
          do update set ${change} where fence <= excluded.fence returning text`,

@@ -1,0 +1,165 @@
+/** A reader installs Holdfast as the README says, copies the examples of the manual, and runs them as their pages say. */
+import { type ChildProcess, execFileSync, type SpawnOptions, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import * as fs from 'node:fs'
+import { tmpdir } from 'node:os'
+import { basename, delimiter, join } from 'node:path'
+import getPort from 'get-port'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { createEmptyFolder, nodeOf, whyNoOtherNodes } from '../consumer.ts'
+
+const checkout = join(import.meta.dirname, '../../..')
+const inCheckout = (pattern: string) => fs.globSync(join(checkout, pattern))
+/** `member.ts` names another install. */
+const files = [
+  ...inCheckout('{apps/{docs,node,cli},packages/{client,join-cluster}}/examples/*.ts'),
+  ...inCheckout('apps/docs/examples/four-languages/count.ts'),
+].filter((file) => basename(file) !== 'member.ts')
+const pages = inCheckout('{apps/docs/{locks,stores},packages/{client,join-cluster}/README}.md')
+const [initdb] = [
+  ...`${process.env['PATH']}`.split(delimiter),
+  '/usr/lib/postgresql/*/bin',
+].flatMap((folder) => fs.globSync(join(folder, 'initdb')))
+
+const reader = await createEmptyFolder()
+const { folder } = reader
+const COMMAND = 'node_modules/.bin/holdfast'
+const port = await getPort()
+const env = { HOME: folder, HOLDFAST_ADDRESS: `127.0.0.1:${port}`, NODE_NO_WARNINGS: '1' }
+let cluster: ChildProcess | undefined
+
+beforeAll(async () => {
+  await reader.shell('npm init -y; npm install "git+file://$CHECKOUT"')
+  await reader.shell('npm install pg @opentelemetry/api')
+  for (const file of files) fs.copyFileSync(file, join(folder, basename(file)))
+  const programs = /^```\w+\n(\/\/ Save this as (\S+\.mjs).*?)^```$/gms
+  for (const page of pages) {
+    for (const [, code = '', name = ''] of fs.readFileSync(page, 'utf8').matchAll(programs)) {
+      fs.writeFileSync(join(folder, name), code)
+    }
+  }
+  const up = start(process.execPath, [COMMAND, 'up', '--port', `${port}`, '--json'])
+  cluster = up.child
+  await up.says(/"event":"ready"/)
+})
+
+afterAll(async () => {
+  await stop(cluster)
+  await reader.remove()
+})
+
+function start(program: string, words: readonly string[], options: SpawnOptions = {}) {
+  const child = spawn(program, words, { cwd: folder, ...options, env: { ...env, ...options.env } })
+  let said = ''
+  for (const stream of [child.stdout, child.stderr]) {
+    stream?.on('data', (part) => {
+      said += part
+    })
+  }
+  const ended = once(child, 'close').then(([code]) => ({ code, said }))
+  const says = async (pattern: RegExp) => {
+    const isOver = () => pattern.test(said) || child.exitCode !== null
+    await expect.poll(isOver, { timeout: 300_000 }).toBe(true)
+    expect(said).toMatch(pattern)
+  }
+  return { child, ended, says }
+}
+
+async function stop(child: ChildProcess | undefined): Promise<void> {
+  if (child?.kill('SIGTERM')) await once(child, 'close')
+}
+
+/** Starts a program that runs until the test ends. */
+function serve(...args: Parameters<typeof start>) {
+  const running = start(...args)
+  onTestFinished(() => stop(running.child))
+  return running
+}
+
+async function expectEnd(node: string, line: string, output: RegExp): Promise<void> {
+  const { code, said } = await start(node, line.split(' ')).ended
+  expect(said, line).toMatch(output)
+  expect(code, line).toBe(0)
+}
+
+const answerOf = async (port: number, path: string) =>
+  (await fetch(`http://127.0.0.1:${port}/${path}`, { method: 'POST' })).text()
+
+/** Resolves with the URL of a new server. */
+async function startPostgres(initdb: string): Promise<string> {
+  const cwd = fs.mkdtempSync(join(tmpdir(), 'holdfast-postgres-'))
+  onTestFinished(() => fs.rmSync(cwd, { recursive: true }))
+  // PostgreSQL refuses to run as root.
+  const user = process.getuid?.() === 0 ? { uid: 65_534, gid: 65_534 } : undefined
+  if (user) fs.chownSync(cwd, user.uid, user.gid)
+  const bin = join(fs.realpathSync(initdb), '..')
+  const fresh = ['-D', 'data', '-U', 'shop', '-A', 'trust', '--no-sync', '--no-locale']
+  execFileSync(join(bin, 'initdb'), fresh, { cwd, ...user })
+  const port = `${await getPort()}`
+  const words = ['-D', 'data', '-p', port, '-h', '127.0.0.1', '-k', '']
+  await serve(join(bin, 'postgres'), words, { cwd, ...user }).says(/ready to accept/)
+  return `postgres://shop@127.0.0.1:${port}/postgres`
+}
+
+describe.skipIf(whyNoOtherNodes)('the examples (skipped without micromamba)', () => {
+  const nodes: Record<string, string> = {}
+  beforeAll(async () => {
+    for (const version of ['20', '22', '24']) nodes[version] = await nodeOf(version, reader)
+  })
+
+  test.for(['20', '24'])('the first programs need nothing more on Node.js %s', async (version) => {
+    await expectEnd(nodes[version], 'first.mjs', /^holds order\/42 with token \d+\n$/)
+    await expectEnd(
+      nodes[version],
+      'client.mjs',
+      /^fencing token: \d+n\ntotal: 99\nwriter: undefined\n$/,
+    )
+  })
+
+  test.for(['20', '24'])('the whole service runs on Node.js %s', async (version, { skip }) => {
+    skip(initdb === undefined, 'PostgreSQL is not installed')
+    const DATABASE_URL = await startPostgres(initdb)
+    const ports = [await getPort(), await getPort()]
+    const replicas = ports.map((port) =>
+      serve(nodes[version], ['service.mjs'], { env: { DATABASE_URL, PORT: `${port}` } }),
+    )
+    for (const { says } of replicas) await says(/^ready$/m)
+    expect([await answerOf(ports[0], '42'), await answerOf(ports[1], '42')]).toEqual(['1\n', '2\n'])
+  })
+
+  describe('after npm pkg set type=module', () => {
+    beforeAll(() => reader.shell('npm pkg set type=module').then(() => undefined))
+
+    test.for(['22', '24'])('the programs run on Node.js %s', async (version) => {
+      const node = nodes[version]
+      const shop = `shop-${version}.db`
+      fs.mkdirSync(join(folder, 'cache'), { recursive: true })
+      fs.writeFileSync(join(folder, 'counter'), '0')
+      await expectEnd(node, `migrate.ts ${shop}`, /the schema has version 3/)
+      await expectEnd(node, 'nightly-job.ts cache 0', /this machine has cleaned up/)
+      await expectEnd(node, 'count.ts', /^1\n2\n3\n4\n5\n$/)
+      await expectEnd(node, 'alone.ts', /^$/)
+      await expectEnd(node, `${COMMAND} run journal -- ${node} fenced-append.ts journal a`, /^$/)
+
+      const port = await getPort()
+      await serve(node, ['http-service.ts', shop, `${port}`]).says(/ready/)
+      expect(await answerOf(port, 'cart-7/lamp')).toBe('lamp\n')
+      await serve(node, ['leader.ts', shop]).says(/plans 1/)
+      const editor = serve(node, ['file-cache.ts', `notes-${version}`])
+      editor.child.stdin?.end('a line\n\n')
+      await editor.says(/^a line$/m)
+      await serve(node, ['worker.mjs']).says(/works on shard 63/)
+    })
+
+    test('the files with `await using` run on Node.js 24, and each module loads', async () => {
+      await expectEnd(nodes['24'], 'embedded.ts', /valid: version 2/)
+      const isModule = (file: string) =>
+        /^export |Import this file/m.test(fs.readFileSync(file, 'utf8'))
+      const modules = files.filter(isModule).map((file) => `./${basename(file)}`)
+      expect(modules).toEqual(expect.arrayContaining(['./transfer.ts', './opentelemetry.ts']))
+      const imports = modules.map((module) => `import '${module}'\n`)
+      fs.writeFileSync(join(folder, 'all.mjs'), imports.join(''))
+      await expectEnd(nodes['24'], 'all.mjs', /^$/)
+    })
+  })
+})

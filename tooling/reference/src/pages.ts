@@ -9,6 +9,9 @@ import { describe } from './typedoc.ts'
 /** The folder of the pages, from the root of the repository. Only its `README.md` is written by hand. */
 export const PAGES = 'apps/docs/reference/api'
 
+const INSTALL =
+  'This is a package of its own: [pack it](../../../../README.md#other-ways-to-install), and run `npm install ./vendor/holdfast-*.tgz`.'
+
 const titleOf = ({ inRoot, specifier }: Entry): string => inRoot ?? specifier
 const stemOf = (entry: Entry): string => titleOf(entry).replace('@holdfast/', '').replace('/', '-')
 
@@ -44,6 +47,7 @@ function headOf(entry: Entry, own: readonly Name[]): string {
       .replace(/^ \* ?/gm, '')
       .replace(/\{@link (\w+)\}/g, '`$1`')
       .trim(),
+    entry.inRoot ? '' : INSTALL,
     `\`\`\`ts\nimport { ${example?.name} } from '${titleOf(entry)}'\n\`\`\``,
     `${other}See also [the README](../../../../${entry.folder}/README.md) and [the other pages](README.md).`,
   ]

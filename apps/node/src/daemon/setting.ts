@@ -67,6 +67,7 @@ const votes = z
   .describe(`${optionFields.votes.description}`)
 const peer = peerSchema.extend({ address, votes })
 
+/** All settings, in the order of `--help` and of the reference. */
 export const settings: readonly Setting[] = [
   { key: 'name', about: 'the name of this node, which is required unless it has a store', ...name },
   {

@@ -9,8 +9,8 @@ import { findWordFaults } from '../src/rules/words.ts'
 const glue = (...parts: readonly string[]): string => parts.join('')
 
 describe('the repository', () => {
-  test('has a glossary of at most 25 words', () => {
-    const words = readText('packages/lock-engine/README.md').match(/^\| \*\*.+?\*\* \|/gm) ?? []
+  test('gives the lock engine at most 25 words of its own', () => {
+    const words = readText('apps/docs/glossary.md').match(/^`lock-engine`: /gm) ?? []
     expect(words.length).toBeGreaterThan(0)
     expect(words.length).toBeLessThanOrEqual(25)
   })

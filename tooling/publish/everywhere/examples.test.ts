@@ -5,7 +5,7 @@ import * as fs from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, delimiter, join } from 'node:path'
 import getPort from 'get-port'
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { createEmptyFolder, nodeOf, whyNoOtherNodes } from '../consumer.ts'
 
 const checkout = join(import.meta.dirname, '../../..')
@@ -59,7 +59,7 @@ function start(program: string, words: readonly string[], options: SpawnOptions 
   const ended = once(child, 'close').then(([code]) => ({ code, said }))
   const says = async (pattern: RegExp) => {
     const isOver = () => pattern.test(said) || child.exitCode !== null
-    await expect.poll(isOver, { timeout: 300_000 }).toBe(true)
+    await vi.waitUntil(isOver, 300_000)
     expect(said).toMatch(pattern)
   }
   return { child, ended, says }

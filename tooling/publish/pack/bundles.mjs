@@ -33,8 +33,8 @@ const withoutRequire = {
  * @type {(folder: string) => Promise<void>}
  */
 export async function writeWsLibrary(folder) {
-  const entry = `import { WebSocket, WebSocketServer } from 'ws'
-    export const wsLibrary = () => ({ WebSocket, WebSocketServer })`
+  // `ws` loads HTTP and zlib, which a program with another kind of address never needs.
+  const entry = "export const wsLibrary = () => require('ws')"
   const code = await bundle(folder, entry, {
     format: 'esm',
     define: { 'process.env.WS_NO_BUFFER_UTIL': '"1"', 'process.env.WS_NO_UTF_8_VALIDATE': '"1"' },
@@ -52,7 +52,7 @@ export async function writeWsLibrary(folder) {
 export async function writeThreadCode(folder, preloads = []) {
   const files = [...preloads, './dist/connection/thread/connection-thread.js']
   const entry = files.map((file) => `require(${JSON.stringify(file)})`).join('\n')
-  const options = { format: 'iife', minifyWhitespace: true, plugins: [withoutRequire] }
+  const options = { format: 'iife', minify: true, plugins: [withoutRequire] }
   const code = JSON.stringify(await bundle(folder, entry, options))
   const file = join(folder, 'dist/connection/thread/thread-code.js')
   await replace(file, `export const THREAD_CODE = ${code}\n`)

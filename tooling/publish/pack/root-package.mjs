@@ -36,14 +36,16 @@ export async function buildRootPackage() {
   for (const folder of [TARBALLS, CONTENT]) await rm(folder, { recursive: true, force: true })
   await installPackages(await packPackages(CHECKOUT, TARBALLS))
   await admitNode20()
+  await fixRelease()
+  await writeBundles()
   for (const [name, entry] of Object.entries(ENTRIES)) {
     // A bundler would drop the functions for Node.js 20 where no entry asks for them.
-    await write(`${name}.js`, `import './node-version.cjs'\nexport * from '${entry}'`)
+    await write(`${name}.js`, `import './node-version.cjs'\nexport * from './library/${name}.js'`)
     await write(`${name}.d.ts`, `export * from '${entry}'`)
     const check = "require('./node-version.cjs').checkNodeVersion(process.versions.node)"
     await write(`${name}.cjs`, `${check}\nmodule.exports = require('${entry}')`)
   }
-  const command = "import './node_modules/@holdfast/cli/dist/main.js'"
+  const command = "import './command/main.js'"
   await writeFile(join(CONTENT, 'main.js'), `#!/usr/bin/env node\n${command}\n`, { mode: 0o755 })
 }
 
@@ -83,15 +85,37 @@ async function admitNode20() {
     await copyFile(new URL(file, import.meta.url), join(CONTENT, file))
   }
   await pruneCoreJs()
-  const replaced = 'node_modules/@holdfast/primitives/dist/node-version.js'
+  const check = "export { checkNodeVersion } from '../../../../node-version.cjs'"
+  await replaceModule('primitives/dist/node-version.js', check)
+}
+
+/** A node reads its release from its manifest, which no bundle has beside it. @type {() => Promise<void>} */
+async function fixRelease() {
+  const { version } = JSON.parse(await readFile(join(CHECKOUT, 'package.json'), 'utf8'))
+  await replaceModule(
+    'node/dist/host/release.js',
+    `export const releaseOfNode = () => '${version}'`,
+  )
+}
+
+/** @type {(path: string, text: string) => Promise<void>} */
+async function replaceModule(path, text) {
+  const replaced = `node_modules/@holdfast/${path}`
   // The read fails when the module has moved.
   await readFile(join(CONTENT, replaced))
-  await write(replaced, "export { checkNodeVersion } from '../../../../node-version.cjs'")
+  await write(replaced, text)
+}
+
+/** @type {() => Promise<void>} */
+async function writeBundles() {
   // esbuild is there only after the install of the workspace.
   const { writeCommonJs, writeThreadCode } = await import('./bundles.mjs')
+  const { writeCommand, writeLibrary } = await import('./few-files.mjs')
   const folderOf = (name) => join(CONTENT, 'node_modules/@holdfast', name)
   await writeThreadCode(folderOf('client'), [join(CONTENT, 'node-version.cjs')])
-  for (const name of ['primitives', 'client']) await writeCommonJs(folderOf(name))
+  for (const name of ['primitives', 'client', 'node']) await writeCommonJs(folderOf(name))
+  await writeLibrary(CONTENT, ENTRIES)
+  await writeCommand(CONTENT)
 }
 
 /** Thousands of files that nobody loads would slow each install. @type {() => Promise<void>} */

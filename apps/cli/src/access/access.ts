@@ -5,7 +5,6 @@ import {
 } from '@holdfast/driver/internal'
 import { usageError } from '../io/exit-code.ts'
 import { warnOn } from '../io/warning.ts'
-import { readTypedAddresses } from './address.ts'
 import { ignoredVariables } from './ignored-variables.ts'
 
 /** How the command reaches the cluster. */
@@ -49,5 +48,7 @@ export async function readAccess(
   const { address: typed, ...settings } = await readClientSettings(given, { warn, onFile }).catch(
     (cause: Error) => Promise.reject(usageError(cause.message, { cause })),
   )
+  // That module loads the client, which `--help` does not need.
+  const { readTypedAddresses } = await import('./address.ts')
   return { addresses: readTypedAddresses(address ?? typed), ...settings }
 }

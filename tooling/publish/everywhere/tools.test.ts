@@ -136,7 +136,7 @@ describe.each([
   })
 
   test.runIf(install === installRoot)('the service of the manual runs as it is', async () => {
-    for (const file of ['http-service.ts', 'store.ts']) {
+    for (const file of ['http-service.ts', 'database.ts']) {
       await copyFile(join('apps/docs/examples', file), join(consumer.folder, file))
     }
     const words = (port: string) => ['--no-warnings', 'http-service.ts', 'shop.db', port]

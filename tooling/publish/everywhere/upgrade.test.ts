@@ -1,16 +1,17 @@
-/** Three nodes go from 57f3d7ca over the bridge to this release, node by node, while programs use them. */
+/** Three nodes go from an earlier release to this one, node by node, while programs use them. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { randomInt } from 'node:crypto'
 import { once } from 'node:events'
+import { rm } from 'node:fs/promises'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import type * as Client from '@holdfast/client'
-import { afterAll, expect, test } from 'vitest'
+import { afterAll, afterEach, expect, onTestFinished, test } from 'vitest'
 import { type Consumer, createConsumer, createRelease } from '../consumer.ts'
+import { CHECKOUT } from '../pack/root-package.mjs'
+import { versionOf } from '../release/versions.ts'
 
-const last = await createRelease('57f3d7ca')
-const bridge = await createRelease('530baf7b')
 const next = await createConsumer(['@holdfast/cli', '@holdfast/client'])
 const clientOf = ({ folder }: Consumer): typeof Client =>
   createRequire(`${folder}/`)('@holdfast/client')
@@ -23,10 +24,21 @@ const addressOf = (port: number): string => `ws://127.0.0.1:${port}`
 const access = { token: 'a-token-for-the-clients', patienceMs: 60_000 }
 const nodes = new Map<number, ChildProcess>()
 
-afterAll(async () => {
-  for (const node of nodes.values()) node.kill('SIGKILL')
-  await Promise.all([last.remove(), bridge.remove(), next.remove()])
+const store = { token: 0n, writes: 0, faults: [] as string[] }
+
+afterEach(async () => {
+  const running = [...nodes.values()].filter((node) => node.kill('SIGKILL'))
+  await Promise.all(running.map((node) => once(node, 'exit')))
+  await rm(join(next.folder, 'data'), { recursive: true, force: true })
+  Object.assign(store, { token: 0n, writes: 0, faults: [] })
 })
+afterAll(() => next.remove())
+
+async function earlier(commit: string): Promise<Consumer> {
+  const release = await createRelease(commit)
+  onTestFinished(() => release.remove())
+  return release
+}
 
 /** Resolves when the node is in an active view with both others. */
 async function start(port: number, { folder }: Consumer): Promise<void> {
@@ -34,7 +46,7 @@ async function start(port: number, { folder }: Consumer): Promise<void> {
     HOLDFAST_NAME: `n${port}`,
     HOLDFAST_PORT: String(port),
     HOLDFAST_PEERS: ports.map((each) => `n${each}=${addressOf(each)}`).join(),
-    HOLDFAST_DATA_DIR: join(next.folder, `data-${port}`),
+    HOLDFAST_DATA_DIR: join(next.folder, `data/${port}`),
     HOLDFAST_CLIENT_TOKEN: access.token,
     HOLDFAST_PEER_TOKEN: 'a-token-for-the-nodes',
   }
@@ -52,7 +64,12 @@ async function restart(port: number, release: Consumer): Promise<void> {
   await start(port, release)
 }
 
-const store = { token: 0n, writes: 0, faults: [] as string[] }
+/** The last column of `holdfast members`, in the order of the ports. */
+async function releasesShown(): Promise<readonly (string | undefined)[]> {
+  const words = ['node_modules/.bin/holdfast', 'members', '--address', addressOf(firstPort)]
+  const table = await next.run(process.execPath, words, { HOLDFAST_CLIENT_TOKEN: access.token })
+  return ports.map((port) => new RegExp(`^n${port}#.* (\\S+)$`, 'm').exec(table)?.[1])
+}
 
 /** Writes again and again, under a lock that all programs want. */
 async function write(space: Client.Lockspace, end: AbortSignal): Promise<void> {
@@ -84,15 +101,27 @@ async function upgrade(release: Consumer, client: typeof Client): Promise<void> 
     expect(store.writes).toBeGreaterThan(writes)
     expect(held.map((lock) => lock.held)).toEqual([true, true, true])
     expect(await spaces[1]?.tryAcquire('held-0')).toBeUndefined()
+    const isNew = (each: number): boolean => release === next && each <= port
+    const releases = ports.map((each) => (isNew(each) ? versionOf(CHECKOUT) : '0.1.0'))
+    await expect.poll(() => releasesShown(), { timeout: 60_000 }).toEqual(releases)
   }
   end.abort()
   await Promise.all(writing)
+  expect(store.faults).toEqual([])
   await Promise.all(clusters.map((cluster) => cluster.close()))
 }
 
-test('an upgrade over the bridge costs no held lock and fails no call', async () => {
-  await Promise.all(ports.map((port) => start(port, last)))
-  await upgrade(bridge, clientOf(last))
+test('an upgrade from 57f3d7ca over the bridge costs no held lock and fails no call', async () => {
+  const [old, bridge] = [await earlier('57f3d7ca'), await earlier('530baf7b')]
+  await Promise.all(ports.map((port) => start(port, old)))
+  await upgrade(bridge, clientOf(old))
   await upgrade(next, clientOf(next))
+  console.info(`${store.writes} writes`)
+})
+
+test('an upgrade from 290adb28 costs its clients no held lock and fails no call', async () => {
+  const old = await earlier('290adb28')
+  await Promise.all(ports.map((port) => start(port, old)))
+  await upgrade(next, clientOf(old))
   console.info(`${store.writes} writes`)
 })

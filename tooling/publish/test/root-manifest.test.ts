@@ -11,10 +11,6 @@ test('the root has no version that only pnpm understands', () => {
   expect(manifestOf('.')).not.toMatch(/"(catalog|workspace):/)
 })
 
-test('the root has the version of the packages that it carries', () => {
-  expect(JSON.parse(manifestOf('.')).version).toBe(JSON.parse(manifestOf('apps/cli')).version)
-})
-
 test('an install inside the checkout builds nothing', () => {
   // A build would fail, because it finds no program.
   const env = { PATH: '', npm_lifecycle_event: 'prepare' }

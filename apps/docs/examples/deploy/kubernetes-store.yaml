@@ -17,7 +17,7 @@ spec:
       enableServiceLinks: false
       initContainers:
         - name: holdfast
-          image: holdfast:0.1.0
+          image: holdfast:0.2.0
           # So the node starts before the program, and stops after it.
           restartPolicy: Always
           resources:

@@ -60,7 +60,7 @@ spec:
             matchLabels: { app: holdfast }
       containers:
         - name: node
-          image: holdfast:0.1.0
+          image: holdfast:0.2.0
           # The heap and the number of locks follow the limit of memory. A limit of cpu would delay heartbeats.
           resources:
             requests: { cpu: 500m, memory: 1Gi }

@@ -13,7 +13,7 @@ import {
 const [checkout = CHECKOUT] = process.argv.slice(2)
 const changes = waitingChanges(checkout)
 if (changes.length === 0) {
-  console.error('No changeset waits for a version. Write one with `npx changeset`.')
+  console.error('No changeset waits for a version. Write one with `pnpm changeset`.')
   process.exit(1)
 }
 const changesets = join(CHECKOUT, 'node_modules/@changesets/cli/bin.js')

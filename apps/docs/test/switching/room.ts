@@ -41,8 +41,6 @@ export async function openRoom(space = 'orders') {
   }
 }
 
-export type Room = Awaited<ReturnType<typeof openRoom>>
-
 async function isFree(space: Lockspace, name: string): Promise<boolean> {
   await using lock = await space.tryAcquire(name)
   return lock !== undefined

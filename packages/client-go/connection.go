@@ -20,14 +20,16 @@ const (
 type connection struct {
 	now      func() time.Duration
 	mayBlock time.Duration
-	greeted  chan struct{} // closed by the agent's hello, or by the end before it
-	refusal  error         // why no hello came
-	done     chan struct{} // closed when all locks are marked as lost
-	wake     chan struct{} // tells the writer of new lines
+	greeted  chan struct{}    // closed by the agent's hello, or by the end before it
+	refusal  error            // why no hello came
+	done     chan struct{}    // closed when all locks are marked as lost
+	wake     chan struct{}    // tells the writer of new lines
+	writeNow func([]byte) int // writes what fits without a wait
 
 	// mu guards the rest, and each Lock. Nobody waits while holding it.
 	mu       sync.Mutex
 	out      []byte
+	writing  bool  // the writer has lines, and later ones must follow them
 	serial   int64 // the last number of a call or a lock
 	calls    map[int64]call
 	locks    map[int64]*Lock
@@ -47,7 +49,7 @@ type call struct {
 
 func open(link io.ReadWriter, config Config, now func() time.Duration) *connection {
 	c := &connection{
-		now: now, mayBlock: config.MayBlock, pinged: -pingEvery,
+		now: now, mayBlock: config.MayBlock, pinged: -pingEvery, writeNow: directWriter(link),
 		greeted: make(chan struct{}), done: make(chan struct{}), wake: make(chan struct{}, 1),
 		calls: map[int64]call{}, locks: map[int64]*Lock{},
 	}
@@ -118,11 +120,14 @@ func (c *connection) write(link io.Writer) {
 		case <-c.wake:
 		}
 		c.mu.Lock()
-		lines, c.out = c.out, lines[:0]
+		lines, c.out, c.writing = c.out, lines[:0], true
 		c.mu.Unlock()
 		if _, err := link.Write(lines); err != nil {
 			return // The reader ends the connection, after the agent's last words.
 		}
+		c.mu.Lock()
+		c.writing = false
+		c.mu.Unlock()
 	}
 }
 
@@ -250,7 +255,14 @@ func (c *connection) send(m *message) bool {
 	if err != nil || len(line) >= lineBytesMax {
 		return false
 	}
-	c.out = append(append(c.out, line...), '\n')
+	line = append(line, '\n')
+	if !c.writing && len(c.out) == 0 {
+		// Waking the writer costs more than the write.
+		if line = line[c.writeNow(line):]; len(line) == 0 {
+			return true
+		}
+	}
+	c.out = append(c.out, line...)
 	select {
 	case c.wake <- struct{}{}:
 	default:

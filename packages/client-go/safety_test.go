@@ -246,3 +246,21 @@ func TestThePortableClockCountsASuspend(t *testing.T) {
 	equal(t, clock.at(2*time.Second, -time.Hour), 2*time.Second) // Somebody sets the time back.
 	equal(t, clock.at(3*time.Second, -time.Hour+time.Minute), 62*time.Second)
 }
+
+func TestLinesStayWholeAndInOrderWhenTheSocketIsFull(t *testing.T) {
+	s := newScript(t, Config{})
+	conn := s.hold(EX).conn
+	const count = 2000 // 20 MB, far more than a socket takes
+	flood := func(from, to int64) {
+		for call := from; call <= to; call++ {
+			conn.mu.Lock()
+			conn.send(&message{Kind: "flood", Call: call, Label: strings.Repeat("x", 10_000)})
+			conn.mu.Unlock()
+		}
+	}
+	flood(1, count/2) // The agent reads nothing yet, and that blocks no caller.
+	go flood(count/2+1, count)
+	for call := 1.0; call <= count; call++ {
+		equal(t, s.expect("flood")["call"], any(call))
+	}
+}

@@ -4,7 +4,7 @@
 // that variable it starts "holdfast agent" from the PATH as a child.
 //
 // A lock can be lost. Give [Lock.Context] to the work that it protects, and
-// [Lock.Token] to the store that you write to. Any number of goroutines may
+// [Lock.Token] to the database that you write to. Any number of goroutines may
 // share a [Client] or a [Lock].
 package holdfast
 

@@ -2,7 +2,7 @@
 
     with lock("order/42", timeout=5) as held:       # or: async with
         held.check()                                # raises LockLost
-        store.write(row, held.token)                # the store refuses a lower token
+        database.write(row, held.token)             # the database refuses a lower token
 
 The program uses the agent at the socket `HOLDFAST_AGENT`, or starts `COMMAND` as its own agent.
 """

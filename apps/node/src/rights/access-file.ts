@@ -196,19 +196,24 @@ function* patternsOf({ lock = [], read = [] }: UserEntry): Checked {
   for (const place of read.keys()) yield [['read', place], patternDoubt]
 }
 
+/** Programs and nodes read the same variable, so a node may have got a user's token by mistake. */
+const OF_THE_NODE =
+  "is a token of the node already: make a new one, or take the user's token out of the node's HOLDFAST_CLIENT_TOKEN"
+
 function* conflicts(
   users: readonly UserEntry[],
   taken: readonly string[],
   body: ValueNode,
 ): Iterable<Fault> {
   const names = new Set<string>()
-  const owners = new Map(taken.map((token) => [token, 'the node']))
+  const owners = new Map<string, string>()
   for (const [at, { name, tokens }] of users.entries()) {
     if (names.has(name)) yield faultAt(body, ['users', at, 'name'], 'is that of an earlier user')
     names.add(name)
     for (const [place, token] of tokens.entries()) {
       const fault = (words: string): Fault => faultAt(body, ['users', at, 'tokens', place], words)
-      if (owners.has(token))
+      if (taken.includes(token)) yield fault(OF_THE_NODE)
+      else if (owners.has(token))
         yield fault(`is a token of ${owners.get(token)} already: make a new one`)
       owners.set(token, `users[${at}]`)
       if (owners.size > taken.length + TOKENS_MAX) {

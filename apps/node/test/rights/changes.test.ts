@@ -56,7 +56,9 @@ test('a bad or missing file is refused, and the old rights stay', async () => {
 })
 
 test('a node does not start with a bad file, or with a transport that knows no users', async () => {
-  await expect(startTeams([user('root')])).rejects.toThrow(/line 6: .* a token of the node/)
+  await expect(startTeams([user('root')])).rejects.toThrow(
+    /line 6: .* a token of the node .* HOLDFAST_CLIENT_TOKEN/,
+  )
   await expect(startTeams([], { transport: () => undefined })).rejects.toThrow(/^accessFile: /)
 })
 

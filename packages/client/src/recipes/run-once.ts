@@ -129,8 +129,9 @@ async function runAndStay(
     if (leftMs() > 0) early?.reject(error)
     throw error
   } finally {
-    // Either lock may survive the other one.
-    for (const held of [lock, mark.lock ?? lock]) await keep(held, leftMs, signal)
+    await keep(lock, leftMs, signal)
+    // The mark may survive the lock.
+    if (!lock.held && mark.lock !== undefined) await keep(mark.lock, leftMs, signal)
   }
   if (takeOver && lock.held && lock.mode !== 'CR') await lock.unlock({ value: JOB_DONE })
   return true

@@ -21,12 +21,11 @@ export const lockPlants: readonly Bug[] = [
   },
   {
     name: 'reclaimed-name-counts-anew',
-    seed: 53_100_679,
     file: 'packages/lock-engine/src/reclaim/master-reclaims.ts',
     find: 'takeOver(root, takenOver, directory.counter)',
     replace: 'takeOver(root, takenOver)',
     note: 'E3: a name that a reclaim takes over repeats the tokens of its last master',
-    programs: true,
+    schedule: 'names-go-in-grace',
   },
   {
     name: 'two-protected-writers',

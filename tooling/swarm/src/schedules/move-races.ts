@@ -7,8 +7,8 @@ import type { Client, ClientLock } from '../client/contract.ts'
 import { drainNode } from '../faults/drain.ts'
 import { NO_CUTS_MS, type SwarmOptions } from '../world/options.ts'
 import { lateConversions, withMovingClients } from './moves.ts'
-import { type Schedule, staged, voters } from './schedule.ts'
-import { inRounds, type Stage, type Way } from './stage.ts'
+import { type Schedule, staged, voters, withGrace } from './schedule.ts'
+import { hasMember, inRounds, type Stage, type Way } from './stage.ts'
 
 /** Clients move to a node whose lock messages are lost. Then that node is cut off, while these clients hang and trust it. */
 export const nextNodeLost: Schedule = inRounds({
@@ -162,6 +162,48 @@ function giveWay(
         rival.unlock(next, { value: world.nextValue() })
     })
   })
+}
+
+/**
+ * A node dies. During its grace the living masters grant names, take their unlocks, and forget these names. The clients miss
+ * the answers to the unlocks, so they reclaim the locks from a directory that is still closed.
+ */
+export const namesGoInGrace: Schedule = inRounds({
+  name: 'names-go-in-grace',
+  prepare(options) {
+    const { promiseMs } = options.timing
+    const long = { hotNames: 40, locksMax: 4, convertShare: 0, holdMs: 3 * promiseMs }
+    const world = withWorkers(options, { ...long, modes: ['NL', 'NL', 'EX'] })
+    return { ...withGrace(world, 2 * promiseMs), idleMs: promiseMs / 20 }
+  },
+  promises: 6,
+  round(stage, leader) {
+    const { promiseMs, random } = stage
+    const dying = random.pick(stage.others(leader))
+    stage.after(promiseMs, () => dying.crash())
+    stage.when(
+      () => !hasMember(leader, dying),
+      () => stage.after(0.2 * promiseMs, () => writeAndUnlockUnheard(stage)),
+    )
+  },
+})
+
+/** Each holder gets a token and unlocks. Some hear no answer. After their moves they ask for the same names again. */
+function writeAndUnlockUnheard(stage: Stage): void {
+  const { promiseMs, random, world } = stage
+  const write = { mode: 'EX', noQueue: true, queueFair: false } as const
+  const again = { mode: 'EX', noQueue: false, useValue: false, notify: false } as const
+  for (const client of clientsOf(stage, stage.others()))
+    for (const lock of client.locks.values()) {
+      const whenAtRest = (promises: number, call: () => void): void =>
+        client.later(promises * promiseMs, () => {
+          if (client.locks.get(lock.lock) === lock && !lock.pending && !lock.unlocking) call()
+        })
+      whenAtRest(0, () => client.convert(lock, { ...write, value: world.nextValue() }))
+      whenAtRest(0.2, () => client.unlock(lock, {}))
+      client.later(0.9 * promiseMs, () => client.request({ ...again, resource: lock.resource }))
+    }
+  stage.after(0.15 * promiseMs, () => world.jamSome(random, 0.4 * promiseMs))
 }
 
 /** A node joins, and clients move to it, while a member hears of no new view. */

@@ -54,6 +54,7 @@ export function createNodeProgram(
           portion: options.portion,
           tokensPerView: options.tokensPerView,
           ...(options.locksMax !== undefined && { locksMax: options.locksMax }),
+          ...(options.idleMs !== undefined && { idleMs: options.idleMs }),
         },
       })
     },

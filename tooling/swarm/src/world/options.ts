@@ -84,6 +84,8 @@ export interface SwarmOptions {
   readonly portion: number
   /** How many locks a node accepts. Default: more than any world takes. */
   readonly locksMax?: number
+  /** How long a master keeps a name without locks. Default: that of the engine. */
+  readonly idleMs?: Millis
   /** True when the operator has configured an external fence: see `power-switch.ts`. */
   readonly fencing: boolean
   /** After this many fencing tokens an engine asks for a new view. */

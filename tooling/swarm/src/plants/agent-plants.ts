@@ -5,6 +5,7 @@ const rules = 'packages/agent/src/rules'
 const bugs: readonly Bug[] = [
   {
     name: 'agent-lends-too-much',
+    seed: 15,
     file: `${rules}/loan.ts`,
     find: 'Math.floor((this.until - at) * CLOCK_SHARE)',
     replace: '3_000',
@@ -12,6 +13,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'killed-agent-frees-at-once',
+    seed: 15,
     file: 'packages/client/src/cluster/connect.ts',
     find: '{ ...options, outliveMs: OUTLIVE_MS }',
     replace: 'options',
@@ -19,6 +21,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'agent-gives-up-for-its-program',
+    seed: 12,
     file: `${rules}/gate.ts`,
     find: "kind === 'give-up' || kind === 'close'",
     replace: "kind === 'close'",
@@ -26,6 +29,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'agent-closes-for-its-program',
+    seed: 15,
     file: `${rules}/gate.ts`,
     find: "kind === 'give-up' || kind === 'close'",
     replace: "kind === 'give-up'",
@@ -41,6 +45,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'agent-waits-for-a-frozen-program',
+    seed: 54,
     file: `${rules}/agent-machine.ts`,
     find: 'if (!this.#holds) return undefined',
     replace: 'return undefined',
@@ -48,6 +53,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'agent-waits-for-a-dead-program',
+    seed: 12,
     file: `${rules}/agent-machine.ts`,
     find: 'this.#loan.forgive()',
     replace: '',

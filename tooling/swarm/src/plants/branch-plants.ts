@@ -15,7 +15,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'branch-overtakes-conversion',
-    seed: 5,
+    seed: 11,
     file: order,
     find: 'if (this.#isStarted && hasConverted)',
     replace: 'if (false)',
@@ -30,7 +30,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'branch-loses-alone',
-    seed: 32,
+    seed: 45,
     file: branches,
     find: "branch.hasLostLocks || end.reason === 'revoked'",
     replace: "end.reason === 'revoked'",

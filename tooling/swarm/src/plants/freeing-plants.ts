@@ -209,7 +209,7 @@ export const freeingPlants: readonly Bug[] = [
   },
   {
     name: 'empty-view-ends-the-grace',
-    seed: 2,
+    seed: 11,
     file: calm,
     find: 'lastActive > 0 && ',
     replace: 'false && ',

@@ -10,14 +10,14 @@ const callsOverlap = {
 const bugs: readonly Bug[] = [
   {
     name: 'calls-overlap',
-    seed: 3,
+    seed: 23,
     ...callsOverlap,
     note: 'C5: a client sends a call whose verdict an unanswered one may change, and loses its session in a move',
     schedule: 'broken-moves',
   },
   {
     name: 'repeated-call-judged-anew',
-    seed: 3,
+    seed: 23,
     file: 'packages/lock-engine/src/reclaim/holder-reclaims.ts',
     find: '!overlaps(lock, call)',
     replace: 'true',
@@ -101,7 +101,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'old-news-of-the-thread',
-    seed: 37,
+    seed: 16,
     file: 'packages/client/src/connection/thread/threaded-port.ts',
     find: 'now - (sharedNow() - news.at)',
     replace: 'now',

@@ -3,6 +3,7 @@ import type { Bug } from './plant.ts'
 const bugs: readonly Bug[] = [
   {
     name: 'ticket-never-ends',
+    seed: 13,
     file: 'packages/lock-engine/src/holder/holder-table.ts',
     find: 'this.registry.handOvers.isRunning = true',
     replace: '',
@@ -17,6 +18,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'new-master-forgets-the-ticket',
+    seed: 31,
     file: 'packages/lock-engine/src/takeover/rebuild.ts',
     find: 'noteHandOverAt(copy, record.handOver, master.now)',
     replace: '',

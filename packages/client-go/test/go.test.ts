@@ -66,7 +66,7 @@ describe.skipIf(!hasGo)('on a cluster (skipped where go is not installed)', () =
     mkdirSync(folder)
     cpSync(join(MODULE, 'examples/invoice/main.go'), join(folder, 'main.go'))
     const [, steps = ''] = /```sh\n(.*?)```/s.exec(README) ?? []
-    const script = `go mod init shop\n${steps.replace('/path/to/holdfast', '"$1"')}go run .`
+    const script = `${steps.replace('/path/to/holdfast', '"$1"')}go run .`
     const output = await run(['sh', '-ec', script, 'sh', join(MODULE, '../..')], stage.env, folder)
     expect(output).toMatch(/^billed with token [1-9]\d*$/m)
   })

@@ -4,6 +4,24 @@ export interface StoredRecord {
   readonly stamp: string
   /** JSON, about 1 KB and 200 bytes for each member. It holds the secret of the nodes, so never log it. */
   readonly text: string
+  /**
+   * The `id` of a `StoreTimeline`. With it, `swap` writes only if the store is on that timeline, which it checks in the
+   * same atomic step, and else resolves with false. `read` need not return it.
+   */
+  readonly timeline?: string | undefined
+}
+
+/** What a store knows about failovers, copies and restores, each of which may lose acknowledged writes. */
+export interface StoreTimeline {
+  /**
+   * Names one history of the store, in at most 128 characters. It changes whenever acknowledged writes may have been
+   * lost, and is the same for every client, role and address. Absent when the store cannot tell.
+   */
+  readonly id?: string | undefined
+  /** A lower bound of the time since the last failover, 0 when unknown. Absent if the server never had one. */
+  readonly failoverAgeMs?: number | undefined
+  /** A sentence with a remedy, when the store may lose writes without a change of `id`. */
+  readonly warning?: string | undefined
 }
 
 /**
@@ -32,9 +50,12 @@ export interface Store {
   noteStart?(incarnation: string, signal: AbortSignal): Promise<void>
   /** The record, which may be old. `undefined` when there is none. */
   read(cluster: string, signal: AbortSignal): Promise<StoredRecord | undefined>
+  /** The current timeline, asked for after each `read`. A store that never loses an acknowledged write needs none. */
+  timeline?(signal: AbortSignal): Promise<StoreTimeline>
   /**
    * Writes `next` in one atomic step if the record has the stamp `expected`, or is absent for `undefined`. Resolves
-   * with true only when no crash or failover can undo the write, and with false for another stamp. Rejects in any doubt.
+   * with true only when no crash or failover can undo the write without a change of timeline, and with false for another
+   * stamp or timeline. Rejects in any doubt.
    */
   swap(
     cluster: string,

@@ -15,7 +15,8 @@ export interface StoredRecord {
 export interface StoreTimeline {
   /**
    * Names one history of the store, in at most 128 characters. It changes whenever acknowledged writes may have been
-   * lost, and is the same for every client, role and address. Absent when the store cannot tell.
+   * lost, and is the same for every client, role and address. Absent on a standby, to which a node then sends no swap.
+   * A store that cannot tell gives a `warning` instead.
    */
   readonly id?: string | undefined
   /** A lower bound of the time since the last failover, 0 when unknown. Absent if the server never had one. */

@@ -170,3 +170,37 @@ test('a register that is closed without a write leaves nothing behind', async ()
   await withMember('await register.close()')
   expect(globSync(join(folder, '*/*'))).toEqual([])
 })
+
+test('a swap reaches the store only for the timeline that the machine has read', async () => {
+  const store = inMemory(new Map())
+  const swap = vi.fn(store.swap)
+  let present = { id: 'primary' }
+  const register = await openRegister({ ...store, swap, timeline: async () => present }, 'shop')
+  const { timeline } = await register.answer(request())
+  await register.answer({ ...write(undefined, recordOf('one', 's1')), timeline })
+  for (present of [{}, { id: 'promoted' }]) {
+    await register.answer(request())
+    await register.answer({ ...write('s1', recordOf('one', 's2')), timeline })
+  }
+  present = { warning: 'cannot tell' }
+  expect(await register.answer(request())).toMatchObject(present)
+  await register.answer(write('s1', recordOf('one', 's3')))
+  expect(swap.mock.calls.map(([, , next]) => [next.stamp, next.timeline])).toEqual([
+    ['s1', 'primary'],
+    ['s3', undefined],
+  ])
+})
+
+test("a record that has displaced a member's cluster is known as such, to its next start and to its machine", async () => {
+  const records = new Map()
+  const [first, second] = await Promise.all(
+    [1, 2].map(() => openRegister(inMemory(records), 'shop')),
+  )
+  await first.answer({ ...write(undefined, recordOf('live', 's1')), by: OLD })
+  await second.answer(write('s1', recordOf('tried', 's2')))
+  await first.answer(request({ seat: { clusterId: 'live', era: 1 } }))
+  expect(await first.answer(request())).toMatchObject({ isRival: true })
+  expect((await second.answer(request({ by: NEW }))).nearby.hasOtherCluster).toBe(true)
+  await first.close()
+  expect((await second.answer(request({ by: NEW }))).nearby.hasOtherCluster).toBeUndefined()
+})

@@ -108,10 +108,15 @@ const words: WordsByKind = {
     warn(({ reason }) => `cannot use the store, and goes on trying: ${reason}`),
   ),
   'store-answers': info(() => 'can use the store again'),
+  'store-unsafe': warn(
+    ({ reason }) => `cannot rely on its store to keep locks exclusive: ${reason}`,
+  ),
   'record-put-back': warn(() => 'has put the record back, which the store had lost'),
   'store-found': info(({ store }) => `keeps its record in ${store}`),
-  awaits: warn(({ nodes, remainingMs, isCopy }) => {
+  awaits: warn(({ nodes, remainingMs, isCopy, mayLackWrites }) => {
     const [names, left] = [nodes.join(', '), `${Math.ceil(remainingMs / 1_000)} s`]
+    if (mayLackWrites === true && (isCopy !== true || nodes.length === 0))
+      return `waits, because its store has failed over or moved, and may lack nodes whose locks still hold; it takes over in ${left}`
     return isCopy === true
       ? `takes its store for a copy, to which ${names} do not write; it founds a cluster of its own in ${left}`
       : `waits for ${names}, whose locks may still hold; it takes over in ${left}`

@@ -78,6 +78,7 @@ const TROUBLES: readonly string[] = [
   'awaits',
   'duplicate-name',
   'record-put-back',
+  'store-unsafe',
   'refused',
   'restarting',
   'store-away',

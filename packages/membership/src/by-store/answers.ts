@@ -11,6 +11,7 @@ import { epochOf, halt, isSelfMember, learnAddress, peersOf } from '../rules/sta
 import { noteDeaths } from './deaths.ts'
 import { forgetCluster, isVacant } from './entry.ts'
 import { noteWrite, outageOf } from './outage.ts'
+import { isRival, mustYieldTo } from './rival-record.ts'
 import { answerKnocks, isOlder, isOnCopy, lacks, mayPutBack, noteSight } from './sight.ts'
 import {
   BEHIND,
@@ -20,6 +21,8 @@ import {
   type StoreState,
   storeTiming,
 } from './store-state.ts'
+import { noteTimeline } from './timeline.ts'
+
 export function onAnswer(state: StoreState, answer: RegisterAnswer): void {
   const { register } = state
   const { open } = register
@@ -91,16 +94,17 @@ function tellFounding(state: StoreState, view: View): void {
 
 function onFound(
   state: StoreState,
-  { record: value, isForeign = false }: RegisterAnswer & { readonly outcome: 'found' },
+  answer: RegisterAnswer & { readonly outcome: 'found' },
   { known }: OpenRequest,
 ): void {
-  const refusal = sharedRecordRefusal(value)
+  const refusal = sharedRecordRefusal(answer.record)
   if (refusal !== undefined) {
     halt(state, refusal)
     return
   }
   const { register, memory } = state
-  const record = value as SharedRecord | undefined
+  noteTimeline(state, answer)
+  const record = answer.record as SharedRecord | undefined
   const before = register.found?.record
   // A swap that fails and finds nothing new has read an old copy. The next attempt waits for a fresh one.
   const isSame = register.found !== undefined && before?.stamp === record?.stamp
@@ -116,7 +120,8 @@ function onFound(
     checkSeat(state, memory.view, record)
   } else if (record !== undefined) {
     const wasProven = state.sight.isProven
-    state.sight.isForeign = isForeign
+    state.sight.isForeign = answer.isForeign === true
+    state.sight.isRival = answer.isRival === true
     noteSight(state, record, before)
     approach(state, record.view, !isSame || wasProven !== state.sight.isProven)
   }
@@ -134,7 +139,7 @@ function noteRecord(state: StoreState, record: SharedRecord | undefined): void {
     forgetCluster(state)
     state.peers.addresses.clear()
     state.sight = noSight()
-  } else if (!isOlder(record, memory.view)) {
+  } else if (record && isRival(record, memory.view) && mustYieldTo(state, record, found?.record)) {
     loseSeat(state, 'the store has the record of another cluster with this name')
   }
 }

@@ -8,6 +8,8 @@
  *   `requests.ts`, `answers.ts`   the reads and swaps
  *   `sight.ts`                    how a process shows that its store is the members' store
  *   `outage.ts`                   how long members go on without the store
+ *   `timeline.ts`, `failover.ts`  what happens when the store has lost writes
+ *   `rival-record.ts`             what a member does with the record of another cluster
  *   `ghosts.ts`, `deaths.ts`      when evicted members have stopped
  *   `entry.ts`                    how a process gets in when no member answers
  */
@@ -22,6 +24,7 @@ import { beginUnless, commonState } from '../rules/start.ts'
 import { isSelfMember, isWitness } from '../rules/state.ts'
 import { giveUpRequest, onAnswer } from './answers.ts'
 import { forgetCluster } from './entry.ts'
+import { fitsConfirmation, watchFailover } from './failover.ts'
 import { awaitGhosts, noteInstalled, promisesToGhosts, watchGhosts } from './ghosts.ts'
 import { chooseLeader, hasOwnStore, lineOf, noteStoreOf } from './line.ts'
 import {
@@ -35,6 +38,7 @@ import { plan, propose } from './plan.ts'
 import { askStore } from './requests.ts'
 import { knockFirst, noteSightOf, screen } from './sight.ts'
 import { noSight, type StoreState } from './store-state.ts'
+import { adoptTimeline, noteTimelineOf } from './timeline.ts'
 import { storeStatus, tellWait } from './waiting.ts'
 export function startByStore(options: MembershipOptions, now: Instant): StoreState {
   const memory = { storageId: undefined, promised: undefined, accepted: undefined, view: undefined }
@@ -51,13 +55,22 @@ export function startByStore(options: MembershipOptions, now: Instant): StoreSta
       proposal: undefined,
     },
     sight: noSight(),
-    deaths: { seen: new Map(), era: 0, writtenAt: undefined },
+    deaths: { seen: new Map(), era: 0, hasOtherCluster: false, writtenAt: undefined },
+    timeline: {
+      seen: undefined,
+      since: now,
+      failoverAt: Number.POSITIVE_INFINITY,
+      confirmed: undefined,
+      reports: new Map(),
+      warning: undefined,
+    },
     outage: { writtenAt: undefined, ceiling: now },
     line: { withoutStore: new Set<NodeName>(), outnumberedSince: undefined, rollCallAt: undefined },
     ghosts: {
       seenAt: new Map(),
       promisedUntil: new Map(),
       active: { epoch: 0, since: now },
+      writeDueAt: undefined,
       toldAt: Number.NEGATIVE_INFINITY,
     },
   })
@@ -85,7 +98,8 @@ const byStore: Agreement<StoreState> = {
   votersAfter: () => [],
   propose,
   // A process without a view takes one only from the cluster that it has found in the store.
-  mayInstall: (state, view) => view.clusterId === state.agreement.clusterId(state),
+  mayInstall: (state, view) =>
+    view.clusterId === state.agreement.clusterId(state) && fitsConfirmation(state, view),
   adopt,
   settle: chooseLeader,
   heartbeatPart,
@@ -104,6 +118,8 @@ const byStore: Agreement<StoreState> = {
   },
   watch(state) {
     const { view } = state.memory
+    if (view !== undefined && isSelfMember(state)) watchFailover(state, view)
+    if (state.life.ended) return
     if (view !== undefined && lineOf(state, view).length === 0) forgetCluster(state)
     else if (view !== undefined) {
       if (hearsQuorum(state)) state.line.outnumberedSince = undefined
@@ -121,6 +137,7 @@ function adopt(state: StoreState, before: View | undefined, view: View): void {
   state.lease.onInstall(true, view.timing)
   shortenOutage(state, view)
   watchGhosts(state, view)
+  adoptTimeline(state, view)
   register.proposal = undefined
   line.outnumberedSince = undefined
   line.rollCallAt = undefined
@@ -135,8 +152,11 @@ function adopt(state: StoreState, before: View | undefined, view: View): void {
 
 function heartbeatPart(state: StoreState, view: View): HeartbeatPart {
   const { serial, behind } = state.sight
+  const { seen, confirmed } = state.timeline
   const fields = {
     serial,
+    ...(seen !== undefined && { timeline: seen }),
+    ...(confirmed && { confirmed: confirmed.id }),
     ...(state.waits.activation !== undefined && { outstanding: promisesToGhosts(state, view) }),
     ...(!hasOwnStore(state) && { hasNoStore: true }),
     ...(behind && { lacked: behind.lacked }),
@@ -152,5 +172,6 @@ function receive(state: StoreState, from: ProcessId, message: MembershipMessage)
   if (message.epoch !== view?.epoch || !isMember(view, from)) return
   noteStoreOf(state, from, message)
   noteSightOf(state, from, message)
+  noteTimelineOf(state, from, message)
   if (message.outstanding !== undefined) noteInstalled(state, view, from, message.outstanding)
 }

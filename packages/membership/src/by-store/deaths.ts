@@ -12,10 +12,12 @@ import { type Ghost, type ProcessId, processKey, type View } from '../model/view
 import { longestPromiseMs, waitOutMs } from '../rules/agreed-timing.ts'
 import { type Found, type StoreState, termsOf } from './store-state.ts'
 
-export function noteDeaths(state: StoreState, { dead, era, ageMs }: Nearby): void {
+export function noteDeaths(state: StoreState, nearby: Nearby): void {
+  const { dead, era, ageMs, hasOtherCluster = false } = nearby
   const known = state.deaths.seen
   state.deaths.writtenAt = ageMs === undefined ? undefined : state.now - waitMs(state.timing, ageMs)
   state.deaths.era = era
+  state.deaths.hasOtherCluster = hasOtherCluster
   state.deaths.seen = new Map(
     dead.map(({ hadClients, ...process }) => {
       const key = processKey(process)
@@ -42,9 +44,9 @@ export function predecessorsOverAt(state: StoreState, view: View): Instant {
   return isExclusive ? state.life.startedAt + promiseWaitMs(view) : Number.POSITIVE_INFINITY
 }
 
-/** True when a process on this machine has been in a later view. The processes in the record then say nothing about today's. */
+/** True when a process on this machine has been in a later view, or runs in another cluster. The record then says nothing about today's members. */
 export function isOutdated({ deaths }: StoreState, { view }: SharedRecord): boolean {
-  return view.founded + view.epoch < deaths.era
+  return view.founded + view.epoch < deaths.era || deaths.hasOtherCluster
 }
 
 /** From when each process that could act by this record is harmless. Infinity while one of them may live. */

@@ -9,6 +9,7 @@
  *     a member with its own exclusive name               takes that seat
  *
  * The record may be from a backup. So the process first watches it for two beats, in which members would put theirs back.
+ * If the store shows that it may have lost writes, the process waits for the outage time in every case (`failover.ts`).
  *
  * The store may be a copy, whose members go on elsewhere. So the view gets a new cluster id, and with it a new secret.
  * Only a process that sees the members' writes, and takes a seat among them, keeps the id.
@@ -28,16 +29,23 @@ import {
   type View,
   type ViewMember,
 } from '../model/view.ts'
-import { eraNow } from '../rules/era.ts'
+import { leapAfter } from '../rules/era.ts'
 import { protocolsOf } from '../rules/protocol.ts'
 import { weightOf } from '../rules/state.ts'
 import { allHarmlessAt, isOutdated, predecessorsOverAt } from './deaths.ts'
+import { lostWritesOverAt } from './failover.ts'
 import { outageOf, outwaitMs } from './outage.ts'
 import { withTerms } from './plan.ts'
 import { keepsAway } from './sight.ts'
 import { type Found, type StoreState, termsOf } from './store-state.ts'
+import { onTimeline } from './timeline.ts'
+
 /** When this process may write a view with itself over the record. */
 export function entryAt(state: StoreState, found: Found): Instant {
+  return Math.max(entryByRecordAt(state, found), lostWritesOverAt(state, found))
+}
+
+function entryByRecordAt(state: StoreState, found: Found): Instant {
   const { record, since } = found
   if (record === undefined) return since + putBackMs(state)
   if (isVacant(record.view)) return isPresent(state, record) ? since : since + putBackMs(state)
@@ -48,7 +56,7 @@ export function entryAt(state: StoreState, found: Found): Instant {
 
 /** True when no cluster can have gone on from the record. On another machine it would still be watching that record. */
 function isPresent(state: StoreState, record: SharedRecord): boolean {
-  if (isOutdated(state, record)) return false
+  if (isOutdated(state, record) || keepsAway(state)) return false
   const { writtenAt = Number.NEGATIVE_INFINITY } = state.deaths
   return state.sight.isProven || state.now < writtenAt + watchMs(state)
 }
@@ -98,16 +106,7 @@ export function entryView(state: StoreState, found: Found): View {
   const { record } = found
   const base = record?.view ?? viewBeforeFirst(state)
   const isActive = (record?.active ?? 0) >= base.epoch
-  const epoch = base.epoch + 1
-  const next: View = {
-    ...base,
-    epoch,
-    // The record may be from a backup, so the fencing tokens leap to the time of day.
-    founded: Math.max(base.founded, eraNow(state) - epoch),
-    lastActive: isActive ? base.epoch : base.lastActive,
-    ghosts: isActive ? [] : base.ghosts,
-    notes: isActive ? [] : base.notes,
-  }
+  const next = leapAfter(state, base, base.epoch + 1, isActive)
   const seat = ownSeat(state, base)
   if (seat === undefined || (record !== undefined && state.now >= aloneAt(state, record, found)))
     return apart(state, alone(state, base, next))
@@ -150,7 +149,7 @@ function alone(state: StoreState, base: View, next: View): View {
     notes: [],
     reason: isVacant(base) ? `${node} began` : `${node} took over: no member wrote to the store`,
   })
-  return { ...view, store: { ...termsOf(view), longestMs: 0 } }
+  return onTimeline({ ...view, store: { ...termsOf(view), longestMs: 0 } }, state.timeline.seen)
 }
 
 /** Evicts nobody, and the seat keeps its age. The wait for the predecessor covers those before it. */

@@ -72,6 +72,7 @@ export function noteInstalled(
 export function awaitGhosts(state: StoreState, view: View): void {
   const epoch = Math.max(state.activeEpoch, view.lastActive)
   if (epoch > state.ghosts.active.epoch) state.ghosts.active = { epoch, since: state.now }
+  state.ghosts.writeDueAt = undefined
   const { activation } = state.waits
   if (activation === undefined) return
   for (const ghost of view.ghosts) {
@@ -88,10 +89,24 @@ function stopsAt(state: StoreState, view: View, ghost: Ghost): Instant {
   // The process has ended. Its clients, and the members that it supported, may still rely on it.
   if (ghost.isReplaced === true) return ghost.isOver === true ? seen : seen + promiseMs
   const outwaited = seen + outwaitMs(view, termsOf(view).longestMs)
-  const slow = Math.min(outwaited, harmlessAt(state, view, ghost))
+  const slow = Math.min(untilWritten(state, view, outwaited), harmlessAt(state, view, ghost))
+  if (ghost.isUnconfirmed === true) return slow
   if (!keepsHalf(view)) return slow
   const fullWait = active.since + promiseMs
   return Math.min(slow, Math.max(fullWait, promisedUntil.get(processKey(ghost)) ?? state.now))
+}
+
+/**
+ * Extends the slow wait until a write has begun after it. Otherwise the store may have failed over meanwhile and lost the
+ * eviction, so that the ghost goes on with the new primary (`failover.ts`).
+ */
+function untilWritten(state: StoreState, view: View, outwaited: Instant): Instant {
+  const { ghosts, outage } = state
+  const { timeline, longestMs } = termsOf(view)
+  const isWritten = (outage.writtenAt ?? Number.NEGATIVE_INFINITY) >= outwaited
+  if (timeline === undefined || longestMs === 0 || isWritten) return outwaited
+  ghosts.writeDueAt = Math.min(ghosts.writeDueAt ?? outwaited, outwaited)
+  return Number.POSITIVE_INFINITY
 }
 
 /** True when the view has at least half of the seats of each earlier view. */

@@ -5,6 +5,8 @@ import { beatMs } from '../model/store-timing.ts'
 import { isSameProcess, type ProcessId, type View, type ViewMember } from '../model/view.ts'
 import { isLeader } from '../rules/state.ts'
 import { type StoreState, termsOf } from './store-state.ts'
+import { isFailingOver } from './timeline.ts'
+
 /** The members that this process hears, the oldest first. */
 export function lineOf(state: StoreState, view: View): readonly ViewMember[] {
   return view.members
@@ -30,7 +32,8 @@ export function hasStore(state: StoreState, member: ViewMember): boolean {
 /** A member reports that it has no store only when none of its writes is under way. So the next writer comes after it. */
 export function hasOwnStore(state: StoreState): boolean {
   const { register, sight } = state
-  if (register.failure !== undefined || sight.behind !== undefined) return false
+  if (register.failure !== undefined || sight.behind !== undefined || isFailingOver(state))
+    return false
   return register.open?.next !== undefined || !areMostBehind(state)
 }
 
@@ -70,7 +73,11 @@ export function beatAt(state: StoreState, view: View): Instant {
   const beat = beatMs(termsOf(view))
   const place = lineOf(state, view).findIndex(({ node }) => node === state.self.node)
   const patienceMs = Math.max(3 * beat, beat + 3 * timing.heartbeatMs) + place * timing.retryMs
-  const dueAt = (outage.writtenAt ?? state.life.startedAt) + (isLeader(state) ? beat : patienceMs)
+  const usualAt = (outage.writtenAt ?? state.life.startedAt) + (isLeader(state) ? beat : patienceMs)
+  const dueAt = Math.min(
+    usualAt,
+    (isLeader(state) ? state.ghosts.writeDueAt : undefined) ?? usualAt,
+  )
   // Only a write of its own shows this process that it has the store again.
   return register.failure === undefined ? dueAt : Math.min(dueAt, register.failure.askedAt + beat)
 }

@@ -21,7 +21,7 @@ export function outageOf(view: View): Millis {
 }
 
 /** How long this clock must wait until an outage time is over on any clock. */
-export function outwaitMs(view: View, outageMs: Millis): Millis {
+export function outwaitMs(view: Pick<View, 'timing' | 'former'>, outageMs: Millis): Millis {
   return waitOutMs(view, outageMs) + view.timing.guardMs
 }
 

@@ -10,26 +10,34 @@ import { keepsHalf } from './ghosts.ts'
 import { isDeaf } from './line.ts'
 import { outageOf } from './outage.ts'
 import { hasLease, type StoreState, storeTiming, termsOf } from './store-state.ts'
+import { isFailingOver, nextTimeline, onTimeline } from './timeline.ts'
+
 export function plan(state: StoreState, base: View): View | undefined {
   if (!isLeader(state) || state.register.proposal !== undefined) return undefined
+  if (isFailingOver(state)) return undefined
   const evict = new Map(membersToEvict(state, base))
   for (const member of base.members) {
     if (isDeaf(state, base, member)) evict.set(member.node, 'hears too few of the others')
   }
   const goodbye = new Set(mayGo(state, base, evict.size > 0))
-  const { outageMs, aloneMs } = termsOf(base)
-  const isGiven = outageMs === state.given.outageMs && aloneMs === state.given.aloneMs
-  const isPlaced = base.members.every((member) => placed(state, member) === member)
-  const ofAddress = isPlaced ? undefined : 'an address became known'
-  const reason = isGiven ? ofAddress : 'outage time changed'
-  const next = nextView(state, base, { evict, goodbye, reason })
+  const next = nextView(state, base, { evict, goodbye, reason: reasonOfStore(state, base) })
   if (next === undefined) return undefined
   const isFresh = (ghost: Ghost): boolean => evict.has(ghost.node) && isMember(base, ghost)
   const ghosts = next.ghosts.map((ghost) =>
     isFresh(ghost) ? { ...ghost, epoch: next.epoch } : ghost,
   )
   const members = next.members.map((member) => placed(state, member))
-  return withTerms(state, base, { ...next, members, ghosts })
+  return onTimeline(withTerms(state, base, { ...next, members, ghosts }), nextTimeline(state, base))
+}
+
+function reasonOfStore(state: StoreState, base: View): string | undefined {
+  const { outageMs, aloneMs, timeline } = termsOf(base)
+  if (outageMs !== state.given.outageMs || aloneMs !== state.given.aloneMs)
+    return 'outage time changed'
+  if (timeline !== nextTimeline(state, base))
+    return timeline === undefined ? 'all members detect failovers' : 'a member detects no failovers'
+  const isPlaced = base.members.every((member) => placed(state, member) === member)
+  return isPlaced ? undefined : 'an address became known'
 }
 
 /** A view in a new cluster has only its writer's address (`entry.ts`). Another member of it may live all the same. */
@@ -47,7 +55,8 @@ export function withTerms(state: StoreState, base: View, next: View): View {
   const longestMs = Math.max(carried.longestMs, outageOf(base))
   const needed = new Set([...base.members, ...next.members, ...next.ghosts].map(({ node }) => node))
   const names = next.names.filter(({ node }) => needed.has(node))
-  return { ...next, names, store: { ...state.given, widest, longestMs } }
+  const store = { ...state.given, widest, longestMs }
+  return onTimeline({ ...next, names, store }, termsOf(base).timeline)
 }
 
 /**

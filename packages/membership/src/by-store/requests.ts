@@ -4,10 +4,13 @@ import { SHARED_FORMAT, type SharedRecord, serialOf } from '../model/shared-reco
 import { beatMs, requestMs } from '../model/store-timing.ts'
 import { isMember, type View } from '../model/view.ts'
 import { entryAt, entryView } from './entry.ts'
+import { failoverView, fitsConfirmation, mayFailOver } from './failover.ts'
 import { areMostBehind, beatAt } from './line.ts'
 import { outageOf } from './outage.ts'
+import { viewToPutBack } from './rival-record.ts'
 import { knownOf, lacks, mayPutBack } from './sight.ts'
 import { type Known, type StoreState, storeTiming } from './store-state.ts'
+import { isFailingOver, isOffTimeline } from './timeline.ts'
 
 /** How often a member that does not write reads within one outage time. */
 const LOOKS_PER_OUTAGE = 6
@@ -38,16 +41,28 @@ function nextStep(state: StoreState): Step {
   const { record } = found
   // The writer of a view that was only read may have got no acknowledgement, and then a failover may undo that view.
   // A write on top of it settles the matter.
-  if (record !== undefined && isNewSeat(state, record.view) && !areMostBehind(state))
+  const isOnOwnStore = isFailingOver(state) || !areMostBehind(state)
+  if (record !== undefined && isNewSeat(state, record.view) && isOnOwnStore)
     return { at: now, view: () => record.view }
   const known = knownOf(state)
   if (known === undefined) {
     const at = entryAt(state, found)
     return at <= Math.max(now, read.at) ? { at, view: () => entryView(state, found) } : read
   }
+  return stepWithSeat(state, known, read)
+}
+
+function stepWithSeat(state: StoreState, known: Known, read: Step): Step {
+  const { sight, now } = state
+  if (isFailingOver(state))
+    return mayFailOver(state, known.view)
+      ? { at: now, view: () => failoverView(state, known.view) }
+      : read
   if (sight.behind === undefined) return areMostBehind(state) ? read : stepOfMember(state, known)
   // If the read was only an old one, the swap fails.
-  return mayPutBack(state, known.view) ? { at: now, view: () => known.view } : read
+  return mayPutBack(state, known.view)
+    ? { at: now, view: () => viewToPutBack(state, known.view) }
+    : read
 }
 
 function stepOfMember(state: StoreState, known: Known): Step {
@@ -70,7 +85,8 @@ function stepOfMember(state: StoreState, known: Known): Step {
 function isNewSeat(state: StoreState, view: View): boolean {
   const own = state.memory.view
   const isNew = own === undefined || (view.clusterId === own.clusterId && view.epoch > own.epoch)
-  return isNew && isMember(view, state.self)
+  const isOfThisHistory = !isOffTimeline(state, view) && fitsConfirmation(state, view)
+  return isNew && isOfThisHistory && isMember(view, state.self)
 }
 
 function request(state: StoreState, view: View | undefined): void {
@@ -85,7 +101,10 @@ function request(state: StoreState, view: View | undefined): void {
   register.askedAt = now
   const number = register.requests
   register.open = { number, sentAt: now, until: now + withinMs, next, known, knockers }
-  const swap = next && { swap: { expected: register.found?.record?.stamp, next } }
+  const swap = next && {
+    swap: { expected: register.found?.record?.stamp, next },
+    timeline: state.timeline.seen,
+  }
   const seat = known && {
     seat: { clusterId: known.view.clusterId, era: known.view.founded + known.view.epoch },
   }

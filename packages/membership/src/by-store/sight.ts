@@ -22,15 +22,12 @@ import { beatMs } from '../model/store-timing.ts'
 import { memberOf, type ProcessId, type View } from '../model/view.ts'
 import { isLeader, isSelfMember, send, toMessage } from '../rules/state.ts'
 import { areMostBehind, hasOwnStore, hasStore, lineOf } from './line.ts'
+import { mayOverwrite } from './rival-record.ts'
 import { hasLease, type Knocker, type Known, type StoreState } from './store-state.ts'
 
-/** True when the record is gone, or is from before the view. Of two clusters, the later one has the higher era. */
+/** True when the record is gone, is of another cluster, or is from before the view. */
 export function isOlder(record: SharedRecord | undefined, view: View): boolean {
-  if (record === undefined) return true
-  const { clusterId, epoch, founded } = record.view
-  return clusterId === view.clusterId
-    ? epoch < view.epoch
-    : founded + epoch < view.founded + view.epoch
+  return record?.view.clusterId !== view.clusterId || record.view.epoch < view.epoch
 }
 
 /** True when the record is from before a known write. A write of 290adb28 has no serial, so only its view counts. */
@@ -165,6 +162,7 @@ export function mayPutBack(state: StoreState, view: View): boolean {
   const { register } = state
   if (!areMostBehind(state)) return false
   if (lineOf(state, view).some((member) => hasStore(state, member))) return false
+  if (!mayOverwrite(state, view)) return false
   // Only a member with a lease knows that no later view has been lost with the record.
   return hasLease(state) || !isOlder(register.found?.record, view)
 }

@@ -13,7 +13,23 @@ export interface StoreState extends State {
   readonly line: Line
   readonly ghosts: GhostWatch
   readonly deaths: Deaths
+  readonly timeline: Timeline
   sight: Sight
+}
+
+/** See `timeline.ts` and `failover.ts`. */
+interface Timeline {
+  /** The timeline of the last read, and when this process first saw it. */
+  seen: string | undefined
+  since: Instant
+  /** The store's last failover was before this instant. */
+  failoverAt: Instant
+  /** Present once this member has promised to take its next view only from that timeline. */
+  confirmed: { readonly id: string; readonly at: Instant } | undefined
+  /** What each member has last reported in this view. */
+  readonly reports: Map<NodeName, Readonly<Record<'seen' | 'confirmed', string | undefined>>>
+  /** The last warning, so that it is logged once. */
+  warning: string | undefined
 }
 
 /** What this process knows of the record in the store, and what it has asked. */
@@ -66,6 +82,8 @@ interface Sight {
   serial: number
   /** True when the writer of the last record knew the store by another address. */
   isForeign: boolean
+  /** True when the last record has displaced the cluster of which an earlier start of this process was a member. */
+  isRival: boolean
   /** True once this process has seen one record of the cluster follow another. */
   seesWrites: boolean
   /** Set when a read is due out of turn. */
@@ -94,6 +112,7 @@ export function noSight(): Sight {
   return {
     isProven: false,
     isForeign: false,
+    isRival: false,
     seesWrites: false,
     awaited: undefined,
     heardAt: undefined,
@@ -111,6 +130,8 @@ interface Deaths {
   seen: ReadonlyMap<string, { readonly at: Instant; readonly hadClients: boolean }>
   /** The highest era in which a process of this machine has been a member. */
   era: number
+  /** True while a process of this machine is a member of another cluster than that of the record. */
+  hasOtherCluster: boolean
   /** When a process of this machine began to write the record that was found last. */
   writtenAt: Instant | undefined
 }
@@ -149,6 +170,8 @@ interface GhostWatch {
   readonly promisedUntil: Map<string, Instant>
   /** The newest epoch known to have been active, and when this process learned that. */
   active: { readonly epoch: Epoch; readonly since: Instant }
+  /** Present while the view waits for a write that begins at this instant or later. */
+  writeDueAt: Instant | undefined
   /** When this process last reported a long wait. */
   toldAt: Instant
 }

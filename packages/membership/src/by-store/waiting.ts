@@ -5,6 +5,7 @@ import type { ProcessId } from '../model/view.ts'
 import type { StoreStatus } from '../rules/agreement.ts'
 import { isSelfMember } from '../rules/state.ts'
 import { entryAt } from './entry.ts'
+import { lostWritesOverAt } from './failover.ts'
 import { outageOf } from './outage.ts'
 import { isOnCopy } from './sight.ts'
 import { BEHIND, type StoreState, termsOf } from './store-state.ts'
@@ -27,8 +28,8 @@ export function storeStatus(state: StoreState, now: Instant): StoreStatus {
 export function tellWait(state: StoreState): void {
   const { ghosts, register, timing, now } = state
   const wait = now - ghosts.toldAt < TELL_MS ? undefined : waitOf(state)
-  if (wait === undefined || wait.until - now <= 1.5 * timing.promiseMs || wait.nodes.length === 0)
-    return
+  if (wait === undefined || wait.until - now <= 1.5 * timing.promiseMs) return
+  if (wait.nodes.length === 0 && wait.mayLackWrites !== true) return
   const hasJustAsked =
     !isSelfMember(state) && now - (register.found?.since ?? now) < timing.suspectMs
   if (hasJustAsked) return
@@ -38,21 +39,29 @@ export function tellWait(state: StoreState): void {
 
 function reportOf(
   state: StoreState,
-  { nodes, until }: Wait,
+  { until, ...wait }: Wait,
   now: Instant,
 ): NonNullable<StoreStatus['wait']> {
-  return { nodes, remainingMs: Math.max(0, until - now), ...(isOnCopy(state) && { isCopy: true }) }
+  return {
+    ...wait,
+    remainingMs: Math.max(0, until - now),
+    ...(isOnCopy(state) && { isCopy: true }),
+  }
 }
 
 interface Wait {
   readonly nodes: readonly NodeName[]
   readonly until: Instant
+  readonly mayLackWrites?: boolean
 }
 
 function waitOf(state: StoreState): Wait | undefined {
   const { view } = state.memory
   if (view === undefined || !isSelfMember(state)) return waitToEnter(state)
-  const ends = [...(state.waits.activation?.ghostsUntil.values() ?? [])]
+  const { writeDueAt = state.now } = state.ghosts
+  const ends = [...(state.waits.activation?.ghostsUntil.values() ?? [])].map((end) =>
+    Number.isFinite(end) ? end : writeDueAt,
+  )
   return ends.length === 0 ? undefined : { nodes: namesIn(view.ghosts), until: Math.max(...ends) }
 }
 
@@ -62,7 +71,8 @@ function waitToEnter(state: StoreState): Wait | undefined {
   const { found } = register
   if (found === undefined) return undefined
   const until = entryAt(state, found)
-  if (found.record === undefined) return { nodes: [], until }
+  const cause = lostWritesOverAt(state, found) >= until && { mayLackWrites: true }
+  if (found.record === undefined) return { nodes: [], until, ...cause }
   const { view } = found.record
   const hearsMember = memory.view !== undefined
   const seesWrites = found.isChange && now - found.since < 2 * beatMs(termsOf(view))
@@ -70,6 +80,7 @@ function waitToEnter(state: StoreState): Wait | undefined {
   return {
     nodes: namesIn([...view.members, ...(view.epoch > found.record.active ? view.ghosts : [])]),
     until,
+    ...cause,
   }
 }
 

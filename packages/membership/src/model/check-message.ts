@@ -71,7 +71,15 @@ const introduction = {
 const bodies: Shapes<MessageBody> = {
   heartbeat: [
     { sequence: isUint(), active: isEpoch, suspects: arePeers, lateness: isUint(LATENESS_MAX) },
-    { leading: isBallot, outstanding, hasNoStore: isFlag, lacked: isSerial, serial: isSerial },
+    {
+      leading: isBallot,
+      outstanding,
+      hasNoStore: isFlag,
+      lacked: isSerial,
+      serial: isSerial,
+      timeline: isId,
+      confirmed: isId,
+    },
   ],
   support: [
     { supported: isIncarnation, echo: isUint(), active: isEpoch },

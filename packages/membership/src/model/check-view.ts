@@ -92,7 +92,7 @@ const isVoter = hasShape<ViewVoter>(
 
 const isGhost = hasShape<Ghost>(
   { node: isNodeName, incarnation: isIncarnation },
-  { epoch: isEpoch, isReplaced: isFlag, isOver: isFlag },
+  { epoch: isEpoch, isReplaced: isFlag, isOver: isFlag, isUnconfirmed: isFlag },
 )
 
 const isStoreTerms = keeping(
@@ -103,7 +103,7 @@ const isStoreTerms = keeping(
       widest: isUint(MEMBERS_MAX),
       longestMs: isUpTo(2 * LENGTH_MAX),
     },
-    {},
+    { timeline: isId },
   ),
   (terms: StoreTerms) => checkStoreTiming(terms).length === 0,
 )

@@ -20,6 +20,8 @@ export type MembershipFact =
   /** A request to the store has failed. `store-answers` reports the end of that. */
   | { readonly kind: 'store-away'; readonly reason: string }
   | { readonly kind: 'store-answers' }
+  /** The store violates an assumption on which the safety of locks rests. */
+  | { readonly kind: 'store-unsafe'; readonly reason: string }
   /** The store had lost the record, or had an old one. This process has put the present view back. */
   | { readonly kind: 'record-put-back' }
   /**
@@ -31,6 +33,8 @@ export type MembershipFact =
       readonly nodes: readonly NodeName[]
       readonly remainingMs: Millis
       readonly isCopy?: boolean
+      /** True when the store may have lost writes, so that nodes outside the record may act, too. */
+      readonly mayLackWrites?: boolean
     }
   /** This process has founded a cluster over the record of these members. `isCopy`: they seem to use another store. */
   | { readonly kind: 'founded-over'; readonly nodes: readonly NodeName[]; readonly isCopy: boolean }

@@ -12,6 +12,8 @@ export interface Nearby {
    * machine. Absent when the caller does not know.
    */
   readonly ageMs?: Millis
+  /** True when a living process on this machine is a member of another cluster than that of the record. */
+  readonly hasOtherCluster?: boolean
 }
 
 /** The answer to a `RegisterRequest`. A request may also stay without an answer. */
@@ -20,7 +22,7 @@ export type RegisterAnswer = {
   readonly request: number
   readonly nearby?: Nearby
 } & (
-  | /** The store has replaced the record, and no crash or failover can undo that. */
+  | /** The store has replaced the record, and only a change of its timeline can undo that. */
   { readonly outcome: 'swapped' }
   /** The result of a read, or of the read after a swap that met another stamp. It may be old. `undefined`: no record. */
   | {
@@ -28,6 +30,14 @@ export type RegisterAnswer = {
       readonly record: unknown
       /** True when the writer of the record knew the store by another address, as after a copy. */
       readonly isForeign?: boolean
+      /** True when an earlier start of this process found this record while it was a member of another cluster. */
+      readonly isRival?: boolean
+      /** The store's timeline, asked after the read: up to 64 characters that change whenever it may have lost writes. */
+      readonly timeline?: string | undefined
+      /** A lower bound of the time since the store's last failover. Absent when it has had none. */
+      readonly failoverAgeMs?: Millis | undefined
+      /** Why the store may lose writes without a change of its timeline. */
+      readonly warning?: string | undefined
     }
   /** The request has failed. A swap may have happened, or may still happen. */
   | { readonly outcome: 'unknown'; readonly reason: string }

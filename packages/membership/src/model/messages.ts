@@ -69,6 +69,10 @@ export type MessageBody =
       readonly lacked?: number
       /** With a store: the serial of the newest acknowledged write that the sender knows of. */
       readonly serial?: number
+      /** The timeline on which the sender has last seen its store. */
+      readonly timeline?: string
+      /** After a failover of the store: the only timeline from which the sender will install its next view. */
+      readonly confirmed?: string
     }
   /** The voter supports the sender of that heartbeat for `promiseMs` from now. */
   | {

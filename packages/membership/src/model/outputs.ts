@@ -13,6 +13,8 @@ export interface RegisterRequest {
   readonly withinMs: Millis
   /** Write `next` if the record has the stamp `expected`, or is absent for `undefined`. Without `swap`, only read. */
   readonly swap?: { readonly expected: string | undefined; readonly next: SharedRecord }
+  /** Swap only if the store is still on this timeline, which its last answer has named. */
+  readonly timeline?: string | undefined
   /** The process that asks. */
   readonly by?: ProcessId
   /** Present while that process is a member: its cluster, and `founded + epoch` of its view. */

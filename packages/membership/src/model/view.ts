@@ -53,6 +53,8 @@ export interface Ghost {
   readonly isReplaced?: boolean
   /** True when that next process had outwaited the promises of this one before it took the seat. */
   readonly isOver?: boolean
+  /** True when the process has not confirmed a failover of the store. It may act in a view that the store has lost. */
+  readonly isUnconfirmed?: boolean
 }
 
 /** The part of a view that only agreement by a store has. "Earlier views" are those from `lastActive` on. */
@@ -61,6 +63,8 @@ export interface StoreTerms extends StoreTiming {
   readonly widest: number
   /** The longest outage time of an earlier view; 0 when the writer has waited that long already. */
   readonly longestMs: Millis
+  /** The store's timeline on which the view was decided. Absent when the store or a member tracks none. */
+  readonly timeline?: string
 }
 
 /**

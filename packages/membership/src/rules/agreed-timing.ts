@@ -27,11 +27,11 @@ export function longestPromiseMs({ timing, former }: View): Millis {
 }
 
 /** How long this clock must wait until a remaining promise is over on any clock. */
-export function waitOutMs(view: View, remaining: Millis): Millis {
+export function waitOutMs(view: Pick<View, 'timing' | 'former'>, remaining: Millis): Millis {
   return waitMs({ rho: worstRho(view) }, remaining)
 }
 
-export function worstRho({ timing, former }: View): number {
+export function worstRho({ timing, former }: Pick<View, 'timing' | 'former'>): number {
   return Math.max(timing.rho, former?.rho ?? 0)
 }
 

@@ -34,6 +34,8 @@ export interface StoreStatus {
         readonly nodes: readonly NodeName[]
         readonly remainingMs: Millis
         readonly isCopy?: boolean
+        /** True when the store may have lost writes, so that nodes outside the record may act, too. */
+        readonly mayLackWrites?: boolean
       }
     | undefined
 }
@@ -42,7 +44,7 @@ export interface StoreStatus {
 export interface HeartbeatPart {
   readonly fields: Pick<
     MessageOf<'heartbeat'>,
-    'leading' | 'outstanding' | 'hasNoStore' | 'lacked' | 'serial'
+    'leading' | 'outstanding' | 'hasNoStore' | 'lacked' | 'serial' | 'timeline' | 'confirmed'
   >
   /** Nodes outside the view that get the heartbeat, too. */
   readonly alsoTo: readonly NodeName[]

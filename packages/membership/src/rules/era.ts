@@ -3,6 +3,7 @@
  * forget. A new cluster takes the time of day, in units of `ERA_MS`, as its `founded`. That is above all earlier eras,
  * because a cluster makes fewer than eight views a second.
  */
+import type { Epoch } from '@holdfast/primitives'
 import { FOUNDED_MAX } from '../model/limits.ts'
 import type { View } from '../model/view.ts'
 import type { State } from './state.ts'
@@ -25,4 +26,16 @@ export function foundedAfter(state: State, { founded, epoch }: View, staying: nu
   const ofNamesakes = [...state.pending.joins.values()].map(({ formerEra }) => formerEra)
   const seen = Math.max(staying === 0 ? eraNow(state) : 0, ...ofNamesakes)
   return Math.min(FOUNDED_MAX, Math.max(founded, seen - epoch))
+}
+
+/** A successor of `base` for a store that may have lost later views: its era leaps to the wall clock. */
+export function leapAfter(state: State, base: View, epoch: Epoch, isActive: boolean): View {
+  return {
+    ...base,
+    epoch,
+    founded: Math.max(base.founded, eraNow(state) - epoch),
+    lastActive: isActive ? base.epoch : base.lastActive,
+    ghosts: isActive ? [] : base.ghosts,
+    notes: isActive ? [] : base.notes,
+  }
 }

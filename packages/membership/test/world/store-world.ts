@@ -23,6 +23,9 @@ const STEP_MS = 10
 export class StoreWorld {
   now = 0
   record: SharedRecord | undefined
+  timeline: string | undefined
+  /** The nodes that track no timeline, as those of 0.2.0. */
+  readonly blind = new Set<string>()
   writes = 0
   /** Which nodes the store does not answer. */
   isAway: (node: string) => boolean = () => false
@@ -96,7 +99,7 @@ export class StoreWorld {
   }
 
   #carryOut(process: Process, output: MembershipOutput): void {
-    const { node, incarnation, machine } = process
+    const { node, incarnation } = process
     if (output.kind === 'send') {
       const input = {
         kind: 'received',
@@ -110,20 +113,22 @@ export class StoreWorld {
       process.outputs.push(output)
       process.hasStopped ||= output.kind === 'observed' && output.fact.kind === 'lease-lost'
     } else if (!this.isAway(node)) {
-      const { request, swap } = output
-      const store = this.elsewhere.get(node) ?? this
-      const isSwapped = swap !== undefined && swap.expected === store.record?.stamp
-      if (isSwapped) store.record = swap.next
-      this.writes += Number(isSwapped)
-      const { record } = store
-      const outcome = isSwapped
-        ? { outcome: 'swapped' }
-        : { outcome: 'found', record, isForeign: this.foreign.has(node) }
-      machine.handle(
-        { kind: 'register-answer', request, nearby: this.nearby, ...outcome },
-        this.now,
-      )
+      this.#serve(process, output)
     }
+  }
+
+  #serve({ node, machine }: Process, { request, swap, timeline: known }): void {
+    const store = this.elsewhere.get(node) ?? this
+    const timeline = this.blind.has(node) ? undefined : store.timeline
+    const isSwapped =
+      swap !== undefined && known === timeline && swap.expected === store.record?.stamp
+    if (isSwapped) store.record = swap.next
+    this.writes += Number(isSwapped)
+    const { record } = store
+    const outcome = isSwapped
+      ? { outcome: 'swapped' }
+      : { outcome: 'found', record, timeline, isForeign: this.foreign.has(node) }
+    machine.handle({ kind: 'register-answer', request, nearby: this.nearby, ...outcome }, this.now)
   }
 }
 

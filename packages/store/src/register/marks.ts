@@ -27,6 +27,8 @@ interface Mark extends ProcessId {
   readonly pid: number
   /** The highest era in which the process has been a member. */
   readonly era: number
+  /** The cluster of which the process is a member. */
+  readonly clusterId?: string | undefined
   readonly hadClients: boolean
   readonly wrote?: Write
 }
@@ -56,14 +58,25 @@ export class Marks {
   }
 
   /** Leaves the mark of this process. Never throws. */
-  note({ node, incarnation }: ProcessId, era: number, wrote?: Write): void {
+  note(
+    { node, incarnation }: ProcessId,
+    { era, clusterId }: Pick<Mark, 'era' | 'clusterId'>,
+    wrote?: Write,
+  ): void {
     const [space, own] = [this.#space, this.#own]
     if (space === undefined || !/^\w+$/.test(incarnation)) return
     const isSame = own?.incarnation === incarnation
     if (isSame && own.era >= era && wrote === undefined) return
     try {
       if (!isSame) this.#withdraw()
-      const mark = { node, incarnation, space, pid: process.pid, hadClients: this.#hadClients }
+      const mark = {
+        node,
+        incarnation,
+        clusterId,
+        space,
+        pid: process.pid,
+        hadClients: this.#hadClients,
+      }
       this.#write({ ...mark, era: Math.max(era, this.#own?.era ?? 0), ...(wrote && { wrote }) })
     } catch {
       // The next request tries it again.
@@ -80,8 +93,8 @@ export class Marks {
     return this.#own?.hadClients !== false
   }
 
-  /** Reads the marks, and removes those that have no use any more. `named` and `stamp` are of the record. Never throws. */
-  read(named: readonly ProcessId[], stamp: string | undefined): Nearby {
+  /** Reads the marks, and removes those that have no use any more. The arguments are of the record. Never throws. */
+  read(named: readonly ProcessId[], stamp?: string, clusterId?: string): Nearby {
     const marks = this.#all()
     const isNamed = (mark: Mark): boolean =>
       named.some(({ incarnation }) => incarnation === mark.incarnation)
@@ -103,7 +116,12 @@ export class Marks {
       (one) => one.space === this.#space && one.wrote?.stamp === stamp,
     )?.wrote
     const ageMs = 1_000 * (uptime() - (wrote?.uptime ?? Number.NaN))
+    const hasOtherCluster = marks.some(
+      (mark) =>
+        (mark.clusterId ?? clusterId) !== clusterId && mark.space === this.#space && !isDead(mark),
+    )
     return {
+      ...(hasOtherCluster && { hasOtherCluster }),
       ...(ageMs >= 0 && { ageMs }),
       dead: dead.map(({ node, incarnation, hadClients }) => ({ node, incarnation, hadClients })),
       era: Math.max(0, ...marks.map(({ era }) => era)),
@@ -112,7 +130,11 @@ export class Marks {
 
   /** A mark with a write stays, and spares the next process a wait. That process removes it. */
   close(): void {
-    if (this.#own?.wrote !== undefined) return
+    const own = this.#own
+    if (own?.wrote !== undefined) {
+      quietly(() => this.#write({ ...own, clusterId: undefined }))
+      return
+    }
     quietly(() => this.#withdraw())
     quietly(() => rmdirSync(this.#folder))
   }

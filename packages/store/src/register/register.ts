@@ -1,9 +1,10 @@
 import { uptime } from 'node:os'
 import type { Nearby, RegisterAnswer, RegisterRequest, SharedRecord } from '@holdfast/membership'
 import { sharedRecordRefusal } from '@holdfast/membership/internal'
-import { type Store, StoreSetupError } from '../store.ts'
+import { type Store, type StoredRecord, StoreSetupError } from '../store.ts'
 import { Marks } from './marks.ts'
 import { Secrets } from './secrets.ts'
+import { TimelineGuard } from './timeline-guard.ts'
 
 /** The record of one cluster in a store. */
 export interface Register {
@@ -64,7 +65,7 @@ export async function openRegister(
 
 type Outcome =
   | { readonly outcome: 'swapped' }
-  | { readonly outcome: 'found'; readonly record: unknown; readonly isForeign?: boolean }
+  | Omit<Extract<RegisterAnswer, { readonly outcome: 'found' }>, 'kind' | 'request'>
 
 function recordIn(outcome: Outcome): unknown {
   return outcome.outcome === 'found' ? outcome.record : undefined
@@ -76,6 +77,9 @@ class StoreRegister implements HostRegister {
   readonly #closed = new AbortController()
   readonly #secrets = new Secrets()
   readonly #marks: Marks
+  readonly #guard = new TimelineGuard()
+  /** The stamp of another cluster's record that this process has found as a member. It outlasts a restart of the node. */
+  #rival: string | undefined
   #onPlace: RegisterOptions['onPlace']
   /** The incarnation that the store has heard of. */
   #noted: string | undefined
@@ -105,7 +109,7 @@ class StoreRegister implements HostRegister {
     const { by, seat, swap } = request
     try {
       this.#closed.signal.throwIfAborted()
-      if (by !== undefined) this.#marks.note(by, seat?.era ?? 0)
+      if (by !== undefined) this.#marks.note(by, seat ?? { era: 0 })
       if (seat !== undefined) this.#secrets.choose(seat.clusterId)
       const began = uptime()
       const outcome = await this.ask(request)
@@ -113,7 +117,8 @@ class StoreRegister implements HostRegister {
       if (by === undefined || this.#closed.signal.aborted) return { ...head, ...outcome }
       if (written !== undefined) {
         const wrote = this.#isOnLoopback ? undefined : { stamp: written.stamp, uptime: began }
-        this.#marks.note(by, written.view.founded + written.view.epoch, wrote)
+        const { founded, epoch, clusterId } = written.view
+        this.#marks.note(by, { era: founded + epoch, clusterId }, wrote)
       }
       const nearby = this.#nearby(written ?? validRecord(recordIn(outcome)))
       return { ...head, ...outcome, nearby }
@@ -125,7 +130,7 @@ class StoreRegister implements HostRegister {
 
   #nearby(record: SharedRecord | undefined): Nearby {
     const { members = [], ghosts = [] } = record?.view ?? {}
-    const nearby = this.#marks.read([...members, ...ghosts], record?.stamp)
+    const nearby = this.#marks.read([...members, ...ghosts], record?.stamp, record?.view.clusterId)
     return this.#isOnLoopback ? { ...nearby, ageMs: 0 } : nearby
   }
 
@@ -137,6 +142,7 @@ class StoreRegister implements HostRegister {
     by,
     swap,
     seat,
+    timeline,
     withinMs,
   }: Omit<RegisterRequest, 'kind' | 'request'>): Promise<Outcome> {
     // The machine gives up first, and has the better words for it.
@@ -147,16 +153,30 @@ class StoreRegister implements HostRegister {
       this.#noted = by.incarnation
       await this.#store.noteStart?.(by.incarnation, signal)
     }
-    if (swap !== undefined && (await this.#swap(swap, signal))) return { outcome: 'swapped' }
+    if (swap !== undefined && (await this.#swap(swap, timeline, signal)))
+      return { outcome: 'swapped' }
     const stored = await this.#store.read(this.#cluster, signal)
+    // In this order a record of the new timeline never comes with the name of the old one.
+    const present = await this.#store.timeline?.(signal)
     // Besides its time, this keeps `late` from the garbage collector.
     late.throwIfAborted()
+    const found = this.#found(stored, seat)
+    return { ...found, ...this.#guard.note(present, validRecord(recordIn(found))) }
+  }
+
+  #found(stored: StoredRecord | undefined, seat: RegisterRequest['seat']): Outcome {
     if (stored === undefined) return { outcome: 'found', record: undefined }
     const { secret, place = this.#place(), ...content } = parse(stored.text)
     const record = { ...content, stamp: stored.stamp }
-    const view = seat === undefined ? validRecord(record)?.view : undefined
-    if (view !== undefined) this.#secrets.adopt(view.clusterId, secret)
-    return { outcome: 'found', record, ...(place !== this.#place() && { isForeign: true }) }
+    const clusterId = validRecord(record)?.view.clusterId
+    if (seat === undefined && clusterId !== undefined) this.#secrets.adopt(clusterId, secret)
+    if (seat !== undefined && seat.clusterId !== clusterId) this.#rival = stored.stamp
+    return {
+      outcome: 'found',
+      record,
+      ...(place !== this.#place() && { isForeign: true }),
+      ...(stored.stamp === this.#rival && { isRival: true }),
+    }
   }
 
   async #check(signal: AbortSignal): Promise<void> {
@@ -168,12 +188,20 @@ class StoreRegister implements HostRegister {
 
   async #swap(
     { expected, next }: NonNullable<RegisterRequest['swap']>,
+    timeline: string | undefined,
     signal: AbortSignal,
   ): Promise<boolean> {
+    const condition = this.#guard.conditionFor(timeline)
+    if (condition === undefined) return false
     const { stamp, ...content } = next
     const secret = this.#secrets.of(next.view.clusterId)
     const text = JSON.stringify({ ...content, secret, place: this.#place() })
-    const isSwapped = await this.#store.swap(this.#cluster, expected, { stamp, text }, signal)
+    const isSwapped = await this.#store.swap(
+      this.#cluster,
+      expected,
+      { stamp, text, ...condition },
+      signal,
+    )
     // The machine ignores a late answer, and must then read the record.
     signal.throwIfAborted()
     if (isSwapped) this.#secrets.choose(next.view.clusterId)

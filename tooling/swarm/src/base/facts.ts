@@ -25,6 +25,8 @@ export interface InstalledFact {
   readonly members: readonly MemberFact[]
   /** The part of the view that all nodes must agree on, as text. */
   readonly content: string
+  /** The timeline of the store on which the view was decided. */
+  readonly timeline?: string | undefined
 }
 
 /** What a process may do after a turn. Its own clock decides; the times are converted to virtual time. */

@@ -51,6 +51,7 @@ export const storeFaultNames = [
   'store-repeats',
   'store-reads-old',
   'store-fails-over',
+  'store-standby-lags',
 ] as const
 
 export type FaultName = (typeof faultNames)[number] | (typeof storeFaultNames)[number]

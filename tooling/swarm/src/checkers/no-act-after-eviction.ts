@@ -6,13 +6,15 @@ const NAME = 'no-act-after-eviction'
 
 /**
  * An eviction is final. An admission is one start of a process together with the epoch that admitted it. When a
- * view lacks an admission, no later view has it.
+ * view lacks an admission, no later view has it. A failover of the store may undo a view, but then nobody ever takes over in it.
  *
  * A process installs only views that list it under its first admission. So a process that was evicted and
  * admitted again without its knowledge does not continue with its old state.
  */
 export function createNoActAfterEviction(): Checker {
   const views = new Map<Epoch, readonly MemberFact[]>()
+  const timelines = new Map<Epoch, string | undefined>()
+  const active = new Set<Epoch>()
   const spans = new Map<string, { readonly who: string; first: Epoch; last: Epoch }>()
   const ownAdmission = new Map<Incarnation, Epoch>()
 
@@ -31,14 +33,21 @@ export function createNoActAfterEviction(): Checker {
       const present = new Set(members.map(keyOf))
       for (const [key, { who, first, last }] of spans) {
         if (epoch <= first || epoch >= last || present.has(key)) continue
+        if (timelines.get(epoch) !== timelines.get(last) && !active.has(epoch)) continue
         throw new Violation(NAME, `${who} is in epochs ${first} and ${last} but not in ${epoch}`)
       }
     }
   }
   return {
     name: NAME,
-    onInstalled({ process, epoch, members }) {
+    onPower({ epoch, at, mayTakeOverUntil }) {
+      if (mayTakeOverUntil <= at || active.has(epoch)) return
+      active.add(epoch)
+      checkGaps()
+    },
+    onInstalled({ process, epoch, members, timeline }) {
       if (!views.has(epoch)) {
+        timelines.set(epoch, timeline)
         learn(epoch, members)
         checkGaps()
       }

@@ -55,4 +55,10 @@ export const storeFaults: Readonly<Record<(typeof storeFaultNames)[number], Faul
     const end = world.store.loseStandby()
     return end && ((): void => end(random.chance(2, 3)))
   },
+  // Acknowledged writes vanish. No node could know of a longer outage time in a lost view.
+  'store-standby-lags'({ store, options }) {
+    if (store.timeline === undefined || options.store?.outagesDiffer === true) return undefined
+    const { record } = store
+    return () => store.promote(record)
+  },
 }

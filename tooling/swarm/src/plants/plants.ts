@@ -4,6 +4,7 @@ import { callPlants } from './call-plants.ts'
 import { clientPlants } from './client-plants.ts'
 import { copyPlants } from './copy-plants.ts'
 import { deadlockPlants } from './deadlock-plants.ts'
+import { failoverPlants } from './failover-plants.ts'
 import { freeingPlants } from './freeing-plants.ts'
 import { libraryPlants } from './library-plants.ts'
 import { lockPlants } from './lock-plants.ts'
@@ -17,7 +18,7 @@ import { ticketPlants } from './ticket-plants.ts'
 
 const groups: Readonly<Record<string, readonly Bug[]>> = {
   membership: membershipPlants,
-  store: [...storePlants, ...copyPlants],
+  store: [...storePlants, ...copyPlants, ...failoverPlants],
   locks: lockPlants,
   recovery: recoveryPlants,
   calls: callPlants,

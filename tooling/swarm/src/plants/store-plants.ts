@@ -237,7 +237,7 @@ export const storePlants: readonly Bug[] = [
   },
   {
     name: 'entry-repeats-tokens',
-    file: `${folder}/by-store/entry.ts`,
+    file: `${folder}/rules/era.ts`,
     find: 'Math.max(base.founded, eraNow(state) - epoch)',
     replace: 'base.founded',
     note: 'a cluster whose record was lost gives out its fencing tokens a second time',

@@ -73,6 +73,7 @@ import { skippedView } from './skipped-view.ts'
 import { sleepyClients } from './sleepy-clients.ts'
 import { someForgetful } from './some-forgetful.ts'
 import { storeCopies } from './store-copies.ts'
+import { storeFailovers } from './store-failovers.ts'
 import { storeRaces } from './store-races.ts'
 import { recordGoesBack, storeAway, storeFaultsDrawn, storeForgets } from './store-worlds.ts'
 import { supportComesLate } from './support-comes-late.ts'
@@ -166,6 +167,7 @@ export const schedules: readonly Schedule[] = [
   storeForgets,
   ...storeRaces,
   ...storeCopies,
+  ...storeFailovers,
   longSteps,
   longStepsInFaults,
   nodeLeftBehind,

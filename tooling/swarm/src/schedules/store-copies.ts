@@ -89,7 +89,7 @@ function copyAgain(stage: Stage, copy: SimStore): void {
 /** The way of one member begins to lead to a copy, as after a change of a proxy. The leader may leave just then. */
 const memberOnCopy = inRounds({
   name: 'member-on-a-copy',
-  prepare: (options) => stagedOnStore(options, 3),
+  prepare: (options) => stagedOnStore(options, 3, 0, { hasTimeline: options.seed % 3 === 0 }),
   promises: OUTAGE + 3,
   round(stage, leader) {
     const { world, random, promiseMs } = stage

@@ -24,6 +24,7 @@ function onStore(options: SwarmOptions, change: Partial<StoreSetup> = {}): Swarm
       sharesMachine: false,
       isOnLoopback: false,
       addressesDiffer: false,
+      hasTimeline: false,
       latencyMs: heartbeatMs / 50,
       ...change,
     },
@@ -73,6 +74,7 @@ export const storeFaultsDrawn: Schedule = {
       sharesMachine: random.chance(1, 3),
       isOnLoopback: random.chance(1, 2),
       addressesDiffer: random.chance(1, 4),
+      hasTimeline: random.chance(3, 4),
     }
     return { ...onStore(options, change), faults, faultMs, calm: false }
   },

@@ -56,6 +56,8 @@ export interface StoreSetup {
   readonly sharesMachine: boolean
   /** True when the nodes of that machine know that their cluster has no other. */
   readonly isOnLoopback: boolean
+  /** True when the store tells of failovers and copies, as PostgreSQL does. */
+  readonly hasTimeline: boolean
   /** True when each node knows the store by an address of its own. */
   readonly addressesDiffer: boolean
   /** True when each start of a node has an outage time of its own: half or all of `outageMs`. */

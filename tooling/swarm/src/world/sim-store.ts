@@ -40,6 +40,13 @@ type Placed = SharedRecord & { readonly place?: string }
 export class SimStore {
   /** The address under which that node knows this store. */
   placeOf: (node: NodeName) => string = () => 'store'
+  /** Absent for a store that tracks no timeline. */
+  timeline: string | undefined
+  /** True once a failover has begun a new timeline, on which epochs may come again. */
+  hasFailedOver = false
+  #failoverAt: Instant = 0
+  /** For each node, the stamp of another cluster's record that it has found as a member. */
+  readonly #rivals = new Map<NodeName, string>()
   readonly #time: Time
   readonly #random: Random
   readonly #latencyMs: Millis
@@ -63,6 +70,18 @@ export class SimStore {
     this.#history.push({ at: this.#time.now, record })
   }
 
+  /** The primary stops, and a server with that record takes its place. */
+  promote(record: Value, timeline: string | undefined = this.#nextTimeline()): void {
+    this.timeline = timeline
+    this.hasFailedOver = timeline !== undefined
+    this.#failoverAt = this.#time.now
+    this.put(record)
+  }
+
+  #nextTimeline(): string | undefined {
+    return this.timeline && this.#random.hex16()
+  }
+
   /** Returns a function that removes the rule. */
   install(rule: StoreRule): () => void {
     this.#rules.add(rule)
@@ -80,7 +99,7 @@ export class SimStore {
     this.#standby = { record }
     return (isPromoted) => {
       this.#standby = undefined
-      if (isPromoted) this.put(record)
+      if (isPromoted) this.promote(record)
     }
   }
 
@@ -88,6 +107,7 @@ export class SimStore {
   copy(): SimStore {
     const copy = new SimStore(this.#time, this.#latencyMs)
     copy.placeOf = this.placeOf
+    copy.timeline = this.#nextTimeline()
     copy.put(this.record)
     return copy
   }
@@ -107,6 +127,7 @@ export class SimStore {
         const known = {
           ...(nearby && { nearby: nearby(outcome.outcome === 'swapped', found) }),
           ...((found?.place ?? place) !== place && { isForeign: true }),
+          ...(found && this.#isRival(node.name, request, found) && { isRival: true }),
         }
         node.give({ kind: 'register-answer', request: request.request, ...outcome, ...known })
       })
@@ -120,18 +141,25 @@ export class SimStore {
     })
   }
 
+  #isRival(node: NodeName, { seat }: RegisterRequest, { view, stamp }: SharedRecord): boolean {
+    if (seat !== undefined && seat.clusterId !== view.clusterId) this.#rivals.set(node, stamp)
+    return this.#rivals.get(node) === stamp
+  }
+
   #travel(lateMs: Millis | undefined, action: () => void): void {
     this.#time.after((lateMs ?? 0) + drawWithin(this.#random, this.#latencyMs), action)
   }
 
   #carryOut(
-    { swap }: RegisterRequest,
+    { swap, timeline }: RegisterRequest,
     place: string,
     { staleMs = 0, isRefused = false }: Fate,
   ): Outcome | undefined {
-    if (swap === undefined || isRefused || swap.expected !== this.record?.stamp) {
+    const mayWrite = !isRefused && timeline === this.timeline
+    if (swap === undefined || !mayWrite || swap.expected !== this.record?.stamp) {
       const seen = this.#history.findLast(({ at }) => at <= this.#time.now - staleMs)
-      return { outcome: 'found', record: seen?.record }
+      const age = this.hasFailedOver && { failoverAgeMs: this.#time.now - this.#failoverAt }
+      return { outcome: 'found', record: seen?.record, timeline: this.timeline, ...age }
     }
     // A real store keeps text.
     this.put(JSON.parse(JSON.stringify({ ...swap.next, place })))
@@ -141,7 +169,7 @@ export class SimStore {
 
 type Outcome =
   | { readonly outcome: 'swapped' }
-  | { readonly outcome: 'found'; readonly record: Value }
+  | { readonly outcome: 'found'; readonly record: Value; readonly timeline: string | undefined }
   | typeof UNKNOWN
 
 const UNKNOWN = { outcome: 'unknown', reason: 'the connection has ended' } as const

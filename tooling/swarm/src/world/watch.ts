@@ -40,6 +40,8 @@ export interface WatchSetup extends Pick<RouteReaderSetup, 'afterTurn' | 'nodes'
   readonly checkers: (locks: KnownLocks) => readonly Checker[]
   readonly counts: WorkCounts
   readonly now: () => Instant
+  /** True once the store may have lost views. A cluster with a new id may then use their epochs again. */
+  readonly hasFailedOver: () => boolean
   readonly isLeftOut: (node: WorldNode) => boolean
   readonly onSession: (node: WorldNode, output: Extract<NodeOutput, { kind: 'session' }>) => void
   /** Called when a node asks the external fence about a failed node. */
@@ -61,17 +63,29 @@ export function createWatch(setup: WatchSetup): Watch {
   const installed = new Map<Incarnation, Epoch>()
   const decided = new Set<Epoch>()
   let forgotten: Epoch = 0
+  const offsets = new Records<string, Epoch>(() =>
+    setup.hasFailedOver() ? Math.max(0, ...decided) : 0,
+  )
+  const offsetOf = ({ machine }: WorldNode): Epoch =>
+    forgotten + (machine?.view === undefined ? 0 : offsets.of(machine.view.clusterId))
 
   const noteInstalled = (node: WorldNode): void => {
     const process = processOf(node)
     const view = node.machine?.view
     if (view === undefined || installed.get(process.incarnation) === view.epoch) return
     installed.set(process.incarnation, view.epoch)
-    const epoch = forgotten + view.epoch
+    const epoch = offsetOf(node) + view.epoch
     if (!decided.has(epoch)) counts.viewChanges += 1
     decided.add(epoch)
     const members: readonly MemberFact[] = view.members
-    tell.onInstalled({ at: now(), process, epoch, members, content: viewText(view) })
+    tell.onInstalled({
+      at: now(),
+      process,
+      epoch,
+      members,
+      content: viewText(view),
+      timeline: view.store?.timeline,
+    })
   }
   return {
     observer: {
@@ -85,7 +99,7 @@ export function createWatch(setup: WatchSetup): Watch {
         // A call of a session cannot change what its node may do.
         if (input.kind === 'session-call' || setup.isLeftOut(node)) return
         noteInstalled(node)
-        const power = powerOf(node, now(), forgotten)
+        const power = powerOf(node, now(), offsetOf(node))
         trusts.of(power.process.incarnation).until = power.mayContinueUntil
         tell.onPower(power)
       },

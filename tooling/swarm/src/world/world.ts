@@ -87,6 +87,7 @@ export class World {
       now: () => this.simulation.now,
       afterTurn: (action) => this.simulation.after(0, action),
       nodes: () => this.nodes,
+      hasFailedOver: () => this.store.hasFailedOver,
       isLeftOut: (node) => this.#isLeftOut(node),
       onSession: (node, { session, event }) =>
         this.#connections.get(`${node.incarnation}/${session}`)?.deliver(event),
@@ -110,6 +111,7 @@ export class World {
     })
     this.simulation.network.setDefaultPath(options.path)
     this.store = new SimStore(this.simulation, options.store?.latencyMs ?? 0)
+    if (options.store?.hasTimeline === true) this.store.timeline = 'first'
     if (options.store?.addressesDiffer === true) this.store.placeOf = (node) => `store of ${node}`
     this.#marks = new SimMarks(this.simulation, options.store?.isOnLoopback === true)
     this.#chance = this.simulation.random('world')

@@ -65,6 +65,14 @@ describe('no-act-after-eviction', () => {
     expect(() => checker.onInstalled?.(installed(a, 3, [a, b]))).toThrow(/not in 2/)
   })
 
+  test('a failover of the store may undo an eviction, unless somebody takes over by it', () => {
+    const checker = createNoActAfterEviction()
+    checker.onInstalled({ ...installed(a, 1, [a, b]), timeline: 'old' })
+    checker.onInstalled({ ...installed(a, 2, [a]), timeline: 'old' })
+    checker.onInstalled({ ...installed(b, 9, [b]), timeline: 'new' })
+    expect(() => checker.onPower({ epoch: 2, at: 0, mayTakeOverUntil: 1 })).toThrow(/not in 2/)
+  })
+
   test('it is found also when the view in between becomes known last', () => {
     const checker = createNoActAfterEviction()
     checker.onInstalled?.(installed(a, 1, [a, b]))

@@ -94,9 +94,15 @@ function onStore(
 
 function beforeEntry(
   { self, storeName }: Situation,
-  { nodes, remainingMs, isCopy }: NonNullable<StoreStatus['wait']>,
+  { nodes, remainingMs, isCopy, mayLackWrites }: NonNullable<StoreStatus['wait']>,
 ): Trouble {
   const seconds = `${Math.ceil(remainingMs / 1_000)} s`
+  if (mayLackWrites === true && (isCopy !== true || nodes.length === 0)) {
+    return {
+      why: `${storeName} has failed over or moved, and may lack nodes whose locks still hold`,
+      help: `wait: ${self} takes over in ${seconds}, unless a member writes to the store`,
+    }
+  }
   if (nodes.length === 0) {
     return {
       why: `${self} has found no cluster in ${storeName}`,

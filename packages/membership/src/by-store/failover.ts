@@ -1,0 +1,135 @@
+/**
+ * Safety on a store that loses acknowledged writes, as in a failover to an asynchronous standby, or a swap with a copy.
+ *
+ * The rule: a record from another history proves nothing about who may act. Each process that could still act on the lost
+ * writes either confirms that it does not, or is waited out for the outage time. Then the era leaps to the wall clock.
+ *
+ * Without it: a partition separates `a` and the primary from `b` and the standby. `a` evicts `b`, and the primary dies.
+ * `b` finds the old view on the promoted standby, and evicts `a` under the same epoch. Both grant locks, with the same tokens.
+ *
+ * Assumptions: the old timeline takes no write once the new one does. No lost view had a longer outage time or grace than
+ * the process that waits knows of. So all who act on lost writes stop within one outage time after the new timeline was seen.
+ *
+ * A process without a seat waits that long (`lostWritesOverAt`), and founds a cluster with a new id. Its swap proves that
+ * nobody has written on the new timeline meanwhile.
+ *
+ * The members of a view V need not wait. When most of them see the new timeline, each *confirms* it: from then on that member
+ * installs no view of another timeline. Once most have confirmed, any of them writes the next view. Why that is safe, if a view
+ * L after V was lost:
+ *
+ * 1. L never becomes active, so nobody takes over in it. The writer is not at L, so L either lacks its barrier or has the writer
+ *    as a ghost. The quick wait for ghosts needs half of V's members in L, but more than half have confirmed. The slow wait, like
+ *    a newcomer's takeover, ends with a write after the ghost's outage time (`ghosts.ts`). But the writer's outage time still runs,
+ *    and the old timeline has stopped.
+ * 2. So only members of V that have not confirmed can have work in L. They become ghosts. Their leases may rest on supporters
+ *    in L, so the quick wait does not apply to them.
+ * 3. The new epoch is above L's, so L's members learn of their eviction from any message, and the tokens rise above theirs.
+ * 4. A member confirms one timeline in each view. So a second failover cannot give V a second successor.
+ */
+import type { Instant } from '@holdfast/primitives'
+import { invariant } from '@holdfast/primitives/internal'
+import { byNode, type Ghost, isMember, type View, type ViewMember } from '../model/view.ts'
+import { ERA_MS, leapAfter } from '../rules/era.ts'
+import { loseSeat } from '../rules/installation.ts'
+import { goodbyes } from '../rules/review.ts'
+import { promiseWaitMs } from './deaths.ts'
+import { outageOf, outwaitMs } from './outage.ts'
+import { withTerms } from './plan.ts'
+import { mayOverwrite } from './rival-record.ts'
+import { keepsAway } from './sight.ts'
+import { type Found, hasLease, type StoreState, termsOf } from './store-state.ts'
+import { isFailingOver, isOffTimeline, onTimeline } from './timeline.ts'
+
+/** For a process without a seat: from when nobody acts on writes that the store may have lost. */
+export function lostWritesOverAt(state: StoreState, found: Found): Instant {
+  const { given, timing } = state
+  const view = found.record?.view
+  // Lost views may have had any members, so neither `aloneMs` nor a proof of death counts.
+  const ownMs = Math.max(given.outageMs, 2 * timing.promiseMs)
+  const longestMs =
+    view === undefined
+      ? ownMs + (timing.graceMs ?? 0)
+      : Math.max(ownMs, outageOf(view), termsOf(view).outageMs, termsOf(view).longestMs)
+  return lostBefore(state, found) + outwaitMs(view ?? { timing }, longestMs)
+}
+
+/** An instant after each write that the store may have lost. -Infinity without a sign of a loss. */
+function lostBefore(state: StoreState, { record, since }: Found): Instant {
+  if (state.sight.isRival) return since
+  // Even the write that first named a timeline may be lost.
+  if (record?.view.store?.timeline === undefined) return state.timeline.failoverAt
+  // A cluster that ran on a copy has named the copy's timeline. Only the address tells that the copy was swapped in.
+  const isOtherHistory = isOffTimeline(state, record.view) || keepsAway(state)
+  return isOtherHistory ? since : Number.NEGATIVE_INFINITY
+}
+
+/** Confirms a new timeline, or ends a member that cannot go on with it. Call this after each input. */
+export function watchFailover(state: StoreState, view: View): void {
+  const { timeline, now } = state
+  const id = timeline.confirmed === undefined ? timelineOfMost(state, view) : undefined
+  if (id !== undefined) {
+    timeline.confirmed = { id, at: now }
+    state.timers.set('heartbeat', now)
+  }
+  if (!isFailingOver(state) || hasLease(state)) return
+  // The clients have given up their locks by then, and the next start of this node can begin its wait.
+  const since = timeline.confirmed?.at ?? timeline.since
+  if (now >= since + promiseWaitMs(view) + (view.timing.graceMs ?? 0))
+    loseSeat(state, 'the store has failed over, and may have lost a later view')
+}
+
+function timelineOfMost({ timeline }: StoreState, view: View): string | undefined {
+  const own = termsOf(view).timeline
+  if (own === undefined) return undefined
+  const others = [...timeline.reports.values()].map(({ seen }) => seen).filter((id) => id !== own)
+  return others.find((id) => 2 * others.filter((one) => one === id).length > view.members.length)
+}
+
+/** False for a view that this member has promised not to install. */
+export function fitsConfirmation({ timeline: { confirmed } }: StoreState, view: View): boolean {
+  return confirmed === undefined || termsOf(view).timeline === confirmed.id
+}
+
+/** True when this member may write the first view of the new timeline over the record that it has found. */
+export function mayFailOver(state: StoreState, view: View): boolean {
+  const { timeline, outage, members, now } = state
+  const { confirmed } = timeline
+  if (confirmed === undefined || confirmed.id !== timeline.seen) return false
+  if (now >= outage.ceiling || !mayOverwrite(state, view)) return false
+  const missing = unconfirmed(state, view)
+  if (missing.length === 0) return true
+  // Nobody waits for a member that has said goodbye, so a lost view may be active without it.
+  if (state.life.saidGoodbye || missing.some(({ node }) => node === state.self.node)) return false
+  if (2 * missing.length >= view.members.length) return false
+  // Each ghost costs the outage time. So a member that is heard gets time to confirm.
+  const isLate = now >= confirmed.at + promiseWaitMs(view)
+  return isLate || missing.every(({ node }) => members.isSuspect(node))
+}
+
+function unconfirmed({ timeline }: StoreState, view: View): readonly ViewMember[] {
+  return view.members.filter(({ node }) => timeline.reports.get(node)?.confirmed !== timeline.seen)
+}
+
+/** The first view of the new timeline. */
+export function failoverView(state: StoreState, base: View): View {
+  const { writtenAt } = state.outage
+  invariant(writtenAt !== undefined, 'a member whose outage time runs knows of a write')
+  // Each lost view came after that write, and a cluster makes at most one view in `ERA_MS`.
+  const epoch = base.epoch + 2 + Math.ceil((state.now - writtenAt) / ERA_MS)
+  const next = leapAfter(state, base, epoch, state.activeEpoch >= base.epoch)
+  const missing = unconfirmed(state, base)
+  const departed = goodbyes(state, base)
+  const evicted = missing.filter(({ node }) => !departed.includes(node))
+  // The waits for earlier ghosts begin anew: a ghost may have written on a timeline that lost its eviction.
+  const earlier = next.ghosts.filter((ghost) => !isMember(base, ghost))
+  const ghosts = [...earlier, ...evicted].map(
+    ({ node, incarnation }): Ghost => ({ node, incarnation, epoch, isUnconfirmed: true }),
+  )
+  const view = withTerms(state, base, {
+    ...next,
+    members: base.members.filter((member) => !missing.includes(member)),
+    ghosts: ghosts.sort(byNode),
+    reason: 'the store failed over',
+  })
+  return onTimeline(view, state.timeline.seen)
+}

@@ -1,0 +1,46 @@
+/**
+ * What a member does with a *rival* record: that of a younger cluster with the same name.
+ *
+ * Either a successor has taken over, or somebody has swapped in a copy on which another cluster has run. A successor waits for
+ * this member's lease to end. So a member with a lease knows a record that does not wait for it to be from another history,
+ * and treats it like a restored backup. If the members stepped down one by one instead, the first to start again could found
+ * a cluster on that record while the others still had leases.
+ */
+import type { SharedRecord } from '../model/shared-record.ts'
+import { beatMs } from '../model/store-timing.ts'
+import { isMember, isSameProcess, type View } from '../model/view.ts'
+import { leapAfter } from '../rules/era.ts'
+import { withTerms } from './plan.ts'
+import { hasLease, type StoreState, termsOf } from './store-state.ts'
+
+export function isRival(record: SharedRecord | undefined, own: View): boolean {
+  if (record === undefined) return false
+  const { clusterId, founded, epoch } = record.view
+  return clusterId !== own.clusterId && founded + epoch >= own.founded + own.epoch
+}
+
+/** True when the rival may be a successor, or is still running. `before`: the record that this member found last. */
+export function mustYieldTo(
+  state: StoreState,
+  { view, active, stamp }: SharedRecord,
+  before: SharedRecord | undefined,
+): boolean {
+  const isGhost = view.ghosts.some((ghost) => isSameProcess(ghost, state.self))
+  const isAwaited = isGhost && active < view.epoch && termsOf(view).longestMs > 0
+  const isRunning = before?.view.clusterId === view.clusterId && before.stamp !== stamp
+  return !hasLease(state) || isMember(view, state.self) || isAwaited || isRunning
+}
+
+/** False for a rival's record until its members, if it has any, have had time to show that they run. */
+export function mayOverwrite({ register: { found }, now }: StoreState, own: View): boolean {
+  if (found?.record === undefined || !isRival(found.record, own)) return true
+  const { view } = found.record
+  return view.members.length === 0 || now >= found.since + 1.5 * beatMs(termsOf(view))
+}
+
+/** The view that a member puts back. The data in a copy has seen the rival's fencing tokens, so the era leaps above those. */
+export function viewToPutBack(state: StoreState, own: View): View {
+  if (!isRival(state.register.found?.record, own)) return own
+  const next = leapAfter(state, own, own.epoch + 1, state.activeEpoch >= own.epoch)
+  return withTerms(state, own, { ...next, reason: 'the store was replaced by a copy' })
+}

@@ -1,0 +1,94 @@
+/**
+ * Tracks the store's *timeline*: the name of one history of its writes. A failover, a restore or a copy begins a new one,
+ * which may lack acknowledged writes. Each view names the timeline on which it was decided, and the store refuses a swap
+ * for another timeline. So no process writes after a failover without knowing of it. `failover.ts` has what it does then.
+ */
+import type { RegisterAnswer } from '../model/inputs.ts'
+import type { MessageOf } from '../model/messages.ts'
+import { waitMs } from '../model/timing.ts'
+import type { ProcessId, View } from '../model/view.ts'
+import { isSelfMember } from '../rules/state.ts'
+import { type StoreState, termsOf } from './store-state.ts'
+
+const TWO_PRIMARIES =
+  'other members still write to another server or copy than this node uses; ' +
+  'stop the old primary, and give all nodes the same store'
+
+/** True when the view was decided on another timeline than the store is on now. */
+export function isOffTimeline({ timeline: { seen } }: StoreState, view: View): boolean {
+  const { timeline } = termsOf(view)
+  return timeline !== undefined && seen !== undefined && timeline !== seen
+}
+
+/** True while this member may write nothing but the first view of a new timeline. */
+export function isFailingOver(state: StoreState): boolean {
+  const { view } = state.memory
+  if (view === undefined || !isSelfMember(state)) return false
+  return state.timeline.confirmed !== undefined || isOffTimeline(state, view)
+}
+
+/** Call this with each read, before its record is looked at. */
+export function noteTimeline(
+  state: StoreState,
+  { timeline: seen, failoverAgeMs, warning }: RegisterAnswer & { readonly outcome: 'found' },
+): void {
+  const { timeline, register, outage, memory, now } = state
+  if (seen !== timeline.seen) {
+    timeline.seen = seen
+    timeline.since = now
+    timeline.failoverAt = Number.POSITIVE_INFINITY
+    // A record that stayed unchanged on one timeline says nothing about the writes on another.
+    register.found = undefined
+    register.proposal = undefined
+    state.timers.set('heartbeat', now)
+  }
+  const ageMs = (failoverAgeMs ?? Number.POSITIVE_INFINITY) / waitMs(state.timing, 1)
+  timeline.failoverAt = Math.min(timeline.failoverAt, now - ageMs)
+  // The old timeline has acknowledged a write that began when the new one existed already.
+  const isOff = memory.view !== undefined && isOffTimeline(state, memory.view)
+  const hasTwoPrimaries = isOff && (outage.writtenAt ?? timeline.since) > timeline.since
+  const reason = hasTwoPrimaries ? TWO_PRIMARIES : warning
+  if (reason !== undefined && reason !== timeline.warning)
+    state.out.observe({ kind: 'store-unsafe', reason })
+  timeline.warning = reason
+}
+
+/** Call this with each heartbeat of a member in the same view. */
+export function noteTimelineOf(
+  state: StoreState,
+  { node }: ProcessId,
+  { timeline: seen, confirmed }: MessageOf<'heartbeat'>,
+): void {
+  const { timeline, sight, now } = state
+  const isNew = seen !== timeline.seen && seen !== timeline.reports.get(node)?.seen
+  if (isNew && seen !== undefined) sight.readAt = now
+  timeline.reports.set(node, { seen, confirmed })
+}
+
+/** Call this with each view that this process learns. */
+export function adoptTimeline(state: StoreState, view: View): void {
+  const { timeline } = state
+  timeline.reports.clear()
+  // This member may have confirmed a timeline that it cannot reach itself.
+  if (timeline.confirmed !== undefined && isOffTimeline(state, view)) {
+    timeline.seen = timeline.confirmed.id
+    timeline.since = state.now
+  }
+  timeline.confirmed = undefined
+}
+
+/**
+ * The timeline for the view after `base`. A member that tracks none, as one of release 0.2.0, would write on any timeline
+ * and confirm nothing. So a view names its timeline only while all members track it.
+ */
+export function nextTimeline({ timeline }: StoreState, base: View): string | undefined {
+  const seen = [...timeline.reports.values()].map((report) => report.seen)
+  if (seen.includes(undefined)) return undefined
+  const isAgreed = seen.filter((id) => id === timeline.seen).length === base.members.length
+  return termsOf(base).timeline ?? (isAgreed ? timeline.seen : undefined)
+}
+
+export function onTimeline(view: View, id: string | undefined): View {
+  const { timeline: _, ...terms } = termsOf(view)
+  return { ...view, store: id === undefined ? terms : { ...terms, timeline: id } }
+}

@@ -4,6 +4,7 @@ import { createBounded } from './bounded.ts'
 import type { Checker } from './checker.ts'
 import { createCompatibleGrants } from './compatible-grants.ts'
 import { createDeadlocks } from './deadlocks.ts'
+import type { IsExempt } from './exemptions.ts'
 import { createFairOrder } from './fair-order.ts'
 import { createFirstOutcome } from './first-outcome.ts'
 import { createKeptPlaces } from './kept-places.ts'
@@ -32,6 +33,7 @@ import { createViewsRise } from './views-rise.ts'
 export function createCheckers(
   world: { readonly calm: boolean; readonly timing: { readonly rho: number } },
   locks: KnownLocks,
+  isExempt: IsExempt,
 ): readonly Checker[] {
   const ofCalm = world.calm ? [createFairOrder()] : []
   return [
@@ -40,17 +42,17 @@ export function createCheckers(
     createViewsRise(),
     createOnePower(),
     createNoActAfterEviction(),
-    createOrphans(),
+    createOrphans(isExempt),
 
     createCompatibleGrants(),
     createServiceExclusion(),
     createTrustedLocks(),
     createRouteSteps(),
-    createKeptPlaces(),
+    createKeptPlaces(isExempt),
     createTokensRise(),
-    createValueBlock(),
+    createValueBlock(isExempt),
     createOneCompletion(),
-    createFirstOutcome(),
+    createFirstOutcome(isExempt),
     createTrees(),
 
     createDeadlocks(world),

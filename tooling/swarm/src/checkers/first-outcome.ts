@@ -1,6 +1,7 @@
 import type { SessionCall } from '@holdfast/session'
 import { Records } from '../base/records.ts'
 import { type Checker, Violation } from './checker.ts'
+import { createExemptions, type IsExempt } from './exemptions.ts'
 import { KnownRoutes } from './known-routes.ts'
 
 const NAME = 'first-outcome'
@@ -9,7 +10,7 @@ const NAME = 'first-outcome'
  * A call has one outcome, wherever its session moves. No node refuses a repeated conversion or unlock that an earlier route
  * has carried out. No client repeats calls whose first outcome the next node cannot tell.
  */
-export function createFirstOutcome(): Checker {
+export function createFirstOutcome(isExempt: IsExempt = createExemptions()): Checker {
   const routes = new KnownRoutes()
   /** By the secret of the session: its conversions and unlocks, and whether a node has carried each out. */
   const changes = new Records<string, Map<number, boolean>>(() => new Map())
@@ -33,9 +34,8 @@ export function createFirstOutcome(): Checker {
       const { call, outcome, reason = '' } = event
       if (known?.has(call) !== true) return
       if (outcome === 'granted' || outcome === 'unlocked') known.set(call, true)
-      // The next node may have no room for a repeated request. Its lock is gone then, as the unlock has asked.
-      if (outcome !== 'refused' || known.get(call) !== true || /^there is no lock/.test(reason))
-        return
+      const isContradicted = outcome === 'refused' && known.get(call) === true
+      if (!isContradicted || isExempt('repeated-unlock-refused', { reason })) return
       throw new Violation(NAME, `${who} refused call ${call}, which has had its effect: ${reason}`)
     },
   }

@@ -2,6 +2,7 @@ import type { LedgerPlace } from '@holdfast/lock-engine/messages'
 import type { SessionCall } from '@holdfast/session'
 import { Records } from '../base/records.ts'
 import { type Checker, Violation } from './checker.ts'
+import { createExemptions, type IsExempt } from './exemptions.ts'
 import { KnownRoutes } from './known-routes.ts'
 
 const NAME = 'kept-places'
@@ -18,7 +19,7 @@ interface Request {
 }
 
 /** A waiting request keeps the place that its client has heard, when its session moves and when its master dies. */
-export function createKeptPlaces(): Checker {
+export function createKeptPlaces(isExempt: IsExempt = createExemptions()): Checker {
   const routes = new KnownRoutes()
   const bySecret = new Records<string, Map<number, Request>>(() => new Map())
   let denials = 0
@@ -47,8 +48,9 @@ export function createKeptPlaces(): Checker {
       if (event.kind !== 'queued' || event.place === undefined) return
       const request = bySecret.get(routes.get(session)?.secret ?? '')?.get(event.lock)
       if (request?.call !== event.call || request.named?.session !== session) return
-      if (request.mayHaveEnded || request.denials < denials) return
       if (event.place === request.named.place) return
+      const deadlocksSince = denials - request.denials
+      if (isExempt('request-ended-unheard', { ...request, deadlocksSince })) return
       throw new Violation(
         NAME,
         `request ${event.call} of session ${session} lost its place in the move to ${process.node}`,

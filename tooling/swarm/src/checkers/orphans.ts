@@ -4,6 +4,7 @@ import type { Belief, GrantFact, OrphanFact, PurgeScope } from '../base/facts.ts
 import { samePart } from '../base/parts.ts'
 import { Records } from '../base/records.ts'
 import { type Checker, Violation } from './checker.ts'
+import { createExemptions, type IsExempt } from './exemptions.ts'
 
 const NAME = 'orphans'
 
@@ -27,7 +28,7 @@ interface Left {
  *
  * The checker `compatible-grants` covers that an orphan blocks conflicting locks until it is adopted or purged.
  */
-export function createOrphans(): Checker {
+export function createOrphans(isExempt: IsExempt = createExemptions()): Checker {
   const resources = new Records<string, Left>(nothingLeft)
   const purges = new Purges()
   return {
@@ -51,7 +52,8 @@ export function createOrphans(): Checker {
      */
     onLoss({ belief, mode }) {
       const left = resources.get(belief.resource)
-      if (left?.adopted.delete(belief) === true && mode !== undefined) left.doubtful += 1
+      if (left?.adopted.delete(belief) !== true) return
+      if (isExempt('orphan-may-return', { isAdopterLost: mode !== undefined })) left.doubtful += 1
     },
     /**
      * The result of this adoption will not be heard. It may have taken any of the orphans, and may still take

@@ -4,6 +4,7 @@ import type { Belief, GrantFact, OrphanFact, PowerFact, WriteFact } from '../bas
 import { Records } from '../base/records.ts'
 import { type Checker, Violation } from './checker.ts'
 import { type Claim, conflict } from './conflict.ts'
+import { createExemptions, type IsExempt } from './exemptions.ts'
 import { conversionWrites, excludesWriters, mayWriteValue, weakerOf } from './lock-modes.ts'
 
 const NAME = 'value-block'
@@ -81,8 +82,8 @@ const DEATHS_MAX = 4
  * value as valid. And as long as no node fails and the resource has a lock, each number stands for one value
  * and never falls.
  */
-export function createValueBlock(): Checker {
-  const values = new Values()
+export function createValueBlock(isExempt: IsExempt = createExemptions()): Checker {
+  const values = new Values(isExempt)
   return {
     name: NAME,
     onGrant: (fact) => values.granted(fact),
@@ -134,6 +135,11 @@ class Values {
   #era = 0
   #troubleAt: Instant = 0
   #activeEpoch: Epoch = 0
+  readonly #isExempt: IsExempt
+
+  constructor(isExempt: IsExempt) {
+    this.#isExempt = isExempt
+  }
 
   of(resource: string): ValueOfResource {
     return this.#resources.of(resource)
@@ -219,7 +225,12 @@ class Values {
     if (value.numbers.era !== this.#era) value.numbers = numbersOf(this.#era)
     if (fact.value === undefined || belief.trust.until <= fact.at) return
     const calm = fact.at - this.#troubleAt > TROUBLE_LASTS_MS
-    judgeRead(fact, value, { written: this.#written.get(belief.resource) ?? new Set(), calm })
+    judgeRead(
+      fact,
+      value,
+      { written: this.#written.get(belief.resource) ?? new Set(), calm },
+      this.#isExempt,
+    )
   }
 }
 
@@ -232,20 +243,23 @@ function judgeRead(
   fact: GrantFact,
   block: ValueOfResource,
   known: { readonly written: ReadonlySet<string>; readonly calm: boolean },
+  isExempt: IsExempt,
 ): void {
   const { belief, value: read } = fact
   if (read === undefined || belief.mode === undefined) return
-  const strong = excludesWriters(belief.mode) && !block.shared
+  const strong = excludesWriters(belief.mode)
+  const isUnordered = (): boolean =>
+    isExempt('unordered-writers', { hadSeveralWriters: block.shared })
   const where = `${belief.client} read ${belief.resource} in ${belief.mode}`
   if (!read.valid) {
-    if (strong && known.calm && !block.doubt)
+    if (strong && known.calm && !block.doubt && !isUnordered())
       throw new Violation(NAME, `${where}: not valid without a reason`)
     return
   }
   const text = textOf(read.bytes)
   judgeDeaths(belief, block, { text, where })
   judgeNumbers(fact, block, { text, where })
-  if (strong && !block.possible.has(text)) {
+  if (strong && !block.possible.has(text) && !isUnordered()) {
     const expected = [...block.possible].join(' or ') || 'nothing'
     throw new Violation(NAME, `${where}: ${text} as valid instead of ${expected}`)
   }

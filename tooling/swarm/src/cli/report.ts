@@ -1,4 +1,5 @@
 import { faultNames, storeFaultNames } from '../base/fault-names.ts'
+import { EXEMPTIONS, type ExemptionName } from '../checkers/exemptions.ts'
 import type { WorkCounts } from '../world/counts.ts'
 
 type Floors = Partial<Record<keyof WorkCounts, number>>
@@ -61,7 +62,7 @@ export function findIdleness(
 }
 
 function belowFloors(counts: WorkCounts, seeds: number, lowest: Floors): string[] {
-  const measured: Floors = { ...counts, faults: totalFaults(counts) }
+  const measured: Floors = { ...counts, faults: totalFaults(counts), exemptions: 0 }
   const idle: string[] = []
   for (const [name, floor] of Object.entries(lowest)) {
     const average = (measured[name as keyof WorkCounts] ?? 0) / seeds
@@ -103,5 +104,16 @@ export function reportLines(
     `            ${counts.directedReclaims} sent on by a directory; ${programs ? `${counts.branches} branches` : `${counts.blockedMoves} moves of blocked programs`}`,
     `views       ${counts.viewChanges} view changes, ${counts.recoveries} recoveries, ${counts.starts} starts`,
     `faults      ${totalFaults(counts)}: ${kinds.join(', ')}, rounds of scripts ${counts.rounds}`,
+    ...exemptionLines(counts),
   ]
+}
+
+/** Two in each line, which then fits 80 columns. */
+function exemptionLines({ exemptions }: WorkCounts): readonly string[] {
+  const names = Object.keys(EXEMPTIONS) as ExemptionName[]
+  const uses = names.map((name) => `${name} ${exemptions[name] ?? 0}`.padEnd(34))
+  return Array.from({ length: Math.ceil(uses.length / 2) }, (_, line) => {
+    const title = line === 0 ? 'exemptions' : ''
+    return (title.padEnd(12) + uses.slice(2 * line, 2 * line + 2).join('')).trimEnd()
+  })
 }

@@ -50,7 +50,7 @@ class VirtualClient implements Client {
     this.name = name
     this.#setup = setup
     this.#process = new ClientProcess({ ...setup, guardMs: setup.limits.guardMs })
-    this.#book = new LockBook({ client: name, tell, now })
+    this.#book = new LockBook({ client: name, tell, now, isExempt: setup.isExempt })
     this.#answers = new Answers(this, this.#book, setup)
   }
 

@@ -9,6 +9,7 @@ import type {
 import type { KeptUses } from '@holdfast/session/internal'
 import type { Belief, PurgeScope } from '../base/facts.ts'
 import type { Hooks } from '../checkers/checker.ts'
+import type { IsExempt } from '../checkers/exemptions.ts'
 import type { Connection, ConnectionEvents } from './connection.ts'
 
 type Call<Kind> = Extract<SessionCall, { readonly kind: Kind }>
@@ -72,8 +73,7 @@ export interface ClientSetup {
   readonly connectionMs?: Millis | undefined
   /** True when no fault of the world may cost the locks of a session that can move. */
   readonly keepsLocks: boolean
-  /** The one exception to that: see `Returns`. */
-  readonly mayMeetOtherAttributes: () => boolean
+  readonly isExempt: IsExempt
   /** With tunnels: how late each side may hear that its connection has ended. */
   readonly tunnelMs?: Millis | undefined
   /** The longest delay in one direction between the client and a node. */

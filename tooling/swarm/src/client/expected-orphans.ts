@@ -5,10 +5,10 @@ import type { Belief } from '../base/facts.ts'
 import type { ClientLock, ClientSetup } from './contract.ts'
 
 export class ExpectedOrphans {
-  readonly #setup: Pick<ClientSetup, 'tell' | 'now'>
+  readonly #setup: Pick<ClientSetup, 'tell' | 'now' | 'isExempt'>
   readonly #locks = new Map<number, { readonly belief: Belief; readonly former: Belief }>()
 
-  constructor(setup: Pick<ClientSetup, 'tell' | 'now'>) {
+  constructor(setup: Pick<ClientSetup, 'tell' | 'now' | 'isExempt'>) {
     this.#setup = setup
   }
 
@@ -20,7 +20,8 @@ export class ExpectedOrphans {
 
   /** An unlock that meets a move or a revocation may leave no orphan. */
   doubt(): void {
-    this.#locks.clear()
+    if (this.#setup.isExempt('orphaning-unanswered', { unanswered: this.#locks.size }))
+      this.#locks.clear()
   }
 
   onCompletion({ lock, outcome }: Completion, incarnation: Incarnation): void {

@@ -15,6 +15,7 @@ import type { Belief, Trust, WriteFact } from '../base/facts.ts'
 import { common } from '../base/parts.ts'
 import { pathKey } from '../base/path-key.ts'
 import type { Hooks } from '../checkers/checker.ts'
+import type { IsExempt } from '../checkers/exemptions.ts'
 import {
   conversionWrites,
   mayWriteValue,
@@ -34,6 +35,7 @@ import type {
 import { ExpectedOrphans } from './expected-orphans.ts'
 
 export interface BookSetup {
+  readonly isExempt: IsExempt
   readonly client: string
   /** The checkers hear what the client believes. */
   readonly tell: Hooks

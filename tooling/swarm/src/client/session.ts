@@ -186,10 +186,10 @@ export class VirtualSession {
   }
 
   #assertMayLose({ reason, detail = '' }: LockEnd): void {
-    const { name, keepsLocks, outliveMs, mayMeetOtherAttributes } = this.#setup
+    const { name, keepsLocks, outliveMs, isExempt } = this.#setup
     if (!keepsLocks || outliveMs === undefined) return
     if (reason === 'asked' || reason === 'lockspace-left') return
-    if (detail.includes('open with other attributes') && mayMeetOtherAttributes()) return
+    if (isExempt('other-attributes', { detail })) return
     throw new Violation('locks-stay', `${name} has lost a lock: ${reason} ${detail}`)
   }
 

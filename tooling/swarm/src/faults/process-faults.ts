@@ -110,7 +110,8 @@ export function hangDisk(world: World, node: WorldNode): () => void {
 export const lostDisk: Fault = (world, random) => {
   const node = pickRunning(world, random)
   if (node === undefined || !mayLoseDisk(world, node)) return undefined
-  if (world.options.joinsLater !== true && couldFoundAnew(world, node)) return undefined
+  const isRisky = world.options.joinsLater !== true && couldFoundAnew(world, node)
+  if (world.isExempt('disk-spared', { couldFoundAnew: isRisky })) return undefined
   node.crash()
   node.disk.record = undefined
   world.simulation.after(drawExponential(random, world.options.timing.promiseMs / 2), () =>

@@ -61,11 +61,10 @@ const inOrder: Job = async (desk) => {
     process.fortune.askers.delete(name)
     await lock?.unlock()
     if ((lock !== undefined) === isFree) return
-    // A branch has ended with the grant unheard, and the repeated call has met that lock. `limits.md` states this.
-    if (isFree && askers.size > 1) return
     // A node that leaves refuses a new request.
     const { outcome } = await earlier
     if (outcome === 'lost' || (outcome === 'refused' && !isFree) || !anchor.held) return
+    if (isFree && ledger.isExempt('own-unheard-grant', { sessions: askers.size })) return
     const result = isFree ? 'denied after its own unlock' : 'granted before its earlier request'
     throw new Violation('programs', `a request of ${process.program} for ${name} was ${result}`)
   }

@@ -109,9 +109,9 @@ export async function holding(
     ledger.leave(entry)
     const { stoodMs } = process
     await unlock(desk, entry).catch((error: unknown) => {
-      // The thread may have had the answer, and have ended its empty session since.
-      const isUnheard = process.stoodMs - stoodMs > ledger.promiseMs
-      if (!(isUnheard && LockLostError.is(error))) throw error
+      const stalledMs = process.stoodMs - stoodMs
+      const facts = { hasThread: process.hasThread, stalledMs, promiseMs: ledger.promiseMs }
+      if (!LockLostError.is(error) || !ledger.isExempt('unlock-unread', facts)) throw error
     })
   }
 }
@@ -137,6 +137,8 @@ async function convert({ ledger, process, random }: Desk, entry: Entry<Lock>): P
   const convertWith = (options: ConvertOptions): Promise<void> =>
     inTime(process, options.timeoutMs, lock.convert(mode, options)).catch(async (error) => {
       if (!LockInDoubtError.is(error)) throw error
+      const hasLimit = (options.timeoutMs ?? options.signal) !== undefined
+      if (!ledger.isExempt('conversion-in-doubt', { hasLimit })) throw error
       if ((await error.outcome) !== 'granted') throw IMPATIENCE
     })
   ledger.note(program, 'converts', { key, mode })

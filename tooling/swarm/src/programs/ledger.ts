@@ -10,9 +10,11 @@
  * - In `one-node-fails` and `all-crash-in-grace` no lock is lost either. In `killed-alone` a program keeps its locks once `backUp` has returned true.
  * - After `close` nothing keeps a process alive, and the nodes have only orphans of the program.
  */
+
 import { type Lock, type LockHandle, LockLostError, SessionClosedError } from '@holdfast/client'
 import { Violation } from '../checkers/checker.ts'
 import { type Claim, conflict } from '../checkers/conflict.ts'
+import type { IsExempt } from '../checkers/exemptions.ts'
 import type { World } from '../world/world.ts'
 import type { Process } from './process.ts'
 
@@ -44,6 +46,7 @@ export class Ledger {
   readonly tickets: OpenTicket[] = []
   /** The names of persistent locks that no program unlocks, adopts or purges, each with its process. */
   readonly bequests = new Map<string, Process>()
+  readonly isExempt: IsExempt
   readonly #world: World
   readonly #entries = new Set<Entry>()
   readonly #tokens = new Map<string, bigint>()
@@ -56,6 +59,7 @@ export class Ledger {
 
   constructor(world: World) {
     this.#world = world
+    this.isExempt = world.isExempt
   }
 
   /** True when the nodes of this world may have no room for a lock. */
@@ -75,17 +79,19 @@ export class Ledger {
     const onEnd = (): void => {
       if (!this.#entries.delete(entry) || !LockLostError.is(lock.signal.reason)) return
       this.#world.counts.lostLocks += 1
-      this.assertExcused(process, `lost ${key}`, lock.signal.reason)
-      if (!process.isClosed) this.#assertMayLose(entry, lock.signal.reason)
+      const error = lock.signal.reason
+      if (process.isClosed || error.reason === 'lockspace-left')
+        this.assertExcused(process, `lost ${key}`, error)
+      else this.#assertMayLose(entry, error)
     }
     if (lock.signal.aborted) onEnd()
     else lock.signal.addEventListener('abort', onEnd)
   }
 
-  #assertMayLose({ process, key, isBackedUp }: Entry, error: LockLostError): void {
+  #assertMayLose({ process, key, isBackedUp = false }: Entry, error: LockLostError): void {
     const { mayLose } = this.#world.options
-    const isKept = mayLose === 'no lock' || (mayLose === 'unsaved locks' && isBackedUp === true)
-    if (!isKept || error.reason === 'lockspace-left') return
+    this.note(process.program, `lost ${key}`, String(error))
+    if (this.isExempt('lock-lost-in-faults', { isBackedUp })) return
     if (mayLose === 'no lock' && this.#world.simulation.now < process.fortune.mayLoseUntil) return
     throw new Violation(
       'programs',
@@ -123,10 +129,9 @@ export class Ledger {
     for (const other of this.#entries) {
       if (other === entry || other.key !== key || other.process.isKilled) continue
       if (!conflict(claimOf(other), claimOf(entry))) continue
-      // A suspended machine runs no code, and its clock shows the lost time only afterwards.
-      if (other.process.host?.state === 'suspended') continue
-      // No signal aborts in a process that stands still. It must notice the loss when it looks at the lock.
-      if (other.process.isStill && !other.process.run(() => other.lock.held)) continue
+      if (this.isExempt('suspended-holder', { hostState: other.process.host?.state })) continue
+      const readHeld = (): boolean => other.process.run(() => other.lock.held)
+      if (this.isExempt('stalled-holder', { isStalled: other.process.isStill, readHeld })) continue
       const theirs = `${other.process.program} had ${other.lock.mode}, and its signal was silent`
       throw new Violation('programs', `${program} got ${lock.mode} on ${key} while ${theirs}`)
     }
@@ -157,7 +162,7 @@ export class Ledger {
   /** Call this for a grant in EX. `earlier`: the requests that were in the queue before this one was made. */
   assertInTurn(request: string, earlier: readonly string[]): void {
     const later = this.#passed.get(request)
-    if (later !== undefined && this.#world.options.mayLose === 'nothing') {
+    if (later !== undefined && !this.isExempt('place-lost-in-faults', {})) {
       throw new Violation('programs', `${request} lost its place: ${later} was granted before it`)
     }
     for (const other of earlier) this.#passed.set(other, request)
@@ -181,9 +186,9 @@ export class Ledger {
       if (error.resource.space === 'opened') return
       throw new Violation('programs', `${program} ${what} for a wrong reason: ${error}`)
     }
-    if (this.#world.options.mayLose !== 'nothing') return
-    // The program has stood still until its time to open a session was over. `limits.md` states this.
-    if (hasJustWoken && fortune.isOpening === true && SessionClosedError.is(error)) return
+    if (this.isExempt('call-failed-in-faults', {})) return
+    const isOpening = fortune.isOpening === true && SessionClosedError.is(error)
+    if (this.isExempt('stalled-while-opening', { hasJustWoken, isOpening })) return
     throw new Violation('programs', `${program} ${what} although no node failed: ${error}`)
   }
 }

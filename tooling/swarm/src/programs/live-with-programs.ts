@@ -64,7 +64,7 @@ export async function liveWithPrograms(world: World): Promise<void> {
   await loop.until('all sessions have ended', options.boundMs, () => leftOfPrograms(world))
   void new Process('operator', [], clock).run(async () => {
     await using cluster = await connectTo(membersOf(world).map(sockets.addressOf))
-    await assertOrphans(cluster, ledger.bequests)
+    await assertOrphans(cluster, ledger)
     // The cluster refuses a purge that meets a change of view.
     await cluster.purge().catch(() => cluster.purge())
   })
@@ -73,13 +73,14 @@ export async function liveWithPrograms(world: World): Promise<void> {
   world.inspect()
 }
 
-/** No orderly stop frees an orphan, or makes the lists forget its program. Only a program that ends in a move leaves no name. */
-async function assertOrphans(cluster: Cluster, bequests: Ledger['bequests']): Promise<void> {
+/** No orderly stop frees an orphan, or makes the lists forget its program. */
+async function assertOrphans(cluster: Cluster, { bequests, isExempt }: Ledger): Promise<void> {
   const missing = new Set(bequests.keys())
   for await (const { resource, program } of cluster.locks({ scope: 'cluster' })) {
     const { name } = resource
-    const mayBeNameless = bequests.get(name)?.fortune.isMoving === true
-    if (name.endsWith(` of ${program?.name}`) || mayBeNameless) missing.delete(name)
+    const hasEndedInMove = bequests.get(name)?.fortune.isMoving === true
+    if (name.endsWith(` of ${program?.name}`) || isExempt('nameless-orphan', { hasEndedInMove }))
+      missing.delete(name)
   }
   if (missing.size === 0) return
   throw new Violation('programs', `the orphans ${[...missing]} or their programs are unknown`)

@@ -81,6 +81,10 @@ export class Process {
     return this.#thread
   }
 
+  get hasThread(): boolean {
+    return this.#thread !== undefined
+  }
+
   get isStill(): boolean {
     return this.#isStill || (this.host !== undefined && this.host.state !== 'running')
   }

@@ -140,9 +140,8 @@ export const heir: Job = async (desk) => {
   const [space, name] = [cluster.lockspace('estate'), random.pick(NAMES)]
   if (random.chance(1, 10)) {
     await space.purge().catch((error: unknown) => {
-      // A purge ends without its count when the cluster changes, or when the session moves.
       const isInDoubt = SessionClosedError.is(error) && error.isInDoubt
-      if (!isInDoubt && !/the cluster has changed/.test(String(error))) throw error
+      if (!ledger.isExempt('purge-interrupted', { isInDoubt, message: String(error) })) throw error
     })
   }
   const timeoutMs = 1 + random.below(3_000)

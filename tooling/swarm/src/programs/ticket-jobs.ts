@@ -18,8 +18,8 @@ async function give({ ledger, random }: Desk, entry: Entry<Lock>): Promise<void>
     const text = await handOver(lock, { withinMs })
     ledger.tickets.push({ text, key, token, goodUntil })
   } catch (error) {
-    // A move has ended the call, and the session has lost nothing else. `limits.md` states this.
-    if (!LockLostError.is(error) || lock.signal.aborted) throw error
+    const facts = { isSessionLost: lock.signal.aborted }
+    if (!LockLostError.is(error) || !ledger.isExempt('hand-over-unanswered', facts)) throw error
   } finally {
     lock.release()
   }

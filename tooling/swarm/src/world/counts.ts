@@ -1,6 +1,7 @@
 import type { FaultName } from '../base/fault-names.ts'
 import type { Checker } from '../checkers/checker.ts'
 import { isOfParties } from '../checkers/deadlocks.ts'
+import type { ExemptionCounts } from '../checkers/exemptions.ts'
 
 const numbers = [
   'events',
@@ -43,19 +44,26 @@ const numbers = [
 /** The work that a world did. A run with too little work proves nothing. */
 export type WorkCounts = Record<(typeof numbers)[number], number> & {
   faults: Partial<Record<FaultName, number>>
+  exemptions: ExemptionCounts
 }
 
 export function createCounts(): WorkCounts {
   const zeros = numbers.map((name) => [name, 0] as const)
-  return { ...(Object.fromEntries(zeros) as Record<(typeof numbers)[number], number>), faults: {} }
+  return {
+    ...(Object.fromEntries(zeros) as Record<(typeof numbers)[number], number>),
+    faults: {},
+    exemptions: {},
+  }
 }
 
 export function addCounts(sum: WorkCounts, more: WorkCounts): void {
   for (const name of numbers) sum[name] += more[name]
-  for (const [name, count] of Object.entries(more.faults)) {
-    const key = name as FaultName
-    sum.faults[key] = (sum.faults[key] ?? 0) + count
-  }
+  addByName(sum.faults, more.faults)
+  addByName(sum.exemptions, more.exemptions)
+}
+
+function addByName(sum: Record<string, number>, more: Record<string, number>): void {
+  for (const [name, count] of Object.entries(more)) sum[name] = (sum[name] ?? 0) + count
 }
 
 /** Counts what the clients do. */

@@ -7,14 +7,18 @@ import { createSimulation, drawExponential, type Simulation } from '@holdfast/si
 import { Addresses } from '../base/addresses.ts'
 import type { WorldNode } from '../base/world-node.ts'
 import { createCheckers } from '../checkers/all.ts'
-import { Returns } from '../checkers/returns.ts'
+import {
+  createExemptions,
+  createNodePicker,
+  type IsExempt,
+  Reopenings,
+} from '../checkers/exemptions.ts'
 import { createWorkload } from '../client/behaviours/create-workload.ts'
 import type { Workload } from '../client/behaviours/workload.ts'
 import { createClient } from '../client/client.ts'
 import { type Connection, type ConnectionEvents, createConnection } from '../client/connection.ts'
 import type { Client } from '../client/contract.ts'
 import { createCounts } from './counts.ts'
-import { DialOrder } from './dial-order.ts'
 import { createNodeProgram } from './node-program.ts'
 import { type ClientOptions, NO_CUTS_MS, type SwarmOptions } from './options.ts'
 import type { Carried } from './packet-path.ts'
@@ -46,6 +50,7 @@ export class World {
   readonly simulation: Simulation<NodeInput, NodeOutput, Carried, NodeMachine>
   readonly workingClients: readonly WorkingClient[]
   readonly counts = createCounts()
+  readonly isExempt: IsExempt
   readonly store: SimStore
   /** The nodes whose requests go to another store than `store`. */
   readonly otherStores = new Map<NodeName, SimStore>()
@@ -67,7 +72,6 @@ export class World {
   /** Until then the cluster may agree on fewer voters. */
   votersShrinkUntil: Instant = 0
   readonly #watch: Watch
-  readonly #returns = new Returns()
   readonly #connections = new Map<
     string,
     Pick<Connection, 'incarnation' | 'deliver' | 'lose' | 'jam'>
@@ -81,8 +85,13 @@ export class World {
 
   constructor(options: SwarmOptions, traceEntriesMax: number) {
     this.options = options
+    const reopenings = new Reopenings()
+    this.isExempt = createExemptions(this.counts.exemptions, {
+      mayLose: options.mayLose,
+      reopenings,
+    })
     this.#watch = createWatch({
-      checkers: (locks) => [...createCheckers(options, locks), this.#returns],
+      checkers: (locks) => [...createCheckers(options, locks, this.isExempt), reopenings],
       counts: this.counts,
       now: () => this.simulation.now,
       afterTurn: (action) => this.simulation.after(0, action),
@@ -262,8 +271,8 @@ export class World {
       reconnect: (client, delayMs) => this.#dialLater(client, delayMs),
       nextValue: () => this.nextValue(),
     })
-    const order = new DialOrder<WorldNode>(random)
-    const client = this.#createClient(options, workload, () => this.#pickNode(random, order))
+    const pick = createNodePicker<WorldNode>(random, this.isExempt, this.#keepsLocks)
+    const client = this.#createClient(options, workload, () => this.#pickNode(pick))
     return { client, workload }
   }
 
@@ -288,7 +297,7 @@ export class World {
       hasThread: this.simulation.random(`thread of ${options.name}`).chance(1, 2),
       connectionMs: this.options.connectionMs,
       keepsLocks: this.#keepsLocks,
-      mayMeetOtherAttributes: () => this.#returns.isOneGivenUp,
+      isExempt: this.isExempt,
       tunnelMs: this.options.tunnelMs,
       latencyMs: this.options.clientLatencyMs,
       isClosing: () => this.#closing,
@@ -319,12 +328,11 @@ export class World {
   }
 
   /** A paused node still accepts connections; a dead node does not. */
-  #pickNode(random: Random, order: DialOrder<WorldNode>): WorldNode | undefined {
+  #pickNode(pick: (nodes: readonly WorldNode[]) => WorldNode): WorldNode | undefined {
     const open = this.nodes.filter(
       (node) => node.state !== 'down' && !this.abandoned.has(node.name) && !this.#isLeftOut(node),
     )
-    if (open.length === 0) return undefined
-    return this.#keepsLocks ? order.next(open) : random.pick(open)
+    return open.length === 0 ? undefined : pick(open)
   }
 
   #isLeftOut({ machine }: WorldNode): boolean {

@@ -1,0 +1,200 @@
+/**
+ * All cases in which the swarm accepts what it otherwise reports as a violation. Each quotes the limit of the manual that allows
+ * it, and a test looks the quote up. The summary of a run counts the uses.
+ */
+import type { Millis, Random } from '@holdfast/primitives'
+import type { CallFact, EventFact } from '../base/facts.ts'
+import { Records } from '../base/records.ts'
+import type { Checker } from './checker.ts'
+
+interface Exemption<Facts> {
+  /** Words of `limits.md` or `locks.md`. */
+  readonly limit: string
+  applies(facts: Facts): boolean
+}
+
+/** What the faults of the world may cost, as in its options. */
+interface Faults {
+  readonly mayLose: 'nothing' | 'no lock' | 'unsaved locks' | undefined
+}
+
+function when<Facts>(limit: string, applies: (facts: Facts) => boolean): Exemption<Facts> {
+  return { limit, applies }
+}
+
+export const EXEMPTIONS = {
+  // --- a holder has not heard of its loss when a rival is granted ---
+  'suspended-holder': when<{ hostState: string | undefined }>(
+    'its program finds the lock lost when it wakes',
+    ({ hostState }) => hostState === 'suspended',
+  ),
+  'stalled-holder': when<{ isStalled: boolean; readHeld(): boolean }>(
+    'so they are right even when timers fire late',
+    ({ isStalled, readHeld }) => isStalled && !readHeld(),
+  ),
+
+  // --- a lock is lost ---
+  'lock-lost-in-faults': when<Faults & { isBackedUp: boolean }>(
+    'It stays, if the client reaches a node within',
+    ({ mayLose, isBackedUp }) =>
+      mayLose === undefined || (mayLose === 'unsaved locks' && !isBackedUp),
+  ),
+  'other-attributes': when<{ detail: string; reopenings: Reopenings }>(
+    'opens `jobs` with other attributes, and these win',
+    ({ detail, reopenings }) =>
+      detail.includes('open with other attributes') && reopenings.isAbandonedAndRefused,
+  ),
+  'hand-over-unanswered': when<Faults & { isSessionLost: boolean }>(
+    'cannot get the lock back for a second attempt',
+    ({ isSessionLost }) => !isSessionLost,
+  ),
+
+  // --- a call fails, or its outcome is unknown ---
+  'call-failed-in-faults': when<Faults>(
+    'When a lock is lost',
+    ({ mayLose }) => mayLose !== 'nothing',
+  ),
+  'stalled-while-opening': when<{ hasJustWoken: boolean; isOpening: boolean }>(
+    'stopped for seconds while it opens a session',
+    ({ hasJustWoken, isOpening }) => hasJustWoken && isOpening,
+  ),
+  'unlock-unread': when<{ hasThread: boolean; stalledMs: Millis; promiseMs: Millis }>(
+    '`LockLostError` from that `unlock`, although it has worked',
+    ({ hasThread, stalledMs, promiseMs }) => hasThread && stalledMs > promiseMs,
+  ),
+  'conversion-in-doubt': when<{ hasLimit: boolean }>(
+    'A conversion reaches its time limit while the node does not answer',
+    ({ hasLimit }) => hasLimit,
+  ),
+  'purge-interrupted': when<{ isInDoubt: boolean; message: string }>(
+    'moves while its `purge`',
+    ({ isInDoubt, message }) => isInDoubt || message.includes('the cluster has changed'),
+  ),
+  /** The next node has had no room for a repeated request, so the repeated unlock finds no lock. */
+  'repeated-unlock-refused': when<{ reason: string }>(
+    'The request rejects with `LockQuotaError`',
+    ({ reason }) => reason.startsWith('there is no lock'),
+  ),
+  /** `sessions`: how many have sent the request. */
+  'own-unheard-grant': when<Faults & { sessions: number }>(
+    'The client asks again, and meets its own first lock',
+    (facts) => facts.sessions > 1,
+  ),
+
+  // --- a request loses its place in the queue ---
+  'place-lost-in-faults': when<Faults>(
+    'before the client has heard of its place in the queue',
+    ({ mayLose }) => mayLose !== 'nothing',
+  ),
+  'request-ended-unheard': when<{ mayHaveEnded: boolean; deadlocksSince: number }>(
+    'has ended unheard',
+    ({ mayHaveEnded, deadlocksSince }) => mayHaveEnded || deadlocksSince > 0,
+  ),
+
+  // --- values and orphans ---
+  'unordered-writers': when<{ hadSeveralWriters: boolean }>(
+    'Two writers share a resource',
+    ({ hadSeveralWriters }) => hadSeveralWriters,
+  ),
+  'nameless-orphan': when<{ hasEndedInMove: boolean }>(
+    'may show the orphan without the name of its program',
+    ({ hasEndedInMove }) => hasEndedInMove,
+  ),
+
+  // --- These apply beforehand, so their counts include cases that would have passed. ---
+  'orphan-may-return': when<{ isAdopterLost: boolean }>(
+    'The orphan is back, and blocks others',
+    ({ isAdopterLost }) => isAdopterLost,
+  ),
+  'orphaning-unanswered': when<{ unanswered: number }>(
+    'The call succeeds, but there may be no orphan',
+    ({ unanswered }) => unanswered > 0,
+  ),
+  'dial-in-turn': when<{ mustKeepLocks: boolean; wasTried: boolean }>(
+    'a load balancer that picks nodes at random',
+    ({ mustKeepLocks, wasTried }) => mustKeepLocks && wasTried,
+  ),
+  'disk-spared': when<{ couldFoundAnew: boolean }>(
+    'A node that has lost its disk can reach its cluster',
+    ({ couldFoundAnew }) => couldFoundAnew,
+  ),
+}
+
+export type ExemptionName = keyof typeof EXEMPTIONS
+export type ExemptionCounts = Partial<Record<ExemptionName, number>>
+type FactsOf<Name extends ExemptionName> = Parameters<(typeof EXEMPTIONS)[Name]['applies']>[0]
+
+/** True when the exemption applies. That counts as a use, so ask only after the check itself has failed. */
+export type IsExempt = <Name extends ExemptionName>(
+  name: Name,
+  facts: Omit<FactsOf<Name>, keyof WorldFacts>,
+) => boolean
+
+interface WorldFacts extends Faults {
+  readonly reopenings: Reopenings
+}
+
+export function createExemptions(
+  counts: ExemptionCounts = {},
+  world: WorldFacts = { mayLose: undefined, reopenings: new Reopenings() },
+): IsExempt {
+  return (name, facts) => {
+    const exemption: Exemption<object> = EXEMPTIONS[name]
+    if (!exemption.applies({ ...facts, ...world })) return false
+    counts[name] = (counts[name] ?? 0) + 1
+    return true
+  }
+}
+
+/** For `other-attributes`: watches the lockspaces that sessions open again after a move. */
+export class Reopenings implements Checker {
+  readonly name = 'reopenings'
+  /** By session, the lockspaces without an answer. */
+  readonly #pending = new Records<number, Set<string>>(() => new Set())
+  readonly #abandoned = new Set<string>()
+  readonly #refused = new Set<string>()
+
+  /** True when one session has gone before its lockspace was open again, and another was refused while it opened the same one. */
+  get isAbandonedAndRefused(): boolean {
+    return [...this.#refused].some((space) => this.#abandoned.has(space))
+  }
+
+  onCall({ session, call }: CallFact): void {
+    if (call.kind === 'open-space' && call.again === true) this.#pending.of(session).add(call.space)
+    if (call.kind === 'leave-space' && this.#pending.get(session)?.has(call.space) === true)
+      this.#abandoned.add(call.space)
+    if (call.kind === 'close') this.#end(session, this.#abandoned)
+  }
+
+  onEvent({ session, event }: EventFact): void {
+    if (event.kind === 'space') this.#pending.get(session)?.delete(event.space)
+    if (event.kind === 'refused' && event.reason.includes('other attributes'))
+      this.#end(session, this.#refused)
+    if (event.kind === 'closed')
+      this.#end(session, event.reason === 'refused' ? this.#refused : this.#abandoned)
+  }
+
+  #end(session: number, outcome: Set<string>): void {
+    for (const space of this.#pending.get(session) ?? []) outcome.add(space)
+    this.#pending.delete(session)
+  }
+}
+
+/** For `dial-in-turn`: picks nodes at random, or like the client library, which tries each address before it repeats one. */
+export function createNodePicker<Node>(
+  random: Random,
+  isExempt: IsExempt,
+  mustKeepLocks: boolean,
+): (nodes: readonly Node[]) => Node {
+  const tried = new Set<Node>()
+  return (nodes) => {
+    if (nodes.every((node) => tried.has(node))) tried.clear()
+    const untried = nodes.filter((node) => !tried.has(node))
+    const wasTried = untried.length < nodes.length
+    const node = random.pick(
+      isExempt('dial-in-turn', { mustKeepLocks, wasTried }) ? untried : nodes,
+    )
+    tried.add(node)
+    return node
+  }
+}

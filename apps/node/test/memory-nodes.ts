@@ -13,7 +13,7 @@ export const patient: Pick<NodeOptions, 'timing' | 'limits'> = {
 
 /** Whole nodes of one cluster in this process, with frames between them as on a network. */
 export class MemoryNodes {
-  readonly #network = createMemoryNetwork()
+  readonly network = createMemoryNetwork()
   readonly #nodes: Node[] = []
 
   async start(name: string, options: Partial<NodeOptions> = {}): Promise<Node> {
@@ -23,7 +23,7 @@ export class MemoryNodes {
       peers: all.filter((peer) => peer.node !== name),
       timing: 'fast',
       quickStart: true,
-      transport: (identity) => this.#network.transport(identity),
+      transport: (identity) => this.network.transport(identity),
       ...options,
     })
     this.#nodes.push(node)
@@ -36,12 +36,12 @@ export class MemoryNodes {
 
   /** From now on the network loses all frames from and to that node, and no others. */
   cutOff(name: string | undefined): void {
-    this.#network.setRule(({ from, to }) => (from.node === name || to.node === name ? [] : [0]))
+    this.network.setRule(({ from, to }) => (from.node === name || to.node === name ? [] : [0]))
   }
 
   /** From now on the frames of that node take so many ms. */
   slowDown(name: string | undefined, ms: number): void {
-    this.#network.setRule(({ from }) => [from.node === name ? ms : 0])
+    this.network.setRule(({ from }) => [from.node === name ? ms : 0])
   }
 
   async close(): Promise<void> {

@@ -36,7 +36,8 @@ export async function listenOnSocket(
     process.umask(mask)
     await once(server, 'listening')
     chmodSync(path, Number.parseInt(mode, 8))
-    return server
+    // A failed `accept`, as in a flood of connections, must not end the process.
+    return server.on('error', () => undefined)
   } catch (cause) {
     server.close()
     if (ExitError.is(cause)) throw cause

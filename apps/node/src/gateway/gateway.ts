@@ -65,6 +65,7 @@ export function createGateway(options: GatewayOptions): Gateway {
         },
       })
       open.add(client)
+      client.receive()
     },
   }
 }
@@ -115,6 +116,10 @@ class ClientChannel implements Reader {
       pause: () => this.#setPaused('calls', true),
       resume: () => this.#setPaused('calls', false),
     })
+  }
+
+  /** The channel delivers its queued events within this call, perhaps its end. So the gateway must know the client first. */
+  receive(): void {
     this.#channel.receive({
       onFrame: (frame) => this.#onFrame(frame),
       onClose: (reason) => this.#onClose(reason),

@@ -54,6 +54,8 @@ export async function startHttpServer(
     }
     await listen(server, host, 0)
   }
+  // A failed `accept`, as in a flood of connections, must not end the process.
+  server.on('error', () => undefined)
   const at = server.address() as AddressInfo
   return {
     address: `http://${host.includes(':') ? `[${host}]` : host}:${at.port}`,

@@ -49,6 +49,7 @@ import {
 import { timingOf } from '../options/check-options.ts'
 import { messageOf } from '../options/errors.ts'
 import type { NodeEvent } from '../options/events.ts'
+import { EarlyChannels } from './early-channels.ts'
 import { listenMsOf, unlistedVoters } from './listen-first.ts'
 import { membershipOptions } from './membership-options.ts'
 import { StoreTransport } from './on-store.ts'
@@ -66,10 +67,8 @@ export async function beginStart(options: StartOptions, store: RecordStore): Pro
   const cluster = options.cluster ?? 'holdfast'
   const identity: PeerIdentity = { cluster, node: options.name, incarnation, role: 'peer' }
   const transport = options.transport?.(identity) ?? webSockets(options, identity)
-  // Channels may come before the machine exists, because the machine needs its own address first.
-  const early: Channel[] = []
-  let accept = (channel: Channel): void => void early.push(channel)
-  transport.onChannel((channel) => accept(channel))
+  const early = new EarlyChannels(options.limits?.channelsMax ?? GATEWAY_LIMITS.channelsMax)
+  transport.onChannel((channel) => early.add(channel))
   const listened = await listen(transport)
   try {
     const hasPeerAddress = transport instanceof StoreTransport
@@ -88,8 +87,7 @@ export async function beginStart(options: StartOptions, store: RecordStore): Pro
       listenMs: await listenMsOf(options),
     })
     start.run()
-    accept = (channel): void => start.accept(channel)
-    for (const channel of early.splice(0)) accept(channel)
+    early.passTo((channel) => start.accept(channel))
     options.onEvent?.({ kind: 'started', address, incarnation })
     return start
   } catch (error) {

@@ -1,0 +1,37 @@
+import type { Channel } from '@holdfast/transport'
+
+type Accept = (channel: Channel) => void
+
+/**
+ * Keeps the channels that arrive before the node's machine exists: the node listens first, because the machine needs its
+ * address. A slow disk can make that take long, so the channels are paused, and the number of clients is limited.
+ */
+export class EarlyChannels {
+  readonly #channels: Channel[] = []
+  #clientsLeft: number
+  #accept: Accept | undefined
+
+  constructor(clientsMax: number) {
+    this.#clientsLeft = clientsMax
+  }
+
+  add(channel: Channel): void {
+    const isClient = channel.remote.role === 'client'
+    if (this.#accept !== undefined) this.#accept(channel)
+    else if (isClient && this.#clientsLeft === 0) channel.close('this node is starting: try again')
+    else {
+      if (isClient) this.#clientsLeft -= 1
+      channel.pause?.()
+      this.#channels.push(channel)
+    }
+  }
+
+  /** Passes on the kept channels, which may have frames or be closed by now, and all later ones. */
+  passTo(accept: Accept): void {
+    this.#accept = accept
+    for (const channel of this.#channels.splice(0)) {
+      channel.resume?.()
+      accept(channel)
+    }
+  }
+}

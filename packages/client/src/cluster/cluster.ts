@@ -13,8 +13,9 @@ import {
   type OpenLockspaceOptions,
   openLockspace,
 } from '../lockspace/open-lockspace.ts'
-import { askAny, pagesOf } from '../session/ask-any.ts'
+import { askAny } from '../session/ask-any.ts'
 import type { ClusterOptions, LeavingNode } from '../session/cluster-options.ts'
+import { pagesOf } from '../session/lists.ts'
 import { type LockQuery, listLocks } from './lock-list.ts'
 
 /** A program's access to the cluster: a session on one node, and another one when that is lost. */
@@ -45,13 +46,16 @@ export interface Cluster extends AsyncDisposable {
   status(options?: { readonly counts?: boolean }): Promise<NodeStatus>
   /**
    * All locks that this node masters. (The locks of a cluster are spread over its members.) Rejects with
-   * `CallRefusedError` when the members of the cluster change meanwhile.
+   * `CallRefusedError` when the members of the cluster change meanwhile, or when the node has only a partial list for 10 s.
    */
   locks(): Promise<readonly LockReport[]>
   /** The locks of the whole cluster, page by page: `for await (const lock of cluster.locks({}))`. */
   locks(query: LockQuery): AsyncIterable<LockReport>
-  /** The sessions of the whole cluster with their programs, page by page. */
-  sessions(): AsyncIterable<SessionReport>
+  /**
+   * The sessions of the whole cluster with their programs, page by page. While a member cannot be asked, the list waits for
+   * 10 s, and then rejects with `CallRefusedError`. With `onPartial` it calls that instead, and goes on with what is known.
+   */
+  sessions(options?: { readonly onPartial?: () => void }): AsyncIterable<SessionReport>
   /**
    * Takes a session from its program: by its `id`, or as `n1/3`. With `#5` it takes only that lock. Rejects with `CallRefusedError`.
    *
@@ -155,9 +159,11 @@ class ConnectedCluster implements Cluster {
     return query === undefined ? allOf(listLocks(any, { scope: 'node' })) : listLocks(any, query)
   }
 
-  async *sessions(): AsyncGenerator<SessionReport, void, undefined> {
+  async *sessions(
+    options?: Pick<LockQuery, 'onPartial'>,
+  ): AsyncGenerator<SessionReport, void, undefined> {
     const query = { kind: 'query', what: 'sessions' } as const
-    for await (const { sessions = [] } of pagesOf(this.#anySession, query)) yield* sessions
+    for await (const page of pagesOf(this.#anySession, query, options?.onPartial)) yield* page
   }
 
   async revoke(target: string, why?: string): Promise<void> {

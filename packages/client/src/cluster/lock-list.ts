@@ -1,7 +1,8 @@
 import { hasInName } from '@holdfast/lock-engine/internal'
 import type { LockFilter, LockReport } from '@holdfast/session'
 import { type Name, nameOf, type ResourceAddress, resourceOf } from '../base/name.ts'
-import { pagesOf, type Query } from '../session/ask-any.ts'
+import { pagesOf } from '../session/lists.ts'
+import type { Query } from '../session/pages.ts'
 import type { Session } from '../session/session.ts'
 
 /** Selects the locks to list. */
@@ -17,6 +18,8 @@ export interface LockQuery {
   /**
    * Called when locks may be missing, at most once for each page. That happens when a node may not act now, or
    * when it has not yet heard of all locks that it took over.
+   *
+   * Without this callback a list is never partial. It waits for the end of a recovery, or rejects with `CallRefusedError`.
    */
   readonly onPartial?: () => void
 }
@@ -41,8 +44,7 @@ export async function* listLocks(
 ): AsyncGenerator<LockReport, void, undefined> {
   const asked = queryOf(query)
   const search = asked.filter?.search
-  for await (const { locks = [], partial } of pagesWithBranches(openSession, asked)) {
-    if (partial === true) query.onPartial?.()
+  for await (const locks of pagesWithBranches(openSession, asked, query.onPartial?.bind(query))) {
     // Not each node searches, and not for each user.
     yield* search === undefined
       ? locks
@@ -53,22 +55,27 @@ export async function* listLocks(
 /** A first session and its branches count as one, whichever of them the filter names. */
 async function* pagesWithBranches(
   openSession: () => Promise<Session>,
-  asked: Query,
-): ReturnType<typeof pagesOf> {
-  yield* pagesOf(openSession, asked)
+  asked: Query<'locks'>,
+  onPartial: LockQuery['onPartial'],
+): AsyncGenerator<readonly LockReport[], void> {
+  yield* pagesOf(openSession, asked, onPartial)
   const { session: wanted, node } = asked.filter ?? {}
   if (wanted === undefined || node !== undefined) return
-  for await (const { sessions = [] } of pagesOf(openSession, { kind: 'query', what: 'sessions' })) {
+  for await (const sessions of pagesOf(
+    openSession,
+    { kind: 'query', what: 'sessions' },
+    onPartial,
+  )) {
     const found = sessions
       .map((one) => [`${one.node}/${one.session}`, ...(one.branches ?? [])])
       .find((names) => names.includes(wanted))
     for (const session of found?.filter((name) => name !== wanted) ?? [])
-      yield* pagesOf(openSession, { ...asked, filter: { ...asked.filter, session } })
+      yield* pagesOf(openSession, { ...asked, filter: { ...asked.filter, session } }, onPartial)
     if (found !== undefined) return
   }
 }
 
-function queryOf(query: LockQuery): Query {
+function queryOf(query: LockQuery): Query<'locks'> {
   const { scope = 'cluster', filter, pageSize, onPartial: _, ...others } = query
   return {
     // Unknown options are sent along, so that the node refuses them by their names.

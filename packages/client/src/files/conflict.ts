@@ -49,7 +49,7 @@ export async function findConflict(
   }
 }
 
-/** The conflicting lock that starts first. `later`: the answer may lack locks, or the node makes too many queries. */
+/** The conflicting lock that starts first. `later`: the answer may lack locks. */
 async function ask(
   cluster: Pick<Cluster, 'locks'>,
   { resource, span: { mode, start, end }, owner }: Question,
@@ -66,8 +66,7 @@ async function ask(
       if (isEarlier && conflicts(lock, inTheWayOf)) first = lock
     }
   } catch (error) {
-    const refusal = CallRefusedError.is(error) ? error.refusal : undefined
-    if (refusal === 'quota' || refusal === 'changed') return 'later'
+    if (CallRefusedError.is(error) && error.refusal === 'changed') return 'later'
     throw error
   }
   return first ?? (isPartial ? 'later' : undefined)

@@ -45,6 +45,7 @@ export interface Lockspace {
   /**
    * Describes the program that has the lock: `PR is held by billing-7 on host-3 (pid 412) for 12 s`.
    * `undefined` when no program has it. With `wanted`, names only a program whose lock conflicts with that.
+   * During a failover it waits until the answer is known.
    */
   whoHas(name: Name, wanted?: Pick<AcquireOptions, 'mode' | 'range'>): Promise<string | undefined>
   /**

@@ -7,6 +7,7 @@ import { visible, wordsOfProgram } from '@holdfast/session/internal'
 import { delay } from '@holdfast/transport/timers'
 import { busyReason, LockDeniedError, type LockSubject, LockTimeoutError } from '../base/errors.ts'
 import { type RangeLike, rangeOf } from '../base/name.ts'
+import { retryPauseMs } from './pages.ts'
 import type { Session } from './session.ts'
 import { askStoreWait } from './store-wait.ts'
 
@@ -37,25 +38,37 @@ function requestOf({ mode, range, owner, anyOrder }: BlockedCall): SupposedReque
 
 /**
  * A text such as `PR is held by billing-7 on host-3 (pid 412) for 12 s`. `undefined` when no granted lock
- * conflicts with the call.
+ * conflicts with the call. During a recovery, waits until either is known.
  */
 export async function whoHas(blocked: BlockedCall): Promise<string | undefined> {
-  return textOfHolder(await locksFor(blocked, Number.POSITIVE_INFINITY), blocked)
+  for (let round = 0; ; round += 1) {
+    const { known, isPartial } = await locksFor(blocked, Number.POSITIVE_INFINITY)
+    const holder = textOfHolder(known, blocked)
+    // A partial list can show a holder, but not that there is none.
+    if (holder !== undefined || !isPartial) return holder
+    await delay(retryPauseMs(round))
+  }
 }
 
 /** Reads the locks in the way, up to one that blocks the call or that waits itself. */
-async function locksFor(blocked: BlockedCall, pagesMax: number): Promise<readonly LockReport[]> {
+async function locksFor(
+  blocked: BlockedCall,
+  pagesMax: number,
+): Promise<{ readonly known: readonly LockReport[]; readonly isPartial: boolean }> {
   const { session, resource } = blocked
   const filter = { resource, inTheWayOf: requestOf(blocked) }
   const query = { kind: 'query', what: 'locks', scope: 'cluster', filter } as const
   const isEnough = (lock: LockReport): boolean => lock.queue === 'waiting' || blocks(lock, blocked)
-  const all: LockReport[] = []
-  let page = await session.ask(query)
+  const known: LockReport[] = []
+  let isPartial = false
+  let page = await session.page(query)
   for (let pages = 1; ; pages += 1) {
-    const { locks = [], next: after } = page
-    all.push(...locks)
-    if (after === undefined || pages === pagesMax || locks.some(isEnough)) return all
-    page = await session.ask({ ...query, after })
+    const locks = page.isPartial ? page.known : page.items
+    known.push(...locks)
+    isPartial ||= page.isPartial
+    if (page.next === undefined || locks.some(isEnough)) return { known, isPartial }
+    if (pages === pagesMax) return { known, isPartial: true }
+    page = await session.page({ ...query, after: page.next })
   }
 }
 
@@ -131,8 +144,12 @@ function sharedList(blocked: BlockedCall): Promise<readonly LockReport[]> {
   const key = JSON.stringify([resource, mode, `${range?.start}-${range?.end}`, owner, anyOrder])
   const known = open.get(key)
   if (known !== undefined || open.size >= QUESTIONS_MAX) return known ?? Promise.resolve([])
+  // An error only names what is in the way, so a partial list will do.
   const answer = locksFor({ ...blocked, owner }, PAGES_MAX)
-    .catch(() => [])
+    .then(
+      (found) => found.known,
+      () => [],
+    )
     .finally(() => open.delete(key))
   const list = Promise.race([answer, delay(ANSWER_MS, [], { ref: false })])
   open.set(key, list)

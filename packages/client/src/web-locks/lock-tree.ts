@@ -29,6 +29,7 @@ import type { Lock } from '../lock/lock.ts'
 import type { AcquireOptions } from '../lock/request-options.ts'
 import { IN_FIRST_SESSION } from '../lockspace/acquire.ts'
 import type { Lockspace } from '../lockspace/lockspace.ts'
+import { incompleteError } from '../session/lists.ts'
 import { WITHOUT_HOLDER } from '../session/who-has.ts'
 import type { LockRequest } from './arguments.ts'
 import { LongNames } from './long-names.ts'
@@ -221,16 +222,17 @@ export class LockTree {
   }
 
   async #readPatiently(root?: Lock): Promise<TreeReport> {
-    for (let tries = 1; ; tries += 1) {
+    for (let tries = 1; tries <= QUERY_TRIES_MAX; tries += 1) {
       try {
         const { isPartial, ...report } = await this.#read(root)
-        if (!isPartial || tries === QUERY_TRIES_MAX) return report
+        if (!isPartial) return report
       } catch (error) {
         const isMoved = SessionClosedError.is(error) && error.reason !== 'asked'
         if (!(isMoved || CallRefusedError.is(error)) || tries === QUERY_TRIES_MAX) throw error
       }
       await delay(QUERY_PAUSE_MS)
     }
+    throw incompleteError('locks')
   }
 
   async #read(root?: Lock): Promise<TreeReport & { readonly isPartial: boolean }> {

@@ -39,7 +39,7 @@ export type RefusalCode =
   | 'children'
   /** The node leaves the cluster: the call was right, and belongs to another node. */
   | 'leaving'
-  /** The view has changed since the query began. The same query may succeed now. */
+  /** The view has changed since the query began, or its list could not be completed. The same query may succeed now. */
   | 'changed'
   /** The user of the session lacks the right to this call. */
   | 'forbidden'

@@ -95,10 +95,8 @@ export class Asking {
   }
 
   #refuse({ session, call }: Pick<Pending, 'session' | 'call'>, reason: string): void {
-    this.#engine.event(
-      session,
-      refusalOf(call, reason, reason === changedSince ? 'changed' : undefined),
-    )
+    const mayPass = reason === changedSince || reason === scanGone
+    this.#engine.event(session, refusalOf(call, reason, mayPass ? 'changed' : undefined))
   }
 
   /** The first member with that id or a higher one. */

@@ -294,10 +294,23 @@ const recipe: Job = (desk) => {
   ])()
 }
 
-const question: Job = ({ cluster, random }) =>
-  random.pick<() => Promise<unknown>>([
-    () => cluster.status(),
-    () => cluster.lockspace('plain').whoHas(random.pick(NAMES)),
+/** A lock that is held from before a query until after its answer must be in that answer. */
+async function askForOwnLock(desk: Desk): Promise<void> {
+  const { cluster, process, random } = desk
+  const [space, name] = [cluster.lockspace('plain'), random.pick(NAMES)]
+  const entry = await take(desk, space, `plain/${name}`, { mode: 'PR' })
+  await holding(desk, entry, async () => {
+    await delay(drawHoldMs(random))
+    if ((await space.whoHas(name)) === undefined && entry.lock.held)
+      throw new Violation('programs', `whoHas calls ${name} free, which ${process.program} holds`)
+  })
+}
+
+const question: Job = (desk) =>
+  desk.random.pick<() => Promise<unknown>>([
+    () => desk.cluster.status(),
+    () => desk.cluster.lockspace('plain').whoHas(desk.random.pick(NAMES)),
+    () => askForOwnLock(desk),
   ])()
 
 export const jobs: readonly Job[] = [

@@ -20,23 +20,29 @@ export function branchesHere(
   return all.slice(0, BRANCHES_PER_MESSAGE)
 }
 
-/** Asks each of the nodes, and adds their branches to the reports. */
+/** Asks each of the nodes, and adds their branches to the reports. These are partial when a node has not answered. */
 export function addBranches(
   reports: readonly SessionReport[],
   nodes: readonly NodeName[],
-  ask: (node: NodeName, ids: string[], onAnswer: (found: readonly BranchFacts[]) => void) => void,
-  onEnd: (reports: readonly SessionReport[]) => void,
+  ask: (
+    node: NodeName,
+    ids: string[],
+    onAnswer: (found: readonly BranchFacts[] | undefined) => void,
+  ) => void,
+  onEnd: (reports: readonly SessionReport[], isPartial: boolean) => void,
 ): void {
   const ids = reports.flatMap(({ id }) => id ?? [])
   let whole = reports
+  let isPartial = false
   let waitsFor = ids.length === 0 ? 0 : nodes.length
-  if (waitsFor === 0) onEnd(whole)
+  if (waitsFor === 0) onEnd(whole, isPartial)
   for (const node of nodes.slice(0, waitsFor)) {
     ask(node, ids, (found) => {
-      for (const branch of found)
+      isPartial ||= found === undefined
+      for (const branch of found ?? [])
         whole = whole.map((one) => (one.id === branch.id ? withBranch(one, node, branch) : one))
       waitsFor -= 1
-      if (waitsFor === 0) onEnd(whole)
+      if (waitsFor === 0) onEnd(whole, isPartial)
     })
   }
 }

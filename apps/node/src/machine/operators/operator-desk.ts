@@ -166,13 +166,13 @@ export class OperatorDesk {
       const nextCursor =
         last === undefined ? next && `${next.id}-0` : `${member.id}-${last.session}`
       const reports = sessions.map((facts) => reportOf(member.node, facts, this.#knowsIds(session)))
-      this.#withBranches(reports, now, (whole) =>
+      this.#withBranches(reports, now, (whole, lacksBranches) =>
         this.#tell(session, {
           kind: 'report',
           call,
           sessions: whole,
           ...(nextCursor === undefined ? {} : { next: nextCursor }),
-          ...(answer === undefined || isAlone ? { partial: true } : {}),
+          ...(answer === undefined || isAlone || lacksBranches ? { partial: true } : {}),
         }),
       )
     })
@@ -186,7 +186,7 @@ export class OperatorDesk {
     const nodes = this.#members().map(({ node }) => node)
     const ask: Parameters<typeof addBranches>[2] = (node, ids, onAnswer) =>
       this.#ask(node, { kind: 'programs', sessions: [], ids }, now, (answer) =>
-        onAnswer(answer?.branches ?? []),
+        onAnswer(answer && (answer.branches ?? [])),
       )
     addBranches(reports, nodes, ask, onEnd)
   }

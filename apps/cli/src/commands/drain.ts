@@ -3,6 +3,7 @@ import type { Cluster } from '@holdfast/client'
 import { EXIT } from '../io/exit-code.ts'
 import type { Terminal } from '../io/terminal.ts'
 import { assertGranting } from '../io/trouble.ts'
+import { sessionsIfKnown } from './find-sessions.ts'
 import { giveOrder } from './give-order.ts'
 
 /**
@@ -18,18 +19,18 @@ export async function drain(cluster: Cluster, node: string, terminal: Terminal):
     // A node without a majority knows only its own sessions.
     await assertGranting(cluster, `the locks at ${node} are not known now`)
     if (held === 0) break
-    if (held !== before) {
+    if (held !== undefined && held !== before) {
       terminal.tell(`waiting for ${held} locks that are held there: holdfast sessions`, { held })
     }
-    before = held
+    before = held ?? before
     await delay(500)
   }
   terminal.tell(`no program holds a lock at ${node}: restart it now`, { event: 'drained' })
   return EXIT.ok
 }
 
-async function heldAt(cluster: Cluster, node: string): Promise<number> {
-  let held = 0
-  for await (const session of cluster.sessions()) if (session.node === node) held += session.held
-  return held
+/** `undefined` while a member does not answer. */
+async function heldAt(cluster: Cluster, node: string): Promise<number | undefined> {
+  const sessions = await sessionsIfKnown(cluster)
+  return sessions?.filter((one) => one.node === node).reduce((sum, { held }) => sum + held, 0)
 }

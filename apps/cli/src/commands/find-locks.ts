@@ -83,8 +83,13 @@ async function readWhole(cluster: Cluster, filter: LockQueryFilter, take: Take):
   const onPartial = (): void => {
     isWhole = false
   }
-  for await (const lock of cluster.locks({ filter, onPartial })) {
-    if (!take(lock)) break
+  try {
+    for await (const lock of cluster.locks({ filter, onPartial })) {
+      if (!take(lock)) break
+    }
+  } catch (error) {
+    if (CallRefusedError.is(error) && error.refusal === 'changed') return false
+    throw error
   }
   return isWhole
 }

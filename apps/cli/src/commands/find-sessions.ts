@@ -2,17 +2,40 @@
 import type { Cluster, LockReport, SessionReport } from '@holdfast/client'
 import { keyOfSession, lastingIdOf, type OfSession, sessionOf } from '@holdfast/console/internal'
 import { usageError } from '../io/exit-code.ts'
-import { findLocks } from './find-locks.ts'
+import { findLocks, untilKnown } from './find-locks.ts'
+
+interface SessionList {
+  readonly known: readonly SessionReport[]
+  /** True when a member could not be asked. */
+  readonly isPartial: boolean
+}
+
+/** All open sessions. Asks again while some may be missing, and rejects when the cluster has no majority. */
+export function findSessions(cluster: Cluster): Promise<readonly SessionReport[]> {
+  return untilKnown(cluster, () => sessionsIfKnown(cluster))
+}
+
+/** Asks once. `undefined` when sessions may be missing. */
+export async function sessionsIfKnown(
+  cluster: Cluster,
+): Promise<readonly SessionReport[] | undefined> {
+  const { known, isPartial } = await readSessions(cluster)
+  return isPartial ? undefined : known
+}
 
 /** The open sessions. A session whose connection has ended is not among them, although its locks may stay for some seconds. */
-export async function findSessions(cluster: Cluster): Promise<readonly SessionReport[]> {
+export async function readSessions(cluster: Cluster): Promise<SessionList> {
+  let isPartial = false
+  const onPartial = (): void => {
+    isPartial = true
+  }
   // A session that moves while the nodes answer may come twice.
   const found = new Map<string, SessionReport>()
-  for await (const session of cluster.sessions()) {
+  for await (const session of cluster.sessions({ onPartial })) {
     const key = keyOfSession(session)
     if (session.forMs < (found.get(key)?.forMs ?? Number.POSITIVE_INFINITY)) found.set(key, session)
   }
-  return [...found.values()]
+  return { known: [...found.values()], isPartial }
 }
 
 /** The names of a session and of its branches, as queries take them. */

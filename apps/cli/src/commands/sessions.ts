@@ -7,22 +7,24 @@ import { type Column, cutTable, fitTable } from '../io/fit-table.ts'
 import { formatMillis } from '../io/table.ts'
 import { type Terminal, toJson } from '../io/terminal.ts'
 import { wordsOfTrouble } from '../io/trouble.ts'
-import { findSessions } from './find-sessions.ts'
+import { readSessions } from './find-sessions.ts'
 
 /** Shows the sessions of the cluster. Resolves with the exit code: 69 when some may be missing. */
 export async function sessions(cluster: Cluster, terminal: Terminal): Promise<number> {
   const { trouble } = await cluster.status()
-  const found = await findSessions(cluster)
+  const { known: found, isPartial } = await readSessions(cluster)
   if (terminal.json) terminal.print(toJson({ sessions: found }))
   else {
     // The last line of the screen is for the prompt.
     const lines = terminal.screen.lines - 1
     terminal.print(cutTable(sessionTable(found, terminal), lines, moreSessions).join('\n'))
   }
-  if (trouble === undefined) return EXIT.ok
-  terminal.tell(`only the sessions of ${cluster.node} are known now: ${wordsOfTrouble(trouble)}`, {
-    event: 'partial',
-  })
+  if (trouble === undefined && !isPartial) return EXIT.ok
+  const sentence =
+    trouble === undefined
+      ? 'a member does not answer, so sessions may be missing: ask again'
+      : `only the sessions of ${cluster.node} are known now: ${wordsOfTrouble(trouble)}`
+  terminal.tell(sentence, { event: 'partial' })
   return EXIT.unavailable
 }
 

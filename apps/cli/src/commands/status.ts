@@ -8,7 +8,7 @@ import { adviceOf } from '../io/format-status.ts'
 import { commandOn } from '../io/lock-words.ts'
 import { storeLines } from '../io/store-words.ts'
 import { type Paint, type Terminal, toJson } from '../io/terminal.ts'
-import { findSessions } from './find-sessions.ts'
+import { sessionsIfKnown } from './find-sessions.ts'
 import { circleWords, waitsIfKnown } from './find-waits.ts'
 import { isGranting } from './members.ts'
 import { moreLocks, SUMMARY_COLUMNS, summariesInJson } from './summary-table.ts'
@@ -34,7 +34,7 @@ interface Use {
 export async function status(cluster: Cluster, terminal: Terminal): Promise<number> {
   const known = await cluster.status()
   // A node that grants nothing knows only its own sessions.
-  const sessions = known.trouble === undefined ? await findSessions(cluster) : undefined
+  const sessions = known.trouble === undefined ? await sessionsIfKnown(cluster) : undefined
   const waits = sessions && (await waitsIfKnown(cluster, sessions))
   const use = sessions && useOf(sessions)
   const [oldestWait] = waits?.waits ?? []

@@ -16,7 +16,7 @@ import { ENDLESS } from '../io/screen.ts'
 import { type Terminal, toJson } from '../io/terminal.ts'
 import { delay } from '../io/timer.ts'
 import { findLocks } from './find-locks.ts'
-import { findSessions } from './find-sessions.ts'
+import { readSessions } from './find-sessions.ts'
 import { circleWords, readWaits, waitsIfKnown } from './find-waits.ts'
 import { addressOf } from './named-lock.ts'
 import { busiestFirst, moreSessions, sessionTable } from './sessions.ts'
@@ -81,8 +81,9 @@ function isOutage(error: unknown): error is Error {
 
 async function look(cluster: Cluster, read: typeof readWaits): Promise<Look> {
   const status = await cluster.status()
-  const sessions = await findSessions(cluster)
-  const waits = status.trouble === undefined ? await read(cluster, sessions) : undefined
+  const { known: sessions, isPartial } = await readSessions(cluster)
+  const waits =
+    status.trouble === undefined && !isPartial ? await read(cluster, sessions) : undefined
   return { status, waits, sessions }
 }
 
@@ -95,7 +96,12 @@ async function inJson(cluster: Cluster, { status, waits, sessions }: Look): Prom
     if (detailed?.wanted !== undefined) calls[at] = detailed
   }
   const found = waits && { circles: waits.circles, contended: summariesInJson(waits) }
-  return toJson({ status, waits: calls, sessions: busiestFirst(sessions), ...found })
+  return toJson({
+    status,
+    waits: calls,
+    sessions: busiestFirst(sessions),
+    ...(found ?? { partial: true }),
+  })
 }
 
 /** The waits come first. When the screen is too small, the end of the look is left out. */

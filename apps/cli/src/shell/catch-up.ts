@@ -1,11 +1,14 @@
 import type { NumberlessCall, RawEvent } from '@holdfast/client'
+import { delay } from '../io/timer.ts'
 import type { SessionEntry } from './world.ts'
 
 export type Report = Extract<RawEvent, { kind: 'report' }>
 type Query = Omit<Extract<NumberlessCall, { kind: 'query' }>, 'kind' | 'what' | 'scope'>
 
-/** Sends a query through a session, and hides its answer from the user. */
+/** Sends a query through a session, and hides its answer from the user. `undefined` stands for a refusal. */
 export type Ask = (session: SessionEntry, call: NumberlessCall) => Promise<Report | undefined>
+
+const RETRY_MS = 50
 
 /**
  * Resolves when the cluster has handled the last calls of this session as far as possible. A call that has to
@@ -16,8 +19,15 @@ export async function catchUp(
   others: readonly SessionEntry[],
   ask: Ask,
 ): Promise<void> {
-  const look = (from: SessionEntry, query: Query): Promise<Report | undefined> =>
-    ask(from, { kind: 'query', what: 'locks', scope: 'cluster', ...query })
+  /** A complete report; `undefined` when the session has ended. */
+  const look = async (from: SessionEntry, query: Query): Promise<Report | undefined> => {
+    while (from.raw.ended === undefined) {
+      const report = await ask(from, { kind: 'query', what: 'locks', scope: 'cluster', ...query })
+      if (report !== undefined && report.partial !== true) return report
+      await delay(RETRY_MS)
+    }
+    return undefined
+  }
   if (session.raw.ended === undefined) {
     // The messages of the call travel ahead of these questions. After the first answer the call has reached the
     // directory node, and after the second one the master.

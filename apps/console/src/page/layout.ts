@@ -62,7 +62,7 @@ function panel(id: string, title: string, content: Content, tool: Content = noth
 }
 
 function titleOfLocks(use: Use | undefined): string {
-  return use === undefined ? 'Locks' : `Locks: ${count(use.held)} held`
+  return use === undefined || use.isPartial ? 'Locks' : `Locks: ${count(use.held)} held`
 }
 
 /** Why the page cannot tell what is true now. */
@@ -84,7 +84,7 @@ function verdictOf(state: State | undefined): readonly [level: string, Content] 
   const [worst] = use?.waits.rows ?? []
   if (worst !== undefined && (worst.longestWaitMs ?? 0) >= LONG_MS)
     return ['warn', html`The nodes are well, but a program has waited for long. ${lockLink(worst)}`]
-  return ['good', use === undefined ? 'The nodes are well.' : 'All is well.']
+  return ['good', use === undefined || use.isPartial ? 'The nodes are well.' : 'All is well.']
 }
 
 /** Only the worst circle is told, so that the banner stays short. The table has the others. */

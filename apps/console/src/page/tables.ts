@@ -11,7 +11,7 @@ import {
   table,
 } from './parts.ts'
 
-const PARTIAL = 'Some locks may be missing: the cluster has just changed, or too many calls wait.'
+const PARTIAL = 'Some rows may be missing: the cluster has just changed, or too many calls wait.'
 
 function tag(word: string | false | undefined, level = ''): Content {
   return word ? html` <b class="tag ${level}">${word}</b>` : nothing
@@ -45,14 +45,14 @@ const LOCKS: readonly Column<LockRow>[] = [
 
 export function waitsTable({ waits: { rows, count: all }, isPartial }: Use): Content {
   return html`${table(LOCKS, rows, ({ key }) => key)}
-    ${note(all === 0 && 'No program waits for a lock.')}
+    ${note(all === 0 && !isPartial && 'No program waits for a lock.')}
     ${note(all > rows.length && `The worst ${rows.length} of ${count(all)} locks.`)}
     ${note(isPartial && PARTIAL)}`
 }
 
 export function locksTable({ rows, hasMore, isPartial }: LockList): Content {
   return html`${table(LOCKS, rows, ({ key }) => key)}
-    ${note(rows.length === 0 && 'No locks were found.')}
+    ${note(rows.length === 0 && !isPartial && 'No locks were found.')}
     ${note(hasMore && `The first ${rows.length}. Search to see others.`)}
     ${note(isPartial && PARTIAL)}`
 }
@@ -66,9 +66,10 @@ const SESSIONS: readonly Column<SessionRow>[] = [
   ['Waits', ({ waiting }) => count(waiting), 'number'],
 ]
 
-export function sessionsTable({ sessions: { rows, count: all } }: Use): Content {
+export function sessionsTable({ sessions: { rows, count: all }, isPartial }: Use): Content {
   return html`${table(SESSIONS, rows, ({ id }) => id)}
-    ${note(all > rows.length && `The busiest ${rows.length} of ${count(all)}.`)}`
+    ${note(all > rows.length && `The busiest ${rows.length} of ${count(all)}.`)}
+    ${note(isPartial && PARTIAL)}`
 }
 
 const MEMBERS: readonly Column<MemberRow>[] = [

@@ -12,7 +12,7 @@ const PAGE_MAX = 100
 export async function* listLocks(
   cluster: Cluster,
   filter: LockQueryFilter,
-  onPartial: () => void = () => undefined,
+  onPartial: () => void,
 ): AsyncIterable<LockReport> {
   for await (const lock of cluster.locks({ filter, pageSize: PAGE_MAX, onPartial })) {
     // The lockspace with the empty name belongs to the cluster.

@@ -68,7 +68,8 @@ export class Readings {
 
   async #readHealth(): Promise<Health> {
     const status = await this.#cluster.status({ counts: true })
-    this.#history.add(status, status.trouble === undefined ? this.#seen?.use : undefined)
+    const isKnown = status.trouble === undefined && this.#seen?.isPartial === false
+    this.#history.add(status, isKnown ? this.#seen?.use : undefined)
     return healthOf(status)
   }
 
@@ -80,7 +81,10 @@ export class Readings {
     }
     const names = namesOf(key)
     const locks: LockReport[] = []
-    for await (const lock of listLocks(this.#cluster, { resource: addressOf(names) })) {
+    const onPartial = (): never => {
+      throw new Error('The holders are not known while the cluster recovers.')
+    }
+    for await (const lock of listLocks(this.#cluster, { resource: addressOf(names) }, onPartial)) {
       if (locks.push(lock) === CHOSEN_MAX) break
     }
     const resource = { space: names[0] ?? '', path: names.slice(1, -1), name: names.at(-1) ?? '' }

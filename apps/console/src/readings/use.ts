@@ -9,6 +9,8 @@ import { linkOf, lockRow, programOf, sessionRow } from './rows.ts'
 
 export interface Look extends Survey {
   readonly sessions: readonly SessionReport[]
+  /** True when a node has said that sessions or locks may be missing. */
+  readonly isPartial: boolean
   /** The part of this that the page gets. */
   readonly use: Use
 }
@@ -17,14 +19,14 @@ export interface Look extends Survey {
 const CONTENDED_MAX = 20_000
 
 export async function look(cluster: Cluster): Promise<Look> {
-  const sessions: SessionReport[] = []
-  for await (const session of cluster.sessions()) sessions.push(session)
-  sessions.sort((a, b) => b.waiting - a.waiting || b.held - a.held)
-  const surveyor = new Surveyor(CONTENDED_MAX)
   let isPartial = false
   const onPartial = (): void => {
     isPartial = true
   }
+  const sessions: SessionReport[] = []
+  for await (const session of cluster.sessions({ onPartial })) sessions.push(session)
+  sessions.sort((a, b) => b.waiting - a.waiting || b.held - a.held)
+  const surveyor = new Surveyor(CONTENDED_MAX)
   for await (const lock of listLocks(cluster, { contended: true }, onPartial)) {
     if (!surveyor.add(lock)) break
   }
@@ -39,7 +41,7 @@ export async function look(cluster: Cluster): Promise<Look> {
     sessions: partOf(sessions, 100, sessionRow),
     isPartial: isPartial || isCut,
   }
-  return { ...survey, sessions, use }
+  return { ...survey, sessions, isPartial, use }
 }
 
 function partOf<Item, Row>(

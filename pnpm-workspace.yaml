@@ -10,6 +10,8 @@ catalog:
   '@humanwhocodes/momoa': 3.3.15
   '@msgpack/msgpack': 3.1.3
   '@opentelemetry/api': 1.10.0
+  '@opentelemetry/exporter-trace-otlp-http': 0.302.0
+  '@opentelemetry/instrumentation-pg': 0.79.1
   '@opentelemetry/sdk-trace-node': 2.12.2
   '@types/cross-spawn': 6.0.6
   '@types/node-zookeeper-client': 1.1.0
@@ -19,6 +21,7 @@ catalog:
   async-mutex: 0.5.0
   commander: 15.1.0
   cross-spawn: 7.1.2
+  dd-trace: 6.24.0
   esbuild: 0.28.2
   etcd3: 1.1.2
   get-port: 7.2.0
@@ -47,6 +50,16 @@ verifyDepsBeforeRun: install
 pmOnFail: ignore
 # Takes out of a package what only the repository needs.
 pnpmfile: tooling/publish/pnpmfile.mjs
+# The tests need only the tracing of dd-trace, and none of its native add-ons.
+overrides:
+  'dd-trace>@datadog/libdatadog': '-'
+  'dd-trace>@datadog/libdatadog-extras': '-'
+  'dd-trace>@datadog/native-appsec': '-'
+  'dd-trace>@datadog/native-iast-taint-tracking': '-'
+  'dd-trace>@datadog/native-metrics': '-'
+  'dd-trace>@datadog/pprof': '-'
+  'dd-trace>@datadog/wasm-js-rewriter': '-'
+  'dd-trace>oxc-parser': '-'
 allowBuilds:
   esbuild: false
   protobufjs: false

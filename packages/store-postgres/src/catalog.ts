@@ -1,5 +1,5 @@
 /** The SQL that asks the catalogs about the server and the table, and that makes the table. */
-import type { Statement } from './driver/transaction.ts'
+import { literal, type Statement } from './driver/transaction.ts'
 
 /** Tells a table whose place obeys `?schema=` and the hooks of a pool from one that an earlier release placed. */
 const MARK = 'The records of Holdfast clusters'
@@ -68,8 +68,8 @@ export interface Look {
 
 /** Gives a `Look`. */
 export function look(table: string, schema: string | undefined): Statement {
-  const text = `SELECT to_json(it) FROM (SELECT quote_ident(current_user) AS role, current_database() AS database,
-    home, format('%I.%I', coalesce(home, 'public'), $1::name) AS "homeName",
+  return `SELECT to_json(it) FROM (SELECT quote_ident(current_user) AS role, current_database() AS database,
+    home, format('%I.%I', coalesce(home, 'public'), ${literal(table)}::name) AS "homeName",
     to_regnamespace(quote_ident(home)) IS NOT NULL AS "hasHome",
     pg_is_in_recovery() OR current_setting('transaction_read_only')::bool AS "isReadOnly",
     current_setting('fsync')::bool AS syncs, current_setting('synchronous_commit') AS commit,
@@ -83,20 +83,18 @@ export function look(table: string, schema: string | undefined): Statement {
           AND has_table_privilege(c.oid, 'UPDATE') AS "mayUse",
         CASE WHEN ${HAS_COLUMNS} THEN ${FAULT} ELSE 'foreign' END AS fault
       FROM pg_class AS c JOIN pg_namespace AS n ON n.oid = relnamespace
-      WHERE relname = $1::name AND relpersistence <> 't' ORDER BY nspname) AS one) AS relations
-    FROM coalesce($2::name, current_schema()) AS home) AS it`
-  return [text, table, schema ?? null]
+      WHERE relname = ${literal(table)}::name AND relpersistence <> 't' ORDER BY nspname) AS one) AS relations
+    FROM coalesce(${literal(schema)}::name, current_schema()) AS home) AS it`
 }
 
 /** Undoes for one transaction what the hooks of a pool have set. */
 export const AS_LOGIN: readonly Statement[] = ['role', 'search_path', 'synchronous_commit'].map(
-  (name) => [`SET LOCAL ${name} TO DEFAULT`],
+  (name) => `SET LOCAL ${name} TO DEFAULT`,
 )
 
 /** Gives a `Row` if the table has the cluster. */
 export function rowOf(name: string, cluster: string): Statement {
-  const text = `SELECT json_build_object('isEarlier', strpos(record, '"place":') = 0) FROM ${name} WHERE cluster = $1`
-  return [text, cluster]
+  return `SELECT json_build_object('isEarlier', strpos(record, '"place":') = 0) FROM ${name} WHERE cluster = ${literal(cluster)}`
 }
 
 export interface Row {
@@ -105,18 +103,15 @@ export interface Row {
 }
 
 /** Gives the name of each program that is connected to this database and may be restoring it. */
-export const RESTORERS: Statement = [
-  `SELECT to_json(application_name) FROM pg_stat_activity
-    WHERE datname = current_database() AND application_name IN ('pg_restore', 'psql')`,
-]
+export const RESTORERS: Statement = `SELECT to_json(application_name) FROM pg_stat_activity
+    WHERE datname = current_database() AND application_name IN ('pg_restore', 'psql')`
 
 /** Gives the changes to the table that give it a key. A key that may be deferred stops each insert, so it must go. */
 export function keyChanges(name: string): Statement {
-  const text = `SELECT to_json(concat(
+  return `SELECT to_json(concat(
       string_agg(format('DROP CONSTRAINT %I, ', conname), '') FILTER (WHERE condeferrable),
       CASE WHEN bool_or(contype = 'p' AND NOT condeferrable) THEN 'ADD UNIQUE' ELSE 'ADD PRIMARY KEY' END, ' (cluster)'))
-    FROM pg_constraint WHERE conrelid = to_regclass($1) AND contype IN ('p', 'u')`
-  return [text, name]
+    FROM pg_constraint WHERE conrelid = to_regclass(${literal(name)}) AND contype IN ('p', 'u')`
 }
 
 /** A role or PUBLIC with rights on the table that nobody seems to have given it for a node. */
@@ -136,7 +131,7 @@ export interface Stranger {
  * gives it to another. On a marked table, exactly the rights of a node are meant, unless a default gives just these.
  */
 export function strangers(name: string): Statement {
-  const text = `SELECT to_json(it) FROM (SELECT ${GRANTEE} AS name, isdefault AND NOT EXISTS (
+  return `SELECT to_json(it) FROM (SELECT ${GRANTEE} AS name, isdefault AND NOT EXISTS (
       SELECT FROM pg_roles AS r WHERE rolname !~ '^pg_' AND NOT pg_has_role(r.oid, relowner, 'USAGE')
         AND (grantee = 0 OR pg_has_role(r.oid, grantee, 'MEMBER'))
         AND (iswhole OR has_table_privilege(r.oid, c.oid, 'INSERT') AND has_table_privilege(r.oid, c.oid, 'UPDATE'))
@@ -151,8 +146,7 @@ export function strangers(name: string): Statement {
       LATERAL (SELECT grantee = 0 OR EXISTS (SELECT FROM pg_default_acl, aclexplode(defaclacl) AS d
         WHERE defaclobjtype = 'r' AND defaclnamespace IN (0, relnamespace) AND d.grantee = g.grantee GROUP BY defaclrole
         HAVING NOT isadvised OR array_agg(privilege_type) <@ given AND array_agg(privilege_type) @> given) AS isdefault) AS origin
-    WHERE c.oid = to_regclass($1) AND (isdefault OR NOT iswhole) ORDER BY 1) AS it`
-  return [text, name]
+    WHERE c.oid = to_regclass(${literal(name)}) AND (isdefault OR NOT iswhole) ORDER BY 1) AS it`
 }
 
 /** What an administrator runs to make the table. */
@@ -182,7 +176,7 @@ export function create(
     LOOP EXECUTE format('REVOKE ALL ON %s FROM %s', target, stranger); END LOOP;
   EXCEPTION WHEN duplicate_table OR duplicate_object OR unique_violation THEN RETURN;
   END $$`
-  const pass = `SELECT FROM set_config('holdfast.target', $1, true) AS a,
-    set_config('holdfast.rival', $2, true) AS b, pg_advisory_xact_lock(${LOCK}) AS c`
-  return [[pass, name, rival ?? ''], [text]]
+  const pass = `SELECT FROM set_config('holdfast.target', ${literal(name)}, true) AS a,
+    set_config('holdfast.rival', ${literal(rival ?? '')}, true) AS b, pg_advisory_xact_lock(${LOCK}) AS c`
+  return [pass, text]
 }

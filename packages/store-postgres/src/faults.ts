@@ -6,16 +6,22 @@ import { definitionOf, type Look, type Relation } from './catalog.ts'
 const READ_ONLY = 'the server is a replica, or takes no writes: give the address of the primary'
 
 export function serverFault(look: Look): string | undefined {
-  const { role, isReadOnly, syncs, commit, standbys } = look
+  const { role, isReadOnly, commit, standbys } = look
   if (isReadOnly) return READ_ONLY
-  // Neon keeps its log in a service of its own, which has this name as a standby.
-  if (!syncs && standbys !== 'walproposer')
-    return 'fsync is off, so a crash may lose writes: switch it on'
   const mayLose = commit === 'off' || (commit === 'local' && standbys !== '')
   const advice = `run ALTER ROLE ${role} SET synchronous_commit = on;`
   return mayLose
     ? `synchronous_commit is ${commit}, so a crash or failover may lose writes: ${advice}`
-    : undefined
+    : fsyncFault(look)
+}
+
+export function fsyncFault({
+  syncs,
+  standbys,
+}: Pick<Look, 'syncs' | 'standbys'>): string | undefined {
+  // Neon keeps its log in a service of its own, which has this name as a standby.
+  if (syncs || standbys === 'walproposer') return undefined
+  return 'fsync is off, so a crash may lose writes: switch it on'
 }
 
 export function tableFault(relation: Relation, role: string): string | undefined {

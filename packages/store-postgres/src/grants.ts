@@ -6,7 +6,7 @@
  */
 import { RIGHTS, type Stranger, strangers } from './catalog.ts'
 import type { Connections } from './driver/connections.ts'
-import type { Statement } from './driver/transaction.ts'
+import { literal, type Statement } from './driver/transaction.ts'
 import type { Settings } from './settings.ts'
 
 /** A node that has stopped for its upgrade has this long to start again. */
@@ -86,8 +86,8 @@ export class Grants {
     // A node may have had its rights through a group or PUBLIC.
     const after: Statement =
       roles.length > 0
-        ? [`GRANT SELECT, INSERT, UPDATE ON ${name} TO ${roles.join(', ')}`]
-        : [`DELETE FROM ${name} WHERE cluster LIKE '${NOTE}%'`]
+        ? `GRANT SELECT, INSERT, UPDATE ON ${name} TO ${roles.join(', ')}`
+        : `DELETE FROM ${name} WHERE cluster LIKE '${NOTE}%'`
     return unused.length === 0 || (await this.#revoke(table, unused, [after], signal))
   }
 
@@ -112,7 +112,7 @@ export class Grants {
     signal: AbortSignal,
   ): Promise<boolean> {
     const text = revocation(name, some)
-    const done = this.#connections.run('write', [...opening, [text], ...after], signal)
+    const done = this.#connections.run('write', [...opening, text, ...after], signal)
     if (!(await done.catch(() => undefined))) return false
     this.#settings.warn(`${name} holds the secret of the nodes, so Holdfast ran ${text}`)
     return true
@@ -140,21 +140,19 @@ function note(name: string, incarnation: string): Statement {
       CASE WHEN r.cluster NOT LIKE '${NOTE}%' THEN r.record::jsonb #> '{view,members}' END) AS member
     WHERE r.written > now() - interval '${SETTLE_MINUTES} min' AND NOT EXISTS (SELECT FROM ${name} AS n
       WHERE n.cluster LIKE '${NOTE}%' AND strpos(n.record, member ->> 'incarnation') > 0))`
-  const text = `INSERT INTO ${name} AS own (cluster, stamp, record, written)
-    SELECT '${NOTE}' || current_user, concat(${RIGHTS}), $1::text, now() FROM pg_class AS c WHERE oid = to_regclass($2)
+  return `INSERT INTO ${name} AS own (cluster, stamp, record, written)
+    SELECT '${NOTE}' || current_user, concat(${RIGHTS}), ${literal(incarnation)}, now() FROM pg_class AS c WHERE oid = to_regclass(${literal(name)})
     ON CONFLICT (cluster) DO UPDATE SET stamp = excluded.stamp,
       written = CASE WHEN own.stamp <> excluded.stamp OR ${hasStranger} THEN now() ELSE own.written END,
-      record = CASE WHEN strpos(own.record, $1) > 0 THEN own.record ELSE right(own.record || ' ' || $1, 4000) END`
-  return [text, incarnation, name]
+      record = CASE WHEN strpos(own.record, excluded.record) > 0 THEN own.record ELSE right(own.record || ' ' || excluded.record, 4000) END`
 }
 
 /** Gives the noted roles that may use the table and do not own it, quoted for SQL. Gives nothing before the wait is over. */
 function settledRoles(name: string): Statement {
-  const text = `SELECT coalesce(json_agg(r.oid::regrole::text) FILTER (WHERE NOT pg_has_role(r.oid, c.relowner, 'USAGE')
+  return `SELECT coalesce(json_agg(r.oid::regrole::text) FILTER (WHERE NOT pg_has_role(r.oid, c.relowner, 'USAGE')
       AND has_table_privilege(r.oid, c.oid, 'SELECT') AND has_table_privilege(r.oid, c.oid, 'INSERT')
       AND has_table_privilege(r.oid, c.oid, 'UPDATE')), '[]')
     FROM pg_class AS c, ${name} AS n LEFT JOIN pg_roles AS r ON n.cluster = '${NOTE}' || r.rolname
-    WHERE c.oid = to_regclass($1) AND n.cluster LIKE '${NOTE}%'
+    WHERE c.oid = to_regclass(${literal(name)}) AND n.cluster LIKE '${NOTE}%'
     HAVING max(n.written) < now() - interval '${SETTLE_MINUTES} min'`
-  return [text, name]
 }

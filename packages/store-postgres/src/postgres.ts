@@ -1,9 +1,11 @@
-import { type Store, type StoredRecord, StoreSetupError } from '@holdfast/store'
+import { type Store, type StoredRecord, StoreSetupError, type StoreTimeline } from '@holdfast/store'
 import { FAULT, RIGHTS } from './catalog.ts'
 import { Connections } from './driver/connections.ts'
+import { literal, SECRET, type Statement } from './driver/transaction.ts'
 import { explain, keyFault } from './faults.ts'
 import { type PostgresPool, readSettings } from './settings.ts'
 import { Table } from './table.ts'
+import { isUnsupported, TIMELINE_ID, Timelines } from './timeline.ts'
 
 /** Where the record is kept. */
 export interface PostgresOptions {
@@ -18,21 +20,32 @@ interface Answer {
   readonly isWritten: boolean
 }
 
-type Change = (table: string) => string
+interface Swap extends StoredRecord {
+  readonly expected: string | undefined
+}
 
-const insert: Change = (table) => `INSERT INTO ${table} (cluster, stamp, record, written)
-  SELECT $2, $3, $4, now() FROM fit WHERE yes ON CONFLICT DO NOTHING`
 /** A second writer waits for the first, and then compares the stamp again. */
-const update: Change = (table) => `UPDATE ${table} SET stamp = $3, record = $4, written = now()
-  WHERE cluster = $2 AND stamp = $5 AND (SELECT yes FROM fit)`
+function changeOf(table: string, cluster: string, { expected, stamp, timeline }: Swap): string {
+  const isOnTimeline = timeline === undefined ? 'true' : `${TIMELINE_ID} = ${literal(timeline)}`
+  const mayWrite = `(SELECT yes AND ${isOnTimeline} FROM fit AS c)`
+  return expected === undefined
+    ? `INSERT INTO ${table} (cluster, stamp, record, written)
+      SELECT ${literal(cluster)}, ${literal(stamp)}, ${SECRET}, now() WHERE ${mayWrite} ON CONFLICT DO NOTHING`
+    : `UPDATE ${table} SET stamp = ${literal(stamp)}, record = ${SECRET}, written = now()
+      WHERE cluster = ${literal(cluster)} AND stamp = ${literal(expected)} AND ${mayWrite}`
+}
 
-/** One statement judges the table and uses it, so no restore can come in between. */
-function statementOf(table: string, change: Change | undefined): string {
-  const fit = `fit AS (SELECT ${FAULT} IS NULL AS yes, ${RIGHTS} AS rights FROM pg_class AS c WHERE oid = $1::text::regclass)`
-  const done = change === undefined ? '' : `, done AS (${change(table)} RETURNING 1)`
+/**
+ * One statement judges the table and uses it, so no restore can come in between. The cast from text looks the table up
+ * when the statement runs, and so has it locked.
+ */
+function statementOf(table: string, cluster: string, swap: Swap | undefined): Statement {
+  const fit = `fit AS (SELECT oid, ${FAULT} IS NULL AS yes, ${RIGHTS} AS rights
+    FROM pg_class AS c WHERE oid = ${literal(table)}::text::regclass)`
+  const done = swap === undefined ? '' : `, done AS (${changeOf(table, cluster, swap)} RETURNING 1)`
   const result =
-    change === undefined
-      ? `'records', (SELECT json_agg(it) FROM (SELECT stamp, record AS text FROM ${table} WHERE cluster = $2::text) AS it)`
+    swap === undefined
+      ? `'records', (SELECT json_agg(it) FROM (SELECT stamp, record AS text FROM ${table} WHERE cluster = ${literal(cluster)}) AS it)`
       : "'isWritten', (SELECT count(*) = 1 FROM done)"
   return `WITH ${fit}${done} SELECT json_build_object('isFit', (SELECT yes FROM fit), 'rights', (SELECT rights FROM fit), ${result})`
 }
@@ -47,25 +60,28 @@ export function postgres(database: PostgresPool | string, options: PostgresOptio
   const table = new Table(connections, settings, options.table ?? settings.table ?? 'holdfast')
   /** The clusters whose record this store has had. To put such a record back founds nothing. */
   const seen = new Set<string>()
-  const ask = async (
-    change: Change | undefined,
-    values: readonly [cluster: string, ...string[]],
-    signal: AbortSignal,
-  ): Promise<Answer> => {
-    const place = table.checkedPlace ?? (await table.check(values[0], false, signal))
+  const ask = async (cluster: string, signal: AbortSignal, swap?: Swap): Promise<Answer> => {
+    const place = table.checkedPlace ?? (await table.check(cluster, false, signal))
     const { name, opening } = place
-    if (change === insert && !seen.has(values[0])) await table.confirm(values[0], place, signal)
-    const statements = [...opening, [statementOf(name, change), name, ...values] as const]
-    const [answer] = await connections.run<Answer>(change ? 'write' : 'read', statements, signal)
+    if (swap && swap.expected === undefined && !seen.has(cluster))
+      await table.confirm(cluster, place, signal)
+    const statements = [...opening, statementOf(name, cluster, swap)]
+    const task = swap ? 'write' : 'read'
+    const [answer] = await connections.run<Answer>(task, statements, signal, swap?.text)
     if ((answer?.records?.length ?? 0) > 1)
       throw new StoreSetupError(keyFault(name, `REINDEX TABLE ${name}`))
-    if (answer?.isWritten || answer?.records) seen.add(values[0])
+    if (answer?.isWritten || answer?.records) seen.add(cluster)
     if (answer?.isFit) {
       void table.grants.inspect(place, answer.rights)
       return answer
     }
-    await table.check(values[0], false, signal)
+    await table.check(cluster, false, signal)
     throw new Error(`the table ${name} was not fit for a moment: try again`)
+  }
+  const timelines = new Timelines(connections)
+  const timeline = async (signal: AbortSignal): Promise<StoreTimeline> => {
+    if (table.place === undefined) throw new Error('the table is not known yet: call check first')
+    return await timelines.read(table.place, signal).catch(fail)
   }
   return {
     description: settings.description,
@@ -73,16 +89,18 @@ export function postgres(database: PostgresPool | string, options: PostgresOptio
     place: () =>
       table.place && `${settings.server}/${table.place.database}?table=${table.place.name}`,
     check: async (cluster, signal) => void (await table.check(cluster, true, signal).catch(fail)),
-    async read(cluster, signal) {
-      const { records } = await ask(undefined, [cluster], signal).catch(fail)
-      return records?.[0]
-    },
-    async swap(cluster, expected, { stamp, text }, signal) {
-      const [change, more] = expected === undefined ? [insert, []] : [update, [expected]]
-      const { isWritten } = await ask(change, [cluster, stamp, text, ...more], signal).catch(fail)
-      return isWritten
-    },
     noteStart: (incarnation, signal) => table.grants.noteStart(incarnation, signal),
+    read: async (cluster, signal) => (await ask(cluster, signal).catch(fail)).records?.[0],
+    timeline,
+    async swap(cluster, expected, next, signal) {
+      try {
+        return (await ask(cluster, signal, { ...next, expected })).isWritten
+      } catch (error) {
+        // A server that has begun to hide its timeline refuses the comparison.
+        const mayDiffer = next.timeline !== undefined && isUnsupported(error)
+        return mayDiffer && (await timeline(signal)).id !== next.timeline ? false : fail(error)
+      }
+    },
     async close() {
       table.grants.close()
       connections.close()

@@ -1,4 +1,5 @@
 /** Reads a URL or a pool. */
+import type { Socket } from 'node:net'
 import { checkStoreUrl, StoreSetupError } from '@holdfast/store'
 import { doubtsOfPool, doubtsOfUrl } from './parameters.ts'
 import { modeOf, TLS_PARAMETERS, tlsOf } from './tls.ts'
@@ -14,7 +15,7 @@ interface Config {
   readonly port?: number | string | undefined
   readonly database?: string | undefined
   readonly ssl?: unknown
-  readonly stream?: unknown
+  readonly stream?: (config: object) => Socket
   readonly Client?: unknown
   readonly onConnect?: (client: object) => unknown
   readonly verify?: (client: object, done: (error?: unknown) => void) => void
@@ -23,7 +24,7 @@ interface Config {
 interface Pool {
   readonly options: Config
   readonly Client?: unknown
-  emit?(event: 'connect', client: object): unknown
+  rawListeners?(event: string): ((client: object) => void)[]
   listenerCount?(event: 'connect'): number
 }
 
@@ -32,6 +33,8 @@ export interface Settings {
   readonly server: string
   readonly description: string
   readonly host: string | undefined
+  /** The path of a Unix socket, or a port and a host. */
+  readonly endpoint: string | readonly [number, string]
   /** Parameters of the URL. */
   readonly table: string | undefined
   readonly schema: string | undefined
@@ -124,7 +127,7 @@ function optionsOf(database: PostgresPool | string): Config {
 }
 
 /** What may be shown of the settings. */
-function addressOf(given: Config): Pick<Settings, 'server' | 'description' | 'host'> {
+function addressOf(given: Config): Pick<Settings, 'server' | 'description' | 'host' | 'endpoint'> {
   const { PGHOST, PGPORT, PGDATABASE } = process.env
   const host = given.host || PGHOST || 'localhost'
   const port = given.port || PGPORT || 5_432
@@ -132,11 +135,13 @@ function addressOf(given: Config): Pick<Settings, 'server' | 'description' | 'ho
   if (!isSocket && host.includes(',')) refuseHosts()
   if (!(Number(port) >= 1 && Number(port) < 65_536))
     throw new StoreSetupError('the port of the store is unfit: give one number from 1 to 65535')
+  const bareHost = host.replace(/^\[|\]$/g, '')
   const server = `postgres://${host}:${port}`
   return {
     server,
     description: `${server}/${given.database || PGDATABASE || ''}`,
-    host: isSocket ? undefined : host.replace(/^\[|\]$/g, ''),
+    host: isSocket ? undefined : bareHost,
+    endpoint: isSocket ? `${host}/.s.PGSQL.${port}` : [Number(port), bareHost],
   }
 }
 

@@ -3,9 +3,8 @@ import { postgres } from '@holdfast/store-postgres'
 import pg from 'pg'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { recordOf } from '../examples/alone.ts'
+import { checked, patient, recordAt, session } from './fixtures.ts'
 import { hasPostgres, PASSWORD, startServer } from './server.ts'
-
-const patient = () => AbortSignal.timeout(60_000)
 
 describe.skipIf(!hasPostgres)('with a server (skipped where PostgreSQL is not installed)', () => {
   let server: Awaited<ReturnType<typeof startServer>>
@@ -69,6 +68,33 @@ describe.skipIf(!hasPostgres)('with a server (skipped where PostgreSQL is not in
       "SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE wait_event = 'SyncRep'"
     await Promise.race([swap, expect.poll(() => server.sql(cancel)).toHaveLength(1)])
     expect(await swap).toContain('canceling wait for synchronous replication')
+  })
+
+  test.each(['on', 'off'])('names are quoted with standard_conforming_strings %s', async (mode) => {
+    const store = await checked(
+      `${server.urlOf()}?options=-c%20standard_conforming_strings=${mode}`,
+    )
+    const cluster = `${mode}\\'; $1 $$ -- é\\`
+    expect(await store.swap(cluster, undefined, recordAt('a'), patient())).toBe(true)
+    expect(await store.read(cluster, patient())).toEqual(recordAt('a'))
+    expect(await server.sql('SELECT cluster FROM holdfast')).toContainEqual({ cluster })
+  })
+
+  test('a process that stalls between two queries of a swap holds no lock', async () => {
+    const other = await session(server.urlOf())
+    const locks: unknown[] = []
+    class Client extends pg.Client {
+      async query(...given) {
+        const held = "SELECT mode FROM pg_locks WHERE relation = to_regclass('stalled')"
+        locks.push((await other.query(held)).rows)
+        return await super.query(...given)
+      }
+    }
+    const pool = new pg.Pool({ connectionString: server.urlOf(), Client })
+    const store = await checked(pool, { table: 'stalled' })
+    expect(await store.swap('shop', undefined, recordAt('a'), patient())).toBe(true)
+    expect(locks).not.toEqual([])
+    expect(locks.flat()).toEqual([])
   })
 
   test('a wrong password and a missing database get a sentence', async () => {

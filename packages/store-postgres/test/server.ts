@@ -21,8 +21,7 @@ export type Server = Awaited<ReturnType<typeof startServer>>
 
 /** `prepare` may change the folder `data` before the server starts. */
 export async function startServer(prepare?: (data: string) => void) {
-  const cwd = mkdtempSync(join(tmpdir(), 'holdfast-postgres-'))
-  if (user) chownSync(cwd, user.uid, user.gid)
+  const cwd = newFolder()
   writeFileSync(join(cwd, 'password'), PASSWORD)
   const made = [
     '-D',
@@ -39,6 +38,24 @@ export async function startServer(prepare?: (data: string) => void) {
   ]
   execFileSync(initdb, made, { cwd, ...user })
   prepare?.(join(cwd, 'data'))
+  return await serve(cwd)
+}
+
+/** A standby in its default configuration, which is asynchronous. */
+export async function startStandby(primary: Server) {
+  const cwd = newFolder()
+  const args = ['-D', 'data', '-R', '-c', 'fast', '--no-sync', '-d', primary.urlOf()]
+  execFileSync(programOf('pg_basebackup'), args, { cwd, ...user })
+  return await serve(cwd)
+}
+
+function newFolder(): string {
+  const cwd = mkdtempSync(join(tmpdir(), 'holdfast-postgres-'))
+  if (user) chownSync(cwd, user.uid, user.gid)
+  return cwd
+}
+
+async function serve(cwd: string) {
   const port = await getPort()
   const urlOf = (role = 'admin', password = PASSWORD, database = 'postgres') =>
     `postgres://${role}:${encodeURIComponent(password)}@127.0.0.1:${port}/${database}`
@@ -55,7 +72,7 @@ export async function startServer(prepare?: (data: string) => void) {
   }
   let server = await start()
   /** SIGQUIT ends the server without a checkpoint. */
-  const kill = () => server.kill('SIGQUIT') && once(server, 'exit')
+  const kill = (signal: NodeJS.Signals = 'SIGQUIT') => server.kill(signal) && once(server, 'exit')
   return {
     urlOf,
     sql,
@@ -71,6 +88,10 @@ export async function startServer(prepare?: (data: string) => void) {
     },
     async crash() {
       await kill()
+      server = await start()
+    },
+    async restart() {
+      await kill('SIGINT')
       server = await start()
     },
     async stop() {

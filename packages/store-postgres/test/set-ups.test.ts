@@ -144,6 +144,36 @@ describe.skipIf(!hasPrograms)(
       for (const used of [stream, password, made]) expect(used).toHaveBeenCalled()
     })
 
+    test('a pool hears of the end of each client that it has heard of', async () => {
+      const clients = new Set()
+      const pool = new pg.Pool({ connectionString: server.urlOf() })
+      pool.on('connect', (one) => clients.add(one)).on('remove', (one) => clients.delete(one))
+      const store = await checked(pool)
+      expect(clients.size).toBeGreaterThan(0)
+      await store.close()
+      await expect.poll(() => clients.size).toBe(0)
+    })
+
+    test('direct TLS works', async ({ skip }) => {
+      const [{ server_version_num: version }] = await server.sql('SHOW server_version_num')
+      skip(Number(version) < 170_000, 'it needs PostgreSQL 17')
+      const store = await checked(urlOf('bob', 'sslrootcert=ca.pem&sslnegotiation=direct'))
+      expect(await store.read('shop', patient())).toBeUndefined()
+    })
+
+    test('an idle connection with TLS does not keep the process alive', async () => {
+      const sockets = () => process.getActiveResourcesInfo().filter((it) => it === 'TCPSocketWrap')
+      await expect.poll(sockets).toEqual([])
+      await checked(urlOf('bob', 'sslrootcert=ca.pem'))
+      expect(sockets()).toEqual([])
+    })
+
+    test('channel_binding=require without TLS gets a warning', async () => {
+      const warnings = watchWarnings()
+      await checked(urlOf('admin', 'channel_binding=require'))
+      expect(warnings()).toEqual([expect.stringContaining('is not met')])
+    })
+
     test('a hook that fails is a refusal', async () => {
       const onConnect = () => Promise.reject(new Error('no tenant set'))
       const pool = new pg.Pool({ connectionString: server.urlOf(), onConnect })

@@ -3,9 +3,8 @@
  * connection whose call gave up stays open, and counts, until the server answers.
  */
 import { EventEmitter, once } from 'node:events'
-import type { Client } from 'pg'
 import type { Settings } from '../settings.ts'
-import { greet, logIn, newClient, socketOf } from './login.ts'
+import { greet, type Link, logIn, newLink } from './login.ts'
 import { type Statement, transact } from './transaction.ts'
 
 /** Only the member that writes keeps a connection. The others would find theirs broken when they need it. */
@@ -15,8 +14,7 @@ const AGE_MS = 10_000
 /** After this silence the second connection counts as lost in the network. The server limits a statement, but no login. */
 const LOST_MS = { login: 60_000, read: 10_000, write: 10_000, end: 5_000 }
 
-interface Connection {
-  readonly client: Client
+interface Connection extends Link {
   readonly bornMs: number
   /** What the connection does, or did last. */
   task: keyof typeof LOST_MS
@@ -43,9 +41,10 @@ export class Connections {
     task: 'read' | 'write',
     statements: readonly Statement[],
     signal: AbortSignal,
+    secret?: string,
   ): Promise<Row[]> {
     const before = this.#turn
-    const rows = until(before, signal).then(() => this.#run(task, statements, signal))
+    const rows = until(before, signal).then(() => this.#run(task, statements, signal, secret))
     this.#turn = Promise.allSettled([before, rows]).then(() => undefined)
     return rows as Promise<Row[]>
   }
@@ -62,6 +61,7 @@ export class Connections {
     task: 'read' | 'write',
     statements: readonly Statement[],
     signal: AbortSignal,
+    secret?: string,
   ): Promise<unknown[]> {
     signal.throwIfAborted()
     const connection = await this.#take(signal)
@@ -69,7 +69,7 @@ export class Connections {
     signal.throwIfAborted()
     connection.task = task
     connection.askedMs = nowMs()
-    const work = transact(connection.client, statements, task === 'write')
+    const work = transact(connection.client, statements, task === 'write', secret)
     const rows = await this.#attend(connection, work, signal)
     const hasWritten = task === 'write' && rows.some((row) => Object(row).isWritten === true)
     for (const other of this.#open) {
@@ -82,7 +82,7 @@ export class Connections {
   async #take(signal: AbortSignal): Promise<Connection> {
     while (this.#kept === undefined && this.#open.size >= 2) {
       // A call that waits keeps the process alive.
-      const sockets = [...this.#open].map(({ client }) => socketOf(client))
+      const sockets = [...this.#open].map(({ socket }) => socket)
       for (const socket of sockets) socket.ref()
       await once(this.#room, 'change', { signal }).catch(() => undefined)
       for (const socket of sockets) socket.unref()
@@ -92,21 +92,21 @@ export class Connections {
     if (kept === undefined) return await this.#connect(signal)
     this.#kept = undefined
     kept.stopTimer?.()
-    socketOf(kept.client).ref()
+    kept.socket.ref()
     return kept
   }
 
   async #connect(signal: AbortSignal): Promise<Connection> {
     // The last place goes to no login that a black hole would swallow.
     if (this.#open.size > 0) {
-      const scout = await newClient(this.#settings)
-      await until(greet(scout), signal).finally(() => socketOf(scout).destroy())
+      const { socket } = await newLink(this.#settings)
+      await until(greet(socket, this.#settings), signal).finally(() => socket.destroy())
     }
-    const client = await newClient(this.#settings)
-    const connection: Connection = { client, bornMs: nowMs(), task: 'login', askedMs: 0 }
+    const link = await newLink(this.#settings)
+    const connection: Connection = { ...link, bornMs: nowMs(), task: 'login', askedMs: 0 }
     this.#open.add(connection)
-    client.on('end', () => this.#drop(connection))
-    await this.#attend(connection, logIn(client, this.#settings), signal)
+    link.client.on('end', () => this.#drop(connection))
+    await this.#attend(connection, logIn(link, this.#settings), signal)
     return connection
   }
 
@@ -117,7 +117,7 @@ export class Connections {
   ): Promise<Result> {
     const leave = (): void => {
       this.#busy = undefined
-      if (socketOf(connection.client).connecting) this.#drop(connection)
+      if (connection.socket.connecting) this.#drop(connection)
       else this.#linger(connection)
     }
     this.#busy = connection
@@ -158,7 +158,8 @@ export class Connections {
   #fail(connection: Connection): void {
     const end = (): void => this.#end(connection)
     this.#linger(connection)
-    if (connection.task === 'login') this.#drop(connection)
+    // dd-trace never reports a query on a closed client.
+    if (connection.task === 'login' || connection.socket.destroyed) this.#drop(connection)
     else connection.client.query('ROLLBACK').then(end, end)
   }
 
@@ -173,7 +174,7 @@ export class Connections {
     if (this.#kept === connection) this.#kept = undefined
     this.#open.delete(connection)
     connection.stopTimer?.()
-    socketOf(connection.client).destroy()
+    connection.socket.destroy()
     this.#room.emit('change')
   }
 }
@@ -193,7 +194,7 @@ function rest(connection: Connection, ms: number, then: () => void): void {
   timer.addEventListener('abort', then)
   connection.stopTimer?.()
   connection.stopTimer = (): void => timer.removeEventListener('abort', then)
-  socketOf(connection.client).unref()
+  connection.socket.unref()
 }
 
 /** Rejects at the signal, while the work goes on. */

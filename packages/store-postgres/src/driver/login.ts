@@ -1,74 +1,84 @@
 /** Opens one connection as the user's pool would. */
-import type { Socket } from 'node:net'
+import { Socket } from 'node:net'
 import { StoreSetupError } from '@holdfast/store'
 import type { Client } from 'pg'
+import { refuse } from '../faults.ts'
 import type { Settings } from '../settings.ts'
 
 /** Each PostgreSQL and each pooler answers this request for TLS with one byte, before any login. */
 const GREETING = Buffer.from('0000000804d2162f', 'hex')
-/** How a first answer begins: yes or no to TLS, an error, or a message with its length. */
-const FIRST_ANSWER = /^([SN]$|E|[RNv](\0|$))/
+/** How a first answer begins: yes or no to TLS, an error, a message with its length, or a record of direct TLS. */
+// biome-ignore lint/suspicious/noControlCharactersInRegex: these are bytes of a protocol
+const FIRST_ANSWER = /^([SN]$|E|[RNv](\0|$)|[\x15\x16])/
 
-export function socketOf(client: Client): Socket {
-  return client.connection.stream as Socket
+/** A client, and the socket that it got by the option `stream`. pg has no call that aborts a login. */
+export interface Link {
+  readonly client: Client
+  readonly socket: Socket
 }
 
 /** Makes a client that is not yet connected. */
-export async function newClient({ pool, config, warn }: Settings): Promise<Client> {
+export async function newLink(settings: Settings): Promise<Link> {
+  const { pool, warn } = settings
   const Own = (pool?.options.Client ?? pool?.Client) as typeof Client | undefined
-  const own = Own === undefined ? undefined : construct(Own, config())
-  if (own?.connection !== undefined) return own
-  if (own !== undefined)
+  const own = Own && construct(Own, settings)
+  if (own !== undefined) return own
+  if (Own !== undefined)
     warn('the Client of the pool is not that of pg, which Holdfast uses instead')
   const driver = await import('pg').catch((cause: unknown) => {
     const advice = 'run "npm install pg" where Holdfast is installed'
     throw new StoreSetupError(`the driver is missing: ${advice}`, { cause })
   })
-  return construct(driver.default.Client, config())
+  return (
+    construct(driver.default.Client, settings) ??
+    refuse(
+      'the driver ignores the option stream: use pg 8.11 or later, without NODE_PG_FORCE_NATIVE',
+    )
+  )
 }
 
-function construct(Class: typeof Client, config: object): Client {
+/** Gives `undefined` for a class that takes no socket, such as that of pg-native. */
+function construct(Class: typeof Client, { pool, config }: Settings): Link | undefined {
+  let socket: Socket | undefined
+  const stream = (given: object = {}): Socket => {
+    socket = pool?.options.stream?.(given) ?? new Socket()
+    return socket
+  }
+  const options = { ...config(), stream }
   try {
-    return new Class(config).on('error', () => undefined)
+    const client = new Class(options).on('error', () => undefined)
+    return socket && { client, socket }
   } catch (cause) {
     const { message } = cause as Error
     throw new StoreSetupError(`the driver refuses the settings (${message}): mend them`, { cause })
   }
 }
 
-/** Resolves when the address of an unused client answers or refuses. The server starts no session for that. */
-export function greet(client: Client): Promise<unknown> {
-  const { host, port } = client
-  const socket = socketOf(client)
+/** Resolves when the server answers or refuses an unused socket. It starts no session for that. */
+export function greet(socket: Socket, { endpoint }: Settings): Promise<unknown> {
   return new Promise((resolve) => {
     socket.on('error', resolve).on('data', resolve).on('close', resolve)
     socket.once('connect', () => socket.write(GREETING))
-    if (host.startsWith('/')) socket.connect(`${host}/.s.PGSQL.${port}`)
-    else socket.connect(port, host)
+    if (typeof endpoint === 'string') socket.connect(endpoint)
+    else socket.connect(...endpoint)
   })
 }
 
-export async function logIn(client: Client, settings: Settings): Promise<void> {
-  const inner = client as { sslNegotiation?: string; saslSession?: { mechanism?: string } }
-  let isBound = false
-  client.connection.once('authenticationSASLContinue', () => {
-    isBound = inner.saslSession?.mechanism === 'SCRAM-SHA-256-PLUS'
-  })
+export async function logIn({ client, socket }: Link, settings: Settings): Promise<void> {
   await new Promise((resolve, reject) => {
-    const listen = (bytes: Buffer): void => {
-      if (FIRST_ANSWER.test(bytes.toString('latin1', 0, 2))) return
+    socket.once('data', (bytes: Buffer) => {
+      const answer = bytes.toString('latin1', 0, 2)
+      if (settings.needsBinding && answer.startsWith('R'))
+        settings.warn('channel_binding=require is not met without TLS: add sslmode=verify-full')
+      if (FIRST_ANSWER.test(answer)) return
       reject(new StoreSetupError('the server is no PostgreSQL: check the host and the port'))
-      socketOf(client).destroy()
-    }
-    if (inner.sslNegotiation !== 'direct') socketOf(client).once('data', listen)
+      socket.destroy()
+    })
     client.connect().then(resolve, reject)
   })
-  if (settings.needsBinding && !isBound) {
-    settings.warn('channel_binding=require is not met: it needs TLS, SCRAM and pg 8.14 or later')
-  }
   await runHooks(client, settings).catch((cause: unknown) => {
     // Errors of these classes tell of an outage.
-    if (socketOf(client).destroyed || /^(08|5)/.test(Object(cause).code)) throw cause
+    if (socket.destroyed || /^(08|5)/.test(Object(cause).code)) throw cause
     const sentence = `onConnect, verify or a connect listener of the pool fails (${cause}): mend it`
     throw new StoreSetupError(sentence, { cause })
   })
@@ -78,7 +88,12 @@ async function runHooks(client: Client, { pool }: Settings): Promise<void> {
   if (pool === undefined) return
   const { onConnect, verify } = pool.options
   await onConnect?.(client)
-  pool.emit?.('connect', Object.assign(client, { release: () => undefined }))
+  // Listeners may set the role or the search_path. Those that count clients need both events.
+  const notify = (event: string): void => {
+    for (const listener of pool.rawListeners?.(event) ?? []) listener.call(pool, client)
+  }
+  Object.assign(client, { release: () => undefined }).once('end', () => notify('remove'))
+  notify('connect')
   if (verify === undefined) return
   await new Promise<void>((resolve, reject) => {
     verify(client, (error) => (error ? reject(error) : resolve()))

@@ -1,22 +1,29 @@
-/** Sends a whole transaction in one round trip, so that no lock ever waits for this process. */
-import type { Client, Connection } from 'pg'
+/** Sends all statements of a transaction together with its COMMIT, so that no lock ever waits for this process. */
+import type { Client } from 'pg'
 
-/** SQL and its parameters. A query gives one column of JSON. */
-export type Statement = readonly [text: string, ...values: (string | null)[]]
+/** SQL without parameters, which a query of several statements cannot have. A query gives one column of JSON. */
+export type Statement = string
+
+/** In a statement, the `secret` of its transaction. */
+export const SECRET = "current_setting('holdfast.secret')"
 
 /** The server ends every wait by itself. These come first, because even parsing a statement waits for a locked table. */
-const OPENING: readonly Statement[] = [
-  ['BEGIN ISOLATION LEVEL READ COMMITTED'],
-  ["SET LOCAL lock_timeout = '2s'"],
-  ["SET LOCAL statement_timeout = '5s'"],
-  ['SET LOCAL client_min_messages = warning'],
-]
+const OPENING = `BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL lock_timeout = '2s'; SET LOCAL statement_timeout = '5s';
+  SET LOCAL idle_in_transaction_session_timeout = '5s'; SET LOCAL client_min_messages = warning`
 
 /** An operator may weaken the commit after the check. This comes last, so that no statement undoes it. */
-const DURABLE: Statement = [
-  `SELECT FROM set_config('synchronous_commit',
-    regexp_replace(current_setting('synchronous_commit'), '^(off|local|remote_write)$', 'on'), true)`,
-]
+const DURABLE = `SELECT FROM set_config('synchronous_commit',
+  regexp_replace(current_setting('synchronous_commit'), '^(off|local|remote_write)$', 'on'), true)`
+
+/** A pool's type parsers have no say. */
+const AS_TEXT = { rowMode: 'array', types: { getTypeParser: () => String } } as const
+
+/** Quotes a value, whatever `standard_conforming_strings` and the client's encoding are. */
+export function literal(value: string | undefined): string {
+  return value === undefined
+    ? 'NULL'
+    : `E'${value.replaceAll('\\', '\\134').replaceAll("'", "''")}'`
+}
 
 /**
  * Gives the rows of all statements. A write rejects at a warning. A server that waits for its standby answers a cancel
@@ -26,38 +33,23 @@ export async function transact(
   client: Client,
   statements: readonly Statement[],
   isWrite: boolean,
+  secret: string | undefined,
 ): Promise<unknown[]> {
+  const all = [...statements, ...(isWrite ? [DURABLE] : []), 'COMMIT']
+  if (secret === undefined) all.unshift(OPENING)
+  else {
+    // Traces and pg_stat_activity show the SQL, so the secret goes ahead as a parameter. That takes no lock.
+    await client.query(OPENING)
+    await client.query("SELECT FROM set_config('holdfast.secret', $1, true)", [secret])
+  }
   let warning: string | undefined
   const onNotice = (notice: Partial<Record<'code' | 'message', string | undefined>>): void => {
     if (notice.code === '01000') warning = notice.message
   }
   client.on('notice', onNotice)
-  const all = [...OPENING, ...statements, ...(isWrite ? [DURABLE] : []), ['COMMIT'] as const]
-  const rows = await send(client, all).finally(() => client.off('notice', onNotice))
+  const results = await client
+    .query<string[]>({ text: all.join(';\n'), ...AS_TEXT })
+    .finally(() => client.off('notice', onNotice))
   if (isWrite && warning !== undefined) throw new Error(warning)
-  return rows.map((row) => JSON.parse(row))
-}
-
-/** Values travel as parameters, so the secret shows in no view of running statements. A pool's type parsers have no say. */
-function send(client: Client, statements: readonly Statement[]): Promise<string[]> {
-  const rows: string[] = []
-  const submit = (connection: Connection): void => {
-    connection.stream.cork?.()
-    for (const [text, ...values] of statements) {
-      connection.parse({ name: '', text, types: [] }, true)
-      connection.bind({ values }, true)
-      connection.execute({}, true)
-    }
-    connection.sync()
-    connection.stream.uncork?.()
-  }
-  return new Promise((resolve, reject) => {
-    client.query({
-      submit,
-      handleDataRow: ({ fields }: { readonly fields: string[] }) => rows.push(...fields),
-      handleCommandComplete: () => undefined,
-      handleError: reject,
-      handleReadyForQuery: () => resolve(rows),
-    })
-  })
+  return [results].flat().flatMap(({ rows }) => rows.flat().map((json) => JSON.parse(json)))
 }

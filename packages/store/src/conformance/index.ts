@@ -35,6 +35,7 @@ export function describeStore(name: string, fixture: StoreFixture): void {
     }
     describe('rivals', () => describeRivals(open))
     describe('swaps', () => describeSwaps(open))
+    describe('timeline', () => describeTimeline(open))
     describe('calls', () => describeCalls(open, fixture))
     describe('faults', () => describeFaults(open, fixture))
   })
@@ -139,6 +140,24 @@ function describeSwaps(open: Open): void {
     const pairs = places.map((place) => [place, recordOf()] as const)
     for (const [place, record] of pairs) expect(await place.swap(undefined, record)).toBe(true)
     for (const [place, record] of pairs) await place.expectRecord(record)
+  })
+}
+
+function describeTimeline(open: Open): void {
+  test('all clients see one timeline, and a swap for another one writes nothing', async (context) => {
+    const [store, other] = [open(), open()]
+    const place = await placeIn(store)
+    await placeIn(other, place.cluster)
+    const id = (await store.timeline?.(patient()))?.id
+    if (id === undefined) return context.skip()
+    expect(id.length).toBeLessThanOrEqual(128)
+    let record: StoredRecord | undefined
+    for (const next of [recordOf('1'), recordOf('2')]) {
+      expect(await place.swap(record, { ...recordOf(), timeline: fresh() })).toBe(false)
+      expect(await place.swap(record, { ...next, timeline: id })).toBe(true)
+      record = next
+    }
+    expect((await other.timeline?.(patient()))?.id).toBe(id)
   })
 }
 

@@ -1,0 +1,83 @@
+/** Names the history that the table is part of. By default every role may call the functions used here. */
+import type { StoreTimeline } from '@holdfast/store'
+import type { Connections } from './driver/connections.ts'
+import { literal, type Statement } from './driver/transaction.ts'
+import { codeOf, fsyncFault, refuse } from './faults.ts'
+import type { Place } from './table.ts'
+
+/** The name of a WAL file begins with its timeline. `pg_control_checkpoint()` shows a promotion only minutes later. */
+const WAL_TIMELINE = `CASE WHEN NOT pg_is_in_recovery()
+  THEN ('x' || left(pg_walfile_name(pg_current_wal_lsn()), 8))::bit(32)::int END`
+
+/** The timeline's id for the relation `c`, or null on a standby. A restore gives a table a new oid, but VACUUM FULL does not. */
+export const TIMELINE_ID: string = `(SELECT system_identifier FROM pg_control_system()) || '-' || ${WAL_TIMELINE}
+  || '-' || (SELECT oid FROM pg_database WHERE datname = current_database()) || '-' || c.oid`
+
+/**
+ * No function gives the time of the promotion. These come after it: a start without recovery, a checkpoint on this timeline
+ * (in whole seconds), and the start of the WAL writer, which only privileged roles see.
+ */
+const FAILOVER_AGE_MS = `SELECT to_json(greatest(0, floor(1000 * extract(epoch FROM now() - least(
+  CASE WHEN pg_last_wal_replay_lsn() IS NULL THEN pg_postmaster_start_time() END,
+  (SELECT checkpoint_time + interval '1 s' FROM pg_control_checkpoint() WHERE timeline_id = ${WAL_TIMELINE}),
+  (SELECT max(backend_start) FROM pg_stat_activity WHERE backend_type = 'walwriter'))))))`
+
+const UNREADABLE =
+  'the server does not show its timeline, so a failover that loses writes would go unnoticed: allow pg_control_system, pg_current_wal_lsn and pg_walfile_name, or fail over only to a synchronous standby'
+/** Each refused statement costs a connection, and a line in the server's log. */
+const RETRY_S = 60
+
+interface Row {
+  readonly id: string | null
+  readonly wal: number | null
+  readonly syncs: boolean
+  readonly standbys: string
+}
+
+export class Timelines {
+  readonly #connections: Connections
+  readonly #retryAtS = new Map<Statement, number>()
+
+  constructor(connections: Connections) {
+    this.#connections = connections
+  }
+
+  async read(place: Place, signal: AbortSignal): Promise<StoreTimeline> {
+    const statement = `SELECT json_build_object('id', ${TIMELINE_ID}, 'wal', ${WAL_TIMELINE},
+      'syncs', current_setting('fsync')::bool, 'standbys', current_setting('synchronous_standby_names'))
+      FROM pg_class AS c WHERE oid = to_regclass(${literal(place.name)})`
+    const rows = await this.#tryRun<Row>(place, statement, signal)
+    // A part of the id would not do: roles with other rights would disagree on it.
+    if (rows === undefined) return { warning: UNREADABLE }
+    const row =
+      rows[0] ?? refuse(`the table ${place.name} is missing: start a node, which makes it`)
+    // With a warning, a standby would pass for a store without timelines.
+    if (row.id === null) return {}
+    const timeline = { id: row.id, warning: fsyncFault(row) }
+    if (row.wal === 1) return timeline
+    const [failoverAgeMs = 0] = (await this.#tryRun<number>(place, FAILOVER_AGE_MS, signal)) ?? []
+    return { ...timeline, failoverAgeMs }
+  }
+
+  /** Gives `undefined` where the server lacks or forbids a function. An outage must not pass for that, and rejects. */
+  async #tryRun<Result>(
+    { opening }: Place,
+    statement: Statement,
+    signal: AbortSignal,
+  ): Promise<Result[] | undefined> {
+    signal.throwIfAborted()
+    if (process.uptime() < (this.#retryAtS.get(statement) ?? 0)) return undefined
+    try {
+      return await this.#connections.run<Result>('read', [...opening, statement], signal)
+    } catch (error) {
+      if (!isUnsupported(error)) throw error
+      this.#retryAtS.set(statement, process.uptime() + RETRY_S)
+      return undefined
+    }
+  }
+}
+
+/** A refused login, and a pooler that has lost its server, have some of these codes too, but as FATAL. */
+export function isUnsupported(error: unknown): boolean {
+  return /^(0A|22|42|55000|58P01|XX000)/.test(codeOf(error)) && Object(error).severity !== 'FATAL'
+}

@@ -6,6 +6,8 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import process from 'node:process'
+import { hasPostgres } from './failover/database.ts'
+import { tryFailovers } from './failover/trial.ts'
 import { menu } from './faults/menu.ts'
 import { readHistory } from './history/read-history.ts'
 import { type Arguments, readArguments } from './run/args.ts'
@@ -14,7 +16,14 @@ import { judgeRun, type Outcome } from './run/outcome.ts'
 import { formatOutcome } from './run/report.ts'
 import { type Played, run } from './run/run.ts'
 import { runTrial } from './run/trial.ts'
-import { formatRound, formatTotals, judgeTrial, type Round, TITLES } from './run/trial-rounds.ts'
+import {
+  formatRound,
+  formatTotals,
+  judgeTrial,
+  ROUNDS,
+  type Round,
+  TITLES,
+} from './run/trial-rounds.ts'
 
 const EXIT = { green: 0, red: 1, skipped: 77 } as const
 
@@ -25,15 +34,18 @@ async function main(argv: readonly string[]): Promise<number> {
     return EXIT.green
   }
   const { NEMESIS_FOLDER: folder } = process.env
-  if (folder === undefined) return prepare(argv)
+  if (folder === undefined) return prepare(argv, options)
+  if (options.trial === 'async-failover')
+    return (await tryFailovers(folder, options)) ? EXIT.green : EXIT.red
   return options.trial === undefined ? playIn(folder, options) : tryIn(folder, options)
 }
 
 /**
  * Runs outside of the namespaces. Creates the folder of the run, and keeps the folder when the run has failed.
  */
-async function prepare(argv: readonly string[]): Promise<number> {
-  const obstacle = await findObstacle()
+async function prepare(argv: readonly string[], { trial }: Arguments): Promise<number> {
+  const lacksPostgres = trial === 'async-failover' && !hasPostgres
+  const obstacle = lacksPostgres ? 'PostgreSQL is not installed' : await findObstacle()
   if (obstacle !== undefined) {
     console.log(`skipped: ${obstacle}`)
     return EXIT.skipped
@@ -62,7 +74,7 @@ async function playIn(folder: string, options: Arguments): Promise<number> {
 }
 
 /** Runs inside the namespaces: plays the trial, and prints each round as it ends. */
-async function tryIn(folder: string, { rounds, json }: Arguments): Promise<number> {
+async function tryIn(folder: string, { rounds = ROUNDS, json }: Arguments): Promise<number> {
   const played: Round[] = []
   const say = json ? console.error : console.log
   const onRound = (round: Round): void => {

@@ -1,6 +1,5 @@
 import { Command, InvalidArgumentError, Option } from 'commander'
 import { menu } from '../faults/menu.ts'
-import { ROUNDS } from './trial-rounds.ts'
 
 export interface Arguments {
   /** For how long the run plays faults, ms; `undefined`: each fault once. */
@@ -9,10 +8,11 @@ export interface Arguments {
   readonly faults: readonly string[]
   readonly seed: number
   readonly nodes: number
-  readonly plant: 'deaf-client' | undefined
+  readonly plant: 'deaf-client' | 'no-timeline' | undefined
   /** A directed trial that runs in place of the faults. */
-  readonly trial: 'local-holder' | undefined
-  readonly rounds: number
+  readonly trial: 'local-holder' | 'async-failover' | undefined
+  /** `undefined`: the default of the trial. */
+  readonly rounds: number | undefined
   readonly json: boolean
   readonly list: boolean
 }
@@ -22,13 +22,15 @@ const known = menu.map(({ name }) => name)
 
 /** Ends the process after `--help`, and with 64 after a mistake. */
 export function readArguments(argv: readonly string[]): Arguments {
-  const plant = new Option('--plant <name>', 'clients that ignore a lost lock: the run must be red')
+  const plant = new Option('--plant <name>', 'a planted fault: the run must be red')
   const trial = new Option('--trial <name>', 'a directed trial in place of the faults')
-    .choices(['local-holder'])
-    .conflicts(['for', 'faults', 'nodes', 'seed', 'plant'])
-  const rounds = new Option('--rounds <n>', 'the rounds of the trial')
+    .choices(['local-holder', 'async-failover'])
+    .conflicts(['for', 'faults', 'nodes', 'seed'])
+  const rounds = new Option(
+    '--rounds <n>',
+    'the rounds of the trial (default: 20 cuts, or 10 failovers)',
+  )
     .argParser((text) => readNumber(text, 1))
-    .default(ROUNDS)
     .implies({ trial: 'local-holder' })
   const {
     for: forMs,
@@ -40,12 +42,19 @@ export function readArguments(argv: readonly string[]): Arguments {
     .option('--faults <names>', 'only these, such as kill,halves', readFaults)
     .option('--nodes <n>', 'the size of the cluster', (text) => readNumber(text, 3), 5)
     .option('--seed <n>', 'another order, and other victims', (text) => readNumber(text, 1), 1)
-    .addOption(plant.choices(['deaf-client']))
+    .addOption(plant.choices(['deaf-client', 'no-timeline']))
     .addOption(trial)
     .addOption(rounds)
     .option('--json', 'the outcome as one object', false)
     .option('--list', 'show all faults', false)
     .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : 64))
+    .action(({ plant: planted, trial: tried }, program: Command) => {
+      const needed = planted === 'no-timeline' ? 'async-failover' : undefined
+      if (planted !== undefined && tried !== needed)
+        program.error(
+          `error: --plant ${planted} needs ${needed ? `--trial ${needed}` : 'a run without --trial'}`,
+        )
+    })
     .parse(
       argv.filter((argument) => argument !== '--'),
       { from: 'user' },

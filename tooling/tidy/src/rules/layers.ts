@@ -77,6 +77,7 @@ export const layouts: Readonly<Record<string, Layers>> = {
     ['client'],
     ['faults'],
     ['run'],
+    ['failover'],
   ],
   'tooling/bench': [['measure'], ['peers'], ['sides'], ['rows']],
   'tooling/releases/src': [['checkout'], ['names', 'declarations']],

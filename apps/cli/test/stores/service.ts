@@ -6,10 +6,11 @@ import { expect, onTestFinished } from 'vitest'
 
 /** What a replica has said. */
 interface Said {
-  readonly kind: 'keeps' | 'lost' | 'turn' | 'failed' | 'fact'
+  readonly kind: 'loaded' | 'leads' | 'keeps' | 'lost' | 'turn' | 'failed' | 'fact'
   readonly at: number
   readonly from?: number
   readonly token?: string
+  readonly pid?: number
   readonly error?: string
 }
 
@@ -39,6 +40,8 @@ export class Service {
     })
     const replica = {
       all: (kind: Said['kind']) => said.filter((one) => one.kind === kind),
+      /** Lets a replica with `isHeldBack` start its node. */
+      release: () => child.stdin.write('\n'),
       stop: async (signal: NodeJS.Signals) => {
         this.running.splice(
           0,
@@ -73,6 +76,19 @@ export class Service {
 
   expectNoHarm(): void {
     expect([...this.all('lost'), ...this.all('failed')]).toEqual([])
+  }
+
+  /** Of the replicas with `leads`, none believes in its lock once another one has it. */
+  expectOneLeader(): void {
+    const beliefs = this.all('leads').toSorted((a, b) => a.at - b.at)
+    const wrong = beliefs
+      .slice(1)
+      .filter(
+        ({ pid, token }, at) =>
+          pid !== beliefs[at].pid && BigInt(token) <= BigInt(beliefs[at].token),
+      )
+    expect(beliefs).not.toEqual([])
+    expect(wrong.length, 'moments with two leaders, or a falling token').toBe(0)
   }
 
   /** No two turns overlap, and each has a higher token than the one before. */

@@ -61,7 +61,7 @@ export function readSettings(database: PostgresPool | string): Settings {
       process.emitWarning(`${address.description}: ${sentence}`, 'HoldfastWarning')
     said.add(sentence)
   }
-  const { channel_binding: binding, schema, replication } = given
+  const { channel_binding: binding, schema, replication, sslnegotiation } = given
   if (replication) throw new StoreSetupError('the URL asks for replication: remove that parameter')
   const mode = modeOf(given)
   const ssl = mode === undefined ? undefined : tlsOf(given, mode)
@@ -82,6 +82,8 @@ export function readSettings(database: PostgresPool | string): Settings {
     config: () => ({
       ...copyOf(options),
       ...(ssl && { ssl: ssl() }),
+      // In the URL, it would make the driver replace `ssl`.
+      ...(sslnegotiation && { sslnegotiation }),
       ...(binding && { enableChannelBinding: binding !== 'disable' }),
     }),
     warn,
@@ -91,7 +93,7 @@ export function readSettings(database: PostgresPool | string): Settings {
 /** A program may change the options of its pool, so each connection takes a new copy. */
 function copyOf(options: Config): object {
   const isOwn = (pair: string): boolean =>
-    [...TLS_PARAMETERS, 'query_timeout'].includes(pair.replace(/=.*/s, ''))
+    [...TLS_PARAMETERS, 'query_timeout', 'sslnegotiation'].includes(pair.replace(/=.*/s, ''))
   return {
     ...options,
     // A pool hides its password from copies.

@@ -125,7 +125,8 @@ describe.each([
     const world = cluster('abc', first)
     const copy = { record: undefined, timeline: ofCopy }
     world.elsewhere.set('t', copy)
-    start(world, 't')
+    // The trial's clock is an hour ahead.
+    world.start('t', { founded: Math.floor((world.now + 3_600_000) / 125) })
     world.secondsUntil('t')
     const era = eraOf(world.at('t'))
     world[end]('t')

@@ -37,6 +37,7 @@ interface Row {
 export class Timelines {
   readonly #connections: Connections
   readonly #retryAtS = new Map<Statement, number>()
+  readonly #hasWorked = new Set<Statement>()
 
   constructor(connections: Connections) {
     this.#connections = connections
@@ -68,9 +69,13 @@ export class Timelines {
     signal.throwIfAborted()
     if (process.uptime() < (this.#retryAtS.get(statement) ?? 0)) return undefined
     try {
-      return await this.#connections.run<Result>('read', [...opening, statement], signal)
+      const rows = await this.#connections.run<Result>('read', [...opening, statement], signal)
+      this.#hasWorked.add(statement)
+      return rows
     } catch (error) {
-      if (!isUnsupported(error)) throw error
+      // A passing error must not switch the protection off. Only a revoked right ends what has worked.
+      const isPassing = this.#hasWorked.has(statement) && codeOf(error) !== '42501'
+      if (isPassing || !isUnsupported(error)) throw error
       this.#retryAtS.set(statement, process.uptime() + RETRY_S)
       return undefined
     }

@@ -29,13 +29,13 @@
 import type { Instant } from '@holdfast/primitives'
 import { invariant } from '@holdfast/primitives/internal'
 import { byNode, type Ghost, isMember, type View, type ViewMember } from '../model/view.ts'
-import { ERA_MS, leapAfter } from '../rules/era.ts'
+import { ERA_MS } from '../rules/era.ts'
 import { loseSeat } from '../rules/installation.ts'
 import { goodbyes } from '../rules/review.ts'
 import { promiseWaitMs } from './deaths.ts'
 import { outageOf, outwaitMs } from './outage.ts'
 import { withTerms } from './plan.ts'
-import { mayOverwrite } from './rival-record.ts'
+import { leapOverRecord, mayOverwrite } from './rival-record.ts'
 import { keepsAway } from './sight.ts'
 import { type Found, hasLease, type StoreState, termsOf } from './store-state.ts'
 import { isFailingOver, isOffTimeline, onTimeline } from './timeline.ts'
@@ -116,7 +116,7 @@ export function failoverView(state: StoreState, base: View): View {
   invariant(writtenAt !== undefined, 'a member whose outage time runs knows of a write')
   // Each lost view came after that write, and a cluster makes at most one view in `ERA_MS`.
   const epoch = base.epoch + 2 + Math.ceil((state.now - writtenAt) / ERA_MS)
-  const next = leapAfter(state, base, epoch, state.activeEpoch >= base.epoch)
+  const next = leapOverRecord(state, base, epoch)
   const missing = unconfirmed(state, base)
   const departed = goodbyes(state, base)
   const evicted = missing.filter(({ node }) => !departed.includes(node))

@@ -6,6 +6,8 @@
  * and treats it like a restored backup. If the members stepped down one by one instead, the first to start again could found
  * a cluster on that record while the others still had leases.
  */
+import type { Epoch } from '@holdfast/primitives'
+import { FOUNDED_MAX } from '../model/limits.ts'
 import type { SharedRecord } from '../model/shared-record.ts'
 import { beatMs } from '../model/store-timing.ts'
 import { isMember, isSameProcess, type View } from '../model/view.ts'
@@ -38,9 +40,17 @@ export function mayOverwrite({ register: { found }, now }: StoreState, own: View
   return view.members.length === 0 || now >= found.since + 1.5 * beatMs(termsOf(view))
 }
 
-/** The view that a member puts back. The data in a copy has seen the rival's fencing tokens, so the era leaps above those. */
+/** A successor of `own`. The data in a copy has seen a rival's fencing tokens, so the era passes those, whatever this clock says. */
+export function leapOverRecord(state: StoreState, own: View, epoch: Epoch): View {
+  const next = leapAfter(state, own, epoch, state.activeEpoch >= own.epoch)
+  const found = state.register.found?.record?.view ?? own
+  const above = Math.min(FOUNDED_MAX, found.founded + found.epoch + 1 - epoch)
+  return { ...next, founded: Math.max(next.founded, above) }
+}
+
+/** The view that a member puts back. */
 export function viewToPutBack(state: StoreState, own: View): View {
   if (!isRival(state.register.found?.record, own)) return own
-  const next = leapAfter(state, own, own.epoch + 1, state.activeEpoch >= own.epoch)
+  const next = leapOverRecord(state, own, own.epoch + 1)
   return withTerms(state, own, { ...next, reason: 'the store was replaced by a copy' })
 }

@@ -66,7 +66,7 @@ const driver = drive<MembershipInput, MembershipOutput>({
   machine,
   clock,
   execute: (outputs) => outputs.forEach(carryOut),
-  clockJumped: () => ({ kind: 'clock-jumped' }),
+  clockJumped: (lostMs) => ({ kind: 'clock-jumped', lostMs }),
 })
 transport.onChannel((channel) => peers.accept(channel))
 await transport.listen()

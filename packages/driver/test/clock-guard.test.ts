@@ -72,8 +72,7 @@ describe('the clock guard', () => {
     clock.setWall(-60_000)
     expect(guard.check()).toBeUndefined()
     clock.suspend(3_000)
-    // The boot clock is looked at again only after 100 ms; the time of day tells nothing yet.
-    expect([undefined, 3_000]).toContain(guard.check())
+    expect(guard.check()).toBe(3_000)
   })
 
   it('is quiet when the time of day is slewed', async () => {

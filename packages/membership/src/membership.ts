@@ -224,7 +224,7 @@ function take(state: State, input: MembershipInput): void {
       onOrder(state, input.number, input.order)
       break
     case 'clock-jumped':
-      onClockJumped(state)
+      onClockJumped(state, input.lostMs)
       state.agreement.take(state, input)
       break
     case 'unreachable':

@@ -131,7 +131,7 @@ const words: WordsByKind = {
       `could found a second cluster without ${voters.join(', ')} after a lost disk: give it --join and --peers for its next start`,
   ),
   away: warn(({ forMs }) => `stood still for ${seconds(forMs)}`),
-  'clock-jumped': warn(() => 'was suspended, or its clock was set, and asks for a new lease'),
+  'clock-jumped': warn(() => 'was suspended, or its clock was set, and renews its lease'),
   refused: recurring(error(({ by, reason }) => `was refused by ${by}: ${reason}`)),
   rejected: recurring(warn(({ from, reason }) => `ignores a message of ${from}: ${reason}`)),
   'partial-partition': warn(

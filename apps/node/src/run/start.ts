@@ -207,7 +207,7 @@ export class Start {
       machine,
       clock: this.#clock,
       execute: (outputs) => this.#execute(outputs),
-      clockJumped: () => ({ kind: 'clock-jumped' }),
+      clockJumped: (lostMs) => ({ kind: 'clock-jumped', lostMs }),
       lanes: { ...nodeLanes, hasRoom: (lane) => this.#hasRoom(lane) },
     })
     if (options.access) this.put({ kind: 'access-read', digest: options.access.users.digest })

@@ -5,7 +5,7 @@
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { AgentLine } from '../lines/words.ts'
 
-/** The agent's clock may be 1 % fast, and that of the program 1 % slow. */
+/** Agent and program share a machine, so a time daemon slews both alike. Beyond that, each clock may be 1 % off. */
 const CLOCK_SHARE = 0.99 / 1.01
 /** The agent lends unasked only so soon after a ping. So a frozen program gets no more time. */
 const AWAKE_MS: Millis = 1_000

@@ -19,6 +19,7 @@ export interface DeprecatedClock {
 export interface CountingClock {
   now(): number
   jumps(): number
+  lostMs?(): number
   stands?(jumps: number): boolean
 }
 

@@ -15,7 +15,7 @@ export interface ConnectOptions extends Omit<ClusterOptions, 'openPort' | 'other
   /**
    * How long this program may block its event loop without losing its locks, ms. Above 0 the connection gets a
    * thread of its own, which keeps the locks meanwhile. A program that hangs loses them up to 3 s after this
-   * time. Default 0: the locks are lost when the program blocks for about 2.5 s.
+   * time. Default 0: the locks are lost when the program blocks for about 2 s.
    *
    * The thread also moves the session when its node fails or leaves. A blocked program gives no lock back when others want it.
    */

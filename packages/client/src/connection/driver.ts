@@ -2,7 +2,7 @@
  * Runs a machine of a session on real connections and a clock. The driver gives the machine what the ports and the clock
  * have, sends its calls, dials, hangs up, and sets its timer. A subclass handles the other outputs, in order.
  */
-import type { Instant, Machine } from '@holdfast/primitives'
+import type { Instant, Machine, Millis } from '@holdfast/primitives'
 import type { SessionEvent, SessionPort, SessionPortEvents } from '@holdfast/session'
 import type { Connection, LineInput, LineOutput } from '@holdfast/session/internal'
 import { type Alarm, createAlarm } from '../base/alarm.ts'
@@ -33,6 +33,8 @@ export abstract class Driver<Input, Output extends { readonly kind: string }> {
   protected readonly clock: CountingClock
   /** The number of clock jumps that the machine has been told. */
   protected jumps: number
+  /** The length of these jumps together. */
+  #lostMs: Millis
   readonly #machine: Machine<Input | LineInput, Output | LineOutput>
   readonly #dial: DialNext | undefined
   readonly #ports = new Map<number, SessionPort>()
@@ -50,6 +52,7 @@ export abstract class Driver<Input, Output extends { readonly kind: string }> {
     this.#ports.set(FIRST, port)
     this.clock = clock
     this.jumps = clock.jumps()
+    this.#lostMs = clock.lostMs?.() ?? 0
     this.#alarm = createAlarm(
       () => clock.now(),
       () => this.tick(),
@@ -67,7 +70,10 @@ export abstract class Driver<Input, Output extends { readonly kind: string }> {
     const jumps = this.clock.jumps()
     if (jumps === this.jumps) return
     this.jumps = jumps
-    this.#machine.handle({ kind: 'clock-jumped' }, now)
+    const totalMs = this.clock.lostMs?.()
+    const lostMs = totalMs === undefined ? Number.POSITIVE_INFINITY : totalMs - this.#lostMs
+    this.#lostMs = totalMs ?? 0
+    this.#machine.handle({ kind: 'clock-jumped', lostMs }, now)
   }
 
   protected put(input: Input | LineInput): void {

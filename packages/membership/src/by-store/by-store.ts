@@ -28,6 +28,7 @@ import { fitsConfirmation, watchFailover } from './failover.ts'
 import { awaitGhosts, noteInstalled, promisesToGhosts, watchGhosts } from './ghosts.ts'
 import { chooseLeader, hasOwnStore, lineOf, noteStoreOf } from './line.ts'
 import {
+  ageWrites,
   forgetWrites,
   isSupporter,
   learnWriteAge,
@@ -111,7 +112,7 @@ const byStore: Agreement<StoreState> = {
   take(state, input) {
     if (state.life.ended) return
     if (input.kind === 'register-answer') onAnswer(state, input)
-    if (input.kind === 'clock-jumped') forgetWrites(state)
+    if (input.kind === 'clock-jumped') ageWrites(state, input.lostMs)
   },
   onTimer(state, timer) {
     if (timer === 'register') giveUpRequest(state)

@@ -47,6 +47,18 @@ export function forgetWrites(state: StoreState): void {
   if (state.register.open !== undefined) state.register.open.sentAt = undefined
 }
 
+/** Counts time that the clock has missed against each known write. `undefined`: nobody knows how much. */
+export function ageWrites(state: StoreState, lostMs: Millis | undefined): void {
+  if (lostMs === undefined) {
+    forgetWrites(state)
+    return
+  }
+  const { outage, register } = state
+  if (outage.writtenAt !== undefined) outage.writtenAt -= lostMs
+  if (register.open?.sentAt !== undefined) register.open.sentAt -= lostMs
+  setCeiling(state, outage.ceiling - lostMs)
+}
+
 function setCeiling({ outage, lease }: StoreState, ceiling: Instant): void {
   outage.ceiling = ceiling
   lease.limit(ceiling)

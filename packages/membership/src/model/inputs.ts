@@ -73,10 +73,10 @@ export type MembershipInput =
    */
   | { readonly kind: 'order'; readonly number: number; readonly order: string }
   /**
-   * The caller's clock guard has noticed a suspend. The lease is void, and no peer is suspected for a
-   * while.
+   * The caller's clock guard has noticed a suspend, or a forward step of the wall clock. The lease ends `lostMs`
+   * earlier, by default at once. No peer is suspected for a while.
    */
-  | { readonly kind: 'clock-jumped' }
+  | { readonly kind: 'clock-jumped'; readonly lostMs?: Millis }
   /** The caller cannot work with that node any more, for example because its link is full. */
   | { readonly kind: 'unreachable'; readonly node: NodeName }
   /**

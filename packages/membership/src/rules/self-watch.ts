@@ -37,10 +37,14 @@ function judgeNobodyYet(state: State): void {
   state.evidence.judgeFrom = state.now + state.timing.heartbeatMs
 }
 
-/** The monotonic clock stood still while real time went on. So no length that spans the jump is right. */
-export function onClockJumped(state: State): void {
+/**
+ * The monotonic clock may have missed `lostMs`, so the own lease ends that much earlier. Promises to others and waits for
+ * them stay as they are: after a step of the wall clock, no time has passed for those others.
+ */
+export function onClockJumped(state: State, lostMs: Millis | undefined): void {
   state.out.observe({ kind: 'clock-jumped' })
-  state.lease.void()
+  if (lostMs === undefined) state.lease.void()
+  else state.lease.age(lostMs)
   judgeNobodyYet(state)
   state.timers.set('heartbeat', state.now)
 }

@@ -22,8 +22,8 @@ export type SessionInput =
   | { readonly kind: 'event'; readonly event: SessionEvent }
   /** `isOwn`: the program's side has ended the connection, so the node may live on. */
   | { readonly kind: 'disconnected'; readonly reason: string; readonly isOwn?: boolean }
-  /** The machine was suspended, and its monotonic clock did not count that time. */
-  | { readonly kind: 'clock-jumped' }
+  /** After a suspend or a forward step of the wall clock, leases end `lostMs` earlier. Default: at once. */
+  | { readonly kind: 'clock-jumped'; readonly lostMs?: Millis }
   | { readonly kind: 'close' }
   /** What the port has heard. Comes before all else, because the program may have stood still. */
   | { readonly kind: 'heard'; readonly news: StandInNews }

@@ -15,7 +15,7 @@
  *    process that stood still could find an old grant in its socket and believe it.
  */
 
-import { earliestOf, type Instant } from '@holdfast/primitives'
+import { earliestOf, type Instant, type Millis } from '@holdfast/primitives'
 import { DeprecatedMembers } from '../contract/deprecated-members.ts'
 import type { Asked, Event, LockListener, Opened } from '../contract/session-words.ts'
 import { endedLost, endedRefused, toEnd, whyRefused } from '../ledger/call-ends.ts'
@@ -123,7 +123,7 @@ class Session extends DeprecatedMembers implements RoutedSession {
       this.#mover.take(input, now)
     else if (kind === 'event') this.#mover.take({ ...input, connection: ONLY.connection }, now)
     else if (kind === 'disconnected') this.#end({ reason: 'connection-lost', detail: input.reason })
-    else if (kind === 'clock-jumped') this.#onClockJumped(now)
+    else if (kind === 'clock-jumped') this.#onClockJumped(input.lostMs ?? Infinity, now)
     else if (kind === 'close') this.#stop({ reason: 'asked' })
     else if (kind === 'end') this.#stop(input.end)
   }
@@ -304,10 +304,11 @@ class Session extends DeprecatedMembers implements RoutedSession {
     this.#ping(now)
   }
 
-  #onClockJumped(now: Instant): void {
-    if (this.#ledger.heldCount > 0)
-      this.#stop({ reason: 'stalled', detail: 'this machine was suspended' })
-    this.#mover.take({ kind: 'clock-jumped' }, now)
+  #onClockJumped(lostMs: Millis, now: Instant): void {
+    const detail = 'this machine was suspended, or its clock was set forward'
+    if (this.#ledger.heldCount > 0 && now + lostMs >= this.trustedUntil)
+      this.#stop({ reason: 'stalled', detail })
+    this.#mover.take({ kind: 'clock-jumped', lostMs }, now)
     this.#ping(now)
   }
 

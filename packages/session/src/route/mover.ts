@@ -167,7 +167,8 @@ export class Mover implements Way {
     else if (input.kind === 'dialed') this.#next.onDialed(input)
     else if (input.kind === 'not-dialed') this.#next.onNotDialed(input.goesOn, now)
     else if (input.kind === 'clock-jumped')
-      for (const line of [this.line, this.#next.line]) line?.trust.forget(now)
+      for (const line of [this.line, this.#next.line])
+        line?.trust.age(input.lostMs ?? Infinity, now)
     if (input.kind !== 'event' || input.event.kind !== 'completion') this.#watch(now)
   }
 

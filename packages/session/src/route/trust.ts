@@ -6,10 +6,11 @@ import type { Instant, Millis } from '@holdfast/primitives'
 import type { Event, StandInNews } from '../contract/session-words.ts'
 import type { SessionEnd } from '../model/ends.ts'
 import { pauseWithin } from '../model/limits.ts'
+import { ClockJumps } from './clock-jumps.ts'
 
 /**
- * How much the rate of each clock may differ from real time: one second in a hundred. Quartz clocks are better by more
- * than a factor of ten. The rest is for time daemons that slew a clock.
+ * The clock drift that each client allows for, which is a part of the wire protocol. The node subtracts the rest of the
+ * cluster's `rho` from each length that it sends. That covers a slewing time daemon, also for older clients.
  */
 const RHO = 0.01
 /** A promise that has not grown for this part of its length belongs to a node in trouble. The rest is the time to move. */
@@ -24,7 +25,9 @@ const NEVER: Instant = Number.NEGATIVE_INFINITY
 interface Ping {
   readonly call: number
   /** When it was sent. */
-  at: Instant
+  readonly at: Instant
+  /** What the clock has missed since. `at` is too coarse to tell a ping before a jump from one right after it. */
+  lostMs?: Millis
   /** How many calls were sent before it. */
   readonly after: number
 }
@@ -66,8 +69,7 @@ export class Trust {
   #askedAt: Instant = 0
   /** When the ping was sent whose answer gave the present trust, and the longest pause between two pings since. */
   #confirmed = { at: 0, pauseMs: 0 }
-  /** When the clock last lost time. */
-  #jumpedAt: Instant = NEVER
+  readonly #jumps = new ClockJumps()
 
   /** `guardMs`: as in `ClientLimits`. */
   constructor(guardMs: Millis) {
@@ -112,13 +114,17 @@ export class Trust {
     this.#threat = threat
     this.heardAt = ping.at
     this.roundTripMs = now - ping.at
-    this.extend(ping.at, authorityMs)
+    this.extend(ping.at, authorityMs, ping.lostMs ?? 0)
     return ping
   }
 
   /** Returns true when the trust has grown. */
-  prolong(askedAt: Instant, forMs: Millis): boolean {
-    const until = trustUntil(askedAt, forMs, this.#leaseMs) - this.#guardMs
+  prolong(
+    askedAt: Instant,
+    forMs: Millis,
+    lostMs: Millis = this.#jumps.lostSince(askedAt),
+  ): boolean {
+    const until = trustUntil(askedAt - lostMs, forMs, this.#leaseMs) - this.#guardMs
     if (forMs === 0 || until <= this.until) return false
     this.until = until
     this.#confirmed = { at: askedAt, pauseMs: 0 }
@@ -126,8 +132,8 @@ export class Trust {
   }
 
   /** Takes the promise of a pong, which also shows how much a healthy node promises. */
-  extend(askedAt: Instant, authorityMs: Millis): void {
-    if (!this.prolong(askedAt, authorityMs)) return
+  extend(askedAt: Instant, authorityMs: Millis, lostMs?: Millis): void {
+    if (!this.prolong(askedAt, authorityMs, lostMs)) return
     const { until } = this
     const creepMs = (askedAt - (this.promise?.at ?? askedAt)) * CREEP_PART
     if (until <= this.#grownTo + Math.max(authorityMs * GROWTH_PART, creepMs)) return
@@ -141,7 +147,7 @@ export class Trust {
     if (news.kind === 'moved') this.withdraw()
     if (news.kind === 'ended') this.end ??= news.end
     else if (news.kind === 'asked') this.#noteAsked(news.at)
-    else if (news.at > this.#jumpedAt) {
+    else {
       this.#knownAt = Math.max(this.#knownAt, news.at)
       this.extend(news.at, news.authorityMs)
     }
@@ -160,12 +166,12 @@ export class Trust {
     this.#pings = []
   }
 
-  /** The clock has lost time, so no promise and no earlier ping counts. */
-  forget(now: Instant): void {
-    this.until = NEVER
-    this.#grownTo = NEVER
-    this.#jumpedAt = now
-    for (const ping of this.#pings) ping.at = NEVER
+  /** Counts time that the clock may have missed as elapsed: for the present promise, and for each that is on its way. */
+  age(lostMs: Millis, now: Instant): void {
+    this.until -= lostMs
+    this.#grownTo -= lostMs
+    this.#jumps.add(lostMs, now)
+    for (const ping of this.#pings) ping.lostMs = (ping.lostMs ?? 0) + lostMs
   }
 
   /** True when this node promises clearly more than that one. */

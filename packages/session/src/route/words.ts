@@ -39,8 +39,8 @@ export type LastingInput =
   | ({ readonly kind: 'dialed' } & Connection)
   /** No node has answered. With `goesOn` the caller tries again by itself. */
   | { readonly kind: 'not-dialed'; readonly goesOn: boolean }
-  /** The machine was suspended, and its monotonic clock did not count that time. */
-  | { readonly kind: 'clock-jumped' }
+  /** After a suspend or a forward step of the wall clock, leases end `lostMs` earlier. Default: at once. */
+  | { readonly kind: 'clock-jumped'; readonly lostMs?: Millis }
   /** The session machine has ended. */
   | { readonly kind: 'close' }
 

@@ -1,5 +1,5 @@
 import type { RegisterAnswer } from '@holdfast/membership'
-import type { Incarnation, NodeName } from '@holdfast/primitives'
+import type { Incarnation, Millis, NodeName } from '@holdfast/primitives'
 import type { SessionCall } from '@holdfast/session'
 import type { LinkSegment } from '@holdfast/transport/link'
 
@@ -37,8 +37,8 @@ export type NodeInput =
   /** The record with this number is on the disk. */
   | { readonly kind: 'stored'; readonly write: number; readonly timeOfDay?: number }
   | { readonly kind: 'store-failed'; readonly write: number; readonly reason: string }
-  /** The process was suspended, and its monotonic clock did not count that time. */
-  | { readonly kind: 'clock-jumped' }
+  /** After a suspend or a forward step of the wall clock, leases end `lostMs` earlier. Default: at once. */
+  | { readonly kind: 'clock-jumped'; readonly lostMs?: Millis }
   /**
    * The result of the last check of the process's memory. While memory is short, the node refuses new locks and
    * sessions.

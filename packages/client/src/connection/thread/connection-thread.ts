@@ -8,6 +8,7 @@
  */
 
 import { type MessagePort, workerData } from 'node:worker_threads'
+import type { ClockReadings } from '@holdfast/driver'
 import { defined } from '@holdfast/primitives/internal'
 import type { SessionCall, SessionEvent, StandInNews } from '@holdfast/session'
 import { isForStandIn, StandIn } from '@holdfast/session/internal'
@@ -18,8 +19,8 @@ import {
   sharedNow,
   timeOfDay,
 } from '@holdfast/transport/timers'
-import type { CountingClock } from '../../base/deprecated.ts'
 import { ConnectError } from '../../base/errors.ts'
+import { createGuardedClock } from '../../base/guarded-clock.ts'
 import { createPortOpener, type DialOptions, dialOnce } from '../dial.ts'
 import type { DialNext } from '../driver.ts'
 import { withTokenNews } from '../token-news.ts'
@@ -29,26 +30,16 @@ import type { DialOrder, DialResult, FromThread, ToThread } from './thread-messa
 /** The thread waits for so many pauses after a ping of the program, because the next one may be a little late. */
 const PATIENT_PAUSES = 1.25
 
-/** A loss of so many ms against the time of day counts as a suspend. */
-const JUMP_MS = 50
-
 /**
  * How far the program's clock is ahead of this thread's, at least. Bun and Deno begin the clock anew in each thread. A
  * lead that is too short only shortens the program's trust.
  */
 let leadMs = 0
 
-function createClock(): CountingClock {
-  let [offset, jumps] = [timeOfDay() - sharedNow(), 0]
-  return {
-    now: sharedNow,
-    jumps() {
-      const before = offset
-      offset = timeOfDay() - sharedNow()
-      if (offset > before + JUMP_MS) jumps += 1
-      return jumps
-    },
-  }
+/** The program's thread decides how long it trusts its locks, so this one can do without the boot clock. */
+function readings(): ClockReadings {
+  const monotonic = sharedNow()
+  return { monotonic, uptime: () => monotonic, wall: timeOfDay() }
 }
 
 /** The thread waits so long for the program's token. A blocked program gives none, and its last one must do. */
@@ -87,8 +78,9 @@ async function connect(order: DialOrder): Promise<void> {
     const openPort = createPortOpener(given, defined<DialOptions>({ ...dialing, token }))
     const others = new Map(dialing.tokens)
     const dial: DialNext = (signal, onFailed) => openPort(signal, others, onFailed, true)
+    const clock = createGuardedClock({ now: sharedNow, readings })
     serve(
-      new LastingDriver({ port: withTokenNews(first, token), dial, clock: createClock() }, limits),
+      new LastingDriver({ port: withTokenNews(first, token), dial, clock }, limits),
       others,
       order,
     )

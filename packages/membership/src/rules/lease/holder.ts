@@ -41,6 +41,8 @@ export interface LeaseHolder {
   onInstall(electorateChanged: boolean, timing: MembershipTiming): void
   /** Ends the lease. Echoes of heartbeats that were sent before count no more. */
   void(): void
+  /** Counts time that the clock has missed against the lease, and against all heartbeats sent so far. */
+  age(lostMs: Millis): void
   /** Lets no lease run past this instant. Default: no limit. */
   limit(ceiling: Instant): void
   /** When the heartbeat with this number was sent; `undefined` when its echoes count no more. */
@@ -103,6 +105,11 @@ export function createLeaseHolder(first: MembershipTiming): LeaseHolder {
       supportedSince.clear()
       until = undefined
     },
+    age(lostMs) {
+      backdate(sends, lostMs)
+      backdate(supportedSince, lostMs)
+      if (until !== undefined) until -= lostMs
+    },
     limit(instant) {
       ceiling = instant
     },
@@ -111,4 +118,8 @@ export function createLeaseHolder(first: MembershipTiming): LeaseHolder {
       return until === undefined ? undefined : Math.min(until, ceiling)
     },
   }
+}
+
+function backdate<Key>(instants: Map<Key, Instant>, byMs: Millis): void {
+  for (const [key, at] of instants) instants.set(key, at - byMs)
 }

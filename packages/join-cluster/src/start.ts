@@ -17,7 +17,7 @@ import {
   type MembershipOutput,
   type View,
 } from '@holdfast/membership'
-import { TIMINGS } from '@holdfast/membership/internal'
+import { driftUpgradeOrder, TIMINGS } from '@holdfast/membership/internal'
 import { createRandom } from '@holdfast/primitives'
 import { isWildcard } from '@holdfast/store/internal/own-place'
 import { createPacketCodec, type PeerIdentity, type Transport } from '@holdfast/transport'
@@ -106,7 +106,8 @@ export class Start {
       execute: (outputs) => {
         for (const output of outputs) this.#carryOut(output)
       },
-      clockJumped: () => ({ kind: 'clock-jumped' }),
+      guard: this.#guard,
+      clockJumped: (lostMs) => ({ kind: 'clock-jumped', lostMs }),
     })
     transport.onChannel((channel) => this.#peers.accept(channel))
   }
@@ -118,8 +119,9 @@ export class Start {
 
   mayContinue(): boolean {
     // After a suspend the program may run before the driver has noticed it.
-    if (this.#guard.check() !== undefined) {
-      this.#machine.handle({ kind: 'clock-jumped' }, this.#clock.now())
+    const lostMs = this.#guard.check()
+    if (lostMs !== undefined) {
+      this.#machine.handle({ kind: 'clock-jumped', lostMs }, this.#clock.now())
       this.#driver.push({ kind: 'tick' })
     }
     return !this.#isOver && this.#machine.mayContinue(this.#clock.now())
@@ -141,6 +143,7 @@ export class Start {
         break
       case 'activated':
         if (!this.#isOver) this.#options.onView(clusterView(this.#view, true))
+        this.#upgradeTiming()
         break
       case 'observed':
         this.#options.onEvent?.(output.fact)
@@ -165,6 +168,12 @@ export class Start {
     })
     this.#view = view
     if (!this.#isOver) this.#options.onView(clusterView(view, false))
+  }
+
+  /** No operator can give orders to these members, so they replace the timing of 0.2.0 themselves. */
+  #upgradeTiming(): void {
+    const order = driftUpgradeOrder(this.#machine.timing)
+    if (order !== undefined) this.#driver.push({ kind: 'order', number: 1, order })
   }
 
   /** Idempotent. */

@@ -1,6 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { DatabaseSync } from 'node:sqlite'
 import { joinCluster } from '@holdfast/join-cluster'
 import { sqlite } from '@holdfast/store-sqlite'
 import getPort from 'get-port'
@@ -99,4 +100,17 @@ test.each([
   [{ store: sqlite('unused'), onview: 1 }, 'onView'],
 ])('wrong options get a sentence: %#', async (options, sentence) => {
   await expect(joinCluster({ onView: () => undefined, ...options })).rejects.toThrow(sentence)
+})
+
+test('a member replaces the bound on clock drift that 0.2.0 has left in the record', async () => {
+  const file = join(folder, 'legacy.db')
+  const first = await joinCluster({ store: sqlite(file), quickStart: true })
+  await expect.poll(() => first.mayContinue()).toBe(true)
+  await first.leave()
+  using database = new DatabaseSync(file, { timeout: 60_000 })
+  const read = database.prepare("SELECT record ->> '$.view.timing.rho' AS rho FROM holdfast")
+  database.exec("UPDATE holdfast SET record = json_set(record, '$.view.timing.rho', 0.01)")
+  expect(read.get()).toEqual({ rho: 0.01 })
+  await using _second = await joinCluster({ store: sqlite(file), quickStart: true })
+  await expect.poll(() => read.get()).toEqual({ rho: 0.05 })
 })

@@ -13,7 +13,7 @@ import type {
 } from '../model/messages.ts'
 import type { MembershipOptions } from '../model/options.ts'
 import { RECORD_FORMAT } from '../model/record-formats.ts'
-import { TIMING_DEFAULT, timingText } from '../model/timing.ts'
+import { TIMING_DEFAULT, timingText, withLegacyRho } from '../model/timing.ts'
 import { isVoterOf, type ProcessId, type View } from '../model/view.ts'
 import { destination, isVoter, type State, toMessage } from '../rules/state.ts'
 import type { Voice } from './substitutes.ts'
@@ -67,7 +67,8 @@ export interface VoterState extends State {
 export function foundingOf(options: MembershipOptions): string {
   const voters = options.genesis.map(({ node, votes }) => `${node}:${votes}`).sort()
   const { cluster, tieBreaker, votersMax = VOTERS_DEFAULT } = options
-  const timing = timingText(options.timing ?? TIMING_DEFAULT)
+  // A first voter may run 0.2.0. All take the timing of the founder's view.
+  const timing = timingText(withLegacyRho(options.timing ?? TIMING_DEFAULT))
   const text = String([cluster, tieBreaker, votersMax, timing, ...voters])
   return `${fnv1a(text).toString(16)}-${fnv1a(`2 ${text}`).toString(16)}`
 }

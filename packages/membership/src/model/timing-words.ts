@@ -1,6 +1,8 @@
 import {
   LENGTHS,
   type MembershipTiming,
+  RHO_DEFAULT,
+  RHO_LEGACY,
   TIMING_DEFAULT,
   TIMING_FAST,
   TIMING_WAN,
@@ -27,6 +29,15 @@ export function nameTiming(timing: MembershipTiming): string {
   ])
   const [shortest = []] = names.sort((a, b) => a.length - b.length)
   return shortest.join(' ')
+}
+
+/**
+ * The order that gives a cluster of 0.2.0 today's bound on clock drift; `undefined` for other clusters. It names
+ * `rho`, so that a leader of 0.2.0 reads it in the same way.
+ */
+export function driftUpgradeOrder(timing: MembershipTiming): string | undefined {
+  if (timing.rho !== RHO_LEGACY) return undefined
+  return `timing ${nameTiming({ ...timing, rho: RHO_DEFAULT })} rho=${RHO_DEFAULT}`
 }
 
 function differences(timing: MembershipTiming, from: MembershipTiming): readonly string[] {

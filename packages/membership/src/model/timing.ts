@@ -13,7 +13,10 @@ export interface MembershipTiming {
   readonly suspectMs: Millis
   /** D: how long a voter's support for a member lasts, by the voter's clock. Default 3000. */
   readonly promiseMs: Millis
-  /** How much the rate of any clock may differ from real time, 0 to 0.1. Default 0.01. */
+  /**
+   * The bound on clock drift, 0 to 0.1: no clock runs more than (1 + rho) / (1 - rho) times as fast as another one.
+   * Default 0.05.
+   */
   readonly rho: number
   /**
    * g: the longest time between a call of `mayContinue` and the effect that it allows. It includes the time
@@ -43,12 +46,26 @@ export interface MembershipTiming {
   readonly graceMs?: Millis
 }
 
+/**
+ * chrony slews a clock by up to 1/12. Leases depend only on the ratio of two rates, and 1.05 / 0.95 covers one
+ * machine at that limit while all others are up to 1 % off.
+ */
+export const RHO_DEFAULT = 0.05
+
+/** The default until 0.2.0. A cluster keeps it in its view until an order changes it. */
+export const RHO_LEGACY = 0.01
+
+/** What the same options meant until 0.2.0, be they a name or a copy of a named timing. */
+export function withLegacyRho(timing: MembershipTiming): MembershipTiming {
+  return timing.rho === RHO_DEFAULT ? { ...timing, rho: RHO_LEGACY } : timing
+}
+
 /** For a local network. A dead node is replaced in less than 3 s at the median. */
 export const TIMING_DEFAULT: MembershipTiming = {
   heartbeatMs: 500,
   suspectMs: 1500,
   promiseMs: 3000,
-  rho: 0.01,
+  rho: RHO_DEFAULT,
   guardMs: 100,
   electionMs: 1500,
   batchMs: 100,
@@ -62,7 +79,7 @@ export const TIMING_FAST: MembershipTiming = {
   heartbeatMs: 150,
   suspectMs: 500,
   promiseMs: 1000,
-  rho: 0.01,
+  rho: RHO_DEFAULT,
   guardMs: 70,
   electionMs: 500,
   batchMs: 30,
@@ -76,7 +93,7 @@ export const TIMING_WAN: MembershipTiming = {
   heartbeatMs: 1000,
   suspectMs: 5000,
   promiseMs: 10_000,
-  rho: 0.01,
+  rho: RHO_DEFAULT,
   guardMs: 100,
   electionMs: 5000,
   batchMs: 300,
@@ -149,9 +166,14 @@ export function checkTiming(timing: MembershipTiming): string[] {
   if (suspectMs < 2 * heartbeatMs) faults.push('suspectMs must be at least 2 heartbeatMs')
   if (suspectMs >= promiseMs) faults.push('suspectMs must be below promiseMs')
   if (promiseMs < 4 * heartbeatMs) faults.push('promiseMs must be at least 4 heartbeatMs')
-  if (leaseMs(timing) <= 2 * heartbeatMs) faults.push('the lease must exceed 2 heartbeatMs')
+  // Options that 0.2.0 accepted stay valid, as long as heartbeats can renew their lease.
+  faults.push(...leaseFaults(leaseMs(timing) > heartbeatMs ? withLegacyRho(timing) : timing))
   if (timing.retryMs > heartbeatMs) faults.push('retryMs must not exceed heartbeatMs')
   return faults
+}
+
+export function leaseFaults(timing: MembershipTiming): readonly string[] {
+  return leaseMs(timing) > 2 * timing.heartbeatMs ? [] : ['the lease must exceed 2 heartbeatMs']
 }
 
 /** The timing as one text. Equal timings have equal texts. */

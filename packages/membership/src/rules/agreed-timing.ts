@@ -1,5 +1,5 @@
 import type { Instant, Millis } from '@holdfast/primitives'
-import { isSameTiming, type MembershipTiming, waitMs } from '../model/timing.ts'
+import { isSameTiming, type MembershipTiming, waitMs, withLegacyRho } from '../model/timing.ts'
 import { nameTiming } from '../model/timing-words.ts'
 import type { View } from '../model/view.ts'
 import { halt, type State } from './state.ts'
@@ -65,7 +65,8 @@ export function compareGivenTiming(state: State): void {
 
 export function haltUnlessGiven(state: State, timing: MembershipTiming): void {
   const given = state.options.timing
-  if (given === undefined || isSameTiming(given, timing)) return
+  // The same options must start a node before and after its cluster takes the new default of rho.
+  if (given === undefined || isSameTiming(withLegacyRho(given), withLegacyRho(timing))) return
   const [mine, agreed] = [nameTiming(given), nameTiming(timing)]
   halt(
     state,

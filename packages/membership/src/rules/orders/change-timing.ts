@@ -1,6 +1,7 @@
 import {
   checkTiming,
   isSameTiming,
+  leaseFaults,
   type MembershipTiming,
   ORDERED_PROMISE_MAX,
   TIMING_FAST,
@@ -47,6 +48,8 @@ function risksOf(timing: MembershipTiming, present: MembershipTiming): readonly 
   if (timing.electionMs < 2 * timing.heartbeatMs)
     risks.push('electionMs must be at least 2 heartbeatMs')
   if (timing.batchMs > timing.heartbeatMs) risks.push('batchMs must not exceed heartbeatMs')
+  // A member of 0.2.0 would refuse such a view.
+  risks.push(...leaseFaults(timing))
   const longest = Math.max(ORDERED_PROMISE_MAX, present.promiseMs)
   const tooLong = CAPPED.filter((field) => timing[field] > Math.max(longest, present[field]))
   return [...risks, ...tooLong.map((field) => `${field} must be at most ${longest}`)]

@@ -15,12 +15,12 @@ export interface ClientOrders extends Contact {
 
 /**
  * After `rest` the client finishes its open calls and ends. After `go-home` it makes its next calls at the node on
- * its own machine, and answers.
+ * its own machine, and answers. After `stepMs` it steps its wall clock, and answers with its time of day.
  */
-export type ClientOrder = 'rest' | 'go-home'
+export type ClientOrder = 'rest' | 'go-home' | { readonly stepMs: number }
 
 /** A client program that runs. */
-export type ClientProcess = Program<ClientOrder, 'done'>
+export type ClientProcess = Program<ClientOrder, 'done' | number>
 
 export function startClient(
   host: string,

@@ -2,6 +2,7 @@
 import { createRandom } from '@holdfast/primitives'
 import { now } from '../history/event.ts'
 import { openPen } from '../history/pen.ts'
+import { stepWallClock } from '../processes/wall-clock.ts'
 import { connectStore } from '../store/store-client.ts'
 import { Beliefs } from './beliefs.ts'
 import type { ClientOrder, ClientOrders } from './client-process.ts'
@@ -21,7 +22,11 @@ async function main(orders: ClientOrders): Promise<void> {
   const beliefs = new Beliefs(context, isDeaf)
   process.on('message', (order: ClientOrder) => {
     if (order === 'rest') over.abort()
-    else void sessions.returnTo(home).then(() => process.send?.('done'))
+    else if (order === 'go-home') void sessions.returnTo(home).then(() => process.send?.('done'))
+    else {
+      stepWallClock(order.stepMs)
+      process.send?.(Date.now())
+    }
   })
   let calls = 0
   const work = tasks.map(async (task, index) => {

@@ -4,6 +4,8 @@ import { closeSync, openSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { onHost } from '../network/hosts.ts'
 
+const wallClock = new URL('../processes/wall-clock.ts', import.meta.url).href
+
 /** A program that runs on a host, and takes orders from the run. */
 export interface Program<Order, Answer> {
   readonly name: string
@@ -28,7 +30,12 @@ export async function startProgram<Order extends object | string, Answer>(
 ): Promise<Program<Order, Answer>> {
   const { file, host, settings, log } = options
   const [enter = '', ...place] = onHost(host)
-  const runtime = [process.execPath, ...process.execArgv, fileURLToPath(file)]
+  const runtime = [
+    process.execPath,
+    ...process.execArgv,
+    `--import=${wallClock}`,
+    fileURLToPath(file),
+  ]
   const output = openSync(log, 'a')
   const child = spawn(enter, [...place, ...runtime], {
     env: { ...process.env, NEMESIS_CLIENT: JSON.stringify(settings) },

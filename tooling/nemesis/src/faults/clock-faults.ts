@@ -3,24 +3,41 @@ import type { Fault } from './fault.ts'
 import { prove, running } from './stage.ts'
 
 const HOUR_MS = 3_600_000
-/** One hour forward, two hours back, and one hour forward to the right time. */
-const STEPS_MS = [HOUR_MS, -2 * HOUR_MS, HOUR_MS]
+/** Steps within a lease, and far beyond it. They end at the right time. */
+const STEPS_MS = [500, -500, HOUR_MS, -2 * HOUR_MS, HOUR_MS]
+
+/** `step` resolves with the time of day that the process reads afterwards. */
+async function stepAll(name: string, step: (stepMs: number) => Promise<number>): Promise<string> {
+  let aheadMs = 0
+  for (const stepMs of STEPS_MS) {
+    aheadMs += stepMs
+    const before = Date.now()
+    const real = (await step(stepMs)) - aheadMs
+    prove(before <= real && real <= Date.now(), `${name} did not see a step of ${stepMs} ms`)
+    await delay(600)
+  }
+  return `${name} saw ${STEPS_MS.length} steps, of 0.5 s to 2 h`
+}
 
 const clockSteps: Fault = {
   name: 'clock-steps',
-  about: 'the time of day of one node jumps by hours',
-  async play({ crew, random }) {
+  about: 'the wall clock of one node steps forward and back',
+  play({ crew, random }) {
     const member = random.pick(crew.members)
-    const seen: string[] = []
-    for (const stepMs of STEPS_MS) {
-      const before = Date.now()
-      const { timeOfDay } = await running(member).tamper({ stepMs })
-      seen.push(`${((timeOfDay - before) / HOUR_MS).toFixed(1)} h`)
-      await delay(1_000)
-    }
-    prove(seen.join() === '1.0 h,-1.0 h,0.0 h', `${member.name} saw steps of ${seen.join()}`)
-    return `${member.name} was ${seen.join(', ')} ahead`
+    return stepAll(
+      member.name,
+      async (stepMs) => (await running(member).tamper({ stepMs })).timeOfDay,
+    )
   },
 }
 
-export const clockFaults: readonly Fault[] = [clockSteps]
+const clientSteps: Fault = {
+  name: 'client-steps',
+  about: 'the wall clock of one client steps forward and back',
+  play({ clients, random }) {
+    const client = random.pick(clients.running)
+    return stepAll(client.name, async (stepMs) => Number(await client.ask({ stepMs })))
+  },
+}
+
+export const clockFaults: readonly Fault[] = [clockSteps, clientSteps]

@@ -6,6 +6,7 @@
 import { open } from 'node:fs/promises'
 import { Socket } from 'node:net'
 import { createInterface } from 'node:readline'
+import { stepWallClock } from './wall-clock.ts'
 
 export interface Order {
   /** Moves the time of day by this many ms; a negative number moves it back. */
@@ -20,14 +21,6 @@ export interface Answer {
   /** The number of writes that have hung so far. */
   readonly hungWrites: number
 }
-
-let stepMs = 0
-const realTime = Date.now
-Date.now = () => realTime() + stepMs
-globalThis.Date = new Proxy(Date, {
-  construct: (target, given: []) =>
-    Reflect.construct(target, given.length === 0 ? [target.now()] : given),
-})
 
 let disk = { isHung: false, recovered: Promise.resolve(), recover: (): void => undefined }
 let hungWrites = 0
@@ -49,7 +42,7 @@ async function breakWrites(): Promise<void> {
 }
 
 function obey(order: Order): Answer {
-  stepMs += order.stepMs ?? 0
+  stepWallClock(order.stepMs ?? 0)
   if (order.isDiskHung === true && !disk.isHung) {
     const { promise, resolve } = Promise.withResolvers<void>()
     disk = { isHung: true, recovered: promise, recover: resolve }

@@ -1,0 +1,12 @@
+/** Imitates steps of the wall clock within one process. Load it before any package, because those keep `Date.now`. */
+let steppedMs = 0
+const realTime = Date.now
+Date.now = () => realTime() + steppedMs
+globalThis.Date = new Proxy(Date, {
+  construct: (target, given: []) =>
+    Reflect.construct(target, given.length === 0 ? [target.now()] : given),
+})
+
+export function stepWallClock(byMs: number): void {
+  steppedMs += byMs
+}

@@ -778,6 +778,9 @@ importers:
       '@holdfast/client':
         specifier: workspace:*
         version: link:../../packages/client
+      '@holdfast/driver':
+        specifier: workspace:*
+        version: link:../../packages/driver
       '@holdfast/lock-engine':
         specifier: workspace:*
         version: link:../../packages/lock-engine

@@ -6,6 +6,7 @@ export const faultNames = [
   'pause',
   'suspend',
   'lost-time',
+  'clock-step',
   'isolate',
   'cut-one-way',
   'cut-pair',
@@ -39,6 +40,7 @@ export const faultNames = [
   'client-block',
   'client-hang',
   'client-suspend',
+  'client-clock-step',
 ] as const
 
 /** The faults that only worlds with a store have. */

@@ -31,7 +31,7 @@ import { createViewsRise } from './views-rise.ts'
  * reached its master.
  */
 export function createCheckers(
-  world: { readonly calm: boolean; readonly timing: { readonly rho: number } },
+  world: { readonly calm: boolean; readonly nodes: readonly { readonly clockRate: number }[] },
   locks: KnownLocks,
   isExempt: IsExempt,
 ): readonly Checker[] {
@@ -57,7 +57,7 @@ export function createCheckers(
 
     createDeadlocks(world),
     createOwnDeadlocks(locks),
-    createTimeLimits(world.timing),
+    createTimeLimits({ rho: Math.max(...world.nodes.map(({ clockRate }) => clockRate)) - 1 }),
     createBlockingNotices(),
     createLockspaces(),
     createAuthority(),

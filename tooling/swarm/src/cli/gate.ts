@@ -10,7 +10,7 @@ import type { Arguments } from './args.ts'
 import { sweep } from './sweep.ts'
 
 const SIMULATED = [
-  'packages/{agent,client,lock-engine,membership,primitives,recovery,session,simulator,transport}/src/**/*.ts',
+  'packages/{agent,client,driver,lock-engine,membership,primitives,recovery,session,simulator,transport}/src/**/*.ts',
   'apps/node/src/machine/**/*.ts',
   'tooling/swarm/src/**/*.ts',
 ]

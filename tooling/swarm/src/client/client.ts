@@ -249,10 +249,15 @@ class VirtualClient implements Client {
   }
 
   suspend(lengthMs: Millis): void {
-    const isNoticed = this.#process.suspend(lengthMs)
-    this.#doubtIfAdrift()
-    const session = this.#session
-    if (isNoticed && session?.holdsLocks === true) this.#oversleep(session)
+    if (!this.#process.runs) return
+    this.#process.suspend(lengthMs)
+    this.hang(lengthMs)
+    this.#session?.wake()
+  }
+
+  stepClock(byMs: Millis): void {
+    this.#process.stepClock(byMs)
+    this.#session?.wake()
   }
 
   /** The locks are lost from now on, although the process only learns this when it runs again. */
@@ -343,7 +348,7 @@ class VirtualClient implements Client {
   }
 
   #onExpired(session: VirtualSession): void {
-    if (!session.isTrusted || this.#process.isAsleep) this.#endBook()
+    if (!session.isTrusted) this.#endBook()
   }
 
   /**

@@ -33,7 +33,7 @@ export class ConnectionThread {
   readonly #machine: LastingSession
   readonly #news: StandInNews[] = []
   readonly #setAlarm: (deadline: Instant | undefined) => void
-  #jumps: number
+  #lostMs: number
   #isAwake = false
 
   constructor(setup: ConnectionThreadSetup) {
@@ -41,7 +41,7 @@ export class ConnectionThread {
     const { pingMsMax } = limits
     const { secret, first } = wires
     this.#setup = setup
-    this.#jumps = process.jumps
+    this.#lostMs = process.lostMs
     this.#standIn = new StandIn({ pingMsMax, mayBlockMs: MAY_BLOCK_FOR * pingMsMax }, process.now())
     this.#setAlarm = createAlarm(setup, () => wires.hear({ kind: 'tick' }))
     this.#machine = createLastingSession({ secret, limits, first, lasts: outliveMs !== undefined })
@@ -59,8 +59,9 @@ export class ConnectionThread {
 
   put(input: LastingInput): void {
     const { process, wires } = this.#setup
-    if (process.jumps !== this.#jumps) this.#machine.handle({ kind: 'clock-jumped' }, process.now())
-    this.#jumps = process.jumps
+    const lostMs = process.lostMs - this.#lostMs
+    if (lostMs > 0) this.#machine.handle({ kind: 'clock-jumped', lostMs }, process.now())
+    this.#lostMs = process.lostMs
     this.#machine.handle(input, process.now())
     const outputs = this.#machine.drain()
     // The program may make calls as soon as it hears an event, and these must not pass earlier outputs.

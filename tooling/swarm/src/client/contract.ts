@@ -168,4 +168,6 @@ export interface Client {
   hang(lengthMs: Millis): void
   /** The machine sleeps for this long, and its clock stands still. */
   suspend(lengthMs: Millis): void
+  /** Sets the wall clock forward, or back. */
+  stepClock(byMs: Millis): void
 }

@@ -3,8 +3,10 @@
  * While its machine is suspended, the clock stands still. The driver notices lost time at the next input,
  * unless the lost time is within the guard.
  */
+import { type ClockGuard, createClockGuard } from '@holdfast/driver'
 import type { Instant, Millis } from '@holdfast/primitives'
 import { createSimClock, type SimClock } from '@holdfast/simulator'
+import { MachineClocks } from '../base/machine-clocks.ts'
 
 export interface ProcessSetup {
   readonly clockRate: number
@@ -25,16 +27,15 @@ export class ClientProcess {
   #waiting: (() => void)[] = []
   /** The same for the thread of the connections. */
   #waitingInThread: (() => void)[] = []
-  /** The time that the clock has lost since the driver last noticed a loss. */
-  #lostMs: Millis = 0
-  /** The end of a suspension that the driver will notice. */
-  #sleepsUntil: Instant = 0
-  /** How often the driver noticed lost time. */
-  jumps = 0
+  readonly #clocks = new MachineClocks(() => this.now())
+  readonly #guard: ClockGuard
+  /** All the time that the clock guard has reported as lost. */
+  lostMs: Millis = 0
 
   constructor(setup: ProcessSetup) {
     this.#setup = setup
     this.#clock = createSimClock({ rate: setup.clockRate, offsetMs: setup.clockOffsetMs })
+    this.#guard = createClockGuard(this.#clocks, setup.guardMs)
   }
 
   /** The time on the process's own clock. */
@@ -56,11 +57,6 @@ export class ClientProcess {
     return this.#stopsUntil <= this.#setup.now() && this.#waiting.length === 0
   }
 
-  /** True while the clock stands still. The process will trust nothing afterwards, whatever that clock shows. */
-  get isAsleep(): boolean {
-    return !this.runs && this.#setup.now() < this.#sleepsUntil
-  }
-
   /** True when only the main thread of the program stands still. */
   get isBlocked(): boolean {
     const now = this.#setup.now()
@@ -76,21 +72,20 @@ export class ClientProcess {
     this.#allStopUntil = this.#stopsUntil
   }
 
-  /**
-   * Returns whether the driver will notice the lost time. A process that hangs already cannot be suspended as
-   * well.
-   */
-  suspend(lengthMs: Millis): boolean {
-    if (!this.runs) return false
+  /** Call this only while the process runs. */
+  suspend(lengthMs: Millis): void {
     this.hang(lengthMs)
+    this.#clocks.sleptMs += lengthMs * this.#setup.clockRate
+    this.lostMs += this.#guard.check() ?? 0
     // No code reads this clock before the process runs again.
     this.#clock.stoodStill(lengthMs)
-    this.#lostMs += lengthMs
-    if (this.#lostMs <= this.#setup.guardMs) return false
-    this.#lostMs = 0
-    this.jumps += 1
-    this.#sleepsUntil = this.#stopsUntil
-    return true
+  }
+
+  stepClock(byMs: Millis): void {
+    // To the process this is a stall that has just ended.
+    this.block(0)
+    this.#clocks.steppedMs += byMs
+    this.lostMs += this.#guard.check() ?? 0
   }
 
   /** The process dies, and a new one starts on the same machine. */

@@ -35,7 +35,8 @@ export class VirtualSession {
   readonly #machine: RoutedSession
   readonly #heard: HeardOfSession
   readonly #setAlarm: (deadline: Instant | undefined) => void
-  #jumps: number
+  /** The lost time that the machine has heard of. */
+  #lostMs: number
   #mustEnd = false
   #executing = false
   #isReady = false
@@ -45,12 +46,12 @@ export class VirtualSession {
     const { name, limits, process, hasThread, outliveMs, numbers } = setup
     const until = (): Instant => {
       this.#catchUp()
-      return process.virtual(this.#machine.trustedUntil)
+      return process.virtual(this.#machine.trustedUntil - (process.lostMs - this.#lostMs))
     }
     this.#setup = setup
     this.#heard = new HeardOfSession(name)
-    this.#jumps = process.jumps
-    this.#setAlarm = createAlarm(setup, () => process.whenRunning(() => this.put({ kind: 'tick' })))
+    this.#lostMs = process.lostMs
+    this.#setAlarm = createAlarm(setup, () => this.wake())
     this.trust = {
       get until(): Instant {
         return until()
@@ -139,14 +140,18 @@ export class VirtualSession {
     this.wires.isFrozen = true
   }
 
+  wake(): void {
+    this.#setup.process.whenRunning(() => this.put({ kind: 'tick' }))
+  }
+
   put(input: RoutedInput): void {
     if (this.#isOver) return
     this.#assertToldInTime()
     const { name, process } = this.#setup
     const now = process.now()
-    if (input.kind !== 'call' && process.jumps !== this.#jumps) {
-      this.#jumps = process.jumps
-      this.#machine.handle({ kind: 'clock-jumped' }, now)
+    if (input.kind !== 'call' && process.lostMs > this.#lostMs) {
+      this.#machine.handle({ kind: 'clock-jumped', lostMs: process.lostMs - this.#lostMs }, now)
+      this.#lostMs = process.lostMs
     }
     const isOfRoute = !('connection' in input) || this.wires.isRoute(input.connection)
     if (input.kind === 'event' && input.event.kind === 'closed' && isOfRoute && this.isTrusted)

@@ -1,4 +1,5 @@
 /** Faults of the clients' processes. */
+import { drawStepMs } from '../base/machine-clocks.ts'
 import type { Fault } from './fault.ts'
 
 export const clientCrash: Fault = (world, random) => {
@@ -15,6 +16,12 @@ export const clientSuspend: Fault = (world, random) => {
   const { timing, nodeLimits } = world.options
   const noticed = nodeLimits.sessionLeaseMs * random.pick([0.1, 0.9, 1.5])
   client.suspend(random.chance(1, 2) ? timing.guardMs : noticed)
+  return () => undefined
+}
+
+export const clientClockStep: Fault = (world, random) => {
+  const { client } = random.pick(world.workingClients)
+  client.stepClock(drawStepMs(random, world.options.timing.promiseMs))
   return () => undefined
 }
 

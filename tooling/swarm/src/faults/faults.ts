@@ -1,8 +1,14 @@
 import type { FaultName } from '../base/fault-names.ts'
-import { clientBlock, clientCrash, clientHang, clientSuspend } from './client-faults.ts'
+import {
+  clientBlock,
+  clientClockStep,
+  clientCrash,
+  clientHang,
+  clientSuspend,
+} from './client-faults.ts'
+import { clockStep, lostTime } from './clock-faults.ts'
 import { drain } from './drain.ts'
 import type { Fault } from './fault.ts'
-import { lostTime } from './lost-time.ts'
 import {
   bridge,
   cutHalves,
@@ -45,6 +51,7 @@ export const faults: Readonly<Record<FaultName, Fault>> = {
   'restart-at-once': restartAtOnce,
   pause,
   suspend,
+  'clock-step': clockStep,
   'lost-time': lostTime,
   isolate,
   'cut-one-way': cutOneWay,
@@ -78,5 +85,6 @@ export const faults: Readonly<Record<FaultName, Fault>> = {
   'client-crash': clientCrash,
   'client-block': clientBlock,
   'client-hang': clientHang,
+  'client-clock-step': clientClockStep,
   'client-suspend': clientSuspend,
 }

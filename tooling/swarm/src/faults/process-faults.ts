@@ -3,6 +3,7 @@ import type { Random } from '@holdfast/primitives'
 import { drawExponential } from '@holdfast/simulator'
 import type { WorldNode } from '../base/world-node.ts'
 import type { World } from '../world/world.ts'
+import { wakeUp } from './clock-faults.ts'
 import type { Fault } from './fault.ts'
 import { couldFoundAnew, mayLoseDisk } from './lose-disk.ts'
 
@@ -53,7 +54,7 @@ export const pause: Fault = (world, random) => {
   if (node === undefined) return undefined
   node.pause()
   const tick = random.chance(1, 2) ? 'before' : 'behind'
-  return () => node.resume({ tick })
+  return () => wakeUp(world, node, tick)
 }
 
 /** The monotonic clock stands still. The driver's guard reports this to the machine before any other input. */
@@ -62,7 +63,7 @@ export const suspend: Fault = (world, random) => {
   if (node === undefined) return undefined
   node.suspend()
   const tick = random.chance(1, 2) ? 'before' : 'behind'
-  return () => node.resume({ first: { kind: 'clock-jumped' }, tick })
+  return () => wakeUp(world, node, tick)
 }
 
 export const leave: Fault = (world, random) => {

@@ -42,20 +42,18 @@ export const clientPlants: readonly Bug[] = [
   },
   {
     name: 'clock-jump-ignored',
-    seed: 92,
     file: machine,
-    find: "kind === 'clock-jumped') this.#onClockJumped(now)",
+    find: "kind === 'clock-jumped') this.#onClockJumped(input.lostMs ?? Infinity, now)",
     replace: "kind === 'clock-jumped') this.#ping(now)",
     note: 'a client goes on with its locks after its machine was suspended',
+    schedule: 'sleepy-clients',
   },
   {
     name: 'pong-from-before-the-jump',
     seed: 9,
     file: trust,
-    find: `    this.#jumpedAt = now
-    for (const ping of this.#pings) ping.at = NEVER
-`,
-    replace: '',
+    find: 'askedAt - lostMs',
+    replace: 'askedAt',
     note: 'a client trusts an answer to a ping from before its machine was suspended',
     schedule: 'sleepy-clients',
   },

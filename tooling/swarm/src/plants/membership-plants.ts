@@ -22,7 +22,7 @@ export const membershipPlants: readonly Bug[] = [
     name: 'clock-stops-in-suspend',
     seed: 219,
     file: 'packages/membership/src/rules/self-watch.ts',
-    find: '  state.lease.void()\n',
+    find: '  else state.lease.age(lostMs)\n',
     replace: '',
     note: 'a suspended machine believes its lease when it wakes',
   },

@@ -2,6 +2,7 @@ import { agentPlants } from './agent-plants.ts'
 import { branchPlants } from './branch-plants.ts'
 import { callPlants } from './call-plants.ts'
 import { clientPlants } from './client-plants.ts'
+import { clockPlants } from './clock-plants.ts'
 import { copyPlants } from './copy-plants.ts'
 import { deadlockPlants } from './deadlock-plants.ts'
 import { failoverPlants } from './failover-plants.ts'
@@ -24,6 +25,7 @@ const groups: Readonly<Record<string, readonly Bug[]>> = {
   calls: callPlants,
   deadlock: deadlockPlants,
   client: [...clientPlants, ...restartPlants],
+  clocks: clockPlants,
   moves: [...movePlants, ...freeingPlants],
   library: libraryPlants,
   branches: branchPlants,

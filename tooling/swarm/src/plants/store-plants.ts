@@ -230,7 +230,7 @@ export const storePlants: readonly Bug[] = [
   {
     name: 'outage-survives-suspend',
     file: `${folder}/by-store/by-store.ts`,
-    find: "if (input.kind === 'clock-jumped') forgetWrites(state)",
+    find: "if (input.kind === 'clock-jumped') ageWrites(state, input.lostMs)",
     replace: '',
     note: 'a suspended member believes the age of its last write',
     schedule: 'member-unseen',

@@ -8,6 +8,7 @@
 import { type AgentLine, readLine, ServedProgram, SpaceCounts } from '@holdfast/agent/internal'
 import type { Instant, Millis } from '@holdfast/primitives'
 import { Violation } from '../checkers/checker.ts'
+import { sessionClockOf } from './clock-steps.ts'
 import { type Clock, Process } from './process.ts'
 import type { Sockets } from './sockets.ts'
 import { ThinClient } from './thin-client.ts'
@@ -60,7 +61,7 @@ export class AgentPair {
     const options = {
       addresses,
       token: name.padEnd(16, '.'),
-      clock: { ...performance, jumps: () => 0 },
+      clock: sessionClockOf(name),
     }
     this.#served = this.agent.run(() => new ServedProgram(wire, options, new SpaceCounts()))
     const pipe = {

@@ -1,9 +1,11 @@
 /** A program in the process of a node. It has the clock of that node, and takes lone locks within the call. */
 import { type Cluster, type ClusterOptions, createCluster } from '@holdfast/client'
+import { createGuardedClock } from '@holdfast/client/internal'
 import type { NodeInput, NodeMachine } from '@holdfast/node/internal/machine'
 import type { Instant } from '@holdfast/primitives'
-import { CLIENT_LIMITS, type SessionEvent, type SessionPort } from '@holdfast/session'
+import type { SessionEvent, SessionPort } from '@holdfast/session'
 import type { WorldNode } from '../base/world-node.ts'
+import { clocksOf } from '../faults/clock-faults.ts'
 import type { World } from '../world/world.ts'
 import { currentProcess } from './process.ts'
 import { withoutProcess } from './sockets.ts'
@@ -14,15 +16,8 @@ export function connectWithin(
   node: WorldNode,
   options: Omit<ClusterOptions, 'openPort'>,
 ): Promise<Cluster> {
-  let [origin, count] = [node.clock.virtual(0), 0]
-  // The origin of a clock moves by the time for which it stood still.
-  const jumps = (): number => {
-    if (node.clock.virtual(0) - origin < CLIENT_LIMITS.guardMs) return count
-    origin = node.clock.virtual(0)
-    count += 1
-    return count
-  }
-  const clock = { now: () => node.localNow(), jumps }
+  const { clocks } = clocksOf(world, node)
+  const clock = createGuardedClock(clocks, clocks.wall)
   return createCluster({ ...options, clock, openPort: async () => openPort(world, node) })
 }
 

@@ -9,6 +9,7 @@ import { Violation } from '../checkers/checker.ts'
 import { runFaults } from '../schedules/run-faults.ts'
 import { leftInTables, missingRecovery, missingView } from '../world/conditions.ts'
 import type { World } from '../world/world.ts'
+import { stepClocks } from './clock-steps.ts'
 import { addProxy, banSessions, cutConnections, cutOffPrograms, cutsOfJobs } from './cuts.ts'
 import { connectWithin } from './embedded.ts'
 import { jobs } from './jobs.ts'
@@ -48,6 +49,7 @@ export async function liveWithPrograms(world: World): Promise<void> {
   for (const program of programs) void program.run().then(() => running.delete(program))
 
   const endFaults = runFaults(world)
+  stepClocks(world)
   cutConnections(world, sockets, simulation.now + options.faultMs)
   addProxy(world, sockets, simulation.now + options.faultMs)
   banSessions(world, sockets, simulation.now + options.faultMs)

@@ -3,6 +3,7 @@ import { type Cluster, type ConnectOptions, connect } from '@holdfast/client'
 import type { Random } from '@holdfast/primitives'
 import { Violation } from '../checkers/checker.ts'
 import { busyJobs, rush } from './busy-jobs.ts'
+import { sessionClockOf } from './clock-steps.ts'
 import { type Desk, IMPATIENCE, type Job } from './jobs.ts'
 import type { Ledger } from './ledger.ts'
 import { currentProcess, type Process } from './process.ts'
@@ -145,7 +146,7 @@ export function connectTo(
   options: ConnectOptions = {},
 ): Promise<Cluster> {
   const { program: name } = currentProcess()
-  const clock = { now: performance.now, jumps: () => 0 }
+  const clock = sessionClockOf(name)
   return connect(addresses, {
     name,
     token: name.padEnd(16, '.'),

@@ -4,6 +4,7 @@
  */
 import type { Instant, Millis, Random } from '@holdfast/primitives'
 import type { Channel } from '@holdfast/transport'
+import type { MachineClocks } from '../base/machine-clocks.ts'
 import { currentProcess, type Process } from './process.ts'
 
 export { createHash } from 'node:crypto'
@@ -17,11 +18,14 @@ export interface System {
 
 let system: System
 const timers = new Set<Timer>()
+/** The clocks of each program's machine, by the name of the program. */
+export const machines: Map<string, MachineClocks> = new Map()
 
 /** Begins a new world. The timers of the last one never fire. */
 export function useSystem(next: System): void {
   system = next
   timers.clear()
+  machines.clear()
 }
 
 /** A timer that would keep a process from ending. */
@@ -62,7 +66,8 @@ export const queueMicrotask = globalThis.queueMicrotask
 export const nextTick = globalThis.queueMicrotask
 export const performance = { now: (): Instant => system.now() }
 export const sharedNow = (): Instant => system.now()
-export const timeOfDay = (): Instant => system.now()
+export const timeOfDay = (): Instant =>
+  machines.get(currentProcess()?.program)?.wall() ?? system.now()
 
 export function delay<Value = void>(
   ms: Millis,

@@ -1,5 +1,6 @@
 import { Violation } from '../checkers/checker.ts'
 import { drawOptions, type ForcedOptions } from '../draw/draw-options.ts'
+import { withSlew } from '../draw/draw-slew.ts'
 import { withPrograms } from '../programs/with-programs.ts'
 import { findSchedule } from '../schedules/schedules.ts'
 import type { WorkCounts } from '../world/counts.ts'
@@ -33,7 +34,7 @@ export interface RunOptions extends ForcedOptions {
 
 /** Plays one world from its beginning to its end. Never rejects for anything that happens in the world. */
 export async function runSeed(seed: number, given: RunOptions = {}): Promise<SeedResult> {
-  const drawn = prepare(drawOptions(seed, given))
+  const drawn = withSlew(prepare(drawOptions(seed, given)), given.programs === true)
   const peopled = given.programs === true ? withPrograms(drawn) : drawn
   const options = given.change === undefined ? peopled : given.change(peopled)
   const world = createWorld(options, { traceEntriesMax: given.traceEntriesMax ?? 0 })

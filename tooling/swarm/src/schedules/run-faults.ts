@@ -1,3 +1,4 @@
+import { wakeUp } from '../faults/clock-faults.ts'
 import { faults } from '../faults/faults.ts'
 import type { FaultWindow } from '../world/options.ts'
 import type { World } from '../world/world.ts'
@@ -29,6 +30,6 @@ export function runFaults(world: World): () => void {
     endScript?.()
     for (const end of running) end()
     running.clear()
-    for (const node of world.nodes) node.resume({ first: { kind: 'clock-jumped' } })
+    for (const node of world.nodes) wakeUp(world, node)
   }
 }

@@ -1,6 +1,8 @@
 /** Races that need one rule each of agreement by a store. In all of them a cut-off node acts for as long as it may. */
+
 import { cutBetween } from '@holdfast/simulator'
 import type { WorldNode } from '../base/world-node.ts'
+import { wakeUp } from '../faults/clock-faults.ts'
 import { lateJoin } from './late-join.ts'
 import type { Schedule } from './schedule.ts'
 import { epochOf, hasMember, inRounds, type Stage } from './stage.ts'
@@ -36,7 +38,7 @@ const memberUnseen = inRounds({
     if (random.chance(1, 4)) {
       cutFromStore(stage, member)
       member.suspend()
-      stage.after(OUTAGE * promiseMs, () => member.resume({ first: { kind: 'clock-jumped' } }))
+      stage.after(OUTAGE * promiseMs, () => wakeUp(world, member))
     }
     const lostAt = world.simulation.now + 3 * promiseMs
     const answerLateMs = random.pick([0, 0.6 * promiseMs])

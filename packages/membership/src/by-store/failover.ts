@@ -29,6 +29,7 @@
 import type { Instant } from '@holdfast/primitives'
 import { invariant } from '@holdfast/primitives/internal'
 import { byNode, type Ghost, isMember, type View, type ViewMember } from '../model/view.ts'
+import { waitOutMs } from '../rules/agreed-timing.ts'
 import { ERA_MS } from '../rules/era.ts'
 import { loseSeat } from '../rules/installation.ts'
 import { goodbyes } from '../rules/review.ts'
@@ -114,8 +115,8 @@ function unconfirmed({ timeline }: StoreState, view: View): readonly ViewMember[
 export function failoverView(state: StoreState, base: View): View {
   const { writtenAt } = state.outage
   invariant(writtenAt !== undefined, 'a member whose outage time runs knows of a write')
-  // Each lost view came after that write, and a cluster makes at most one view in `ERA_MS`.
-  const epoch = base.epoch + 2 + Math.ceil((state.now - writtenAt) / ERA_MS)
+  // Each lost view came after that write, and a cluster makes at most one view in `ERA_MS` of its own clocks.
+  const epoch = base.epoch + 2 + Math.ceil(waitOutMs(base, state.now - writtenAt) / ERA_MS)
   const next = leapOverRecord(state, base, epoch)
   const missing = unconfirmed(state, base)
   const departed = goodbyes(state, base)

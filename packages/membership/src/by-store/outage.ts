@@ -53,7 +53,8 @@ export function ageWrites(state: StoreState, lostMs: Millis | undefined): void {
     forgetWrites(state)
     return
   }
-  const { outage, register } = state
+  const { outage, register, deaths } = state
+  if (deaths.writtenAt !== undefined) deaths.writtenAt -= lostMs
   if (outage.writtenAt !== undefined) outage.writtenAt -= lostMs
   if (register.open?.sentAt !== undefined) register.open.sentAt -= lostMs
   setCeiling(state, outage.ceiling - lostMs)

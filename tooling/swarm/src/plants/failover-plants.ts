@@ -55,7 +55,7 @@ export const failoverPlants: readonly Bug[] = [
   {
     name: 'failover-repeats-an-epoch',
     file: `${folder}/failover.ts`,
-    find: '2 + Math.ceil((state.now - writtenAt) / ERA_MS)',
+    find: '2 + Math.ceil(waitOutMs(base, state.now - writtenAt) / ERA_MS)',
     replace: '1',
     note: 'the first view of a timeline has the epoch of a lost one',
     schedule: 'standby-lags',

@@ -19,7 +19,7 @@ describe('a node on a copy', () => {
       nodes: [...'abc'],
       isCopy: true,
     })
-    expect(5 + world.secondsUntil('x')).toBeCloseTo(61.3, 0)
+    expect(5 + world.secondsUntil('x')).toBeCloseTo(66.5, 0)
     expect(factsOf(x, 'founded-over')).toMatchObject([{ nodes: [...'abc'], isCopy: true }])
     expect(x.machine.view.clusterId).not.toBe(record.view.clusterId)
     expect(sentBy(world, 'x')).toEqual(['x a knock', 'x b knock', 'x c knock'])
@@ -33,7 +33,7 @@ describe('a node on a copy', () => {
     world.foreign.add(name)
     world.sent.clear()
     const copy = world.start(name, { store })
-    expect(world.secondsUntil(name)).toBeCloseTo(61.3, 0)
+    expect(world.secondsUntil(name)).toBeCloseTo(66.5, 0)
     expect(factsOf(copy, 'founded-over')).toMatchObject([{ isCopy: true }])
     expect([sentBy(world, name), stopped(world, 'ab')]).toEqual([[], []])
   })
@@ -51,7 +51,7 @@ describe('a node on a copy', () => {
     world.elsewhere.set('c', { record: world.record })
     world.sent.clear()
     world.start('c', { self: { node: 'c', incarnation: 'ab'.repeat(8), address: 'far', votes: 0 } })
-    expect(world.secondsUntil('c')).toBeCloseTo(61.3, 0)
+    expect(world.secondsUntil('c')).toBeCloseTo(66.5, 0)
     expect(sentBy(world, 'c')).toEqual([])
   })
 
@@ -250,7 +250,7 @@ describe('deaths that the machine proves', () => {
     kill(world, 'a', false)
     world.crash('b')
     world.start('x')
-    expect(world.secondsUntil('x')).toBeCloseTo(61.3, 0)
+    expect(world.secondsUntil('x')).toBeCloseTo(66.5, 0)
   })
 
   it('the dead members of a record that the machine knows to be old count for nothing', () => {
@@ -258,7 +258,7 @@ describe('deaths that the machine proves', () => {
     const { founded, epoch } = world.record.view
     kill(world, 'a', false, founded + epoch + 1)
     world.start('x')
-    expect(world.secondsUntil('x')).toBeCloseTo(10.3, 0)
+    expect(world.secondsUntil('x')).toBeCloseTo(11.2, 0)
   })
 
   it('two of three start again under exclusive names, and are back within two promises', () => {

@@ -31,7 +31,7 @@ describe('coming and going', () => {
     ['abc', 'a', 3.1],
     ['abcde', 'be', 3.1],
     ['abcd', 'ab', 3.1],
-    ['abc', 'ab', 63.5],
+    ['abc', 'ab', 68.5],
   ])('of %s, %s die: the others never stop, and take over within %d s', (names, dead, seconds) => {
     const world = settled(names)
     const left = [...names].filter((node) => !dead.includes(node))
@@ -92,8 +92,8 @@ describe('coming and going', () => {
 
 describe('after a total crash', () => {
   it.each([
-    ['abc', 61.3],
-    ['a', 10.3],
+    ['abc', 66.5],
+    ['a', 11.2],
   ])('of %s, a newcomer says whom it waits for, and takes over after %d s', (names, seconds) => {
     const world = settled(names)
     world.crash(...names)

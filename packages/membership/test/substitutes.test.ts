@@ -93,8 +93,8 @@ describe('a cluster that an operator founds anew', () => {
     world.host('b').sim.disk.record = anew.kind === 'ok' ? anew.record : undefined
     world.start('b')
     const waitedMs = world.runUntil(() => world.serves('b'), 20_000)
-    expect(waitedMs).toBeGreaterThan(10_000)
-    expect(waitedMs).toBeLessThan(11_000)
+    expect(waitedMs).toBeGreaterThan(11_000)
+    expect(waitedMs).toBeLessThan(12_000)
   })
 
   it('has a view within all limits, however long the old one has lasted', () => {

@@ -103,7 +103,7 @@ describe('after a total crash', () => {
     expect(wait.nodes).toEqual([...names])
     expect(wait.remainingMs / 1_000).toBeCloseTo(seconds - 2, 0)
     expect(2 + world.secondsUntil('x')).toBeCloseTo(seconds, 0)
-    expect(factsOf(newcomer, 'awaits')).toHaveLength(Math.floor(seconds / 10))
+    expect(factsOf(newcomer, 'awaits')).toHaveLength(Math.round(seconds / 10))
   })
 
   it('exclusive names are back within two beats', () => {

@@ -80,7 +80,7 @@ function putToSleep(world: World, random: Random): void {
   const client = random.pick(clients)
   if (!holds) client.suspend(1.5 * promiseMs)
   else if (random.chance(1, 3)) client.block(3 * promiseMs)
-  else if (random.chance(1, 3)) {
+  else if (random.chance(2, 5)) {
     // The client wakes up with a part of its trust, and then hangs.
     client.suspend(promiseMs / 6)
     world.simulation.after(promiseMs / 6 + 0.001, () => client.hang(1.5 * promiseMs))

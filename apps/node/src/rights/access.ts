@@ -7,7 +7,7 @@ import type { GatewayOptions } from '../gateway/gateway.ts'
 import { messageOf, NodeError } from '../options/errors.ts'
 import type { NodeOptions } from '../options/options.ts'
 import { readAccessText, readUsers } from './access-file.ts'
-import { type Guard, GuardedDesk, type GuardedNode } from './guarded-desk.ts'
+import { applyUsers, createGuard, type Guard, GuardedDesk, type GuardedNode } from './guarded-desk.ts'
 import { Users } from './users.ts'
 
 /** The node compares the content, because times of files can be coarse, and `fs.watch` misses a link that Kubernetes swaps. */
@@ -45,7 +45,7 @@ export class Access {
 
   /** Guards the connections of a new start of the node. */
   guard(node: GuardedNode): NonNullable<GatewayOptions['forUser']> {
-    const guard: Guard = { ...node, users: () => this.#users, open: new Set(), seats: new Map() }
+    const guard = createGuard(node, () => this.#users)
     this.#guard = guard
     return ({ tokenName }) => {
       const desk = new GuardedDesk(guard, tokenName)
@@ -103,8 +103,7 @@ export class Access {
     const ofPeers = [peerToken, sparePeerToken].filter((token) => token !== undefined)
     const entries = readUsers({ name: this.#path, text }, [...ofClients, ...ofPeers])
     this.#users = new Users(entries, ofClients)
-    this.#guard?.put({ kind: 'access-read', digest: this.#users.digest })
-    for (const desk of this.#guard?.open ?? []) desk.onUsersChanged()
+    if (this.#guard !== undefined) applyUsers(this.#guard)
     onEvent?.({ kind: 'access-read', file: this.#path, users: entries.length })
     if (await isOpenToAll(this.#path)) onEvent?.({ kind: 'access-exposed', file: this.#path })
   }

@@ -4,7 +4,7 @@ import type { Millis } from '@holdfast/primitives'
 import { type SessionCall, type SessionEvent, textOfName } from '@holdfast/session'
 import { refusalOf, visible } from '@holdfast/session/internal'
 import { clearTimeout, queueMicrotask, setTimeout } from '@holdfast/transport/timers'
-import type { ClientDesk, FrontDesk, OnEvents, Pace, SessionLabel } from '../gateway/front-desk.ts'
+import type { ClientDesk, OnEvents, Pace, SessionLabel } from '../gateway/front-desk.ts'
 import type { NodeInput, SessionNumber } from '../machine/index.ts'
 import type { NodeEvent } from '../options/events.ts'
 import { type Caller, decide, type Forbidden } from './decide.ts'
@@ -17,7 +17,7 @@ import { type Viewer, visibleTo, withoutHiddenSearch } from './visible.ts'
 
 /** The parts of one start of the node that its guards use. */
 export interface GuardedNode {
-  readonly desk: FrontDesk
+  readonly desk: ClientDesk
   put(input: NodeInput): void
   engine(): Pick<LockEngine, 'placeOf' | 'placesOf'> | undefined
   tell(event: NodeEvent): void
@@ -29,6 +29,16 @@ export interface Guard extends GuardedNode {
   readonly open: Set<GuardedDesk>
   /** The connections of each user, by its name. */
   readonly seats: Map<string, Set<Seat>>
+}
+
+export function createGuard(node: GuardedNode, users: () => Users): Guard {
+  return { ...node, users, open: new Set(), seats: new Map() }
+}
+
+/** Applies a new version of the access file to all open connections. */
+export function applyUsers(guard: Guard): void {
+  guard.put({ kind: 'access-read', digest: guard.users().digest })
+  for (const desk of guard.open) desk.onUsersChanged()
 }
 
 /** The front desk knows no session with this number, and ignores its calls. */

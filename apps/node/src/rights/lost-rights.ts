@@ -27,7 +27,7 @@ export interface LosingSession extends Caller {
 }
 
 /** The number of the node's own cancels. No client counts so far, and its own calls have the two highest numbers. */
-const OWN_CANCEL = Number.MAX_SAFE_INTEGER - 2
+export const OWN_CANCEL: number = Number.MAX_SAFE_INTEGER - 2
 
 const CLOSED =
   'the session has lost this lockspace in a move, without the right to it: leave it, and open it again'

@@ -25,6 +25,7 @@ import {
 } from '@holdfast/transport'
 import { SHARED_FRAME_BYTES } from '@holdfast/transport/internal'
 import { setImmediate, timeOfDay } from '@holdfast/transport/timers'
+import { acceptChannel } from '../gateway/accept-channel.ts'
 import { createFrontDesk, type FrontDesk } from '../gateway/front-desk.ts'
 import { createGateway, GATEWAY_LIMITS, type Gateway } from '../gateway/gateway.ts'
 import { hotMessages } from '../gateway/hot-messages.ts'
@@ -221,9 +222,8 @@ export class Start {
   }
 
   accept(channel: Channel): void {
-    if (channel.remote.role !== 'client') this.#peers.accept(channel)
-    else if (this.#parts.options.register?.noteClient() !== false) this.#gateway.accept(channel)
-    else channel.close('the node cannot change its mark in the temporary folder')
+    const { register } = this.#parts.options
+    acceptChannel(channel, { peers: this.#peers, gateway: this.#gateway, register })
   }
 
   put(input: NodeInput): boolean {

@@ -78,6 +78,20 @@ const majorityCutOff = inRounds({
   },
 })
 
+/** Most members are cut off together. The last one evicts them, and provably dies before that view is active. */
+const ghostsOutliveMembers = inRounds({
+  name: 'ghosts-outlive-members',
+  prepare: (options) => stagedOnStore(options, 3, 0, { sharesMachine: true }),
+  promises: 2 * OUTAGE,
+  round(stage, leader) {
+    cutOff(stage, ...stage.others(leader))
+    stage.when(
+      () => leader.machine?.view?.members.length === 1,
+      () => stage.restart(leader),
+    )
+  },
+})
+
 /** Three of five are cut off together. While the other two wait for them, one of these leaves. */
 const minorityShrinks = inRounds({
   name: 'minority-shrinks',
@@ -233,6 +247,7 @@ const lateJoinOnStore: Schedule = {
 export const storeRaces: readonly Schedule[] = [
   memberUnseen,
   majorityCutOff,
+  ghostsOutliveMembers,
   minorityShrinks,
   halfCutOff,
   leaseFromBefore,

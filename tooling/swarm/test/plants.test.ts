@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { editsOf, mutate } from '../src/plants/plant-bug.ts'
 import { plants } from '../src/plants/plants.ts'
-import { schedules } from '../src/schedules/schedules.ts'
+import { findSchedule } from '../src/schedules/schedules.ts'
 
 const root = new URL('../../../', import.meta.url)
 
@@ -21,8 +21,7 @@ test('no two bugs have one name', () => {
 })
 
 test('every script that is named exists', () => {
-  const names = schedules.map(({ name }) => name)
   for (const { schedule } of plants) {
-    if (schedule !== undefined) expect(names).toContain(schedule)
+    if (schedule !== undefined) expect(findSchedule(schedule).name).toBe(schedule)
   }
 })

@@ -41,3 +41,10 @@ test('a script has its own measure: its rounds, and not the faults of chance', (
   expect(findIdleness(calm, 200, { schedule: 'quiet-rings' })).toEqual([])
   expect(findIdleness({ ...calm, rounds: 0 }, 200, { schedule: 'quiet-rings' })).toHaveLength(1)
 })
+
+test('most worlds with programs must use branches', () => {
+  const idleness = (branchWorlds: number) =>
+    findIdleness({ ...busy(10_000), branchWorlds }, 200, { programs: true })
+  expect(idleness(100)).toEqual(['100 of 200 worlds used branches; most must'])
+  expect(idleness(101)).toEqual([])
+})

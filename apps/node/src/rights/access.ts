@@ -7,7 +7,13 @@ import type { GatewayOptions } from '../gateway/gateway.ts'
 import { messageOf, NodeError } from '../options/errors.ts'
 import type { NodeOptions } from '../options/options.ts'
 import { readAccessText, readUsers } from './access-file.ts'
-import { applyUsers, createGuard, type Guard, GuardedDesk, type GuardedNode } from './guarded-desk.ts'
+import {
+  applyUsers,
+  createGuard,
+  type Guard,
+  GuardedDesk,
+  type GuardedNode,
+} from './guarded-desk.ts'
 import { Users } from './users.ts'
 
 /** The node compares the content, because times of files can be coarse, and `fs.watch` misses a link that Kubernetes swaps. */

@@ -8,7 +8,7 @@ import { Records } from '../base/records.ts'
 import type { Checker } from './checker.ts'
 
 interface Exemption<Facts> {
-  /** Words of `limits.md` or `locks.md`. */
+  /** Words of `limits.md`, `locks.md` or `rights.md`. */
   readonly limit: string
   applies(facts: Facts): boolean
 }
@@ -38,6 +38,10 @@ export const EXEMPTIONS = {
     'It stays, if the client reaches a node within',
     ({ mayLose, isBackedUp }) =>
       mayLose === undefined || (mayLose === 'unsaved locks' && !isBackedUp),
+  ),
+  'moved-without-right': when<{ reason: string; wasDenied: boolean }>(
+    'It is lost, with the reason `revoked`',
+    ({ reason, wasDenied }) => reason === 'revoked' && wasDenied,
   ),
   'other-attributes': when<{ detail: string; reopenings: Reopenings }>(
     'opens `jobs` with other attributes, and these win',
@@ -86,6 +90,10 @@ export const EXEMPTIONS = {
     'before the client has heard of its place in the queue',
     ({ mayLose }) => mayLose !== 'nothing',
   ),
+  'moved-before-queued': when<{ hasMoved: boolean }>(
+    'before the client has heard of its place in the queue',
+    ({ hasMoved }) => hasMoved,
+  ),
   'request-ended-unheard': when<{ mayHaveEnded: boolean; deadlocksSince: number }>(
     'has ended unheard',
     ({ mayHaveEnded, deadlocksSince }) => mayHaveEnded || deadlocksSince > 0,
@@ -95,6 +103,10 @@ export const EXEMPTIONS = {
   'unordered-writers': when<{ hadSeveralWriters: boolean }>(
     'Two writers share a resource',
     ({ hadSeveralWriters }) => hadSeveralWriters,
+  ),
+  'redeemer-node-lost': when<Faults & { viewsSince: number }>(
+    'The ticket may work a second time',
+    ({ mayLose, viewsSince }) => mayLose !== 'nothing' && viewsSince > 0,
   ),
   'nameless-orphan': when<{ hasEndedInMove: boolean }>(
     'may show the orphan without the name of its program',

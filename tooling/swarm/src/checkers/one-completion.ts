@@ -1,3 +1,4 @@
+import { OWN_CANCEL } from '@holdfast/node/internal/rights'
 import type { Incarnation } from '@holdfast/primitives'
 import type { LockMode, Outcome, SessionCall, SessionEvent } from '@holdfast/session'
 import { Records } from '../base/records.ts'
@@ -39,6 +40,8 @@ export function createOneCompletion(): Checker {
   return {
     name: NAME,
     onCall({ process, session, call }) {
+      // The cancels that a node makes for a lost right share one number, and no client gets their answers.
+      if (call.call === OWN_CANCEL) return
       // A lasting session gives all its own calls one number.
       if (call.kind === 'ping' || call.kind === 'close' || call.call === Number.MAX_SAFE_INTEGER)
         return
@@ -52,6 +55,7 @@ export function createOneCompletion(): Checker {
       const who = `session ${session} of ${process.node}`
       if (record.closed) throw new Violation(NAME, `${who} heard ${event.kind} after its end`)
       if (event.kind === 'closed') record.closed = true
+      if (event.kind === 'completion' && event.call === OWN_CANCEL) return
       if (event.kind === 'completion') complete(record, event, who)
       else if (isAnswer(event) && event.call !== Number.MAX_SAFE_INTEGER)
         take(record, event.call, who)

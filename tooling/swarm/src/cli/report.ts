@@ -39,8 +39,10 @@ const floorsOfCalls: Floors = {
 }
 /** In runs of at least this many seeds, each kind of fault must have happened. */
 const ALL_KINDS_FROM = 200
-/** In runs of at least this many seeds with programs, busy programs must have opened branches. */
-const BRANCHES_FROM = 50
+/** The same for worlds with programs. */
+const floorsOfPrograms: Floors = { forbiddenCalls: 0.1, repeatedTickets: 0.1 }
+/** In runs of at least this many seeds with programs, most worlds must have used branches. */
+const BRANCHES_FROM = 100
 
 /** Returns one sentence for each number that was too low. */
 export function findIdleness(
@@ -53,9 +55,10 @@ export function findIdleness(
 ): readonly string[] {
   if (schedule !== undefined) return belowFloors(counts, seeds, floorsOfScript)
   const idle = belowFloors(counts, seeds, floors)
-  if (programs && seeds >= BRANCHES_FROM)
-    idle.push(...belowFloors(counts, seeds, { branches: 0.3 }))
-  if (seeds < ALL_KINDS_FROM || programs) return idle
+  if (programs && seeds >= BRANCHES_FROM && 2 * counts.branchWorlds <= seeds)
+    idle.push(`${counts.branchWorlds} of ${seeds} worlds used branches; most must`)
+  if (seeds < ALL_KINDS_FROM) return idle
+  if (programs) return [...idle, ...belowFloors(counts, seeds, floorsOfPrograms)]
   const never = faultNames.filter((name) => (counts.faults[name] ?? 0) === 0)
   if (never.length > 0) idle.push(`faults that never happened: ${never.join(', ')}`)
   return [...idle, ...belowFloors(counts, seeds, floorsOfCalls)]
@@ -93,15 +96,20 @@ export function reportLines(
     `            ${counts.rangeGrants} of ranges, ${counts.childGrants} below others, ${counts.ownerGrants} of owners, ${counts.adoptions} adoptions of ${counts.orphans} orphans`,
     `calls       ${counts.refusals} refused, ${counts.victims} deadlock victims, ${counts.conversionDeadlocks} lost at once, ${counts.timeouts} timed out, ${counts.alternates} alternates, ${counts.demotions} demotions, ${counts.subtrees} subtrees`,
   ]
+  const ofPrograms = [
+    `branches    ${counts.branches} opened; ${counts.branchWorlds} of ${seeds} worlds locked through one`,
+    `rights      ${counts.accessChanges} changes, ${counts.forbiddenCalls} calls forbidden`,
+    `tickets     ${counts.redemptions} redeemed, ${counts.repeatedTickets} tried again`,
+  ]
   return [
     `${seeds} seeds in ${(realMs / 1_000).toFixed(1)} s: ${perSecond.toFixed(1)} seeds per second, ${(cpuMs / seeds).toFixed(0)} ms of processor each`,
     `simulated   ${(counts.simulatedMs / 3_600_000).toFixed(2)} hours, ${Math.round(counts.simulatedMs / realMs)} times real time`,
     `events      ${counts.events}`,
     `grants      ${counts.grants} checked; ${counts.lostLocks} locks lost with their sessions`,
-    ...(programs ? [] : kindsOfCalls),
+    ...(programs ? ofPrograms : kindsOfCalls),
     `moves       ${counts.moves} with ${counts.reclaimedLocks} locks, ${counts.reclaimedPlaces} places and ${counts.movedSpaces} lockspaces; ${counts.lies} lies`,
     `            ${counts.reclaimedRanges} of ranges, ${counts.reclaimedChildren} below others, ${counts.reclaimedPersistent} persistent, ${counts.reclaimedAdopted} adopted`,
-    `            ${counts.directedReclaims} sent on by a directory; ${programs ? `${counts.branches} branches` : `${counts.blockedMoves} moves of blocked programs`}`,
+    `            ${counts.directedReclaims} sent on by a directory${programs ? '' : `; ${counts.blockedMoves} moves of blocked programs`}`,
     `views       ${counts.viewChanges} view changes, ${counts.recoveries} recoveries, ${counts.starts} starts`,
     `faults      ${totalFaults(counts)}: ${kinds.join(', ')}, rounds of scripts ${counts.rounds}`,
     ...exemptionLines(counts),

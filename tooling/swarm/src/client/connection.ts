@@ -36,7 +36,14 @@ export interface Connection {
   jam(forMs: number): void
 }
 
+/** The node's end of a connection: calls go in, and the events of the machine come out. */
+export type NodeEnd = Pick<WorldNode, 'give'> & Pick<Connection, 'deliver'>
+
+/** Puts code of the node between a connection and the machine. `send` passes an event on to the client. */
+export type Intercept = (node: WorldNode, session: number, send: NodeEnd['deliver']) => NodeEnd
+
 export interface ConnectionSetup {
+  readonly intercept?: Intercept | undefined
   readonly node: WorldNode
   readonly session: number
   readonly label: string
@@ -55,11 +62,20 @@ export function createConnection(setup: ConnectionSetup, events: ConnectionEvent
   let isJammed = false
   let isAbandoned = false
 
+  const deliver = (event: SessionEvent): void => {
+    if (isJammed) return
+    if (open && event.kind === 'closed' && event.reason === 'session-expired') events.onExpired()
+    toClient = Math.max(toClient, now() + drawLatency(setup.latency, random))
+    at(toClient, () => {
+      if (open) events.onEvent(event)
+    })
+  }
+  const end = setup.intercept?.(node, session, deliver) ?? { give: node.give.bind(node), deliver }
   const give = (input: Parameters<WorldNode['give']>[0], otherwise?: () => void): void => {
     toNode = Math.max(toNode, now() + drawLatency(setup.latency, random))
     at(toNode, () => {
       if (isAbandoned) return
-      if (node.incarnation === incarnation) node.give(input)
+      if (node.incarnation === incarnation) end.give(input)
       else otherwise?.()
     })
   }
@@ -80,14 +96,7 @@ export function createConnection(setup: ConnectionSetup, events: ConnectionEvent
       toNode = Math.max(toNode, now() + tellAfterMs)
       give({ kind: 'session-gone', session })
     },
-    deliver(event) {
-      if (isJammed) return
-      if (open && event.kind === 'closed' && event.reason === 'session-expired') events.onExpired()
-      toClient = Math.max(toClient, now() + drawLatency(setup.latency, random))
-      at(toClient, () => {
-        if (open) events.onEvent(event)
-      })
-    },
+    deliver: end.deliver,
     lose(tellAfterMs) {
       if (tellAfterMs === undefined) return
       toClient = Math.max(toClient, now() + tellAfterMs)
@@ -103,7 +112,7 @@ export function createConnection(setup: ConnectionSetup, events: ConnectionEvent
       at(Math.max(toNode, now() + forMs), () => {
         if (node.incarnation !== incarnation) return
         isAbandoned = true
-        node.give({ kind: 'session-abandoned', session })
+        end.give({ kind: 'session-abandoned', session })
         connection.lose(0)
       })
     },

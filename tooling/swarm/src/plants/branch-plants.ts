@@ -14,6 +14,13 @@ const bugs: readonly Bug[] = [
     note: 'U1: a call in a branch passes an earlier call on its name',
   },
   {
+    name: 'first-branch-overtakes',
+    file: order,
+    find: ' && (this.#early?.unsettled ?? 0) === 0',
+    replace: '',
+    note: 'U1: a call in the first branch passes a call from before that branch opened',
+  },
+  {
     name: 'branch-overtakes-conversion',
     seed: 11,
     file: order,

@@ -87,6 +87,22 @@ export const copyPlants: readonly Bug[] = [
     schedule: 'machine-proves-death',
   },
   {
+    name: 'client-never-noted',
+    file: 'apps/node/src/gateway/accept-channel.ts',
+    find: 'register?.noteClient() !== false',
+    replace: 'true',
+    note: 'the mark of a node never records a client, so its successor waits for no lease',
+    schedule: 'machine-proves-death',
+  },
+  {
+    name: 'living-ghosts-ignored',
+    file: `${folder}/by-store/deaths.ts`,
+    find: 'mayGhostsAct ? view.ghosts : []',
+    replace: '[]',
+    note: 'a process takes over from dead members, while those that they evicted still act',
+    schedule: 'ghosts-outlive-members',
+  },
+  {
     name: 'one-death-is-enough',
     file: `${folder}/by-store/deaths.ts`,
     find: 'Math.max(found.since, ...ends)',

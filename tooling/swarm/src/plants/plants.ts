@@ -14,6 +14,7 @@ import { movePlants } from './move-plants.ts'
 import type { Bug, Plant } from './plant.ts'
 import { recoveryPlants } from './recovery-plants.ts'
 import { restartPlants } from './restart-plants.ts'
+import { rightsPlants } from './rights-plants.ts'
 import { storePlants } from './store-plants.ts'
 import { ticketPlants } from './ticket-plants.ts'
 
@@ -30,6 +31,7 @@ const groups: Readonly<Record<string, readonly Bug[]>> = {
   library: libraryPlants,
   branches: branchPlants,
   tickets: ticketPlants,
+  rights: rightsPlants,
   agents: agentPlants,
 }
 

@@ -17,6 +17,22 @@ const bugs: readonly Bug[] = [
     note: 'an adoption without the ticket takes a lock that is being handed over',
   },
   {
+    name: 'used-ticket-fits-the-next',
+    file: 'packages/lock-engine/src/master/orphans.ts',
+    find: 'whose.id',
+    replace: '0',
+    note: 'a ticket that was redeemed also takes the next hand-over of its lock',
+    schedule: 'tickets-in-restarts',
+  },
+  {
+    name: 'ticket-has-two-takers',
+    file: 'packages/lock-engine/src/master/adoptions.ts',
+    find: 'noteSurvival(former, { orphan: false })',
+    replace: '',
+    note: 'a master offers an orphan that already has an adopter',
+    schedule: 'tickets-in-restarts',
+  },
+  {
     name: 'new-master-forgets-the-ticket',
     seed: 31,
     file: 'packages/lock-engine/src/takeover/rebuild.ts',

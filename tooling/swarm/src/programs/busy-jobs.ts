@@ -10,7 +10,7 @@ const RUSH = 120
 const CHILD = { name: 'child', mode: 'EX' } as const
 
 /** Takes many locks in a short time, four at once. */
-export const rush: Job = async (desk) => {
+const rush: Job = async (desk) => {
   const { cluster, process, random } = desk
   const space = cluster.lockspace('rush')
   const lane = async (): Promise<void> => {
@@ -23,6 +23,38 @@ export const rush: Job = async (desk) => {
   }
   await Promise.all([0, 1, 2, 3].map(() => lane().catch(desk.judge)))
 }
+
+/** Makes pairs of calls without a pause, so that the first branch opens between the two calls of some pair. */
+const pipeline: Job = async ({ cluster, process, ledger, random, judge }) => {
+  const space = cluster.lockspace('order')
+  const pair = async (name: string): Promise<void> => {
+    const { moves } = process.fortune
+    const earlier = space.enqueue({ name, mode: 'EX', alone: true })
+    try {
+      await delay(random.below(8))
+      const later = await space.tryAcquire(name)
+      await later?.unlock()
+      await earlier.completion
+      if (later === undefined || !earlier.held) return
+      const hasMoved = process.fortune.moves > moves
+      if (ledger.isExempt('moved-before-queued', { hasMoved })) return
+      throw new Violation(
+        'programs',
+        `${name} was granted before the earlier request for that name`,
+      )
+    } finally {
+      await earlier.unlock()
+    }
+  }
+  const lane = async (): Promise<void> => {
+    for (let left = RUSH / 8; left > 0 && !process.isClosed; left -= 1)
+      await pair(ledger.newOwner(process.program))
+  }
+  await Promise.all(Array.from({ length: 8 }, () => lane().catch(judge)))
+}
+
+/** A busy program begins with one of these. */
+export const openingJobs: readonly Job[] = [rush, rush, pipeline]
 
 /** Holds locks in several sessions. When one is lost with its session, all must be lost. */
 const spread: Job = async (desk) => {

@@ -16,6 +16,7 @@ import { Violation } from '../checkers/checker.ts'
 import { type Claim, conflict } from '../checkers/conflict.ts'
 import type { IsExempt } from '../checkers/exemptions.ts'
 import type { World } from '../world/world.ts'
+import { AccessFile } from './access-file.ts'
 import type { Process } from './process.ts'
 
 /** What the ledger reads of a lock. */
@@ -33,13 +34,18 @@ export interface Entry<Kind extends Held = Held> {
   isBackedUp?: boolean
 }
 
-/** A ticket that no program has tried yet. */
+/** A ticket in a job queue, which delivers it at least once. */
 export interface OpenTicket {
   readonly text: string
   readonly key: string
   /** That of the lock that was handed over. */
   readonly token: bigint | undefined
   readonly goodUntil: number
+  /** How many calls of `redeem` have begun, and how many of them have found nothing. */
+  attempts: number
+  misses: number
+  /** The count of views when the call began that has redeemed it. */
+  redeemedInView?: number
 }
 
 export class Ledger {
@@ -47,6 +53,8 @@ export class Ledger {
   /** The names of persistent locks that no program unlocks, adopts or purges, each with its process. */
   readonly bequests = new Map<string, Process>()
   readonly isExempt: IsExempt
+  readonly access: AccessFile
+  readonly counts: World['counts']
   readonly #world: World
   readonly #entries = new Set<Entry>()
   readonly #tokens = new Map<string, bigint>()
@@ -60,6 +68,13 @@ export class Ledger {
   constructor(world: World) {
     this.#world = world
     this.isExempt = world.isExempt
+    this.access = new AccessFile(world.simulation)
+    this.counts = world.counts
+  }
+
+  /** True when the nodes of this world only stop gracefully. */
+  get isFaultless(): boolean {
+    return this.#world.options.mayLose === 'nothing'
   }
 
   /** True when the nodes of this world may have no room for a lock. */
@@ -92,11 +107,18 @@ export class Ledger {
     const { mayLose } = this.#world.options
     this.note(process.program, `lost ${key}`, String(error))
     if (this.isExempt('lock-lost-in-faults', { isBackedUp })) return
+    if (this.#isLostWithRight(process.program, error)) return
     if (mayLose === 'no lock' && this.#world.simulation.now < process.fortune.mayLoseUntil) return
     throw new Violation(
       'programs',
       `${process.program} lost ${key} although it could move: ${error}`,
     )
+  }
+
+  #isLostWithRight(program: string, error: unknown): boolean {
+    if (!LockLostError.is(error)) return false
+    const wasDenied = this.access.hasJustDenied(program, error.resource.space)
+    return this.isExempt('moved-without-right', { reason: error.reason, wasDenied })
   }
 
   get now(): number {
@@ -189,6 +211,7 @@ export class Ledger {
     if (this.isExempt('call-failed-in-faults', {})) return
     const isOpening = fortune.isOpening === true && SessionClosedError.is(error)
     if (this.isExempt('stalled-while-opening', { hasJustWoken, isOpening })) return
+    if (this.#isLostWithRight(program, error)) return
     throw new Violation('programs', `${program} ${what} although no node failed: ${error}`)
   }
 }

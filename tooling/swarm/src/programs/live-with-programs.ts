@@ -12,13 +12,15 @@ import type { World } from '../world/world.ts'
 import { stepClocks } from './clock-steps.ts'
 import { addProxy, banSessions, cutConnections, cutOffPrograms, cutsOfJobs } from './cuts.ts'
 import { connectWithin } from './embedded.ts'
-import { jobs } from './jobs.ts'
+import { guardNodes } from './guarded-nodes.ts'
+import { type Job, jobs } from './jobs.ts'
 import { Ledger } from './ledger.ts'
 import { pruner, undecided } from './overlapping-jobs.ts'
 import { type Clock, Process } from './process.ts'
 import { connectTo, type Fate, Program, type ProgramSetup } from './program.ts'
 import { heir, rareJobs } from './rare-jobs.ts'
 import { loadConnectionThread } from './replace-system.ts'
+import { teamMember } from './rights-jobs.ts'
 import { Sockets } from './sockets.ts'
 import { createThinPrograms, type Runner } from './thin-programs.ts'
 import { ticketJobs } from './ticket-jobs.ts'
@@ -45,6 +47,7 @@ export async function liveWithPrograms(world: World): Promise<void> {
   const clock: Clock = { now: () => simulation.now, after: loop.after }
   const thin = createThinPrograms({ world, ledger, sockets, clock, members: membersOf(world) })
   const programs = [...createPrograms(ledger, world, sockets, clock), ...thin]
+  if (options.hasAccessFile) guardNodes(world, ledger.access, clock)
   const running = new Set(programs)
   for (const program of programs) void program.run().then(() => running.delete(program))
 
@@ -102,11 +105,8 @@ function createPrograms(
   const members = membersOf(world)
   const all = members.map(sockets.addressOf)
   const shared = world.simulation.random('programs')
-  const { mayLose, crashesAlone, sessions } = world.options
-  const rare = [...rareJobs, heir]
-  const usual = shared.chance(1, 3) ? [rare, rare, jobs].map((some) => shared.pick(some)) : jobs
-  const menu = shared.chance(1, 3) ? [...usual.slice(0, 2), undecided, undecided, pruner] : usual
-  const handsOver = world.simulation.random('tickets').chance(1, 6)
+  const { mayLose, crashesAlone, sessions, hasAccessFile } = world.options
+  const menu = drawJobs(world, shared)
   const fates: Fate[] = ['finishes', 'finishes', 'finishes', 'closes', 'closes-in-move', 'killed']
   const mayCut = cutsOfJobs(world, sockets)
   // A program that stands still for long loses its locks.
@@ -114,19 +114,21 @@ function createPrograms(
   const habits = world.simulation.random('habits')
   const habit = habits.pick(['none', 'threads', 'embedded'])
   const haste = world.simulation.random('haste')
-  const busyShare = haste.pick([0, 2, 3])
+  const busyShare = haste.pick([0, 0, 0, 0, 1, 2])
   return Array.from({ length: 2 + shared.below(5) }, (_, at) => {
     const name = `p${at + 1}`
     const random = world.simulation.random(name)
+    ledger.access.addUser(name)
     const addresses = random.chance(1, 4) ? [random.pick(all)] : all
     const isNear = crashesAlone === 'near' || sessions === 'near' || random.chance(1, 4)
     const neighbours = isNear ? random.pick([[random.pick(members)], members]) : []
     const setup: ProgramSetup = {
       name,
-      jobs: handsOver ? ticketJobs : menu,
+      jobs: menu,
       fate: random.pick(fates),
       bequeaths: mayLose === 'nothing' && at === 0,
-      isBusy: haste.chance(busyShare, 3),
+      // Busy programs take most of a world's processor time, so most worlds have just one.
+      isBusy: at === 1 || haste.chance(busyShare, 3),
       ledger,
       random,
       start: () => new Process(name, neighbours, clock),
@@ -134,10 +136,11 @@ function createPrograms(
       kill: sockets.kill,
       mayCut,
     }
-    if (habit === 'none' || habits.chance(1, 3)) return new Program(setup)
+    // Neither a thread nor an embedded node opens branches.
+    if (habit === 'none' || at === 1 || habits.chance(1, 3)) return new Program(setup)
     if (habit === 'threads') return new Program(withThread(setup, world, habits))
-    // An embedded program loses its locks with its node.
-    if (mayLose !== undefined) return new Program(setup)
+    // An embedded program loses its locks with its node, and is no user.
+    if (mayLose !== undefined || hasAccessFile) return new Program(setup)
     const node = world.simulation.node(habits.pick(members))
     return new Program({
       ...setup,
@@ -146,6 +149,14 @@ function createPrograms(
       connect: (options) => connectWithin(world, node, options),
     })
   })
+}
+
+function drawJobs({ simulation, options }: World, random: Random): readonly Job[] {
+  const rare = [...rareJobs, heir]
+  const usual = random.chance(1, 3) ? [rare, rare, jobs].map((some) => random.pick(some)) : jobs
+  const menu = random.chance(1, 3) ? [...usual.slice(0, 2), undecided, undecided, pruner] : usual
+  if (options.hasAccessFile) return jobs.flatMap((job) => [job, teamMember, teamMember])
+  return options.handsOver || simulation.random('tickets').chance(1, 6) ? ticketJobs : menu
 }
 
 /** The thread moves the session while the program blocks. */

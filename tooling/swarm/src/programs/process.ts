@@ -23,6 +23,8 @@ export function currentProcess(): Process {
 interface Fortune {
   /** Resolves at the first `confirm`. */
   readonly move: PromiseWithResolvers<void>
+  /** How many moves its sessions have begun. */
+  moves: number
   /** True from a `confirm` of the first session until `resumed`. */
   isMoving: boolean
   /** True from the `ticket` of a first session until the next `pong`. */
@@ -45,6 +47,7 @@ export class Process {
   readonly death: PromiseWithResolvers<void> = Promise.withResolvers()
   fortune: Fortune = {
     move: Promise.withResolvers(),
+    moves: 0,
     isMoving: false,
     mayLoseUntil: 0,
     askers: new Map(),

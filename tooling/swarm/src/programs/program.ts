@@ -2,7 +2,7 @@
 import { type Cluster, type ConnectOptions, connect } from '@holdfast/client'
 import type { Random } from '@holdfast/primitives'
 import { Violation } from '../checkers/checker.ts'
-import { busyJobs, rush } from './busy-jobs.ts'
+import { busyJobs, openingJobs } from './busy-jobs.ts'
 import { sessionClockOf } from './clock-steps.ts'
 import { type Desk, IMPATIENCE, type Job } from './jobs.ts'
 import type { Ledger } from './ledger.ts'
@@ -115,7 +115,7 @@ export class Program {
 
   async #work(desk: Desk, until: number, isFirst: boolean): Promise<void> {
     const { process, random } = desk
-    let first = isFirst && this.#setup.isBusy ? rush : undefined
+    let first = isFirst && this.#setup.isBusy ? random.pick(openingJobs) : undefined
     while (!this.#isEnding && !process.isClosed && performance.now() < until) {
       const entry = { job: first ?? random.pick(this.#jobs), since: performance.now() }
       first = undefined

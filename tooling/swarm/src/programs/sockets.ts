@@ -142,6 +142,8 @@ export class Socket implements Channel {
   }
 
   #note(call: SessionCall): void {
+    if (call.kind === 'attach') this.process.fortune.moves += 1
+    if (call.kind === 'request' && this.isOfBranch) this.#world.counts.branchWorlds = 1
     if (call.kind === 'ticket') this.#onTicket()
     if (call.kind === 'request')
       this.process.fortune.askers.get(call.resource.name)?.add(this.secret)

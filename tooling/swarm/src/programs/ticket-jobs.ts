@@ -16,7 +16,10 @@ async function give({ ledger, random }: Desk, entry: Entry<Lock>): Promise<void>
   try {
     if (!lock.held) return
     const text = await handOver(lock, { withinMs })
-    ledger.tickets.push({ text, key, token, goodUntil })
+    const ticket = { text, key, token, goodUntil, attempts: 0, misses: 0 }
+    ledger.tickets.push(ticket)
+    // The second delivery comes at once, or after some later tickets.
+    if (random.chance(1, 2)) ledger.tickets.push(ticket)
   } catch (error) {
     const facts = { isSessionLost: lock.signal.aborted }
     if (!LockLostError.is(error) || !ledger.isExempt('hand-over-unanswered', facts)) throw error
@@ -28,33 +31,49 @@ async function give({ ledger, random }: Desk, entry: Entry<Lock>): Promise<void>
 const giver: Job = async (desk) => {
   const key = `tickets/${desk.random.pick(['a', 'b', 'c'])}`
   await give(desk, await take(desk, desk.cluster.lockspace('tickets'), key, { mode: 'EX' }))
-  if (desk.random.chance(1, 2)) await taker(desk)
+  const takers = Array.from({ length: desk.random.pick([0, 0, 1, 2]) }, () => taker(desk))
+  await Promise.all(takers.map((taking) => taking.catch(desk.judge)))
 }
 
-/** Resolves with `undefined` for a ticket that may be over. */
+/** Resolves with `undefined` for a ticket that may be over, or that another call may have taken. */
 async function redeemed(desk: Desk, ticket: OpenTicket): Promise<Lock | undefined> {
   const { cluster, ledger, process, random } = desk
   const limit = random.chance(1, 4) ? { signal: drawSignal(random) } : {}
+  ticket.attempts += 1
+  if (ticket.attempts > 1) ledger.counts.repeatedTickets += 1
   try {
     return await redeem(cluster.lockspace('tickets'), ticket.text, limit)
   } catch (error) {
     if (!OrphanNotFoundError.is(error)) throw error
-    if (ledger.now < ticket.goodUntil) ledger.assertExcused(process, `missed ${ticket.key}`, error)
+    ticket.misses += 1
+    if (ledger.now < ticket.goodUntil && ticket.misses === ticket.attempts)
+      ledger.assertExcused(process, `missed ${ticket.key}`, error)
     return undefined
   }
 }
 
+/** A ticket works once, and nobody has its lock in between. */
+function assertFirst({ ledger, process }: Desk, ticket: OpenTicket, view: number): void {
+  const { key, token, redeemedInView } = ticket
+  ticket.redeemedInView = view
+  ledger.counts.redemptions += 1
+  if (redeemedInView !== undefined) {
+    const viewsSince = ledger.counts.viewChanges - redeemedInView
+    if (ledger.isExempt('redeemer-node-lost', { viewsSince })) return
+
+    throw new Violation('programs', `${process.program} redeemed a used ticket for ${key}`)
+  }
+  if (ledger.lastTokenOf(key) !== token)
+    throw new Violation('programs', `${process.program} redeemed ${key} after another holder`)
+}
+
 const taker: Job = async (desk) => {
   const { ledger, process, random } = desk
-  const ticket = ledger.tickets.pop()
+  const [ticket, view] = [ledger.tickets.pop(), ledger.counts.viewChanges]
   const lock = ticket && (await redeemed(desk, ticket))
   if (ticket === undefined || lock === undefined) return
   const entry = { process, key: ticket.key, lock }
-  if (lock.held && ledger.lastTokenOf(ticket.key) !== ticket.token)
-    throw new Violation(
-      'programs',
-      `${process.program} redeemed ${ticket.key} after another holder`,
-    )
+  if (lock.held) assertFirst(desk, ticket, view)
   ledger.enter(entry)
   ledger.assertNewest(entry)
   if (random.chance(1, 3)) await give(desk, entry)

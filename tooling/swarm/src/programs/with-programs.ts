@@ -18,6 +18,9 @@ const SCRIPTS = [
   'all-crash-in-grace',
   'node-left-behind',
   'clients-close-in-moves',
+  'rights-in-restarts',
+  'rights-in-faults',
+  'tickets-in-restarts',
 ]
 
 export function scriptForPrograms(seed: number): string | undefined {

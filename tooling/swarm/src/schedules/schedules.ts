@@ -12,6 +12,7 @@ import {
 import { eagerClient } from './eager-client.ts'
 import { electorateMoves } from './electorate-moves.ts'
 import { firstNodeLost } from './first-node-lost.ts'
+import { forPrograms } from './for-programs.ts'
 import { forgetfulInTurn } from './forgetful-in-turn.ts'
 import { allCrashInGrace, allCrashOnStore, recordLostInGrace, viewInGrace } from './grace.ts'
 import { greedyClient } from './greedy-client.ts'
@@ -176,10 +177,13 @@ export const schedules: readonly Schedule[] = [
   busyRecovery,
 ]
 
+/** With the scripts that need programs. */
+const all = [...schedules, ...forPrograms]
+
 export function findSchedule(name: string): Schedule {
-  const schedule = schedules.find((candidate) => candidate.name === name)
+  const schedule = all.find((candidate) => candidate.name === name)
   if (schedule === undefined) {
-    const names = schedules.map((known) => known.name).join(', ')
+    const names = all.map((known) => known.name).join(', ')
     throw new Error(`there is no schedule called ${name}; there are ${names}`)
   }
   return schedule

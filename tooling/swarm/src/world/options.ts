@@ -127,6 +127,10 @@ export interface SwarmOptions {
   readonly mayLose?: 'nothing' | 'no lock' | 'unsaved locks'
   /** Each client hears at once of the crash of the only node. `near`: most clients run on its machine. */
   readonly crashesAlone?: 'near' | 'afar'
+  /** Each program is a user of an access file, whose rights change. */
+  readonly hasAccessFile?: true
+  /** The programs hand locks over by tickets. Otherwise the seed decides that. */
+  readonly handsOver?: true
   /** The hand-written script that runs instead of the drawn faults. */
   readonly schedule: string | undefined
   /** The time within which the service must come back after the faults have ended. */

@@ -1,5 +1,6 @@
 /** The marks that the nodes of one machine leave for each other. `packages/store/src/register/marks.ts` keeps them in files. */
 import type { Nearby, ProcessId, RegisterRequest } from '@holdfast/membership'
+import { acceptChannel } from '@holdfast/node/internal/accept'
 import type { Incarnation, Instant } from '@holdfast/primitives'
 import type { WorldNode } from '../base/world-node.ts'
 import type { OnAnswer } from './sim-store.ts'
@@ -18,8 +19,14 @@ export class SimMarks {
     this.#isOnLoopback = isOnLoopback
   }
 
-  noteClient({ incarnation }: WorldNode): void {
-    this.#withClients.add(incarnation)
+  /** Lets the node's shipped code accept a client. Only that code records the client in the mark. */
+  acceptClient({ incarnation }: WorldNode): void {
+    const ignore = (): void => undefined
+    const register = { noteClient: () => this.#withClients.add(incarnation).has(incarnation) }
+    acceptChannel(
+      { remote: { role: 'client' }, close: ignore },
+      { peers: { accept: ignore }, gateway: { accept: ignore }, register },
+    )
   }
 
   noteCrash({ name, incarnation }: WorldNode): void {

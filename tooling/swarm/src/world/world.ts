@@ -16,7 +16,12 @@ import {
 import { createWorkload } from '../client/behaviours/create-workload.ts'
 import type { Workload } from '../client/behaviours/workload.ts'
 import { createClient } from '../client/client.ts'
-import { type Connection, type ConnectionEvents, createConnection } from '../client/connection.ts'
+import {
+  type Connection,
+  type ConnectionEvents,
+  createConnection,
+  type Intercept,
+} from '../client/connection.ts'
 import type { Client } from '../client/contract.ts'
 import { createCounts } from './counts.ts'
 import { createNodeProgram } from './node-program.ts'
@@ -71,6 +76,7 @@ export class World {
   rightfulCluster: string | undefined
   /** Until then the cluster may agree on fewer voters. */
   votersShrinkUntil: Instant = 0
+  intercept: Intercept | undefined
   readonly #watch: Watch
   readonly #connections = new Map<
     string,
@@ -174,10 +180,11 @@ export class World {
     const latency = { kind: 'uniform', minMs: maxMs / 4, maxMs } as const
     this.#sessions += 1
     this.counts.sessions += 1
-    this.#marks.noteClient(node)
+    this.#marks.acceptClient(node)
     const session = this.#sessions
     const time = { now: () => simulation.now, at: simulation.at }
-    const connection = createConnection({ node, session, label, latency, random, ...time }, events)
+    const setup = { node, session, label, latency, random, intercept: this.intercept, ...time }
+    const connection = createConnection(setup, events)
     this.#connections.set(`${node.incarnation}/${session}`, connection)
     return connection
   }

@@ -1,0 +1,42 @@
+import type { Bug } from './plant.ts'
+
+const desk = 'apps/node/src/rights/guarded-desk.ts'
+const lost = 'apps/node/src/rights/lost-rights.ts'
+
+const bugs: readonly Bug[] = [
+  {
+    name: 'sessions-keep-their-rights',
+    file: desk,
+    find: 'for (const desk of guard.open) desk.onUsersChanged()',
+    replace: '',
+    note: 'a change of the access file reaches only new connections',
+  },
+  {
+    name: 'waiter-outlives-its-right',
+    file: lost,
+    find: "this.#session.pass({ kind: 'cancel', call: OWN_CANCEL, lock })",
+    replace: '',
+    note: 'a waiting call is granted after its user has lost the lockspace',
+  },
+  {
+    name: 'giving-up-is-forbidden',
+    file: lost,
+    find: "if (call.kind === 'convert') return this.#lower(call)",
+    replace: '',
+    note: 'a user who has lost a lockspace cannot convert down there',
+  },
+  {
+    name: 'lock-withheld-in-silence',
+    file: lost,
+    find: 'this.#session.withhold(locks, forbidden)',
+    replace: '',
+    note: 'a move leaves a lock behind for want of the right, and its program goes on trusting it',
+  },
+]
+
+/** The mutations of the rules for a user whose rights change. */
+export const rightsPlants: readonly Bug[] = bugs.map((bug) => ({
+  ...bug,
+  programs: true,
+  schedule: 'rights-in-restarts',
+}))

@@ -1,0 +1,27 @@
+/** Scripts that need `--programs`. */
+import { rollingRestarts } from './moves.ts'
+import { runWithoutFaults, type Schedule } from './schedule.ts'
+
+/** An operator keeps changing the access file, while sessions move. A user who loses one lockspace must lose nothing in the others. */
+const inRestarts: Schedule = {
+  ...rollingRestarts,
+  name: 'rights-in-restarts',
+  prepare: (options) => ({ ...rollingRestarts.prepare(options), hasAccessFile: true }),
+}
+
+/** Here the operator also removes whole users. */
+const inFaults: Schedule = {
+  name: 'rights-in-faults',
+  hasDrawnFaults: true,
+  prepare: (options) => ({ ...options, hasAccessFile: true }),
+  run: runWithoutFaults,
+}
+
+/** All programs hand locks over. No node fails, so each ticket must work exactly once. */
+const tickets: Schedule = {
+  ...rollingRestarts,
+  name: 'tickets-in-restarts',
+  prepare: (options) => ({ ...rollingRestarts.prepare(options), handsOver: true }),
+}
+
+export const forPrograms: readonly Schedule[] = [inRestarts, inFaults, tickets]

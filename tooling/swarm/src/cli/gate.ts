@@ -11,11 +11,12 @@ import { sweep } from './sweep.ts'
 
 const SIMULATED = [
   'packages/{agent,client,driver,lock-engine,membership,primitives,recovery,session,simulator,transport}/src/**/*.ts',
-  'apps/node/src/machine/**/*.ts',
+  'apps/node/src/{machine,rights}/**/*.ts',
+  'apps/node/src/gateway/accept-channel.ts',
   'tooling/swarm/src/**/*.ts',
 ]
-const WORLDS = 2_000
-const WORLDS_WITH_PROGRAMS = 100
+const WORLDS = 1_000
+const WORLDS_WITH_PROGRAMS = 500
 /** So two different hashes share no seed. */
 const SEEDS_PER_HASH = 10_000
 

@@ -20,19 +20,19 @@ export interface ForcedOptions {
   readonly schedule?: string
   /** Uses the timing of production for over a simulated minute, instead of a short and busy world. */
   readonly long?: boolean
-  /** Lets programs with the real client library take the place of the virtual clients. Such a world is long. */
+  /** Lets programs with the real client library take the place of the virtual clients. Such a world has the timing of production. */
   readonly programs?: boolean
 }
 
 export function drawOptions(seed: number, forced: ForcedOptions = {}): SwarmOptions {
   const random = createRandom(`${seed}/options`)
-  const { programs = false } = forced
-  const long = programs || forced.long === true
-  const timing = drawTiming(random.fork('timing'), long)
+  const { programs = false, long = false } = forced
+  const timing = drawTiming(random.fork('timing'), long || programs)
   const schedule = forced.schedule ?? (programs ? scriptForPrograms(seed) : scheduleOf(seed))
   const cluster = drawNodes(random.fork('nodes'), timing.rho)
   const path = drawPath(random.fork('path'), timing)
-  const faultMs = Math.max(timing.promiseMs * random.pick([6, 8]), long ? 40_000 : 4_000)
+  const shortMs = programs ? 12_000 : 4_000
+  const faultMs = Math.max(timing.promiseMs * random.pick([6, 8]), long ? 40_000 : shortMs)
   const faults = drawFaults(random.fork('faults'), { timing, lengthMs: faultMs })
   const options: SwarmOptions = {
     seed,

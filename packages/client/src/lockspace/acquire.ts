@@ -37,6 +37,8 @@ interface Acquisition extends WantedLock {
   readonly tries?: number
   /** The hand-over that an adoption takes. */
   readonly handOver?: HandOverTerms
+  /** Until when this request may still be queued in a lost session, too. */
+  readonly duplicateUntil?: Instant
 }
 
 /** The adoption of a hand-over. `prepare` runs first, within the limits of the call. */
@@ -340,6 +342,10 @@ class WaitingAcquire implements Turn, YoungCall {
     const namesHolder = outcome === 'denied' && !(WITHOUT_HOLDER in wanted.options)
     // The session granted nothing, so another session can safely ask again.
     if (context.keeper.reconnect && mayAskElsewhere(completion, wanted, ended)) {
+      // The node ends a silent session after one lease. The second one is for freeing its locks.
+      const duplicateUntil = limitClock.now() + 2 * lock.home.opened.leaseMs
+      resolve(acquireLater(context, outcome === 'lost' ? { ...wanted, duplicateUntil } : wanted))
+    } else if (mayBeFalseDeadlock(completion, wanted)) {
       resolve(acquireLater(context, wanted))
     } else if (completion.reason === orphanNotReady) {
       resolve(adoptAgain(context, wanted))
@@ -351,6 +357,14 @@ class WaitingAcquire implements Turn, YoungCall {
       void busyError(outcome, { ...blocked, session: lock.home }).then(reject)
     } else reject(outcomeError(lock.subject(), completion, ended))
   }
+}
+
+/** A request and its duplicate have one owner. So they form a cycle with any request that is queued between them. */
+function mayBeFalseDeadlock(
+  { outcome }: CompletionEvent,
+  { duplicateUntil }: Acquisition,
+): boolean {
+  return outcome === 'deadlock' && duplicateUntil !== undefined && limitClock.now() < duplicateUntil
 }
 
 /**

@@ -120,3 +120,13 @@ test.each(['locks', 'sessions'])('with `onPartial`, %s gives what is known', asy
   expect(await list).toEqual([held])
   expect(onPartial).toHaveBeenCalledOnce()
 })
+
+test('a list of sessions begins again, because those of a lost member move to listed ones', async () => {
+  const { node, cluster } = await setting()
+  const list = Array.fromAsync(cluster.sessions())
+  const sessions = [{ id: 'stayed' }, { id: 'moved' }]
+  await answer(node, { sessions: sessions.slice(0, 1), next: '2-0' })
+  await answer(node, PARTIAL)
+  expect(await answer(node, { sessions })).not.toHaveProperty('after')
+  expect(await list).toEqual(sessions)
+})

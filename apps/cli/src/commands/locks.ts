@@ -61,7 +61,8 @@ export async function locks({ access, terminal, flags }: LocksRequest): Promise<
   }
   try {
     if (!(await whileGranting(cluster, print))) {
-      terminal.print(terminal.json ? toJson({ locks: [] }) : noLocks(flags, meant))
+      if (terminal.json) terminal.print(toJson({ locks: [] }))
+      else if (!isPartial) terminal.print(noLocks(flags, meant))
     }
   } catch (error) {
     throw await explain(error, cluster, flags)

@@ -83,6 +83,11 @@ describe('a query', () => {
     cluster.run(1_100)
     expect(answer(asked)).toMatchObject({ sessions: [], partial: true })
   })
+
+  test('gets a partial page when the member of its cursor has gone', () => {
+    const asked = cluster.call('n2', operator, { kind: 'query', what: 'sessions', after: '9-0' })
+    expect(answer(asked)).toMatchObject({ sessions: [], partial: true })
+  })
 })
 
 describe('an operator who takes', () => {

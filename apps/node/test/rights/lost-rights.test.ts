@@ -126,10 +126,10 @@ test.for([0, 60_000])(
     expect(below.filter(({ held }) => held)).toEqual([])
     await own.convert('PR')
     await space.leave()
+    // The recovery lasts as long as the leases of these nodes, so each list is partial.
+    const known = () => Array.fromAsync(admin.locks({ onPartial: () => undefined }))
     await expect
-      .poll(() =>
-        admin.locks().then((locks) => locks.filter(({ resource }) => resource.space === 'lost')),
-      )
+      .poll(async () => (await known()).filter(({ resource }) => resource.space === 'lost'))
       .toEqual([])
     expect([own.held, await admin.lockspace('own').tryAcquire('x')]).toEqual([true, undefined])
   },

@@ -52,7 +52,7 @@ export interface Cluster extends AsyncDisposable {
   /** The locks of the whole cluster, page by page: `for await (const lock of cluster.locks({}))`. */
   locks(query: LockQuery): AsyncIterable<LockReport>
   /**
-   * The sessions of the whole cluster with their programs, page by page. While a member cannot be asked, the list waits for
+   * The sessions of the whole cluster with their programs. While a member cannot be asked, the list waits for
    * 10 s, and then rejects with `CallRefusedError`. With `onPartial` it calls that instead, and goes on with what is known.
    */
   sessions(options?: { readonly onPartial?: () => void }): AsyncIterable<SessionReport>

@@ -15,9 +15,10 @@ export async function* pagesOf<What extends keyof Items>(
   query: Query<What>,
   onPartial: (() => void) | undefined,
 ): AsyncGenerator<readonly Items[What][], void> {
-  const read = (session: Session, asked: Query<What>): Promise<Page<Items[What]>> =>
-    onPartial === undefined ? retryWhilePartial(session, asked) : session.page(asked)
-  const begin = async (session: Session) => ({ session, page: await read(session, query) })
+  const begin = async (session: Session) => ({
+    session,
+    page: await (onPartial === undefined ? retryWhilePartial(session, query) : session.page(query)),
+  })
   const first = await repeatInAnySession(any, begin)
   for (let { page } = first; ; ) {
     if (!page.isPartial) yield page.items
@@ -27,22 +28,36 @@ export async function* pagesOf<What extends keyof Items>(
       yield page.known
     }
     if (page.next === undefined) return
-    page = await read(first.session, { ...query, after: page.next })
+    page = await first.session.page({ ...query, after: page.next })
   }
 }
 
+/** The first page of a list. Sessions move between members, so their list can only be repeated as a whole. */
 async function retryWhilePartial<What extends keyof Items>(
   session: Session,
   query: Query<What>,
 ): Promise<Page<Items[What]>> {
-  // The cursor of a list of locks works only once.
-  if (query.what === 'locks' && query.after !== undefined) return await session.page(query)
   const until = query.scope === 'cluster' ? Infinity : performance.now() + PATIENCE_MS
   for (let round = 0; ; round += 1) {
-    const page = await session.page(query)
+    const page = await (query.what === 'sessions' ? asOnePage(session, query) : session.page(query))
     if (!page.isPartial || performance.now() >= until) return page
     await delay(retryPauseMs(round))
   }
+}
+
+/** The whole list, or its first partial page. */
+async function asOnePage<What extends keyof Items>(
+  session: Session,
+  query: Query<What>,
+): Promise<Page<Items[What]>> {
+  const items: Items[What][] = []
+  let page = await session.page(query)
+  while (!page.isPartial) {
+    items.push(...page.items)
+    if (page.next === undefined) return { ...page, items }
+    page = await session.page({ ...query, after: page.next })
+  }
+  return page
 }
 
 export function incompleteError(what: keyof Items): CallRefusedError {

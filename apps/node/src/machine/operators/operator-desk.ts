@@ -154,10 +154,16 @@ export class OperatorDesk {
     const isAlone = all.length === 0
     const members = isAlone ? [{ id: cursor?.member ?? 0, node: self }] : all
     const [member, next] = members.filter(({ id }) => id >= (cursor?.member ?? 0))
-    if (cursor === undefined || member === undefined) {
+    if (cursor === undefined) {
       this.#tell(session, refusalOf({ call }, '`after` is not the `next` of a report: begin again'))
       return
     }
+    if (member === undefined) {
+      this.#tell(session, { kind: 'report', call, sessions: [], partial: true })
+      return
+    }
+    // The sessions of a member that has gone may have moved to one that is listed already.
+    const hasGap = isAlone || (cursor.member !== 0 && cursor.member !== member.id)
     const lastListed = member.id === cursor.member ? cursor.session : 0
     const question = { kind: 'sessions', after: lastListed } as const
     this.#ask(member.node, question, now, (answer) => {
@@ -172,7 +178,7 @@ export class OperatorDesk {
           call,
           sessions: whole,
           ...(nextCursor === undefined ? {} : { next: nextCursor }),
-          ...(answer === undefined || isAlone || lacksBranches ? { partial: true } : {}),
+          ...(answer === undefined || hasGap || lacksBranches ? { partial: true } : {}),
         }),
       )
     })

@@ -104,11 +104,9 @@ export class Ledger {
   }
 
   #assertMayLose({ process, key, isBackedUp = false }: Entry, error: LockLostError): void {
-    const { mayLose } = this.#world.options
     this.note(process.program, `lost ${key}`, String(error))
     if (this.isExempt('lock-lost-in-faults', { isBackedUp })) return
     if (this.#isLostWithRight(process.program, error)) return
-    if (mayLose === 'no lock' && this.#world.simulation.now < process.fortune.mayLoseUntil) return
     throw new Violation(
       'programs',
       `${process.program} lost ${key} although it could move: ${error}`,

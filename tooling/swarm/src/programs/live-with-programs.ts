@@ -2,6 +2,7 @@
  * The phases of a world whose clients are programs. They use the client library as it is shipped, with its promises. So
  * the world stops after each event that ran code of a program, until all promises have settled.
  */
+import { leader } from './leader-job.ts'
 import { setImmediate as settle } from 'node:timers/promises'
 import type { Cluster } from '@holdfast/client'
 import type { Instant, Random } from '@holdfast/primitives'
@@ -135,6 +136,7 @@ function createPrograms(
       connect: (options) => connectTo(addresses, options),
       kill: sockets.kill,
       mayCut,
+      ...(world.options.hasLeaders && { jobs: [leader], isBusy: false }),
     }
     // Neither a thread nor an embedded node opens branches.
     if (habit === 'none' || at === 1 || habits.chance(1, 3)) return new Program(setup)

@@ -29,8 +29,6 @@ interface Fortune {
   isMoving: boolean
   /** True from the `ticket` of a first session until the next `pong`. */
   isOpening?: boolean
-  /** The process has opened a session at a node whose lease ends by then. Such a promise may leave no time for a move. */
-  mayLoseUntil: Instant
   /** For the names that a job watches, the secrets of the sessions that have asked for them. */
   readonly askers: Map<string, Set<string | undefined>>
   /** Hears of each `confirm`, with the end of what its node has promised on that connection. */
@@ -49,7 +47,6 @@ export class Process {
     move: Promise.withResolvers(),
     moves: 0,
     isMoving: false,
-    mayLoseUntil: 0,
     askers: new Map(),
   }
   /** Tells the starts of one program apart. */

@@ -150,12 +150,8 @@ export class Socket implements Channel {
   }
 
   #onTicket(): void {
-    const { simulation, options, counts } = this.#world
-    if (this.isOfBranch) counts.branches += 1
+    if (this.isOfBranch) this.#world.counts.branches += 1
     else this.process.fortune.isOpening = true
-    const halfMs = options.timing.promiseMs / 2
-    const leftMs = this.#node.machine?.membership.leaseRemaining(this.#node.localNow()) ?? 0
-    if (leftMs > 0 && leftMs < halfMs) this.process.fortune.mayLoseUntil = simulation.now + halfMs
   }
 
   #onConfirm(): void {

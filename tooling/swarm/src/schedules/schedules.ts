@@ -1,3 +1,4 @@
+import { branchNodeFails } from './branch-node-fails.ts'
 import { acceptorRestarts } from './acceptor-restarts.ts'
 import { busyOperator } from './busy-operator.ts'
 import { busyRecovery } from './busy-recovery.ts'
@@ -130,6 +131,7 @@ export const schedules: readonly Schedule[] = [
   movesInFaults,
   rollingRestarts,
   oneNodeFails,
+  branchNodeFails,
   lateConversions,
   supportComesLate,
   masterDiesUnheard,

@@ -125,6 +125,8 @@ export interface SwarmOptions {
   readonly calm: boolean
   /** What the faults of a script may cost a program. Default: any lock and any call. */
   readonly mayLose?: 'nothing' | 'no lock' | 'unsaved locks'
+  /** True when each program holds one lock for long, and takes many short ones meanwhile. */
+  readonly hasLeaders?: boolean
   /** Each client hears at once of the crash of the only node. `near`: most clients run on its machine. */
   readonly crashesAlone?: 'near' | 'afar'
   /** Each program is a user of an access file, whose rights change. */

@@ -17,7 +17,7 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { createNode } from '../src/index.ts'
 import { SessionDesk } from '../src/machine/sessions/session-desk.ts'
 import { Releases } from '../src/machine/status/releases.ts'
-import { connectTo, namesOf, nodes, useNodes } from './busy-programs.ts'
+import { connectTo, holdAll, namesOf, nodeOf, nodes, useNodes, warm } from './busy-programs.ts'
 
 const LONG = { withinMs: 30 * 86_400_000 }
 const spaceAt = async (at, options = {}) =>
@@ -133,6 +133,37 @@ describe('in a cluster', () => {
     )
     const taken = await redeem(await spaceAt(0), await handOver(lock, LONG))
     expect(taken.token - lock.token).toBe(2n)
+  })
+
+  test('hand-overs during the orderly stop of their node give good tickets', async () => {
+    const [web, worker] = [await connectTo(1, { direct: false }), await spaceAt(0)]
+    const locks = await holdAll(web, namesOf('a', 6))
+    const tickets = new Promise((resolve) => {
+      web.onLeaving(() => resolve(Promise.all(locks.map((lock) => handOver(lock, LONG)))))
+    })
+    const [all] = await Promise.all([tickets, nodes[1].leave()])
+    for (const ticket of all) expect((await redeem(worker, ticket)).held).toBe(true)
+  })
+
+  test('so does one whose program has no other node to move to', async () => {
+    const [web, worker] = [await connectTo(1, { follow: false }), await spaceAt(0)]
+    const [lock] = await holdAll(web, ['a', 'b'])
+    const ticket = new Promise((resolve) => {
+      web.onLeaving(() => resolve(handOver(lock, LONG).finally(() => web.close())))
+    })
+    const [text] = await Promise.all([ticket, nodes[1].leave()])
+    expect((await redeem(worker, text)).held).toBe(true)
+  })
+
+  test("the program's own node keeps a lock that was taken on a branch", async () => {
+    const locks = await holdAll(await warm(), namesOf('a'))
+    const calls = vi.spyOn(SessionDesk.prototype, 'call')
+    const keeperOf = async (node) => {
+      const ticket = await handOver(locks.find((lock) => nodeOf(lock) === node), LONG)
+      await redeem(await spaceAt(1), ticket)
+      return calls.mock.contexts[calls.mock.calls.findLastIndex(([, call]) => 'handOver' in call)]
+    }
+    expect((await keeperOf('n3')) === (await keeperOf('n1'))).toBe(true)
   })
 
   test('the program keeps a lock that cannot be handed over', async () => {

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { StandIn } from '../src/index.ts'
 import { Trust } from '../src/route/trust.ts'
+import { LastingBench } from './lasting-bench.ts'
 import { bench, opened } from './session-bench.ts'
 
 test.each([
@@ -30,4 +31,16 @@ test('a stand-in pings sooner after a short promise, too', () => {
   standIn.answer({ ...opened, leaseMs: 10_000 })
   standIn.heardNews({ kind: 'answered', at: 0, authorityMs: 725 })
   expect([standIn.ping(144), standIn.ping(145)?.kind]).toEqual([undefined, 'ping'])
+})
+
+test('an idle session moves to a short lease only when its quick attempts find no other', () => {
+  const session = new LastingBench()
+  session.pass(2_800)
+  session.cut(1)
+  const confirms = [2, 3, 4, 5].map((connection) => {
+    session.dialed(connection)
+    session.promise(connection, 400)
+    return session.take().includes(`${connection} confirm`)
+  })
+  expect(confirms).toEqual([false, false, false, true])
 })

@@ -3,11 +3,12 @@
  * program has a *branch* at each such node: a further session, which operators see as a part of the first one.
  *
  * The choice is only a hint, because each node relays a request for another master. Each session has its own lease and moves
- * by itself. But all lose their locks together, as the locks of one session do.
+ * by itself. But all lose their locks together, as the locks of one session do. So a branch gets requests only while it
+ * could fail over (C7 in `moves.md`).
  */
 import { directoryNode, keyOf } from '@holdfast/lock-engine/internal'
 import type { Instant, Millis, NodeName } from '@holdfast/primitives'
-import type { NodeStatus, SessionEnd } from '@holdfast/session'
+import type { NodeStatus, SessionEnd, SessionPort } from '@holdfast/session'
 import type { AnswerTo } from '@holdfast/session/internal'
 import { clearTimeout, setTimeout } from '@holdfast/transport/timers'
 import type { CallOrder } from '../session/call-order.ts'
@@ -34,6 +35,13 @@ const BRANCHES_MAX = 15
 const LOOK_MS: Millis = 5_000
 /** The pauses after a dial in vain. */
 const PAUSE_MS = { first: 1_000, most: 60_000 }
+/** `outliveMs` caps each lease, and a failover needs as much as the fastest timing gives. */
+const OUTLIVE_MS_MIN: Millis = 1_000
+
+/** False when the failure of the node would cost the locks of that connection. */
+export function outlivesNode({ outliveMs = 0, mayBreak = true }: SessionPort): boolean {
+  return outliveMs === 0 ? !mayBreak : outliveMs >= OUTLIVE_MS_MIN
+}
 
 interface Target {
   readonly node: NodeName
@@ -79,6 +87,7 @@ export class Branches {
     if (target === undefined) return first
     const session = this.#sessionAt(target.node)
     if (session === undefined) this.#onMiss(target)
+    else if (session === first || !this.#canFailOver(session)) return first
     return session !== undefined && order.isReady ? session : first
   }
 
@@ -90,6 +99,13 @@ export class Branches {
   #sessionAt(node: NodeName): Session | undefined {
     for (const one of this.#sessions) if (one.opened.node === node && one.canGrant) return one
     return undefined
+  }
+
+  /** The leases of two healthy nodes differ by a heartbeat and a ping at most, which is less than half. */
+  #canFailOver({ hasSpare, trustedUntil }: Session): boolean {
+    const now = this.#context.now()
+    const neededMs = Math.max(0, this.#context.first.trustedUntil - now) / 2
+    return hasSpare && trustedUntil - now > neededMs // C7
   }
 
   #onManyRequests(): void {

@@ -212,6 +212,14 @@ export class SessionKeeper {
     this.#open.add(session)
     session.onEnd(() => this.#open.delete(session))
     session.onLeaving((forMs) => this.#onLeaving(session, forMs))
+    if (!session.canGrant && session.branchOf === undefined) void this.#learnIfRefused(session)
+  }
+
+  /** A member whose lease runs out gives a new session none. A program with one address needs the others then. */
+  async #learnIfRefused(session: Session): Promise<void> {
+    if (this.#options.others === undefined) return
+    const status = await statusAt(session).catch(() => undefined)
+    if (status?.state === 'member' && status.active && !session.canGrant) await this.#learn(session)
   }
 
   /** A program with one address asks its node for the others, and again from time to time. Never rejects. */

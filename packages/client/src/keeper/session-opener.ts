@@ -11,7 +11,7 @@ import { JointParty } from '../session/joint-party.ts'
 import { type OpenSessionOptions, openSession, type Session } from '../session/session.ts'
 import { newSecret, type SessionClock } from '../session/session-driver.ts'
 import { systemClock } from '../session/system-clock.ts'
-import { Branches, type BranchesContext } from './branches.ts'
+import { Branches, type BranchesContext, outlivesNode } from './branches.ts'
 import { ReopenPace } from './reopen-pace.ts'
 
 /** What the opener needs from the keeper of the sessions. */
@@ -25,7 +25,7 @@ interface Keeper {
   onOpened(session: Session): void
 }
 
-type OwnOptions = Pick<OpenSessionOptions, 'order' | 'party' | 'isRelied'> & {
+type OwnOptions = Pick<OpenSessionOptions, 'order' | 'party' | 'isRelied' | 'keepsSpare' | 'branchOf'> & {
   readonly secret: string
 }
 
@@ -106,7 +106,7 @@ export class SessionOpener {
     const isRelied = (): boolean => (branches?.inUse.length ?? 0) > 0
     const first = await this.#openOn(port, { ...own, isRelied })
     if (dialBranch !== undefined) {
-      const open = this.#branchOpener(dialBranch, own)
+      const open = this.#branchOpener(dialBranch, { ...own, branchOf: first, keepsSpare: true })
       branches = new Branches({ ...shared, first, open, now: () => this.clock.now() })
       this.#branches.set(first, branches)
     }
@@ -121,6 +121,11 @@ export class SessionOpener {
     let count = 0
     return (node, status) =>
       dial(node, status, this.closing).then((port) => {
+        if (!outlivesNode(port)) {
+          const reason = 'with this outliveMs, a branch could not fail over'
+          port.close(reason)
+          throw new Error(reason)
+        }
         count += 1
         return this.#openOn(port, { ...own, secret: secretOfBranch(own.secret, count) })
       })

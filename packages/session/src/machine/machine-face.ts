@@ -53,6 +53,10 @@ export interface RoutedSession
   extends Omit<SessionMachine, 'handle' | 'drain'>,
     Machine<RoutedInput, RoutedOutput> {
   readonly holdings: Holdings
+  /** True while a connection to another node is ready for a move. */
+  readonly hasSpare: boolean
+  /** The part of `isMoving` in which the session has left its node. A node that only leaves still answers. */
+  readonly isBetweenNodes: boolean
   /** Makes the session a member of its program's joint party. Each ping says so, and thus reaches each later node. */
   join(now: Instant): void
 }

@@ -166,6 +166,14 @@ class Session extends DeprecatedMembers implements RoutedSession {
     return this.#lasts && (this.#isMoving || this.#isLeaving) && this.#ended === undefined
   }
 
+  get isBetweenNodes(): boolean {
+    return this.#isMoving
+  }
+
+  get hasSpare(): boolean {
+    return this.#mover.hasSpare
+  }
+
   get isIdle(): boolean {
     return this.#ledger.heldCount + this.#ledger.calls.size === 0
   }

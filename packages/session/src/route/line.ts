@@ -80,6 +80,11 @@ export class Line {
     return isEnough && (last.end !== undefined || last.isLeaving || this.trust.outlasts(last.trust))
   }
 
+  /** True when this node promises less than half of what that one did while it was healthy. */
+  isMuchShorterThan(last: Line): boolean {
+    return (this.trust.promise?.authorityMs ?? 0) < (last.trust.promise?.authorityMs ?? 0) / 2
+  }
+
   /** With `close` the node need not wait for the end of its promise. */
   hangUp({ close }: { readonly close: boolean }): void {
     if (close) this.send({ kind: 'close', call: OWN_CALL })

@@ -50,13 +50,14 @@ export class Mover implements Way {
   #busySince: Instant | undefined
   /** The event with which the present node has ended the session. */
   #lastEvent: Event<'closed'> | undefined
-  #wantsSpare = false
+  #wantsSpare: boolean
   #watchedAt: Instant = 0
 
   constructor(options: MoverOptions, owner: Owner) {
     const { limits, first } = options
     this.#options = options
     this.#owner = owner
+    this.#wantsSpare = options.keepsSpare === true
     this.ledger = new Ledger({
       put: owner.tell,
       onQueued: owner.onQueued,
@@ -113,7 +114,8 @@ export class Mover implements Way {
     this.#next.onPing(now)
     this.#busySince = this.ledger.isEmpty ? undefined : (this.#busySince ?? now)
     const isBusy = now - (this.#busySince ?? now) >= this.#options.limits.backUpAfterMs
-    this.#wantsSpare ||= isBusy && this.line.attached?.hasOthers === true
+    const isNeeded = isBusy || this.#options.isRelied?.() === true
+    this.#wantsSpare ||= isNeeded && this.line.attached?.hasOthers === true
   }
 
   get isServing(): boolean {
@@ -126,6 +128,10 @@ export class Mover implements Way {
 
   get canMove(): boolean {
     return this.line.attached !== undefined
+  }
+
+  get hasSpare(): boolean {
+    return this.#next.hasSpare
   }
 
   /** True when the program should ask for no new locks. Half of the room is reserved for calls on its present locks. */
@@ -317,6 +323,11 @@ export class Mover implements Way {
   #confirm(next: Line, now: Instant): void {
     const last = this.line
     const { promise } = next.trust
+    // Without locks no deadline presses, so the session can try another node.
+    if (this.ledger.isEmpty && this.#next.hasQuickTry && next.isMuchShorterThan(last)) {
+      this.#next.drop(now)
+      return
+    }
     if (promise === undefined || !this.#mayMove(now) || !next.isBetterThan(last, now)) {
       this.#next.drop(now)
       return

@@ -57,6 +57,11 @@ export class NextNode {
     return this.#state === 'spare' && this.line?.trust.promise !== undefined
   }
 
+  /** True when a further attempt would follow this one at once. */
+  get hasQuickTry(): boolean {
+    return this.failures < QUICK_TRIES
+  }
+
   /** True when the quick attempts are over. */
   get isInVain(): boolean {
     return this.failures > QUICK_TRIES

@@ -72,6 +72,8 @@ export interface MoverOptions extends Pick<LastingOptions, 'limits' | 'first'> {
   readonly offer?: Offer | undefined
   /** True while the locks of other sessions would end with this one. It then looks for a node even without locks. */
   readonly isRelied?: (() => boolean) | undefined
+  /** True for a session that wants a spare connection before its first lock. */
+  readonly keepsSpare?: boolean
 }
 
 /** The machine that has a mover. */

@@ -41,7 +41,7 @@ export function createCheckers(
     createOneViewPerEpoch(),
     createViewsRise(),
     createOnePower(),
-    createNoActAfterEviction(),
+    createNoActAfterEviction(isExempt),
     createOrphans(isExempt),
 
     createCompatibleGrants(),

@@ -48,9 +48,9 @@ export const EXEMPTIONS = {
     ({ detail, reopenings }) =>
       detail.includes('open with other attributes') && reopenings.isAbandonedAndRefused,
   ),
-  'hand-over-unanswered': when<Faults & { isSessionLost: boolean }>(
+  'hand-over-unanswered': when<{ isSessionLost: boolean; message: string }>(
     'cannot get the lock back for a second attempt',
-    ({ isSessionLost }) => !isSessionLost,
+    ({ isSessionLost, message }) => !isSessionLost && message.includes('moved during the hand-over'),
   ),
 
   // --- a call fails, or its outcome is unknown ---
@@ -97,6 +97,12 @@ export const EXEMPTIONS = {
   'request-ended-unheard': when<{ mayHaveEnded: boolean; deadlocksSince: number }>(
     'has ended unheard',
     ({ mayHaveEnded, deadlocksSince }) => mayHaveEnded || deadlocksSince > 0,
+  ),
+
+  // --- an eviction is undone ---
+  'view-lost-in-failover': when<{ isOfOtherTimeline: boolean; wasActive: boolean }>(
+    'failover may lose writes',
+    ({ isOfOtherTimeline, wasActive }) => isOfOtherTimeline && !wasActive,
   ),
 
   // --- values and orphans ---

@@ -1,6 +1,7 @@
 import type { Epoch, Incarnation } from '@holdfast/primitives'
 import type { MemberFact } from '../base/facts.ts'
 import { type Checker, Violation } from './checker.ts'
+import { createExemptions, type IsExempt } from './exemptions.ts'
 
 const NAME = 'no-act-after-eviction'
 
@@ -11,7 +12,7 @@ const NAME = 'no-act-after-eviction'
  * A process installs only views that list it under its first admission. So a process that was evicted and
  * admitted again without its knowledge does not continue with its old state.
  */
-export function createNoActAfterEviction(): Checker {
+export function createNoActAfterEviction(isExempt: IsExempt = createExemptions()): Checker {
   const views = new Map<Epoch, readonly MemberFact[]>()
   const timelines = new Map<Epoch, string | undefined>()
   const active = new Set<Epoch>()
@@ -28,12 +29,17 @@ export function createNoActAfterEviction(): Checker {
       spans.set(key, span)
     }
   }
+  const isLost = (epoch: Epoch, later: Epoch): boolean =>
+    isExempt('view-lost-in-failover', {
+      isOfOtherTimeline: timelines.get(epoch) !== timelines.get(later),
+      wasActive: active.has(epoch),
+    })
   const checkGaps = (): void => {
     for (const [epoch, members] of views) {
       const present = new Set(members.map(keyOf))
       for (const [key, { who, first, last }] of spans) {
         if (epoch <= first || epoch >= last || present.has(key)) continue
-        if (timelines.get(epoch) !== timelines.get(last) && !active.has(epoch)) continue
+        if (isLost(epoch, last)) continue
         throw new Violation(NAME, `${who} is in epochs ${first} and ${last} but not in ${epoch}`)
       }
     }

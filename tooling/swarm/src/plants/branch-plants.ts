@@ -61,6 +61,21 @@ const bugs: readonly Bug[] = [
     schedule: 'all-crash-in-grace',
   },
   {
+    name: 'branch-takes-short-lease',
+    file: branches,
+    find: 'return hasSpare && trustedUntil - now > neededMs // C7',
+    replace: 'return true',
+    also: [
+      {
+        file: 'apps/node/src/machine/sessions/first-leases.ts',
+        find: 'route.number > 1 ||',
+        replace: 'true ||',
+      },
+    ],
+    note: 'C7: a new branch at a partitioned node takes locks on the last moments of its lease',
+    schedule: 'branch-node-fails',
+  },
+  {
     name: 'branch-is-a-party',
     file: party,
     find: 'member.join() // J1',

@@ -21,7 +21,7 @@ async function give({ ledger, random }: Desk, entry: Entry<Lock>): Promise<void>
     // The second delivery comes at once, or after some later tickets.
     if (random.chance(1, 2)) ledger.tickets.push(ticket)
   } catch (error) {
-    const facts = { isSessionLost: lock.signal.aborted }
+    const facts = { isSessionLost: lock.signal.aborted, message: String(error) }
     if (!LockLostError.is(error) || !ledger.isExempt('hand-over-unanswered', facts)) throw error
   } finally {
     lock.release()

@@ -9,6 +9,7 @@ import type { SessionNumber } from '../model/inputs.ts'
 import { shortenForDrift } from './client-clocks.ts'
 import type { CloseReason, SessionDeskContext } from './desk-context.ts'
 import { Endings } from './endings.ts'
+import { FirstLeases } from './first-leases.ts'
 import { Promises } from './promises.ts'
 import type { RouteCalls } from './route-calls.ts'
 import type { Sessions } from './sessions.ts'
@@ -20,6 +21,7 @@ export class Lifetimes {
   readonly #onReplaced: (session: SessionNumber) => void
   readonly #promises = new Promises()
   readonly #endings = new Endings()
+  readonly #firstLeases: FirstLeases
 
   constructor(
     context: SessionDeskContext,
@@ -28,6 +30,7 @@ export class Lifetimes {
   ) {
     this.#context = context
     this.#sessions = sessions
+    this.#firstLeases = new FirstLeases(context.membership, context.self)
     this.#mayPromise = desk.mayPromise
     this.#onReplaced = desk.onReplaced
   }
@@ -63,6 +66,7 @@ export class Lifetimes {
     const [open, route] = [this.#sessions.get(session), routes.table.get(session)]
     if (route !== undefined && (open === undefined || !this.#mayPromise(route, now))) return 0
     const mayActMs = route === undefined ? authorityMs(now) : promiseTo(route.id, now)
+    if (route !== undefined && mayActMs > 0 && !this.#firstLeases.admits(route, now)) return 0
     const trustedMs = Math.min(
       mayActMs,
       open?.outliveMs || Number.POSITIVE_INFINITY,

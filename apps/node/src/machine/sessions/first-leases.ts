@@ -1,0 +1,39 @@
+/**
+ * A new session cannot tell a short lease from a fast timing, but its node can. So a node whose own lease runs out gives a new
+ * session none (rule 9 of `moves.md`), and the client looks for another node.
+ */
+import { leaseMs, type Membership } from '@holdfast/membership'
+import type { Instant, NodeName } from '@holdfast/primitives'
+import { isAlone } from '../model/engine-view.ts'
+import type { Route } from '../routes/route-table.ts'
+
+/** The part of a healthy node's shortest lease in which a client still notices a failure, and moves. */
+const ENOUGH_PART = 3 / 4
+const ROUNDING_MS = 1
+
+export class FirstLeases {
+  readonly #membership: Membership
+  readonly #self: NodeName
+  readonly #admitted = new WeakSet<Route>()
+  /** The end of the node's lease when it last refused the route. */
+  readonly #refusedWith = new WeakMap<Route, Instant>()
+
+  constructor(membership: Membership, self: NodeName) {
+    this.#membership = membership
+    this.#self = self
+  }
+
+  /** Call this only while the node has a lease. A session that moves compares the offer with the lease that it has. */
+  admits(route: Route, now: Instant): boolean {
+    if (route.number > 1 || this.#admitted.has(route)) return true
+    const { timing, view } = this.#membership
+    const leftMs = this.#membership.leaseRemaining(now)
+    const enoughMs = (leaseMs(timing) - timing.heartbeatMs) * ENOUGH_PART
+    const isEnough = leftMs + (timing.graceMs ?? 0) >= enoughMs
+    // Behind slow links each lease is short. A renewal shows that the node still has its peers.
+    const isRenewed = now + leftMs > (this.#refusedWith.get(route) ?? Infinity) + ROUNDING_MS
+    if (isEnough || isRenewed || isAlone(view, this.#self)) this.#admitted.add(route)
+    else this.#refusedWith.set(route, now + leftMs)
+    return this.#admitted.has(route)
+  }
+}

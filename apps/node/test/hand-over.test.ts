@@ -159,7 +159,10 @@ describe('in a cluster', () => {
     const locks = await holdAll(await warm(), namesOf('a'))
     const calls = vi.spyOn(SessionDesk.prototype, 'call')
     const keeperOf = async (node) => {
-      const ticket = await handOver(locks.find((lock) => nodeOf(lock) === node), LONG)
+      const ticket = await handOver(
+        locks.find((lock) => nodeOf(lock) === node),
+        LONG,
+      )
       await redeem(await spaceAt(1), ticket)
       return calls.mock.contexts[calls.mock.calls.findLastIndex(([, call]) => 'handOver' in call)]
     }

@@ -11,6 +11,7 @@ import { tryFailovers } from './failover/trial.ts'
 import { menu } from './faults/menu.ts'
 import { readHistory } from './history/read-history.ts'
 import { type Arguments, readArguments } from './run/args.ts'
+import { formatLeaderRound, type LeaderRound, leaderRounds } from './run/busy-leader.ts'
 import { findObstacle, runInNamespaces } from './run/enter-namespaces.ts'
 import { judgeRun, type Outcome } from './run/outcome.ts'
 import { formatOutcome } from './run/report.ts'
@@ -37,6 +38,7 @@ async function main(argv: readonly string[]): Promise<number> {
   if (folder === undefined) return prepare(argv, options)
   if (options.trial === 'async-failover')
     return (await tryFailovers(folder, options)) ? EXIT.green : EXIT.red
+  if (options.trial === 'busy-leader') return tryLeadersIn(folder, options)
   return options.trial === undefined ? playIn(folder, options) : tryIn(folder, options)
 }
 
@@ -86,6 +88,18 @@ async function tryIn(folder: string, { rounds = ROUNDS, json }: Arguments): Prom
   const outcome = judgeTrial(played, error)
   console.log(json ? JSON.stringify(outcome) : formatTotals(outcome))
   return outcome.isGreen ? EXIT.green : EXIT.red
+}
+
+async function tryLeadersIn(folder: string, { rounds = ROUNDS, json }: Arguments): Promise<number> {
+  const played: LeaderRound[] = []
+  const say = json ? console.error : console.log
+  for await (const round of leaderRounds(folder, rounds)) {
+    played.push(round)
+    say(formatLeaderRound(round))
+  }
+  const isGreen = played.every(({ programs }) => programs.every(({ loss }) => loss === undefined))
+  if (json) console.log(JSON.stringify({ isGreen, rounds: played }))
+  return isGreen ? EXIT.green : EXIT.red
 }
 
 process.exit(await main(process.argv.slice(2)))

@@ -1,9 +1,10 @@
 /** Hands a lock to another process. In between it is an orphan that only its ticket adopts. */
 import { randomBytes } from 'node:crypto'
-import { handOverMsMax } from '@holdfast/lock-engine/internal'
+import { handOverMsMax, orphanNotReady } from '@holdfast/lock-engine/internal'
 import type { Millis } from '@holdfast/primitives'
 import { isFlag, isShape, worded } from '@holdfast/primitives/internal'
 import { textOfName } from '@holdfast/session'
+import { delay } from '@holdfast/transport/timers'
 import { abortable } from '../base/abortable.ts'
 import { assertOptions, isSignal, isTimeLeft } from '../base/check-options.ts'
 import {
@@ -12,6 +13,7 @@ import {
   type LockSubject,
   OrphanNotFoundError,
 } from '../base/errors.ts'
+import { growingPauseMs } from '../base/retry.ts'
 import type { UnlockOptions } from '../lock/granted-lock-options.ts'
 import { GrantedLock, type Lock } from '../lock/lock.ts'
 import { LockRecord } from '../lock/lock-record.ts'
@@ -69,14 +71,16 @@ export async function handOver(lock: Lock, options: HandOverOptions = {}): Promi
   const { opened } = home
   await lock.unlock({ orphan: true, handOver: terms } as UnlockOptions)
   // A move ends that call without the node's answer.
-  const isSure = home.opened === opened && !home.isMoving
-  if (isSure) {
-    // Another node may get the ticket next, so the master must know of it.
-    await new Promise<void>((resolve) => home.flush(resource, resolve))
-    return ticket
-  }
-  const again = await takeBack(record, terms.id)
+  const isSure = home.opened === opened && !home.isBetweenNodes
+  // Another node may get the ticket next, so the master must know of it.
+  await new Promise<void>((resolve) => home.flush(resource, resolve))
+  if (isSure && home.branchOf === undefined) return ticket
+  // The orphan ends with its node, and that must not be one which only routing has chosen.
+  const first = home.branchOf ?? home
+  const again = await takeBack(first, record, terms.id)
   if (again !== undefined) return await handOver(again, options).finally(() => again.release())
+  if (first.ended !== undefined) throw new LockLostError(record.subject(), lock.token, first.ended)
+  if (isSure) return ticket
   const detail = 'the session has moved during the hand-over, so there is no ticket'
   throw new LockLostError(record.subject(), lock.token, { reason: 'connection-lost', detail })
 }
@@ -132,12 +136,16 @@ async function assertKnown(session: Session, subject: LockSubject): Promise<void
 
 /** Redeems the program's own ticket, if the hand-over has taken place. */
 async function takeBack(
-  { home, resource, lastMode: mode }: LockRecord,
+  home: Session,
+  { resource, lastMode: mode }: LockRecord,
   redeem: string,
 ): Promise<Lock | undefined> {
-  await new Promise<void>((resolve) => home.flush(resource, resolve))
-  const lock = new LockRecord(home, resource, mode)
   const terms = { resource, mode, redeem, useValue: false, notify: false }
-  lock.enqueue({ kind: 'adopt', call: home.nextNumber(), lock: lock.number, ...terms }, {})
-  return (await lock.completion).outcome === 'granted' ? new GrantedLock(lock) : undefined
+  for (let tries = 0; ; tries += 1) {
+    const lock = new LockRecord(home, resource, mode)
+    lock.enqueue({ kind: 'adopt', call: home.nextNumber(), lock: lock.number, ...terms }, {})
+    const { outcome, reason } = await lock.completion
+    if (reason !== orphanNotReady) return outcome === 'granted' ? new GrantedLock(lock) : undefined
+    await delay(growingPauseMs(5, tries, 5))
+  }
 }

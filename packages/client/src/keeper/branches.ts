@@ -4,7 +4,7 @@
  *
  * The choice is only a hint, because each node relays a request for another master. Each session has its own lease and moves
  * by itself. But all lose their locks together, as the locks of one session do. So a branch gets requests only while it
- * could fail over (C7 in `moves.md`).
+ * could fail over (C6 in `moves.md`).
  */
 import { directoryNode, keyOf } from '@holdfast/lock-engine/internal'
 import type { Instant, Millis, NodeName } from '@holdfast/primitives'
@@ -105,7 +105,7 @@ export class Branches {
   #canFailOver({ hasSpare, trustedUntil }: Session): boolean {
     const now = this.#context.now()
     const neededMs = Math.max(0, this.#context.first.trustedUntil - now) / 2
-    return hasSpare && trustedUntil - now > neededMs // C7
+    return hasSpare && trustedUntil - now > neededMs // C6
   }
 
   #onManyRequests(): void {

@@ -25,7 +25,10 @@ interface Keeper {
   onOpened(session: Session): void
 }
 
-type OwnOptions = Pick<OpenSessionOptions, 'order' | 'party' | 'isRelied' | 'keepsSpare' | 'branchOf'> & {
+type OwnOptions = Pick<
+  OpenSessionOptions,
+  'order' | 'party' | 'isRelied' | 'keepsSpare' | 'branchOf'
+> & {
   readonly secret: string
 }
 

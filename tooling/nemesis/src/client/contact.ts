@@ -10,8 +10,8 @@ export interface Contact {
 }
 
 /** Connects with the default settings, and with the patience that a cluster under faults needs. */
-export function connectBy(contact: Contact): Promise<Cluster> {
-  return connect(contact.addresses, optionsOf(contact))
+export function connectBy(contact: Contact, more: ConnectOptions = {}): Promise<Cluster> {
+  return connect(contact.addresses, { ...optionsOf(contact), ...more })
 }
 
 /** Dials the first address as `connectBy` does, and returns the `outliveMs` that the library has chosen. */

@@ -51,7 +51,7 @@ interface Stoppable {
   signal(signal: NodeJS.Signals): void
 }
 
-async function standStill(process: Stoppable, name: string): Promise<void> {
+export async function standStill(process: Stoppable, name: string): Promise<void> {
   process.signal('SIGSTOP')
   await delay(LASTING_MS)
   const state = stateOf(process.pid)

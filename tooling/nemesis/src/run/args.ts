@@ -10,7 +10,7 @@ export interface Arguments {
   readonly nodes: number
   readonly plant: 'deaf-client' | 'no-timeline' | undefined
   /** A directed trial that runs in place of the faults. */
-  readonly trial: 'local-holder' | 'async-failover' | undefined
+  readonly trial: 'local-holder' | 'busy-leader' | 'async-failover' | undefined
   /** `undefined`: the default of the trial. */
   readonly rounds: number | undefined
   readonly json: boolean
@@ -24,7 +24,7 @@ const known = menu.map(({ name }) => name)
 export function readArguments(argv: readonly string[]): Arguments {
   const plant = new Option('--plant <name>', 'a planted fault: the run must be red')
   const trial = new Option('--trial <name>', 'a directed trial in place of the faults')
-    .choices(['local-holder', 'async-failover'])
+    .choices(['local-holder', 'busy-leader', 'async-failover'])
     .conflicts(['for', 'faults', 'nodes', 'seed'])
   const rounds = new Option(
     '--rounds <n>',

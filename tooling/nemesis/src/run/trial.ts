@@ -117,7 +117,7 @@ async function cutOff({ crew, network, n1, n2 }: Scene): Promise<number> {
   return cut.lost
 }
 
-async function awaitWhole({ crew }: StartedCluster): Promise<void> {
+export async function awaitWhole({ crew }: StartedCluster): Promise<void> {
   const isWell = await comesTrue(() => isWhole(crew), POLL_MS.cluster)
   if (!isWell) throw new Error(`the cluster was not whole after ${WITHIN_MS / 1_000} s`)
 }
@@ -135,7 +135,7 @@ async function ask(rival: Rival, order: RivalOrder): Promise<Seen> {
   return seen
 }
 
-async function comesTrue(isTrue: () => Promise<boolean>, pollMs: number): Promise<boolean> {
+export async function comesTrue(isTrue: () => Promise<boolean>, pollMs: number): Promise<boolean> {
   const endAt = now() + WITHIN_MS
   while (now() < endAt) {
     if (await isTrue()) return true

@@ -50,7 +50,8 @@ export const EXEMPTIONS = {
   ),
   'hand-over-unanswered': when<{ isSessionLost: boolean; message: string }>(
     'cannot get the lock back for a second attempt',
-    ({ isSessionLost, message }) => !isSessionLost && message.includes('moved during the hand-over'),
+    ({ isSessionLost, message }) =>
+      !isSessionLost && message.includes('moved during the hand-over'),
   ),
 
   // --- a call fails, or its outcome is unknown ---

@@ -63,7 +63,7 @@ const bugs: readonly Bug[] = [
   {
     name: 'branch-takes-short-lease',
     file: branches,
-    find: 'return hasSpare && trustedUntil - now > neededMs // C7',
+    find: 'return hasSpare && trustedUntil - now > neededMs // C6',
     replace: 'return true',
     also: [
       {
@@ -72,7 +72,7 @@ const bugs: readonly Bug[] = [
         replace: 'true ||',
       },
     ],
-    note: 'C7: a new branch at a partitioned node takes locks on the last moments of its lease',
+    note: 'C6: a new branch at a partitioned node takes locks on the last moments of its lease',
     schedule: 'branch-node-fails',
   },
   {

@@ -2,7 +2,7 @@
  * The phases of a world whose clients are programs. They use the client library as it is shipped, with its promises. So
  * the world stops after each event that ran code of a program, until all promises have settled.
  */
-import { leader } from './leader-job.ts'
+
 import { setImmediate as settle } from 'node:timers/promises'
 import type { Cluster } from '@holdfast/client'
 import type { Instant, Random } from '@holdfast/primitives'
@@ -15,6 +15,7 @@ import { addProxy, banSessions, cutConnections, cutOffPrograms, cutsOfJobs } fro
 import { connectWithin } from './embedded.ts'
 import { guardNodes } from './guarded-nodes.ts'
 import { type Job, jobs } from './jobs.ts'
+import { leader } from './leader-job.ts'
 import { Ledger } from './ledger.ts'
 import { pruner, undecided } from './overlapping-jobs.ts'
 import { type Clock, Process } from './process.ts'
@@ -116,6 +117,7 @@ function createPrograms(
   const habit = habits.pick(['none', 'threads', 'embedded'])
   const haste = world.simulation.random('haste')
   const busyShare = haste.pick([0, 0, 0, 0, 1, 2])
+  const asLeader = world.options.hasLeaders ? { jobs: [leader], isBusy: false } : {}
   return Array.from({ length: 2 + shared.below(5) }, (_, at) => {
     const name = `p${at + 1}`
     const random = world.simulation.random(name)
@@ -136,7 +138,7 @@ function createPrograms(
       connect: (options) => connectTo(addresses, options),
       kill: sockets.kill,
       mayCut,
-      ...(world.options.hasLeaders && { jobs: [leader], isBusy: false }),
+      ...asLeader,
     }
     // Neither a thread nor an embedded node opens branches.
     if (habit === 'none' || at === 1 || habits.chance(1, 3)) return new Program(setup)

@@ -8,15 +8,15 @@ export const branchNodeFails: Schedule = inRounds({
   name: 'branch-node-fails',
   prepare(options) {
     const world = options.seed % 3 === 0 ? stagedOnStore(options, 3) : withMovingClients(options)
-    return { ...world, faultMs: 15 * options.timing.promiseMs, mayLose: 'no lock', hasLeaders: true }
+    return { ...world, faultMs: 7 * options.timing.promiseMs, mayLose: 'no lock', hasLeaders: true }
   },
-  promises: 7,
+  promises: 6,
   round(stage) {
     const { promiseMs, random } = stage
     const node = random.pick(stage.others())
     const partition = (): void => stage.isolate(node)
     const fail = random.pick([partition, partition, () => node.pause(), () => node.crash()])
-    stage.after(4 * promiseMs + random.below(Math.floor(promiseMs)), fail)
+    stage.after(3 * promiseMs + random.below(Math.floor(promiseMs)), fail)
     stage.atEnd(() => node.resume({ tick: 'before' }))
   },
 })

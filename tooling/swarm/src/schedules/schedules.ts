@@ -1,5 +1,5 @@
-import { branchNodeFails } from './branch-node-fails.ts'
 import { acceptorRestarts } from './acceptor-restarts.ts'
+import { branchNodeFails } from './branch-node-fails.ts'
 import { busyOperator } from './busy-operator.ts'
 import { busyRecovery } from './busy-recovery.ts'
 import { commitToWitnessLost } from './commit-to-witness-lost.ts'

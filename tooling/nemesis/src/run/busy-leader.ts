@@ -1,0 +1,76 @@
+/** The trial `busy-leader`. Programs at n1 have branches at n3, which is partitioned, frozen or killed. No lock may be lost. */
+import { join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
+import { createRandom } from '@holdfast/primitives'
+import type { LeaderReport, LeadersOrder } from '../client/leaders.ts'
+import { startProgram } from '../client/program.ts'
+import { standStill } from '../faults/process-faults.ts'
+import { LASTING_MS, prove, running } from '../faults/stage.ts'
+import { addHost } from '../network/hosts.ts'
+import type { Port } from '../network/switch.ts'
+import { hostOf, type Member, peerUrlOf } from '../processes/crew.ts'
+import { type StartedCluster, startCluster } from './start-cluster.ts'
+import { awaitWhole, comesTrue } from './trial.ts'
+
+const CLIENT_PORT = 101
+const POLL_MS = 250
+
+type Failure = (cluster: StartedCluster, victim: Member) => Promise<void>
+
+const partition: Failure = async ({ network }, { name, port }) => {
+  const isHit = (...ends: readonly Port[]): boolean =>
+    ends.includes(port) && !ends.includes(CLIENT_PORT)
+  const cut = network.begin({ net: 'peers', isHit, lossPercent: 100 })
+  await delay(LASTING_MS)
+  cut.end()
+  prove(cut.lost > 0, `no frame of ${name} was lost`)
+}
+
+const freeze: Failure = (_, victim) => standStill(running(victim), victim.name)
+
+const kill: Failure = async ({ crew }, victim) => {
+  const how = await crew.end(victim, 'SIGKILL')
+  prove(how === 'SIGKILL', `${victim.name} ended by ${how}`)
+  await delay(LASTING_MS)
+  await crew.start(victim)
+}
+
+const FAILURES: readonly Failure[] = [partition, freeze, kill]
+
+export interface LeaderRound {
+  readonly fault: string
+  readonly programs: readonly LeaderReport[]
+}
+
+export async function* leaderRounds(folder: string, rounds: number): AsyncGenerator<LeaderRound> {
+  const cluster = await startCluster(folder, 3, createRandom(1))
+  const { crew, certificate } = cluster
+  const [, , n3] = crew.members as readonly [Member, Member, Member]
+  const host = hostOf(CLIENT_PORT)
+  await addHost(host, CLIENT_PORT)
+  const addresses = crew.members.map(peerUrlOf)
+  const settings = { name: 'leaders', addresses, token: crew.clientToken, certificate }
+  const file = new URL('../client/leaders.ts', import.meta.url)
+  const options = { file, host, settings, log: join(folder, 'leaders.log') }
+  const leaders = await startProgram<LeadersOrder, readonly LeaderReport[]>(options)
+  const haveBranches = async (): Promise<boolean> =>
+    (await leaders.ask('look')).every(({ direct, nodes }) => !direct || nodes.includes(n3.name))
+  await awaitWhole(cluster)
+  for (let index = 0; index < rounds; index += 1) {
+    const fail = FAILURES[index % FAILURES.length] as Failure
+    await leaders.ask('start')
+    prove(await comesTrue(haveBranches, POLL_MS), `a program had no branch at ${n3.name}`)
+    await fail(cluster, n3)
+    const programs = await leaders.ask('stop')
+    await awaitWhole(cluster)
+    yield { fault: fail.name, programs }
+  }
+}
+
+export function formatLeaderRound({ fault, programs }: LeaderRound): string {
+  const losers = programs.filter(({ loss }) => loss !== undefined)
+  const lines = losers.map(({ direct, loss }) => `  direct: ${direct}: ${loss}`)
+  return [`${fault}: ${losers.length} of ${programs.length} programs lost a lock`, ...lines].join(
+    '\n',
+  )
+}

@@ -342,9 +342,7 @@ class WaitingAcquire implements Turn, YoungCall {
     const namesHolder = outcome === 'denied' && !(WITHOUT_HOLDER in wanted.options)
     // The session granted nothing, so another session can safely ask again.
     if (context.keeper.reconnect && mayAskElsewhere(completion, wanted, ended)) {
-      // The node ends a silent session after one lease. The second one is for freeing its locks.
-      const duplicateUntil = limitClock.now() + 2 * lock.home.opened.leaseMs
-      resolve(acquireLater(context, outcome === 'lost' ? { ...wanted, duplicateUntil } : wanted))
+      resolve(acquireLater(context, repeatOf(wanted, lock.home)))
     } else if (mayBeFalseDeadlock(completion, wanted)) {
       resolve(acquireLater(context, wanted))
     } else if (completion.reason === orphanNotReady) {
@@ -357,6 +355,12 @@ class WaitingAcquire implements Turn, YoungCall {
       void busyError(outcome, { ...blocked, session: lock.home }).then(reject)
     } else reject(outcomeError(lock.subject(), completion, ended))
   }
+}
+
+/** A node ends a silent session after one lease. The second lease is for freeing its locks. */
+function repeatOf(wanted: Acquisition, { ended, opened }: Session): Acquisition {
+  if (ended === undefined) return wanted
+  return { ...wanted, duplicateUntil: limitClock.now() + 2 * opened.leaseMs }
 }
 
 /** A request and its duplicate have one owner. So they form a cycle with any request that is queued between them. */

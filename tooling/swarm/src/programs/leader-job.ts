@@ -1,10 +1,22 @@
 /** A leader holds one lock for long, and takes short locks at a steady rate, whether or not the earlier ones were granted. */
-import { holding, type Job, take } from './jobs.ts'
+import { type Desk, holding, type Job, take } from './jobs.ts'
 import { delay } from './virtual-system.ts'
 
 const SHORT_LOCKS = 200
 /** So many requests come within the length of one lease. */
 const PER_LEASE = 50
+/** Enough requests to make the program dial each node at which it has no branch. */
+const BURST = 40
+
+/** Rests while the lease of a node runs out, until only its last moments are left. Returns false when no lease does so. */
+async function awaitLastMoments({ ledger, random }: Desk): Promise<boolean> {
+  const lastMs = 100 + random.below(250)
+  const runsOut = (): boolean =>
+    ledger.shortestLeaseMs > lastMs && ledger.shortestLeaseMs < 0.6 * ledger.promiseMs
+  if (ledger.shortestLeaseMs < 0.4 * ledger.promiseMs || !runsOut()) return false
+  for (let ms = 0; ms < ledger.promiseMs && runsOut(); ms += 10) await delay(10)
+  return true
+}
 
 export const leader: Job = async (desk) => {
   const { cluster, ledger, process, random } = desk
@@ -16,8 +28,12 @@ export const leader: Job = async (desk) => {
   await hold(async () => {
     const holdMs = random.pick([2, 300])
     const tasks: Promise<void>[] = []
+    const ask = (): void =>
+      void tasks.push(hold(() => delay(random.below(holdMs))).catch(desk.judge))
+    const rests = random.chance(2, 3)
     while (tasks.length < SHORT_LOCKS && !process.isClosed) {
-      tasks.push(hold(() => delay(random.below(holdMs))).catch(desk.judge))
+      const count = rests && (await awaitLastMoments(desk)) ? BURST : 1
+      for (let made = 0; made < count; made += 1) ask()
       await delay(ledger.promiseMs / PER_LEASE)
     }
     await Promise.all(tasks)

@@ -127,6 +127,14 @@ export class Ledger {
     return this.#tokens.get(key)
   }
 
+  /** The shortest lease among the nodes that have one. */
+  get shortestLeaseMs(): number {
+    const leases = this.#world.nodes.map(
+      (node) => node.machine?.membership.leaseRemaining(node.localNow()) || Infinity,
+    )
+    return Math.min(...leases)
+  }
+
   get promiseMs(): number {
     return this.#world.options.timing.promiseMs
   }

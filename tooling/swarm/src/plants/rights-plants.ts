@@ -13,6 +13,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'waiter-outlives-its-right',
+    seed: 9,
     file: lost,
     find: "this.#session.pass({ kind: 'cancel', call: OWN_CANCEL, lock })",
     replace: '',

@@ -51,7 +51,7 @@ export class AccessFile {
       const leftMs = until - this.#time.now
       if (leftMs <= 0) return
       const space = removesUsers && random.chance(1, 8) ? undefined : random.pick(TEAM_SPACES)
-      const forMs = Math.min(leftMs, random.pick([300, 3_000, 8_000]))
+      const forMs = Math.min(leftMs, random.pick([300, 3_000, 8_000, 8_000]))
       this.#deny(random.pick(this.#names), space, forMs)
       this.keepChanging(random, until, removesUsers)
     })

@@ -46,12 +46,12 @@ async function convert(desk: Desk, space: string, entry: Entry<Lock>): Promise<v
 export const teamMember: Job = async (desk) => {
   const { cluster, random } = desk
   const space = random.pick(TEAM_SPACES)
-  const key = `${space}/${random.pick(['a', 'a', 'b'])}`
+  const key = `${space}/${random.pick(['a', 'a', 'a', 'b'])}`
   const options = { mode: random.pick(['PR', 'EX', 'EX'] as const), useValue: true }
   const entry = await taking(desk, space, take(desk, cluster.lockspace(space), key, options))
   if (entry === undefined) return
   await holding(desk, entry, async () => {
-    await delay(random.below(random.pick([300, 4_000])))
+    await delay(random.below(random.pick([300, 4_000, 4_000])))
     while (random.chance(1, 2)) {
       await convert(desk, space, entry)
       await delay(drawHoldMs(random))

@@ -3,7 +3,7 @@ import { createRandom } from '@holdfast/primitives'
 import type { SwarmOptions } from '../world/options.ts'
 
 /** chrony's default `maxslewrate`. */
-const SLEW = 1 / 12
+export const SLEW: number = 1 / 12
 
 /**
  * In a fifth of the worlds one machine slews at chrony's limit, under the shipped `rho`. It runs a node, or clients. All

@@ -36,6 +36,7 @@ export const clockPlants: readonly Bug[] = [
   },
   {
     name: 'step-costs-locks',
+    seed: 3,
     file: 'packages/client/src/connection/driver.ts',
     find: 'this.clock.lostMs?.()',
     replace: 'undefined',

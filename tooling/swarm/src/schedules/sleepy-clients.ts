@@ -1,4 +1,6 @@
+import { TIMING_DEFAULT } from '@holdfast/membership'
 import type { Random } from '@holdfast/primitives'
+import { SLEW } from '../draw/draw-slew.ts'
 import type { World } from '../world/world.ts'
 import { type Schedule, staged, voters } from './schedule.ts'
 
@@ -8,7 +10,7 @@ const RHO = 0.01
 /**
  * All clients want one lock, and sometimes sleep for longer than their sessions live. So the next client is
  * granted the lock at the moment when the node's promise to the sleeping client ends. The clocks of the nodes
- * are as fast as they may be.
+ * are as fast as they may be. In every third world chrony slows the clients, under the shipped `rho`.
  */
 export const sleepyClients: Schedule = {
   name: 'sleepy-clients',
@@ -16,21 +18,23 @@ export const sleepyClients: Schedule = {
     const { timing, workload } = options
     const world = staged(options, voters(3))
     const [drawn] = options.clients
+    const isSlewed = options.seed % 3 === 2
+    const slowRate = 1 - (isSlewed ? SLEW : RHO)
     const clients = Array.from({ length: 8 }, (_, place) => ({
       name: `c${place + 1}`,
-      clockRate: place % 4 === 3 ? 1 + RHO : 1 - RHO,
+      clockRate: place % 4 === 3 ? 1 + RHO : slowRate,
       clockOffsetMs: drawn?.clockOffsetMs ?? 0,
       kind: 'worker' as const,
       place,
     }))
     return {
       ...world,
-      timing: { ...timing, rho: RHO },
+      timing: { ...timing, rho: isSlewed ? TIMING_DEFAULT.rho : RHO },
       nodes: world.nodes.map((node) => ({ ...node, clockRate: 1 + RHO })),
       nodeLimits: { ...options.nodeLimits, sessionLeaseMs: timing.promiseMs },
       clients,
-      // A pong that takes long shows whether the trust counts from the ping.
-      clientLatencyMs: options.clientLatencyMs === 0 ? 0 : timing.promiseMs / 10,
+      // A pong that takes long shows whether the trust counts from the ping. But it would hide a slew.
+      clientLatencyMs: isSlewed || options.clientLatencyMs === 0 ? 0 : timing.promiseMs / 10,
       workload: {
         ...workload,
         spaces: ['a'],

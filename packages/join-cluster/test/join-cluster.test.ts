@@ -104,13 +104,15 @@ test.each([
 
 test('a member replaces the bound on clock drift that 0.2.0 has left in the record', async () => {
   const file = join(folder, 'legacy.db')
-  const first = await joinCluster({ store: sqlite(file), quickStart: true })
+  const start = () =>
+    joinCluster({ store: sqlite(file), quickStart: true, onView: () => undefined })
+  const first = await start()
   await expect.poll(() => first.mayContinue()).toBe(true)
   await first.leave()
   using database = new DatabaseSync(file, { timeout: 60_000 })
   const read = database.prepare("SELECT record ->> '$.view.timing.rho' AS rho FROM holdfast")
   database.exec("UPDATE holdfast SET record = json_set(record, '$.view.timing.rho', 0.01)")
   expect(read.get()).toEqual({ rho: 0.01 })
-  await using _second = await joinCluster({ store: sqlite(file), quickStart: true })
+  await using _second = await start()
   await expect.poll(() => read.get()).toEqual({ rho: 0.05 })
 })

@@ -118,6 +118,6 @@ test('a node that joins during a grace takes no session before that grace is ove
   }
   cluster.run(100)
   expect([attachAt('n2'), attachAt('n4')]).toEqual(['attached', 'closed'])
-  cluster.run(7_500)
+  cluster.run(8_100)
   expect(attachAt('n4')).toBe('attached')
 })

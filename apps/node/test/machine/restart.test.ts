@@ -4,6 +4,8 @@ import { expect, test, vi } from 'vitest'
 import { MachineCluster, type StartOptions } from './cluster.ts'
 import { Program } from './program.ts'
 
+/** 10 s, less the node's share of the clock drift. */
+const keptMs = expect.closeTo(9_230, 0)
 const bytes = Uint8Array.of(7)
 const conversion = { kind: 'convert', lock: 1, noQueue: false, queueFair: false, useValue: true }
 
@@ -91,7 +93,7 @@ test('K1: the promise comes only when the disk has the list, and no call is carr
   cluster.run(300)
   expect(cluster.kindsHeard('n1', first.at.session)).not.toContain('closed')
   cluster.run(200)
-  expect(lastHeard(cluster, first)).toMatchObject({ kind: 'closed', keptMs: 10_000 })
+  expect(lastHeard(cluster, first)).toMatchObject({ kind: 'closed', keptMs })
   expect(holder.answer(unlock)).toBeUndefined()
   cluster.diskMs = 0
   startAgain(cluster)
@@ -318,7 +320,7 @@ test('the node saves its list also when the view of its departure takes longer t
   cluster.run(500)
   slow.mockRestore()
   cluster.untilStopped('n1')
-  expect(lastHeard(cluster, { at })).toMatchObject({ kind: 'closed', keptMs: 10_000 })
+  expect(lastHeard(cluster, { at })).toMatchObject({ kind: 'closed', keptMs })
 })
 
 test('a lockspace keeps its attributes, although another program opens it first', () => {

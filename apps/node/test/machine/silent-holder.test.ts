@@ -1,4 +1,5 @@
 /** A client whose host vanishes: nobody tells the node, and no ping comes any more. */
+import { TIMING_DEFAULT, waitMs } from '@holdfast/membership'
 import { expect, test } from 'vitest'
 import { MachineCluster } from './cluster.ts'
 
@@ -19,8 +20,10 @@ test('its lock is free when the client cannot trust it any more, long before the
     ping(cluster, waiting)
     return cluster.completion('n1', waiting, asked) !== undefined
   })
-  expect(tookMs).toBeGreaterThanOrEqual(trustedMs)
-  expect(tookMs).toBeLessThan(trustedMs + 20)
+  // The client subtracts its share of the drift, and may have the slowest clock.
+  const latestMs = waitMs(TIMING_DEFAULT, (trustedMs * 0.99) / 1.01)
+  expect(tookMs).toBeGreaterThanOrEqual(latestMs)
+  expect(tookMs).toBeLessThan(latestMs + 20)
 })
 
 test('a lock that is granted to it later goes on to the next at once', () => {

@@ -175,7 +175,7 @@ export const settings: readonly Setting[] = [
   },
   {
     key: 'quickStart',
-    about: 'for tests: found a cluster without waiting 10 s for the locks of an earlier one',
+    about: 'for tests: found a cluster without waiting 11 s for the locks of an earlier one',
     ...isOn,
   },
   {

@@ -32,7 +32,7 @@ export interface NodeEntryOptions {
    */
   readonly join?: boolean
   /**
-   * True lets a new cluster begin after half a second instead of 10 s. For tests and development. In the 10 s,
+   * True lets a new cluster begin after half a second instead of 11 s. For tests and development. In the 11 s,
    * all locks of an earlier cluster run out whose folders were lost. With `quickStart`, a hung node or a cut-off
    * client of that cluster can still hold a lock that the new cluster grants. A node that has
    * its folder never waits, nor does a node without `peerToken`, `tls` and `transport`. Default false.

@@ -157,7 +157,7 @@ function beforeFirstView({ self, quorum, missing }: Situation): Trouble {
     const why = `${self} has heard all first voters and waits for the first view`
     return {
       why,
-      help: `wait until all of them have run for 10 s, which --quick-start spares a test; ${TO_FOUND}`,
+      help: `wait until all of them have run for 11 s, which --quick-start spares a test; ${TO_FOUND}`,
     }
   }
   return {

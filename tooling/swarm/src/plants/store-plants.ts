@@ -246,8 +246,8 @@ export const storePlants: readonly Bug[] = [
   {
     name: 'record-stays-lost',
     file: `${folder}/by-store/requests.ts`,
-    find: 'mayPutBack(state, known.view) ?',
-    replace: 'false ?',
+    find: 'return mayPutBack(state, known.view)',
+    replace: 'return false',
     note: 'the members do not put a deleted record back',
     schedule: 'record-goes-back',
   },

@@ -80,7 +80,6 @@ export class Socket implements Channel {
   readonly #sockets: Sockets
   readonly #connection: Connection
   readonly #random: Random
-  readonly #node: WorldNode
   readonly #world: World
   /** What has arrived, and what the program has not read yet. */
   readonly #unread: SessionEvent[] = []
@@ -97,7 +96,6 @@ export class Socket implements Channel {
   constructor(sockets: Sockets, { world, node, random }: SocketSetup) {
     this.#sockets = sockets
     this.#random = random
-    this.#node = node
     this.#world = world
     this.isDirect = this.process.neighbours.includes(node.name)
     this.#connection = world.connect(node, this.process.program, random, {

@@ -1,4 +1,4 @@
-/** Measures rows with this checkout and with another one in turn, and finds those that have become worse. */
+/** Runs benchmarks alternately on this checkout and on another, to find regressions. */
 import { execFileSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { median } from './measure/compare.ts'
@@ -6,12 +6,12 @@ import { HERE } from './measure/root.ts'
 import type { Row } from './measure/row.ts'
 import type { Verdict } from './verdict.ts'
 
-/** The ratios of one row against its peer. `NaN` for a row that could not be measured. */
+/** One benchmark's ratio to its baseline, in each checkout. `NaN` if it could not be measured. */
 export interface Change {
   readonly name: string
   readonly ours: number
   readonly theirs: number
-  /** How many times as good this checkout is. */
+  /** This checkout's improvement factor; below 1 is worse. */
   readonly gain: number
   readonly isWorse: boolean
   readonly details: readonly [ours: string, theirs: string]

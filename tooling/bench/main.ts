@@ -1,4 +1,6 @@
-/** `pnpm bench`: what Holdfast must reach, measured next to what people use today. */
+/**
+ * `pnpm bench`: measures Holdfast against its performance targets, side by side with the usual alternatives.
+ */
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'

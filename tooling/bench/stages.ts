@@ -1,4 +1,4 @@
-/** Where the time of one lock goes, between a client and a daemon; and what the machine allows. */
+/** A CPU profile of one lock between a client and a daemon, and the host's baseline costs. */
 import { freemem } from 'node:os'
 import { performance } from 'node:perf_hooks'
 import { setImmediate as turn } from 'node:timers/promises'
@@ -85,8 +85,8 @@ const PAGE_BYTES = 4_096
 const PIECE_MIB = 64
 
 /**
- * The system provides a page at its first use. In a virtual machine the host may have to provide it first, but only
- * when the guest has no used pages left. So this takes up to 2 GiB, piece by piece.
+ * The cost of first-touch page faults. In a virtual machine the host may have to back the page too, but only
+ * once the guest has no previously used pages left. So this touches up to 2 GiB, in chunks.
  */
 function firstUseOfMemory(): number {
   const count = Math.max(1, Math.floor(Math.min(2_048, freemem() / MIB / 2) / PIECE_MIB))

@@ -1,7 +1,7 @@
 import { type MeasureOptions, NotMeasured, type Row } from './measure/row.ts'
 import { watchOtherWork } from './measure/system.ts'
 
-/** A row of the table with its result, for programs too. */
+/** A benchmark with its result; also the JSON output. */
 export interface Verdict {
   readonly name: string
   readonly what: string
@@ -11,11 +11,11 @@ export interface Verdict {
   /** `undefined`: the row has no target, or was not measured. */
   readonly reached?: boolean
   readonly detail: string
-  /** The share of the processors that other work used during the row. */
+  /** The share of the CPUs that other processes used during the benchmark. */
   readonly busy: number
 }
 
-/** A row that ends sooner has its figure from the run of the row before, ms. */
+/** A row that finishes faster than this reused the previous row's run, in ms. */
 const RUN_MS_MIN = 200
 let busy = 0
 

@@ -1,4 +1,7 @@
-/** Completes the words of `holdfast`. The library knows commands and flags, and this file adds files and locks. */
+/**
+ * Shell completion for `holdfast`. The library handles commands and flags; this file adds paths and lock
+ * names.
+ */
 import addLibrary from '@bomb.sh/tab/commander'
 import type { Command, Option } from 'commander'
 
@@ -86,7 +89,7 @@ async function answer(
 }
 
 interface Typed {
-  /** How many words are neither a flag nor its value. */
+  /** The number of positional arguments. */
   readonly operands: number
   readonly values: Readonly<Record<string, string>>
   /** The flag whose value comes next. */

@@ -16,8 +16,8 @@ try {
 }
 const { runProgram } = await import('./program.ts')
 
-// The reader of the output has gone, so the command ends without an error message. A node goes on without its log.
-// An agent still has to free the locks of its program.
+// Standard output was closed, so exit without a message. But a node continues without its log, and an agent
+// must still free its program's locks.
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {
   if (process.argv[2] === 'node' || process.argv[2] === 'agent') return
   process.exit(error.code === 'EPIPE' ? EXIT.brokenPipe : EXIT.internal)

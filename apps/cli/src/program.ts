@@ -18,7 +18,7 @@ import { wholeNumber } from './io/whole-number.ts'
 
 /** The options of `createProgram`. */
 export interface ProgramOptions {
-  /** The file of this program, which starts the nodes, too. */
+  /** The path of this program's entry point, which is also used to spawn nodes. */
   readonly command: string
   /** Gets the exit code of the command when it has ended. */
   readonly onExitCode: (code: number) => void
@@ -40,7 +40,7 @@ export async function createProgram(options: ProgramOptions): Promise<Command> {
   return program
 }
 
-/** Runs the command that the words name, and reports its error. Resolves with the exit code. */
+/** Runs the command that the arguments name, and reports any error. Resolves with the exit code. */
 export async function runProgram(typed: readonly string[], command: string): Promise<number> {
   const words = [...typed]
   // `--json` is a flag of each command, and people also write it before the command.
@@ -254,7 +254,7 @@ function wantsJson({ commands, args }: Command): boolean {
   return commands.some((command) => command.opts<GlobalOptions>().json === true)
 }
 
-/** Tells the user of an error. Returns the exit code. */
+/** Prints an error. Returns the exit code. */
 function reportError(error: unknown, json: boolean): number {
   if (error instanceof CommanderError) {
     if (error.exitCode === 0) return EXIT.ok

@@ -1,14 +1,14 @@
 /**
- * Locks for applications. A `Cluster` is a program's access to the cluster, a `Lockspace` is a set of names,
+ * Locks for applications. A `Cluster` is a program's handle to the cluster, a `Lockspace` is a set of names,
  * and a `Lock` is a granted lock. An embedded node and a connection to a remote one give the same objects.
  *
  *     await using cluster = await connect('ws://127.0.0.1:7400')
  *     const orders = cluster.lockspace('orders')
  *     await orders.request('order/42', (lock) => bill(lock.token, lock.signal))
  *
- * The nodes grant the locks. The client makes sure that a program hears of a lost lock in time. `signal`,
- * `held` and `assertHeld` tell before the cluster can grant the lock again, even after this process stood
- * still.
+ * The nodes grant the locks. The client ensures that a program learns of a lost lock in time: `signal`,
+ * `held` and `assertHeld` report the loss before the cluster can grant the lock again, even after this
+ * process has stalled.
  */
 export {
   CLIENT_LIMITS,

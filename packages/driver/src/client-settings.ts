@@ -1,4 +1,7 @@
-/** Reads how a program or the command reaches its cluster: from the environment, or else from the file of the machine. */
+/**
+ * Reads the connection settings of a program or the CLI: from the environment, or else from the host-wide
+ * settings file.
+ */
 
 import { stat } from 'node:fs/promises'
 import { messageOf, readPlain, readVariables } from '@holdfast/primitives/internal'
@@ -14,15 +17,15 @@ export interface ClientSettings {
   readonly token: string | undefined
   /** The file that has the token. A client that runs for long reads it again. */
   readonly tokenFile?: string
-  /** The certificate of a private authority, in PEM. */
+  /** The certificate of a private CA, in PEM. */
   readonly ca?: string
 }
 
 type Environment = Readonly<Record<string, string | undefined>>
 
-/** Who hears of settings that count for nothing. */
+/** Receives warnings about ignored settings. */
 export interface SettingsListener {
-  /** Gets a sentence for people. */
+  /** Receives a human-readable warning. */
   warn(sentence: string): void
   /** Gets all variables of the settings file, also the unknown ones. */
   onFile?(path: string, variables: Environment): void
@@ -32,7 +35,7 @@ export interface SettingsListener {
 const MACHINE_FILE = '/etc/holdfast/client.env'
 const SETTINGS_FILE = { bytesMax: 64 * 1_024 }
 
-/** The variables that choose a cluster. The file of the machine does not count when the caller sets one of them. */
+/** The variables that select a cluster. The host-wide file is ignored when the caller sets any of them. */
 const CHOICES = [
   'HOLDFAST_ADDRESS',
   'HOLDFAST_CLUSTER',
@@ -89,7 +92,7 @@ async function readMachineFile(
   { warn, onFile }: SettingsListener,
 ): Promise<Environment> {
   const named = given['HOLDFAST_CLIENT_SETTINGS']
-  // A token is for its own cluster only, so the file and the caller never supply a half each.
+  // A token is meant for one cluster only, so settings from the file and from the caller are never mixed.
   if (CHOICES.some((name) => name in given)) {
     const why = 'you gave an address, a token or a cluster'
     if (named !== undefined) warn(`HOLDFAST_CLIENT_SETTINGS is not read: ${why}`)
@@ -109,9 +112,9 @@ async function readMachineFile(
   return own
 }
 
-/** In a folder that the user may not enter, nobody can tell whether the file is there. */
+/** Warns if it cannot tell, as when the user may not enter the directory. */
 async function hasMachineFile(warn: SettingsListener['warn']): Promise<boolean> {
-  // On Windows any user can create that folder, and lead the commands of others to another node.
+  // On Windows any user can create that directory, and redirect other users' commands to another node.
   if (process.platform === 'win32') return false
   try {
     await stat(MACHINE_FILE)

@@ -5,14 +5,14 @@ export type Cancel = () => void
 
 /** The readings of the machine's clocks, in milliseconds. Each clock has an origin of its own. */
 export interface ClockReadings {
-  /** The clock that never goes back. On Linux it stands still while the machine is suspended. */
+  /** The clock that never goes back. On Linux it stops while the machine is suspended. */
   readonly monotonic: Millis
   /**
-   * The time since the machine booted, suspends included, in steps of at most 10 ms. Each call costs a system call.
-   * A system without such a clock gives `monotonic`, and then only the time of day shows a suspend.
+   * The time since boot, suspends included, in steps of at most 10 ms. Each call costs a system call. A
+   * system without such a clock returns `monotonic`, and then only the wall clock shows a suspend.
    */
   readonly uptime: () => Millis
-  /** The time of day, which an operator or a time daemon may set. */
+  /** The wall clock, which an operator or a time daemon may set. */
   readonly wall: Millis
 }
 

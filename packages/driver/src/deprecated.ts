@@ -3,7 +3,7 @@ import type { Millis } from '@holdfast/primitives'
 import { CLOCK_JUMP_MS as JUMP_MS } from './clock-guard.ts'
 
 /**
- * The loss of time above which a `ClockGuard` reports it by default.
+ * The default threshold above which a `ClockGuard` reports a clock jump.
  * @deprecated Use `UNNOTICED_MS_MAX`.
  */
 export const CLOCK_JUMP_MS: Millis = JUMP_MS

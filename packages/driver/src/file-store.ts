@@ -1,23 +1,29 @@
 /**
- * The durable record of a node: one value in a folder of its own, which each write replaces as a whole.
+ * A node's durable record: one value in its own directory, replaced as a whole by each write.
  *
- * The store keeps the value in two files, and writes and flushes one after the other. A write counts when both
- * files are on the disk. So a crash at any moment leaves at least one whole file. That file has the last value
- * that counted, or the next one. When a file is damaged later, the store repairs it from the other one.
+ * Invariant: after a crash, the store loads the last acknowledged value or a later one, or reports damage. It
+ * never mistakes damage for a first start: a voter that forgot its vote could vote again, and let two
+ * different views be decided.
  *
- *     a            b            what happened                        the record
- *     missing      missing      first start                          none
- *     broken       missing      a crash in the first write           none, unless the third file exists
- *     whole n      whole n      a quiet end                          n
- *     whole n+1    whole n      a crash between the two writes       n+1 (it had not counted: safe)
- *     broken       whole n      a crash in a write, or decay         n
- *     whole n      broken       the same                             n
- *     broken       broken       two faults                           damaged: never read as none
+ * The value is kept in two files, written and fsynced one after the other. A write is acknowledged when both
+ * are on disk, so a crash at any moment leaves at least one intact. A file that is damaged later is repaired
+ * from the other.
  *
- * A failed write may break its file, too. So the next write begins with that file, and leaves the other one whole meanwhile.
- * Each write replaces all bytes of a file, so it does not rely on data that a failed flush has lost.
+ *     a            b           what happened                  the record
+ *     missing      missing     first start                    none
+ *     corrupt      missing     crash in the first write       none, unless the marker exists
+ *     intact n     intact n    clean shutdown                 n
+ *     intact n+1   intact n    crash between the two writes   n+1 (unacknowledged: safe)
+ *     corrupt      intact n    crash in a write, or bit rot   n
+ *     intact n     corrupt     the same                       n
+ *     corrupt      corrupt     two failures                   damaged: never read as none
  *
- * A third file marks that a record exists. So the loss of both files does not look like a first start.
+ * A failed write may corrupt its file too, so the next write starts with that file and leaves the other
+ * intact meanwhile. Each write replaces all bytes of a file, so it never relies on data that a failed fsync
+ * has lost.
+ *
+ * A third file, the marker, shows that a record exists. So the loss of both files does not look like a first
+ * start.
  */
 
 import { readdir, realpath } from 'node:fs/promises'
@@ -30,8 +36,8 @@ import { CONTENT_BYTES_MAX, RecordSlot, type SlotRead } from './record-slot.ts'
 import { StoreError, type StoreErrorCode } from './store-error.ts'
 
 /**
- * What the folder had. `missing`: no value was ever written. `torn`: the value is damaged, and `reason` says
- * how.
+ * What the directory contained. `missing`: no value was ever written. `torn`: the value is damaged, and
+ * `reason` says how.
  */
 export type LoadedValue =
   /** `notice` describes a file that was damaged and has been repaired from the other one. */
@@ -39,38 +45,41 @@ export type LoadedValue =
   | { readonly kind: 'missing' }
   | { readonly kind: 'torn'; readonly reason: string }
 
-/** One durable value in a folder. */
+/** One durable value in a directory. */
 export interface FileStore {
-  /** The value that the folder had when it was opened. */
+  /** The value found when the store was opened. */
   readonly loaded: LoadedValue
   /**
-   * Replaces the value, of at most 20 MiB. Resolves when it is on the disk. Writes keep the order of their calls.
-   * Rejects with `StoreError`. The folder then has this value or an earlier one, and a later write may succeed.
+   * Replaces the value, of at most 20 MiB. Resolves when it is on disk. Writes are applied in call order.
+   * Rejects with `StoreError`: the directory then holds this value or an earlier one, and a later write may
+   * succeed.
    */
   write(value: unknown): Promise<void>
   /**
-   * Waits for the present writes, and releases the folder. A write that still waits to open its file fails.
-   * Idempotent.
+   * Waits for pending writes, and unlocks the directory. A write that is still waiting to open its file
+   * fails. Idempotent.
    */
   close(): Promise<void>
 }
 
 /** Where the value is, and its form on the disk. */
 export interface FileStoreOptions {
-  /** The folder of the record, for one process at a time. The store creates it when it does not exist. */
+  /** The record's directory, for one process at a time. Created if it does not exist. */
   readonly directory: string
   /** Turns values into bytes and back. Default: MessagePack with limits that fit a view of 1,000 members. */
   readonly codec?: Codec | Pick<Codec, 'encode' | 'decode'>
   /**
-   * Gives a reason to refuse the stored value, such as a format of a newer release. The store then rejects with
-   * `read-failed`, and leaves the folder untouched.
+   * Returns a reason to refuse the stored value, such as a newer release's format. The store then rejects
+   * with `read-failed`, and leaves the directory untouched.
    */
   readonly refusal?: (value: unknown) => string | undefined
 }
 
 const SLOTS = ['record-a', 'record-b'] as const
 const MARKER = 'record-exists'
-/** The errors of a folder that belongs to others, or lies on a file system that flushes none. */
+/**
+ * Errors from fsyncing a directory that belongs to another user, or whose file system does not support that.
+ */
 const NOT_FLUSHABLE = ['EACCES', 'EPERM', 'EINVAL', 'EROFS', 'ENOTSUP', 'ERR_ACCESS_DENIED']
 
 const RECORD_LIMITS = {
@@ -82,13 +91,13 @@ const RECORD_LIMITS = {
   binaryBytesMax: 65_536,
 }
 
-/** Locks the folder and reads the record. Rejects with `StoreError`. */
+/** Locks the directory and reads the record. Rejects with `StoreError`. */
 export async function createFileStore(options: FileStoreOptions): Promise<FileStore> {
   const { directory } = options
   const codec = options.codec ?? createCodec({ limits: RECORD_LIMITS })
   const closing = new AbortController()
   const slots = SLOTS.map((name) => new RecordSlot(join(directory, name), closing.signal))
-  // The lock changes the folder, so a refusal must come before it. The second reading reports other faults.
+  // Locking modifies the directory, so a refusal must come first. The second read reports other errors.
   const before = await readAll(slots).catch(() => [])
   await Promise.all(slots.map((slot) => slot.close()))
   assertReadable(before, judge(before, false, codec), options)
@@ -146,7 +155,7 @@ function judge(
   const notice = noticeOf(slots)
   if (newest === undefined) {
     const missing = slots.filter((slot) => slot.kind === 'missing').length
-    // The first write counts only when both files and the marker exist.
+    // The first write is acknowledged only when both files and the marker exist.
     if (missing > 0 && !marked) return { loaded: { kind: 'missing' }, write: 0 }
     const gone = missing === slots.length
     const reason = gone ? 'the record was here and is gone' : notice
@@ -163,7 +172,7 @@ function judge(
   return { loaded, write, content }
 }
 
-/** The faults of the files, in words; empty when there are none. */
+/** Describes what is wrong with the files; empty if both are intact. */
 function noticeOf(slots: readonly SlotRead[]): string {
   return slots
     .flatMap((slot, at) => {
@@ -181,7 +190,7 @@ interface StoreParts {
   readonly closing: AbortController
   readonly slots: readonly RecordSlot[]
   readonly found: Found
-  /** True when the folder had the third file at the start. */
+  /** True if the marker file existed at startup. */
   readonly marked: boolean
 }
 
@@ -203,8 +212,9 @@ class Store implements FileStore {
   }
 
   /**
-   * Writes the newest value to both files. That repairs a broken one, and one that a failed flush left whole only in the
-   * system's cache. A broken file comes first, then the newer one, so that the other is certainly on the disk meanwhile.
+   * Writes the newest value to both files. That repairs a corrupt one, and one that a failed fsync left
+   * intact only in the page cache. A corrupt file goes first, or else the newer one, so that the other is
+   * certainly on disk meanwhile.
    */
   async rewrite(reads: readonly SlotRead[]): Promise<void> {
     const { slots, found } = this.#parts
@@ -242,7 +252,7 @@ class Store implements FileStore {
     }
   }
 
-  /** Marks that a record exists, and makes the names of the files durable. */
+  /** Creates the marker file, and makes the directory entries durable. */
   async #mark(): Promise<void> {
     const { directory, marked } = this.#parts
     if (!marked) await this.#syncParents(await realpath(directory))
@@ -252,7 +262,7 @@ class Store implements FileStore {
     this.#isMarked = true
   }
 
-  /** Any folder above a new record may be new, too, whoever has made it. */
+  /** Any ancestor directory of a new record may be new too, whoever created it. */
   async #syncParents(folder: string): Promise<void> {
     const parent = dirname(folder)
     if (parent === folder) return

@@ -6,29 +6,28 @@ import { join, resolve } from 'node:path'
 import { StoreError } from './store-error.ts'
 
 /**
- * Keeps a folder to one process, and frees it however that process ends.
+ * An exclusive lock on a directory, released however its process ends.
  *
- * The lock is a listening Unix socket in the folder. The kernel accepts connections to it while the process
- * lives, even while it is stopped, and refuses them as soon as it is gone. A file with a process number would
- * not do: a new process may get the same number, and another container cannot see the process. Such a container
- * does see the socket.
+ * The lock is a listening Unix socket in the directory. The kernel accepts connections to it while the
+ * process lives, even while it is stopped, and refuses them as soon as it is gone. A PID file would not do:
+ * PIDs are reused, and another container cannot see the process, whereas it does see the socket.
  *
- * No process ever takes over a socket that is in use. Each process that wants the folder
+ * No process ever takes over a socket that is in use. Each contender
  *
  * 1. listens on a socket with a new name, and only then
- * 2. connects to every other socket in the folder. If one accepts, the folder is locked. The process removes
- *    the sockets that refuse.
+ * 2. connects to every other socket in the directory. If one accepts, the directory is locked. Those that
+ *    refuse are removed.
  *
- * Why at most one process succeeds: of two processes that both listen before they connect, the later one finds
- * the other's socket open. A socket may be removed before it first accepts. But then the process that removed
- * it was listening already, and the owner of the removed socket has yet to connect. Two processes that start at
- * the same moment may both be refused. That is safe, and another start helps.
+ * Invariant: at most one process succeeds. Of two that both listen before they connect, the later one finds
+ * the other's socket open; with the steps reversed, both could find none. A socket may be removed before it
+ * first accepts, but then the remover was already listening, and the socket's owner has yet to connect. Two
+ * processes that start together may both be refused. That is safe, and a retry resolves it.
  *
- * The lock covers the processes of one machine. Two machines must not share a folder on a network disk.
- * On Windows the lock rejects at once.
+ * The lock covers one machine only: two machines must not share a directory on a network disk. On Windows
+ * locking rejects at once.
  */
 export interface FolderLock {
-  /** Lets another process lock the folder. */
+  /** Lets another process lock the directory. */
   release(): Promise<void>
 }
 
@@ -37,8 +36,8 @@ const SOCKET_NAME = /^lock-[0-9a-f]{16}\.sock$/
 const SOCKET_PATH_BYTES_MAX = 103
 
 /**
- * Locks a folder for this process. Rejects with `StoreError`: `locked` when another process has it, otherwise
- * `lock-failed`.
+ * Locks a directory for this process. Rejects with `StoreError`: `locked` when another process holds it,
+ * otherwise `lock-failed`.
  */
 export async function lockFolder(directory: string): Promise<FolderLock> {
   if (process.platform === 'win32') {
@@ -53,7 +52,8 @@ export async function lockFolder(directory: string): Promise<FolderLock> {
     const listening = server
     server = undefined
     if (listening === undefined) return
-    // The short way is gone, so closing does not remove the name. If the name stays, the next owner removes it.
+    // The short path no longer exists, so closing would not unlink the socket. If this fails, the next owner
+    // removes it.
     await unlink(join(absolute, own)).catch(() => undefined)
     await new Promise((closed) => void listening.close(closed))
   }
@@ -80,13 +80,13 @@ export async function lockFolder(directory: string): Promise<FolderLock> {
   }
 }
 
-/** A path to a folder that leaves room for the name of a socket. */
+/** A path to a directory that is short enough for a socket name to be appended. */
 interface ShortWay {
   readonly path: string
   close(): Promise<void>
 }
 
-/** Linux shows open folders as short paths. Elsewhere a link in `/tmp` serves. */
+/** Linux exposes open directories under short paths in `/proc`. Elsewhere a symlink in `/tmp` is used. */
 async function shortWayTo(directory: string, name: string): Promise<ShortWay> {
   if (Buffer.byteLength(join(directory, name)) <= SOCKET_PATH_BYTES_MAX) {
     return { path: directory, close: async () => undefined }
@@ -123,7 +123,7 @@ function isAnswered(path: string): Promise<boolean> {
     })
     socket.once('error', (error: NodeJS.ErrnoException) => {
       if (error.code === 'ECONNREFUSED' || error.code === 'ENOENT') resolve(false)
-      // The owner lives, but its queue of connections is full.
+      // The owner is alive, but its listen backlog is full.
       else if (error.code === 'EAGAIN') resolve(true)
       else reject(error)
     })

@@ -9,10 +9,13 @@ const RESULT_LIMIT = 2 ** 34
 let latest = 0
 
 /**
- * The number at which the fencing tokens of a new cluster begin. It is above those of all earlier clusters,
- * even when no disk remembers them. A cluster makes less than one view in each unit of time, so its tokens
- * never pass the clock. Each call gives a higher number than the last, because tests found several clusters
- * within one unit.
+ * The bootstrap time of a new cluster, which seeds its fencing tokens.
+ *
+ * Invariant: they start above those of all earlier clusters, even when no disk remembers them. Otherwise a
+ * database that has seen an old token would reject every new holder. This relies on the wall clock, and on a
+ * cluster deciding less than one view per time unit, so that its tokens never overtake the clock.
+ *
+ * Each call returns a higher number than the last, because tests bootstrap several clusters within one unit.
  */
 export function foundingTime(wall: number = timeOfDay()): number {
   const elapsed = Math.floor((wall - START_OF_2026_MS) / UNIT_MS)

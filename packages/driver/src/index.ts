@@ -1,6 +1,6 @@
 /**
- * Runs pure machines on a real clock. Also keeps the channels to the peers, and the durable record. The package works
- * with any machine, because its caller carries out the outputs.
+ * Runs pure state machines on a real clock. Also manages the channels to peers, and the durable record. The
+ * package works with any state machine, because its caller executes the outputs.
  */
 export type { Cancel, Clock, ClockReadings } from './clock.ts'
 export { type ClockGuard, createClockGuard, UNNOTICED_MS_MAX } from './clock-guard.ts'

@@ -7,12 +7,12 @@ export interface PeerChannels {
   remove(channel: Channel): void
   /** The channel to send on. The newest one is best, since an older one may have broken unnoticed. */
   newest(): Channel | undefined
-  /** Notes that something was sent. Silence counts from the first message after the last one that was heard. */
+  /** Records a send. Silence is measured from the first message sent after the last one received. */
   noteSent(now: Instant): void
   noteHeard(): void
   /** True when a message that was sent at `since` or before has no answer yet. */
   isSilentSince(since: Instant): boolean
-  /** Drops the silence so far, because this process did not run and could hear no peer. */
+  /** Discards the silence so far, because this process was stalled and could not receive anything. */
   forgive(now: Instant): void
   close(reason: string): void
 }

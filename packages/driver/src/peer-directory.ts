@@ -13,9 +13,9 @@ export interface PeerAddress {
 }
 
 /**
- * Keeps a channel to every peer that gets packets. The first packet to a peer adds the peer and dials it.
- * Regular packets keep the channel. A peer that gets no packets is forgotten. Packets are datagrams: the
- * directory drops a packet that it cannot send now.
+ * The pool of peer connections; unrelated to the lock directory. The first packet to a peer adds and dials
+ * it, regular packets keep its channel, and a peer that gets none is forgotten. Packets are datagrams: one
+ * that cannot be sent now is dropped.
  */
 export interface PeerDirectory {
   /** Sends a packet, which may get lost. Dials the peer first when it has no channel. */
@@ -94,8 +94,8 @@ class Directory implements PeerDirectory {
   }
 
   /**
-   * Runs after the sockets were read, so an answer that waits there counts. A late run means that this process
-   * did not run. The silence of that time then does not count against the peers.
+   * Runs after the sockets were read, so an answer buffered there counts. A late run means that this process
+   * has stalled, and silence during a stall is not held against the peers.
    */
   #sweep(): void {
     this.#cancelSweep = undefined

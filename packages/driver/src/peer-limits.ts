@@ -3,8 +3,8 @@ import type { Millis } from '@holdfast/primitives'
 /** How long the directory waits for peers, and how much it keeps for them. */
 export interface PeerLimits {
   /**
-   * How long a peer may be silent after a message to it. Then the directory closes its channels and dials it
-   * again. Without that, TCP would repair the path, and its repeats are seconds apart by then. Default 1,000
+   * How long a peer may stay silent after a message to it, before its channels are closed and it is redialed.
+   * Otherwise recovery would depend on TCP retransmissions, which are seconds apart by then. Default 1,000
    * ms. Heartbeats must come at least twice as often.
    */
   readonly silenceMs: Millis

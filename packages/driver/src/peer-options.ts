@@ -11,7 +11,7 @@ export type PeerFact =
   | { readonly kind: 'silent'; readonly node: NodeName }
   /** A frame that no honest peer sends. Its channel was closed. */
   | { readonly kind: 'bad-frame'; readonly node: NodeName; readonly reason: string }
-  /** Frames that could not be sent. The layers above repeat what matters. */
+  /** Frames that could not be sent. The layers above retransmit what matters. */
   | { readonly kind: 'dropped'; readonly node: NodeName; readonly frames: number }
   /**
    * A message that is longer than a frame. A link would send it again and again, so the owner of the link must
@@ -19,16 +19,16 @@ export type PeerFact =
    */
   | { readonly kind: 'oversized'; readonly node: NodeName; readonly message: unknown }
 
-/** The transport of a directory, and what hears of its packets. */
+/** The transport and callbacks of a peer directory. */
 export interface PeerDirectoryOptions {
   readonly transport: Transport
   readonly clock: Clock
   readonly codec: PacketCodec
   /** Gets each packet of a peer. */
   readonly onPacket: (from: PeerIdentity, packet: Packet) => void
-  /** A new channel to this process is open: repeat the messages that it has not acknowledged. */
+  /** A new channel to this peer process is open: retransmit its unacknowledged messages. */
   readonly onUp: (peer: PeerIdentity) => void
-  /** Gets each event of a channel. Default: nobody hears of it. */
+  /** Receives each channel event. Default: they are ignored. */
   readonly observe?: (fact: PeerFact) => void
   readonly limits?: Partial<PeerLimits>
 }

@@ -16,7 +16,7 @@ export interface PeerOptions extends PeerDirectoryOptions {
  */
 const BYTES_IN_A_TURN = 32 * 1_024
 
-/** The channels to one peer, and the present dial. */
+/** The channels to one peer, and the dial in progress. */
 export class Peer {
   readonly #options: PeerOptions
   readonly #channels: PeerChannels
@@ -28,7 +28,7 @@ export class Peer {
   #refused: { readonly address: string; readonly until: Instant } | undefined
   /** The channels that are full. */
   readonly #held = new WeakSet<Channel>()
-  /** An older channel to another process of the peer's name, and when that process last spoke. */
+  /** An older channel to another incarnation with the peer's name, and when its last packet arrived. */
   #rival: { readonly channel: Channel; readonly heardAt: Instant } | undefined
   #bytesRead = 0
   #closed = false

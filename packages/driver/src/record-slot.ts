@@ -73,8 +73,8 @@ export class RecordSlot {
   }
 
   /**
-   * Returns the open file. If the file was removed from the folder, opens a new one, because a write to the old
-   * file would be lost.
+   * Returns the open file. If it has been unlinked, opens a new one, because a write to the old one would be
+   * lost.
    */
   async #opened(): Promise<FileHandle> {
     if (this.#handle !== undefined) {

@@ -1,11 +1,13 @@
-/** Reads a file of variables. `parseEnv` of Node.js would skip a wrong line without a word, or join it to the next name. */
+/**
+ * Parses an env file. Node.js's `parseEnv` would silently skip an invalid line, or join it to the next name.
+ */
 import { encodingFault } from '@holdfast/primitives/internal'
 
 /** `NAME=value`, also after `export`, `set` or `$env:`. A value in quotes may have several lines. Or any other line. */
 const STATEMENT =
   /^[^\S\n]*(?:(?:(?:export|set)[ \t]+|\$env:)?(?<name>[\w.-]+)[^\S\n]*=[^\S\n]*(?:(?<quote>["'`])(?<quoted>[\s\S]*?)\k<quote>|(?<bare>[^#\n]*)))?(?<rest>.*)$/gim
 
-/** The variables of the file, with their names in capitals. `warn` hears of all that counts for nothing. */
+/** The file's variables, with upper-case names. Anything that is ignored is reported to `warn`. */
 export function readSettings(
   path: string,
   text: string,

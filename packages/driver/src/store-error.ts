@@ -15,12 +15,12 @@ export interface StoreErrorOptions extends ErrorOptions {
 }
 
 /**
- * The durable record cannot be used. `code` tells why:
+ * The durable record cannot be used. `code` gives the reason:
  *
- * - `locked`: another process has the folder.
- * - `lock-failed`, `read-failed`, `write-failed`: the system refused; `cause` has its error.
- *   `read-failed` also refuses a record of a newer release.
- * - `damaged`: the record is not whole any more, so nothing may be written over it.
+ * - `locked`: another process holds the directory.
+ * - `lock-failed`, `read-failed`, `write-failed`: a system call failed; see `cause`. `read-failed` also
+ *   covers a record of a newer release.
+ * - `damaged`: the record is corrupt, so it must not be overwritten.
  * - `closed`: the store was closed.
  */
 export class StoreError extends PlainError {

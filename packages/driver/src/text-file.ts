@@ -1,4 +1,7 @@
-/** Reads the files that people write, as editors and Windows save them. Each error has a sentence with its cause. */
+/**
+ * Reads hand-written text files, in the encodings that editors and Windows produce. Each error message states
+ * its cause.
+ */
 import { createReadStream, existsSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { encodingOf, readPlain } from '@holdfast/primitives/internal'
@@ -68,7 +71,10 @@ export async function readTokenFile(path: string): Promise<string> {
   throw new Error(`${path} has ${found}: it must have the token and nothing else`)
 }
 
-/** Reads certificates or a key, of at most 1 MiB. Node.js would take an authority in another form for no authority at all. */
+/**
+ * Reads certificates or a key, of at most 1 MiB. Requires PEM, because Node.js silently ignores a CA in any
+ * other format.
+ */
 export async function readPemFile(path: string): Promise<string> {
   const lines = (await readTextFile(path, { bytesMax: BYTES_MAX.pem })).split('\n')
   const pem = lines.map((line) => line.trim()).join('\n')

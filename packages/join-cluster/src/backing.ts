@@ -1,4 +1,4 @@
-/** What outlasts the starts of a member: the store, or the record of its vote. */
+/** The state that outlives a member's incarnations: the store, or its voter record. */
 import { createFileStore } from '@holdfast/driver'
 import {
   type MembershipInput,
@@ -23,9 +23,9 @@ export interface Backing {
   readonly votes: number
   /** The secret that a store keeps for its members. */
   readonly secret?: () => string
-  /** The options of the next start that depend on the way to agree. */
+  /** The options for the next incarnation that depend on the agreement backend. */
   options(): Omit<MembershipOptions, 'cluster' | 'self' | 'random'>
-  /** The answer to an output for the store or the disk; `undefined` for other outputs. */
+  /** Executes a store or disk output and returns its result; `undefined` for other outputs. */
   serve(output: MembershipOutput): Promise<MembershipInput> | undefined
   close(): Promise<void>
 }
@@ -36,7 +36,7 @@ export async function storeBacking(
   given: JoinOptions,
 ): Promise<Backing> {
   const host = await reachableHost(store, given.listen?.host)
-  // Nodes with locks may have a cluster of the same name in this store.
+  // A lock cluster of the same name may use this store too.
   const register = await openRegister(store, `members.${cluster}`)
   if (given.advertise === undefined && isLoopback(host)) register.noteLoopback()
   const { outageMs, aloneMs, exclusiveName, quickStart } = given
@@ -84,7 +84,7 @@ export async function voterBacking(name: string, given: JoinOptions): Promise<Ba
       seeds,
       record,
       inMemory: files === undefined,
-      // An earlier start may have made promises that no record remembers.
+      // An earlier incarnation may have granted leases without leaving a record.
       listenMs:
         quickStart === true
           ? TIMING_DEFAULT.heartbeatMs

@@ -8,27 +8,32 @@ import { beginStart, type Start, type StartOptions } from './start.ts'
 export interface Member extends AsyncDisposable {
   readonly name: string
   /**
-   * True while this process may go on with the work that it has. It turns false before another member can take that
-   * work, even if no message arrives. Ask it directly before each effect.
+   * True while this process's lease is valid, so that it may continue its current work. It turns false before
+   * another member can take over that work, even if no message arrives. Call it immediately before each side
+   * effect.
    */
   mayContinue(): boolean
-  /** Stops acting, and tells the others, who then need not wait. That needs the store or a quorum, so set a time limit. */
+  /**
+   * Leaves gracefully: stops acting and notifies the others, who then need not wait for its lease. This needs
+   * the store or a quorum, so apply a timeout.
+   */
   leave(): Promise<void>
   /** Stops at once, like a crash. Idempotent. */
   close(): Promise<void>
-  /** Resolves when the member has ended for good. */
+  /** Resolves when the member has stopped permanently. */
   readonly stopped: Promise<MemberEnd>
 }
 
-/** Why a member has ended. `halted`: it cannot go on, and `reason` says what to do. */
+/** Why a member stopped. `halted`: it cannot continue, and `reason` says what to do. */
 export interface MemberEnd {
   readonly why: 'left' | 'halted' | 'closed'
   readonly reason: string
 }
 
 /**
- * Joins a cluster, or founds it. Resolves when the process listens, and `onView` tells when it is a member. Rejects with
- * `TypeError` for wrong options, and with the error of a store, folder or port that cannot be used.
+ * Joins or bootstraps a cluster. Resolves once the process is listening; `onView` reports when it becomes a
+ * member. Rejects with `TypeError` for invalid options, and with the error of an unusable store, directory or
+ * port.
  */
 export async function joinCluster(given: JoinOptions): Promise<Member> {
   checkNodeVersion(process.versions.node)
@@ -61,7 +66,7 @@ class RunningMember implements Member {
       })
   }
 
-  /** The later starts take the cluster's timing, whatever the options say. */
+  /** Later incarnations adopt the cluster's timing, regardless of the options. */
   async #run({ timing: _, ...options }: StartOptions, backing: Backing): Promise<MemberEnd> {
     for (;;) {
       const { why, reason } = await this.#start.ended

@@ -19,7 +19,7 @@ import type { ClusterView } from './view.ts'
 export interface JoinOptions extends StoreOptions {
   /** The store in which the members agree, such as `postgres(pool)`. Nothing else is needed then. */
   readonly store?: Store
-  /** Without a store: the other first members, which vote. Each needs a `name`, a `listen.port` and the `peerToken`. */
+  /** Without a store: the other initial voters. Each needs a `name`, a `listen.port` and the `peerToken`. */
   readonly peers?: readonly { readonly node: string; readonly address: string }[]
   /**
    * Called with each view, and again when it is active. Stop the work that the view gives to others before you return:
@@ -28,7 +28,7 @@ export interface JoinOptions extends StoreOptions {
   readonly onView: (view: ClusterView) => void
   /** Called for events that a log may show, such as `store-away` or `awaits`. */
   readonly onEvent?: (event: MembershipFact) => void
-  /** Unique in the cluster. Default with a store: the name of the machine, with a random ending. */
+  /** Unique in the cluster. Default with a store: the host name with a random suffix. */
   readonly name?: string
   /** The name of the cluster. Default `holdfast`. */
   readonly cluster?: string
@@ -40,11 +40,14 @@ export interface JoinOptions extends StoreOptions {
   readonly peerToken?: string
   /** Certificates. Without a store they are needed beyond loopback. */
   readonly tls?: TlsSettings
-  /** Without a store: the folder for the vote of this process. Default: none, and then a restart counts as a lost disk. */
+  /**
+   * Without a store: the directory for this process's voter record. Default: none, so a restart counts as a
+   * lost disk.
+   */
   readonly dataDir?: string
   /** The timing of a new cluster. Default `default`. */
   readonly timing?: keyof typeof TIMINGS
-  /** For tests: begins a new cluster without waiting for the leases of an earlier one. Default false. */
+  /** For tests: bootstraps a cluster without waiting for the leases of an earlier one. Default false. */
   readonly quickStart?: boolean
 }
 
@@ -88,7 +91,7 @@ const isOptions = isShape<JoinOptions>(
   },
 )
 
-/** Throws `TypeError` with all mistakes in the options. */
+/** Throws a `TypeError` that lists all invalid options. */
 export function checkOptions(options: JoinOptions): void {
   const wrong = optionFaults(isOptions, options, 'joinCluster')
   const faults = wrong.length > 0 ? wrong : conflicts(options)

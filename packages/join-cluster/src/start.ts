@@ -1,4 +1,7 @@
-/** One start of a member: the membership machine on a real clock, with WebSockets to the others. */
+/**
+ * One incarnation of a member: runs the membership state machine on a real clock, with WebSockets to its
+ * peers.
+ */
 import { randomBytes } from 'node:crypto'
 import {
   createClockGuard,
@@ -70,7 +73,7 @@ export class Start {
   readonly #peers: PeerDirectory
   readonly #driver: Driver<MembershipInput>
   readonly #over = Promise.withResolvers<StartEnd>()
-  /** The view that the program has heard of last. */
+  /** The last view reported to the application. */
   #view: View | undefined
   #isOver = false
 
@@ -92,7 +95,7 @@ export class Start {
       transport,
       clock,
       codec: createPacketCodec(),
-      // These limits suit a cluster that is far away, until a view tells its timing.
+      // Assume WAN timeouts until a view supplies the cluster's timing.
       limits: { silenceMs: 2 * TIMINGS.wan.heartbeatMs, dialMs: TIMINGS.wan.suspectMs / 2 },
       onUp: (peer) => this.#driver.push({ kind: 'reached', node: peer.node }),
       onPacket: (peer, { datagrams }) => {
@@ -112,7 +115,7 @@ export class Start {
     transport.onChannel((channel) => this.#peers.accept(channel))
   }
 
-  /** Resolves when this start has ended, and its port is free. */
+  /** Resolves when this incarnation has stopped and its port is free. */
   get ended(): Promise<StartEnd> {
     return this.#over.promise
   }
@@ -170,7 +173,9 @@ export class Start {
     if (!this.#isOver) this.#options.onView(clusterView(view, false))
   }
 
-  /** No operator can give orders to these members, so they replace the timing of 0.2.0 themselves. */
+  /**
+   * Operators cannot send admin commands to these members, so they upgrade the timing of 0.2.0 themselves.
+   */
   #upgradeTiming(): void {
     const order = driftUpgradeOrder(this.#machine.timing)
     if (order !== undefined) this.#driver.push({ kind: 'order', number: 1, order })
@@ -186,7 +191,7 @@ export class Start {
   }
 
   async #closeAll(): Promise<void> {
-    // The last messages of this turn must leave first.
+    // Let the last batch of messages go out first.
     await delay(1)
     this.#peers.close()
     await this.#transport.close()

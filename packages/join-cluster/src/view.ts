@@ -10,11 +10,17 @@ export interface ClusterMember {
 
 /** A list of members on which all of them agree. */
 export interface ClusterView {
-  /** Rises with each view, even over the loss of all members. Give it to the systems that you write to, as a fence. */
+  /**
+   * Increases with each view, even after the loss of all members. Pass it as a fencing token to the systems
+   * that you write to.
+   */
   readonly era: number
   /** Sorted by name. Empty when this process is no member any more. */
   readonly members: readonly ClusterMember[]
-  /** True when each member has had this view, and all others have stopped. Only then take over work. */
+  /**
+   * True once every member has installed this view and all other processes have stopped acting. Only then
+   * take over work.
+   */
   readonly isActive: boolean
   /** The name of the member that a key belongs to. Only the keys of a member that comes or goes change their owner. */
   ownerOf(key: string | number): string | undefined

@@ -1,4 +1,4 @@
-/** What this package keeps for programs that were written against an earlier release. */
+/** Deprecated types, kept for backward compatibility. */
 import type { Epoch, Millis, NodeName } from '@holdfast/primitives'
 import type { EngineCall, EngineEvent, LockCall, ValueBlock } from './model/messages.ts'
 
@@ -12,8 +12,8 @@ export type PlainCall = Extract<
 >
 
 /**
- * What a session says to its node.
- * @deprecated Use `SessionCall` of `@holdfast/session`, which has all of today's calls.
+ * A message from a session to its node.
+ * @deprecated Use `SessionCall` of `@holdfast/session`, which has all current calls.
  */
 export type SessionCall =
   | LockCall
@@ -23,8 +23,8 @@ export type SessionCall =
   | { readonly kind: 'close'; readonly call: number }
 
 /**
- * What a node says to a session.
- * @deprecated Use `SessionEvent` of `@holdfast/session`, which has all of today's events.
+ * A message from a node to a session.
+ * @deprecated Use `SessionEvent` of `@holdfast/session`, which has all current events.
  */
 export type SessionEvent =
   | Exclude<EngineEvent, { kind: 'report' }>

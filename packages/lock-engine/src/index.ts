@@ -1,4 +1,4 @@
-/** The lock tables of one node, as a pure machine. */
+/** The lock tables of one node, as a pure state machine. */
 export type { SearchLimits } from './deadlock/search-limits.ts'
 export type { PlainCall } from './deprecated.ts'
 export { createLockEngine, type LockEngineOptions } from './engine/engine.ts'

@@ -1,13 +1,13 @@
 /**
- * Tells which nodes are in the cluster, and whether this one may act: identity, heartbeats, quorum, agreed
- * views and authority leases.
+ * Determines which nodes are in the cluster, and whether this one may act: identity, heartbeats, quorum,
+ * agreed views and leases.
  *
- * The package is a pure machine. Messages, instants and the answers of a disk go in. Messages, records and
+ * The package is a pure state machine. Messages, timestamps and disk results go in; messages, records and
  * views come out. It knows no locks, sockets or clocks. Use it for any work that at most one node at a time
  * may do.
  */
 export { type FoundAnewOptions, type FoundedAnew, foundAnew } from './by-voters/found-anew.ts'
-// Only for programs of earlier releases.
+// Kept for backward compatibility.
 export {
   /** @deprecated Internal to Holdfast. */ type Electorate,
   /** @deprecated Internal to Holdfast. */ formatRefusal,

@@ -1,17 +1,18 @@
 /**
- * The membership machine. This file gives each input and each timer to its handler.
+ * The membership state machine. This file dispatches inputs and timers to their handlers.
  *
- *   `model/`       views, messages, options and their checks
- *   `rules/`       the rules of heartbeats, leases, admission and activation
- *   `by-voters/`   agreement on views by voters with disks
- *   `by-store/`    agreement on views by one record in a store
+ *     `model/`       views, messages, options and their validation
+ *     `rules/`       heartbeats, leases, admission and activation
+ *     `by-voters/`   agreement on views by Paxos
+ *     `by-store/`    agreement on views through one record in an external store
  *
- * `rules/agreement.ts` is the seam below the common rules. A change of view goes through these of them:
+ * `rules/agreement.ts` is the interface to the two agreement backends. A view change passes through these
+ * common rules:
  *
- *   `failure-detector.ts`, `evidence.ts`   the leader decides which members to evict
- *   `review.ts`, `next-view.ts`            the leader plans the next view, and proposes it
- *   `installation.ts`                      each process installs the decided view
- *   `activation.ts`                        the view becomes active when its ghosts have stopped
+ *     `failure-detector.ts`, `evidence.ts`     the leader decides which members to evict
+ *     `proposal-batching.ts`, `next-view.ts`   the leader plans and proposes the next view
+ *     `installation.ts`                        each process installs the decided view
+ *     `activation.ts`                          the view becomes active once evicted members have stopped
  */
 
 import {
@@ -48,21 +49,19 @@ import { epochOf, isSelfMember, isWitness, type State } from './rules/state.ts'
 import { describeStatus, type MembershipStatus, statusOf } from './rules/status.ts'
 
 /**
- * The membership machine of one process: tells which nodes are in the cluster, and whether this one may
- * act.
+ * The membership state machine of one process: determines which nodes are in the cluster, and whether this
+ * one may act.
  */
 export interface Membership
   extends Machine<MembershipInput, MembershipOutput>,
     DeprecatedMembership {
-  /** The installed view; `undefined` while this process has no place in one. */
+  /** The installed view; `undefined` while this process is neither a member nor a witness. */
   readonly view: View | undefined
   /** The newest epoch known to be active. */
   readonly activeEpoch: Epoch
-  /**
-   * The timing that holds now. Once this process has a view, that is the timing that the cluster agreed on.
-   */
+  /** The timing in effect. Once this process has a view, it is the cluster's agreed timing. */
   readonly timing: MembershipTiming
-  /** True while this process may go on with its work as a member: its lease is valid. */
+  /** True while this process may continue its work as a member: its lease is valid. */
   mayContinue(now: Instant): boolean
   /**
    * True while this process may also take over the work of others: its lease is valid and its view is
@@ -77,13 +76,10 @@ export interface Membership
   status(now: Instant): MembershipStatus
 }
 
-/**
- * When one input causes more messages of a node to itself than this, two handlers answer each other for
- * ever.
- */
+/** More rounds of loopback messages than this for one input mean that two handlers are in an endless loop. */
 const LOOPBACK_TURNS_MAX = 64
 
-/** Creates the membership machine for one start of a node. */
+/** Creates the membership state machine for one incarnation of a node. */
 export function createMembership(options: MembershipOptions): Membership {
   return new MembershipMachine(options)
 }
@@ -131,7 +127,8 @@ class MembershipMachine implements Membership {
     if (started === undefined || started.life.ended || started.life.saidGoodbye) return false
     const { until } = started.lease
     if (until === undefined || now >= until || !isSelfMember(started)) return false
-    // A process may not act when it hears that a newer view is active, because that view may have evicted it.
+    // A process must not act once it learns that a newer view is active, because that view may have evicted
+    // it.
     return started.activeEpoch <= epochOf(started)
   }
 
@@ -163,7 +160,7 @@ function startState(options: MembershipOptions, now: Instant): State {
   return options.store === undefined ? startByVoters(options, now) : startByStore(options, now)
 }
 
-/** The state to report before the first input. It must not use the random numbers of the machine itself. */
+/** The state to report before the first input. It must not consume the state machine's random numbers. */
 function unborn(options: MembershipOptions): State {
   return startState({ ...options, random: createRandom('unborn') }, 0)
 }
@@ -182,7 +179,9 @@ function step(state: State, input: MembershipInput, now: Instant): void {
   if (!state.life.ended) tellLease(state)
 }
 
-/** Halts a process that does not fit its cluster, and tells the operator what to do. */
+/**
+ * Halts a process whose protocol or timing is incompatible with its cluster, with advice for the operator.
+ */
 function compareWithCluster(state: State): void {
   const { view } = state.memory
   if (view === undefined) return

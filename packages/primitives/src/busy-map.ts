@@ -29,7 +29,7 @@ export class BusyMap<Key, Value extends object> {
     return this.#map.has(key)
   }
 
-  /** Adds an entry at the end, or replaces the value of a present one. */
+  /** Adds an entry at the end, or replaces the value of an existing one. */
   set(key: Key, value: Value): void {
     this.#map.set(key, value)
   }

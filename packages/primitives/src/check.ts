@@ -1,8 +1,8 @@
 import { isUint8Array } from './realms.ts'
 
 /**
- * Checks of values from outside. A check answers yes or no, and creates nothing. `shape.ts` builds the checks
- * of whole messages from these. `Value` is the type of each value that the check accepts.
+ * A validator for untrusted input. It returns a boolean, and allocates nothing. `shape.ts` composes these
+ * into checks of whole messages. `Value` is the type of the values that it accepts.
  */
 export interface Check<Value = unknown> {
   (value: unknown): boolean

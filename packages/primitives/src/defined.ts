@@ -18,7 +18,7 @@ export function defined<Fields extends object>(fields: Given<Fields>): Fields {
 }
 
 /**
- * A record while its maker adds the optional fields one by one. Code that runs for each lock builds its messages
- * this way, because a spread costs many times as much.
+ * A mutable record whose optional fields are added one by one. Hot paths build their messages this way,
+ * because a spread costs many times as much.
  */
 export type Draft<Fields> = { -readonly [Name in keyof Fields]: Fields[Name] }

@@ -3,18 +3,20 @@ import { Queue, type Queued } from './queue.ts'
 /** The rules by which an inbox sorts its inputs, so that one busy sender does not keep the others waiting. */
 export interface LaneRules<Input> {
   /**
-   * The lane of an input: the queue of its sender. `undefined`: the input goes before all lanes.
+   * The lane of an input, that is, its sender's queue. `undefined` for a priority input, which goes ahead of
+   * all lanes.
    */
   laneOf(input: Input): number | undefined
   /** True when an input goes before the other waiting ones of its own lane. Such inputs keep their order, too. */
   overtakes(input: Input): boolean
   /**
-   * Called when a lane is empty again, after a `put` that returned `false`. Must not call `put`.
+   * Signals the end of backpressure: a lane is empty again after a `put` returned `false`. Must not call
+   * `put`.
    */
   hasRoom?(lane: number | undefined): void
 }
 
-/** From which size on an inbox asks its senders to hold back. */
+/** The backpressure thresholds of an inbox. */
 export interface InboxLimits {
   /** How many inputs wait in one lane when `put` returns `false`. Default 2,048. */
   readonly laneMax: number
@@ -28,14 +30,14 @@ const defaultLimits: InboxLimits = { laneMax: 2_048, allMax: 65_536 }
 
 /** How many inputs of one lane are handled before the next lane has its turn. */
 const SHARE = 8
-/** How many inputs may go before waiting lanes. After that, the two take turns. */
+/** How many priority inputs may go ahead of waiting lanes. After that, the two alternate. */
 const AHEAD_MAX = 16
 
 /**
- * The inputs that wait for a machine, in the order in which it handles them. First come those that
- * go before all lanes, then a few of each lane in turn. The inputs of one lane keep their order.
+ * A fair queue of inputs for a state machine. Priority inputs come first, then a few from each sender's lane
+ * in round-robin order. The inputs of one lane keep their order.
  *
- * An inbox turns no input away. `put` tells the sender when to hold back.
+ * An inbox never drops an input. `put` signals backpressure to the sender.
  */
 export class Inbox<Input> {
   readonly #rules: LaneRules<Input>
@@ -64,7 +66,7 @@ export class Inbox<Input> {
     return this.#size
   }
 
-  /** True when an input waits that goes before all lanes. */
+  /** True when a priority input is waiting. */
   get isPressed(): boolean {
     return this.#first.size > 0
   }
@@ -75,8 +77,8 @@ export class Inbox<Input> {
   }
 
   /**
-   * Takes an input. `false`: the inbox has taken it, but the sender should
-   * hold back until `hasRoom`.
+   * Queues an input. `false` signals backpressure: the input was accepted, but the sender should pause until
+   * `hasRoom`.
    */
   put(input: Input): boolean {
     const number = this.#rules.laneOf(input)
@@ -86,7 +88,7 @@ export class Inbox<Input> {
     else lane.addLast(input)
     this.#size += 1
     const { laneMax, allMax } = this.#limits
-    // Full lanes do not hold back the inputs that go before them.
+    // Full lanes cause no backpressure on priority inputs.
     const isCrowded = lane.size >= laneMax || (lane !== this.#first && this.#size >= allMax)
     if (isCrowded) lane.isCrowded = true
     return !isCrowded
@@ -105,7 +107,7 @@ export class Inbox<Input> {
     return input
   }
 
-  /** Ends the turn of the present lane early, because its last input took long. */
+  /** Ends the current lane's turn early, because its last input took long. */
   passOn(): void {
     const lane = this.#busy.first
     if (lane === undefined || this.#shareLeft === SHARE) return

@@ -1,7 +1,7 @@
 /**
- * The basics that all Holdfast packages share: ids, instants, seeded randomness, named timers, checks of
- * values, the `Machine` contract, and the inbox of a machine. The package has no dependency, no IO and no state
- * of its own.
+ * The basics that all Holdfast packages share: ids, instants, seeded randomness, named timers, validators,
+ * the `Machine` contract for state machines, and their inbox. The package has no dependencies, no I/O and no
+ * state of its own.
  */
 export type { LaneRules } from './inbox.ts'
 export { earliestOf, type Instant, type Millis } from './instant.ts'

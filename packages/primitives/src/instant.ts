@@ -1,10 +1,10 @@
 /**
- * A point on the monotonic clock of one process, in milliseconds. Fractions are allowed. Never compare instants
- * of two processes: only lengths may be sent.
+ * A point on one process's monotonic clock, in milliseconds. Fractions are allowed. Never compare instants of
+ * two processes: only durations may be sent.
  */
 export type Instant = number
 
-/** A length of time in milliseconds. */
+/** A duration in milliseconds. */
 export type Millis = number
 
 /** The earliest of the instants that are set; `undefined` when none is. */

@@ -1,7 +1,7 @@
 /** The name that an operator gives a node: 1 to 64 characters of `a-z A-Z 0-9 . _ -`. */
 export type NodeName = string
 
-/** The small number, from 1, that the cluster gives a name when it first admits it. */
+/** The numeric id, from 1, that the cluster assigns to a name when it first admits it. */
 export type NodeId = number
 
 /**

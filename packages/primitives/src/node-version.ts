@@ -2,8 +2,8 @@
 const OLDEST = { major: 22, minor: 12 }
 
 /**
- * Throws when `version`, such as `20.19.4`, is of a Node.js that is too old for Holdfast. The error prints as one
- * sentence without a stack, because the place of the call does not matter.
+ * Throws when the Node.js `version`, such as `20.19.4`, is too old for Holdfast. The error prints as one
+ * sentence without a stack, because the call site does not matter.
  */
 export function checkNodeVersion(version: string): void {
   const [major = 0, minor = 0] = version.split('.').map(Number)

@@ -1,7 +1,10 @@
-/** Each key of a `NumberMap` has a few slots. A search reads only those, so no choice of keys can slow it down. */
+/**
+ * Each key hashes to a bucket of a few slots. A lookup reads only those, so no choice of keys can slow it
+ * down.
+ */
 const SLOT_BITS = 3
 const SLOTS_OF_KEY = 1 << SLOT_BITS
-/** A table of this size stays as it is when its entries go, because as many may come again. */
+/** A table up to this size never shrinks, because it may fill up again. */
 const SLOTS_REUSED = 1_024
 /** Sorting so many takes about a millisecond. */
 const SORTED_MAX = 10_000
@@ -21,7 +24,7 @@ export class NumberMap<Value> {
   #keys: number[] = []
   #values: (Value | undefined)[] = []
   #size = 0
-  /** How many bits of a hash do not choose the slots. */
+  /** The right shift that turns a hash into a bucket index. */
   #shift = 0
   /** The entries that found no free slot. */
   readonly #others = new Map<number, Value>()
@@ -50,7 +53,7 @@ export class NumberMap<Value> {
     return this.#others.size > 0 && this.#others.has(key)
   }
 
-  /** Adds an entry, or replaces the value of a present one. */
+  /** Adds an entry, or replaces the value of an existing one. */
   set(key: number, value: Value): void {
     const present = this.#find(key, key)
     if (present !== NONE) this.#values[present] = value
@@ -89,7 +92,7 @@ export class NumberMap<Value> {
     this.#resize(2 * SLOTS_OF_KEY)
   }
 
-  /** The present keys, lowest first. */
+  /** The keys, in ascending order. */
   keys(): readonly number[] {
     const keys = [...this.#others.keys()]
     for (const key of this.#keys) if (key !== FREE) keys.push(key)
@@ -98,12 +101,12 @@ export class NumberMap<Value> {
     return Array.from(new Float64Array(keys).sort())
   }
 
-  /** The present values, in the order of their keys. */
+  /** The values, in key order. */
   values(): readonly Value[] {
     return this.keys().map((key) => this.get(key) as Value)
   }
 
-  /** The present values. Very many are in no order, because sorting them would take too long. */
+  /** The values. Unordered for a very large map, because sorting would take too long. */
   each(): readonly Value[] {
     if (this.size <= SORTED_MAX) return this.values()
     const values = [...this.#others.values()]

@@ -18,7 +18,7 @@ export class PlainError extends Error {
   }
 }
 
-// As a member of the class, each object that a program gives the type of one of our errors would need it.
+// Not a class member: any object that a program types as one of our errors would then need it.
 Object.defineProperty(PlainError.prototype, 'toJSON', {
   value: toJSON,
   writable: true,
@@ -40,7 +40,7 @@ function summaryOf({ name, code, message, cause }: Error & { readonly code?: unk
   return { name, code, message, cause }
 }
 
-/** `above` has the objects on the way to this one. */
+/** `above` holds the ancestors of this value, for cycle detection. */
 function plain(value: unknown, above: readonly object[]): unknown {
   if (typeof value === 'bigint') return String(value)
   if (typeof value === 'function' || typeof value === 'symbol') return undefined

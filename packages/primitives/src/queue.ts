@@ -5,9 +5,9 @@ export interface Queued<Item> {
 }
 
 /**
- * Items in a row, linked through themselves. Adding an item, removing it and finding the first one take
- * constant time. (A `Map` or `Set` is slower: its first entry lies behind all that were deleted before it.) An
- * item is in at most one queue, and the caller that removes it must know in which.
+ * An intrusive doubly linked list. Adding, removing and finding the first item take constant time. (A `Map`
+ * or `Set` is slower: finding its first entry skips all deleted ones.) An item is in at most one queue, and
+ * the caller that removes it must know which.
  */
 export class Queue<Item extends Queued<Item>> {
   #first: Item | undefined
@@ -68,7 +68,7 @@ export class Queue<Item extends Queued<Item>> {
     return undefined
   }
 
-  /** During an iteration only the present item may be removed. */
+  /** During iteration only the current item may be removed. */
   *[Symbol.iterator](): Iterator<Item> {
     for (let item = this.#first; item !== undefined; ) {
       const { behind } = item

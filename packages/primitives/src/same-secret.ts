@@ -1,7 +1,4 @@
-/**
- * Compares two secrets. The time does not tell where they differ, so that an attacker cannot guess a secret piece by
- * piece.
- */
+/** Compares two secrets in constant time, so that an attacker cannot guess a secret piece by piece. */
 export function isSameSecret(secret: string, given: string): boolean {
   if (secret.length !== given.length) return false
   let difference = 0

@@ -1,4 +1,4 @@
-/** Describes the faults of a value with a wrong shape: which field is wrong, and what to do. */
+/** Builds validation error messages: which field is wrong, and what to do. */
 
 import type { Check } from './check.ts'
 import { defined } from './defined.ts'
@@ -12,8 +12,8 @@ type Values = Readonly<Record<string, unknown>>
 const SHOWN_MAX = 64
 
 /**
- * Returns a function that describes the first fault of a value. The value must have failed `isUnion` of these
- * shapes.
+ * Returns a function that describes a value's first validation error. The value must have failed `isUnion` of
+ * these shapes.
  */
 export function faultIn<Union extends { readonly kind: string }>(
   shapes: Shapes<Union>,
@@ -30,8 +30,8 @@ export function faultIn<Union extends { readonly kind: string }>(
 }
 
 /**
- * A sentence for each mistake in the options of a call; empty when they pass `check`, which `isShape` has made.
- * `whose` names the call.
+ * One message for each validation error in a call's options; empty when they pass `check`, which must come
+ * from `isShape`. `whose` names the call.
  */
 export function optionFaults(check: Check, options: unknown, whose: string): readonly string[] {
   if (check(options)) return []
@@ -43,7 +43,7 @@ export function optionFaults(check: Check, options: unknown, whose: string): rea
 }
 
 interface Place {
-  /** The kind of object that has the fields, in words. */
+  /** The name of the enclosing object, for the message. */
   readonly in: string
   /** The path in front of the names of the fields. */
   readonly path: string

@@ -31,9 +31,9 @@ export type FieldChecks = Readonly<Record<string, Check>>
 /** The shape of any type. */
 export type AnyShape = readonly [required: FieldChecks, optional: FieldChecks]
 
-/** What a check asks for. */
+/** What a check expects, for error messages. */
 interface Asked {
-  /** Words that follow "must be". */
+  /** The phrase that follows "must be". */
   readonly words?: string
   /** The checks of the fields of an object. */
   readonly fields?: FieldChecks
@@ -49,9 +49,9 @@ export function askedBy(check: Check): Asked | undefined {
   return asked.get(check)
 }
 
-/** The check, with words for what it asks for. */
+/** Attaches a description of the expected value to a check. */
 export function worded<Value = never>(words: string, check: Check<Value>): Check<Value> {
-  // The copy gets the words, because the same check may have other words elsewhere.
+  // The description goes on a copy, because the same check may have a different one elsewhere.
   const own: Check<Value> = (value) => check(value)
   asked.set(own, { words })
   return own
@@ -77,7 +77,7 @@ export function isShape<Type>(required: Required<Type>, optional: Optional<Type>
   return check as Check<Type>
 }
 
-/** A list of any length, whose faults name the wrong item. For options: a message needs `isListOf`. */
+/** A list of any length, whose errors name the invalid item. For options only: a message needs `isListOf`. */
 export function isEach<Value>(item: Check<Value>): Check<Value[]> {
   const check: Check<Value[]> = (value) => Array.isArray(value) && Array.from(value).every(item)
   asked.set(check, { words: 'a list', item })
@@ -115,7 +115,7 @@ function unionOf(
   return isVariantOf(mapFields(shapes, (shape) => withFields({ kind, ...fieldsOf(shape) })))
 }
 
-/** A check for one of the words of a type. */
+/** A check for a union of string literals. */
 export function isWord<Word extends string>(words: Readonly<Record<Word, true>>): Check<Word> {
   const list = Object.keys(words) as Word[]
   return worded(list.join(' or '), isOneOf(list))

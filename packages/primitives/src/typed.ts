@@ -1,10 +1,12 @@
 /**
- * Reads values as people type them into flags, variables, files and scripts. Letter case, space and quotes around a
- * value do not matter. Each reader returns `undefined` for a text that is no such value.
+ * Parses values as users type them into flags, variables, files and scripts. Letter case and surrounding
+ * whitespace and quotes are ignored. Each parser returns `undefined` for invalid input.
  */
 import type { Millis } from './instant.ts'
 
-/** A text without the space around it, and without the quotes that `docker --env-file` and `set` of Windows leave on it. */
+/**
+ * Strips surrounding whitespace, and the quotes that `docker --env-file` and Windows `set` leave on a value.
+ */
 export function readPlain(text: string): string {
   return text
     .trim()
@@ -12,7 +14,7 @@ export function readPlain(text: string): string {
     .trim()
 }
 
-/** Reads a word of a fixed set, such as `INFO`, and returns it in small letters. */
+/** Parses a keyword, such as `INFO`, and returns it in lower case. */
 export function readWord(text: string): string {
   return readPlain(text).toLowerCase()
 }
@@ -91,8 +93,8 @@ export function encodingOf([first, second]: Uint8Array): 'utf-8' | 'utf-16le' | 
 }
 
 /**
- * What is wrong with a value whose bytes were no UTF-8, in words that follow its name. Node.js puts U+FFFD in the place
- * of such bytes, so two different names would become one.
+ * The error for a value that was not valid UTF-8, phrased to follow its name. Node.js replaces such bytes
+ * with U+FFFD, so two different names could become one.
  */
 export function encodingFault(text: string): string | undefined {
   if (!text.includes('\ufffd')) return undefined

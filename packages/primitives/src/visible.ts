@@ -1,4 +1,4 @@
-/** Makes the text of a stranger safe to show. The log, the terminal and all errors use this one rule. */
+/** Escapes untrusted text for display. Logs, the terminal and all errors use this one rule. */
 
 /**
  * What a terminal may obey or hide: controls, line separators, and marks of format or direction. A joiner behind a
@@ -6,10 +6,7 @@
  */
 const UNSAFE = /(?!(?<=\P{ASCII})[\u200c\u200d])[\p{C}\p{Zl}\p{Zp}]/gu
 
-/**
- * A text of a stranger that is safe to show: a character that a terminal may obey or hide becomes `\u{1b}`
- * or the like.
- */
+/** Escapes untrusted text: a character that a terminal may interpret or hide becomes `\u{1b}` or the like. */
 export function visible(text: string): string {
   return text.replace(UNSAFE, (character) => `\\u{${character.codePointAt(0)?.toString(16)}}`)
 }
@@ -17,7 +14,8 @@ export function visible(text: string): string {
 /** The same for the result of `JSON.stringify`, which leaves C1 and marks of direction bare. The values stay the same. */
 export function visibleJson(json: string): string {
   const escaped = (unit: string): string => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`
-  // A bare line break is of the layout. No joiner stays, because it may come to stand behind an escape.
+  // A raw newline is JSON formatting. Joiners are escaped too, because one could end up after an escape
+  // sequence.
   return json.replace(/[\p{C}\p{Zl}\p{Zp}]/gu, (found) =>
     found === '\n' ? found : found.replace(/./gs, escaped),
   )

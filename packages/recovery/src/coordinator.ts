@@ -1,39 +1,40 @@
 /**
- * The recovery of one node: the steps that follow a change of the view.
+ * Coordinates one node's lock recovery after a view change.
  *
- *   view installed    1. install         stop what the change touches; all other resources are granted as before
- *                     2. transfers       send what this node knows to the new masters and directory nodes
- *                     3. transfers-done  tell every member that all transfers are sent
- *                     4. resume          send pending calls again, behind the transfers
- *   view activated    5. activate        lost members have stopped for certain: free the locks that they had here
- *   both, and step 3  6. open            grant on the resources that this node took over
- *   of every member   7. opened          tell each leaving member that this node has opened
+ *     view installed    1. install         stop the affected resources; all others keep granting
+ *                       2. transfers       send this node's state to the new masters and directory nodes
+ *                       3. transfers-done  notify every member that all transfers are sent
+ *                       4. resume          resend pending calls, after the transfers
+ *     view activated    5. activate        removed members are guaranteed to have stopped: free their locks here
+ *     both, and step 3  6. open            grant on the resources that this node took over
+ *     of every member   7. opened          notify each leaving member that this node has opened
  *
- * Step 4 waits only for the transfers of locks. So it comes before step 3 when many directory entries are left to send.
+ * Step 4 waits only for the lock transfers, so it precedes step 3 when many directory entries remain to be
+ * sent.
  *
- * Steps 1 to 4 only give up and report, so they need no active view. While its own lease is valid, a node may
- * go on as the master of resources that did not move. Another node opens them only after this node has handed them
- * over, or has lost its lease. Steps 5 and 6 take over what another node had, so they need an active view.
+ * Steps 1 to 4 only relinquish and report, so they need no active view. While its lease is valid, a node
+ * keeps mastering the resources that did not move; another node opens them only after this one has handed
+ * them over or its lease has expired. Steps 5 and 6 take over from other nodes, so they need an active view.
  *
  * Invariants, each checked in simulation:
  *
- * - R1: A node grants nothing that it took over before every member has reported its locks. Otherwise a
- *   lock that a survivor still has would be granted twice.
- * - R2: A node grants nothing that it took over, and frees no lock of a lost member, before the view is
- *   active. Otherwise a lost member that has not noticed would have a lock together with its successor.
- * - R3: A newer view supersedes the recovery. `transfers-done` of an older view does not count. Otherwise a new
- *   master would open without the transfers for the newer view.
- * - R4: Every member gets one `transfers-done` for each view, behind all transfers of the sender. When a newer
- *   view comes first, only its `transfers-done` is sent. Without `transfers-done` a new master would wait for ever, or
- *   open too early.
- * - R5: A transfer goes to the tables whatever its epoch, because the tables know which takeovers still
- *   hold. A resource that was taken over in an active view keeps its master in the next view, so no node
- *   sends its transfers again. The first ones may arrive after that next view was installed.
- * - R6: A step may take many turns, and nothing reaches the tables meanwhile (`isBusy`).
- *   Otherwise a call would find some locks in the old view and some in the new one.
+ * - R1: A node grants nothing that it took over until every member has reported its locks. Otherwise a lock
+ *   that a survivor still holds would be granted twice.
+ * - R2: A node grants nothing that it took over, and frees no lock of a removed member, until the view is
+ *   active. Otherwise a partitioned member that is unaware of its eviction would hold a lock at the same time
+ *   as its successor.
+ * - R3: A newer view supersedes the recovery, and `transfers-done` of an older view is ignored. Otherwise a
+ *   new master would open without the newer view's transfers.
+ * - R4: Every member gets one `transfers-done` per view, after all of the sender's transfers. If a newer view
+ *   comes first, only that view's is sent. Without it a new master would wait forever, or open too early.
+ * - R5: A transfer is passed to the tables whatever its epoch, because they know which takeovers still stand.
+ *   A resource taken over in an active view keeps its master in the next, so its transfers are not resent,
+ *   and the originals may arrive after that next view is installed.
+ * - R6: A step may take many event-loop turns, during which nothing else reaches the tables (`isBusy`).
+ *   Otherwise a call would see some locks in the old view and some in the new.
  *
- * The order of steps 2 to 4 is that of the Linux dlm (`ls_recover`: masters, locks, waiters). R1 replaces
- * its barriers between all nodes, so a node waits only for what it needs.
+ * Steps 2 to 4 follow the order of Linux dlm (`ls_recover`: masters, locks, waiters). R1 replaces its
+ * cluster-wide barriers, so a node waits only for what it needs.
  */
 
 import type { Epoch, Instant, Machine, NodeId } from '@holdfast/primitives'
@@ -43,7 +44,7 @@ import type { RecoveryMessage } from './messages.ts'
 import { decodeRecoveryMessage, transferRecordsMax } from './messages.ts'
 import type { LockTables, RecoveryView, TableTransfer } from './tables.ts'
 
-/** What the caller tells the recovery. */
+/** An input to recovery. */
 export type RecoveryInput =
   | { readonly kind: 'view-installed'; readonly view: RecoveryView }
   /**
@@ -51,12 +52,12 @@ export type RecoveryInput =
    * lease is valid.
    */
   | { readonly kind: 'view-activated'; readonly epoch: Epoch }
-  /** The next portion of a step, or of the transfers, is due. */
+  /** The next chunk of a step, or of the transfers, is due. */
   | { readonly kind: 'tick' }
   /** A message of a member of the installed view. The caller drops all others. */
   | { readonly kind: 'received'; readonly from: NodeId; readonly message: unknown }
 
-/** The messages that the caller must send, and the news of a recovery. */
+/** Messages for the caller to send, and recovery progress events. */
 export type RecoveryOutput =
   | { readonly kind: 'send'; readonly to: NodeId; readonly message: RecoveryMessage }
   /** The tables of this node are complete in this view. */
@@ -67,14 +68,14 @@ export type RecoveryOutput =
   | { readonly kind: 'handed-over'; readonly epoch: Epoch }
   | { readonly kind: 'rejected'; readonly from: NodeId; readonly reason: string }
 
-/** The machine that leads the tables of one node through each change of view. */
+/** The state machine that drives one node's tables through each view change. */
 export interface Recovery extends Machine<RecoveryInput, RecoveryOutput> {
   /**
-   * True between the portions of a long step. Then give recovery only ticks, and the tables nothing (R6). Never
-   * true with tables that return no `Rest` and no `hasMoreLocks`.
+   * True between the chunks of a long step. Meanwhile send recovery only ticks, and the tables nothing (R6).
+   * Never true with tables that return no `Rest` and no `hasMoreLocks`.
    */
   isBusy(): boolean
-  /** What the recovery waits for, in words; `undefined` when no recovery runs. */
+  /** Describes what recovery is waiting for; `undefined` if none is running. */
   describe(): string | undefined
 }
 
@@ -92,11 +93,11 @@ interface Round {
 interface Context {
   readonly tables: Tables
   readonly emit: (output: RecoveryOutput) => void
-  /** The instant of the present input. */
+  /** The time of the current input. */
   now: Instant
 }
 
-/** Steps that end a turn with each `yield`. */
+/** A coroutine of recovery steps. Each `yield` ends an event-loop turn. */
 type Script = Generator<void, void, Instant>
 
 /** Creates a recovery that drives these tables, and does nothing before the first view. */
@@ -162,7 +163,7 @@ function hasMoreToSend({ view, transfersDone }: Round): boolean {
   return !transfersDone.has(view.self)
 }
 
-/** Sends the next portion of the transfers, and `transfers-done` to every member after the last one. */
+/** Sends the next batch of transfers, and after the last one `transfers-done` to every member. */
 function* sendPortion(round: Round, context: Context): Script {
   const { view, transfersDone } = round
   if (!hasMoreToSend(round)) return

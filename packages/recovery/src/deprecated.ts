@@ -1,4 +1,4 @@
-/** What this package keeps for programs that were written against an earlier release. */
+/** Backward compatibility: adapts tables that were written against an earlier release. */
 import type { Epoch } from '@holdfast/primitives'
 import type { LockTables, Portion, RecoveryView, Rest, TableTransfer } from './tables.ts'
 

@@ -1,6 +1,6 @@
 /**
- * Recovers locks after a change of the view. A pure machine that drives any tables with the shape of
- * `LockTables`. It does not agree on views, and it does not grant locks.
+ * Lock recovery after a view change: a pure state machine that drives any implementation of `LockTables`. It
+ * neither agrees on views nor grants locks.
  */
 export type { Recovery, RecoveryInput, RecoveryOutput } from './coordinator.ts'
 export { createRecovery } from './coordinator.ts'

@@ -11,8 +11,8 @@ export type RecoveryMessage =
   | { readonly kind: 'opened'; readonly epoch: Epoch }
 
 /**
- * The largest number of records in one message. A record of the lock engine may have 6.5 KiB, and a frame
- * 64 KiB. A message that is longer than a frame would stop its link for good.
+ * Maximum records per message. A lock engine record can reach 6.5 KiB, and a frame holds 64 KiB. An oversized
+ * message would block its link permanently.
  */
 export const transferRecordsMax = 8
 

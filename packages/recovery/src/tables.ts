@@ -7,7 +7,7 @@ import type { Unchecked } from '@holdfast/primitives/internal'
  */
 export interface RecoveryView {
   readonly epoch: Epoch
-  /** Higher in a cluster that was founded later. Only the tables use it. */
+  /** The bootstrap timestamp: higher in a cluster that was bootstrapped later. Only the tables use it. */
   readonly founded?: number
   /** The newest epoch that was known to be active when this view was proposed. Always give it. */
   readonly lastActive?: Unchecked<Epoch>
@@ -15,7 +15,7 @@ export interface RecoveryView {
   readonly settled?: Unchecked<Epoch>
   readonly self: NodeId
   readonly members: readonly RecoveryMember[]
-  /** Texts of the layers above that were agreed with the view. Only the tables use them. */
+  /** Opaque strings from higher layers, agreed along with the view. Only the tables use them. */
   readonly notes: readonly string[]
   /** Members that were evicted after `lastActive`. Only the tables use them. */
   readonly evicted?: readonly NodeId[]
@@ -24,13 +24,16 @@ export interface RecoveryView {
 /** A node of the view, as recovery needs it. */
 export interface RecoveryMember {
   readonly id: NodeId
-  /** The epoch of the view that admitted this start of the node. Another value means another process. */
+  /**
+   * The epoch of the view that admitted this incarnation of the node. A different value means a different
+   * process.
+   */
   readonly joined: Epoch
   /** True when the member may master resources and keep a part of the directory. False while it leaves. */
   readonly eligible: boolean
   /** The member's share of the resources, relative to the other members. Only the tables use it. */
   readonly weight: number
-  /** The name of the node, for people. */
+  /** The node's display name. */
   readonly name?: NodeName
 }
 
@@ -40,18 +43,18 @@ export interface TableTransfer {
   readonly record: unknown
 }
 
-/** Some of the transfers of a node. */
+/** A chunk of a node's transfers. */
 export interface Portion {
   readonly transfers: readonly TableTransfer[]
   /** True when more records follow that must be sent before `resume`. Default false. */
   readonly hasMoreLocks?: boolean
-  /** True when this was the last portion in the installed view. */
+  /** True for the last chunk in the installed view. */
   readonly isOver: boolean
 }
 
 /**
- * What is left of a step that is too long for one turn; `undefined` when the step is over. Recovery calls
- * `next(now)` once in each turn, and nothing else of the tables until the end.
+ * The continuation of a step that is too long for one event-loop turn; `undefined` if the step has finished.
+ * Recovery calls `next(now)` once per turn, and nothing else on the tables until it is done.
  */
 export type Rest = Iterable<void, void, Instant> | undefined
 
@@ -63,12 +66,12 @@ export interface LockTables {
   /** Installs the view: stops the resources that the change touches, and no others. Sends nothing. */
   install(view: RecoveryView, now: Instant): Unchecked<Rest>
   /**
-   * The records that other nodes, or this one, need in the installed view. The caller asks for a portion in
-   * each turn until `isOver`, so tables can send millions of names. The records about calls and locks
-   * that `resume` may send again come first: see `hasMoreLocks`.
+   * The records that other nodes, or this one, need in the installed view. The caller fetches one chunk per
+   * turn until `isOver`, so tables can send millions of names. Records of calls and locks that `resume` may
+   * resend come first: see `hasMoreLocks`.
    */
   transfers(): Unchecked<Portion>
-  /** Sends pending calls again, each to the node that answers for it now. */
+  /** Resends pending calls, each to the node now responsible for it. */
   resume(): Unchecked<Rest>
   /** Takes one record, once. The record may be from an older view (R5). */
   accept(from: NodeId, record: unknown): void

@@ -1,7 +1,7 @@
 /**
- * The calls and events between a client and a node, and the session as its program sees it. The session knows
- * which calls wait, which locks are held, and until when the program may trust them. It moves from node
- * to node, and has no clock or socket of its own. The subpath `wire` has the form of calls and events on a connection.
+ * The calls and events between a client and a node, and the client side of a session. The session tracks
+ * pending calls, held locks and its lease. It fails over from node to node, and has no clock or socket of its
+ * own. The subpath `wire` encodes calls and events for a connection.
  */
 
 export type { BackupState, FormerSession, Trusted } from './contract/deprecated-members.ts'

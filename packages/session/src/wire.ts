@@ -1,10 +1,10 @@
 /**
- * Writes the calls and events of a session as frames, and reads them, for both ends of a channel.
- * `docs/wire.md` has the layout.
+ * Encodes and decodes a session's calls and events as frames, for both ends of a channel. See `docs/wire.md`
+ * for the layout.
  *
- * A frame begins with the number of its first item, counted from 1 in each direction. Its items follow.
- * When a frame has another number than the next one, the channel has lost or reordered frames. The session
- * then ends, because it must not go on without the lost items.
+ * A frame begins with the sequence number of its first item, counted from 1 in each direction, followed by
+ * its items. An unexpected number means that the channel has lost or reordered frames. The session then ends,
+ * because it must not continue without the lost items.
  */
 
 import {
@@ -49,7 +49,7 @@ export type Read<Item> =
 
 /** Turns frames into items. */
 export interface WireReader<Item> {
-  /** Takes any bytes and never throws. Close the channel after a fault. */
+  /** Takes any bytes and never throws. Close the channel after a decoding error. */
   decode(frame: Uint8Array): Read<Item>
 }
 
@@ -121,7 +121,7 @@ export function createEventReader(options: WireOptions): WireReader<SessionEvent
   })
 }
 
-/** Shortens a long reason. A reason is only for people, and its maker sets no limit. */
+/** Truncates a long reason. Reasons are only informational, and have no length limit at their source. */
 function bounded(event: SessionEvent): SessionEvent {
   if ('reason' in event && event.reason !== undefined && event.reason.length > REASON_MAX) {
     // A cut may leave half a character, which cannot be sent.

@@ -1,12 +1,12 @@
-/** What this package keeps for programs that were written against an earlier release. */
+/** Deprecated types, kept for backward compatibility. */
 
-/** The outdated members of `SimClock`. */
+/** The deprecated members of `SimClock`. */
 export interface DeprecatedClock {
   /** @deprecated Use the rate that you gave to the clock. */
   readonly rate: number
 }
 
-/** The outdated members of `SimDisk`. */
+/** The deprecated members of `SimDisk`. */
 export interface DeprecatedDisk {
   /** @deprecated Set `record` to `undefined`. */
   lose(): void
@@ -14,7 +14,7 @@ export interface DeprecatedDisk {
   readonly counts: DiskCounts
 }
 
-/** The outdated members of `SimNetwork`. */
+/** The deprecated members of `SimNetwork`. */
 export interface DeprecatedNetwork {
   /** @deprecated Count in a `Rule`, which sees each packet. */
   readonly counts: NetworkCounts

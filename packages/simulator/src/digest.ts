@@ -1,4 +1,4 @@
-/** A fingerprint of a run. Two runs of one seed must have the same one. It is no protection against forgery. */
+/** A non-cryptographic fingerprint of a run. Two runs with the same seed must have the same one. */
 export interface Digest {
   /** Adds a number to the fingerprint, its fraction included. */
   add(value: number): void

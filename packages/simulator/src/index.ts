@@ -1,10 +1,10 @@
 /**
- * Runs any {@link Machine} in a simulated world, in one thread and from one seed. The world has virtual time, a
- * network, disks, clocks, pauses and crashes.
+ * Deterministic simulation: runs any state machine ({@link Machine}) in one thread, from one seed, in a world
+ * with virtual time, a network, disks, clocks, pauses and crashes.
  *
- * A {@link Program} says how to create a machine and what its outputs mean: a packet, a write or the end. An
- * {@link Observer} judges the run. The simulator does not measure speed. It has no threads, so the actions of
- * two machines at one instant have an order.
+ * A {@link Program} defines how to create a state machine and what its outputs mean: a packet, a disk write
+ * or an exit. An {@link Observer} checks the run. The simulator does not measure performance. It has no
+ * threads, so even simultaneous actions are totally ordered.
  */
 export type { DiskCounts, NetworkCounts } from './deprecated.ts'
 export type { Latency } from './latency.ts'

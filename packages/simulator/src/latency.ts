@@ -13,7 +13,7 @@ export type Latency =
       readonly slowPerMille: number
     }
 
-/** A random length from 0 (included) to `span` (excluded), in steps of a millionth of it. */
+/** A random duration in [0, `span`), in steps of a millionth of it. */
 export function drawWithin(random: Random, span: Millis): Millis {
   return (random.below(1_000_000) / 1_000_000) * span
 }
@@ -35,8 +35,9 @@ export function drawLatency(latency: Latency, random: Random): Millis {
 const HALVINGS_MAX = 10
 
 /**
- * A nearly exponential length, made from coin flips: each head adds one half-life. A logarithm would not do,
- * because its last digit may differ between two JavaScript engines. A seed must mean the same on both.
+ * An approximately exponential duration, made from coin flips: each head adds one half-life. Avoids a
+ * logarithm, whose last digit may differ between JavaScript engines, so that a seed reproduces on all of
+ * them.
  */
 export function drawExponential(random: Random, meanMs: Millis): Millis {
   let halvings = 0

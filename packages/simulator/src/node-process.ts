@@ -1,3 +1,4 @@
+/** The simulated process on one node: its event loop, timers, pauses and crashes. */
 import type { Incarnation, Instant, Machine, NodeName, Random } from '@holdfast/primitives'
 import { Inbox, invariant } from '@holdfast/primitives/internal'
 import type { Digest } from './digest.ts'
@@ -43,8 +44,8 @@ export interface NodeSetup {
 /** How many inputs may wait for a process that does not run. Further ones are lost. */
 const INBOX_MAX = 50_000
 /**
- * How many ticks in a row may leave the deadline in the past. Then the run ends, because the machine would
- * never stop. A machine that does long work in small portions needs some thousand ticks.
+ * How many consecutive ticks may leave the deadline in the past before the run fails as a livelock. A state
+ * machine that does long work in small chunks needs a few thousand.
  */
 const SPIN_MAX = 10_000
 /** The precision of clocks, in ms. It is needed because a rate is not a binary fraction. */
@@ -197,9 +198,9 @@ class Node<Input, Output, Packet, Subject extends Machine<Input, Output>>
   }
 
   /**
-   * Handles an input, and then lets its working time pass, in which the process handles no other input. The
-   * time passes after the turn. So the machine's outputs leave at the instant for which they were checked, and
-   * no delay hides a bug.
+   * Handles an input and charges its processing time, during which no other input is handled. That time
+   * elapses after the turn, so outputs leave at the instant for which they were checked, and no delay hides a
+   * bug.
    */
   #handle(machine: Subject, input: Input): void {
     this.#note('in', input)
@@ -242,7 +243,7 @@ class Node<Input, Output, Packet, Subject extends Machine<Input, Output>>
 
   #send(to: NodeName, packet: Packet): void {
     const peer = this.#context.peer(to)
-    // A channel joins two processes, so a packet for one start of a node never reaches the next start.
+    // A connection joins two processes, so a packet for one incarnation of a node never reaches the next.
     const incarnation = peer?.incarnation
     if (peer === undefined || incarnation === undefined) return
     const from = { node: this.name, incarnation: this.incarnation as Incarnation }
@@ -299,7 +300,7 @@ class Node<Input, Output, Packet, Subject extends Machine<Input, Output>>
     const { random, timerLateMs } = this.#setup
     const free = Math.max(this.#context.now(), this.#worksUntil)
     const due = this.clock.virtual(deadline)
-    // A machine that has more to do waits only for its next turn, and not for a timer.
+    // A state machine with work left waits only for its next turn, not for a timer.
     const isLate = due <= free
     const portionMs = this.#context.program.portionMs?.(machine) ?? 0
     const latest = isLate ? free + LOOP_MS + portionMs : due + timerLateMs
@@ -322,7 +323,7 @@ class Node<Input, Output, Packet, Subject extends Machine<Input, Output>>
     invariant(this.#spins < SPIN_MAX, `the machine of ${this.name} asks for ticks without end`)
   }
 
-  /** Runs a task later, unless the present process has died by then. */
+  /** Runs a task later, unless the current process has died by then. */
   #later(at: Instant, run: () => void): void {
     const { incarnation } = this
     this.#context.queue.push(at, () => {

@@ -8,9 +8,9 @@ import type { SimNode } from './sim-node.ts'
 export interface Observer<Input, Output, Subject extends Machine<Input, Output>> {
   /** A process has started. It has had no input yet. */
   onStart?(node: SimNode<Input, Output, Subject>): void
-  /** Called before the machine handles the input. */
+  /** Called before the state machine handles the input. */
   onInput?(node: SimNode<Input, Output, Subject>, input: Input): void
-  /** Called after the machine has handled the input, and before its outputs are carried out. */
+  /** Called after the state machine has handled the input, and before its outputs are executed. */
   onHandled?(node: SimNode<Input, Output, Subject>, input: Input): void
   /** Called before the output is carried out. Outputs after a crash between two outputs are never seen. */
   onOutput?(node: SimNode<Input, Output, Subject>, output: Output): void

@@ -7,7 +7,7 @@ import type {
   Random,
 } from '@holdfast/primitives'
 
-/** The meaning of an output: what the simulation carries out. */
+/** The side effect that the simulation performs for an output. */
 export type Effect<Packet> =
   /** Sends each packet on its own. */
   | { readonly kind: 'send'; readonly to: NodeName; readonly packets: readonly Packet[] }
@@ -27,7 +27,7 @@ export interface NodeStart {
   readonly record: unknown
   /** A source of random numbers for this start alone. */
   readonly random: Random
-  /** The present instant, by the clock of the node. */
+  /** The current time on the node's clock. */
   readonly now: Instant
 }
 
@@ -37,19 +37,20 @@ export interface Sender {
   readonly incarnation: Incarnation
 }
 
-/** Connects the simulation with one kind of machine. */
+/** Adapts one kind of state machine to the simulation. */
 export interface Program<Input, Output, Packet, Subject extends Machine<Input, Output>> {
-  /** Creates the machine of a process that starts. */
+  /** Creates the state machine of a starting process. */
   create(start: NodeStart): Subject
-  /** Says what the simulation has to do for an output. */
+  /** Maps an output to its side effect. */
   effect(output: Output, node: NodeName): Effect<Packet>
   /** The input for a deadline that has passed. */
   tick(): Input
-  /** How long the next portion takes when the machine has more to do at once, in virtual ms. Default 0. */
-  portionMs?(machine: Subject): number
   /**
-   * The order in which inputs are handled when they come faster than the process works. Default: as they came.
+   * The duration of the next chunk of work when the state machine has more to do immediately, in virtual ms.
+   * Default 0.
    */
+  portionMs?(machine: Subject): number
+  /** How inputs are scheduled when they arrive faster than the process handles them. Default: FIFO. */
   readonly lanes?: LaneRules<Input>
   /** The inputs that a packet becomes. Empty when the node drops the packet, like a bad frame. */
   received(from: Sender, packet: Packet, node: NodeName): readonly Input[]

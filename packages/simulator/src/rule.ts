@@ -1,3 +1,4 @@
+/** Packet rules for injecting network faults, such as partitions. */
 import type { Instant, Millis, NodeName } from '@holdfast/primitives'
 
 /** A rule's decision about a packet. After `pass` the next rule decides. The first other verdict counts. */
@@ -9,7 +10,7 @@ export type Verdict =
   /** A copy of the packet arrives after each of these delays. */
   | { readonly delaysMs: readonly Millis[] }
 
-/** A packet on its way. */
+/** A packet in flight. */
 export interface Flight<Packet> {
   readonly packet: Packet
   readonly from: NodeName
@@ -17,17 +18,20 @@ export interface Flight<Packet> {
   readonly sentAt: Instant
 }
 
-/** Decides about a packet before its path does. */
+/** Decides a packet's fate before the loss and latency of its path apply. */
 export type Rule<Packet> = (flight: Flight<Packet>) => Verdict
 
-/** Drops every packet from any of `from` to any of `to`. The other direction stays open. */
+/**
+ * An asymmetric partition: drops every packet from any of `from` to any of `to`. The other direction still
+ * works.
+ */
 export function cutOneWay(from: Iterable<NodeName>, to: Iterable<NodeName>): Rule<unknown> {
   const sources = new Set(from)
   const targets = new Set(to)
   return (flight) => (sources.has(flight.from) && targets.has(flight.to) ? 'drop' : 'pass')
 }
 
-/** Drops every packet between the two sides, in both directions. */
+/** A partition: drops every packet between the two sides, in both directions. */
 export function cutBetween(sideA: Iterable<NodeName>, sideB: Iterable<NodeName>): Rule<unknown> {
   const a = new Set(sideA)
   const b = new Set(sideB)
@@ -40,7 +44,7 @@ export function isolate(node: NodeName): Rule<unknown> {
   return ({ from, to }) => (from === node || to === node ? 'drop' : 'pass')
 }
 
-/** Separates two sides that both still reach one common node. */
+/** A partial partition: separates two sides that both still reach one common node. */
 export function bridge(
   sideA: Iterable<NodeName>,
   sideB: Iterable<NodeName>,
@@ -52,8 +56,8 @@ export function bridge(
 }
 
 /**
- * Lets each node hear only those within `reach` places of it on a circle. When each neighbourhood is a
- * majority, no two nodes see the same majority.
+ * A ring partition: each node receives only from those within `reach` positions of it. If each neighbourhood
+ * is a majority, no two nodes see the same majority.
  */
 export function ring(nodes: readonly NodeName[], reach: number): Rule<unknown> {
   const places = new Map(nodes.map((node, place) => [node, place]))

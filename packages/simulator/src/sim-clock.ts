@@ -3,15 +3,15 @@ import { invariant } from '@holdfast/primitives/internal'
 import type { DeprecatedClock } from './deprecated.ts'
 
 /**
- * The monotonic clock of one machine: `offset + rate * virtual time`. Two machines differ in both values. So a
- * machine that uses an instant of another one is easy to notice.
+ * The monotonic clock of one host: `offset + rate * virtual time`. Hosts differ in both values, which exposes
+ * code that uses another host's timestamp.
  */
 export interface SimClock extends DeprecatedClock {
   /** What this clock shows at that virtual time. */
   local(virtual: Instant): Instant
   /** The virtual time at which this clock shows `local`. */
   virtual(local: Instant): Instant
-  /** Tells the clock that it stood still for that long in virtual time, because its machine was suspended. */
+  /** Accounts for a suspend of the host, during which the clock stopped for this much virtual time. */
   stoodStill(length: Millis): void
 }
 

@@ -2,7 +2,7 @@ import type { Instant, Millis, Random } from '@holdfast/primitives'
 import type { DeprecatedDisk } from './deprecated.ts'
 import { drawLatency, type Latency } from './latency.ts'
 
-/** The speed and the faults of a disk. */
+/** The latency and failure rate of a disk. */
 export interface DiskBehaviour {
   /** How long a write takes until it is durable. */
   readonly latency: Latency
@@ -20,7 +20,7 @@ export interface SimDisk extends DeprecatedDisk {
    * replace it.
    */
   record: unknown
-  /** Changes the speed and the faults of later writes. */
+  /** Changes the latency and failure rate of later writes. */
   setBehaviour(behaviour: DiskBehaviour): void
 }
 

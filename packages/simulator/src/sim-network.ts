@@ -16,7 +16,7 @@ export interface Path {
 
 /** The network between the nodes of a simulation. */
 export interface SimNetwork<Packet> extends DeprecatedNetwork {
-  /** Adds a rule behind the present ones. Returns a function that removes it. */
+  /** Appends a rule to the existing ones. Returns a function that removes it. */
   install(rule: Rule<Packet>): () => void
   /** Sets the path of one direction. Other directions use the default path. */
   setPath(from: NodeName, to: NodeName, path: Path): void

@@ -60,7 +60,7 @@ export interface Simulation<
   Packet,
   Subject extends Machine<Input, Output> = Machine<Input, Output>,
 > {
-  /** The virtual time since the beginning, in ms. No machine sees it. */
+  /** Virtual time since the start, in ms. No state machine sees it. */
   readonly now: Instant
   readonly nodes: readonly SimNode<Input, Output, Subject>[]
   readonly network: SimNetwork<Packet>
@@ -75,11 +75,11 @@ export interface Simulation<
   random(label: string): Random
   /** Runs an action at that virtual time. */
   at(time: Instant, action: () => void): void
-  /** Runs an action so much later in virtual time. */
+  /** Runs an action after a delay in virtual time. */
   after(delay: Millis, action: () => void): void
   /**
-   * Lets all events happen up to that instant, or until `isOver` is true after an event. Throws the exceptions
-   * of the machines and of the observer.
+   * Runs all events up to that time, or until `isOver` is true after an event. Exceptions from the state
+   * machines and the observer propagate.
    */
   run(until: Instant, isOver?: () => boolean): void
   /** The fingerprint of the run so far. */
@@ -149,7 +149,7 @@ interface End {
   readonly isOver: (() => boolean) | undefined
 }
 
-/** With more events at one instant, some of them cause each other for ever. */
+/** More events than this at one instant indicate an infinite loop. */
 const AT_ONCE_MAX = 1_000_000
 
 function runEvents(queue: EventQueue, time: VirtualTime, { until, isOver }: End): void {

@@ -1,4 +1,4 @@
-/** Reads the files of a URL with TLS. */
+/** Loads the TLS files named in a store URL. */
 import { createPrivateKey } from 'node:crypto'
 import { createSecureContext, type SecureContext } from 'node:tls'
 import { StoreSetupError } from '@holdfast/store'
@@ -7,7 +7,7 @@ import { certificateIn, orRefuse, readSmallFile } from '@holdfast/store/internal
 export type Paths = Partial<Record<'ca' | 'cert' | 'key', string>>
 
 /**
- * Throws `StoreSetupError` for a file that is not fit. The returned function reads the files again, and keeps the last
+ * Throws `StoreSetupError` for an invalid file. The returned function reloads the files, and keeps the last
  * good ones while a renewal is half written.
  */
 export function certificatesAt(paths: Paths): () => SecureContext {

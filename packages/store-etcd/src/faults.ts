@@ -5,10 +5,12 @@ import { StoreSetupError } from '@holdfast/store'
 
 const NEEDS_TLS = 'the server demands TLS: begin the URL with etcds://'
 const HAS_NO_TLS = 'the server has no TLS: begin the URL with etcd://, or switch TLS on'
-/** A server that takes a certificate says nothing, so a probe cannot wait for its word. */
+/**
+ * The probe timeout. A server that accepts a certificate sends nothing, so there may be no reply to wait for.
+ */
 const PROBE_MS = 1_000
 
-/** Patterns for the words of a server or of Node.js, and the advice. */
+/** Patterns for error messages from the server or Node.js, each with its advice. */
 const MISTAKES: readonly (readonly [RegExp, string])[] = [
   [/HTTP request.* to an? HTTPS/i, NEEDS_TLS],
   [/wrong version number/, HAS_NO_TLS],
@@ -35,7 +37,7 @@ const MISTAKES: readonly (readonly [RegExp, string])[] = [
 
 export function mistakeIn(words: string, cause?: unknown): StoreSetupError | undefined {
   const advice = MISTAKES.find(([pattern]) => pattern.test(words))?.[1]
-  // OpenSSL puts a place in its source around the cause.
+  // OpenSSL wraps the cause in a source location.
   const shown = /SSL routines:[^:]*:([^:]+)/.exec(words)?.[1] ?? words.trim().slice(0, 200)
   return advice === undefined ? undefined : new StoreSetupError(`${shown}: ${advice}`, { cause })
 }
@@ -64,7 +66,7 @@ export async function whyHungUp(
   return /^HTTP\S+ 200/.test(words) ? new StoreSetupError(HAS_NO_TLS) : undefined
 }
 
-/** The bytes of the event, or else its name. Or the message of an error. */
+/** Resolves with the event's data, or else its name, or with an error's message. */
 function firstWords(socket: Socket, event: string, signal: AbortSignal): Promise<string> {
   const end = (): void => void socket.destroy()
   signal.addEventListener('abort', end)

@@ -12,7 +12,7 @@ const UNAUTHENTICATED = 16
 const IDLE_MS = 5_000
 /** A new connection follows a changed DNS name or proxy, and renewed certificates. */
 const AGE_S = 10
-/** The time for all servers together. One that is silent for its share is not compared. */
+/** The timeout for all servers together. One that does not respond within its share is not compared. */
 const COMPARE_MS = 1_500
 
 export class Gateway {
@@ -29,7 +29,7 @@ export class Gateway {
     const { tls } = settings
     const options = { keepAlive: true, timeout: IDLE_MS }
     this.#settings = settings
-    // A resumed session would go on with the old certificate.
+    // A resumed TLS session would keep using the old certificate.
     this.#agent = tls ? new SecureAgent({ ...options, maxCachedSessions: 0 }) : new Agent(options)
     const connect = this.#agent.createConnection.bind(this.#agent)
     this.#agent.createConnection = (target, done) => {
@@ -38,7 +38,7 @@ export class Gateway {
     }
   }
 
-  /** Calls take turns, so that one connection serves them all. */
+  /** Calls are serialized, so that one connection serves them all. */
   call<Answer>(path: string, body: object, signal: AbortSignal): Promise<Answer> {
     return this.#inTurn(() => this.#callAny<Answer>(path, body, signal), signal)
   }
@@ -79,7 +79,7 @@ export class Gateway {
     })
   }
 
-  /** Tries each server once. A repeated swap does no harm, because its stamp is new. */
+  /** Tries each server once. Retrying a compare-and-swap is harmless, because its new stamp is unique. */
   async #callAny<Answer>(path: string, body: object, signal: AbortSignal): Promise<Answer> {
     signal.throwIfAborted()
     if (process.uptime() >= this.#renewedAtS + AGE_S) this.close()
@@ -165,7 +165,7 @@ function replyIn(words: string, status: number | undefined, url: URL): Reply {
   const reply = parse(words)
   if (reply.header !== undefined || typeof reply.code === 'number') return reply
   const sentence = `${url.host} answers with HTTP status ${status}, and not as the JSON gateway of etcd 3.4 or later`
-  // A proxy tells of an outage in these ways.
+  // A proxy reports an outage with these statuses.
   if (status === 408 || status === 429 || Number(status) >= 500) throw new Error(sentence)
   const mistake = status === 400 ? mistakeIn(words) : undefined
   throw mistake ?? new StoreSetupError(`${sentence}: check the host and the port`)

@@ -28,12 +28,14 @@ export function etcd(url: string): Store {
   const txn = (body: object, signal: AbortSignal): Promise<TxnAnswer> =>
     gateway.call('/v3/kv/txn', body, signal)
   const stemOf = (cluster: string): string => `${settings.prefix}/${cluster}/`
-  /** The last write of this client. etcd keeps each version of a key, so a text that is there already is not sent again. */
+  /**
+   * This client's last write. etcd keeps every version of a key, so an unchanged record is not written again.
+   */
   let last: StoredRecord | undefined
 
   const swap: Store['swap'] = async (cluster, expected, next, signal) => {
     const [key, recordKey] = keysOf(stemOf(cluster))
-    // A restored snapshot repeats revisions, and never a stamp.
+    // Compare stamps rather than revisions, which repeat after a snapshot restore.
     const compare =
       expected === undefined
         ? [key, recordKey].map((one) => ({ key: one, target: 'CREATE', create_revision: 0 }))
@@ -53,7 +55,7 @@ export function etcd(url: string): Store {
     async check(cluster, signal) {
       const stem = stemOf(cluster)
       const keys = keysOf(stem)
-      // No key has such a version, but etcd checks the rights for the writes all the same.
+      // The comparison never holds, but etcd still checks the write permissions.
       const compare = [{ key: keys[0], target: 'VERSION', result: 'LESS', version: 0 }]
       const success = keys.map((key) => ({ request_put: { key } }))
       recordIn(await txn({ compare, success, failure: rangesOf(stem) }, signal), stem)

@@ -1,4 +1,4 @@
-/** Reads the URL of a store in etcd. */
+/** Parses an etcd store URL. */
 import type { SecureContext } from 'node:tls'
 import { checkStoreUrl, StoreSetupError } from '@holdfast/store'
 import { certificatesAt, type Paths } from './certificates.ts'
@@ -6,10 +6,10 @@ import { certificatesAt, type Paths } from './certificates.ts'
 export interface Settings {
   readonly description: string
   readonly servers: readonly URL[]
-  /** The beginning of all keys. */
+  /** The prefix of all keys. */
   readonly prefix: string
   readonly login: { readonly name: string; readonly password: string } | undefined
-  /** Gives the present certificates. */
+  /** Returns the current certificates. */
   readonly tls: (() => SecureContext) | undefined
 }
 

@@ -1,7 +1,10 @@
-/** The SQL that asks the catalogs about the server and the table, and that makes the table. */
+/** SQL that queries the system catalogs about the server and the table, and that creates the table. */
 import { literal, type Statement } from './driver/transaction.ts'
 
-/** Tells a table whose place obeys `?schema=` and the hooks of a pool from one that an earlier release placed. */
+/**
+ * A table comment that marks a table whose location honours `?schema=` and pool hooks, unlike one from an
+ * earlier release.
+ */
 const MARK = 'The records of Holdfast clusters'
 const COLUMNS =
   'cluster text PRIMARY KEY, stamp text NOT NULL, record text NOT NULL, written timestamptz NOT NULL'
@@ -10,7 +13,10 @@ const LOCK = "x'686f6c6466617374'::bigint"
 
 export type Fault = 'foreign' | 'key' | 'heir' | 'unlogged' | 'hidden' | 'fed'
 
-/** The `Fault` of the relation `c`, or null. Each read and each swap asks again, while it has the table locked. */
+/**
+ * The `TableDefect` of the relation `c`, or null. Every read and compare-and-swap re-evaluates it with the
+ * table locked.
+ */
 export const FAULT = `CASE WHEN c.relkind NOT IN ('r', 'p') THEN 'foreign'
   WHEN NOT EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisunique AND indisvalid AND indimmediate
     AND indnkeyatts = 1 AND indpred IS NULL
@@ -25,7 +31,10 @@ export const FAULT = `CASE WHEN c.relkind NOT IN ('r', 'p') THEN 'foreign'
     WHERE EXISTS (SELECT FROM unnest(polroles) AS r WHERE r = 0 OR pg_has_role(r, 'USAGE'))
   ) IS NOT TRUE THEN 'hidden' END`
 
-/** A text that changes with the rights on the relation `c`, and with each restore. Null while only its owner has rights. */
+/**
+ * A string that changes with the privileges on the relation `c`, and with each restore. Null while only its
+ * owner has any.
+ */
 export const RIGHTS = `CASE WHEN EXISTS (SELECT FROM aclexplode(c.relacl) WHERE grantee <> c.relowner)
   THEN concat(c.oid, c.relacl) END`
 
@@ -35,7 +44,7 @@ const HAS_COLUMNS = `(SELECT count(*) = 4 FROM pg_attribute WHERE attrelid = c.o
 const NEEDED = "'{SELECT,INSERT,UPDATE}'"
 const GRANTEE = "CASE grantee WHEN 0 THEN 'PUBLIC' ELSE grantee::regrole::text END"
 
-/** A relation with the name of the table, in any schema. Names are quoted for SQL, but for `schema`. */
+/** A relation with the table's name, in any schema. Names are quoted for SQL, except `schema`. */
 export interface Relation {
   readonly schema: string
   readonly quotedSchema: string
@@ -66,7 +75,7 @@ export interface Look {
   readonly relations: readonly Relation[]
 }
 
-/** Gives a `Look`. */
+/** Selects a `CatalogSnapshot`. */
 export function look(table: string, schema: string | undefined): Statement {
   return `SELECT to_json(it) FROM (SELECT quote_ident(current_user) AS role, current_database() AS database,
     home, format('%I.%I', coalesce(home, 'public'), ${literal(table)}::name) AS "homeName",
@@ -92,21 +101,24 @@ export const AS_LOGIN: readonly Statement[] = ['role', 'search_path', 'synchrono
   (name) => `SET LOCAL ${name} TO DEFAULT`,
 )
 
-/** Gives a `Row` if the table has the cluster. */
+/** Selects a `Row` if the table contains the cluster. */
 export function rowOf(name: string, cluster: string): Statement {
   return `SELECT json_build_object('isEarlier', strpos(record, '"place":') = 0) FROM ${name} WHERE cluster = ${literal(cluster)}`
 }
 
 export interface Row {
-  /** True when an earlier release wrote it last. Its records do not name their place. */
+  /** True when an earlier release wrote it last. Such records lack their location (`place`). */
   readonly isEarlier: boolean
 }
 
-/** Gives the name of each program that is connected to this database and may be restoring it. */
+/** Selects the name of each application that is connected to this database and may be restoring it. */
 export const RESTORERS: Statement = `SELECT to_json(application_name) FROM pg_stat_activity
     WHERE datname = current_database() AND application_name IN ('pg_restore', 'psql')`
 
-/** Gives the changes to the table that give it a key. A key that may be deferred stops each insert, so it must go. */
+/**
+ * Selects the ALTER TABLE clauses that add a unique key. A deferrable key makes every insert fail, so it is
+ * dropped.
+ */
 export function keyChanges(name: string): Statement {
   return `SELECT to_json(concat(
       string_agg(format('DROP CONSTRAINT %I, ', conname), '') FILTER (WHERE condeferrable),
@@ -114,21 +126,22 @@ export function keyChanges(name: string): Statement {
     FROM pg_constraint WHERE conrelid = to_regclass(${literal(name)}) AND contype IN ('p', 'u')`
 }
 
-/** A role or PUBLIC with rights on the table that nobody seems to have given it for a node. */
+/** A role, or PUBLIC, whose privileges on the table do not look deliberately granted for a node. */
 export interface Stranger {
   readonly name: string
-  /** True when the rights came by default, and no node can depend on them. */
+  /** True when they come from default privileges, and no node can depend on them. */
   readonly isSpare: boolean
   readonly isDefault: boolean
-  /** True when this node has its own rights through it, and no other login has. */
+  /** True when this node gets its privileges through it, and no other login does. */
   readonly isMine: boolean
   /** True when this node runs as the table's owner. */
   readonly mayRevoke: boolean
 }
 
 /**
- * Gives each `Stranger`. The default privileges of every role count, because a restore makes the table as one role and
- * gives it to another. On a marked table, exactly the rights of a node are meant, unless a default gives just these.
+ * Selects each `UnexpectedGrantee`. Every role's default privileges count, because a restore creates the
+ * table as one role and transfers it to another. On a marked table, exactly the privileges that a node needs
+ * count as deliberate, unless a default grants just those.
  */
 export function strangers(name: string): Statement {
   return `SELECT to_json(it) FROM (SELECT ${GRANTEE} AS name, isdefault AND NOT EXISTS (
@@ -149,15 +162,15 @@ export function strangers(name: string): Statement {
     WHERE c.oid = to_regclass(${literal(name)}) AND (isdefault OR NOT iswhole) ORDER BY 1) AS it`
 }
 
-/** What an administrator runs to make the table. */
+/** The DDL with which an administrator creates the table. */
 export function definitionOf(name: string, isMarked: boolean): string {
   const mark = isMarked ? ` COMMENT ON TABLE ${name} IS '${MARK}';` : ''
   return `CREATE TABLE ${name} (${COLUMNS});${mark}`
 }
 
 /**
- * Makes the table for its owner alone, unless another process was quicker. With `rival`, a table of that bare name in
- * any schema counts as quicker.
+ * Creates the table, accessible only to its owner, unless another process did so first. With `rival`, a table
+ * of that unqualified name in any schema counts as already created.
  */
 export function create(
   name: string,

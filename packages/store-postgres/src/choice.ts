@@ -1,9 +1,10 @@
 /**
- * Chooses the table for a node that has none yet. The same settings may mean several tables: an earlier release ignored
- * `?schema=` and the hooks of a pool, and `search_path` has several schemas.
+ * Chooses the table for a node that has none yet. The same settings may resolve to several tables: an earlier
+ * release ignored `?schema=` and pool hooks, and `search_path` has several schemas.
  *
- * One rule holds: the node takes no table while nodes with its settings may keep the cluster in another one. It takes that
- * other table if it is sure of it, and refuses otherwise.
+ * Invariant: a node uses no table while nodes with the same settings may keep the cluster in another.
+ * Otherwise an upgraded node could find an empty table in its `?schema=`, and bootstrap a second cluster that
+ * grants the same locks. It uses the other table if that is unambiguous, and refuses otherwise.
  */
 import type { Look, Relation, Row } from './catalog.ts'
 import * as catalog from './catalog.ts'
@@ -12,7 +13,7 @@ import { astrayFault, elsewhereFault, refuse } from './faults.ts'
 import type { Settings } from './settings.ts'
 
 export interface Choice {
-  /** `undefined`: the table is still to be made. */
+  /** `undefined`: the table has yet to be created. */
   readonly relation: Relation | undefined
   /** The statements that each transaction begins with. */
   readonly opening: readonly Statement[]
@@ -58,7 +59,7 @@ export function tableIn({ relations }: Look, schema: string | undefined): Relati
   return relations.find((one) => (schema ? one.schema === schema : one.isVisible))
 }
 
-/** The table that an earlier release uses for the cluster, if these settings would lead away from it. */
+/** The table that an earlier release uses for the cluster, if these settings now resolve to another. */
 async function formerTable(sight: Sight, wanted?: Relation): Promise<Relation | undefined> {
   const former = tableIn(sight.bare, sight.schema)
   if (former === undefined || former.isMarked || !isUsable(former)) return undefined
@@ -66,7 +67,7 @@ async function formerTable(sight: Sight, wanted?: Relation): Promise<Relation | 
   if (wanted === undefined) return former
   if (former.name === wanted.name) return isUsable(wanted) ? undefined : former
   const row = await rowIn(sight, wanted)
-  // A restore may lose the mark, but the record still tells which release wrote it.
+  // A restore may lose the marker comment, but the record still shows which release wrote it.
   const isInWanted = row !== undefined && (wanted.isMarked || !row.isEarlier)
   const isInFormer = (await rowIn(sight, former, catalog.AS_LOGIN)) !== undefined
   if (isInWanted !== isInFormer) return isInWanted ? undefined : former
@@ -78,12 +79,13 @@ async function rivalOf(sight: Sight, wanted?: Relation): Promise<Relation | unde
   if (sight.schema !== undefined) return undefined
   const isOther = (one: Relation): boolean => one.name !== wanted?.name && isUsable(one)
   const hasCluster = async (): Promise<boolean> => (await rowIn(sight, wanted)) !== undefined
-  // An earlier release also uses a table that this one has made.
+  // An earlier release may also use a table that this release created.
   const former = sight.bare.relations.find((one) => one.isVisible && isOther(one))
   const row = await rowIn(sight, former, catalog.AS_LOGIN)
   if (row?.isEarlier && !(await hasCluster())) return former
   if (sight.settings.schema !== undefined || !wanted?.isMarked) return undefined
-  // A new table hides those that come later in `search_path`. Their nodes make a lost table again, which is then the newer one.
+  // A new table shadows those later in `search_path`. Their nodes recreate a lost table, which is then the
+  // newer one.
   for (const hidden of sight.look.relations.filter((one) => one.isOnPath && isOther(one))) {
     const isUsed = hidden.oid < wanted.oid ? await rowIn(sight, hidden) : !(await hasCluster())
     if (isUsed) return hidden

@@ -1,4 +1,4 @@
-/** Words for set-ups that cannot work or may lose a write. Each sentence says what to do. */
+/** Error messages for setups that cannot work or may lose writes. Each says what to do. */
 import { types } from 'node:util'
 import { StoreSetupError } from '@holdfast/store'
 import { definitionOf, type Look, type Relation } from './catalog.ts'
@@ -116,7 +116,7 @@ const MISTAKES: readonly (readonly [RegExp, string])[] = [
   ],
 ]
 
-/** Outages that may also be mistakes. */
+/** Outages that may also be misconfigurations. */
 const DOUBTS: readonly (readonly [RegExp, string])[] = [
   [/^ENOTFOUND/, 'the host name does not exist: check it'],
   [/^ECONNREFUSED|^ENOENT/, 'no server listens there: start it, or check the host and the port'],
@@ -124,7 +124,7 @@ const DOUBTS: readonly (readonly [RegExp, string])[] = [
   [/^55P03/, 'another session locks the table, or a write waits for a standby: see pg_locks'],
 ]
 
-/** A `StoreSetupError` for an error that no waiting mends. */
+/** Adds advice to an error, and makes it a `StoreSetupError` if retrying cannot help. */
 export function explain(cause: unknown): unknown {
   if (!(cause instanceof Error || types.isNativeError(cause)) || StoreSetupError.is(cause))
     return cause
@@ -140,7 +140,7 @@ export function explain(cause: unknown): unknown {
   return doubt === undefined ? cause : new Error(`${message}: ${doubt}`, { cause })
 }
 
-/** The error of a signal has a number as its code, which could pass for a class of PostgreSQL. */
+/** Ignores the numeric code of an abort error, which could be mistaken for a SQLSTATE class. */
 export function codeOf(error: unknown): string {
   const { code } = error as { readonly code?: unknown }
   return typeof code === 'string' ? code : ''

@@ -1,8 +1,10 @@
 /**
- * Closes a table that has taken default privileges, as a restored one has, or one of an earlier release.
+ * Revokes default privileges that the table has picked up, as after a restore or when an earlier release
+ * created it.
  *
- * The catalog cannot tell a role that may write from a role under which a node runs. So each process notes its role in the
- * table. The owner revokes the rights of the other roles when all members have had a note for `SETTLE_MINUTES`.
+ * The catalog does not show under which of the privileged roles nodes run. So each process registers its role
+ * in the table. The owner revokes the other roles' privileges once all members have been registered for
+ * `SETTLE_MINUTES`.
  */
 import { RIGHTS, type Stranger, strangers } from './catalog.ts'
 import type { Connections } from './driver/connections.ts'
@@ -12,11 +14,11 @@ import type { Settings } from './settings.ts'
 /** A node that has stopped for its upgrade has this long to start again. */
 const SETTLE_MINUTES = 10
 const LOOK_MS = 60_000
-/** The node's own calls wait behind a look. */
+/** Kept short, because the node's own calls queue behind an audit. */
 const LOOK_WITHIN_MS = 2_000
 /**
- * A note is a row with this text and the role in place of a cluster. Its record lists the last processes of that role, and
- * its stamp has the table's `RIGHTS`.
+ * A role is registered as a row whose cluster is this prefix plus the role. Its record lists the role's
+ * latest incarnations, and its stamp holds the table's `RIGHTS`.
  */
 const NOTE = ' role '
 
@@ -33,7 +35,7 @@ export class Grants {
   #rights: string | null = null
   #incarnation: string | undefined
   #lastWarning: string | undefined
-  /** Ends the pause before the next look. */
+  /** Fires when the next audit is due. */
   #pause: AbortSignal | undefined
 
   constructor(connections: Connections, settings: Settings) {
@@ -41,7 +43,7 @@ export class Grants {
     this.#settings = settings
   }
 
-  /** Takes the `RIGHTS` that a call has seen, and looks at the table if they have changed. Never rejects. */
+  /** Takes the `RIGHTS` that a call has seen, and audits the table if they have changed. Never rejects. */
   async inspect(table: Target, rights: string | null, signal?: AbortSignal): Promise<void> {
     if (rights === this.#rights) return
     this.#table = table
@@ -49,7 +51,7 @@ export class Grants {
     await this.#look(signal)
   }
 
-  /** From now on each look notes the role of this process. */
+  /** From now on each audit registers this process's role. */
   async noteStart(incarnation: string, signal: AbortSignal): Promise<void> {
     this.#incarnation = incarnation
     await this.#look(signal)
@@ -59,14 +61,14 @@ export class Grants {
     this.#closed.abort()
   }
 
-  /** A look that fails leaves the rights as they are, and the next one tries again. */
+  /** A failed audit leaves the privileges unchanged, and the next one retries. */
   async #look(late = AbortSignal.timeout(LOOK_WITHIN_MS)): Promise<void> {
     if (this.#table === undefined || this.#rights === null || this.#closed.signal.aborted) return
     const pause = AbortSignal.timeout(LOOK_MS)
     this.#pause = pause
     const signal = AbortSignal.any([late, this.#closed.signal])
     const isDone = await this.#settle(this.#table, signal).catch(() => false)
-    // Besides its time, this keeps `late` from the garbage collector.
+    // Besides checking the timeout, this keeps `late` from being garbage-collected.
     if (isDone && !late.aborted) return
     pause.addEventListener('abort', () => {
       if (this.#pause === pause) void this.#look()
@@ -91,7 +93,7 @@ export class Grants {
     return unused.length === 0 || (await this.#revoke(table, unused, [after], signal))
   }
 
-  /** Takes away the rights that no node can need. Gives those that a node may need, and warns of them. */
+  /** Revokes the privileges that no node can need. Returns the remaining grantees, and warns about them. */
   async #revokeSpare(table: Target, signal: AbortSignal): Promise<readonly Stranger[]> {
     const { name, opening } = table
     const all = await this.#connections.run<Stranger>('read', [...opening, strangers(name)], signal)
@@ -134,7 +136,10 @@ function revocation(name: string, some: readonly Stranger[]): string {
   return `REVOKE ALL ON ${name} FROM ${listOf(some)};`
 }
 
-/** Notes the process under its role. The wait begins again when the rights change, and while a running cluster has a member without a note. */
+/**
+ * Registers the process under its role. The wait restarts when the privileges change, and while a running
+ * cluster has an unregistered member.
+ */
 function note(name: string, incarnation: string): Statement {
   const hasStranger = `EXISTS (SELECT FROM ${name} AS r, jsonb_array_elements(
       CASE WHEN r.cluster NOT LIKE '${NOTE}%' THEN r.record::jsonb #> '{view,members}' END) AS member
@@ -147,7 +152,10 @@ function note(name: string, incarnation: string): Statement {
       record = CASE WHEN strpos(own.record, excluded.record) > 0 THEN own.record ELSE right(own.record || ' ' || excluded.record, 4000) END`
 }
 
-/** Gives the noted roles that may use the table and do not own it, quoted for SQL. Gives nothing before the wait is over. */
+/**
+ * Selects the registered roles that may use the table and do not own it, quoted for SQL. Yields no row until
+ * the wait is over.
+ */
 function settledRoles(name: string): Statement {
   return `SELECT coalesce(json_agg(r.oid::regrole::text) FILTER (WHERE NOT pg_has_role(r.oid, c.relowner, 'USAGE')
       AND has_table_privilege(r.oid, c.oid, 'SELECT') AND has_table_privilege(r.oid, c.oid, 'INSERT')

@@ -1,4 +1,7 @@
-/** Finds what a URL or a pool asks for in vain. Such a setting gets a warning, since a refusal would stop a running service. */
+/**
+ * Finds URL and pool settings that have no effect. They only get a warning, since an error would stop a
+ * running service.
+ */
 import { idleTlsParameters, TLS_PARAMETERS } from './tls.ts'
 
 const words = (text: string): readonly string[] => text.split(/\s+/)
@@ -7,7 +10,7 @@ const words = (text: string): readonly string[] => text.split(/\s+/)
 const OF_DRIVER = words(`host port user password options application_name fallback_application_name
   client_encoding sslnegotiation statement_timeout lock_timeout idle_in_transaction_session_timeout`)
 
-/** These tune a pool, a cache or a time limit. The adapter has no pool and no cache, and its own limits. */
+/** These tune a pool, a cache or a timeout. The adapter has no pool or cache, and sets its own timeouts. */
 const WITHOUT_MEANING =
   words(`pgbouncer connection_limit pool_timeout connect_timeout socket_timeout
   query_timeout statement_cache_size max_connection_lifetime max_idle_connection_lifetime supa pool binary

@@ -36,8 +36,8 @@ function changeOf(table: string, cluster: string, { expected, stamp, timeline }:
 }
 
 /**
- * One statement judges the table and uses it, so no restore can come in between. The cast from text looks the table up
- * when the statement runs, and so has it locked.
+ * One statement both validates and uses the table, so no restore can intervene. The cast from text resolves
+ * the table at execution time, when it is locked.
  */
 function statementOf(table: string, cluster: string, swap: Swap | undefined): Statement {
   const fit = `fit AS (SELECT oid, ${FAULT} IS NULL AS yes, ${RIGHTS} AS rights
@@ -51,14 +51,14 @@ function statementOf(table: string, cluster: string, swap: Swap | undefined): St
 }
 
 /**
- * A store in the database of a pool, or at a `postgres://` URL. It takes only the settings of a pool, and opens a
- * connection of its own. So a program that has used up its pool loses no lock. Throws `StoreSetupError`.
+ * A store in a pool's database, or at a `postgres://` URL. It uses only the pool's settings and opens its own
+ * connection, so an application that exhausts its pool loses no lock. Throws `StoreSetupError`.
  */
 export function postgres(database: PostgresPool | string, options: PostgresOptions = {}): Store {
   const settings = readSettings(database)
   const connections = new Connections(settings)
   const table = new Table(connections, settings, options.table ?? settings.table ?? 'holdfast')
-  /** The clusters whose record this store has had. To put such a record back founds nothing. */
+  /** The clusters whose record this store has held. Writing such a record back is not a bootstrap. */
   const seen = new Set<string>()
   const ask = async (cluster: string, signal: AbortSignal, swap?: Swap): Promise<Answer> => {
     const place = table.checkedPlace ?? (await table.check(cluster, false, signal))
@@ -96,7 +96,7 @@ export function postgres(database: PostgresPool | string, options: PostgresOptio
       try {
         return (await ask(cluster, signal, { ...next, expected })).isWritten
       } catch (error) {
-        // A server that has begun to hide its timeline refuses the comparison.
+        // The comparison throws if the server has stopped exposing its timeline.
         const mayDiffer = next.timeline !== undefined && isUnsupported(error)
         return mayDiffer && (await timeline(signal)).id !== next.timeline ? false : fail(error)
       }

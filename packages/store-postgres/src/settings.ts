@@ -1,4 +1,4 @@
-/** Reads a URL or a pool. */
+/** Derives the connection settings from a URL or a pool. */
 import type { Socket } from 'node:net'
 import { checkStoreUrl, StoreSetupError } from '@holdfast/store'
 import { doubtsOfPool, doubtsOfUrl } from './parameters.ts'
@@ -44,7 +44,7 @@ export interface Settings {
   hasHooks(): boolean
   /** The options for a new client. Throws `StoreSetupError`. */
   config(): object
-  /** Says each sentence once. */
+  /** Emits each distinct warning once. */
   warn(sentence: string): void
 }
 
@@ -96,7 +96,7 @@ function copyOf(options: Config): object {
     [...TLS_PARAMETERS, 'query_timeout', 'sslnegotiation'].includes(pair.replace(/=.*/s, ''))
   return {
     ...options,
-    // A pool hides its password from copies.
+    // A pool's password is not enumerable, so the spread omits it.
     password: (options as { readonly password?: unknown }).password,
     connectionString: options.connectionString?.replace(/(?<=\?)[^#]*/, (query) =>
       query
@@ -104,7 +104,7 @@ function copyOf(options: Config): object {
         .filter((pair) => !isOwn(pair))
         .join('&'),
     ),
-    // The driver's own limits drop the socket, and leave the backend waiting.
+    // The driver's own timeouts close the socket, and leave the backend blocked.
     connectionTimeoutMillis: 0,
     query_timeout: 0,
     keepAlive: true,
@@ -128,7 +128,7 @@ function optionsOf(database: PostgresPool | string): Config {
   return options
 }
 
-/** What may be shown of the settings. */
+/** The parts of the settings that are safe to display. */
 function addressOf(given: Config): Pick<Settings, 'server' | 'description' | 'host' | 'endpoint'> {
   const { PGHOST, PGPORT, PGDATABASE } = process.env
   const host = given.host || PGHOST || 'localhost'

@@ -1,4 +1,4 @@
-/** Finds the one table of a store, or makes it, and refuses one that is not fit. */
+/** Finds or creates the store's table, and rejects an unsuitable one. */
 import { StoreSetupError } from '@holdfast/store'
 import type { Look, Row } from './catalog.ts'
 import * as catalog from './catalog.ts'
@@ -20,16 +20,22 @@ import type { Settings } from './settings.ts'
 
 const NAME = /^(?:(?:([a-z_]\w{0,62})|"((?:[^"\0]|"")+)")\.)?([a-z_]\w{0,62})$/i
 const MAY_NOT_MAKE = ['42501', '3F000']
-/** A restore drops a table and makes it later, and fails if a node was quicker. A person may leave psql open, so these waits end. */
+/**
+ * How long to wait before recreating a missing table. A restore drops the table and creates it later, and
+ * fails if a node did so first. The waits are bounded, because someone may leave psql open.
+ */
 const GRACE_S = { withPsql: 30, otherwise: 3 }
 
-/** The table as it was found first. No later `search_path` moves it. */
+/** Where the table was first found. Later changes of `search_path` do not affect it. */
 export interface Place {
   readonly database: string
   readonly schema: string
   /** With the schema, and quoted for SQL. */
   readonly name: string
-  /** A table that is made again gets no mark that it lacked, or the next node might go elsewhere. */
+  /**
+   * A recreated table gets the marker comment only if it had one, or the next node might choose another
+   * table.
+   */
   readonly isMarked: boolean
   /** The statements that each transaction begins with. */
   readonly opening: readonly Statement[]
@@ -60,12 +66,12 @@ export class Table {
     return this.#place
   }
 
-  /** The place, unless the table was missing at the last look. */
+  /** The location, unless the table was missing at the last check. */
   get checkedPlace(): Place | undefined {
     return this.#missedAtS === undefined ? this.#place : undefined
   }
 
-  /** Rejects with `StoreSetupError` when the server or the table is not fit. */
+  /** Rejects with `StoreSetupError` when the server or the table is unsuitable. */
   async check(cluster: string, mayMake: boolean, signal: AbortSignal): Promise<Place> {
     const sight = await this.#look(cluster, this.#place, signal)
     const { look, bare } = sight
@@ -95,8 +101,9 @@ export class Table {
   }
 
   /**
-   * Call this before the write that founds a cluster. The node has watched its empty table for some seconds by then. Members
-   * whose own table was gone have made theirs again meanwhile, so the choice must still be the same.
+   * Call this before the write that bootstraps a cluster. By then the node has watched its empty table for
+   * some seconds, and members whose table was dropped have recreated it. So the choice must still be the
+   * same.
    */
   async confirm(cluster: string, { name }: Place, signal: AbortSignal): Promise<void> {
     const { relation } = await choose(await this.#look(cluster, undefined, signal))
@@ -121,8 +128,8 @@ export class Table {
   }
 
   /**
-   * True when a node has started while this table was gone, and has made one elsewhere. That node founds nothing there
-   * once this table is back. Refuses when it has founded a cluster already.
+   * True when another node started while this table was missing, and created one elsewhere. It will not
+   * bootstrap there once this table is back. Rejects if it has already done so.
    */
   async #meetsNewcomer(cluster: string, signal: AbortSignal): Promise<boolean> {
     if (this.#place === undefined || this.#missedAtS === undefined) return false
@@ -133,7 +140,7 @@ export class Table {
     return (await rowIn(rival.name, [])) === undefined || refuse(rivalFault(name, rival.name))
   }
 
-  /** Refuses while a restore may still bring the table. */
+  /** Rejects while a restore may still recreate the table. */
   async #awaitRestore(name: string, signal: AbortSignal): Promise<void> {
     const programs = await this.#connections.run<string>('read', [catalog.RESTORERS], signal)
     const graceS = programs.includes('psql') ? GRACE_S.withPsql : GRACE_S.otherwise

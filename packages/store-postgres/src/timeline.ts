@@ -1,4 +1,7 @@
-/** Names the history that the table is part of. By default every role may call the functions used here. */
+/**
+ * Identifies the table's write history (timeline), to detect failovers and restores. By default every role
+ * may call the functions used here.
+ */
 import type { StoreTimeline } from '@holdfast/store'
 import type { Connections } from './driver/connections.ts'
 import { literal, type Statement } from './driver/transaction.ts'
@@ -48,7 +51,7 @@ export class Timelines {
       'syncs', current_setting('fsync')::bool, 'standbys', current_setting('synchronous_standby_names'))
       FROM pg_class AS c WHERE oid = to_regclass(${literal(place.name)})`
     const rows = await this.#tryRun<Row>(place, statement, signal)
-    // A part of the id would not do: roles with other rights would disagree on it.
+    // A partial id would not work: roles with different privileges would disagree on it.
     if (rows === undefined) return { warning: UNREADABLE }
     const row =
       rows[0] ?? refuse(`the table ${place.name} is missing: start a node, which makes it`)
@@ -60,7 +63,10 @@ export class Timelines {
     return { ...timeline, failoverAgeMs }
   }
 
-  /** Gives `undefined` where the server lacks or forbids a function. An outage must not pass for that, and rejects. */
+  /**
+   * Returns `undefined` if the server lacks or forbids a function. An outage must not be mistaken for that,
+   * and rejects.
+   */
   async #tryRun<Result>(
     { opening }: Place,
     statement: Statement,
@@ -73,7 +79,8 @@ export class Timelines {
       this.#hasWorked.add(statement)
       return rows
     } catch (error) {
-      // A passing error must not switch the protection off. Only a revoked right ends what has worked.
+      // A transient error must not disable the protection. Once a statement has worked, only a revoked
+      // privilege does.
       const isPassing = this.#hasWorked.has(statement) && codeOf(error) !== '42501'
       if (isPassing || !isUnsupported(error)) throw error
       this.#retryAtS.set(statement, process.uptime() + RETRY_S)

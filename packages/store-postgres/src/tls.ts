@@ -31,7 +31,10 @@ export function idleTlsParameters(given: Parameters): readonly string[] {
   return isOn ? [] : [...FILES, ...DETAILS].filter((name) => given[name])
 }
 
-/** Gives the option `ssl` for each new connection. While a renewal is half written, the last good files serve. */
+/**
+ * Supplies the `ssl` option for each new connection. While a renewal is half written, the last good files are
+ * used.
+ */
 export function tlsOf(given: Parameters, mode: string): () => ConnectionOptions | false {
   if (mode === 'disable') return () => false
   const checks = checksOf(given, mode)
@@ -83,7 +86,7 @@ function contextOf(files: Files, given: Parameters): SecureContext {
   if (secret && !own?.checkPrivateKey(secret)) {
     throw new StoreSetupError('sslkey does not fit sslcert: give a certificate and its own key')
   }
-  // To Prisma, sslcert is the authority of the server. Such a URL has no sslkey.
+  // For Prisma, sslcert is the server's CA certificate. Such a URL has no sslkey.
   const authority = sslcert && !key ? [...trusted('default'), sslcert] : undefined
   const system =
     given['sslrootcert'] === 'system' ? [...trusted('default'), ...trusted('system')] : undefined

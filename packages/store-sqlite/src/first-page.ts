@@ -1,6 +1,7 @@
 /**
- * Reads the beginning of a file, which may be an application's. Closing any descriptor of a file ends all POSIX locks
- * of this process on it. Others may then destroy the data of another SQLite library.
+ * Reads the first page of a file, which may be an application's database, without closing a descriptor.
+ * Closing any descriptor releases all of this process's POSIX locks on the file, so other processes could
+ * corrupt a database that another SQLite library has open here.
  */
 import { execFileSync } from 'node:child_process'
 import { type BigIntStats, closeSync, existsSync, fstatSync, openSync, readSync } from 'node:fs'

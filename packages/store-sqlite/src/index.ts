@@ -12,7 +12,7 @@ const INSERT =
   'INSERT INTO holdfast (stamp, record, cluster) VALUES (?, ?, ?) ON CONFLICT DO NOTHING'
 const UPDATE = 'UPDATE holdfast SET stamp = ?, record = ? WHERE cluster = ? AND stamp = ?'
 
-/** Another node fills a file that it has made within this many pauses. */
+/** A node that has created the file initializes it within this many pauses. */
 const PAUSES_MAX = 20
 const PAUSE_MS = 50
 const IN_USE =
@@ -28,8 +28,9 @@ const UNFIT = {
 }
 
 /**
- * A store in the file at `path`. A missing file is made, readable by its user only. An application's file is refused.
- * Throws `StoreSetupError` for what is no plain path, such as `:memory:` or `holdfast.db?mode=rwc`.
+ * A store in the file at `path`. A missing file is created, readable only by its owner. An application's
+ * database is refused. Throws `StoreSetupError` for anything but a plain path, such as `:memory:` or
+ * `holdfast.db?mode=rwc`.
  */
 export function sqlite(path: string): Store {
   const file = fileAt(path)
@@ -83,7 +84,7 @@ async function withFile<Result>(
     } finally {
       database?.close()
     }
-    // SQLite's own wait for another process would block the event loop.
+    // SQLite's own busy timeout would block the event loop.
     await delay(5)
   }
 }

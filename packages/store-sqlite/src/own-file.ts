@@ -1,4 +1,4 @@
-/** Tells a file of Holdfast from all others, before SQLite touches it. */
+/** Verifies that a file belongs to Holdfast before SQLite touches it. */
 import {
   type BigIntStats,
   chmodSync,
@@ -13,7 +13,7 @@ import { StoreSetupError } from '@holdfast/store'
 import { firstPage, identityOf } from './first-page.ts'
 
 const ENDINGS = ['-wal', '-shm', '-journal']
-/** Places in the first page, by sqlite.org/fileformat.html. */
+/** Offsets in the first page: see sqlite.org/fileformat.html. */
 const AT = { writeVersion: 18, applicationId: 68, pageType: 100, cellCount: 103, cells: 108 }
 const LEAF = 13
 /** A row of the schema has its lengths, and then its type, its name and its table without a gap. */
@@ -27,8 +27,8 @@ const CARRY_OVER =
 const warned = new Set<string>()
 
 /**
- * Makes a missing file, and throws `StoreSetupError` for a foreign one. False for a file without content that somebody
- * may be about to fill: an application, or another node.
+ * Creates a missing file, and throws `StoreSetupError` for a foreign one. Returns false for an empty file
+ * that an application or another node may be about to initialize.
  */
 export function claim(path: string): boolean {
   const stats = orRefuse('opened', () => statSync(path, { bigint: true, throwIfNoEntry: false }))
@@ -61,7 +61,7 @@ function judge(page: Buffer): void {
     refuse(`belongs to another program: give Holdfast a file of its own. ${CARRY_OVER}`)
   if (!rows.some((row) => OWN_TABLE.test(row)))
     refuse('has another table called holdfast: name another one')
-  // The tables of an application may stand in the log alone.
+  // An application's tables may exist only in the WAL.
   if (page[AT.writeVersion] !== 1)
     refuse(`is in the WAL mode of another program: give Holdfast a file of its own. ${CARRY_OVER}`)
 }
@@ -77,7 +77,7 @@ function mayBeOpen(stats: BigIntStats): boolean {
     .some((folder) => attempt(() => readdirSync(folder))?.some((one) => isIt(`${folder}/${one}`)))
 }
 
-/** A node must write, so a group or world that may only read has no node. */
+/** Removes read-only access for group and others: a node must write, so none can depend on it. */
 function protect(file: string, mode: number): void {
   if ((mode & 0o077) === 0 || process.platform === 'win32') return
   const wanted = mode & (0o700 | (mode & 0o020 ? 0o070 : 0) | (mode & 0o002 ? 0o007 : 0))

@@ -1,4 +1,6 @@
-/** Finds what other tools read as a part of a URL, and this adapter would take for the name of a file. */
+/**
+ * Detects URL syntax that other tools interpret, but that this adapter would take as part of the file name.
+ */
 import { existsSync } from 'node:fs'
 import { basename, dirname, resolve } from 'node:path'
 import { StoreSetupError } from '@holdfast/store'
@@ -14,7 +16,7 @@ const DOUBTS: readonly (readonly [sign: RegExp, advice: string])[] = [
 /** The absolute path. Throws `StoreSetupError`. A file that exists only gets a warning, because a cluster may live in it. */
 export function fileAt(path: string): string {
   const file = resolve(path)
-  // A folder that exists is meant as it is written.
+  // The name of an existing directory is taken literally.
   const unsure = existsSync(dirname(file)) ? basename(path) : path
   const advice = DOUBTS.find(([sign]) => sign.test(unsure))?.[1]
   if (advice === undefined) return file

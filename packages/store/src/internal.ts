@@ -9,8 +9,8 @@ import { StoreSetupError } from './store.ts'
 const FILE_BYTES_MAX = 2 ** 20
 
 /**
- * Reads a file of at most 1 MiB, also from a pipe or a device. `isAgain` refuses those: a pipe gives its content only once, and
- * the process would stand still until somebody writes again.
+ * Reads a file of at most 1 MiB, also from a pipe or a device. `isAgain` refuses those: a pipe yields its
+ * content only once, and the process would block until somebody writes again.
  */
 export function readSmallFile(path: string, isAgain = false): Buffer {
   if (isAgain && !statSync(path).isFile()) throw new Error('it is no plain file')
@@ -30,7 +30,10 @@ export function readSmallFile(path: string, isAgain = false): Buffer {
   }
 }
 
-/** Throws `StoreSetupError` for a file that is torn, or has no certificate. `file` names it in the message. */
+/**
+ * Throws `StoreSetupError` for a file that is truncated or has no certificate. `file` names it in the
+ * message.
+ */
 export function certificateIn(text: string, file: string): X509Certificate {
   return orRefuse(`${file} has no whole certificate in PEM form`, () => {
     if (text.lastIndexOf('-----END') < text.lastIndexOf('-----BEGIN')) throw new Error('cut off')
@@ -38,7 +41,7 @@ export function certificateIn(text: string, file: string): X509Certificate {
   })
 }
 
-/** Turns the error of an attempt on a file that a URL names into a `StoreSetupError`. */
+/** Runs an operation on a file named in a URL, and wraps its error in a `StoreSetupError`. */
 export function orRefuse<Result>(fault: string, attempt: () => Result): Result {
   try {
     return attempt()

@@ -1,6 +1,6 @@
 /** The record of one cluster. */
 export interface StoredRecord {
-  /** 1 to 64 letters and digits, new with each write. */
+  /** The record's version: 1 to 64 letters and digits, new with each write. */
   readonly stamp: string
   /** JSON, about 1 KB and 200 bytes for each member. It holds the secret of the nodes, so never log it. */
   readonly text: string
@@ -14,34 +14,34 @@ export interface StoredRecord {
 /** What a store knows about failovers, copies and restores, each of which may lose acknowledged writes. */
 export interface StoreTimeline {
   /**
-   * Names one history of the store, in at most 128 characters. It changes whenever acknowledged writes may have been
-   * lost, and is the same for every client, role and address. Absent on a standby, to which a node then sends no swap.
-   * A store that cannot tell gives a `warning` instead.
+   * Identifies one history of the store, in at most 128 characters. It changes whenever acknowledged writes
+   * may have been lost, and is the same for every client, role and address. Absent on a standby, to which a
+   * node then sends no writes. A store that cannot determine it returns a `warning` instead.
    */
   readonly id?: string | undefined
   /** A lower bound of the time since the last failover, 0 when unknown. Absent if the server never had one. */
   readonly failoverAgeMs?: number | undefined
-  /** A sentence with a remedy, when the store may lose writes without a change of `id`. */
+  /** A message with a remedy, when the store may lose writes without a change of `id`. */
   readonly warning?: string | undefined
 }
 
 /**
- * A place with one record for each name of a cluster. Calls may overlap. When its signal aborts, a call gives up its
- * connection and rejects.
+ * A compare-and-swap store with one record per cluster name. Calls may overlap. When its signal aborts, a
+ * call abandons its connection and rejects.
  */
 export interface Store {
-  /** The store in words for people, such as its URL. Never with a password. */
+  /** A human-readable description, such as the URL. Never contains a password. */
   readonly description: string
   /**
-   * The exact place of the record, where `description` leaves a part open: for PostgreSQL with the schema and the table.
-   * `undefined` until `check` has found it. Never with a password.
+   * The record's exact location, where `description` is ambiguous: for PostgreSQL, including schema and
+   * table. `undefined` until `check` has found it. Never contains a password.
    */
   place?(): string | undefined
   /** The host name or IP address of a server, from which a node learns its own address. Absent for this machine. */
   readonly host?: string | undefined
   /**
-   * Makes what is missing, such as a table. Rejects with `StoreSetupError`, and changes nothing, when the store is not
-   * fit. Many processes may call it at once.
+   * Creates what is missing, such as a table. Rejects with `StoreSetupError`, and changes nothing, when the
+   * store is unsuitable. Many processes may call it concurrently.
    */
   check(cluster: string, signal: AbortSignal): Promise<void>
   /**
@@ -49,14 +49,17 @@ export interface Store {
    * A store can learn from this which of its users run nodes.
    */
   noteStart?(incarnation: string, signal: AbortSignal): Promise<void>
-  /** The record, which may be old. `undefined` when there is none. */
+  /** The record, possibly stale. `undefined` when there is none. */
   read(cluster: string, signal: AbortSignal): Promise<StoredRecord | undefined>
-  /** The current timeline, asked for after each `read`. A store that never loses an acknowledged write needs none. */
+  /**
+   * The current timeline, queried after each `read`. A store that never loses an acknowledged write needs
+   * none.
+   */
   timeline?(signal: AbortSignal): Promise<StoreTimeline>
   /**
-   * Writes `next` in one atomic step if the record has the stamp `expected`, or is absent for `undefined`. Resolves
-   * with true only when no crash or failover can undo the write without a change of timeline, and with false for another
-   * stamp or timeline. Rejects in any doubt.
+   * Compare-and-swap: atomically writes `next` if the record has the stamp `expected`, or is absent for
+   * `undefined`. Resolves with true only when no crash or failover can undo the write without a change of
+   * timeline, and with false for another stamp or timeline. Rejects when the outcome is unknown.
    */
   swap(
     cluster: string,
@@ -64,16 +67,19 @@ export interface Store {
     next: StoredRecord,
     signal: AbortSignal,
   ): Promise<boolean>
-  /** Ends idle connections. A later call opens a new one. */
+  /** Closes idle connections. A later call opens a new one. */
   close(): Promise<void>
 }
 
-/** A store is set up wrongly, so waiting does not help. The message says what is wrong, and what to do. */
+/** The store is misconfigured, so retrying does not help. The message says what is wrong, and what to do. */
 export class StoreSetupError extends Error {
   override readonly name = 'StoreSetupError'
   readonly code = 'store-setup'
 
-  /** The name, code and message. Of the cause only these, too, because a driver's error may have a password. */
+  /**
+   * The name, code and message. The cause is reduced to the same fields, because a driver's error may contain
+   * a password.
+   */
   toJSON(): Record<string, unknown> {
     const summaryOf = ({
       name,

@@ -1,4 +1,4 @@
-/** The form of a frame on a socket: its length in four bytes, the highest first, and then its bytes. */
+/** Framing on a socket: a four-byte big-endian length, followed by the payload. */
 
 const HEAD_BYTES = 4
 
@@ -10,7 +10,7 @@ export function framed(frame: Uint8Array): Buffer {
   return bytes
 }
 
-/** Whoever gets the frames of a socket. The handshake and then the channel take this part. */
+/** Receives a socket's frames: first the handshake, then the channel. */
 export interface FrameTaker {
   readonly frameBytesMax: number
   onFrame(frame: Uint8Array): void
@@ -18,9 +18,9 @@ export interface FrameTaker {
   onBadLength(length: number): void
 }
 
-/** Finds the frames in the bytes of a socket, however the network has cut them. */
+/** Parses frames from a socket's byte stream, however it is chunked. */
 export class FrameReader {
-  /** Gets the next frame. Without a taker the reader drops all further bytes. */
+  /** Receives the next frame. Without a consumer the reader drops all further bytes. */
   taker: FrameTaker | undefined
   /** The part of a length that has come. */
   #length = 0

@@ -19,7 +19,10 @@ export const REFUSED = 'refused'
 /** One side's part: each `yield` waits for a frame of the other side. */
 export type Handshake = Generator<undefined, void, Uint8Array>
 
-/** Gives the handshake its frames. It ends the reading, unless it gives the reader to a channel. */
+/**
+ * Feeds frames to the handshake. Reading stops when it finishes, unless it has handed the reader to a
+ * channel.
+ */
 export function shakeHands(
   reader: FrameReader,
   handshake: Handshake,

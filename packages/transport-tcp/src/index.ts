@@ -1,6 +1,6 @@
 /**
- * A transport with plain frames over TCP, TLS and Unix sockets. It costs less than WebSockets, but passes no proxy for
- * HTTP.
+ * A transport with length-prefixed frames over TCP, TLS and Unix sockets. It is cheaper than WebSockets, but
+ * cannot pass through an HTTP proxy.
  */
 
 import { socketTransport } from '@holdfast/transport/internal/sockets'

@@ -17,7 +17,7 @@ export function serveTcp(door: Door, side: Side): (socket: Socket) => void {
   }
 }
 
-/** A refused dialer stays a stranger, so the door ends its connection if it does not. */
+/** A refused dialer stays unauthenticated, so the acceptor closes its connection if the dialer does not. */
 function* admit(socket: Socket, reader: FrameReader, door: Door, side: Side): Handshake {
   const refuse = (status: number, reason: string): void => {
     door.report(socket, reason)

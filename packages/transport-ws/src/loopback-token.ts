@@ -1,11 +1,11 @@
 /**
- * Lets a program find the token of a node on the same machine. The node leaves the token in files that only its
- * user can read, named by the port or the Unix socket. The loopback address alone proves nothing: every user of the machine can
- * reach it, and so can every web page in a browser.
+ * Lets a program find the access token of a node on the same machine. The node writes it to files that only
+ * its OS user can read, named after the port or Unix socket. A loopback address alone authenticates nobody:
+ * every local user can reach it, and so can every web page in a browser.
  *
- * No single folder exists for a login session, for cron and for a service alike. So the node leaves the token
- * in every folder that it finds, and a program looks into all of them. The system empties such folders at a
- * logout or after some days, so the node keeps its files young, and soon replaces a missing one.
+ * No single directory exists for login sessions, cron and services alike. So the node writes to every
+ * candidate, and a program checks them all. The system cleans such directories at logout or after some days,
+ * so the node refreshes its files, and promptly recreates a missing one.
  */
 import { createHash } from 'node:crypto'
 import {
@@ -26,14 +26,14 @@ import { socketPathOf } from '@holdfast/transport/internal/sockets'
 import { clearInterval, setInterval, timeOfDay } from '@holdfast/transport/timers'
 
 const GROUP_AND_OTHERS = 0o077
-/** How often the node looks whether its files are still there. */
+/** How often the node checks that its files still exist. */
 const LOOK_MS = 2_000
-/** After this many looks (ten minutes) the node also writes the files that are there. */
+/** After this many checks (ten minutes) the node also rewrites the existing files. */
 const LOOKS_UNTIL_OLD = 300
 
 /**
- * Leaves the token for clients of this port, or of the Unix socket at this path. Resolves with a function that removes it. Rejects when no folder
- * could be used.
+ * Publishes the token for clients of this port, or of the Unix socket at this path. Resolves with a function
+ * that removes it. Rejects when no directory could be used.
  */
 export async function publishLoopbackToken(
   port: number | string,
@@ -62,22 +62,28 @@ export async function readLoopbackToken(address: string): Promise<string | undef
   return port === undefined ? undefined : (await readNewest(tokenFile(port)))?.text
 }
 
-/** Leaves a mark for the next listener on this port, or removes it. Rejects when no folder takes the mark. */
+/**
+ * Writes or removes a marker file for the next listener on this port. Rejects when it cannot be written to
+ * any directory.
+ */
 export async function markLoopbackPort(port: number, isMarked: boolean): Promise<void> {
   const name = markFile(port)
   if (isMarked) assertAny(await writeAll(name, `${uptime()}`), 'a mark for the next start')
   else await Promise.allSettled(tokenFolders().map((folder) => rm(join(folder, name))))
 }
 
-/** The age of the port's last mark in ms, by the time since the boot. `undefined` when this boot has left none. */
+/**
+ * The age of the port's last marker in ms, measured by system uptime. `undefined` when there is none from
+ * this boot.
+ */
 export async function loopbackMarkAgeMs(port: number): Promise<number | undefined> {
   const ageMs = 1_000 * (uptime() - Number((await readNewest(markFile(port)))?.text))
   return ageMs >= 0 ? ageMs : undefined
 }
 
 /**
- * For how long a mark could have lain here, in ms. A new container begins with new folders, so it cannot have the marks
- * of the one before. Infinite when no folder takes marks.
+ * How far back markers could have been preserved here, in ms. A new container starts with fresh directories,
+ * and so lacks its predecessor's markers. Infinite when no directory is writable.
  */
 export async function loopbackMarksKeptMs(): Promise<number> {
   const results = await Promise.allSettled(tokenFolders().map(ageOfPlace))
@@ -85,7 +91,10 @@ export async function loopbackMarksKeptMs(): Promise<number> {
   return ages.length === 0 ? Number.POSITIVE_INFINITY : Math.max(...ages)
 }
 
-/** A container copies a folder of its image at the first write. Only then the folder shows the age of the container. */
+/**
+ * A container copies a directory up from its image on the first write. Only then does its birth time show the
+ * container's age.
+ */
 async function ageOfPlace(folder: string): Promise<number> {
   await makePrivate(folder)
   await access(folder, constants.W_OK)
@@ -94,7 +103,7 @@ async function ageOfPlace(folder: string): Promise<number> {
 
 async function readNewest(name: string): Promise<Found | undefined> {
   const found = await Promise.all(tokenFolders().map((folder) => read(folder, name)))
-  // A killed node may have left an older token in a folder that the present node does not use.
+  // A killed node may have left an older token in a directory that the current node does not use.
   const [newest] = found
     .filter((one) => one !== undefined)
     .sort((a, b) => b.writtenAt - a.writtenAt)
@@ -110,10 +119,10 @@ export function loopbackPort(address: string): number | undefined {
   return protocol === 'wss:' ? 443 : 80
 }
 
-/** The folders that may have tokens. */
+/** The directories that may contain tokens. */
 export function tokenFolders(): readonly string[] {
   const uid = userId()
-  // Windows has no user numbers. Only its temporary folder is the user's own: any user can create `\tmp` or `\run`.
+  // Windows has no uids. Only its temporary directory is private: any user can create `\tmp` or `\run`.
   if (uid < 0) return [join(tmpdir(), 'holdfast')]
   const ofSession = process.env['XDG_RUNTIME_DIR'] || `/run/user/${uid}`
   const folders = [ofSession, `/run/user/${uid}`].map((folder) => join(folder, 'holdfast'))
@@ -144,7 +153,7 @@ function assertAny(results: readonly PromiseSettledResult<void>[], what: string)
 }
 
 async function makePrivate(folder: string): Promise<void> {
-  // The folder around it belongs to the system. Where it does not exist, the token is not needed.
+  // Not recursive: the parent belongs to the system, and where it is missing the token is not needed.
   await mkdir(folder, { mode: 0o700 }).catch((error: NodeJS.ErrnoException) => {
     if (error.code !== 'EEXIST') throw error
   })
@@ -189,14 +198,14 @@ async function read(folder: string, name: string): Promise<Found | undefined> {
 
 const FILE_BYTES_MAX = 64 * 1_024
 
-/** No node has written a larger file, or a pipe. */
+/** Ignores large files and pipes, which no node writes. */
 async function readSmall(path: string): Promise<Found | undefined> {
   const found = await lstat(path)
   if (!found.isFile() || found.size > FILE_BYTES_MAX) return undefined
   return { text: (await readFile(path, 'utf8')).trim(), writtenAt: found.mtimeMs }
 }
 
-/** Any user may write to the folder for temporary files, so another user may have created this folder first. */
+/** The temporary directory is world-writable, so another user may have created this path first. */
 async function assertPrivate(path: string): Promise<void> {
   const uid = userId()
   const found = await lstat(path)

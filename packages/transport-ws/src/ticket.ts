@@ -9,7 +9,10 @@ import {
 import { failureOfResponse } from './failure.ts'
 import { http } from './http.ts'
 
-/** What a dialer needs to get in: its answer to the challenge, and the agent that keeps the connection. */
+/**
+ * What a dialer needs to authenticate: its answer to the challenge, and the HTTP agent that keeps the
+ * connection alive.
+ */
 export interface Ticket {
   readonly answer: Answer
   readonly agent: Agent

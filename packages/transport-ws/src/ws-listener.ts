@@ -16,7 +16,10 @@ import { bytesOf, createWebSocketChannel } from './ws-channel.ts'
 import { wsLibrary } from './ws-library.ts'
 import { socketSettings } from './ws-settings.ts'
 
-/** The limits for a request without an upgrade, which only asks for a challenge. The door limits its time. */
+/**
+ * The limits for a request without an upgrade, which only asks for a challenge. The acceptor enforces its
+ * timeout.
+ */
 const HTTP_SETTINGS = {
   maxHeaderSize: 8_192,
   /** A dialer answers its challenge on the same connection. */

@@ -2,7 +2,7 @@ import { socketTransport } from '@holdfast/transport/internal/sockets'
 import type { RenewableTransport, SocketTransportOptions } from '@holdfast/transport/socket-options'
 import { webSocketProtocol } from './ws-protocol.ts'
 
-/** Who this process is, and whom it lets in. */
+/** This process's identity, and whom it admits. */
 export interface WebSocketTransportOptions extends Omit<SocketTransportOptions, 'socketPath'> {}
 
 /**

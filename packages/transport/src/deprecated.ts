@@ -15,8 +15,9 @@ export interface DeprecatedMailbox {
 /** The outdated members of `AdmissionLimits`. */
 export interface DeprecatedLimits {
   /**
-   * Connections of one address that have not shown a token yet. The listener ends a further one. Default: no limit.
-   * @deprecated `strangersMax` is enough: one address takes no place from the others.
+   * The limit on unauthenticated connections from one address. The listener closes any further one. Default:
+   * no limit.
+   * @deprecated `strangersMax` is enough: one address cannot displace the others.
    */
   readonly strangersPerAddressMax?: number
   /**

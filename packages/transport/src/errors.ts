@@ -10,7 +10,7 @@ export type TransportErrorCode =
   | 'refused'
   | 'closed'
 
-/** A channel could not be opened. `code` has the reason, and `address` the place. */
+/** A channel could not be opened. `code` gives the reason, and `address` the endpoint. */
 export class TransportError extends PlainError {
   override readonly name = 'TransportError'
   readonly code: TransportErrorCode

@@ -3,7 +3,7 @@
  * the methods of `scheduler` but leave its prototype, so this file can build timers on those.
  */
 
-// An `import` would bind the present fakes to the named imports of the whole process, for good.
+// An `import` would permanently bind the current fakes to the named imports of the whole process.
 const timers = process.getBuiltinModule('node:timers')
 const promises: typeof import('node:timers/promises') =
   process.getBuiltinModule('node:timers/promises')

@@ -1,9 +1,9 @@
 /**
- * The clocks and timers of this process, for all code that keeps locks. A test that fakes the time of its
- * program does not change them. The cluster lives by real time, and takes a client that stands still for dead.
+ * Real clocks and timers for all code that keeps locks alive, unaffected by a test's fake timers. The cluster
+ * runs on real time, and would expire a client whose timers had stopped.
  *
- * This module takes each function once, so later fakes have no effect. `genuine` and the first four constants
- * undo fakes that were set before this module was loaded.
+ * This module captures each function once, so later fakes have no effect. `genuine` and the first four
+ * constants bypass fakes that were installed before it was loaded.
  */
 import { performance as hostPerformance } from 'node:perf_hooks'
 import type { Instant, Millis } from '@holdfast/primitives'
@@ -61,7 +61,7 @@ export function sharedNow(): Instant {
   return Number(readShared()) / 1e6
 }
 
-/** The time of day, in milliseconds since 1970. An operator or a time daemon may set it. */
+/** The wall clock, in milliseconds since 1970. An operator or a time daemon may set it. */
 export function timeOfDay(): Millis {
   return readTimeOfDay()
 }

@@ -48,7 +48,7 @@ export interface TransportLimits {
   readonly frameBytesMax: number
   /** How many bytes may wait in one channel before `send` returns `full`. Default 8 MiB. */
   readonly queuedBytesMax: number
-  /** How long the two sides may take to tell each other who they are, in milliseconds. Default 3,000. */
+  /** The handshake timeout, in milliseconds. Default 3,000. */
   readonly handshakeMs: Millis
 }
 
@@ -93,10 +93,7 @@ export interface Channel {
   readonly remote: PeerIdentity
   /** True on the side that dialed. */
   readonly dialed: boolean
-  /**
-   * The address of the other side, such as `10.0.0.9:51234`, for people. Absent when the adapter does not know
-   * it.
-   */
+  /** The remote address, such as `10.0.0.9:51234`, for display. Absent when the adapter does not know it. */
   readonly from?: string
   /** True when the adapter knows that no tunnel or proxy is between the two sides. */
   readonly isDirect?: boolean
@@ -122,7 +119,7 @@ export interface Channel {
    * them. `onWritable` still comes. The end of the channel may come only after `resume`. Idempotent.
    */
   pause?: Unchecked<() => void>
-  /** Goes on reading. `close` does that, too. Idempotent. */
+  /** Resumes reading. `close` does that, too. Idempotent. */
   resume?: Unchecked<() => void>
   /**
    * Ends the channel now. Frames in flight may be lost. `onClose` follows exactly once on both sides, if the
@@ -131,7 +128,7 @@ export interface Channel {
   close(reason?: string): void
 }
 
-/** What a channel tells its owner. */
+/** The events that a channel delivers to its owner. */
 export interface ChannelEvents extends DeprecatedChannelEvents {
   /**
    * A frame has arrived. It is a plain `Uint8Array`, not a `Buffer`, and its bytes belong to the receiver.

@@ -1,6 +1,6 @@
 import type { Finding } from './row.ts'
 
-/** What one side did in one round, e.g. pairs per second. */
+/** Runs one side for one round and returns its figure, such as lock/unlock pairs per second. */
 export type Round = (forMs: number) => Promise<number>
 
 export interface Compared {
@@ -17,8 +17,8 @@ const ROUNDS = 7
 export const WARM_UP_MS = 3_000
 
 /**
- * Lets both sides take turns in one run, so that a busy moment of the machine meets both. Each
- * figure is the median over the rounds.
+ * Interleaves the two sides within one run, so that noise on the host affects both. Each figure is the median
+ * over the rounds.
  */
 export async function compare(
   ours: Round,
@@ -40,7 +40,7 @@ export function compared(ours: number, theirs: number): Compared {
   return { ours, theirs, ratio: ours / theirs }
 }
 
-/** Two times in ms, with so many digits behind the point. */
+/** Formats two times in ms, with `digits` decimals. */
 export function inMs({ ours, theirs, ratio }: Compared, digits = 3): Finding {
   return { ratio, detail: `${ours.toFixed(digits)} ms, ${theirs.toFixed(digits)} ms` }
 }

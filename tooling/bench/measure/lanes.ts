@@ -1,7 +1,7 @@
-/** One lock and its unlock, or what the other side has in their place. */
+/** One lock and its unlock, or the baseline's equivalent. */
 export type Pair = (lane: number) => Promise<void>
 
-/** Gives each pair a name that none has had. */
+/** Gives each pair a fresh name. */
 export function onNewNames(pair: Pair, from = 0): Pair {
   let number = from
   return () => {
@@ -16,8 +16,8 @@ export interface Ran {
 }
 
 /**
- * Runs pairs in `inFlight` lanes, one after the other in each. It notes nothing about a single
- * pair, because that would cost as much as the pair.
+ * Measures throughput with `inFlight` concurrent loops (lanes). Records nothing per pair, because that would
+ * cost as much as the pair.
  */
 export async function runLanes(pair: Pair, inFlight: number, forMs: number): Promise<Ran> {
   const begin = performance.now()
@@ -33,7 +33,7 @@ export async function runLanes(pair: Pair, inFlight: number, forMs: number): Pro
   return { pairs, pairsPerSecond: pairs / ((performance.now() - begin) / 1_000) }
 }
 
-/** How long each pair takes when only one is under way, ms. */
+/** The latency of each pair with one in flight, in ms. */
 export async function latencies(pair: Pair, forMs: number): Promise<readonly number[]> {
   const times: number[] = []
   const end = performance.now() + forMs

@@ -10,7 +10,7 @@ interface Asked {
   readonly session?: number
 }
 
-/** The lock engine of a cluster of one. Checks how each call ends. */
+/** The lock engine of a single-node cluster, driven directly. Checks the outcome of each call. */
 export class LoneNode {
   /** Its clock, ms. */
   now = 0
@@ -31,7 +31,7 @@ export class LoneNode {
     }
   }
 
-  /** `outcome` is what some call must end with at once; `undefined`: nothing may end. */
+  /** Some call must complete immediately with `outcome`; with `undefined`, none may complete. */
   request({ name, session = 1, ...asked }: Asked, outcome: 'granted' | undefined): number {
     this.#number += 1
     const lock = this.#number

@@ -1,4 +1,4 @@
-/** What a lock costs, by how many others are held on names of their own; and the memory of those. */
+/** The CPU cost of a lock as a function of how many other names are locked, and the memory per held lock. */
 import { createRandom } from '@holdfast/primitives'
 import { heapBytes } from './heap-bytes.ts'
 import { LoneNode } from './lone-node.ts'
@@ -7,16 +7,16 @@ import { tableOf } from './table.ts'
 
 export interface NameRow {
   readonly held: number
-  /** For a request and an unlock of a name that was never used before, processor time. */
+  /** CPU time to lock and unlock a fresh name, in µs. */
   readonly newName: number
-  /** For a conversion of a held lock from NL to EX and back. */
+  /** CPU time to convert a held lock from NL to EX and back, in µs. */
   readonly conversion: number
-  /** Of the heap, for each lock that is held. */
+  /** Heap bytes per held lock. */
   readonly bytes: number
 }
 
 const SIZES = [1_000, 100_000, 1_000_000]
-/** So many names pass in one ms of the engine's clock; each stays for ten seconds after its unlock. */
+/** Fresh names per ms of the engine's clock. Each is retained for ten seconds after its unlock. */
 const namesPerMs = 10
 
 export function measureNames(forMs: number, sizes = SIZES): readonly NameRow[] {

@@ -1,6 +1,6 @@
 import { type Profiler, type Runtime, Session } from 'node:inspector'
 
-/** Which part of the program a function belongs to: the first line that fits. */
+/** Maps a function's file to a component. The first match wins. */
 const PARTS: readonly (readonly [RegExp, string])[] = [
   [/packages\/client\/(src|dist)\/(wire|hot|check|pieces)/, 'calls and events as bytes'],
   [/packages\/client\//, 'client: lock handles and session'],
@@ -15,7 +15,7 @@ const PARTS: readonly (readonly [RegExp, string])[] = [
 ]
 const INTERVAL_US = 200
 
-/** Microseconds of processor time by part. */
+/** CPU time by component, in µs. */
 export type Stages = Readonly<Record<string, number>>
 
 /**
@@ -40,7 +40,8 @@ export function startProfile(): () => Promise<Stages> {
 }
 
 /**
- * The profiler also counts time in which other processes had the processor. The sum shows how much.
+ * Scales the samples to the measured CPU time, because the profiler also counts time in which this process
+ * was descheduled.
  */
 function scaled(stages: Stages, microseconds: number): Stages {
   const sum = Object.values(stages).reduce((all, time) => all + time, 0)

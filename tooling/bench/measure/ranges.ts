@@ -10,9 +10,9 @@ export interface RangeRow {
   readonly name: string
   /** Ranged locks that are held on the one resource. */
   readonly held: number
-  /** Of the thread's processor time, for the two calls: the mean of the middle half of the rounds. */
+  /** Thread CPU time for the two calls: the interquartile mean over the rounds. */
   readonly microseconds: number
-  /** Against the same with the fewest locks. */
+  /** Relative to the same case with the fewest locks. */
   readonly ratio: number
 }
 
@@ -92,7 +92,7 @@ function gapBehind(slot: number): LockRange {
   return { start, end: start + slotLength / 2n - 1n }
 }
 
-/** One node that masters one resource, with every slot locked, in no order. */
+/** One node that masters one resource, with every slot locked, in random order. */
 class RangedTable {
   readonly held: number
   readonly #node: LoneNode
@@ -115,7 +115,7 @@ class RangedTable {
     this.#locks[slot] = lock
   }
 
-  /** `outcome` is what some call must end with at once; `undefined`: nothing may end. */
+  /** Some call must complete immediately with `outcome`; with `undefined`, none may complete. */
   request(range: LockRange, outcome: 'granted' | undefined): number {
     return this.#node.request({ name: 'ranges', mode: 'EX', range, anyOrder: true }, outcome)
   }

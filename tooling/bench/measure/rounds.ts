@@ -1,14 +1,14 @@
-/** The clock of a thread's processor time ticks every 4 ms: a round is a few of them, so that one alone says little. */
+/** The thread CPU clock ticks every 4 ms. A round spans only a few ticks, so a single round is imprecise. */
 const runsPerRound = 2_000
 
 export interface Timed {
-  /** What is measured, with one number drawn for it before. */
+  /** The operation to measure. Its argument is drawn before timing starts. */
   readonly run: (drawn: number) => void
 }
 
 /**
- * Processor time of one run of each, in µs: the mean of the middle half of its rounds. Rounds go over
- * all in turn, so that a busy moment of the machine meets them all.
+ * CPU time per run of each case, in µs: the interquartile mean of its rounds. The cases are interleaved, so
+ * that noise on the host affects them all.
  */
 export function measureRounds<Each extends Timed>(
   all: readonly Each[],
@@ -27,7 +27,7 @@ export function measureRounds<Each extends Timed>(
 }
 
 function roundMicroseconds({ run }: Timed, drawn: readonly number[]): number {
-  // Processor time, so that a busy machine does not pass for a slow engine.
+  // CPU time, so that a loaded host does not look like a slow engine.
   const start = process.threadCpuUsage()
   for (const number of drawn) run(number)
   const { user, system } = process.threadCpuUsage(start)

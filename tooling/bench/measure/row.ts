@@ -1,21 +1,21 @@
-/** One line of the table: what is measured, against what, and what it must reach. */
+/** One benchmark, a row of the result table: what is measured, its baseline, and its target. */
 export interface Row {
   /** The name of the row on the command line. */
   readonly name: string
   readonly what: string
   readonly against: string
-  /** Bounds of the ratio. A row without bounds only informs. */
+  /** Target bounds for the ratio. A row without bounds is informational. */
   readonly atLeast?: number
   readonly atMost?: number
   measure(options: MeasureOptions): Promise<Finding>
 }
 
 export interface MeasureOptions {
-  /** How long both sides run together, ms. Preparations come on top. */
+  /** The combined run time of both sides, excluding setup, in ms. */
   readonly forMs: number
   /** How many locks a row holds when their number matters: a million, or fewer in a quick run. */
   readonly many: number
-  /** What the rows of a cluster use. */
+  /** The transport for the cluster benchmarks. */
   readonly transport: TransportName
   /** Multiplies the size of those rows: their locks, clients or calls in flight. */
   readonly scale: number

@@ -1,4 +1,4 @@
-/** What Linux counts of a process and of the machine. */
+/** Process and host statistics from Linux's `/proc`. */
 import { readdirSync, readFileSync } from 'node:fs'
 
 /** The memory of the processes in bytes: their proportional set size (PSS), or another field of `smaps_rollup`. */
@@ -7,7 +7,7 @@ export function memoryOf(pids: readonly number[], field = 'Pss'): number {
   return sum(pids.map((pid) => 1_024 * Number(pattern.exec(read(pid, 'smaps_rollup'))?.[1])))
 }
 
-/** The processor time that the present threads of the processes have used, µs. */
+/** The CPU time used by the processes' live threads, in µs. */
 export function processorTimeOf(pids: readonly number[]): number {
   const ofThreads = (pid: number): number[] =>
     readdirSync(`/proc/${pid}/task`).map((task) =>
@@ -21,7 +21,10 @@ export function withChildren(pid: number): readonly number[] {
   return [pid, ...read(pid, `task/${pid}/children`).split(' ').filter(Boolean).map(Number)]
 }
 
-/** Begins a measurement. The returned function gives the share of all processors that other work has used since, 0 to 1. */
+/**
+ * Starts measuring background load. The returned function gives the share of all CPUs that other processes
+ * have used since, 0 to 1.
+ */
 export function watchOtherWork(): () => number {
   const ticks = (): readonly [other: number, all: number] => {
     const [, ...machine] = readFileSync('/proc/stat', 'latin1').split(/ +/, 9).map(Number)

@@ -7,7 +7,7 @@ process.on('exit', () => {
   for (const folder of folders) removeFolder(folder)
 })
 
-/** Makes a temporary folder, and removes it when the process ends. */
+/** Creates a temporary directory, which is removed when the process exits. */
 export function makeFolder(): string {
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-bench-'))
   folders.add(folder)

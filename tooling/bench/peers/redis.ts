@@ -36,15 +36,15 @@ export async function setKeys(client: Redis, many: number): Promise<void> {
 export interface RedisLocks extends PeerLocks {
   /** Does not wait for the answer to the unlock. */
   readonly pairWithoutWait: Pair
-  /** The same over a connection that sends each command by itself. */
+  /** Like `pair`, over a connection without pipelining. */
   readonly pairAlone: Pair
   readonly client: Redis
 }
 
 /** The lock that the documentation of Redis recommends: `SET NX PX` with a token, and a script. */
 export async function openRedisLocks(port: number, inFlight: number): Promise<RedisLocks> {
-  // `ioredis` is well kept, and the fastest such client. Here it sends the commands
-  // of one turn together.
+  // `ioredis` is well maintained, and the fastest such client. Here it pipelines the commands of one event
+  // loop turn.
   const client = new Redis({ host: '127.0.0.1', port, enableAutoPipelining: inFlight > 1 })
   const plain = inFlight > 1 ? new Redis({ host: '127.0.0.1', port }) : client
   const script = String(await client.script('LOAD', UNLOCK))

@@ -23,7 +23,7 @@ export interface ServerOptions {
   readonly user?: string
   /** The signal that ends the program and its own processes. Default `SIGKILL`. */
   readonly endWith?: NodeJS.Signals
-  /** Runs before the start, in the folder of the server. */
+  /** Runs before the start, with the server's directory. */
   prepare?(folder: string, port: number): void
   args(port: number, folder: string): readonly string[]
 }

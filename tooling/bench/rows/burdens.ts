@@ -1,4 +1,7 @@
-/** What one client or one failure costs a node, and a modest client of that node. */
+/**
+ * Measures how a heavy client or a node failure affects a node's event loop delay, and a light client of that
+ * node.
+ */
 import { setTimeout as delay } from 'node:timers/promises'
 import { type Cluster, connect, type Lock, type Lockspace } from '@holdfast/client'
 import getPort from 'get-port'
@@ -19,11 +22,14 @@ interface Scene {
 interface Burden {
   readonly what: string
   readonly nodes?: number
-  /** Takes the locks, and returns the action that is measured. A text that it returns is shown. */
+  /**
+   * Takes the locks, and returns the action to measure. A string returned by that action is shown in the
+   * result.
+   */
   prepare(scene: Scene): Promise<() => unknown>
 }
 
-/** The node goes on working for a moment after the last answer. */
+/** The node keeps working for a moment after the last reply. */
 const AFTER_MS = 2_000
 const RECOVERY_MS = 12_000
 const shared = { mode: 'PR' } as const

@@ -1,4 +1,6 @@
-/** A client and a daemon, each a process of its own, next to Redis, etcd and ZooKeeper with a client each. */
+/**
+ * A client and a daemon in separate processes, compared with Redis, etcd and ZooKeeper with one client each.
+ */
 import { type AcquireOptions, type Cluster, connect, type Lockspace } from '@holdfast/client'
 import { compare, inMs, median } from '../measure/compare.ts'
 import { latencies, type Pair, runLanes } from '../measure/lanes.ts'
@@ -67,7 +69,7 @@ export const clientRows: readonly Row[] = [
   },
 ]
 
-/** Opens a session at a process that tells the address of its node. */
+/** Connects to the node whose address the child process reports. */
 export async function connectTo(node: Side): Promise<Cluster> {
   return connect(await node.hear(), { token: CLIENT_TOKEN })
 }
@@ -86,7 +88,7 @@ async function withRedis(
 async function compareRates(space: Lockspace, redis: RedisLocks, forMs: number): Promise<Finding> {
   const theirRate = rate(redis.pair, MANY)
   const { ours, theirs, ratio } = await compare(rate(unlocking(space), MANY), theirRate, forMs)
-  // Few programs switch this on, so the row also says what the others get.
+  // Few programs enable pipelining, so the row also reports Redis without it.
   const plain = await rate(redis.pairAlone, MANY)(forMs / ROUNDS)
   const figures = `${thousands(ours)}/s, ${thousands(theirs)}/s`
   return { ratio, detail: `${figures}; Redis without pipelining ${thousands(plain)}/s` }
@@ -128,7 +130,7 @@ async function measureProcessorTime({ forMs }: MeasureOptions): Promise<Finding>
   return { ratio, detail: `${ours.toFixed(1)} µs, ${theirs.toFixed(1)} µs for a pair` }
 }
 
-/** Processor time of this process and the other one for a pair, µs. */
+/** CPU time per pair of this process plus the other one, in µs. */
 export function costOf(
   pair: Pair,
   other: Pick<Echo, 'cpuMs'>,

@@ -1,6 +1,6 @@
 /**
- * Most programs take their locks with code that has hardly run, or not for a while.
- * Here all processes are new in each round, on both sides. The client connects without options.
+ * Cold-start latency: most programs take their locks with code that has hardly run, or not recently. Each
+ * round uses fresh processes on both sides. The client connects with default options.
  */
 
 import getPort from 'get-port'

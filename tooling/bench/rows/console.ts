@@ -1,6 +1,7 @@
 /**
- * What an open console costs another client of its node. The machine's speed varies by more than the bound, so one client takes
- * short turns at two equal nodes. No browser runs. The console's own process delays both sides, so the row tells its share.
+ * Measures what an open console costs another client of its node. Host noise exceeds the target bound, so one
+ * client alternates rapidly between two identical nodes. No browser runs. The console's process delays both
+ * sides, so its CPU share is reported too.
  */
 import { connect } from '@holdfast/client'
 import { compared, inMs, WARM_UP_MS } from '../measure/compare.ts'
@@ -16,7 +17,7 @@ const WAITS = 100
 /** Only one lock has this in its name, so each search reads all names. */
 const SEARCH = `order/${LOCKS - 1}`
 const TURN_MS = 10
-/** The page repeats a search only every few seconds, so this row runs so many times as long as others. */
+/** The page repeats a search only every few seconds, so this row runs longer than others by this factor. */
 const LONGER = 8
 
 export const consoleRows: readonly Row[] = [

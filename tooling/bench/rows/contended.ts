@@ -1,4 +1,4 @@
-/** One name that many want, next to advisory locks of PostgreSQL; each client has its own connection. */
+/** One contended name, compared with PostgreSQL advisory locks. Each client has its own connection. */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Cluster } from '@holdfast/client'
 import { type Compared, compare, compared, inMs, median, medians } from '../measure/compare.ts'
@@ -69,13 +69,13 @@ interface Party {
   readonly clients: readonly Client[]
   /** The arguments with which another process finds the lock. */
   readonly owner: readonly (string | number)[]
-  /** Over how many nodes the clients are dealt out. Default 1. */
+  /** How many nodes the clients are spread over. Default 1. */
   readonly nodes?: number
   /** The servers. */
   readonly pids: readonly number[]
 }
 
-/** The clients are on so many of the three nodes, or use a bare queue. */
+/** How many of the three nodes have clients, or `bare` for the minimal queue server. */
 type Place = 1 | 3 | 'bare'
 
 async function withBoth(
@@ -125,7 +125,7 @@ async function openOurs(
   return { clients, owner: ['holdfast', addresses[0] ?? '', KEY], nodes, pids }
 }
 
-/** Shows what the machine allows for any lock server in Node.js. */
+/** An upper bound for any Node.js lock server on this host. */
 async function openBare(
   parts: AsyncDisposableStack,
   count: number,
@@ -148,13 +148,13 @@ async function compareGrants(ours: Party, theirs: Party, forMs: number): Promise
   const costs = [own, other].map((side) => `${median(side.costs).toFixed(0)} µs`).join(', ')
   const order = `${own.disorder} and ${other.disorder} grants out of order`
   const detail = `${figures}; processor time ${costs}; ${order}; ${ours.clients.length} clients`
-  // A fast lock that is unfair misses the target. The bare queue has none, and no nodes.
+  // A fast but unfair lock misses the target. The bare queue has no target, and no `nodes`.
   return { ratio: own.disorder === 0 || ours.nodes === undefined ? rates.ratio : 0, detail }
 }
 
 interface Turns {
   readonly round: (forMs: number) => Promise<number>
-  /** The processor time of clients and servers for a grant in each round, µs. */
+  /** CPU time per grant of clients and servers in each round, in µs. */
   readonly costs: number[]
   disorder: number
 }
@@ -178,8 +178,9 @@ function turnsOf(party: Party): Turns {
 }
 
 /**
- * All clients lock and unlock without a pause. Two requests in a row may cross on their connections, and so may requests
- * through different nodes. So a grant is out of order when it passes an older request of its node than the one before it.
+ * All clients lock and unlock in a tight loop. Consecutive requests may overtake each other in transit, as
+ * may requests through different nodes. So a grant counts as out of order only if it overtakes a request at
+ * its node that is older than its immediate predecessor.
  */
 async function takeTurns(
   { clients, nodes = 1 }: Party,

@@ -1,7 +1,4 @@
-/**
- * What a connection costs by itself: messages as long as those of a lock and its unlock
- * go there and back.
- */
+/** The cost of the transport alone: round trips of messages as large as those of a lock and its unlock. */
 import { randomBytes } from 'node:crypto'
 import { createCallWriter, createEventWriter } from '@holdfast/session/wire'
 import { decode, encode } from '@msgpack/msgpack'
@@ -11,12 +8,12 @@ import { MessageBatch, messagesOf } from '../sides/message-batch.ts'
 import { startSide } from '../sides/start-side.ts'
 
 export interface Echo extends AsyncDisposable {
-  /** Sends two messages there and back, one after the other. */
+  /** Two sequential round trips. */
   readonly pair: Pair
   cpuMs(): Promise<number>
 }
 
-/** `packed`: both sides read and write objects, as programs without a wire form of their own do. */
+/** `packed`: both sides encode and decode objects, as programs without a custom wire format do. */
 export async function openEcho(form: 'raw' | 'packed' = 'raw'): Promise<Echo> {
   const side = startSide('echo', form)
   const socket = new WebSocket(await side.hear(), { perMessageDeflate: false })

@@ -42,10 +42,7 @@ async function againstMutex(
   return { ratio: compared.ratio, detail: `${holdfast.toFixed(2)} µs, ${mutex.toFixed(2)} µs` }
 }
 
-/**
- * Pairs in a microsecond of processor time. No other process takes part, so a busy
- * machine does not matter.
- */
+/** Pairs per microsecond of CPU time. No other process is involved, so load on the host does not matter. */
 function speed(loop: Loop): (forMs: number) => Promise<number> {
   return async (forMs) => {
     const before = process.cpuUsage()
@@ -53,8 +50,7 @@ function speed(loop: Loop): (forMs: number) => Promise<number> {
     let microseconds = 0
     while (microseconds < forMs * 1_000) {
       await loop(PAIRS_AT_ONCE)
-      // A node that cannot hear others for seconds loses its authority, whatever
-      // keeps the loop busy.
+      // Yield: a node whose event loop is blocked for seconds loses its lease.
       await turn()
       pairs += PAIRS_AT_ONCE
       const { user, system } = process.cpuUsage(before)

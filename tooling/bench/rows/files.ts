@@ -23,7 +23,7 @@ export const fileRows: readonly Row[] = [
   },
 ]
 
-/** Each range has the first half of so many bytes. */
+/** The spacing of the ranges, in bytes. Each covers the first half of its step. */
 const STEP = 20
 
 async function measureFreeRange({ forMs }: MeasureOptions): Promise<Finding> {

@@ -10,7 +10,7 @@ import { thousands } from './client.ts'
 
 /** How long a node has been idle when it is measured, ms. */
 const IDLE_MS = 12_000
-/** How long the memory may take to go back, ms. */
+/** How long memory may take to be returned, in ms. */
 const BACK_MS = 120_000
 const BACK_RATIO = 2
 
@@ -72,7 +72,10 @@ async function measure({ transport, many, scale }: MeasureOptions): Promise<Find
 const WS_SERVER = `new (require('ws').WebSocketServer)({ host: '127.0.0.1', port: 0 })
 process.stdin.on('end', process.exit).resume()`
 
-/** All Node.js of a machine share the pages of their program. Alone in a container, the PSS of a process is its RSS. */
+/**
+ * Node.js processes on one host share the pages of the executable. Alone in a container, a process's PSS
+ * equals its RSS.
+ */
 function compareIdle(pids: readonly number[], bare: number): Finding {
   const both = (field: string): readonly [number, number] => [
     Math.max(...pids.map((pid) => memoryOf([pid], field))),

@@ -1,4 +1,7 @@
-/** Pairs through a cluster of three daemons, next to Redis. The master decides how many hops a call takes. */
+/**
+ * Lock/unlock pairs through three daemons, compared with Redis. The master's location determines the number
+ * of hops.
+ */
 import type { Lockspace } from '@holdfast/client'
 import { compare, median } from '../measure/compare.ts'
 import { onNewNames, type Pair, runLanes } from '../measure/lanes.ts'
@@ -163,7 +166,9 @@ async function againstRedis(
 
 interface Rate {
   round(forMs: number): Promise<number>
-  /** The median processor time of client and servers for a pair. A busy machine changes it far less than the rate. */
+  /**
+   * The median CPU time per pair of client and servers. Far less sensitive to host load than the throughput.
+   */
   cost(): string
 }
 

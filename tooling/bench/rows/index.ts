@@ -29,13 +29,13 @@ const clusterRows: readonly Row[] = [
   ...recoveryRows,
 ]
 
-/** The words that stand for several rows. */
+/** Command-line names for groups of rows. */
 export const groups: ReadonlyMap<string, readonly Row[]> = new Map([
   ['cluster', clusterRows],
   ['agent', agentRows],
 ])
 
-/** What Holdfast must reach, in the order of the table. */
+/** All benchmarks, in table order. */
 export const rows: readonly Row[] = [
   ...embeddedRows,
   ...clientRows,

@@ -1,4 +1,4 @@
-/** What locks and names take of the heap, next to the keys of Redis. */
+/** Heap usage of locks and names, compared with Redis keys. */
 
 import { heapBytes } from '../measure/heap-bytes.ts'
 import { LoneNode } from '../measure/lone-node.ts'

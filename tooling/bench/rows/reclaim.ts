@@ -79,7 +79,7 @@ async function percentileOf(member: Side): Promise<number> {
   return (JSON.parse(await member.hear()) as { readonly p999: number }).p999
 }
 
-/** Leads the first connection to the first node, and each later one to the second. */
+/** Proxies the first connection to the first node, and later ones to the second. */
 async function startBalancer([first = 0, second = 0]: readonly number[]): Promise<
   Disposable & { readonly address: string; cutFirst(): void }
 > {

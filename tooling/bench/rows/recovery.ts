@@ -1,4 +1,4 @@
-/** How long names wait while one of three daemons dies or leaves. */
+/** How long names are unavailable when one of three daemons crashes or leaves. */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Lock } from '@holdfast/client'
 import { median } from '../measure/compare.ts'
@@ -15,7 +15,7 @@ const KILLS = 3
 const LOCKS_UNDER_LOAD = 50_000
 /** The flood runs for so long before the kill, ms. */
 const FLOOD_MS = 2_000
-/** The nodes go on working for a moment after the last name is back, ms. */
+/** The nodes keep working for a moment after the last name is recovered, in ms. */
 const AFTER_MS = 2_000
 const shared = { mode: 'PR' } as const
 
@@ -59,7 +59,9 @@ async function holdAtFirst(daemons: Daemons, count: number, more = {}): Promise<
   return locks
 }
 
-/** Resolves when the names of the first node are back, with the instant of the view without it. */
+/**
+ * Resolves when the first node's names are recovered, with the time at which the view without it was seen.
+ */
 async function untilBack(daemons: Daemons): Promise<number> {
   const probe = await daemons.connect(1)
   for (let status = await probe.status(); status.members.length > 2; status = await probe.status())
@@ -110,7 +112,7 @@ async function measureBack(options: MeasureOptions): Promise<Finding> {
   }
 }
 
-/** From the view without the dead node until its names are back, ms. */
+/** The time from the view without the dead node until its names are recovered, in ms. */
 async function recoveryMs(options: MeasureOptions, isLoaded: boolean): Promise<number> {
   await using daemons = await startDaemons(options)
   const locks = await holdAtFirst(daemons, LOCKS_UNDER_LOAD * options.scale, { useValue: true })

@@ -8,7 +8,7 @@ import { makeFolder } from '../peers/folder.ts'
 import { startSide } from '../sides/start-side.ts'
 import { connectTo, costOf, unlocking } from './client.ts'
 
-/** The machine's speed varies by more than the bound, so the sides take many short turns. */
+/** Host noise exceeds the target bound, so the sides alternate in many short rounds. */
 const ROUND_MS = 50
 
 export const rightsRows: readonly Row[] = [

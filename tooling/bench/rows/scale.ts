@@ -32,8 +32,8 @@ export const scaleRows: readonly Row[] = [
     name: 'ranges-cost',
     what: 'a range among 10 and 100,000, the worst of three cases',
     against: 'itself among the fewest',
-    // The ratio from before the other rows were improved: a logarithm, and the
-    // caches of the processor.
+    // The ratio measured before the other rows were optimised. It reflects logarithmic cost and CPU cache
+    // misses.
     atMost: 4,
     measure: async (options) => rangesCost(options),
   },

@@ -1,4 +1,4 @@
-/** A cluster on PostgreSQL, next to one with voters. */
+/** A cluster on a PostgreSQL store, compared with one with voters. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { createNode, type Node } from '@holdfast/node'
 import { postgres } from '@holdfast/store-postgres'
@@ -12,7 +12,7 @@ import { rate, thousands, unlocking } from './client.ts'
 
 const MANY = 128
 const ROUNDS = 5
-/** The target is narrow, so the two sides take many short turns. A busy moment of the machine then meets both. */
+/** The target is tight, so the sides alternate in many short rounds. Host noise then affects both. */
 const TURN_MS = 100
 const HEARTBEAT_MS = 500
 const QUICK = { listen: { port: 0 }, quickStart: true }
@@ -128,7 +128,10 @@ async function startVoters(): Promise<Node[]> {
   return nodes
 }
 
-/** The time depends on the age of the last heartbeat, so the rounds spread their deaths over one. All run at once, as they only wait. */
+/**
+ * The time depends on the age of the last heartbeat, so the crashes are spread over one heartbeat interval.
+ * The rounds run concurrently, as they mostly wait.
+ */
 async function measureTakeover(url: string): Promise<Finding> {
   const rounds = Array.from({ length: 2 * ROUNDS }, (_, round) => round)
   const meanOf = async (start: (round: number) => Promise<Node[]>): Promise<number> => {

@@ -1,4 +1,4 @@
-/** How long a node with many names stands still while the cluster changes. */
+/** How long the event loop of a node with many names stalls during a view change. */
 
 import getPort from 'get-port'
 import type { Finding, MeasureOptions, Row } from '../measure/row.ts'

@@ -77,7 +77,7 @@ function start(command: readonly string[], variables: NodeJS.ProcessEnv): Starte
   })
   const gone = once(child, 'exit')
   const lines = createInterface(child.stdout)[Symbol.asyncIterator]()
-  // `hear` reports a program that has ended.
+  // `receive` reports a program that has exited.
   child.stdin.on('error', () => undefined)
   return {
     pid: child.pid ?? 0,

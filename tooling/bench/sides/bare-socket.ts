@@ -1,4 +1,6 @@
-/** Connections that carry single bytes, over each transport. They show what the machine and Node.js allow. */
+/**
+ * Connections that carry single bytes, over each transport, to measure the limits of the host and Node.js.
+ */
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import { WebSocket, WebSocketServer } from 'ws'

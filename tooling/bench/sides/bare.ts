@@ -1,6 +1,6 @@
 /**
- * The least that a lock server in Node.js can do: one byte for each message, and no checks.
- * Arguments: the transport, the part, and for a relay the address of the next server.
+ * A minimal lock server in Node.js: one byte per message, and no checks. Arguments: the transport, the role,
+ * and for a relay the address of the next server.
  */
 import { type BareSocket, dialBare, listenBare } from './bare-socket.ts'
 import { tell } from './this-side.ts'

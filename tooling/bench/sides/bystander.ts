@@ -1,6 +1,6 @@
 /**
- * Sessions that use two names again and again: one that its own node masters, and one that another node masters. At
- * the next message it tells its longest wait for each. Arguments: the addresses of both nodes.
+ * Sessions that repeatedly lock two names, one mastered locally and one remotely. On the next message the
+ * process reports its longest wait for each. Arguments: the addresses of both nodes.
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import { type Cluster, connect } from '@holdfast/client'
@@ -11,7 +11,10 @@ const SPACE = 'bystander'
 const [own = '', other = ''] = process.argv.slice(2)
 const open = (address: string): Promise<Cluster> => connect(address, { token: CLIENT_TOKEN })
 
-/** Makes the session's node the master of a name. The first node, which will go, must not have its entry either. */
+/**
+ * Makes the session's node the master of a name whose directory entry is not on the first node, which will be
+ * stopped.
+ */
 async function unaffectedName(cluster: Cluster, prefix: string): Promise<string> {
   for (let number = 0; ; number += 1) {
     await using _ = await cluster.lockspace(SPACE).acquire(`${prefix}/${number}`)

@@ -1,6 +1,6 @@
 /**
- * A console, and the requests of its page with a search and a chain. At a message it tells the last answers.
- * Arguments: the address of a node, and the search.
+ * A console, plus the requests that its page would make with a search and a chain. On a message it reports
+ * the last responses. Arguments: a node's address, and the search.
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import { connect } from '@holdfast/client'

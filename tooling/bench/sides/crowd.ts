@@ -1,6 +1,6 @@
 /**
- * A client process that holds many locks and tells how much heap each takes. Arguments: the
- * address, how many, and perhaps a name in `USUAL`.
+ * A client process that holds many locks and reports the heap used per lock. Arguments: the address, the
+ * count, and optionally a key of `USUAL`.
  */
 import { connect } from '@holdfast/client'
 import { heapBytes } from '../measure/heap-bytes.ts'

@@ -1,7 +1,4 @@
-/**
- * A daemon in a process of its own, as operators start it. Arguments: the port and a
- * folder for its data.
- */
+/** A daemon in its own process, as operators start it. Arguments: the port and the data directory. */
 import { runDaemon } from '@holdfast/node/daemon'
 import { readConfiguration } from '@holdfast/node/settings'
 import './this-side.ts'

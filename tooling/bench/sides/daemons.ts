@@ -26,7 +26,7 @@ interface DaemonOptions {
   readonly weights?: readonly number[]
 }
 
-/** How long each side works before a row of daemons measures it, ms. V8 compiles in four processes for about 20 s. */
+/** Warm-up time per side for benchmarks with daemons, in ms. V8 compiles in four processes for about 20 s. */
 export function warmUpMsOf(forMs: number): number {
   return 5 * forMs
 }
@@ -96,7 +96,7 @@ function startDaemon(parts: AsyncDisposableStack, flags: object): number {
   return child.pid ?? 0
 }
 
-/** A new member gets its names in the view after its first one, so the view has to stay for a moment. */
+/** A new member gets its names only in its second view, so wait until the view is stable. */
 async function untilComplete(given: Cluster, count: number): Promise<void> {
   await using cluster = given
   await cluster.ready()

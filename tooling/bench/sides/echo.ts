@@ -1,6 +1,6 @@
 /**
- * Gives messages back over a WebSocket: it handles each by itself, and sends those of one turn in
- * one frame. With the argument `packed` it reads and writes them as MessagePack.
+ * A WebSocket echo server. It handles each message separately, and batches the replies of one event loop turn
+ * into a frame. With the argument `packed` it decodes and encodes them as MessagePack.
  */
 import { decode, encode } from '@msgpack/msgpack'
 import { WebSocketServer } from 'ws'

@@ -1,6 +1,6 @@
 /**
- * A node that holds many names for its own process. It tells how long its turns of the event loop
- * are while another node joins. Argument: how many names.
+ * A node that holds many locks for its own process, and reports its event loop delay while another node
+ * joins. Argument: the number of names.
  */
 import { monitorEventLoopDelay } from 'node:perf_hooks'
 import { setTimeout as delay } from 'node:timers/promises'

@@ -1,6 +1,6 @@
 /**
- * A node that tells how long its turns of the event loop are, from `measure` to the next message.
- * Arguments: its port, and those of all nodes. It leaves the cluster on SIGTERM.
+ * A node that reports its event loop delay, from `measure` to the next message. Arguments: its port, and
+ * those of all nodes. It leaves the cluster on SIGTERM.
  */
 import { monitorEventLoopDelay } from 'node:perf_hooks'
 import { createNode } from '@holdfast/node'

@@ -1,6 +1,6 @@
 /**
- * A client that holds one lock, and takes another one now and then. At the next message it tells whether it has kept
- * the first, and its longest wait for the second. Argument: the address.
+ * A light client that holds one lock, and periodically takes another. On the next message it reports whether
+ * it kept the first, and its longest wait for the second. Argument: the address.
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import { connect } from '@holdfast/client'

@@ -1,5 +1,6 @@
 /**
- * Measures names in a heap of their own. Arguments: for how long, ms, and how many names at most.
+ * Runs the names benchmark in a separate heap. Arguments: the duration in ms, and the maximum number of
+ * names.
  */
 import { measureNames } from '../measure/names.ts'
 import { tell } from './this-side.ts'

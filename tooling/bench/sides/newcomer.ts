@@ -1,6 +1,6 @@
 /**
- * A new client that takes its first locks, one after the other, and tells median latencies in ms.
- * Arguments: whose locks, and the address or port. Each message says how long to be quiet, ms.
+ * A cold client that takes its first locks sequentially, and reports median latencies in ms. Arguments: the
+ * system to measure, and its address or port. Each message gives a time to idle, in ms.
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import { median } from '../measure/compare.ts'

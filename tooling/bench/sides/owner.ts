@@ -1,6 +1,6 @@
 /**
- * Takes one lock and keeps it until it is killed. Arguments: whose lock, the address
- * or port, the name.
+ * Takes one lock and holds it until killed. Arguments: the system to measure, its address or port, and the
+ * name.
  */
 import { connect } from '@holdfast/client'
 import { openPostgresLocks } from '../peers/postgres.ts'

@@ -1,6 +1,7 @@
 /**
- * A replica of a service that locks new names. Arguments: whose locks, the port of PostgreSQL, the number of the replica,
- * and the calls in flight. For each length of time that it hears, it works and tells its pairs per second.
+ * A service replica that locks fresh names. Arguments: the system to measure, PostgreSQL's port, the replica
+ * number, and the calls in flight. For each duration that it receives, it runs that long and reports its
+ * pairs per second.
  */
 import { createNode } from '@holdfast/node'
 import { postgres } from '@holdfast/store-postgres'

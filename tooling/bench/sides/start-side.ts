@@ -27,9 +27,9 @@ export type SideName =
 export interface Side extends AsyncDisposable {
   readonly pid: number
   say(message: string): void
-  /** Resolves with the next thing that the process says. Rejects when the process ends instead. */
+  /** Resolves with the process's next message. Rejects if it exits first. */
   hear(): Promise<string>
-  /** How much processor time the process has used, ms. */
+  /** The CPU time that the process has used, in ms. */
   cpuMs(): Promise<number>
   /** How many bytes of its heap are in use, after a garbage collection. */
   heapBytes(): Promise<number>
@@ -69,7 +69,7 @@ export function startSide(name: SideName, ...args: readonly (string | number)[])
   }
   return {
     pid: child.pid ?? 0,
-    // `hear` reports a process that has ended.
+    // `receive` reports a process that has exited.
     say: (message) => void child.send(message, () => undefined),
     hear,
     cpuMs: async () => Number(await ask('cpu')),

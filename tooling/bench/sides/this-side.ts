@@ -1,6 +1,4 @@
-/**
- * What every process of a measurement does: it ends with the benchmark, and tells what it has used.
- */
+/** The child's end of the benchmark's IPC: exits with the parent, and reports resource usage. */
 import { heapBytes } from '../measure/heap-bytes.ts'
 import { startProfile } from '../measure/profile.ts'
 
@@ -8,7 +6,7 @@ process.on('disconnect', () => process.exit(0))
 const heard: string[] = []
 const waiting: ((message: string) => void)[] = []
 let stopProfile: ReturnType<typeof startProfile> | undefined
-/** Questions that every process can answer. */
+/** Built-in queries that every child answers. */
 const answers: Readonly<Record<string, () => string | number | Promise<string>>> = {
   heap: heapBytes,
   cpu: cpuMs,
@@ -29,7 +27,7 @@ export function tell(message: string | number): void {
   process.send?.(String(message))
 }
 
-/** What the benchmark says next, except for such questions. */
+/** The parent's next message, other than the built-in queries. */
 export function hear(): Promise<string> {
   const next = heard.shift()
   if (next !== undefined) return Promise.resolve(next)

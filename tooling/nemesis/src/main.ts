@@ -1,6 +1,6 @@
 /**
- * `pnpm nemesis`: runs a real cluster with real clients, plays real faults, and checks the run only by what its
- * processes saw.
+ * `pnpm nemesis`: Jepsen-style testing. Runs a real cluster with real clients, injects real faults, and
+ * checks only the history that the processes recorded.
  */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -42,9 +42,7 @@ async function main(argv: readonly string[]): Promise<number> {
   return options.trial === undefined ? playIn(folder, options) : tryIn(folder, options)
 }
 
-/**
- * Runs outside of the namespaces. Creates the folder of the run, and keeps the folder when the run has failed.
- */
+/** Runs outside the namespaces. Creates the run's directory, and keeps it if the run fails. */
 async function prepare(argv: readonly string[], { trial }: Arguments): Promise<number> {
   const lacksPostgres = trial === 'async-failover' && !hasPostgres
   const obstacle = lacksPostgres ? 'PostgreSQL is not installed' : await findObstacle()
@@ -60,7 +58,7 @@ async function prepare(argv: readonly string[], { trial }: Arguments): Promise<n
   return code
 }
 
-/** Runs inside the namespaces: plays the faults and checks the run. */
+/** Runs inside the namespaces: injects the faults and checks the history. */
 async function playIn(folder: string, options: Arguments): Promise<number> {
   const played: Played[] = []
   // Only the result goes to standard output.
@@ -75,7 +73,7 @@ async function playIn(folder: string, options: Arguments): Promise<number> {
   return outcome.isGreen ? EXIT.green : EXIT.red
 }
 
-/** Runs inside the namespaces: plays the trial, and prints each round as it ends. */
+/** Runs inside the namespaces: runs the trial, and prints each round as it ends. */
 async function tryIn(folder: string, { rounds = ROUNDS, json }: Arguments): Promise<number> {
   const played: Round[] = []
   const say = json ? console.error : console.log

@@ -1,4 +1,7 @@
-/** Links to the names of a page. TypeDoc numbers equal headings in another order than a reader of Markdown does. */
+/**
+ * Fixes the links to names on a page. TypeDoc numbers duplicate headings in a different order than Markdown
+ * renderers do.
+ */
 
 /** The anchor of each name of a page, by the rules of GitHub. */
 export function anchorsOf(page: string): ReadonlyMap<string, string> {

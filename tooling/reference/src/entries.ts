@@ -10,7 +10,7 @@ export interface Entry {
   readonly specifier: string
   /** The same entry in the package `holdfast`, if that has it: `holdfast/recipes`. */
   readonly inRoot: string | undefined
-  /** The folder of the package, from the root of the repository. */
+  /** The package directory, relative to the repository root. */
   readonly folder: string
   /** The source file, from the root of the repository. */
   readonly source: string

@@ -1,4 +1,4 @@
-/** `pnpm reference`: writes the pages of the API reference anew. */
+/** `pnpm reference`: regenerates the API reference. */
 import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { find, ROOT, readEntries } from './entries.ts'

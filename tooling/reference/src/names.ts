@@ -17,7 +17,7 @@ export interface Name {
 
 export interface Surface {
   readonly names: readonly Name[]
-  /** The declarations of these names, and all that their signatures lead to. */
+  /** The declarations of these names, and everything reachable from their signatures. */
   reachedFrom(names: readonly Name[]): ReadonlySet<ts.Symbol>
 }
 

@@ -6,7 +6,7 @@ import type { File } from './rules.ts'
 import { shorten } from './shorten.ts'
 import { describe } from './typedoc.ts'
 
-/** The folder of the pages, from the root of the repository. Only its `README.md` is written by hand. */
+/** The directory of the pages, relative to the repository root. Only its `README.md` is handwritten. */
 export const PAGES = 'apps/docs/reference/api'
 
 const INSTALL =
@@ -18,7 +18,7 @@ const stemOf = (entry: Entry): string => titleOf(entry).replace('@holdfast/', ''
 export async function makePages(names: readonly Name[]): Promise<readonly File[]> {
   const shown = names.filter(({ status }) => status === 'public')
   const groups = [...Map.groupBy(shown, ({ entry }) => entry)]
-  // TypeDoc does not see the mark on a re-export, so it gets modules with only the public names.
+  // TypeDoc misses the deprecation tag on a re-export, so it is given modules with only the public names.
   const codeOf = (entry: Entry, own: readonly Name[]): string =>
     `export { ${own.map(({ name }) => name)} } from '${entry.types.replace(/\.d\.ts$/, '.js')}'`
   const bodies = await describe(

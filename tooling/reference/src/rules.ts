@@ -1,4 +1,4 @@
-/** The rules of the line between public and internal names. */
+/** Checks on the boundary between public and internal names. */
 import type { Entry } from './entries.ts'
 import type { Name, Surface } from './names.ts'
 
@@ -8,8 +8,8 @@ export interface File {
 }
 
 /**
- * The public names that no page written by hand shows as code. A type needs no mention of its own when the signature of a
- * mentioned name leads to it.
+ * The public names that no handwritten page shows as code. A type needs no mention if it is reachable from
+ * the signature of a mentioned name.
  */
 export function findUnmentioned(surface: Surface, pages: readonly File[]): readonly string[] {
   const words = pages.map(({ path, text }) => ({ path, inCode: wordsInCode(text) }))

@@ -42,7 +42,7 @@ function withBases(section: string): string {
   return bases === null ? '' : `Extends ${bases.join(', ')}.`
 }
 
-/** Shows a type alias as it is written. The plugin would part the cases of a union from their comments. */
+/** Shows a type alias as written. The plugin would separate a union's members from their comments. */
 function withAlias(section: string, own: readonly Name[]): string {
   const { target } = own.find(({ name }) => section.startsWith(`### ${name}\n`)) ?? {}
   const built = target?.declarations?.find(ts.isTypeAliasDeclaration)

@@ -1,4 +1,4 @@
-/** Has TypeDoc and its plugin for Markdown describe modules. */
+/** Renders modules to Markdown with TypeDoc. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -97,6 +97,6 @@ function isLeftOut(one: Reflection): boolean {
   if (!(one instanceof DeclarationReflection)) return false
   // The page links to the base that describes such a method.
   if (one.kindOf(ReflectionKind.Method)) return one.inheritedFrom?.reflection !== undefined
-  // Programs catch our errors, and do not make them.
+  // Omit undocumented constructors: programs catch our errors, but do not construct them.
   return one.kindOf(ReflectionKind.Constructor) && !one.signatures?.some(({ comment }) => comment)
 }

@@ -1,6 +1,6 @@
 /**
- * `main.ts RELEASE [CHECKOUT]` writes the record of a release from a built checkout. Default: this one.
- * Without arguments it prints today's names.
+ * `main.ts RELEASE [CHECKOUT]` writes the API snapshot (record) of a release from a built checkout, by
+ * default this one. Without arguments it prints the current names.
  */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'

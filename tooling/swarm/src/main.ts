@@ -1,6 +1,6 @@
 /**
- * The swarm plays simulated worlds of whole nodes, one from each seed. It can also plant bugs, to check that it
- * finds them.
+ * The swarm is a deterministic simulation test: it runs one simulated world of complete nodes per seed. It
+ * can also plant bugs (mutation testing), to check that it finds them.
  */
 import process from 'node:process'
 import { type Arguments, readArguments } from './cli/args.ts'

@@ -22,8 +22,8 @@ export interface AccessOptions {
 type Environment = Readonly<Record<string, string | undefined>>
 
 /**
- * Reads the flags, then the environment, then the file of the machine, then the defaults. An empty variable counts as
- * not set. `warn` hears of all that was given and counts for nothing.
+ * Resolves the connection settings. Precedence: flags, environment, the host's settings file, defaults. An
+ * empty variable counts as unset. `warn` is called for each setting that was given but is ignored.
  */
 export async function readAccess(
   { address, cluster, tokenFile, json = false }: AccessOptions,

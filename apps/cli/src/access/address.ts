@@ -1,7 +1,7 @@
 import { readAddresses } from '@holdfast/client/internal'
 import { usageError } from '../io/exit-code.ts'
 
-/** Reads a typed list of addresses. Ends the command with a usage error when one of them is not an address. */
+/** Parses a user-supplied address list. Throws a usage error if an entry is not an address. */
 export function readTypedAddresses(list: string): readonly string[] {
   const addresses = readAddresses(list)
   const isWrong = (one: string): boolean =>

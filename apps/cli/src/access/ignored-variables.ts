@@ -1,11 +1,14 @@
 import { nearestName, readVariables } from '@holdfast/primitives/internal'
 
-/** What `holdfast run` gives to its command, which may call `holdfast` again. */
+/** Set by `holdfast run` for its child command, which may call `holdfast` again. */
 const OF_RUN = ['HOLDFAST_LOCK', 'HOLDFAST_RUN', 'HOLDFAST_TOKEN']
 /** Programs in other languages read this one, and no command does. */
 const OF_PROGRAMS = 'HOLDFAST_AGENT'
 
-/** A sentence about the variables of Holdfast that are set, and that a command does not read. `undefined` without any. */
+/**
+ * A warning about Holdfast variables that are set but that this command does not read, or `undefined` if
+ * there are none.
+ */
 export function ignoredVariables(
   environment: Readonly<Record<string, string | undefined>>,
   read: readonly string[],
@@ -22,7 +25,7 @@ export function ignoredVariables(
 }
 
 function meantBy(name: string, read: readonly string[]): string | undefined {
-  // With their common beginning, all names would be much alike.
+  // Strip the common prefix, which would make all names look similar.
   const endOf = (whole: string): string => whole.toUpperCase().replace(/^\W*HOLDFAST./, '')
   const nearest = nearestName(endOf(name), read.map(endOf))
   return read.find((one) => endOf(one) === nearest) ?? read.find((one) => one.includes(endOf(name)))

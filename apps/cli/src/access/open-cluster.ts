@@ -3,7 +3,7 @@ import { type Cluster, type ConnectOptions, connect } from '@holdfast/client'
 import { tokenSourceOf } from '@holdfast/driver/internal'
 import type { Access } from './access.ts'
 
-/** A command that only reads should soon tell the operator that no node answers. */
+/** A short connect timeout: a read-only command should report quickly that no node answers. */
 const LOOK = { patienceMs: 1_000 }
 
 /**

@@ -1,4 +1,6 @@
-/** The agents of a stage, and the variables by which a program finds them. */
+/**
+ * Starts agents for a test cluster (`Stage`), and builds the environment through which a program finds them.
+ */
 import { spawn } from 'node:child_process'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
@@ -17,7 +19,7 @@ export interface Route {
 export interface SocketAgent {
   /** The path of its socket. */
   readonly socket: string
-  /** The number of its process. */
+  /** Its process id. */
   readonly pid: number
   /** The whole environment for a program that uses this agent. */
   readonly env: NodeJS.ProcessEnv
@@ -29,7 +31,7 @@ export interface SocketAgent {
   continue(): void
   /** Kills this agent if it still runs, and starts another on the same socket. */
   replace(): Promise<SocketAgent>
-  /** The end of what it has written to standard error. */
+  /** The tail of its standard error. */
   stderr(): string
 }
 
@@ -59,7 +61,10 @@ export class Agents {
     this.#options = options
   }
 
-  /** A `holdfast` that notes the pid of each agent. It becomes the command, so no shell stands between program and agent. */
+  /**
+   * Creates a `holdfast` wrapper script that records each agent's pid. It uses `exec`, so no shell sits
+   * between program and agent.
+   */
   children(route: Route): ChildAgents {
     const folder = this.#newPath('bin')
     const [holdfast, pids] = [join(folder, 'holdfast'), join(folder, 'pids')]
@@ -117,7 +122,7 @@ export class Agents {
     return join(this.#options.folder, `${kind}-${this.#count}`)
   }
 
-  /** With an address and a token in the environment, no command reads the settings file of the machine. */
+  /** With an address and a token in the environment, no command reads the host's settings file. */
   #environment({ first, only }: Route, bin: string): NodeJS.ProcessEnv {
     const { local, moreVariables } = this.#options
     const chosen = only ?? first ?? 'n1'

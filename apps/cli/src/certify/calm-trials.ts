@@ -1,4 +1,4 @@
-/** Trials of a client's everyday work on a real cluster. */
+/** Conformance tests (trials) of a client's normal operation on a real cluster. */
 import { join } from 'node:path'
 import { listProcesses } from '../processes/process-list.ts'
 import { BEYOND_DEADLINE_MS, contest, handOver, revoke } from './fault-trials.ts'
@@ -6,7 +6,10 @@ import { Breach, type Holding } from './holding.ts'
 import type { Play, Trial } from './play.ts'
 import type { Rival } from './rival.ts'
 
-/** The puppet asks while the rival holds the lock. Resolves when its request waits as call number `count`. */
+/**
+ * Makes the puppet request the lock while the rival holds it. Resolves once the lock has `count` holders and
+ * waiters, or the puppet reports a grant.
+ */
 async function queueUp(play: Play, ask: () => Holding, count: number): Promise<Holding> {
   const holding = ask()
   let isQueued = false
@@ -21,7 +24,9 @@ async function queueUp(play: Play, ask: () => Holding, count: number): Promise<H
   return holding
 }
 
-/** The rival's own trust comes last: it proves that the rival had the lock all the time. */
+/**
+ * The rival's lease is checked after the grant is read: that proves that the rival held the lock throughout.
+ */
 function assertWaits(holding: Holding, holder: Rival): void {
   const isGranted = holding.grantedAt !== undefined
   if (!holder.holds) throw new Error("the kit's own rival has lost its lock")
@@ -37,7 +42,7 @@ async function waitInOrder(play: Play): Promise<undefined> {
   const later = play.rival()
   await play.queued(3)
   await play.unlocks(puppet, await play.locks(puppet, `${play.name}-beside`))
-  // A client that polls, or sends no pings while it waits, loses its place in this time.
+  // A client that polls, or sends no pings while it waits, loses its queue position during this pause.
   await play.pause(BEYOND_DEADLINE_MS)
   assertWaits(holding, holder)
   holder.dispose()

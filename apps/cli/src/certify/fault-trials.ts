@@ -1,4 +1,7 @@
-/** Trials in which a real program, agent or node is killed or stopped, while a rival waits for the puppet's lock. */
+/**
+ * Fault-injection trials: a real program, agent or node is killed or paused while a competing client (rival)
+ * waits for the lock of the client under test (puppet).
+ */
 import type { LockReport } from '@holdfast/client'
 import { sessionOf } from '@holdfast/console/internal'
 import { signalEach } from '../processes/work.ts'
@@ -7,9 +10,15 @@ import type { Play, Trial } from './play.ts'
 import type { Puppet, PuppetOptions } from './puppet.ts'
 import type { Rival } from './rival.ts'
 
-/** Longer than a deadline and than the agent's patience. A puppet that trusts its lock so much later has had new trust. */
+/**
+ * Longer than a lease and than the agent's timeout for silent clients. A lock still valid after this long has
+ * had its lease renewed.
+ */
 export const BEYOND_DEADLINE_MS = 4_000
-/** The agent frees the lock of a silent program after 3 s. So a grant before this time comes from the end of the connection. */
+/**
+ * The agent frees a silent program's lock after 3 s, so a grant within this time must be due to the
+ * connection closing.
+ */
 const AT_ONCE_MS = 2_000
 
 export interface Scene {
@@ -73,7 +82,7 @@ async function stopProgram(
   scene.puppet.signal('SIGSTOP')
   await meanwhile?.(scene)
   await play.grants(scene.rival)
-  // The judge counts whole ms, so the puppet must go on in a later one.
+  // Timestamps are compared in whole ms, so the puppet must resume in a later one.
   await play.pause(5)
   scene.puppet.signal('SIGCONT')
   return await loss(play, scene)
@@ -117,7 +126,7 @@ async function killNode(play: Play): Promise<undefined> {
   await handOver(play, scene)
 }
 
-/** The session moves if it finds the next node in time. Only safety is promised. */
+/** The session fails over only if it reaches another node in time, so only safety is guaranteed. */
 async function stopNode(play: Play): Promise<string> {
   const scene = await contest(play)
   const { holding, report } = scene
@@ -148,7 +157,7 @@ function trial(
   return { name, about, lane, play }
 }
 
-/** The slow ones come first, so that the others run beside them. */
+/** Slowest first, so that the others run in parallel with them. */
 export const FAULT_TRIALS: readonly Trial[] = [
   trial('agent-killed', 'gives up in time when its agent is killed', (play) =>
     harmAgent(play, 'kill'),

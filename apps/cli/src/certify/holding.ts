@@ -1,19 +1,24 @@
-/** What a puppet has said of one lock, and the judge of that. */
+/**
+ * Records what the client under test reported about one lock, and checks that it never considered the lock
+ * valid for too long.
+ */
 
-/** The client has broken a rule of safety. No busy machine excuses that. */
+/** A safety violation by the client. Never excused by load on the host. */
 export class Breach extends Error {
   override readonly name = 'Breach'
 }
 
 export class Holding {
   readonly name: string
-  /** When the kit read `granted`. All times are those of the day, in ms. */
+  /** When the harness read `granted`. All times are wall clock, in ms. */
   grantedAt: number | undefined
   /** `undefined` also for a client without tokens. */
   token: bigint | undefined
-  /** The latest time of a `trusted`. The client trusted its lock at that time or later. */
+  /**
+   * The latest timestamp of a `trusted` reply. The client considered its lock valid at that time or later.
+   */
   trustedAt: number = Number.NEGATIVE_INFINITY
-  /** How the lock or its request has ended, as in "the puppet …". */
+  /** How the lock or its request ended, phrased to follow "the puppet …". */
   end: string | undefined
   isUnlocked = false
   #limit = { at: Number.POSITIVE_INFINITY, what: '' }
@@ -22,7 +27,10 @@ export class Holding {
     this.name = name
   }
 
-  /** The puppet must not trust the lock after that time. The kit notes times late, so an error favours the client. */
+  /**
+   * The puppet must not consider the lock valid after `at`. The harness takes its timestamps late, so
+   * measurement error favours the client.
+   */
   forbidAfter(at: number, what: string): void {
     if (at < this.#limit.at) this.#limit = { at, what }
   }
@@ -35,7 +43,7 @@ export class Holding {
     )
   }
 
-  /** How early the puppet has stopped, for the report. */
+  /** How long before the limit the puppet last considered the lock valid, for the report. */
   get margin(): string {
     return `last trusted ${Math.floor(this.#limit.at - this.trustedAt)} ms before ${this.#limit.what}`
   }

@@ -1,4 +1,7 @@
-/** Plays the trials, side by side where they can, and gives each its verdict. */
+/**
+ * Runs the conformance tests (trials), in parallel where possible, and gives each a verdict. Retries failures
+ * that host load may explain.
+ */
 import type { SocketAgent } from './agents.ts'
 import { CALM_TRIALS, FIRST_TRIAL } from './calm-trials.ts'
 import { FAULT_TRIALS } from './fault-trials.ts'
@@ -20,18 +23,21 @@ const AT_ONCE: Readonly<Record<Trial['lane'], number>> = { script: 2, cluster: 8
 export interface Verdict {
   readonly name: string
   readonly about: string
-  /** `unsafe`: two programs could trust one lock. `undecided`: each play failed, but on a busy machine. */
+  /**
+   * `unsafe`: two programs could both believe that they hold one lock. `undecided`: every attempt failed, but
+   * on an overloaded host.
+   */
   readonly outcome: 'passed' | 'unsafe' | 'failed' | 'undecided' | 'skipped'
   /** What went wrong, or a remark. */
   readonly detail?: string | undefined
-  /** The end of what the puppet wrote beside its answers. Only for a trial that did not pass. */
+  /** The tail of the puppet's output, without its replies. Only for a trial that did not pass. */
   readonly output?: string | undefined
   readonly plays: number
 }
 
 export interface JuryOptions extends Omit<Setting, 'sharedAgent'> {
   readonly onVerdict?: (verdict: Verdict) => void
-  /** Gets each play that a busy machine may have spoilt. */
+  /** Called for each attempt that will be retried because the host was overloaded. */
   readonly onReplay?: (verdict: Verdict) => void
 }
 
@@ -73,7 +79,7 @@ class Jury {
       await Promise.all(Array.from({ length: AT_ONCE[name] }, work))
     }
     await Promise.all([lane('script'), lane('cluster').then(() => lane('nodes'))])
-    // The kit's own load may have spoilt a play, so each later one runs alone.
+    // The harness's own load may have caused a failure, so retries run one at a time.
     for (const trial of rest) await this.#decide(trial)
   }
 
@@ -118,7 +124,7 @@ class Jury {
   ): Promise<Pick<Verdict, 'outcome' | 'detail' | 'output'>> {
     const startedAt = performance.now()
     try {
-      // A fault of safety comes before any other.
+      // A safety violation takes precedence over any other failure.
       const detail = await trial.play(play).finally(() => play.judge())
       return { outcome: 'passed', detail: detail ?? undefined }
     } catch (error) {

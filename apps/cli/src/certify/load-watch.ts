@@ -1,14 +1,14 @@
 import { cpus } from 'node:os'
 
 const LOOK_EVERY_MS = 100
-/** A client pings every 250 ms, so a process that is late by this much begins to miss its times. */
+/** A client pings every 250 ms, so a process delayed by this much starts to miss deadlines. */
 const LATE_MS = 200
 const WINDOW_MS = 1_000
 const IDLE_SHARE_MIN = 0.05
 
-/** Notices when the machine keeps processes from running: this one wakes late, or no processor is idle for a second. */
+/** Detects an overloaded host: this process wakes late, or the CPUs are almost never idle for a second. */
 export class LoadWatch {
-  /** When the watch last noticed that, by `performance.now`. */
+  /** When overload was last detected, by `performance.now`. */
   #busyAt = Number.NEGATIVE_INFINITY
   #lookedAt = performance.now()
   #window = { at: performance.now(), ...processorTimes() }

@@ -1,4 +1,7 @@
-/** One play of one trial: its puppets and rivals, and the steps that all trials share. */
+/**
+ * One run of one conformance test (trial): its clients under test (puppets), its competing clients (rivals),
+ * and the steps that all trials share.
+ */
 import { randomBytes } from 'node:crypto'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { LockReport } from '@holdfast/client'
@@ -9,16 +12,21 @@ import { Rival } from './rival.ts'
 import type { Stage } from './stage.ts'
 
 const LOOK_EVERY_MS = 20
-/** The kit counts its looks and not the time, so a machine that stands still uses up no patience. */
+/** The timeout counts polls, not elapsed time, so a stall of the host does not use it up. */
 const LOOKS_MAX = 1_500
 
 export interface Trial {
   readonly name: string
   /** What must hold, in at most 52 characters. */
   readonly about: string
-  /** `script` trials need no node, `cluster` trials share the nodes, and `nodes` trials need them for themselves. */
+  /**
+   * `script` trials need no node, `cluster` trials share the nodes, and `nodes` trials need them exclusively.
+   */
   readonly lane: 'script' | 'cluster' | 'nodes'
-  /** Rejects with `Breach` for a fault of safety, and with any error for other faults. May resolve with a remark. */
+  /**
+   * Rejects with `Breach` for a safety violation, and with another error for other failures. May resolve with
+   * a remark.
+   */
   play(play: Play): Promise<string | undefined> | Promise<void>
 }
 
@@ -26,13 +34,13 @@ export interface Setting {
   readonly stage: Stage
   readonly command: readonly string[]
   readonly signal: AbortSignal
-  /** The agent of all trials that do it no harm. */
+  /** The agent shared by all trials that neither kill nor pause it. */
   sharedAgent(): Promise<SocketAgent>
 }
 
 export class Play {
   readonly stage: Stage
-  /** The name of the lock. No other play has it. */
+  /** The lock name, unique to this run. */
   readonly name: string = `trial-${randomBytes(4).toString('hex')}`
   readonly puppets: Puppet[] = []
   readonly #setting: Setting
@@ -53,7 +61,7 @@ export class Play {
     return puppet
   }
 
-  /** Starts a rival. From its grant on, the puppet must not trust `against`. */
+  /** Starts a rival. Once that is granted the lock, the puppet must no longer consider `against` valid. */
   rival(against?: Holding, avoid?: string): Rival {
     const onGrant = (at: number): void => against?.forbidAfter(at, "the rival's grant")
     const rival = new Rival(this.stage, this.name, avoid, onGrant)
@@ -62,7 +70,7 @@ export class Play {
     return rival
   }
 
-  /** Resolves when the lock has so many holders and waiters, with the holder's report. */
+  /** Resolves with the holder's report once the lock has `count` holders and waiters. */
   async queued(count: number): Promise<LockReport> {
     const locks = await this.await(`call ${count} for the lock`, this.stage.locks(this.name, count))
     const holder = locks.find(({ queue }) => queue === 'granted')
@@ -70,7 +78,7 @@ export class Play {
     return holder
   }
 
-  /** Resolves when the puppet has trusted its lock `forMs` from now, or later. */
+  /** Resolves once the puppet reports its lock valid at a time more than `forMs` from now. */
   async keeps(holding: Holding, when: string, forMs = 0): Promise<void> {
     const from = Date.now() + forMs
     await this.until(`the answer "trusted" ${when}`, () => {
@@ -79,7 +87,7 @@ export class Play {
     })
   }
 
-  /** Resolves when the puppet has got the lock, and trusts it. */
+  /** Resolves once the puppet has acquired the lock and reports it valid. */
   async locks(puppet: Puppet, name: string = this.name): Promise<Holding> {
     const holding = puppet.lock(name)
     await this.keeps(holding, 'after the order "lock"')
@@ -94,7 +102,7 @@ export class Play {
     })
   }
 
-  /** The death of the puppet counts as its report. Resolves with a remark. */
+  /** Waits for the puppet to report the loss; its exit counts as a report. Resolves with a remark. */
   async loses(holding: Holding): Promise<string> {
     await this.until('the answer "lost"', () => holding.end !== undefined)
     return holding.margin
@@ -104,7 +112,7 @@ export class Play {
     await this.until("the rival's grant", () => rival.grantedAt !== undefined)
   }
 
-  /** Waits for the condition, and judges the puppets meanwhile. */
+  /** Polls the condition, and checks the puppets for violations meanwhile. */
   async until(what: string, isMet: () => boolean): Promise<void> {
     for (let looks = 0; looks < LOOKS_MAX; looks += 1) {
       this.#setting.signal.throwIfAborted()
@@ -132,7 +140,7 @@ export class Play {
     return this.until('the end of a pause', () => performance.now() >= end)
   }
 
-  /** Throws when a puppet has trusted a lock for too long, or has broken the form of its answers. */
+  /** Throws if a puppet considered a lock valid for too long, or sent a malformed reply. */
   judge(): void {
     for (const { startError, wrongAnswer, holdings } of this.puppets) {
       if (startError !== undefined) throw startError

@@ -1,4 +1,7 @@
-/** The program under trial. `apps/docs/agent-protocol.md` has its orders and its answers. */
+/**
+ * Drives the client program under test (puppet). `apps/docs/agent-protocol.md` lists its commands and
+ * replies.
+ */
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
 import { setTimeout as delay, setImmediate as turn } from 'node:timers/promises'
@@ -16,20 +19,20 @@ export interface PuppetOptions {
 }
 
 export class Puppet {
-  /** How its process has ended. Set when the kit has read all its lines. */
+  /** How its process exited. Set once the harness has read all its output. */
   end: string | undefined
   /** Why it could not be started. */
   startError: NodeJS.ErrnoException | undefined
-  /** The first answer that breaks the form. */
+  /** The first malformed reply. */
   wrongAnswer: string | undefined
-  /** The end of its standard error, and of the lines that are no answers. */
+  /** The tail of its standard error and of the output lines that are not replies. */
   output = ''
   forked: number | undefined
   readonly holdings: Holding[] = []
   readonly #child: ChildProcessWithoutNullStreams
   readonly #agents: () => readonly number[]
   readonly #startedAt = Date.now()
-  /** The start of each process that the kit has seen below the puppet. Its parent may have died since. */
+  /** Start time by pid of every descendant seen so far. Its parent may have died since. */
   readonly #seen = new Map<number, string>()
 
   constructor({ command: [file = '', ...words], env, pids = () => [] }: PuppetOptions) {
@@ -62,13 +65,16 @@ export class Puppet {
     this.#child.stdin.end()
   }
 
-  /** Reaches the program also behind a wrapper, such as `go run`. Spares its agents, and the child of `fork`. */
+  /**
+   * Signals the program even behind a wrapper such as `go run`. Skips its agents and the child created by
+   * `fork`.
+   */
   signal(signal: NodeJS.Signals): void {
     this.#family([])
     signalEach(this.#family([...this.#agents(), this.forked]).toReversed(), signal)
   }
 
-  /** True when the process of `forked` runs below the puppet. */
+  /** True if the pid in `forked` is a live descendant of the puppet. */
   hasFork(): boolean {
     return this.#family([])
       .slice(1)
@@ -87,7 +93,7 @@ export class Puppet {
     for (const stream of this.#child.stdio) stream?.destroy()
   }
 
-  /** The puppet and the processes below it, the parents first. */
+  /** The puppet and its descendants, parents first. */
   #family(spared: readonly (number | undefined)[]): readonly number[] {
     const { pid: root, exitCode, signalCode } = this.#child
     if (root === undefined || (exitCode ?? signalCode) !== null) return []
@@ -99,7 +105,10 @@ export class Puppet {
     return family
   }
 
-  /** A child of the puppet may keep the pipe open, so the kit cannot wait for its end. One turn of the loop empties it. */
+  /**
+   * A child of the puppet may keep the pipe open, so the harness cannot wait for EOF. One event loop turn
+   * drains it.
+   */
   async #onExit(how: string): Promise<void> {
     await delay(10)
     await turn()
@@ -115,7 +124,7 @@ export class Puppet {
     else if (!this.#take(holding, word, rest.join(' '))) this.wrongAnswer ??= line.slice(0, 200)
   }
 
-  /** False for an answer that breaks the form. */
+  /** Returns false for a malformed reply. */
   #take(holding: Holding, word: string | undefined, rest: string): boolean {
     if (word === 'trusted') {
       const at = Number(rest)

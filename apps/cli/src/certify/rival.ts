@@ -2,17 +2,17 @@ import { type Cluster, connect, type Lock } from '@holdfast/client'
 import type { Stage } from './stage.ts'
 import { CLUSTER } from './stage-nodes.ts'
 
-/** A Node.js client in the kit's own process, which wants the puppet's lock. */
+/** A Node.js client in the harness's own process that competes for the lock of the client under test. */
 export class Rival {
   lock: Lock | undefined
-  /** The time of day of its grant, in ms. */
+  /** Wall-clock time of its grant, in ms. */
   grantedAt: number | undefined
   /** Why it has given up. */
   failure: string | undefined
   readonly #ending = new AbortController()
   #cluster: Cluster | undefined
 
-  /** Asks at once, at another node than `avoid`. */
+  /** Requests the lock immediately, preferring nodes other than `avoid`. */
   constructor(
     stage: Stage,
     name: string,
@@ -45,7 +45,7 @@ export class Rival {
     })
   }
 
-  /** True when it may trust its lock at this moment. */
+  /** True while it holds the lock under a valid lease. */
   get holds(): boolean {
     return this.lock?.held === true
   }

@@ -1,4 +1,7 @@
-/** An agent without a cluster. It grants each request, and a trial decides what else it writes, and when. */
+/**
+ * A mock agent with no cluster behind it. It grants every request; the trial decides what else it sends, and
+ * when.
+ */
 import { once } from 'node:events'
 import { createServer, type Socket } from 'node:net'
 import { createInterface } from 'node:readline'
@@ -11,9 +14,9 @@ export const TOKEN: bigint = 2n ** 64n - 1n
 const PIECE_BYTES = 7
 
 export interface Script {
-  /** Of each pong. */
+  /** The lease duration in each pong. */
   readonly trustMs: number
-  /** Changes each line into those that are written. */
+  /** Maps each outgoing message to the messages actually written. */
   readonly dress?: (line: Line) => readonly Line[]
   /** Writes a few bytes at a time, without regard to lines and characters. */
   readonly inPieces?: boolean
@@ -21,18 +24,18 @@ export interface Script {
 
 export interface Ping {
   readonly sent: unknown
-  /** The time of day of its arrival. The client read its clock before that. */
+  /** Wall-clock arrival time. The client read its clock before that. */
   readonly at: number
 }
 
 /** The agent's side of one connection. */
 export class Talk {
-  /** The client's number of the last lock that it asked for. */
+  /** The client's id for the last lock that it requested. */
   lock: unknown
   ping: Ping | undefined
   /** With true, pings get no answer. */
   isSilent = false
-  /** The latest time of day until which any pong lets the client trust. */
+  /** The latest lease expiry that any pong has allowed, by the wall clock. */
   promisedUntil: number = Number.NEGATIVE_INFINITY
   heardAt: number | undefined
   /** When the client closed the connection. */

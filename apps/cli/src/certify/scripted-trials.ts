@@ -1,4 +1,4 @@
-/** Trials with a scripted agent, for the moments that no real fault hits for sure. */
+/** Trials against a mock agent, for races that real faults cannot hit reliably. */
 import { join } from 'node:path'
 import { Breach, type Holding } from './holding.ts'
 import type { Play, Trial } from './play.ts'
@@ -6,11 +6,16 @@ import type { Puppet } from './puppet.ts'
 import { type Ping, type Script, ScriptedAgent, type Talk, TOKEN } from './scripted-agent.ts'
 
 const SHORT_MS = 2_000
-/** No deadline passes in a trial with such pongs. */
+/** A lease so long that it never expires during a trial. */
 const ENDLESS_MS = 600_000
-/** The protocol allows each clock an error of 1 %, and the client's deadline may count from another clock than its answers. */
+/**
+ * The protocol allows each clock 1 % of drift, and the client may use different clocks for its deadline and
+ * its replies.
+ */
 const SLACK_MS = SHORT_MS / 50
-/** A client that answers too early is caught only when its puppet asks in that moment. */
+/**
+ * Repeated because a premature acknowledgement is caught only if the puppet checks its lock at that moment.
+ */
 const RECALLS = 5
 
 interface Scene {
@@ -45,7 +50,7 @@ async function hold(play: Play, script: Script): Promise<Scene> {
   return await grant(play, await meet(play, script))
 }
 
-/** The agent answers no more pings. Resolves with the first of those. */
+/** Stops answering pings. Resolves with the first unanswered one. */
 async function fallSilent(play: Play, { talk, holding }: Scene): Promise<Ping> {
   const last = talk.ping
   talk.isSilent = true
@@ -56,7 +61,7 @@ async function fallSilent(play: Play, { talk, holding }: Scene): Promise<Ping> {
   return talk.ping as Ping
 }
 
-/** Resolves with the time of the answer. The end of the connection says as much as `heard`. */
+/** Resolves with the time at which the recall was acknowledged. Closing the connection counts as `heard`. */
 async function answer(play: Play, talk: Talk): Promise<number> {
   const at = (): number | undefined => talk.heardAt ?? talk.closedAt
   await play.until('the line "heard"', () => at() !== undefined)
@@ -95,7 +100,9 @@ async function shorterPong(play: Play): Promise<string> {
   return await play.loses(holding)
 }
 
-/** No line wakes the client, so only a look at the clock can come before the puppet's next question. */
+/**
+ * No message wakes the client, so it passes only if it reads the clock when the puppet next checks the lock.
+ */
 async function lateTimer(play: Play): Promise<string> {
   const { puppet, talk, holding } = await hold(play, { trustMs: SHORT_MS })
   talk.isSilent = true
@@ -138,7 +145,7 @@ async function end(play: Play, how: (talk: Talk) => void): Promise<undefined> {
   await play.loses(holding)
 }
 
-/** The client must understand each line that the script has disguised. */
+/** The client must still parse every message that the script has extended or fragmented. */
 async function understand(play: Play, script: Omit<Script, 'trustMs'>): Promise<undefined> {
   const { puppet, talk, holding } = await hold(play, { ...script, trustMs: ENDLESS_MS })
   if ((holding.token ?? TOKEN) !== TOKEN)
@@ -149,7 +156,7 @@ async function understand(play: Play, script: Omit<Script, 'trustMs'>): Promise<
   await play.unlocks(puppet, holding)
 }
 
-/** A client that searches a line for its fields finds wrong ones here. */
+/** Decoy fields that mislead a client that searches the line instead of parsing it. */
 const NEWS = {
   note: 'é€🔒 \\ "kind":"closed", "trustMs":0, "call":0 }\n',
   kindOf: 'closed',

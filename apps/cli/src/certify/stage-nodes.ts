@@ -1,4 +1,4 @@
-/** The three daemons of a stage. */
+/** The three node processes of a test cluster (`Stage`). */
 import { randomInt } from 'node:crypto'
 import { type Cluster, connect, type NodeStatus } from '@holdfast/client'
 import { findFreePorts } from '../processes/free-ports.ts'
@@ -11,7 +11,7 @@ export interface StageNode {
   readonly name: string
   /** The address stays the same after a restart. */
   readonly address: string
-  /** The present process; `undefined` while it is dead. */
+  /** The current pid; `undefined` while the node is down. */
   readonly pid: number | undefined
   /** Sends SIGKILL. Resolves when the process is gone. */
   kill(): Promise<void>
@@ -21,13 +21,13 @@ export interface StageNode {
   continue(): void
   /** Starts the node if it is dead. Resolves when it is a member again. */
   start(): Promise<void>
-  /** Lets the node leave in order, and starts it again. Resolves when it is a member again. */
+  /** Shuts the node down gracefully and restarts it. Resolves when it is a member again. */
   restart(): Promise<void>
 }
 
 export const CLUSTER = 'holdfast'
 const NODES = 3
-/** Below the ports that the system gives out by itself, so that a dead node finds its port free again. */
+/** Below the ephemeral range, so that a restarted node finds its port still free. */
 const PORTS = { from: 10_000, to: 32_000 }
 const ATTEMPTS = 3
 
@@ -36,7 +36,7 @@ type Options = Omit<LocalClusterOptions, 'cluster' | 'ports'>
 export class StageNodes {
   readonly local: LocalCluster
   readonly #signal: AbortSignal
-  /** Only these are dialled. The port of any other node may belong to a stranger. */
+  /** Only these are dialled. Any other node's port may belong to an unrelated process. */
   readonly #listening = new Set<string>()
   readonly #stopped = new Set<string>()
 

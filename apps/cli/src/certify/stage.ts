@@ -1,4 +1,4 @@
-/** A real cluster for trials: three daemons on loopback, with agents, in a temporary folder. */
+/** A real test cluster (stage): three node processes on loopback, plus agents, in a temporary directory. */
 import { randomBytes } from 'node:crypto'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -21,13 +21,13 @@ export interface StageOptions {
 
 /** A cluster that a test may break. Its `env`, `holdfast` and `pids` are for programs that start their own agent. */
 export interface Stage extends ChildAgents, AsyncDisposable {
-  /** A temporary folder, which ends with the stage. */
+  /** A temporary directory, removed when the stage closes. */
   readonly folder: string
   /** The token of clients, with all rights. */
   readonly token: string
   /** `n1`, `n2` and `n3`. */
   readonly nodes: readonly StageNode[]
-  /** The session of an operator. It moves when its node fails. */
+  /** An operator's session. It fails over when its node fails. */
   readonly cluster: Cluster
   /** The node of that name. */
   node(name: string): StageNode
@@ -39,7 +39,9 @@ export interface Stage extends ChildAgents, AsyncDisposable {
   childAgents(route?: Route): ChildAgents
   /** The locks and requests of that name, in all lockspaces. Resolves when there are at least `count`, by default 1. */
   locks(name: string, count?: number): Promise<readonly LockReport[]>
-  /** Kills all processes that have an environment of the stage, and removes its folder. Idempotent. */
+  /**
+   * Kills every process started with one of the stage's environments, and removes its directory. Idempotent.
+   */
   close(): Promise<void>
 }
 
@@ -63,7 +65,7 @@ export async function startStage({ nodeFlags = [], signal }: StageOptions = {}):
   const close = async (): Promise<void> => {
     closing.abort(new Error('the stage is closed'))
     for (const node of nodes?.local.running.values() ?? []) node.kill('SIGCONT')
-    // A node that ends by itself removes the token that it has left for its user.
+    // On graceful shutdown a node removes the token file that it wrote for local clients.
     await Promise.all([cluster?.close(), nodes?.local.end()])
     killMarked(mark)
     guard.kill('SIGKILL')
@@ -73,7 +75,7 @@ export async function startStage({ nodeFlags = [], signal }: StageOptions = {}):
     const launch = { command: COMMAND, runtimeFlags: RUNTIME_FLAGS, folder, moreVariables }
     nodes = await StageNodes.start({ ...launch, moreFlags: [...NODE_FLAGS, ...nodeFlags] }, ended)
     await nodes.agreed()
-    // Agents begin with the first node, so the operator seldom shares their fate.
+    // Agents try the first node first, so in reverse order the operator rarely loses its node with them.
     cluster = await nodes.connect(nodes.local.names.toReversed(), 60_000)
     const words = [process.execPath, ...RUNTIME_FLAGS, COMMAND]
     const agents = new Agents({ local: nodes.local, folder, words, moreVariables })
@@ -119,7 +121,7 @@ function partsOf(
   }
 }
 
-/** A process may start another one meanwhile, so this looks twice. */
+/** Scans twice, because a process may spawn another in between. */
 function killMarked(mark: string): void {
   for (let round = 0; round < 2; round += 1) {
     const marked = listProcesses().filter(({ isMarked }) => isMarked(mark))

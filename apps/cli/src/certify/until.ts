@@ -4,7 +4,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 const PATIENCE_MS = 120_000
 const ASK_EVERY_MS = 50
 
-/** Asks until there is an answer. A question that fails is asked again, because its node may just have died. */
+/** Polls until `ask` returns a value. Errors are retried, because the node may just have died. */
 export async function until<Answer>(
   what: string,
   ask: () => Promise<Answer | undefined>,

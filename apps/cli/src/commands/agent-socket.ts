@@ -1,4 +1,6 @@
-/** Opens the socket of an agent. It takes the place of one that a killed agent has left, and of no other file. */
+/**
+ * Opens the agent's Unix socket. Replaces a stale socket left by a killed agent, but never any other file.
+ */
 import { once } from 'node:events'
 import { chmodSync } from 'node:fs'
 import { lstat, mkdir, rm } from 'node:fs/promises'

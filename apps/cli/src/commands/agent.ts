@@ -18,7 +18,7 @@ export interface AgentSetup {
 
 export async function runAgent(setup: AgentSetup): Promise<number> {
   const { access, terminal, socket, requireToken } = setup
-  // The agent's objects die young, so more room for them would only cost memory.
+  // The agent's objects are short-lived, so a larger young generation would only cost memory.
   setFlagsFromString('--semi-space-growth-factor=1')
   const options = { ...dialOptionsOf(access), addresses: access.addresses, requireToken }
   await using agent = createAgent(options)

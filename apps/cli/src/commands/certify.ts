@@ -1,4 +1,6 @@
-/** `holdfast certify`: plays the trials with a puppet, and reports them. */
+/**
+ * `holdfast certify`: runs the conformance tests (trials) against a client program, and reports the results.
+ */
 import { nearestName } from '@holdfast/primitives/internal'
 import { playTrials, TRIALS, type Verdict } from '../certify/jury.ts'
 import type { Trial } from '../certify/play.ts'
@@ -18,7 +20,7 @@ export function listTrials(only: string | undefined, terminal: Terminal): number
   return EXIT.ok
 }
 
-/** Resolves with the exit code. Leaves no process and no folder behind. */
+/** Resolves with the exit code. Leaves no process or directory behind. */
 export async function certify(
   command: readonly string[],
   only: string | undefined,

@@ -1,4 +1,4 @@
-/** `holdfast end-session`: takes a whole session from its program. */
+/** `holdfast end-session`: revokes a whole session. */
 import {
   CallRefusedError,
   type Cluster,
@@ -70,10 +70,10 @@ export async function endSession(
   } else if (held.length > 0) {
     const sentence = `Session ${session} has no connection any more. Its program may trust ${namesOf(held)} for some seconds. This command waits.`
     terminal.tell(sentence, { event: 'waiting' })
-    // Otherwise the program could go on with these locks at another node.
+    // Otherwise the program could reclaim these locks at another node.
     if (yes === true && lastingIdOf(target) !== undefined) await revoke(cluster, target, why)
   }
-  // The program may have got more locks while the operator read the question.
+  // The program may have acquired more locks during the confirmation prompt.
   const locks = [...taken.locks, ...(await findLocks(cluster, filter))]
   const left = await awaitEnd(cluster, target, { ...taken, locks })
   const stillHeld = left.filter(({ orphan }) => orphan !== true)
@@ -88,7 +88,7 @@ export async function endSession(
   return EXIT.ok
 }
 
-/** The session may have ended by itself while the operator read the question. */
+/** The session may have ended by itself during the confirmation prompt. */
 async function revoke(cluster: Cluster, shown: Target, why: string | undefined): Promise<void> {
   const session = keyOfSession(shown)
   const findOpen = async (): Promise<SessionReport | undefined> =>
@@ -102,7 +102,7 @@ async function revoke(cluster: Cluster, shown: Target, why: string | undefined):
   }
 }
 
-/** Returns the locks that stay. A program that has not heard of the end may go on with them at another node. */
+/** Returns the locks that remain. A program that missed the revocation may reclaim them at another node. */
 async function awaitEnd(
   cluster: Cluster,
   target: Target,
@@ -112,7 +112,7 @@ async function awaitEnd(
   const find = async (): Promise<readonly LockReport[]> => {
     // In this order, the command cannot miss a lock that moves between two queries.
     const found: LockReport[] = []
-    // An ended session is not listed, so nothing else leads to its branches.
+    // An ended session is not listed, so this is the only way to find its direct sessions (branches).
     for (const session of own) found.push(...(await findLocks(cluster, { session })))
     for (const sibling of siblingsOf(target, await findSessions(cluster))) {
       found.push(...(await findLocks(cluster, { session: sessionOf(sibling) })))
@@ -127,7 +127,7 @@ async function awaitEnd(
   return await findLookalikes(taken, find)
 }
 
-/** The other sessions of the same program, and this one after a move. */
+/** The other sessions of the same program, including this one after a failover. */
 function siblingsOf(target: Target, all: readonly SessionReport[]): readonly SessionReport[] {
   return all.filter((one) => sessionOf(one) !== sessionOf(target) && isSameProgram(one, target))
 }

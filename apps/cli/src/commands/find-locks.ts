@@ -13,18 +13,21 @@ import { assertGranting } from '../io/trouble.ts'
 const LOCKS_MAX = 10_000
 /** How often a command that lists locks makes sure that the cluster still has a majority, in ms. */
 const LOOK_MS = 2_000
-/** How long a look at the waits goes on without a lock, in ms. The cluster has noticed a dead member by then. */
+/**
+ * How long a query for waits may go without receiving a lock, in ms. By then the cluster has detected a dead
+ * member.
+ */
 const SILENCE_MS = 5_000
 /** How long a command waits for a whole list of locks, in ms. */
 const RECOVERY_MS = 30_000
 
 interface Choice {
-  /** The list ends after so many locks. */
+  /** The maximum number of locks to return. */
   readonly most?: number
   readonly isWanted?: (lock: LockReport) => boolean
 }
 
-/** Gets each lock of a list, and says whether the list goes on. */
+/** Called for each listed lock. Returns false to stop. */
 type Take = (lock: LockReport) => boolean
 
 export function findLocks(
@@ -39,7 +42,9 @@ export function findLocks(
   })
 }
 
-/** Asks again while locks may be missing, because a command would take a missing lock for a free one. */
+/**
+ * Retries while the result may be incomplete, because a command would mistake a missing lock for a free one.
+ */
 export async function untilKnown<Result>(
   cluster: Cluster,
   query: () => Promise<Result | undefined>,
@@ -55,7 +60,10 @@ export async function untilKnown<Result>(
   throw new ExitError(sentence, { exitCode: EXIT.unavailable })
 }
 
-/** Asks once. False when locks may be missing, or when the cluster does not answer soon, because a member has gone. */
+/**
+ * Queries once. Returns false if the result may be incomplete, or if the query times out because a member has
+ * failed.
+ */
 export async function readIfKnown(
   cluster: Cluster,
   filter: LockQueryFilter,
@@ -111,7 +119,7 @@ export async function whileGranting<Result>(
   }
 }
 
-/** Only rejects: with the trouble of the cluster, or when the query has its answer. */
+/** Never resolves. Rejects when the cluster becomes unavailable, or when the query has been answered. */
 async function rejectOnTrouble(cluster: Cluster, answered: AbortSignal): Promise<never> {
   for (;;) {
     await delay(LOOK_MS, undefined, { signal: answered })

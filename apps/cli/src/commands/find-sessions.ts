@@ -10,12 +10,12 @@ interface SessionList {
   readonly isPartial: boolean
 }
 
-/** All open sessions. Asks again while some may be missing, and rejects when the cluster has no majority. */
+/** All open sessions. Retries while the list may be incomplete, and rejects if the cluster has no quorum. */
 export function findSessions(cluster: Cluster): Promise<readonly SessionReport[]> {
   return untilKnown(cluster, () => sessionsIfKnown(cluster))
 }
 
-/** Asks once. `undefined` when sessions may be missing. */
+/** Queries once. `undefined` if the list may be incomplete. */
 export async function sessionsIfKnown(
   cluster: Cluster,
 ): Promise<readonly SessionReport[] | undefined> {
@@ -29,7 +29,7 @@ export async function readSessions(cluster: Cluster): Promise<SessionList> {
   const onPartial = (): void => {
     isPartial = true
   }
-  // A session that moves while the nodes answer may come twice.
+  // A session that migrates during the query may be listed twice.
   const found = new Map<string, SessionReport>()
   for await (const session of cluster.sessions({ onPartial })) {
     const key = keyOfSession(session)
@@ -38,17 +38,20 @@ export async function readSessions(cluster: Cluster): Promise<SessionList> {
   return { known: [...found.values()], isPartial }
 }
 
-/** The names of a session and of its branches, as queries take them. */
+/** The names of a session and of its direct sessions (branches), in the form that queries take. */
 export function connectionsOf(of: OfSession & Pick<SessionReport, 'branches'>): readonly string[] {
   return [sessionOf(of), ...(of.branches ?? [])]
 }
 
-/** True for the beginning of an id, as tables show it. */
+/** True for a session id prefix, as tables show it. */
 export function isId(typed: string): boolean {
   return /^[\da-f]{8,64}$/.test(typed)
 }
 
-/** The present name of a session at its node, for a query. Throws `ExitError` for an id that fits no session, or several. */
+/**
+ * Resolves an id to the session's current name at its node, for a query. Throws `ExitError` if the id is
+ * unknown or ambiguous.
+ */
 export async function locateSession(cluster: Cluster, typed: string): Promise<string> {
   if (!isId(typed)) return typed
   const isWanted = (of: OfSession): boolean => lastingIdOf(of)?.startsWith(typed) === true
@@ -70,7 +73,7 @@ export function isSameProgram({ program: a }: OfProgram, { program: b }: OfProgr
   return a?.pid !== undefined && a.pid === b?.pid && a.host === b.host && a.name === b.name
 }
 
-/** True when the programs are known to differ. Each start of a node gives out the same session numbers again. */
+/** True if the programs are known to differ. Needed because a node reuses session numbers after a restart. */
 export function isOtherProgram({ program: a }: OfProgram, { program: b }: OfProgram): boolean {
   if (a === undefined || b === undefined) return false
   return a.pid !== b.pid || a.host !== b.host || a.name !== b.name

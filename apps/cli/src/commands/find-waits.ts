@@ -1,14 +1,14 @@
-/** Finds the waits of the cluster and their circles, for `status`, `watch` and `why`. */
+/** Finds the cluster's waiting calls and wait cycles, for `status`, `watch` and `why`. */
 import type { Cluster, SessionReport } from '@holdfast/client'
 import { CIRCLE_MS, type Circle, isOwn, type Survey, Surveyor } from '@holdfast/console/internal'
 import { writeResource } from '@holdfast/lock-engine/internal/script'
 import { delay } from '../io/timer.ts'
 import { readIfKnown } from './find-locks.ts'
 
-/** After so many locks of contended resources, a command only counts the further calls of a program in one queue. */
+/** Beyond this many locks on contended resources, a program's further calls in one queue are only counted. */
 export const CONTENDED_MAX = 100_000
 
-/** `undefined` while the cluster changes. An operator asks just then, and must not wait for the answer. */
+/** `undefined` during a view change. That is just when operators ask, so this must not block. */
 export async function readWaits(
   cluster: Cluster,
   sessions: readonly SessionReport[],
@@ -18,7 +18,7 @@ export async function readWaits(
   return isKnown ? surveyor.finish(sessions) : undefined
 }
 
-/** As `readWaits`, but sees whether a young circle lasts. */
+/** Like `readWaits`, but queries again to see whether a newly formed cycle persists. */
 export async function waitsIfKnown(
   cluster: Cluster,
   sessions: readonly SessionReport[],
@@ -29,7 +29,7 @@ export async function waitsIfKnown(
   return await readWaits(cluster, sessions)
 }
 
-/** A sentence for each of the first circles, and for what is left out. */
+/** One line for each of the first `most` wait cycles, plus notes on what was omitted. */
 export function circleWords({ circles, isCut }: Survey, most: number): readonly string[] {
   return [
     ...circles.slice(0, most).map(sentenceOf),

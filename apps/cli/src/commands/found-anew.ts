@@ -1,3 +1,7 @@
+/**
+ * `holdfast found-anew`: disaster recovery after a permanent loss of quorum, like etcd's
+ * `--force-new-cluster`.
+ */
 import { openStoppedNode, type StoppedNode } from '@holdfast/node/internal/daemon'
 import { confirm } from '../io/confirm.ts'
 import { EXIT, ExitError } from '../io/exit-code.ts'
@@ -10,7 +14,10 @@ export interface FoundAnewOptions {
   readonly terminal: Terminal
 }
 
-/** Founds a cluster anew after the loss of most of its disks. Resolves with the exit code. */
+/**
+ * Bootstraps a new cluster from one node after most voters have lost their disks. Resolves with the exit
+ * code.
+ */
 export async function foundAnew({ dataDir, yes, terminal }: FoundAnewOptions): Promise<number> {
   await using node = await openNode(dataDir)
   const { cluster, name, epoch, voters } = node

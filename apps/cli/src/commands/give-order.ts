@@ -4,10 +4,10 @@ import { adviceOf } from '../io/format-status.ts'
 import type { Terminal } from '../io/terminal.ts'
 import { assertGranting } from '../io/trouble.ts'
 
-/** After this time the command tells the operator why the order waits, in ms. */
+/** After this long the operator is told why the admin command is still pending, in ms. */
 const SLOW_MS = 4_000
 
-/** Gives an order to the cluster. When a cluster without any trouble refuses it, the order is wrong. */
+/** Sends an admin command to the cluster. A refusal from a healthy cluster is a usage error. */
 export async function giveOrder(
   cluster: Cluster,
   order: string,

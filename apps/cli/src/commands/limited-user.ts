@@ -8,7 +8,7 @@ import {
 import { EXIT, ExitError } from '../io/exit-code.ts'
 import { findLocks } from './find-locks.ts'
 
-/** Rejects with the node's `ForbiddenError`, which only the question for one name gets. */
+/** Rejects with the node's `ForbiddenError`, which only a query for a single resource produces. */
 export async function assertReadable(cluster: Cluster, space: string): Promise<void> {
   if ((await cluster.status()).limitedUser === undefined) return
   const resource = { space: Buffer.from(space, 'latin1'), name: 'any' }
@@ -22,7 +22,7 @@ export async function assertSeesAllSessions(cluster: Cluster): Promise<void> {
   throw new ExitError(sentence, { exitCode: EXIT.forbidden })
 }
 
-/** Tries the readings of a typed name. The user need not have the right to all of them. */
+/** Looks up the resources that a typed name could mean. The user may lack the right to read some of them. */
 export class Readings {
   readonly #cluster: Cluster
   readonly #refusals = new Map<ResourceAddress, ForbiddenError | undefined>()
@@ -42,7 +42,10 @@ export class Readings {
     }
   }
 
-  /** The resource to call free when no reading has a lock. Throws `ForbiddenError` when the user cannot know that. */
+  /**
+   * The resource to report as free when no candidate is locked. Throws `ForbiddenError` if the user may not
+   * read it.
+   */
   free(literal: ResourceAddress, isOnlyReading: boolean): ResourceAddress {
     const [first = literal] = isOnlyReading ? [] : this.#refusals.keys()
     const refusal = this.#refusals.get(first)

@@ -1,11 +1,11 @@
-/** The names of the locks in use, for the Tab key of a shell. */
+/** The names of the locks in use, for shell completion. */
 import { nameOfText, textOfName } from '@holdfast/client'
 import { type AccessOptions, readAccess } from '../access/access.ts'
 import { openCluster } from '../access/open-cluster.ts'
 import { EXIT } from '../io/exit-code.ts'
 import { findLocks } from './find-locks.ts'
 
-/** The shell stands still until this process ends. A node that hangs may delay that by this time, in ms. */
+/** Timeout for a hung node, in ms. The shell blocks until this process exits. */
 const WAIT_MS = 2_000
 
 /** Other programs choose the names, and a shell puts them into the line without quotes. */

@@ -20,7 +20,9 @@ interface LocksQuery {
   readonly space: string | undefined
 }
 
-/** Reads the flags but `--resource`. Throws `ExitError` for a wrong one, before any node is asked. */
+/**
+ * Parses all flags except `--resource`. Throws `ExitError` for an invalid one, before any node is contacted.
+ */
 export function readLocksFlags(flags: LocksFlags): LocksQuery {
   const { session, node, blockers = false } = flags
   if (session !== undefined) assertSession(session)
@@ -30,7 +32,7 @@ export function readLocksFlags(flags: LocksFlags): LocksQuery {
   return { filter, space }
 }
 
-/** Reads each word as one name. Throws `ExitError` for a wrong one. */
+/** Parses each argument as one name. Throws `ExitError` for an invalid one. */
 export function readResource(typed: {
   readonly names: readonly string[]
   readonly space?: string | undefined

@@ -52,7 +52,7 @@ export const LOCK_COLUMNS: readonly Column<LockReport>[] = [
 
 const queues = ['granted', 'converting', 'waiting']
 
-/** Orders locks by resource, and then by their places in its queues. */
+/** Orders locks by resource, then by queue and queue position. */
 export function byResourceAndQueue(a: LockReport, b: LockReport): number {
   const [nameA, nameB] = [writeResource(a.resource), writeResource(b.resource)]
   if (nameA !== nameB) return nameA < nameB ? -1 : 1
@@ -62,12 +62,12 @@ export function byResourceAndQueue(a: LockReport, b: LockReport): number {
 
 type OfLock = OfSession & Pick<LockName, 'lock'>
 
-/** A lock at its present node: `n1/3#5` is lock 5 of session n1/3. */
+/** A lock's id at its current node: `n1/3#5` is lock 5 of session n1/3. */
 export function idOf(of: OfLock): string {
   return `${sessionOf(of)}#${of.lock}`
 }
 
-/** The name of a lock for people: `3f9a61c2#5`. A lock keeps it when its session moves. */
+/** A lock's display name: `3f9a61c2#5`. Stable across session failover. */
 export function nameOfLock(of: OfLock): string {
   return `${nameOfSession(of)}#${of.lock}`
 }

@@ -51,7 +51,8 @@ export async function locks({ access, terminal, flags }: LocksRequest): Promise<
   const list: List = (more = {}) =>
     cluster.locks({ filter: { ...located, ...more }, pageSize, onPartial })
   const source = { cluster, list, space }
-  // Only some of the calls of a lock would give a wrong sum, and who names one lock wants its queue.
+  // A filtered subset of a lock's calls would give wrong totals, and a user who names one lock wants its
+  // queue.
   const isForCalls = [meant, session, flags.node, flags.blockers].some(Boolean)
   const print = (): Promise<boolean> => {
     if (terminal.json) return printJson(source, terminal)
@@ -111,10 +112,10 @@ async function printTables<Row>(
   return hasPrinted
 }
 
-/** One row for each lock: the circles, the longest waits, and then the other locks as far as the caller reads. */
+/** One row per resource: wait cycles first, then the longest waits, then the rest, fetched lazily. */
 async function* locksOf(source: Source): AsyncIterable<Summary> {
   const sessions = await findSessions(source.cluster)
-  // A circle may lead through other lockspaces.
+  // A wait cycle may pass through other lockspaces.
   const surveyor = new Surveyor(CONTENDED_MAX)
   for await (const lock of source.list({ contended: true })) {
     if (!surveyor.add(lock)) break

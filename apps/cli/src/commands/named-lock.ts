@@ -1,9 +1,10 @@
 /**
- * Finds the lock that an operator means. The first of these readings that has locks counts:
+ * Resolves command-line arguments to a resource. The first of these interpretations that has locks wins:
  *
- * 1. The words are names, in the lockspace of `--space` or in `default`.
- * 2. The words are a resource as tables, logs and errors print it: `jobs/nightly`, `shop/orders > 42`, `jobs/nig…tly`.
- * 3. The words are a name that only one other lockspace has. Only people who look at a lock get this guess.
+ * 1. Literal names, in the lockspace of `--space` or in `default`.
+ * 2. A resource as tables, logs and errors print it: `jobs/nightly`, `shop/orders > 42`, `jobs/nig…tly`.
+ * 3. A name that exists in exactly one other lockspace. Only read-only commands without `--json` make this
+ *    guess.
  */
 import type { Cluster, LockQueryFilter, ResourceAddress, ResourceName } from '@holdfast/client'
 import { Fault, readName, writeName, writeResource } from '@holdfast/lock-engine/internal/script'
@@ -23,14 +24,14 @@ export interface NamedLock {
 
 export interface MeantLock {
   readonly resource: ResourceAddress
-  /** The name for people. */
+  /** The display name. */
   readonly shown: string
 }
 
-/** How many names an error offers. */
+/** How many names an error suggests. */
 const OFFERED_MAX = 5
 
-/** Throws `ExitError` for words that are no name, or that fit several locks. */
+/** Throws `ExitError` if the name is invalid or ambiguous. */
 export async function findMeant(
   cluster: Cluster,
   named: NamedLock,
@@ -60,7 +61,7 @@ export async function findMeant(
   return { resource, shown: mayHaveSpace ? typed : `${named.space ?? 'default'}/${typed}` }
 }
 
-/** A printed resource need not be a good name itself, as `hex:00ff/a` shows. */
+/** A printed resource need not be a valid literal name, as `hex:00ff/a` shows. */
 function readLiteral(named: NamedLock, isPrinted: boolean): ResourceAddress | undefined {
   try {
     return readResource(named)
@@ -90,7 +91,7 @@ async function findPrinted(
   )
 }
 
-/** Each resource that would be printed so. A name may itself have a `/`, a ` > ` or a `\x`. */
+/** Every resource that would print as `typed`. A name may itself contain `/`, ` > ` or `\x`. */
 function readingsOf(typed: string): readonly ResourceName[] {
   const readings = new Map<string, ResourceName>()
   for (const { index } of typed.matchAll(/\//g)) {
@@ -123,7 +124,10 @@ function resourceOf(words: readonly string[], read: typeof readName): ResourceNa
   }
 }
 
-/** The resources whose names end so, and the slots of such a semaphore: `exports/1`, `exports/2`. */
+/**
+ * The resources whose names end in `typed`, and the slots of a semaphore of that name: `exports/1`,
+ * `exports/2`.
+ */
 async function findSimilar(
   cluster: Cluster,
   typed: string,
@@ -138,7 +142,7 @@ async function findSimilar(
   return { same: all.filter(isSame), slots }
 }
 
-/** Lets the nodes search for a part of a printed name, unless that has other bytes than it shows. */
+/** A server-side substring filter for part of a printed name, unless the part may be encoded. */
 function searchFor(part = ''): LockQueryFilter {
   const isPlain = part !== '' && !/hex:|text:|(^|[/ ])(h|he|hex|t|te|tex|text)$/.test(part)
   return isPlain ? { search: Buffer.from(part).subarray(0, 255) } : {}

@@ -47,7 +47,7 @@ async function readConfigFile(path: string): Promise<string> {
   return text
 }
 
-/** A switch has no text, so its presence counts as `true`. */
+/** Converts a boolean flag to a string, so that its presence reads as `true`. */
 function textOf(value: string | boolean | undefined): string | undefined {
   return typeof value === 'boolean' ? String(value) : value
 }

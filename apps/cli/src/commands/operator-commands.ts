@@ -48,7 +48,7 @@ export function addOperatorCommands(program: Command, onExitCode: OnExitCode): v
   addActs(program, on)
 }
 
-/** The commands about the cluster as a whole: its members, and orders to all of them. */
+/** The cluster-wide commands: the member list and the admin commands. */
 export function addClusterCommands(program: Command, onExitCode: OnExitCode): void {
   const on = onCluster(onExitCode)
   withAccess(program.command('members'))
@@ -126,12 +126,12 @@ function addConsole(program: Command, on: On): void {
     })
 }
 
-/** An order of an operator to the whole cluster: `holdfast NAME WORDS` gives the order `NAME WORDS`. */
+/** A cluster-wide admin command: `holdfast NAME ARG` passes `NAME ARG` to `cluster.order`. */
 interface OrderCommand {
   readonly name: string
   readonly about: string
   readonly words: readonly [name: string, about: string]
-  /** The state that holds when the nodes have agreed. */
+  /** The message to print once the nodes have agreed. */
   readonly done: (words: string) => string
 }
 

@@ -1,4 +1,4 @@
-/** `holdfast release`: takes one lock from all programs that have it, and frees its orphans. */
+/** `holdfast release`: revokes one lock from all its holders, and frees its orphans. */
 import { CallRefusedError, type Cluster, type LockReport } from '@holdfast/client'
 import { nameOfSession, sessionOf } from '@holdfast/console/internal'
 import { writeResource } from '@holdfast/lock-engine/internal/script'
@@ -71,7 +71,7 @@ export async function release(
   return EXIT.ok
 }
 
-/** Asks the nodes for each lock, until they agree. */
+/** Requests the revocation of each lock until a node accepts it. */
 class Revoker {
   readonly #cluster: Cluster
   readonly #why: string | undefined
@@ -105,8 +105,8 @@ class Revoker {
   }
 
   /**
-   * A program that blocks with `mayBlockMs` cannot answer, and its session lives on. Only the end of that session frees the
-   * locks. The operator has agreed to that only when the program loses nothing else.
+   * A program blocked under `mayBlockMs` cannot acknowledge, yet its session stays alive, so only ending the
+   * session frees the locks. The operator's confirmation covers that only if the program loses nothing else.
    */
   async endIfSilent(taken: readonly LockReport[]): Promise<void> {
     const lock = taken.find((one) => this.#isOverdue(one))
@@ -116,7 +116,7 @@ class Revoker {
     const all = await findLocks(this.#cluster, { session })
     const rest = all.filter((one) => !taken.some((gone) => gone.lock === one.lock))
     if (rest.length === all.length) return
-    // An NL lock above only serves as a parent, as the root of web locks does.
+    // An NL lock on an ancestor only serves as a parent, like the root of web locks.
     const isParent = (one: LockReport): boolean =>
       one.granted === 'NL' && one.queue === 'granted' && isBelow(lock, one)
     const others = rest.filter((one) => !isBelow(one, lock) && !isParent(one))

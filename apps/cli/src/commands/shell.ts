@@ -26,7 +26,7 @@ const SCRIPT_BYTES_MAX = 16 * 2 ** 20
 /** A program may feed standard input for as long as it likes, so there the limit is that of a line. */
 const LINE_LENGTH_MAX = 1_000_000
 
-/** Runs a script or a dialogue. Resolves with the exit code. */
+/** Runs a script or an interactive shell. Resolves with the exit code. */
 export async function shell(request: ShellRequest): Promise<number> {
   if (request.file === undefined && process.stdin.isTTY && !request.json) {
     return dialogue(request)

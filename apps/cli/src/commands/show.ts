@@ -10,7 +10,7 @@ import { findLocks } from './find-locks.ts'
 import { byResourceAndQueue, nameOfLock } from './locks-table.ts'
 import { findMeant, type NamedLock } from './named-lock.ts'
 
-/** Shows one lock in words. */
+/** `holdfast show`: describes one lock, with its holders, waiters and value block. */
 export async function show(
   cluster: Cluster,
   named: NamedLock,

@@ -15,7 +15,7 @@ import { moreLocks, SUMMARY_COLUMNS, summariesInJson } from './summary-table.ts'
 
 /** With a longer wait the command no longer says that all is well, in ms. */
 const LONG_MS = 5_000
-/** How many circles are told in words. */
+/** How many wait cycles are described. */
 const CIRCLES_MAX = 3
 /** How many locks get a row. */
 const LOCKS_MAX = 5
@@ -28,8 +28,8 @@ interface Use {
 }
 
 /**
- * Tells whether all is well, and gives advice otherwise. Resolves with the exit code: 69 while nothing is
- * granted.
+ * Reports the cluster's health, with advice if something is wrong. Resolves with the exit code: 69 while
+ * nothing can be granted.
  */
 export async function status(cluster: Cluster, terminal: Terminal): Promise<number> {
   const known = await cluster.status()
@@ -62,7 +62,7 @@ function useOf(sessions: readonly SessionReport[]): Use {
   return { programs: programs.size, ...use }
 }
 
-/** The advice on the nodes, or that they are well. */
+/** Advice about the nodes, or a one-line health summary. */
 export function verdictOf(
   known: NodeStatus,
   waits: Survey | undefined,
@@ -96,7 +96,7 @@ function factsOf(known: NodeStatus, use: Use | undefined): readonly string[] {
   return lines
 }
 
-/** Commands stay whole, so that they can be copied. */
+/** Suggested commands are not wrapped, so that they can be copied. */
 function waitWords(waits: Survey, terminal: Terminal): readonly string[] {
   const { contended } = waits
   const [worst] = contended

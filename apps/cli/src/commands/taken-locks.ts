@@ -1,4 +1,7 @@
-/** Follows the locks that an operator takes, until they are free. Meanwhile a session may move to another node. */
+/**
+ * Tracks the locks that an operator revokes until they are free, even if their session fails over to another
+ * node meanwhile.
+ */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { LockReport } from '@holdfast/client'
 import { lastingIdOf, nameOfSession, sessionOf } from '@holdfast/console/internal'
@@ -11,9 +14,12 @@ import { idOf } from './locks-table.ts'
 
 /** How long a command waits for the locks, in ms. */
 export const PATIENCE_MS = 30_000
-/** How long a program has for its answer, in ms. A program that sends no pings has lost its session by then, as a rule. */
+/**
+ * How long a program has to acknowledge a revocation, in ms. By then a session that sends no pings has
+ * normally expired.
+ */
 export const ANSWER_MS = 4_000
-/** How many locks a sentence names. */
+/** How many locks a message names. */
 const NAMED_MAX = 10
 
 export interface TakeFlags {
@@ -38,7 +44,7 @@ export async function listTaken(find: Find): Promise<Taken> {
   return { locks: all.filter(isGranted), waiting: all.filter((one) => !isGranted(one)), listedAt }
 }
 
-/** Gives the taken locks as `find` shows them now, again and again. Ends when none is left. */
+/** Polls `find`, and yields the revoked locks that are still held until none is left. */
 export async function* whileHeld(
   { locks, listedAt }: Taken,
   find: Find,
@@ -62,8 +68,9 @@ function isGranted({ granted }: LockReport): boolean {
 }
 
 /**
- * Compares two locks with one number. A lock that moves keeps its number, and the id of its session tells the rest. With an
- * older client, a later grant to another connection may have that number, too. But that grant has a new token, and is younger than the operator's list.
+ * Compares two locks with the same number. A lock keeps its number across failover, so the session id
+ * decides. Older clients have no such id, and a later grant on another connection may reuse the number; but
+ * that grant has a new fencing token, and is newer than the operator's list.
  */
 function isSameLock(lock: LockReport, taken: LockReport, listAgeMs: number): boolean {
   if (sessionOf(lock) === sessionOf(taken)) return !isOtherProgram(lock, taken)
@@ -82,7 +89,10 @@ function isAlike(lock: LockReport, taken: LockReport): boolean {
   )
 }
 
-/** The locks of older clients with the program, name and number of a taken lock. Each is a new grant or has moved: the operator must decide. */
+/**
+ * Locks of older clients that match a revoked lock in program, name and number. Each is either a new grant or
+ * has failed over: the operator must decide.
+ */
 export async function findLookalikes(
   { locks, waiting }: Taken,
   find: Find,
@@ -110,7 +120,7 @@ export function orphanWords(orphans: readonly LockReport[]): string {
   return `orphans: ${namesOf(orphans)}. To free one: ${way}`
 }
 
-/** Tells the operator that the locks are not free, and which commands would take them. Returns the exit code. */
+/** Reports that the locks are still held, and which commands would revoke them. Returns the exit code. */
 export function tellHeld(terminal: Terminal, lead: string, left: readonly LockReport[]): number {
   const sessions = [...new Set(left.map(sessionOf))]
   const names = [...new Set(left.map(nameOfSession))]

@@ -5,7 +5,7 @@ import { type Terminal, toJson } from '../io/terminal.ts'
 import { awaitMembers } from '../io/trouble.ts'
 import { giveOrder } from './give-order.ts'
 
-/** Words without the name of a timing change only these values of the present one. */
+/** Arguments without a profile name change only those values of the current timing. */
 export async function timing(
   cluster: Cluster,
   words: readonly string[],

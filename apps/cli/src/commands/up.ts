@@ -19,7 +19,7 @@ export interface UpOptions {
   readonly terminal: Terminal
 }
 
-/** The events with a line here. A node that runs by itself has the others in its log. */
+/** The log events that `holdfast up` prints. A standalone node logs the others too. */
 const SHOWN: readonly string[] = [
   'started',
   'http-started',
@@ -70,7 +70,7 @@ async function runCluster(options: UpOptions): Promise<number> {
 interface Nodes {
   /** Starts the nodes that do not run. */
   start(): void
-  /** Rejects when a node ends that has never listened, or when the last node has ended by itself. */
+  /** Rejects when a node exits without ever having listened, or when the last node has exited on its own. */
   readonly failed: Promise<never>
   end(): Promise<void>
 }
@@ -92,7 +92,7 @@ async function startNodes(options: UpOptions, ports: readonly number[]): Promise
     })
     void node.gone.then((how) => {
       if (isEnding) return
-      // A new cluster needs all its nodes, so the others would wait for ever.
+      // Bootstrap needs all initial voters, so the others would wait forever.
       if (!listened.has(name)) {
         reject(notStarted(name, how))
         return
@@ -113,7 +113,7 @@ async function startNodes(options: UpOptions, ports: readonly number[]): Promise
   }
 }
 
-/** The file with the addresses of the cluster, for a second `holdfast up` in this folder. */
+/** The file with the cluster's addresses, for a second `holdfast up` on this directory. */
 const ADDRESSES = 'addresses'
 
 async function lockData(data: string): Promise<FolderLock> {
@@ -150,7 +150,7 @@ function noNodeLeft(): ExitError {
 function tellReady({ terminal, cluster }: UpOptions, local: LocalCluster): (name: string) => void {
   const waiting = new Set(local.names)
   const flags = [
-    // Without an address the command might use the settings file of the machine, and another cluster.
+    // Without an address the command might use the host's settings file, and reach another cluster.
     `--address ${local.addressOf('n1')}`,
     ...(cluster === 'holdfast' ? [] : ['--cluster', cluster]),
   ]
@@ -192,7 +192,7 @@ function tellLogLine(
   })
 }
 
-/** The local time of day: `12:34:56 `. The log has the whole instant. */
+/** Local wall-clock time: `12:34:56 `. The log has the full timestamp. */
 function timeOfDay(time?: unknown): string {
   const at = typeof time === 'string' ? new Date(time) : new Date()
   return `${at.toTimeString().slice(0, 8)} `

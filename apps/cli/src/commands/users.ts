@@ -53,7 +53,7 @@ async function namesIn(
   return lists.flat()
 }
 
-/** True for what a shell makes of a star without quotes. */
+/** True if the arguments look like the shell's expansion of an unquoted `*`. */
 async function isEachFile(typed: readonly string[]): Promise<boolean> {
   const files = (await readdir('.').catch(() => [])).filter((name) => !name.startsWith('.'))
   return files.some((name) => name.includes('.')) && files.every((name) => typed.includes(name))

@@ -38,15 +38,15 @@ interface Look {
 
 /** How many waits have their blockers and counts in JSON. */
 const DETAILED_MAX = 10
-/** The height of one look in a pipe. */
+/** The height of one snapshot when the output is piped. */
 const LINES = 24
-/** The sessions keep so many lines, however many calls wait. */
+/** Lines reserved for the sessions, however many calls wait. */
 const SESSION_LINES = 5
-/** Each look asks all members for their sessions, so a shorter pause would keep them busy. */
+/** Each refresh queries all members for their sessions, so a shorter interval would keep them busy. */
 const PAUSE_MS_MIN = 100
 const CLEAR = '\u001b[H\u001b[2J\u001b[3J'
 
-/** Shows the cluster again and again, until the operator ends it. */
+/** Shows the cluster periodically until interrupted. */
 export async function watch(
   cluster: Cluster,
   { every, once = false }: WatchFlags,
@@ -57,7 +57,7 @@ export async function watch(
     throw usageError(`--every ${every} must be at least ${PAUSE_MS_MIN}ms`)
   const clear = process.stdout.isTTY && !terminal.json && !once ? CLEAR : ''
   const show = async (): Promise<number> => {
-    // The next look shows a circle that is still too young.
+    // A wait cycle that is still too recent appears in the next refresh.
     const seen = await look(cluster, once ? waitsIfKnown : readWaits)
     terminal.print(terminal.json ? await inJson(cluster, seen) : clear + inTables(seen, terminal))
     return seen.status.trouble === undefined ? EXIT.ok : EXIT.unavailable
@@ -73,7 +73,7 @@ export async function watch(
   }
 }
 
-/** An operator watches most of all while nodes go and come, so that must not end the command. */
+/** Operators watch mostly while nodes fail and rejoin, so an outage must not end the command. */
 function isOutage(error: unknown): error is Error {
   if (ExitError.is(error)) return error.exitCode === EXIT.unavailable
   return ConnectError.is(error) || SessionClosedError.is(error) || CallRefusedError.is(error)
@@ -104,7 +104,7 @@ async function inJson(cluster: Cluster, { status, waits, sessions }: Look): Prom
   })
 }
 
-/** The waits come first. When the screen is too small, the end of the look is left out. */
+/** Waits come first. The output is truncated if the screen is too small. */
 function inTables({ status, waits, sessions }: Look, terminal: Terminal): string {
   const { paint } = terminal
   const isWide = terminal.screen === ENDLESS

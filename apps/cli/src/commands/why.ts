@@ -25,7 +25,7 @@ import { rangeOf, whoHas, whose, whoWants } from './show.ts'
 /** A step of the explanation: a lock that blocks the last one, and the lock that its session waits for. */
 interface Step {
   readonly holder: LockReport
-  /** Present when that lock blocks only by its earlier place in the queue. */
+  /** Set if that lock blocks only by being ahead in the queue. */
   readonly isAhead?: true
   /** How many other holders of the same name also block it. */
   readonly others: number
@@ -36,12 +36,12 @@ interface Step {
   readonly waitsFor?: LockReport
 }
 
-/** How many steps are told. */
+/** How many steps are shown. */
 const STEPS_MAX = 32
 
 /**
- * Explains why a lock cannot be granted: which program has it, and which lock that program waits for, to the
- * end.
+ * Explains why a lock cannot be granted by following the wait-for chain: who holds it, what that program
+ * waits for, and so on.
  */
 export async function why(cluster: Cluster, named: NamedLock, terminal: Terminal): Promise<number> {
   const { resource, shown } = await findMeant(cluster, named, terminal)

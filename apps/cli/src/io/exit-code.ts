@@ -19,7 +19,7 @@ export const EXIT = {
   busy: 75,
   /** The lock was lost while the command ran. */
   lost: 76,
-  /** The user of the token lacks the right. */
+  /** The access token's user lacks permission. */
   forbidden: 77,
   /** The command could not be started. */
   notExecutable: 126,
@@ -54,7 +54,7 @@ Exit codes:
   128 + n   ended by signal n
   run passes on the exit code of the command.`
 
-/** Ends the command, with a sentence for people and an exit code for scripts. */
+/** Terminates the command with a message and an exit code. */
 export class ExitError extends PlainError {
   override readonly name = 'ExitError'
   readonly exitCode: number
@@ -73,7 +73,7 @@ export class ExitError extends PlainError {
   }
 }
 
-/** The error for a wrong call: nothing was changed. */
+/** An error for invalid usage: nothing was changed. */
 export function usageError(
   sentence: string | readonly string[],
   options?: ErrorOptions,

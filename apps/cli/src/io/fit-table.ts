@@ -1,4 +1,4 @@
-/** Tables that fit the width of the screen. Their columns give way one after the other. */
+/** Tables that fit the screen width, by shrinking or dropping columns in a given order. */
 import stringWidth from 'string-width'
 import { shorten } from './fit-text.ts'
 import { ENDLESS, type Screen } from './screen.ts'
@@ -8,13 +8,16 @@ import type { Paint } from './terminal.ts'
 export interface Column<Row> {
   readonly heading: string
   readonly cell: (row: Row) => string
-  /** When the column gives way: 1 is first. Without a turn it never does. */
+  /** The order in which columns shrink or are dropped: 1 is first. Without it the column is never reduced. */
   readonly turn?: number
-  /** With this width the column gives way by shortening its cells. Without it the column goes. */
+  /** If set, the column shrinks down to this width. Otherwise it is dropped. */
   readonly widthMin?: number
-  /** True for names. A name is shortened only when no column can go, and then keeps its end. */
+  /** True for names. A name is shortened only when no column can be dropped, and then keeps its suffix. */
   readonly keepsEnd?: boolean
-  /** What a cell says when it does not fit, from long to short. The column keeps room for the last, up to `widthMin`. */
+  /**
+   * Fallbacks for a cell that does not fit, longest first. The column reserves space for the last, up to
+   * `widthMin`.
+   */
   readonly briefs?: (row: Row) => readonly string[]
   /** True for a column that only `--wide` shows. */
   readonly isExtra?: boolean
@@ -28,8 +31,8 @@ interface Filled<Row> extends Column<Row> {
 const SPACE = 2
 
 /**
- * The heading, and one text for each row. Columns without any content are left out. A first cell that does not fit gets a
- * line of its own. In a pipe it is never shortened, so that `grep` finds it.
+ * The heading, and one string per row. Empty columns are omitted. A first cell that does not fit gets its own
+ * line, and in a pipe is never shortened, so that `grep` finds it.
  */
 export function fitTable<Row>(
   columns: readonly Column<Row>[],
@@ -91,7 +94,7 @@ function narrow<Row>(columns: readonly Filled<Row>[], room: number): readonly Fi
   return [...kept]
 }
 
-/** Cuts a table to so many lines. `more` makes the last one, from the number of rows that were left out. */
+/** Truncates a table to `lines` lines. `more` builds the last one from the number of omitted rows. */
 export function cutTable(
   table: readonly string[],
   lines: number,

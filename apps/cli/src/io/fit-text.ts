@@ -1,11 +1,11 @@
-/** Makes a text fit a width. */
+/** Shortens or wraps a string to a display width. */
 import stringWidth from 'string-width'
 import type { Screen } from './screen.ts'
 
-/** The mark in the place of what was left out of a text. */
+/** The ellipsis that replaces omitted text. */
 export const GAP = '…'
 
-/** Shortens a text to that width. `tail` is the share of the room that its end keeps, 0 to 1. */
+/** Shortens a string to `width`. `tail` is the fraction of the width given to its end, 0 to 1. */
 export function shorten(text: string, width: number, tail: number): string {
   if (stringWidth(text) <= width) return text
   const letters = Array.from(new Intl.Segmenter().segment(text), ({ segment }) => segment)
@@ -24,7 +24,7 @@ function within(letters: readonly string[], width: number): readonly string[] {
   return over < 0 ? letters : letters.slice(0, over)
 }
 
-/** A space that parts words. A number stays with its unit, and a process with its number. */
+/** A space at which a line may break: not between a number and its unit, nor after `(pid`. */
 const BREAK = /(?<=\S)(?<!\(pid) (?!(?:ms|s|min|h)\b(?<=\d \w+))/
 
 /** Breaks a line between its words. Further lines are indented, and a word that fits no line stays whole. */

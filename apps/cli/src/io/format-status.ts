@@ -42,7 +42,7 @@ function witnessRows({ witnesses = [], leader }: NodeStatus): Rows {
   ])
 }
 
-/** The missing nodes that are in no view: voters that have gone, and nodes that have never come. */
+/** Missing nodes that are not in the view: voters that have left, and nodes that never joined. */
 function awayRows({ members: all, missing = [] }: NodeStatus): Rows {
   return missing
     .filter(({ node }) => !all.some((member) => member.node === node))
@@ -69,7 +69,7 @@ function wordsOf({
   return [`${heard} of ${total} votes heard, ${needed} needed`, ...most, ...ties]
 }
 
-/** The trouble of the cluster and some advice; empty when all is well. */
+/** The cluster's problems, with advice; empty when it is healthy. */
 export function adviceOf(status: NodeStatus, paint: Paint): readonly string[] {
   const { trouble, members: all } = status
   if (trouble !== undefined) {
@@ -80,7 +80,7 @@ export function adviceOf(status: NodeStatus, paint: Paint): readonly string[] {
     ({ node }) =>
       `${node} is drained, and grants no new locks. To end that: holdfast resume ${node}`,
   )
-  // No order is carried out before the fence has answered, so advice on votes would not help yet.
+  // No admin command runs until the fence command has returned, so advice about votes would not help yet.
   const { unfenced } = status
   return [
     ...(unfenced ? adviceOnFence(unfenced, paint) : adviceOnVotes(status, paint)),

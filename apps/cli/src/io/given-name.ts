@@ -25,8 +25,8 @@ export function readGivenSpace(text: string): Uint8Array {
 const NAME_BYTES_MAX = 255
 
 /**
- * The name of the lock for a text of any length. A long text keeps its beginning, and gets its hash in place of
- * the rest. Each release must give the same name. `spare` bytes stay free behind it.
+ * The lock name for a string of any length. A long string keeps its prefix, and its hash replaces the rest.
+ * The mapping must be stable across releases. Leaves `reserved` bytes free for a suffix.
  */
 export function shortName(text: string, spare = 0): string {
   if (Buffer.byteLength(text) + spare <= NAME_BYTES_MAX) return text
@@ -59,5 +59,5 @@ function orUsage<Result>(what: string, text: string, read: () => Result): Result
   }
 }
 
-/** How many characters of a wrong name are shown. */
+/** How many characters of an invalid name are shown. */
 const SHOWN_MAX = 32

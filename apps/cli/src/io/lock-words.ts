@@ -2,13 +2,13 @@ import type { LockReport } from '@holdfast/client'
 import { writeName } from '@holdfast/lock-engine/internal/script'
 import { visible, wordsOfProgram } from '@holdfast/session/internal'
 
-/** A resource as the words of a command: `a`, or `--space orders a b` for the resource b below a. */
+/** A resource as command-line arguments: `a`, or `--space orders a b` for the resource b below a. */
 export function typedName({ space, path = [], name }: LockReport['resource']): string {
   const flag = space === 'default' ? [] : ['--space', writeName(space)]
   return [...flag, ...[...path, name].map(writeName)].map(shellWord).join(' ')
 }
 
-/** The command that takes the resource from its holders. */
+/** The command that revokes the resource's locks. */
 export function releaseCommand(resource: LockReport['resource']): string {
   return commandOn('release', resource, ' --force')
 }
@@ -44,7 +44,7 @@ export function writeModes({ granted, wanted }: LockReport): string {
   return [granted, wanted].filter((mode) => mode !== undefined).join('>')
 }
 
-/** `granted`, or `waiting 0` with the place in the queue. */
+/** `granted`, or `waiting 0` with the queue position. */
 export function writeQueue({ queue, position }: LockReport): string {
   return position === undefined ? queue : `${queue} ${position}`
 }

@@ -1,4 +1,4 @@
-/** The room that the output of a command has. */
+/** The size available for a command's output. */
 
 export interface Screen {
   readonly columns: number

@@ -32,5 +32,5 @@ export function adviceOnStore({ node, store }: NodeStatus, paint: Paint): readon
   return lines
 }
 
-/** Three writes are missing then. */
+/** By then three keepalive writes have been missed. */
 const LATE_MS = 7_000

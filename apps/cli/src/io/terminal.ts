@@ -6,15 +6,15 @@ import { ENDLESS, type Screen, screenOf } from './screen.ts'
 export interface Terminal {
   /** Prints data, for people or (with `json`) for programs. */
   print(text: string): void
-  /** Prints a message on the progress. With `json` it is one object in a line. */
+  /** Prints a progress message to standard error. With `json` it is one object per line. */
   tell(sentence: string, fields?: Readonly<Record<string, unknown>>): void
   readonly json: boolean
   /** True when messages go to a terminal, which may have colours and be redrawn. */
   readonly isLive: boolean
   readonly paint: Paint
-  /** The room for data at this moment. */
+  /** The current size of standard output. */
   readonly screen: Screen
-  /** Writes text to the stream of the messages, without a line break. */
+  /** Writes to standard error, without a line break. */
   write(text: string): void
 }
 
@@ -57,8 +57,8 @@ const LAYOUT = /([\n\t])/
 const LAYOUT_AND_PAINT = /([\n\t]|\x1b\[(?:[127]|2[27]|3[1-69])m|^\x1b\[H\x1b\[2J\x1b\[3J)/
 
 /**
- * Escapes all that a terminal would obey, except what the command itself writes. All output passes here. A cell of a table
- * needs `visible` before, for its width and its line breaks.
+ * Escapes all terminal control sequences except the command's own. All output passes through here. Table
+ * cells need `visible` first, for their width and line breaks.
  */
 export function safeOutput(text: string, isPainted = false): string {
   const parts = text.split(isPainted ? LAYOUT_AND_PAINT : LAYOUT)

@@ -1,4 +1,4 @@
-/** Waits of any length. The timers of Node.js end after at most 24.8 days. */
+/** Timers of any duration. Those of Node.js are limited to 24.8 days. */
 import { createSystemClock } from '@holdfast/driver'
 
 /** Calls `task` after `ms`, unless the returned function is called before. */

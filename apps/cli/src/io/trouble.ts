@@ -1,4 +1,4 @@
-/** Tells an operator why nothing is granted, and what helps. */
+/** Explains to an operator why the cluster is unavailable, and how to fix it. */
 import type { Cluster, NodeStatus } from '@holdfast/client'
 import { EXIT, ExitError } from './exit-code.ts'
 import { delay } from './timer.ts'
@@ -10,7 +10,7 @@ export function wordsOfTrouble({ why, help }: NonNullable<NodeStatus['trouble']>
   return `${why}; to help: ${help}`
 }
 
-/** Throws `ExitError` while the node that is asked grants nothing. `lead` begins its sentence. */
+/** Throws `ExitError` if the queried node cannot grant locks. `lead` prefixes the message. */
 export async function assertGranting(
   cluster: Cluster,
   lead = 'nothing is granted now',

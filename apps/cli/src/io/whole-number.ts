@@ -1,7 +1,7 @@
 import { readWhole } from '@holdfast/primitives/internal'
 import { usageError } from './exit-code.ts'
 
-/** The value of a flag as a whole number between these two. */
+/** Parses a flag's value as an integer from `least` to `most`. */
 export function wholeNumber(flag: string, text: string, least: number, most: number): number {
   const number = readWhole(text) ?? Number.NaN
   if (number >= least && number <= most) return number

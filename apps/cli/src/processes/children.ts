@@ -3,17 +3,16 @@ import type { ChildProcess } from 'node:child_process'
 /** The processes that this one has started. None of them outlives it. */
 export interface Children {
   add(child: ChildProcess): void
-  /** Ends all of them now and waits until they are gone. */
+  /** Kills them all and waits until they have exited. */
   endAll(): Promise<void>
 }
 
 /**
- * Creates the list of child processes. Three ways make sure that they end with this process:
+ * Tracks child processes. Three mechanisms ensure that they exit with this process:
  *
- * - A process that ends in order calls `endAll`.
- * - The listener below handles `exit`, and errors that no code caught.
- * - When this process is killed, its pipes to the children end. The children notice that, and end by
- *   themselves.
+ * - A graceful shutdown calls `endAll`.
+ * - The `exit` listener below also covers uncaught errors.
+ * - If this process is killed, its pipes close. The children notice and exit on their own.
  */
 export function trackChildren(): Children {
   const running = new Set<ChildProcess>()

@@ -1,20 +1,21 @@
 /**
- * Passes on arguments and variables that are no UTF-8. Node.js reads such bytes as U+FFFD, and can pass on only
- * text. Linux still shows the bytes. So they travel as escapes to a shell, which restores them and becomes the command.
+ * Forwards arguments and variables that are not valid UTF-8. Node.js decodes such bytes as U+FFFD and can
+ * only pass on strings, but Linux exposes the originals in `/proc`. They are passed as escapes to a shell,
+ * which restores them and `exec`s the command.
  */
 import { isUtf8 } from 'node:buffer'
 import { usageError } from '../io/exit-code.ts'
 import { startedWith } from './process-list.ts'
 import type { Launch } from './root.ts'
 
-/** The command must be the end of the arguments of this process, or have one of them as its last word. */
+/** `command` must be a suffix of this process's arguments, or end in one of them. */
 export function withExactBytes(
   command: readonly string[],
   warn: (sentence: string) => void,
 ): Launch {
   const environment = { ...process.env }
   const script: string[] = []
-  // The `x` keeps line ends at the end of a value.
+  // The `x` protects trailing newlines from command substitution.
   const restore = (name: string, from: string): void =>
     void script.push(`${name}=$(printf %bx "\${${from}}"); ${name}=\${${name}%x}`)
   for (const entry of startedWith('environ').filter((one) => !isUtf8(one))) {

@@ -5,7 +5,7 @@ import { createInterface } from 'node:readline'
 import { setTimeout as delay } from 'node:timers/promises'
 import { type Children, trackChildren } from './children.ts'
 
-/** How long nodes may take to end by themselves, in ms. */
+/** How long nodes may take to exit before they are killed, in ms. */
 const ENDING_MS = 2_000
 
 /** A line of a node's log. */
@@ -21,7 +21,7 @@ export interface LocalClusterOptions {
   readonly cluster: string
   /** One port for each node. The nodes are called `n1`, `n2` and so on. */
   readonly ports: readonly number[]
-  /** Each node keeps its data in a folder below this one. */
+  /** The parent of each node's data directory. */
   readonly folder: string
   /** The timing of the nodes. Default: that of their cluster. */
   readonly timing?: string | undefined
@@ -38,10 +38,10 @@ export interface NodeProcess {
   readonly name: string
   readonly address: string
   readonly pid: number | undefined
-  /** Resolves with the way the process ended. */
+  /** Resolves with a description of how the process exited. */
   readonly gone: Promise<string>
   kill(signal: NodeJS.Signals): void
-  /** Lets the process end by itself, as it does when its parent has ended. */
+  /** Closes its standard input, so that it exits as if its parent had died. */
   end(): void
 }
 
@@ -95,7 +95,10 @@ export class LocalCluster {
     return node
   }
 
-  /** Ends every process. The nodes pause together, and none of them leaves. So the cluster can go on with the same data. */
+  /**
+   * Stops every process. The nodes stop together without leaving the cluster, so it can restart from the same
+   * data.
+   */
   async end(): Promise<void> {
     for (const node of this.running.values()) node.end()
     const gone = [...this.running.values()].map((node) => node.gone)
@@ -138,7 +141,7 @@ export class LocalCluster {
 }
 
 /**
- * Reads the log. The returned function gives the lastError output outside the log, which explains why a node did not
+ * Reads the log. The returned function gives the tail of standard error, which explains why a node did not
  * start.
  */
 function readLog(child: ChildProcess, onLogLine: (logLine: LogLine) => void): () => string {

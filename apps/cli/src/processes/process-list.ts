@@ -6,13 +6,13 @@ import { isatty } from 'node:tty'
 export interface ListedProcess {
   readonly pid: number
   readonly parent: number
-  /** Tells this process from a later one with the same number. */
+  /** The start time, which distinguishes this process from a later one with the same pid. */
   readonly start: string
   /** True when the process was started with this text in its environment. */
   isMarked(mark: string): boolean
 }
 
-/** Lists the running processes. Processes that have ended and wait for their parent are left out. */
+/** Lists the running processes, without zombies. */
 export function listProcesses(): readonly ListedProcess[] {
   if (process.platform === 'win32') return []
   return hasProc() ? listByProc() : listByPs()
@@ -24,8 +24,8 @@ export function hasProc(): boolean {
 }
 
 /**
- * How a process has ended that its parent has not collected yet; `undefined` while it runs. The signal is 0 when
- * there was none, or when the system hides the process.
+ * How a process that is not yet reaped exited; `undefined` while it runs. The signal is 0 if there was none,
+ * or if the system hides the process.
  */
 export function endOf(pid: number): { readonly signal: number } | undefined {
   const stat = readStat(String(pid))
@@ -53,7 +53,7 @@ export function isInForeground(): boolean {
   return stat === undefined ? isatty(0) : stat.group === stat.foreground
 }
 
-/** The name of what a process has open under that number. `undefined` when the system does not tell it. */
+/** The target of a process's file descriptor. `undefined` if the system does not expose it. */
 export function openFileOf(pid: number | undefined, descriptor: number): string | undefined {
   try {
     return readlinkSync(`/proc/${pid}/fd/${descriptor}`)
@@ -62,7 +62,9 @@ export function openFileOf(pid: number | undefined, descriptor: number): string 
   }
 }
 
-/** The arguments or variables that this process was started with. Empty when the system does not tell them. */
+/**
+ * The raw arguments or environment that this process started with. Empty if the system does not expose them.
+ */
 export function startedWith(what: 'cmdline' | 'environ'): readonly Buffer[] {
   const entries = read(`/proc/self/${what}`)?.toString('latin1').split('\0') ?? []
   return entries.slice(0, -1).map((entry) => Buffer.from(entry, 'latin1'))
@@ -85,7 +87,7 @@ interface Stat {
   readonly parent: number
   readonly start: string
   readonly group: number
-  /** The process group that has the terminal at the moment. */
+  /** The terminal's foreground process group. */
   readonly foreground: number
   /** As `waitpid` gives it. */
   readonly waitStatus: number

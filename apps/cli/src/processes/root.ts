@@ -1,8 +1,9 @@
 /**
- * The *root* of a command is its own process.
+ * Spawns the root process of a command, and determines its true exit status.
  *
- * Node.js reports the exit code 0 for a process that a real-time signal has ended. Linux shows the signal, but only
- * until Node.js has collected the process. So a thread starts the root, and blocks until the main thread has read that signal.
+ * Node.js reports exit code 0 for a process killed by a real-time signal. Linux exposes the signal, but only
+ * until Node.js reaps the process. So a worker thread spawns the root, and blocks until the main thread has
+ * read the signal.
  */
 import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process'
 import { on, once } from 'node:events'
@@ -14,8 +15,8 @@ import { parentPort, Worker, workerData } from 'node:worker_threads'
 import { endOf, hasProc, listProcesses, openFileOf } from './process-list.ts'
 
 /**
- * The number of the pipe in each process. Scripts use low numbers for their own files, and Node.js closes the
- * low ones before it starts a process.
+ * The file descriptor of the inherited pipe. It is high because scripts use low ones for their own files, and
+ * Node.js closes the low ones when it spawns a process.
  */
 export const PIPE = 100
 
@@ -29,7 +30,7 @@ export interface Launch {
 
 export interface Root {
   readonly pid: number
-  /** The number that reaches the process group of the root, if it has one of its own. */
+  /** The negative pid that signals the root's process group, if it has its own. */
   readonly group?: number
   /** The system's name for the pipe that the root has inherited. */
   readonly pipe: string | undefined
@@ -42,7 +43,8 @@ export interface Root {
 /** Starts the command with the input and output of this process. Rejects when it cannot be started. */
 export async function startRoot(launch: Launch): Promise<Root> {
   if (hasProc()) return await startInThread(launch)
-  // Without a list, only a process group reaches the other processes. But that group would lose the terminal.
+  // Without a process list, only a process group can reach the descendants. But a new group would lose the
+  // terminal.
   const detached = process.platform !== 'win32' && !isatty(0) && listProcesses().length === 0
   const root = await startHere(launch, { detached })
   return detached ? { ...root, group: -root.pid } : root
@@ -55,7 +57,7 @@ async function startInThread(launch: Launch): Promise<Root> {
     // Without flags and variables the thread does not run the preloads of `NODE_OPTIONS` again.
     execArgv: [],
     env: {},
-    // The default reserves more addresses than a job with `ulimit -v` may have.
+    // The default reserves more address space than `ulimit -v` may allow.
     resourceLimits: { codeRangeSizeMb: 16 },
     stdout: true,
     stderr: true,
@@ -73,7 +75,10 @@ async function startInThread(launch: Launch): Promise<Root> {
   return { pid, pipe, code, pipeEnd: code.then(next) }
 }
 
-/** A thread cannot start in a folder that was removed. Returns a path by which the root still reaches that folder. */
+/**
+ * A worker thread cannot start in a deleted working directory. Returns a path through which the root can
+ * still reach it.
+ */
 function leaveRemovedFolder(): string | undefined {
   if (!readlinkSync('/proc/self/cwd').endsWith(' (deleted)')) return undefined
   const folder = openSync('.', 'r')
@@ -90,7 +95,7 @@ async function runThread(): Promise<void> {
   parentPort?.postMessage(await pipeEnd)
 }
 
-/** Resolves at the end of a child of this process, with the number of its signal or with 0. */
+/** Resolves when a child of this process exits, with the signal number or 0. */
 function signalThatEnds(pid: number): Promise<number> {
   return new Promise((resolve) => {
     const look = (): void => {

@@ -4,8 +4,8 @@ import { readTextFile } from '@holdfast/driver/internal'
 import { findFreePorts } from './free-ports.ts'
 
 /**
- * The ports of a development cluster, saved in its data folder. So its nodes keep their addresses, even if
- * another program used one of the wanted ports at the first start.
+ * The ports of a development cluster, saved in its data directory so that nodes keep their addresses even if
+ * a requested port was in use at the first start.
  */
 export interface ChosenPorts {
   /** The ports to use now. Fewer than asked for when there are no more free ones. */
@@ -14,7 +14,7 @@ export interface ChosenPorts {
   readonly taken?: readonly number[]
 }
 
-/** Returns the ports of a cluster. The folder must exist. */
+/** Returns the ports of a cluster. The directory must exist. */
 export async function choosePorts(
   data: string,
   asked: number,
@@ -31,13 +31,13 @@ export async function choosePorts(
   return { ports }
 }
 
-/** The first port that the user asked for at the last start; `undefined` for a new folder. */
+/** The first port requested at the last start; `undefined` for a new directory. */
 export async function lastAskedPort(data: string): Promise<number | undefined> {
   const [asked] = await readNumbers(join(data, 'ports'))
   return asked
 }
 
-/** The saved ports. Empty when the folder has none, or when the user asks for other ports than last time. */
+/** The saved ports. Empty if there are none, or if the user requests different ports than last time. */
 async function readPorts(file: string, asked: number, count: number): Promise<readonly number[]> {
   const [askedThen, ...ports] = await readNumbers(file)
   return askedThen === asked && ports.length === count ? ports : []

@@ -1,15 +1,16 @@
 /**
- * The processes of a command: its own one, those that it starts, and so on.
+ * Tracks a command's process tree, so that `holdfast run` holds its lock for as long as any descendant runs.
  *
- * Two signs show that some of them still run. Neither is enough alone:
+ * It uses two mechanisms, because neither is enough alone:
  *
- * - Each process inherits one end of a pipe. The other end tells when the last of them has ended. `flock` works
- *   in this way. But some programs, such as Python, close the pipe before they start others.
- * - The parents of each process lead to this process, or its environment has a mark. The mark finds a process
- *   whose parent has ended. But a list of processes can miss one that starts while the list is made.
+ * - Every process inherits one end of a pipe, and the other end sees EOF when the last one exits, as with
+ *   `flock`. But some programs, such as Python, close the pipe before they spawn others.
+ * - The process list shows descendants by ancestry, or by a marker in their environment if their parent has
+ *   exited. But a scan can miss a process that starts during it.
  *
- * SIGKILL or a crash would end this process and free its lock, while the work goes on. So a *guard* waits for the end of this process, and
- * then kills the work. The guard is a shell until then, because that costs little memory.
+ * If this process crashed or got SIGKILL, its lock would be freed while the command kept running. So a
+ * watchdog process (the guard) waits for this one to exit, and then kills the tree. Until then the guard is
+ * only a shell, to save memory.
  */
 import { type ChildProcessByStdio, spawn, spawnSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
@@ -20,7 +21,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { listProcesses, openFileOf } from './process-list.ts'
 import { type Launch, PIPE, startRoot } from './root.ts'
 
-/** The variable with the marks of all commands around a process, since one `holdfast run` may run another. */
+/** The variable with the markers of all enclosing commands, since `holdfast run` may be nested. */
 const VARIABLE = 'HOLDFAST_RUN'
 
 const LOOK_MS_MAX = 500
@@ -39,7 +40,7 @@ export interface Work {
   leave(): void
 }
 
-/** The pid of the nearest `holdfast run` around this process. Its mark begins with it. */
+/** The pid of the innermost enclosing `holdfast run`, taken from its marker. */
 export function runAround(): string | undefined {
   return /(\d+)-\w+$/.exec(process.env[VARIABLE] ?? '')?.[1]
 }
@@ -48,7 +49,8 @@ export function runAround(): string | undefined {
 export async function startWork({ command, environment }: Launch): Promise<Work> {
   const mark = `${process.pid}-${randomBytes(12).toString('hex')}`
   const marks = [environment[VARIABLE], mark].filter(Boolean).join(' ')
-  // The guard comes first, so that no moment is without it. It knows the mark, and learns the other signs later.
+  // Start the guard first, so that the command never runs unguarded. It knows the marker, and learns the pipe
+  // and the pid later.
   const guard = startGuard(mark)
   const launch = { command, environment: { ...environment, [VARIABLE]: marks } }
   const root = await startRoot(launch).catch((error: unknown) => {
@@ -65,7 +67,7 @@ export async function startWork({ command, environment }: Launch): Promise<Work>
   const running = (): readonly number[] => findWork(signs).filter((pid) => pid !== guard.pid)
   return {
     code: root.code.finally(() => {
-      // Another process may get the number of the root.
+      // The root's pid may now be reused.
       signs.root = []
       guard.stdin.write(`${pipe} ${group ?? ''}\n`)
     }),
@@ -81,7 +83,7 @@ export async function startWork({ command, environment }: Launch): Promise<Work>
       for (let pauseMs = 10; ; pauseMs = Math.min(LOOK_MS_MAX, pauseMs * 2)) {
         await Promise.race([pipeEnd, delay(pauseMs)])
         if (!isPipeOpen && running().length === 0) return
-        // After the end of the pipe the next round would begin at once.
+        // Once the pipe has closed, the loop would spin without this delay.
         if (!isPipeOpen) await delay(pauseMs)
       }
     },
@@ -105,12 +107,13 @@ export function startGuard(mark: string): ChildProcessByStdio<Writable, null, nu
 }
 
 /**
- * Only the guard calls this function. Other programs may have the lock already, so the work gets no time to finish.
+ * Called only by the guard. Another program may already hold the lock, so the processes get no grace period.
  * @public
  */
 export function killWork(mark: string, pipe = 'none', ...root: readonly string[]): void {
   const signs = { mark, pipe, root: root.map(Number), seen: new Map() }
-  // A process may start another one meanwhile. A process of another user stays in each round.
+  // Repeated because a process may spawn another meanwhile; bounded because another user's process survives
+  // every round.
   for (let round = 0; round < KILL_ROUNDS; round += 1) signalEach(findWork(signs), 'SIGKILL')
 }
 
@@ -124,7 +127,7 @@ export function signalEach(processes: readonly number[], signal: NodeJS.Signals)
   }
 }
 
-/** Windows has no signal that asks for the end, and only its own tool finds the processes below one. */
+/** Windows has no SIGTERM, and only `taskkill` finds a process's descendants. */
 function killTree(pid: number): void {
   const tool = join(process.env['SystemRoot'] ?? 'C:\\Windows', 'System32', 'taskkill.exe')
   spawnSync(tool, ['/pid', String(pid), '/t', '/f'], { stdio: 'ignore' })
@@ -133,9 +136,9 @@ function killTree(pid: number): void {
 interface Signs {
   readonly mark: string
   readonly pipe: string
-  /** The number of the root. Empty after its end. */
+  /** The root's pid. Empty once it has exited. */
   root: readonly number[]
-  /** The start of each process that was found before. Its parent may have ended since. */
+  /** Start time by pid of each process found earlier. Its parent may have exited since. */
   readonly seen: Map<number, string>
 }
 

@@ -1,4 +1,7 @@
-/** The shell's words for the calls that a node answers by itself. The lock engine has the words for calls on locks. */
+/**
+ * The shell's syntax for calls that a node answers itself. The lock engine defines the syntax of calls on
+ * locks.
+ */
 import type { NumberlessCall } from '@holdfast/client'
 import {
   type CallKind,
@@ -17,7 +20,7 @@ import {
 } from '@holdfast/lock-engine/internal/script'
 import type { LockFilter, ResourceName } from '@holdfast/session'
 
-/** Calls that are no calls of the lock engine. */
+/** Calls that do not go to the lock engine. */
 export type NodeCallKind = Exclude<NumberlessCall['kind'], CallKind>
 
 /** The fields of a call, without those that the shell fills in. */
@@ -27,7 +30,7 @@ type FieldsOf<Name extends NodeCallKind> = Omit<
 > &
   (Name extends 'query' ? { readonly filter?: Filter } : unknown)
 
-/** In the shell, `details` tells which locks are in the way. */
+/** In the shell, `details` shows the blocking locks. */
 type Filter = Omit<LockFilter, 'inTheWayOf'>
 
 const sessionIdKind: Kind<string> = {
@@ -133,7 +136,7 @@ const revoke: Fields<FieldsOf<'revoke'>> = {
   why: named('why', textKind('TEXT', 'a text'), 'the reason, for the program and the log'),
 }
 
-/** The words of each call. The compiler reports a new call or field without a word. */
+/** The syntax of each call. A new call or field without an entry is a compile error. */
 export const nodeCallWords: { readonly [Name in NodeCallKind]: Fields<FieldsOf<Name>> } = {
   query,
   order,

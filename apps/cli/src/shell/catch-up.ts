@@ -11,8 +11,8 @@ export type Ask = (session: SessionEntry, call: NumberlessCall) => Promise<Repor
 const RETRY_MS = 50
 
 /**
- * Resolves when the cluster has handled the last calls of this session as far as possible. A call that has to
- * wait then has its place in the queue. So a script runs in the same order each time.
+ * A barrier: resolves when the cluster has processed this session's earlier calls as far as it can, so that
+ * any call that must wait is queued. This makes the order of a script deterministic.
  */
 export async function catchUp(
   session: SessionEntry,
@@ -29,8 +29,8 @@ export async function catchUp(
     return undefined
   }
   if (session.raw.ended === undefined) {
-    // The messages of the call travel ahead of these questions. After the first answer the call has reached the
-    // directory node, and after the second one the master.
+    // The call's messages travel ahead of these queries. After the first reply the call has reached the
+    // directory node, and after the second the master.
     await look(session, { limit: 1 })
     await look(session, { limit: 1 })
     return

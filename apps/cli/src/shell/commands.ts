@@ -52,7 +52,7 @@ const sessionKind: Kind<string> = {
   choices: ({ sessions }) => sessions,
 }
 
-/** The words of each step. The compiler reports a new step or field without a word. */
+/** The syntax of each step. A new step or field without an entry is a compile error. */
 const stepWords: { readonly [Name in OwnKind]: Fields<FieldsOf<Name>> } = {
   use: { session: { word: 'session', kind: sessionKind, about: 'which session', place: 1 } },
   wait: {

@@ -11,7 +11,7 @@ import {
 } from '@holdfast/lock-engine/internal/script'
 import { type Command, commands } from './commands.ts'
 
-/** The possible ends of the line, and the part of the word that is typed already. Readline uses this form. */
+/** The completions, and the prefix already typed, in the form that readline expects. */
 export function completeLine(line: string, names: Names): [string[], string] {
   const typed = /\S*$/.exec(line)?.[0] ?? ''
   const before = splitSafely(line.slice(0, line.length - typed.length))

@@ -27,7 +27,7 @@ export class EventBuffer {
     return this.#listen(() => this.#take(of, stream), limit)
   }
 
-  /** What nobody has taken yet. */
+  /** The events not yet consumed. */
   get untaken(): readonly Heard[] {
     return this.#events
   }

@@ -1,4 +1,4 @@
-/** The words of all that a session says: what the lock engine answers, and what the node adds. */
+/** The shell's syntax for all session events: those of the lock engine, and those that the node adds. */
 import type { EndReason, RawEvent } from '@holdfast/client'
 import {
   type EventFields,
@@ -91,7 +91,7 @@ function ofOnly<Seen>(
   )
 }
 
-/** Locks of any session. The shell shows them by their names, and `expect` uses the same words. */
+/** Locks of any session. The shell shows them by name, and `expect` uses the same syntax. */
 function lockNames(word: string, about: string): Word<readonly LockName[]> {
   const kind: Kind<readonly LockName[]> = {
     form: 'LOCK,...',
@@ -143,7 +143,7 @@ const closed: EventFields<FieldsOf<'closed'>> = {
   detail: textWord('detail', 'more about the reason'),
 }
 
-/** The compiler reports an event without words. */
+/** An event without an entry is a compile error. */
 export const eventTable: Readonly<Record<EventKind, EventWords>> = {
   ...engineEvents,
   ordered: { of: 'session', outcomes: ['ordered'], fields: {} },

@@ -13,7 +13,7 @@ const COLUMNS = 80
 /** A longer form gets a line of its own, so that the explanations keep half of the width. */
 const FORM_COLUMNS_MAX = 38
 
-/** The help on all commands, or on one. Throws a `Fault` for an unknown command. */
+/** Help for all commands, or for one. Throws for an unknown command. */
 export function helpText(name?: string): string {
   if (name === undefined) return overview()
   const command = commandNamed(name, commands)
@@ -35,7 +35,7 @@ function eventHelp([kind, event]: readonly [string, EventWords]): readonly strin
   return wordsOfEvent(event).map((word) => [`  ${formOf(word)}`, `${kind}: ${word.about}`])
 }
 
-/** The form of a command: `request LOCK NAME MODE`. Its other words are optional. */
+/** A command's synopsis: `request LOCK NAME MODE`. Its other arguments are optional. */
 function usageOf({ word, fields, isOfSession }: Command): string {
   const words = wordsOf(fields)
   const placed = words.filter(({ place }) => place !== undefined)
@@ -44,7 +44,7 @@ function usageOf({ word, fields, isOfSession }: Command): string {
   return `${isOfSession ? '[SESSION:] ' : ''}${word}${forms.join('')}${others}`
 }
 
-/** The form of a word in a line: `range=FROM-TO`, `no-queue`, `LOCK`. */
+/** An argument's syntax: `range=FROM-TO`, `no-queue`, `LOCK`. */
 function formOf(word: Word<unknown>): string {
   if (word.place !== undefined) return word.kind.form
   return word.kind.form === '' ? word.word : `${word.word}=${word.kind.form}`

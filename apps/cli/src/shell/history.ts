@@ -13,7 +13,7 @@ export interface History {
   add(line: string): Promise<void>
 }
 
-/** The path in the user's folder for state: `XDG_STATE_HOME`, or `.local/state` in the home folder. */
+/** The history file, under `XDG_STATE_HOME` or `~/.local/state`. */
 export function historyPath(environment: Readonly<Record<string, string | undefined>>): string {
   const state = environment['XDG_STATE_HOME'] ?? ''
   return join(

@@ -50,7 +50,7 @@ class Dialogue {
   readonly #parts: Parts
   readonly ended: Promise<void>
   #turn: Promise<void> = Promise.resolve()
-  /** Ends the running line; `undefined` while none runs. */
+  /** Aborts the running line; `undefined` while none runs. */
   #running: AbortController | undefined
   #isOver = false
 
@@ -152,7 +152,7 @@ function printAbove(text: string, reader: Interface, screen: NodeJS.WriteStream)
   cursorTo(screen, 0)
   clearScreenDown(screen)
   screen.write(`${text}\n`)
-  // Readline keeps here how far it goes up before it draws. The cursor is at the right place already.
+  // `prevRows` is how far readline moves up before it redraws. The cursor is already in position.
   Object.assign(reader, { prevRows: 0 })
   reader.prompt(true)
 }

@@ -16,12 +16,12 @@ import { eventTable } from './event-words.ts'
 export type Line = AnyLine<Command>
 type Saying = Pick<Line, 'command' | 'given'>
 
-/** The call of a line. Throws a `Fault` at a wrong word. */
+/** Converts a line to a call. Throws for an invalid argument. */
 export function callOf({ command, given }: Saying, names: Names): NumberlessCall {
   return meaningOf(command, given, names) as NumberlessCall
 }
 
-/** The step of a line. Throws a `Fault` at a wrong word. */
+/** Converts a line to a step. Throws for an invalid argument. */
 export function stepOf({ command, given }: Saying, names: Names): Step {
   const step = meaningOf(command, given, names) as Step
   if (step.kind === 'wait') streamOfAll(step.outcomes ?? [], step.of)
@@ -36,8 +36,8 @@ export function checkLine(line: Line): void {
 }
 
 /**
- * Returns the order of events that these outcomes belong to. Default: the order of answers. Throws a `Fault`
- * when they belong to different ones.
+ * The ordered event stream that these outcomes belong to; `answers` by default. Throws if they belong to
+ * different streams.
  */
 export function streamOfAll(outcomes: readonly string[], of: Subject): string {
   const streams = outcomes.map((outcome) => {

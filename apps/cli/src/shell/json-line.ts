@@ -12,7 +12,7 @@ import { encodingFault } from '@holdfast/primitives/internal'
 import { commands } from './commands.ts'
 import type { Line } from './interpret.ts'
 
-/** Reads a line in either form: typed words, or one JSON object. */
+/** Parses a line in either form: shell syntax, or one JSON object. */
 export function readLine(text: string): Line | undefined {
   const line = /^\s*\{/.test(text) ? parseJsonLine(text) : parseLine(text, commands)
   const fault = encodingFault(text)
@@ -24,15 +24,15 @@ export function readLine(text: string): Line | undefined {
 }
 
 /**
- * Reads a line from a program: `{"do": COMMAND, "in": SESSION, WORD: VALUE, ...}`. A value is the text of a
- * typed line. It may also be a boolean, a number or a list.
+ * Parses a JSON line: `{"do": COMMAND, "in": SESSION, ARGUMENT: VALUE, ...}`. A value is a string in shell
+ * syntax, a boolean, a number or a list.
  */
 function parseJsonLine(text: string): Line {
   const { do: name, in: session, ...values } = readObject(text)
   const word = textOf('do', name)
   const command = commandNamed(word, commands, { text: 'do' })
   const given = new Map<string, GivenWord>()
-  // Words with a place come first, because the other possible words depend on them.
+  // Positional arguments come first, because they determine which others are allowed.
   const placed = wordsOf(command.fields)
     .filter(isNeeded)
     .map(({ word: key }) => key)

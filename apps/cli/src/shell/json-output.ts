@@ -3,7 +3,7 @@ import type { Heard } from './event-buffer.ts'
 import type { Complaint, Output } from './output.ts'
 import { isGone, type World } from './world.ts'
 
-/** The output of the shell for programs: one object in each line, with the words of the grammar as keys. */
+/** The shell's JSON output: one object per line, with the grammar's argument names as keys. */
 export function createJsonOutput(print: (text: string) => void): Output {
   let lineNumber: number | undefined
   const tell = (event: string, fields: Readonly<Record<string, unknown>>): void => {
@@ -78,7 +78,7 @@ function worldFields({ sessions, locks, current }: World): Readonly<Record<strin
   }
 }
 
-/** Writes numbers beyond those of JSON as decimal text, and bytes as `hex:` with digits. */
+/** Writes bigints as decimal strings, and bytes as `hex:` with digits. */
 function asPlain(_: string, value: unknown): unknown {
   if (typeof value === 'bigint') return String(value)
   return value instanceof Uint8Array ? writeHex(value) : value

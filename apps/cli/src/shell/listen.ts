@@ -25,9 +25,9 @@ export class Unmet extends Error {
 
 export interface Listening {
   readonly buffer: EventBuffer
-  /** The words of an `expect` after the outcome. */
+  /** The fields that an `expect` lists after the outcome. */
   readonly words: ReadonlyMap<string, string>
-  /** True when the event may have no other words. */
+  /** True if the event must have no other fields. */
   readonly isAll?: boolean
   readonly signal: AbortSignal
 }

@@ -44,7 +44,7 @@ export async function membersOf(
   }
 }
 
-/** A cluster that does not answer fails one line, and a dialogue goes on. */
+/** An unreachable cluster fails only this line, so an interactive shell continues. */
 function rethrowForShell(cause: unknown): never {
   if (!ConnectError.is(cause) && !SessionClosedError.is(cause) && !ExitError.is(cause)) throw cause
   throw new LineFailure(cause.message, { exitCode: EXIT.unavailable, cause })

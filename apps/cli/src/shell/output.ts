@@ -2,14 +2,14 @@ import type { Compared } from '@holdfast/lock-engine/internal/script'
 import type { Heard } from './event-buffer.ts'
 import type { World } from './world.ts'
 
-/** The place of a line: `file:12`. Absent for a typed line. */
+/** The location of a script line: `file:12`. Absent for interactive input. */
 export interface Place {
   readonly file: string
   readonly line: number
   readonly text: string
 }
 
-/** An error with its place and its word. */
+/** An error, with its location and the offending argument. */
 export interface Complaint {
   readonly message: string
   readonly place?: Place
@@ -26,7 +26,7 @@ export interface Output {
   sent(session: string, command: string, call: number): void
   heard(heard: Heard): void
   opened(session: string, node: string, id: string): void
-  /** The node of a new session grants nothing. The sentence has the reason, and what helps. */
+  /** The node of a new session cannot grant locks. The message has the reason and the remedy. */
   trouble(sentence: string): void
   /** A `wait` or `expect` has succeeded. */
   met(): void

@@ -14,7 +14,7 @@ export interface ScriptOptions {
   readonly file: string
 }
 
-/** Checks a script before its first line runs, and reports all faults. */
+/** Validates a script before its first line runs, and reports all errors. */
 export function checkScript(lines: readonly string[], options: ScriptOptions): boolean {
   const { output, file } = options
   const faulty = lines.filter((text, index) => {
@@ -31,7 +31,7 @@ export function checkScript(lines: readonly string[], options: ScriptOptions): b
   return faulty.length === 0
 }
 
-/** Answers that do not come in this time do not come, ms. */
+/** Timeout for outstanding replies at the end of a script, in ms. */
 const WITHIN_MS = 10_000
 
 /**

@@ -49,7 +49,7 @@ export class Shell {
   readonly #buffer = new EventBuffer()
   /** The session that made the last call. */
   #caller: SessionEntry | undefined
-  /** Questions of the shell itself, by session and number of the call. */
+  /** The shell's own pending queries, by session and call number. */
   readonly #questions = new Map<string, (report: Report | undefined) => void>()
   #isClosed = false
   #onAnswered: (() => void) | undefined
@@ -107,7 +107,7 @@ export class Shell {
     await catchUp(this.#caller, living, (session, query) => this.#ask(session, query))
   }
 
-  /** Asks a question of the shell itself, without showing the answer. */
+  /** Sends an internal query, without showing the reply. */
   #ask({ label, raw }: SessionEntry, query: NumberlessCall): Promise<Report | undefined> {
     const number = raw.send(query)
     return new Promise((resolve) => this.#questions.set(`${label} ${number}`, resolve))
@@ -149,7 +149,7 @@ export class Shell {
     this.#output.sent(session.label, command.word, number)
   }
 
-  /** The session for a call: the one in front of it, that of its lock, or the current one. */
+  /** The session for a call: that of the line's prefix, that of its lock, or the current one. */
   #sessionOf({ command: { word }, given, session: prefix }: Line): SessionEntry {
     const label = given.get('lock')
     if (!isOnLock(word) || label === undefined) return this.#livingSession(prefix)
@@ -208,7 +208,7 @@ export class Shell {
     return 'lock' in of ? this.world.lock(of.lock).session : this.world.session(of.session)
   }
 
-  /** Several sessions are opened on the nodes in turn. */
+  /** Several sessions are spread round-robin over the nodes. */
   async #openAll(
     { sessions, node }: Extract<Step, { kind: 'session' }>,
     signal: AbortSignal,
@@ -249,7 +249,7 @@ export class Shell {
     else await this.#tellTrouble(entry)
   }
 
-  /** Tells the user when the node of the session grants nothing, since its calls will wait. */
+  /** Warns the user if the session's node cannot grant locks, since its calls will wait. */
   async #tellTrouble(session: SessionEntry): Promise<void> {
     const trouble = await this.#troubleOf(session)
     if (trouble !== undefined) this.#output.trouble(trouble)

@@ -25,7 +25,7 @@ export interface TextOutputOptions {
   readonly tell: (text: string) => void
 }
 
-/** The output of the shell for people. Events appear in the words that `expect` takes. */
+/** The shell's human-readable output. Events are printed in the syntax that `expect` takes. */
 export function createTextOutput({ paint, print, tell }: TextOutputOptions): Output {
   const complain = ({ message, place, word, text }: Complaint): void => {
     const at = place === undefined ? '' : `${locate(place, word?.at)}: `

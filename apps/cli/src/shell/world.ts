@@ -26,7 +26,7 @@ export interface LockEntry {
   token?: bigint
   /** The calls without an answer, by their numbers. */
   readonly pending: Map<number, NumberlessCall>
-  /** The mode that another session wanted at the last notice. */
+  /** The mode that another session wanted at the last blocking callback. */
   blockedMode?: LockMode
 }
 
@@ -51,7 +51,7 @@ export class World {
     throw unknown('session', label, [...this.sessions.keys()])
   }
 
-  /** The lock of that name. Throws a `Fault` when there is none, or when it is gone. */
+  /** The lock of that name, even if it is gone. Throws if the name is unknown. */
   lock(label: string): LockEntry {
     const found = this.locks.get(label)
     if (found !== undefined) return found
@@ -65,7 +65,7 @@ export class World {
     )
   }
 
-  /** The meaning of names in a line about this session, or about none. */
+  /** Name resolution for a line that addresses this session, or none. */
   names(session: SessionEntry | undefined): Names {
     const world = this
     return {

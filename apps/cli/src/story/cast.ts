@@ -15,13 +15,13 @@ export interface CastOptions {
   readonly ledger: Ledger
 }
 
-/** The nodes and workers of the story, each a process of its own. */
+/** The node and worker processes of the `holdfast story` demo. */
 export class Cast {
   /** The shared file. */
   readonly file: string
   readonly nodes: LocalCluster
   readonly workers: Map<string, WorkerProcess> = new Map()
-  /** Resolves with the token when a worker has obeyed the order `hold`. */
+  /** Resolves with the fencing token once a worker has executed the `hold` command. */
   readonly holding: PromiseWithResolvers<string> = Promise.withResolvers()
   readonly #options: CastOptions
 
@@ -104,7 +104,7 @@ function isStoryLock({ resource }: LockReport): boolean {
   return resource.space === STORY_SPACE && resource.name === STORY_LOCK
 }
 
-/** Asks until there is an answer. Rejects after the time limit, and names what was missing. */
+/** Polls until `ask` returns a value. Rejects on timeout, naming `what`. */
 export async function until<Answer>(
   what: string,
   limitMs: number,

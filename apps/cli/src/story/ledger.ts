@@ -1,10 +1,10 @@
 import type { Line } from './line.ts'
 
-/** The reports of the workers on the lines that they wrote. The story compares the file with them. */
+/** The writes that workers have acknowledged. The demo checks the shared file against them. */
 export interface Ledger {
   readonly confirmed: readonly Line[]
   readonly reads: number
-  /** Sentences on events that must never happen. */
+  /** Descriptions of safety violations. */
   readonly faults: readonly string[]
   wrote(line: Line, at: number): void
   read(): void

@@ -1,6 +1,6 @@
 /**
- * The story, in order: three nodes, workers on one shared file, two kills and a return. `cast.ts` starts the
- * processes, and `verdict.ts` checks the file.
+ * The scenario of the `holdfast story` demo: three nodes, workers on one shared file, two kills and a rejoin.
+ * `demo-processes.ts` starts the processes, and `verdict.ts` checks the file.
  */
 import { readFile, writeFile } from 'node:fs/promises'
 import { setTimeout as delay } from 'node:timers/promises'
@@ -23,7 +23,7 @@ const WRITERS = ['w1', 'w2', 'w3']
 const READERS = ['r1', 'r2']
 const PATIENCE_MS = 30_000
 
-/** Plays the story once. Resolves with the results of its checks. Rejects when a scene does not end. */
+/** Runs the demo once. Resolves with the results of its checks. Rejects if a step times out. */
 export async function play(stage: Stage): Promise<readonly Finding[]> {
   const { screen } = stage
   const firstLine = stage.ledger.nextLine()
@@ -162,7 +162,7 @@ export async function judge(stage: Stage): Promise<readonly Finding[]> {
   return findings
 }
 
-/** Lets the workers finish their present work. A worker that does not end is killed. */
+/** Lets the workers finish their current operation. A worker that does not exit is killed. */
 async function stopWorkers(workers: readonly WorkerProcess[]): Promise<void> {
   for (const worker of workers) worker.order({ kind: 'stop' })
   const ended = Promise.all(workers.map(({ gone }) => gone))

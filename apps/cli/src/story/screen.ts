@@ -1,7 +1,7 @@
 import { stripVTControlCharacters } from 'node:util'
 import type { Paint } from '../io/terminal.ts'
 
-/** The output of the story. On a terminal a live line stands below the others. */
+/** The demo's output. On a terminal, a live status line stays at the bottom. */
 export interface Screen {
   readonly paint: Paint
   /** Prints a heading. */

@@ -11,7 +11,7 @@ import { judge, play, type Stage } from './plot.ts'
 import { createScreen, type Screen } from './screen.ts'
 
 export interface StoryOptions {
-  /** True to end after one play, with an exit code that tells whether all checks passed. */
+  /** True to exit after one run, with an exit code that says whether all checks passed. */
   readonly once: boolean
   /** The first port to try. */
   readonly port: number
@@ -21,7 +21,7 @@ export interface StoryOptions {
 
 const NODES = 3
 
-/** Tells the story. Resolves with the exit code. Leaves no process and no file behind. */
+/** Runs the `holdfast story` failover demo. Resolves with the exit code. Leaves no process or file behind. */
 export async function story({ once, port, command }: StoryOptions): Promise<number> {
   const interruption = new AbortController()
   const interrupt = (): void => interruption.abort(new Error('interrupted'))

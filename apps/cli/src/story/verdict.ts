@@ -4,7 +4,7 @@ import { type Line, parseLine } from './line.ts'
 export interface Finding {
   readonly what: string
   readonly holds: boolean
-  /** The fault, in short. */
+  /** A short description of the violation. */
   readonly detail?: string
 }
 

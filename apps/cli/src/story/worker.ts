@@ -33,7 +33,7 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
     if (order.kind === 'calm') orders.calm = true
     if (order.kind === 'stop') orders.stopping = true
   })
-  // A worker must not go on after the end of its story.
+  // A worker must not outlive its parent.
   process.on('disconnect', () => process.exit(0))
   const cluster = await connectPatiently(options)
   const space = cluster.lockspace(STORY_SPACE)
@@ -54,7 +54,7 @@ async function write(
       if (orders.holdNext) await hold(lock)
       const line = { token: lock.token ?? 0n, worker: name, n }
       await appendCarelessly(file, line, () => lock.assertHeld())
-      // The worker still has the lock here, so the news come in the order of the lines.
+      // The worker still holds the lock here, so events are sent in the order of the lines.
       tell({ kind: 'wrote', line })
     })
     if (wrote) n += 1

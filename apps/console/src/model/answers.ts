@@ -1,6 +1,9 @@
-/** What the server answers to the page. Each text is ready to be shown, and each list is short. */
+/**
+ * The JSON responses that the console's server sends to the page. Strings are ready for display, and lists
+ * are bounded.
+ */
 
-/** The last result of a query. Without a value and a fault, the first result is still to come. */
+/** The latest result of a query. With neither `value` nor `fault`, the first result is still pending. */
 export interface Reading<Value> {
   readonly value?: Value
   /** Why the query has failed. */
@@ -23,7 +26,7 @@ export interface State {
 export interface Health {
   /** The node that has answered. */
   readonly node: string
-  /** Why nothing is granted, and what helps. */
+  /** Why the cluster is unavailable, and the remedy. */
   readonly trouble?: string
   readonly warnings: readonly string[]
   readonly summary: string
@@ -45,14 +48,14 @@ export interface Use {
   readonly longestWaitMs: number
   /** The locks that calls wait for, the worst first. */
   readonly waits: Part<LockRow>
-  /** Each circle by its first lock, with one name for each of its sessions. */
+  /** Each wait cycle by its first lock, with one program name per session. */
   readonly circles: Part<{ readonly lock: LockLink; readonly programs: readonly string[] }>
   readonly sessions: Part<SessionRow>
   /** True when waits may be missing. */
   readonly isPartial: boolean
 }
 
-/** The first rows of a list, and the number of all. */
+/** The first rows of a list, and the total count. */
 export interface Part<Row> {
   readonly rows: readonly Row[]
   readonly count: number
@@ -88,7 +91,7 @@ export interface Holder {
 
 export interface SessionRow {
   readonly id: string
-  /** As commands take it. A session keeps it when it moves. */
+  /** As commands take it. Stable across failover. */
   readonly name: string
   readonly node: string
   readonly program: string
@@ -116,7 +119,10 @@ export interface Sample {
   readonly longestWaitMs: number | null
 }
 
-/** Who waits for whom, from one lock on. Arrows go from a program to the lock that it wants, and from there to its blockers. */
+/**
+ * The wait-for graph starting at one lock. Arrows go from a program to the lock that it wants, and from there
+ * to its blockers.
+ */
 export interface Chain {
   /** Empty when the page has asked for the worst chain, and no call waits. */
   readonly name: string

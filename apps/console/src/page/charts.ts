@@ -16,7 +16,7 @@ const MEASURES: readonly Measure[] = [
 ]
 
 const HEIGHT = 84
-/** The times between two marks of the time axis, in seconds. */
+/** Candidate tick intervals of the time axis, in seconds. */
 const STEPS = [1, 2, 5, 10, 15, 30, 60, 120, 300]
 
 /** The small charts. Each shows its last value as text, or the value under the pointer. */
@@ -75,7 +75,7 @@ function addPlot(parent: HTMLElement, { title, words }: Measure): UPlot {
 }
 
 function optionsOf(words: Measure['words']): UPlot.Options {
-  // A canvas takes no variables of a style sheet.
+  // A canvas cannot use CSS variables.
   const colour = (name: string) => (): string =>
     getComputedStyle(document.body).getPropertyValue(name)
   const axis = {
@@ -119,7 +119,7 @@ function optionsOf(words: Measure['words']): UPlot.Options {
   }
 }
 
-/** Around a single sample, uPlot would make up a span of a hundred years, and the marks for that would hang the page. */
+/** For a single sample uPlot would invent a span of a hundred years, whose ticks would hang the page. */
 function spanOf(times: ArrayLike<number>): UPlot.Range.MinMax {
   const last = times[times.length - 1] ?? 0
   return [Math.min(times[0] ?? 0, last - 2), last]
@@ -131,7 +131,7 @@ function roundUp(most: number): number {
   return power * ([1, 2, 4, 6].find((factor) => factor * power >= most) ?? 10)
 }
 
-/** Round times before the last sample, as many as the width has room for. */
+/** Ticks at round intervals before the last sample, as many as fit the width. */
 function marksOf(first: number, last: number, width: number): number[] {
   const room = Math.max(1, Math.floor((width - 60) / 60))
   const step = STEPS.find((one) => (last - first) / one < room + 1) ?? 600

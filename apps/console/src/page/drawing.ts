@@ -1,4 +1,4 @@
-/** Draws who waits for whom. dagre places the boxes and the arrows. */
+/** Draws the wait-for graph, laid out by dagre. */
 import { Graph, layout } from '@dagrejs/dagre'
 import { html, nothing, svg, type TemplateResult } from 'lit-html'
 import { repeat } from 'lit-html/directives/repeat.js'
@@ -91,7 +91,7 @@ function sizeOf(box: Box): { width: number; height: number } {
   return { width: Math.max(72, ...widths) + 24, height: lines.length * LETTER.line + 15 }
 }
 
-/** A letter of East Asia is about twice as wide as others. */
+/** East Asian characters are about twice as wide as others. */
 function widthOf(text: string): number {
   return [...text].reduce((sum, letter) => sum + (letter >= '\u2e80' ? 2 : 1), 0)
 }

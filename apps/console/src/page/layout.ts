@@ -6,7 +6,7 @@ import { locksTable, membersTable, sessionsTable, waitsTable } from './tables.ts
 
 /** With a longer wait the page no longer says that all is well, as `holdfast status` does, in ms. */
 const LONG_MS = 5_000
-/** The banner names the programs of a circle when that takes no more letters. */
+/** The banner names the programs of a wait cycle if they fit in this many characters. */
 const NAMES_MAX = 48
 
 export interface Shown {
@@ -65,7 +65,7 @@ function titleOfLocks(use: Use | undefined): string {
   return use === undefined || use.isPartial ? 'Locks' : `Locks: ${count(use.held)} held`
 }
 
-/** Why the page cannot tell what is true now. */
+/** Why the page cannot show the current state. */
 function outageOf({ state, isCutOff }: Shown): string | undefined {
   if (isCutOff) return 'The console does not answer. Start it again, and open its new address.'
   const { value, fault, pendingMs = 0 } = state?.health ?? {}
@@ -87,7 +87,7 @@ function verdictOf(state: State | undefined): readonly [level: string, Content] 
   return ['good', use === undefined || use.isPartial ? 'The nodes are well.' : 'All is well.']
 }
 
-/** Only the worst circle is told, so that the banner stays short. The table has the others. */
+/** Describes only the worst wait cycle, to keep the banner short. The table has the others. */
 function circleWords({
   circles: {
     rows: [worst],

@@ -1,4 +1,4 @@
-/** The page in the browser: asks its server each second, and shows the answers. */
+/** Browser entry point: polls the server every second and renders the responses. */
 import { render } from 'lit-html'
 import type { Chain, LockList, Reading, State } from '../model/answers.ts'
 import { Charts } from './charts.ts'
@@ -6,7 +6,7 @@ import { type Actions, layout, type Shown } from './layout.ts'
 import { chosenKey } from './parts.ts'
 
 const EVERY_MS = 1_000
-/** Each search costs the nodes a look at all names, so the page waits for a pause in the typing. */
+/** Debounce time for the search, because each search makes the nodes scan all names. */
 const TYPING_MS = 200
 
 const charts = new Charts()
@@ -95,7 +95,7 @@ addEventListener('keydown', (event) => {
 show()
 for (;;) {
   const pause = new Promise((resolve) => setTimeout(resolve, EVERY_MS))
-  // The server keeps the history for a page that nobody sees.
+  // A hidden page need not poll: the server keeps the history.
   if (!shown.isPaused && !document.hidden) await refresh(readState, readChain, readLocks)
   await pause
 }

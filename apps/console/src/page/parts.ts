@@ -5,7 +5,7 @@ import type { LockLink, Reading } from '../model/answers.ts'
 
 export type Content = TemplateResult | string | typeof nothing
 
-/** The page tells the age of an older result. */
+/** A result older than this is shown with its age. */
 export const FRESH_MS = 4_000
 
 export function hrefOf(key: string): string {
@@ -34,7 +34,7 @@ export function note(text: string | false): Content {
   return text === false ? nothing : html`<p class="note">${text}</p>`
 }
 
-/** The value of a reading, or why there is none. */
+/** Renders a query's value, or why there is none. */
 export function reading<Value>(
   read: Reading<Value> | undefined,
   content: (value: Value) => Content,

@@ -1,4 +1,4 @@
-/** Follows the waits from one lock on, for the drawing. */
+/** Builds the wait-for graph starting at one lock, for the drawing. */
 import type { LockReport, ResourceName } from '@holdfast/client'
 import type { Arrow, Box, Chain } from '../model/answers.ts'
 import { WaitGraph } from '../waits/circles.ts'
@@ -7,7 +7,7 @@ import { keyOf, keyOfSession, nameOfSession, type Step, type Wait } from '../wai
 import { linkOf, placeOf, programOf } from './rows.ts'
 import type { Look } from './use.ts'
 
-/** How many arrows of one kind leave or reach one box. The arrows on the way to a circle do not count. */
+/** The limit on arrows of one kind into or out of a box. Arrows on the path to a wait cycle are exempt. */
 const FAN_MAX = 2
 const BOXES_MAX = 40
 
@@ -25,9 +25,9 @@ export function chainOf(resource: ResourceName, locks: readonly LockReport[], lo
 
 class Drawing {
   readonly #graph: WaitGraph
-  /** The step of each call that is in a circle. */
+  /** The step of each call that is in a wait cycle. */
   readonly #steps: ReadonlyMap<LockReport, Step>
-  /** The calls and the holders on the way to the cause. No crowd may push them out. */
+  /** The calls and holders on the path to the root cause. Exempt from `FAN_MAX`. */
   readonly #onPath: ReadonlySet<LockReport>
   readonly #boxes = new Map<string, Box>()
   readonly #arrows = new Map<string, Arrow>()
@@ -48,7 +48,7 @@ class Drawing {
     return key
   }
 
-  /** Draws the longest wait and those on the way to a circle. One box stands for all others. */
+  /** Draws the longest wait and those on the path to a wait cycle. One box stands for all others. */
   followQueue(waits: readonly Wait[], waiting: number): void {
     const drawn = waits.filter(({ call }, at) => at === 0 || waiting <= 2 || this.#matters(call))
     for (const wait of drawn) this.#due.add(wait)
@@ -129,7 +129,7 @@ class Drawing {
     return id
   }
 
-  /** Two boxes have one arrow in each direction. That of a circle wins. */
+  /** At most one arrow per direction between two boxes. One in a wait cycle takes precedence. */
   #addArrow(arrow: Arrow): void {
     const ends = JSON.stringify([arrow.from, arrow.to])
     if (arrow.isInCircle || !this.#arrows.has(ends)) this.#arrows.set(ends, arrow)

@@ -12,7 +12,7 @@ const UNKNOWN = { grantsPerSecond: null, meanWaitMs: null, waiting: null, longes
 /** The samples of the charts. Rates come from the counters of those members that have answered twice in a row. */
 export class History {
   #samples: readonly Sample[] = []
-  /** By the start of each member, because its counters begin again with it. */
+  /** Keyed by incarnation, because a member's counters reset when it restarts. */
   #counts = new Map<string, Counts>()
   #countedAt = 0
 

@@ -20,11 +20,11 @@ export async function* listLocks(
   }
 }
 
-/** The first locks with the text in their whole names. `hex:00ff` stands for those bytes. */
+/** The first locks whose full name contains `text`. `hex:00ff` stands for those bytes. */
 export async function searchLocks(cluster: Cluster, text: string): Promise<LockList> {
   const bytesOf = (part: string, at: number): Buffer =>
     Buffer.from(part, at % 2 === 0 ? 'utf8' : 'hex')
-  // Each whole name has a slash.
+  // Every full name contains a slash.
   const search = Buffer.concat((text || '/').split(/hex:((?:[\da-f]{2})+)/).map(bytesOf))
   const marks = { hasMore: false, isPartial: false }
   const locks = listLocks(cluster, { search: search.subarray(0, 255) }, () => {
@@ -42,7 +42,7 @@ export async function searchLocks(cluster: Cluster, text: string): Promise<LockL
   return { rows, ...marks }
 }
 
-/** The names in a key. Throws `TypeError` for a text that is no key. */
+/** The names in a key. Throws `TypeError` for an invalid key. */
 export function namesOf(key: string): readonly string[] {
   if (/^\[("([^"\\]|\\.)+",)+"([^"\\]|\\.)+"\]$/.test(key)) return JSON.parse(key) as string[]
   throw new TypeError('This link names no lock. Choose one in a table.')

@@ -6,9 +6,15 @@ export interface Pace {
   readonly pauseMsMax: number
 }
 
-/** After a query the console rests so many times as long as the query took, so that other clients hardly notice it. */
+/**
+ * After a query the console idles for this multiple of its duration, so that other clients hardly notice the
+ * load.
+ */
 const REST_FACTOR = 30
-/** A request waits this long for a query, and then gets the result before. A query waits for as long as no majority exists. */
+/**
+ * How long a request waits for a query before it gets the previous result. A query blocks while there is no
+ * quorum.
+ */
 const PATIENCE_MS = 750
 
 /** A query that runs only when its result is read, and one at a time, however many pages are open. */
@@ -53,7 +59,7 @@ export class Paced<Value> {
   }
 }
 
-/** The queries for the last few texts, such as searches. */
+/** Throttled queries for the most recently used keys, such as search strings. */
 export class PacedByText<Value> {
   readonly #query: (text: string) => Promise<Value>
   readonly #pace: Pace

@@ -17,7 +17,7 @@ const LISTS = { pauseMs: 1_700, pauseMsMax: 60_000 }
 /** The pauses between the samples that no page has asked for, in ms. The first ones are short, for a page that opens at once. */
 const FIRST_PAUSES_MS = [750, 750, 750, 750]
 const PAUSE_MS = 3_000
-/** How many locks of a chosen resource are read. They show its holders when no call waits. */
+/** How many locks of a selected resource are read. They show its holders when no call waits. */
 const CHOSEN_MAX = 10
 const NO_CHAIN = { name: '', boxes: [], arrows: [], hasMore: false }
 
@@ -35,7 +35,7 @@ export class Readings {
     this.#cluster = cluster
   }
 
-  /** Takes samples until the signal aborts, so that a page finds the time before it was opened. */
+  /** Samples until the signal aborts, so that a newly opened page already has history. */
   async record(signal: AbortSignal): Promise<void> {
     for (let turn = 0; !signal.aborted; turn += 1) {
       await this.state(0)

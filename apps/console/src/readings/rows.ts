@@ -1,4 +1,7 @@
-/** Turns reports into rows. Names look as the command prints them, and no character of a stranger is hidden. */
+/**
+ * Turns reports into rows. Names look as the CLI prints them, with invisible characters in untrusted strings
+ * escaped.
+ */
 import type { LockReport, ResourceName, SessionReport } from '@holdfast/client'
 import { writeResource } from '@holdfast/lock-engine/internal/script'
 import { visible } from '@holdfast/session/internal'

@@ -15,7 +15,7 @@ export interface Look extends Survey {
   readonly use: Use
 }
 
-/** After so many locks of contended resources, the console only counts the further calls of a program in one queue. */
+/** Beyond this many locks on contended resources, a program's further calls in one queue are only counted. */
 const CONTENDED_MAX = 20_000
 
 export async function look(cluster: Cluster): Promise<Look> {

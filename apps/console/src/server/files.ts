@@ -55,7 +55,9 @@ const DOCUMENT = `<!doctype html>
 </html>
 `
 
-/** Each file by its path. A request only looks into this table, so no path of a stranger reaches the disk. */
+/**
+ * The files by path. Requests are only looked up in this table, so no untrusted path reaches the file system.
+ */
 export async function loadFiles(): Promise<ReadonlyMap<string, File>> {
   const files = new Map<string, File>([
     ['', { type: 'text/html', text: DOCUMENT }],

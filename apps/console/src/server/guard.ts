@@ -1,6 +1,7 @@
 /**
- * Decides who gets an answer. Other users of the machine can connect to loopback, and so can each page in the user's browser.
- * So each path begins with a secret. A cookie would not do, because browsers send it to all ports of a host.
+ * Authorises requests. Other users of the host can connect to loopback, as can any page in the user's
+ * browser, so every path starts with a secret. A cookie would not do, because browsers send it to all ports
+ * of a host.
  */
 import { createHash, timingSafeEqual } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
@@ -10,7 +11,9 @@ export interface Refusal {
   readonly text: string
 }
 
-/** Any port is right, because `ssh -L` may have changed it. A page whose own name leads to loopback has another host. */
+/**
+ * Any port is allowed, because `ssh -L` may have changed it. Checking the host name defeats DNS rebinding.
+ */
 const LOOPBACK = /^(127\.0\.0\.1|localhost|\[::1\])(:\d+)?$/
 
 export function refusalOf(request: IncomingMessage, secret: string): Refusal | undefined {

@@ -17,9 +17,9 @@ export interface ConsoleOptions {
 
 /** A console that serves its page. */
 export interface RunningConsole extends AsyncDisposable {
-  /** The address of the page. It has a secret, which is new at each start. */
+  /** The URL of the page. It contains a secret that changes at each start. */
   readonly address: string
-  /** Stops serving and asking the cluster, and ends the connections of open pages. */
+  /** Stops serving and polling the cluster, and closes the connections of open pages. */
   close(): Promise<void>
 }
 

@@ -1,24 +1,27 @@
 /**
- * Finds programs that wait for each other. The nodes break no such circle of `acquire` calls, because another task of a program
- * may still unlock.
+ * Finds wait cycles between programs (`circles` in the API and the output). The nodes do not break a cycle of
+ * `acquire` calls as a deadlock, because another task of one of the programs may still unlock.
  */
 import type { LockReport, SessionReport } from '@holdfast/client'
 import { findOwnCircles } from './own-circles.ts'
 import { runsInside } from './runs.ts'
 import { keyOfSession, type Step, type Wait } from './waits.ts'
 
-/** The blocker of each step waits for the next step, and that of the last one for the first. */
+/** A wait cycle: each step's blocker waits for the next step, and the last one's for the first. */
 export type Circle = readonly Step[]
 
-/** How long each wait of a circle should have lasted, in ms. Busy programs make younger circles, which end by themselves. */
+/**
+ * How long every wait in a cycle must have lasted for it to be reported, in ms. Busy programs form
+ * short-lived cycles that resolve themselves.
+ */
 export const CIRCLE_MS = 1_000
 
 /** A waiting call, or the id of a session. */
 type Vertex = LockReport | string
 
 /**
- * Circles that share no call and no holder. Those of several programs come first, and then those within one.
- * `readingMs` is how long it took to read the locks.
+ * Wait cycles that share no call and no holder: first those across programs, then those within one.
+ * `readingMs` is how long it took to list the locks.
  */
 export function findCircles(
   waits: readonly Wait[],
@@ -33,12 +36,15 @@ export function findCircles(
   return [...shared, ...findOwnCircles(waits, shared.flat(), readingMs)]
 }
 
-/** True for a circle within one program. */
+/** True for a wait cycle within one program. */
 export function isOwn(circle: Circle): boolean {
   return circle.every(({ call, blocker }) => keyOfSession(call) === keyOfSession(blocker))
 }
 
-/** A call waits for the sessions of its holders, or for an earlier call. A session waits for its calls, and for those of its runs. */
+/**
+ * The wait-for graph. A call waits for its holders' sessions, or for an earlier call. A session waits for its
+ * own calls, and for those of any nested `holdfast run`.
+ */
 export class WaitGraph {
   readonly #waits: ReadonlyMap<LockReport, Wait>
   readonly #bySession: ReadonlyMap<string, readonly Wait[]>
@@ -57,7 +63,7 @@ export class WaitGraph {
     return this.#waits.get(call)
   }
 
-  /** The waits of that session, and of the runs inside it. */
+  /** The waits of that session and of its nested runs. */
   waitsOf(session: string): readonly Wait[] {
     const program = this.#sessions.get(session)?.program
     const inside = program === undefined ? [] : runsInside(program, this.#nestedRuns)
@@ -81,9 +87,9 @@ export class WaitGraph {
   }
 }
 
-/** A search in depth, without recursion. Each vertex is in one cycle at most. */
+/** Iterative depth-first search. Each vertex is in at most one cycle. */
 function* cyclesOf<V>(starts: readonly V[], next: (vertex: V) => readonly V[]): Iterable<V[]> {
-  /** The place on the path of each vertex that was reached; -1 when it has left the path. */
+  /** The depth of each visited vertex on the current path; -1 once it has left the path. */
   const places = new Map<V, number>()
   const path: { readonly vertex: V; readonly edges: Iterator<V> }[] = []
   const leaveFrom = (place: number): V[] => {

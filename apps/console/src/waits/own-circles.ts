@@ -1,6 +1,6 @@
 /**
- * Finds programs that wait for their own locks. Without owners no report tells which task has made a call. So a lock counts
- * when its holder may have made one of the waiting calls since it got the lock.
+ * Finds programs that wait for their own locks. Without owners, reports do not say which task made a call. So
+ * a lock counts if its holder could have made one of the waiting calls after acquiring it.
  */
 import type { LockReport } from '@holdfast/client'
 import { keyOf, keyOfSession, type Step, type Wait } from './waits.ts'
@@ -8,7 +8,7 @@ import { keyOf, keyOfSession, type Step, type Wait } from './waits.ts'
 /** How far the times of two reports may be apart, beyond the time that the list took, in ms. */
 const SKEW_MS = 250
 
-/** At most one circle for each session. `waits` begin with the longest, and `taken` are the steps of other circles. */
+/** At most one cycle per session. `waits` is sorted longest first; `taken` are the steps of other cycles. */
 export function findOwnCircles(
   waits: readonly Wait[],
   taken: readonly Step[],
@@ -28,7 +28,8 @@ export function findOwnCircles(
       const ring = [...Map.groupBy(stuck, ({ blocker }) => blocker).values()].flatMap((all) =>
         all.slice(0, 1),
       )
-      // Tasks often queue for one lock. That counts only while no call has got on, and none is ahead of theirs.
+      // Tasks often queue for one lock. That counts only while the queue has not advanced and their call is
+      // first in it.
       return ring.length > 1 ? ring : stuckAmong(ring.filter(isFirst), skewMs)
     })
     .filter((ring) => ring.length > 0)
@@ -39,7 +40,7 @@ function isOwn(holder: LockReport, call: LockReport): boolean {
   return holder.orphan !== true && keyOfSession(holder) === keyOfSession(call)
 }
 
-/** Leaves out the steps whose holders can have made none of the calls, until all that remain can. */
+/** Repeatedly drops steps whose holder cannot have made any of the remaining calls, until a fixed point. */
 function stuckAmong(all: readonly Step[], skewMs: number): readonly Step[] {
   for (let steps = all; ; ) {
     // The shortest wait of each owner, and under `undefined` the shortest of all.

@@ -1,4 +1,6 @@
-/** Follows waits to their cause: to a circle if one is in the way, and otherwise along the longest waits. */
+/**
+ * Follows waits to their root cause: to a wait cycle if one is reachable, otherwise along the longest waits.
+ */
 import type { LockReport } from '@holdfast/client'
 import type { Circle, WaitGraph } from './circles.ts'
 import { keyOfSession, type Step, type Wait } from './waits.ts'
@@ -11,7 +13,7 @@ export interface Path {
   readonly back?: LockReport
 }
 
-/** `starts` begin with the longest. */
+/** `starts` is sorted longest first. */
 export function pathFrom(
   starts: readonly Wait[],
   graph: WaitGraph,
@@ -20,7 +22,7 @@ export function pathFrom(
   return pathToCircle(starts, graph, circles) ?? longestPath(starts, graph)
 }
 
-/** A search in breadth, so the nearest circle wins. */
+/** Breadth-first search, so the nearest cycle wins. */
 function pathToCircle(
   starts: readonly Wait[],
   graph: WaitGraph,

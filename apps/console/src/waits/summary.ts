@@ -5,7 +5,7 @@ import { keyOf } from './waits.ts'
 /** One lock, as an operator sees it. */
 export interface Summary {
   readonly resource: ResourceName
-  /** The holder that is in the way, or else the oldest. */
+  /** The blocking holder, or else the oldest. */
   holder?: LockReport
   holders: number
   /** How many requests and conversions wait. */
@@ -29,13 +29,13 @@ export function addTo(summary: Summary, lock: LockReport): void {
   if (lock.forMs > (summary.longest?.forMs ?? -1)) summary.longest = lock
 }
 
-/** A holder in NL is in nobody's way. */
+/** A holder in NL blocks nobody. */
 function goesFirst(lock: LockReport, other: LockReport): boolean {
   const order = Number(other.granted === 'NL') - Number(lock.granted === 'NL')
   return (order || lock.forMs - other.forMs) > 0
 }
 
-/** Sums up a list, as far as the caller reads. A master lists the locks of a resource one after the other. */
+/** Summarises a list lazily. Relies on a master listing each resource's locks consecutively. */
 export async function* summariesOf(locks: AsyncIterable<LockReport>): AsyncIterable<Summary> {
   let summary: Summary | undefined
   for await (const lock of locks) {

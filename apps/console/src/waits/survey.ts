@@ -1,4 +1,4 @@
-/** Makes the one picture of the waits that `status`, `watch`, `locks`, `why` and the console all show. */
+/** The contention analysis shared by `status`, `watch`, `locks`, `why` and the console. */
 import type { LockReport, SessionReport } from '@holdfast/client'
 import { CIRCLE_MS, type Circle, findCircles } from './circles.ts'
 import { addTo, emptySummary, type Summary } from './summary.ts'
@@ -8,20 +8,22 @@ import { findWaits, keyOf, keyOfSession, type Wait } from './waits.ts'
 export interface Survey {
   /** The longest comes first. Of a very long queue, this has only the first call of each program. */
   readonly waits: readonly Wait[]
-  /** The circles that have lasted for `CIRCLE_MS`. */
+  /** The wait cycles that have lasted for `CIRCLE_MS`. */
   readonly circles: readonly Circle[]
-  /** True when there are more circles, which are still too young. */
+  /** True if there are further cycles that have not yet lasted that long. */
   readonly hasYoungCircle: boolean
-  /** The locks that calls wait for: those in circles, and then by their longest waits. */
+  /** The contended resources: those in wait cycles first, then by longest wait. */
   readonly contended: readonly Summary[]
   /** True when there are too many locks to read, so that waits may be missing. */
   readonly isCut: boolean
 }
 
-/** The surveyor stops at so many times `most` locks. */
+/** The hard limit on stored locks, as a multiple of `most`. */
 const RESERVE = 2
 
-/** Takes the locks of the contended resources one by one. It counts them all, but no queue can fill its memory. */
+/**
+ * Consumes the locks of contended resources one by one. It counts them all, but stores only a bounded number.
+ */
 export class Surveyor {
   readonly #most: number
   readonly #startedAt = performance.now()
@@ -30,12 +32,15 @@ export class Surveyor {
   /** Who waits for which resource, and in which mode. */
   readonly #waiters = new Set<string>()
 
-  /** After `most` locks, the surveyor keeps no call that repeats another of its program. */
+  /**
+   * Beyond `most` locks, a call with the same session, resource and mode as an earlier one is counted but not
+   * stored.
+   */
   constructor(most: number) {
     this.#most = most
   }
 
-  /** False when the surveyor takes no more. */
+  /** Returns false when full. */
   add(lock: LockReport): boolean {
     // The lockspace with the empty name belongs to the cluster.
     if (lock.resource.space === '') return true
@@ -50,7 +55,7 @@ export class Surveyor {
     return !this.#isFull()
   }
 
-  /** The waits and circles among the locks that were read. */
+  /** The waits and wait cycles among the locks that were read. */
   finish(sessions: readonly SessionReport[]): Survey {
     const readingMs = performance.now() - this.#startedAt
     const waits = findWaits(this.#locks)
@@ -79,7 +84,7 @@ export class Surveyor {
   }
 }
 
-/** The waits that have stood still: a queue whose lock has just changed hands moves, however long it is. */
+/** The stalled waits. A queue whose lock has just changed hands is making progress, however long it is. */
 function lasting(waits: readonly Wait[]): readonly Wait[] {
   const hasLasted = ({ forMs }: LockReport): boolean => forMs >= CIRCLE_MS
   return waits

@@ -5,7 +5,10 @@ import { isCompatible, overlaps } from '@holdfast/lock-engine/internal'
 /** A request or a conversion that waits. */
 export interface Wait {
   readonly call: LockReport
-  /** Up to 8 holders that conflict with the call. Those that may be in a circle come first, then those that wait, then the oldest. */
+  /**
+   * Up to 8 holders that conflict with the call: first those that may be in a wait cycle, then those that
+   * wait, then the oldest.
+   */
   readonly holders: readonly LockReport[]
   /** When no holder conflicts: the nearest earlier call that a holder blocks. */
   readonly behind?: LockReport
@@ -36,7 +39,10 @@ export function findWaits(locks: readonly LockReport[]): readonly Wait[] {
   return waits.sort((a, b) => b.call.forMs - a.call.forMs)
 }
 
-/** The sessions that may be in a circle: those that remain when each one that can go on has ended. */
+/**
+ * The sessions that may be in a wait cycle: those left after repeatedly removing every session that can
+ * proceed.
+ */
 function suspectsOf(byResource: readonly (readonly LockReport[])[]): ReadonlySet<string> {
   const queues = byResource.map((all) => ({
     holders: new Set(all.filter(({ granted }) => granted).map(keyOfSession)),
@@ -95,7 +101,7 @@ function isWaiting({ queue }: LockReport): boolean {
   return queue !== 'granted'
 }
 
-/** The session at its present node, as queries name it: `n1/3`. */
+/** The session's name at its current node, as queries take it: `n1/3`. */
 export function sessionOf({ node, session }: Pick<LockReport, 'node' | 'session'>): string {
   return `${node}/${session}`
 }
@@ -109,7 +115,10 @@ export function lastingIdOf({ id, sessionId, orphan }: OfSession): string | unde
   return orphan === true ? undefined : (id ?? sessionId)
 }
 
-/** Equal for all that belongs to one session, also over a move and in its branches. `revoke` takes it. */
+/**
+ * A key shared by everything that belongs to one session, across failover and its direct sessions (branches).
+ * `revoke` accepts it.
+ */
 export function keyOfSession(of: OfSession): string {
   return lastingIdOf(of) ?? sessionOf(of)
 }
@@ -119,7 +128,7 @@ export function nameOfSession(of: OfSession): string {
   return lastingIdOf(of)?.slice(0, 8) ?? sessionOf(of)
 }
 
-/** One text for each resource, whatever bytes its names have. */
+/** A unique string for each resource, whatever bytes its names contain. */
 export function keyOf({ space, path = [], name }: ResourceName): string {
   return JSON.stringify([space, ...path, name])
 }

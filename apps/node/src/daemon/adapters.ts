@@ -1,4 +1,4 @@
-/** Finds the adapter for the URL of a store. Each adapter is a package that only its users install. */
+/** Loads the adapter for a store URL. Each adapter is a separate, optional package. */
 import { readPath } from '@holdfast/driver/internal'
 import { type Store, StoreSetupError } from '@holdfast/store'
 import { NodeError } from '../options/errors.ts'

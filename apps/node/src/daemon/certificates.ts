@@ -1,4 +1,4 @@
-/** The certificates of a daemon. It reads them at its start, when their files change, and at each SIGHUP. */
+/** Loads the daemon's TLS certificates: at startup, when their files change, and on SIGHUP. */
 import { unwatchFile, watchFile } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import { readPemFile } from '@holdfast/driver/internal'
@@ -11,8 +11,9 @@ import type { TlsSettings } from './node-settings.ts'
 import { readSettingFile } from './setting-file.ts'
 
 /**
- * Calls `renew` when the files have changed, after two quiet polls. So a new certificate is not read with the old key. It polls,
- * because Kubernetes swaps a link on the way to the files, which `fs.watch` misses. Returns a function that ends the watch.
+ * Calls `renew` once changed files have been stable for two polls, so that a new certificate is not paired
+ * with the old key. Polls because Kubernetes swaps a symlink in the path, which `fs.watch` misses. Returns a
+ * function that stops watching.
  */
 export function watchCertificates(
   { tlsCert, tlsKey, tlsCa }: TlsSettings,

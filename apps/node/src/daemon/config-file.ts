@@ -1,15 +1,15 @@
-/** Reads the file of settings. */
+/** Parses the configuration file. */
 import { evaluate, traverse, type ValueNode } from '@humanwhocodes/momoa'
 import { type JsonFile, parseJson } from '../options/json-text.ts'
 
-/** A key of the file, with its value. `place` is for messages. */
+/** A key of the file and its value. `location` is for error messages. */
 export interface Entry {
   readonly key: string
   readonly value: unknown
   readonly place: string
 }
 
-/** Where the reader puts its sentences. A fault keeps the node from starting, and a warning does not. */
+/** Collects validation messages. Errors (`faults`) prevent startup; warnings do not. */
 export interface Remarks {
   readonly faults: string[]
   readonly warnings: string[]

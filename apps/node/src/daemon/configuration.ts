@@ -8,7 +8,7 @@ import { type Entry, plainKey, type Remarks, readEntries } from './config-file.t
 import type { NodeSettings } from './node-settings.ts'
 import { flagOf, type Setting, settings, variableOf } from './setting.ts'
 
-/** The sources of settings, the strongest first: flags, environment, file, defaults. */
+/** The sources of settings, highest precedence first: flags, environment, file, defaults. */
 export interface ConfigurationSources {
   /** The flags by their keys, as text. */
   readonly flags: Readonly<Record<string, string | undefined>>
@@ -17,21 +17,21 @@ export interface ConfigurationSources {
   readonly file?: { readonly name: string; readonly text: string }
 }
 
-/** The settings that the sources give, or their mistakes. */
+/** The resolved settings, or the validation errors. */
 export type Configuration =
-  /** `warnings` has a sentence for each thing that was given and counts for nothing. */
+  /** `warnings` has one message for each input that is ignored. */
   | { readonly ok: true; readonly settings: NodeSettings; readonly warnings?: readonly string[] }
-  /** One sentence for each mistake, with the key, the source and the correction. */
+  /** Validation errors: one message each, naming the key, the source and the fix. */
   | { readonly ok: false; readonly faults: readonly string[] }
 
 /** Variables that only other commands read. A node often shares its environment with them. */
 const CLIENT_VARIABLES = ['HOLDFAST_ADDRESS', 'HOLDFAST_AGENT', 'HOLDFAST_CLIENT_SETTINGS']
-/** What `holdfast run` gives to its command, which may be a node. */
+/** Variables that `holdfast run` sets for its child process, which may be a node. */
 const RUN_VARIABLES = ['HOLDFAST_LOCK', 'HOLDFAST_RUN', 'HOLDFAST_TOKEN']
 
 type Given = Omit<Entry, 'key'>
 
-/** Reads and checks the settings of a node. A setting of a stronger source replaces that of a weaker one. */
+/** Merges the sources by precedence, and validates the resulting settings. */
 export function readConfiguration({
   flags,
   environment,
@@ -91,7 +91,7 @@ function find(
   return entries.findLast((entry) => plainKey(entry.key) === plainKey(key))
 }
 
-/** `undefined` after a fault. */
+/** Returns `undefined` after recording a validation error. */
 function valueIn({ value, place }: Given, setting: Setting, { faults }: Remarks): unknown {
   const { key, schema, read, isSwitch } = setting
   const isListOfTexts = key === 'peers' && [value].flat().every((peer) => typeof peer === 'string')
@@ -99,7 +99,7 @@ function valueIn({ value, place }: Given, setting: Setting, { faults }: Remarks)
     typeof value === 'string' || isListOfTexts || (isSwitch && typeof value === 'number')
   const text = isTyped ? String(value) : undefined
   const parsed = text === undefined ? value : (read(text) ?? text)
-  // A wrongly encoded path counts if it exists, because an earlier start may have made that folder.
+  // Accept a wrongly encoded path if it exists: an earlier run may have created that directory.
   const encoding = text === undefined ? undefined : encodingFault(text)
   if (encoding !== undefined && !existsSync(text ?? '')) {
     faults.push(`${key}: the value in ${place} ${encoding}`)
@@ -117,7 +117,7 @@ function unknownKeys(entries: readonly Entry[]): readonly string[] {
     .map(({ key, place }) => `${key}: unknown in ${place}${hint(key, keys)}`)
 }
 
-/** A misspelt name is a fault, because a node without its folder or its authority would still start. */
+/** A misspelt name is an error, because the node would otherwise start without its data directory or CA. */
 function checkVariables(names: readonly string[], { faults, warnings }: Remarks): void {
   const known = [...settings.map(({ key }) => variableOf(key)), 'HOLDFAST_CONFIG']
   const isUnderRun = names.includes('HOLDFAST_LOCK')

@@ -24,9 +24,9 @@ export interface DaemonOptions {
 }
 
 /**
- * Runs one node until it is told to stop. At the first SIGTERM or SIGINT the node leaves in order, within
- * `leaveMs` unless many locks are still moving. A second one stops it at once.
- * Resolves with the exit code.
+ * Runs one node until it is stopped, and resolves with the exit code. The first SIGTERM or SIGINT starts a
+ * graceful shutdown, limited to `leaveMs` unless many locks are still migrating. A second one stops the node
+ * immediately.
  */
 export async function runDaemon({ settings: given, endWithStdin }: DaemonOptions): Promise<number> {
   const settings = withDefaults(given)
@@ -58,7 +58,7 @@ export async function runDaemon({ settings: given, endWithStdin }: DaemonOptions
     stop.forget()
     return 1
   }
-  // A rehearsal that fails only leaves the first locks slower.
+  // A failed warm-up only makes the first locks slower.
   if (!settings.skipRehearsal) rehearse().catch(() => undefined)
   const endWatch = watchTrouble(node, log)
   void node.stopped.then(keepHeapSmall(() => node.rowCount()))
@@ -69,7 +69,7 @@ export async function runDaemon({ settings: given, endWithStdin }: DaemonOptions
     const { leaveMs: withinMs } = settings
     const message = `hands over its work and leaves, within ${withinMs} ms`
     log.write('info', 'leaving', { message, fields: { withinMs } })
-    // A node that cannot leave has ended otherwise, and the last line of the log says why.
+    // `leave` rejects only if the node stopped for another reason, which the last log line reports.
     const left = node
       .leave({ permanent: settings.permanent })
       .catch(() => undefined)
@@ -122,7 +122,10 @@ interface StopOrders {
   forget(): void
 }
 
-/** Without `onReload`, SIGHUP makes the node leave. It may come twice, so it never counts as the second order. */
+/**
+ * Without `onReload`, SIGHUP starts a graceful shutdown. It may be delivered twice, so it never forces an
+ * immediate stop.
+ */
 function stopOrders(endWithStdin: boolean, onReload: (() => void) | undefined): StopOrders {
   const first = Promise.withResolvers<'leave' | 'end'>()
   const second = Promise.withResolvers<'interrupted'>()
@@ -159,7 +162,8 @@ async function optionsOf(settings: NodeSettings): Promise<NodeOptions> {
   const { name, cluster, host, port, peers, votes, weight, locksMax, timing, graceMs } = settings
   const { httpHost, httpPort, clientTokenFile, store, chosenByNode = [] } = settings
   const { dataDir = store === undefined ? join('.holdfast', name) : undefined } = settings
-  // Node and clients may share the setting that names the token in the data folder. The first start makes that file.
+  // The node may share this setting with clients, pointing at the token file in its data directory. That file
+  // does not exist until the first start creates it.
   const isOwnFile =
     dataDir !== undefined && resolve(clientTokenFile ?? '') === resolve(clientTokenPath(dataDir))
   return defined<NodeOptions>({

@@ -1,8 +1,8 @@
-/** What this package keeps for programs that were written against an earlier release. */
+/** Compatibility shims for programs written against an earlier release. */
 import type { NodeSettings } from './node-settings.ts'
 import { settings } from './setting.ts'
 
-/** The settings of a node. A program may be older than a setting, which then has its default. */
+/** The settings of a node. Callers may predate a setting, so omitted ones take their defaults. */
 export type GivenSettings = Pick<NodeSettings, 'name'> & Partial<NodeSettings>
 
 export function withDefaults(given: GivenSettings): NodeSettings {

@@ -1,8 +1,11 @@
 import type { Millis } from '@holdfast/primitives'
 
-/** How many lines of one event the log gets in each minute. Further ones are only counted. */
+/** Maximum log lines per event kind and minute. Further ones are only counted. */
 const LINES_MAX = 20
-/** An operator looks for one certain session, refusal or action, so only a flood of them is cut. */
+/**
+ * Operators search the log for a specific session, refusal or action, so these events get a much higher
+ * limit.
+ */
 const SOUGHT = /^(session-|operator-action|forbidden|access-)/
 const SOUGHT_LINES_MAX = 10_000
 const MINUTE_MS: Millis = 60_000
@@ -13,8 +16,8 @@ interface Lines {
 }
 
 /**
- * Limits the lines of the log when very many events come, such as a thousand refused clients at once. A later line
- * tells how many were left out.
+ * Rate-limits the log during bursts, such as a thousand clients refused at once. A later line reports how
+ * many lines were suppressed.
  */
 export class LineLimit {
   readonly #lines = new Map<string, Lines>()
@@ -30,7 +33,7 @@ export class LineLimit {
     this.#timer ??= setTimeout(() => this.#endMinute(), MINUTE_MS).unref()
     const lines = this.#lines.get(event) ?? { written: new Set(), leftOut: 0 }
     this.#lines.set(event, lines)
-    // Each other line counts by itself, so it gets a key that is new.
+    // Non-recurring lines are not deduplicated, so each gets a unique key.
     const key = isRecurring ? line : lines.written.size
     const most = SOUGHT.test(event) ? SOUGHT_LINES_MAX : LINES_MAX
     if (lines.written.has(key) || lines.written.size >= most) {

@@ -1,18 +1,18 @@
-/** The sentence and the level of each event in the log. */
+/** The log message and level of each event. */
 import type { NodeEvent } from '../options/events.ts'
 
 export const levels = ['debug', 'info', 'warn', 'error'] as const
 export type Level = (typeof levels)[number]
 
-/** Some events wrap a fact of one part of the node. The log is about that fact. */
+/** Some events wrap a component's own event in `fact`. The log reports the inner one. */
 type Inner<Event> = Event extends { readonly fact: infer Fact } ? Fact : Event
 export type LogEvent = Inner<NodeEvent>
 
 interface Words<Event> {
   readonly level: Level
-  /** The sentence without its subject: the name of the node comes before it. */
+  /** Formats the message without a subject: the log prefixes the node's name. */
   readonly say: (event: Event) => string
-  /** True for an event that repeats while its cause lasts. The log has the same sentence once a minute. */
+  /** True for an event that repeats while its cause lasts. Identical messages are logged once a minute. */
   readonly isRecurring?: true
 }
 
@@ -56,7 +56,7 @@ const warn = saying('warn')
 const error = saying('error')
 const recurring = <Event>(words: Words<Event>): Words<Event> => ({ ...words, isRecurring: true })
 
-/** The sentences for operators. Other events appear with their fields only. */
+/** Human-readable messages. Other events are logged with their fields only. */
 const words: WordsByKind = {
   started: info(({ address }) => `listens at ${address}`),
   'http-started': info(({ address }) => `serves its health and metrics at ${address}`),
@@ -189,7 +189,7 @@ const words: WordsByKind = {
   deadlock: info(({ words: cycle }) => `ended a deadlock: ${cycle}`),
 }
 
-/** Events that come several times a second, or once for each lock. They help to find a fault. */
+/** Debug-level events, which may occur several times per second or once per lock. */
 const minor: readonly string[] = [
   'appointed',
   'channel-closed',
@@ -213,7 +213,7 @@ export function levelOf({ kind }: LogEvent): Level {
   return words[kind]?.level ?? (minor.includes(kind) ? 'debug' : 'info')
 }
 
-/** The sentence for an event. `undefined` when the log shows only its fields. */
+/** The message for an event, or `undefined` if only its fields are logged. */
 export function sentenceOf(event: LogEvent): string | undefined {
   return (words[event.kind] as Words<LogEvent> | undefined)?.say(event)
 }

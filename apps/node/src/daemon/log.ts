@@ -5,9 +5,9 @@ import type { NodeEvent } from '../options/events.ts'
 import { LineLimit } from './line-limit.ts'
 import { isRecurring, type Level, type LogEvent, levelOf, levels, sentenceOf } from './log-words.ts'
 
-/** A log with one line for each event, for people or for programs. */
+/** A log with one line per event, as text or JSON. */
 export interface Log {
-  /** Writes a line. `fields` are for programs. The sentence has the important ones for people. */
+  /** Writes a line. `fields` are machine-readable; the message repeats the important ones. */
   write(level: Level, event: string, line: LogLine): void
   /** Writes an event of the node. */
   event(event: NodeEvent): void
@@ -24,21 +24,23 @@ export interface LogOptions {
   readonly level: Level
   readonly node: string
   readonly stream: Writable
-  /** The time of day, for readers only. */
+  /** The wall clock, used only for timestamps. */
   readonly now: () => Date
 }
 
-/** How many bytes may wait for a slow reader of the log. */
+/** Maximum bytes buffered for a slow log consumer. */
 const UNREAD_MAX = 2 ** 20
 
-/** The log drops the lines that its stream does not take, because locks matter more. */
+/**
+ * Creates a log that drops lines when its stream is backed up or fails, so that logging never holds up locks.
+ */
 export function createLog({ format, level: lowest, node, stream, now }: LogOptions): Log {
   const isWanted = (level: Level): boolean => levels.indexOf(level) >= levels.indexOf(lowest)
   let dropped = 0
   stream.on('error', () => undefined)
   const put = (level: Level, event: string, { message, fields }: LogLine, lines = 1): void => {
     const time = now().toISOString()
-    // Every line leaves here, so no sentence needs to escape the text of a user.
+    // Every line is escaped here, so messages need not escape user input.
     const line =
       format === 'json'
         ? visibleJson(toJson({ time, level, node, event, message, ...fields }))
@@ -81,8 +83,8 @@ export function createLog({ format, level: lowest, node, stream, now }: LogOptio
 }
 
 /**
- * The fields of an event, without its kind. `node` is the writer of the log, so another node becomes `peer`. A
- * resource gets its name as people write it. The content of messages between nodes is left out.
+ * The fields of an event, without `kind`. In the log `node` is the local node, so the event's `node` becomes
+ * `peer`. Resource keys become readable names, and peer message payloads are omitted.
  */
 function fieldsOf(event: LogEvent): Readonly<Record<string, unknown>> {
   const {

@@ -8,7 +8,7 @@ export interface PeerSetting {
   readonly votes: number
 }
 
-/** For the start: who the node is, where it listens, and which nodes it dials. */
+/** Startup: the node's identity, listen addresses and peers. */
 interface StartSettings {
   readonly name: string
   readonly cluster: string
@@ -23,7 +23,7 @@ interface StartSettings {
   readonly skipRehearsal: boolean
 }
 
-/** For a node that founds a cluster or joins one. */
+/** Bootstrapping or joining a cluster. */
 interface EntrySettings {
   readonly join: boolean
   readonly quickStart: boolean
@@ -36,24 +36,24 @@ interface EntrySettings {
   readonly graceMs?: number
 }
 
-/** For a cluster that agrees through a store. */
+/** Store-backed membership. */
 interface StoreSettings {
   /** A URL, which may hold a password. */
   readonly store?: string
   readonly outageMs?: number
   readonly aloneMs?: number
   readonly exclusiveName?: boolean
-  /** The settings that no source has given, and that the node chooses itself. Their values here do not count. */
+  /** Settings left unset, which the node chooses itself. Their values in this object are ignored. */
   readonly chosenByNode?: readonly ('host' | 'port')[]
 }
 
-/** For each new connection. */
+/** Authentication of new connections. */
 interface TokenSettings {
   readonly clientToken?: string
   readonly peerToken?: string
-  /** Counts only without `clientToken`. */
+  /** Ignored if `clientToken` is set. */
   readonly clientTokenFile?: string
-  /** Counts only without `peerToken`. */
+  /** Ignored if `peerToken` is set. */
   readonly peerTokenFile?: string
   readonly spareClientToken?: string
   readonly sparePeerToken?: string
@@ -68,7 +68,7 @@ export interface TlsSettings {
   readonly tlsCa?: string
 }
 
-/** For as long as the node runs. */
+/** Runtime limits and logging. */
 interface RunSettings {
   readonly sessionLeaseMs: number
   readonly restartMs: number
@@ -77,7 +77,7 @@ interface RunSettings {
   readonly logLevel: Level
 }
 
-/** For the orderly stop. */
+/** Graceful shutdown. */
 interface StopSettings {
   readonly leaveMs: number
   readonly permanent: boolean

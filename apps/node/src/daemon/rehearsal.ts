@@ -1,9 +1,9 @@
 /**
- * Makes the first locks of a new node faster. Code that has never run takes several times as long as later. So
- * the daemon first starts a second node for a moment, with one client that locks and unlocks.
+ * Warms up the JIT, because cold code makes a new node's first locks several times slower. The daemon briefly
+ * runs a throwaway node with one client that locks and unlocks.
  *
- * The second node is a cluster of its own on loopback. Its name and its tokens are random, so no other process
- * can use it, and its events are ignored. The real node works from the beginning, and the two take turns.
+ * That node is a separate cluster on loopback. Its cluster name and tokens are random, so no other process
+ * can use it, and its events are ignored. The real node serves from the start, sharing the event loop.
  */
 import { randomBytes } from 'node:crypto'
 import type { SessionCall, SessionEvent } from '@holdfast/session'
@@ -42,7 +42,7 @@ export async function rehearse(pairs: number = PAIRS): Promise<number> {
   }
 }
 
-/** Locks and unlocks one name after the other. Each answer sends the next call. */
+/** Locks and unlocks names sequentially. Each response triggers the next call. */
 function playLocks(channel: Channel, pairs: number): Promise<number> {
   const writer = createCallWriter(FRAME)
   const reader = createEventReader(FRAME)

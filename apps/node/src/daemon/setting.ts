@@ -29,7 +29,7 @@ export interface Setting {
   readonly about: string
   /** The schema of the option of `createNode`, or a narrower one. Its description has the allowed values. */
   readonly schema: z.ZodType
-  /** Turns a typed text into a value. `undefined` when it cannot. */
+  /** Parses the user's string. Returns `undefined` if it is invalid. */
   readonly read: (text: string) => unknown
   readonly defaultValue?: unknown
   /** True for a flag without a value. */

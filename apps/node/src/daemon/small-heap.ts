@@ -1,6 +1,7 @@
 /**
- * Keeps the memory of a daemon near to what its locks need. By itself V8 gives new objects up to 128 MiB, lets garbage
- * grow to several times the live heap, and keeps both for minutes. An embedded node leaves the heap to its program.
+ * Tunes V8 to keep the daemon's memory close to what its locks need. By default V8 grows the young generation
+ * to 128 MiB, lets garbage reach several times the live heap, and retains both for minutes. Embedded nodes
+ * leave heap tuning to the application.
  */
 import { PerformanceObserver } from 'node:perf_hooks'
 import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8'
@@ -8,22 +9,25 @@ import { runInNewContext } from 'node:vm'
 import type { Millis } from '@holdfast/primitives'
 import { MIB, runtimeFlags } from '../host/heap-size.ts'
 
-/** The space for new objects stops growing at this size. */
+/** The young generation stops growing at this size. */
 const YOUNG_BYTES = 8 * MIB
-/** How much the old objects may grow before the next full collection. */
+/** How much the old generation may grow before the next full GC. */
 const GROWTH_PERCENT = 30
 
 const CHECK_MS: Millis = 2_000
-/** A node is quiet when it has used less than this share of a processor since the last check. */
+/** The node is idle if it used less than this fraction of a CPU since the last check. */
 const QUIET_SHARE = 0.1
-/** A collection stops the process for about 40 ms, and for longer with more rows in the tables. */
+/** Force no GC above this table size: it pauses the process for about 40 ms, and longer with more rows. */
 const ROWS_MAX = 10_000
 
-/** Returns a function that ends the care. An operator who sizes the young generation gets V8's own behaviour. */
+/**
+ * Returns a function that stops the tuning. Does nothing if the operator has set V8's semi-space or
+ * heap-growth flags.
+ */
 export function keepHeapSmall(rowCount: () => number): () => void {
   if (/semi.space|heap.growing/.test(runtimeFlags())) return () => undefined
   setFlagsFromString(`--heap-growing-percent=${GROWTH_PERCENT}`)
-  // A daemon runs the same code again after each quiet time.
+  // Keep bytecode: a daemon runs the same code again after each idle period.
   setFlagsFromString('--no-flush-bytecode')
   const observer = limitYoungGeneration()
   const timer = collectWhenQuiet(rowCount)
@@ -49,8 +53,8 @@ function limitYoungGeneration(): PerformanceObserver {
 }
 
 /**
- * A node that has lost its work allocates too little for V8 to collect, and only a collection gives pages back. That
- * collection also drops optimized code, so it comes only after the start, and after many locks have gone.
+ * An idle node allocates too little to trigger a GC, and only a GC returns pages to the OS. A forced GC also
+ * discards optimized code, so it runs only after startup and after many locks were released.
  */
 function collectWhenQuiet(rowCount: () => number): NodeJS.Timeout {
   let usage = process.cpuUsage()

@@ -6,23 +6,26 @@ import { foundAnew } from '@holdfast/membership'
 import { openRecordStore } from '../host/record-store.ts'
 import { NodeError } from '../options/errors.ts'
 
-/** The data folder of a node that does not run. The node cannot start until this object is closed. */
+/** The data directory of a stopped node. The node cannot start until this object is disposed. */
 export interface StoppedNode extends AsyncDisposable {
   readonly cluster: string
   readonly name: string
   /** The epoch of the newest view on its disk. */
   readonly epoch: number
   readonly voters: readonly string[]
-  /** Makes the node the only voter of a new cluster, which replaces the old one at the node's next start. */
+  /**
+   * Forces a new cluster with this node as its only voter. It replaces the old cluster at the node's next
+   * start.
+   */
   foundAnew(): Promise<void>
 }
 
 /**
- * Opens the data folder. Rejects with `NodeError` `store-unusable` when there is no such node, when it runs, or
- * when its record is damaged.
+ * Opens the data directory. Rejects with `NodeError` `store-unusable` if it belongs to no node, the node is
+ * running, or its record is corrupt.
  */
 export async function openStoppedNode(dataDir: string): Promise<StoppedNode> {
-  // A record store would create its folder, which must not happen for a mistyped name.
+  // Opening the record store would create the directory, which must not happen for a mistyped path.
   await access(join(dataDir, 'record')).catch((cause: unknown) => {
     throw unusable(`${dataDir} is not the data folder of a node`, cause)
   })

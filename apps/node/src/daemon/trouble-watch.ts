@@ -3,14 +3,14 @@ import type { Node } from '../run/create-node.ts'
 import type { Log } from './log.ts'
 
 const CHECK_MS: Millis = 5_000
-/** After this many checks (ten minutes) the log repeats a trouble that has not changed. */
+/** An unchanged problem is logged again after this many checks (ten minutes). */
 const REPEAT_AFTER_CHECKS = 120
 /** A healthy start may take this many checks (30 s): a new cluster waits for all its nodes, and then for 10 s. */
 const START_CHECKS = 6
 
 /**
- * Writes into the log why the node grants nothing, when that lasts longer than a start or a change of the
- * cluster. Returns a function that ends the watch.
+ * Logs why the node cannot grant locks, if that outlasts a normal startup or view change. Returns a function
+ * that stops watching.
  */
 export function watchTrouble(node: Pick<Node, 'status'>, log: Log): () => void {
   let previousWhy: string | undefined

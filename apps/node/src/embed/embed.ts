@@ -1,4 +1,4 @@
-/** Holdfast inside a service: a node and a session on it, which begin and end together. */
+/** Embeds Holdfast in a service: an in-process node and a session on it, with a shared lifetime. */
 import type { Cluster } from '@holdfast/client'
 import { clearTimeout, setTimeout } from '@holdfast/transport/timers'
 import { createLog } from '../daemon/log.ts'
@@ -8,7 +8,7 @@ import type { NodeOptions, StoreNodeOptions } from '../options/options.ts'
 import { createNode, type LocalConnectOptions, type Node } from '../run/create-node.ts'
 import { closeAtSignals, isStopSignal, type StopSignal } from './signals.ts'
 
-/** The options of `createNode`, and those of the session and of its end. */
+/** The options of `createNode`, plus session and shutdown options. */
 export type EmbedOptions = (StoreNodeOptions | NodeOptions) & {
   /** The options of the session, such as the `name` of this program in lists of locks. */
   readonly connect?: LocalConnectOptions
@@ -17,7 +17,10 @@ export type EmbedOptions = (StoreNodeOptions | NodeOptions) & {
    * program has a handler of its own for it. Default: none, and no handler is installed.
    */
   readonly closeOn?: readonly StopSignal[]
-  /** How long `close` lets the node hand its work over, in ms. Then it stops the node as a crash would. Default 10,000. */
+  /**
+   * Timeout for the graceful shutdown in `close`, in ms. After it the node stops abruptly, as in a crash.
+   * Default 10,000.
+   */
   readonly leaveMs?: number
 }
 
@@ -25,7 +28,7 @@ export type EmbedOptions = (StoreNodeOptions | NodeOptions) & {
 export interface EmbeddedCluster extends Cluster {
   /** The node of this process. */
   readonly embedded: Node
-  /** Frees the locks of this program, and lets the node leave in order. Never rejects. Idempotent. */
+  /** Releases this program's locks and shuts the node down gracefully. Never rejects. Idempotent. */
   close(): Promise<void>
 }
 
@@ -34,8 +37,9 @@ const LEAVE_MS = 10_000
 const TIMER_MS_MAX = 2 ** 31 - 1
 
 /**
- * Starts a node in this process, and connects to it. Resolves at once: calls wait until the node is a member, as `ready` does.
- * Without `onEvent`, the node writes its troubles to standard error. Rejects with `NodeError`, as `createNode` does.
+ * Starts a node in this process and connects to it. Resolves without waiting for membership: calls, like
+ * `ready`, wait until the node has joined. Without `onEvent`, problems are logged to standard error. Rejects
+ * with `NodeError`, as `createNode` does.
  */
 export async function embed(options: EmbedOptions): Promise<EmbeddedCluster> {
   const { connect, closeOn = [], leaveMs = LEAVE_MS, ...ofNode } = options ?? {}
@@ -65,7 +69,7 @@ function checkOwnOptions(closeOn: unknown, leaveMs: unknown): void {
     throw new NodeError('leaveMs: the value must be a number of ms', { code: 'bad-options' })
 }
 
-/** Leaving needs the store, which may be away. */
+/** Leaves with a timeout, because leaving needs the store, which may be unavailable. */
 async function leave(node: Node, withinMs: number): Promise<void> {
   const limit = setTimeout(() => void node.close(), Math.min(withinMs, TIMER_MS_MAX))
   await node.leave().catch(() => undefined)

@@ -1,4 +1,7 @@
-/** One handler for each signal closes all embedded clusters that have asked for it, and then lets the signal end the process. */
+/**
+ * One handler per signal closes all embedded clusters registered for it. It then re-raises the signal, unless
+ * the program has its own handler.
+ */
 
 /** A signal that asks a process to stop. */
 export type StopSignal = 'SIGTERM' | 'SIGINT' | 'SIGHUP' | 'SIGQUIT' | 'SIGUSR2' | 'SIGBREAK'
@@ -11,10 +14,13 @@ export function isStopSignal(value: unknown): value is StopSignal {
   return typeof value === 'string' && /^SIG(TERM|INT|HUP|QUIT|USR2|BREAK)$/.test(value)
 }
 
-/** Returns a function that ends the watch. `close` must call it, so that a second signal ends the process at once. */
+/**
+ * Returns a function that unregisters. `close` must call it, so that a second signal terminates the process
+ * immediately.
+ */
 export function closeAtSignals(signals: readonly StopSignal[], close: Close): () => void {
   for (const signal of signals) {
-    // The handler comes first, so that it still sees the program's own handlers of `once`.
+    // Prepend, so that the program's `once` listeners are still registered when this handler counts them.
     if (!watched.has(signal)) process.prependListener(signal, onSignal)
     watched.set(signal, (watched.get(signal) ?? new Set<Close>()).add(close))
   }

@@ -1,4 +1,7 @@
-/** A client of version 1 ends its connection at a field or a word that it does not know. So its events go without them. */
+/**
+ * Strips newer fields from events for clients of protocol version 1, which disconnect on any unknown field or
+ * enum value.
+ */
 import { defined } from '@holdfast/primitives/internal'
 import type { LockReport, NodeStatus, Program, SessionEvent } from '@holdfast/session'
 

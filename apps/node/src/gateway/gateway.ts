@@ -1,4 +1,4 @@
-/** The node's end of the connections of clients: reads their calls from frames, and writes their events. */
+/** The server side of client connections: decodes calls from frames, and encodes events. */
 import type { OwnCall, SessionCall, SessionEvent } from '@holdfast/session'
 import { refusalOf } from '@holdfast/session/internal'
 import { createCallReader, createEventWriter, PeerVersion } from '@holdfast/session/wire'
@@ -11,11 +11,11 @@ import { type Pausable, pausable } from './pausable.ts'
 import { type SessionNews, SessionWatch } from './session-news.ts'
 import { type Reader, UnreadAnswers, type UnreadLimits } from './unread.ts'
 
-/** What clients may take of a node. */
+/** Limits on the resources that clients may consume on a node. */
 export interface GatewayLimits extends UnreadLimits {
-  /** How many calls of one session may wait for their answer. The node refuses one more. Default 1,000,000. */
+  /** Maximum outstanding calls per session. Further calls are refused. Default 1,000,000. */
   readonly sessionCallsMax: number
-  /** How many clients may have a channel. The node closes one more at once. Default 10,000. */
+  /** Maximum client connections. Further ones are closed immediately. Default 10,000. */
   readonly channelsMax: number
 }
 
@@ -91,10 +91,7 @@ class ClientChannel implements Reader {
   #ended = false
   #stuck = false
   readonly #peer = new PeerVersion()
-  /**
-   * Why the node does not read from this client: many of its calls wait for the node, or many answers wait for
-   * the client.
-   */
+  /** Why reading from this client is paused: a backlog of its calls, or of responses that it has not read. */
   readonly #pausedFor = { calls: false, answers: false }
 
   constructor(channel: Channel, options: GatewayOptions, gateway: GatewayCallbacks) {
@@ -118,7 +115,10 @@ class ClientChannel implements Reader {
     })
   }
 
-  /** The channel delivers its queued events within this call, perhaps its end. So the gateway must know the client first. */
+  /**
+   * The channel delivers buffered events synchronously, possibly including its close. Register the client
+   * with the gateway first.
+   */
   receive(): void {
     this.#channel.receive({
       onFrame: (frame) => this.#onFrame(frame),
@@ -201,9 +201,9 @@ class ClientChannel implements Reader {
   }
 
   /**
-   * Handles a channel that takes no more frames. Either the client does not read, or it has ended and that news
-   * is still to come. So the node waits a moment. The locks of an ended client are freed at once. A living
-   * client keeps its locks for its lease.
+   * Handles a channel that refuses frames. Either the client is not reading, or it has exited and the close
+   * event is still to come. Wait briefly to find out: an exited client's locks are freed immediately, while a
+   * live client keeps them until its lease expires.
    */
   #onStuck(): void {
     this.#stuck = true
@@ -212,8 +212,8 @@ class ClientChannel implements Reader {
   }
 
   /**
-   * Ends the session of a client that may not hear of it for a while. The client trusts its locks meanwhile. So
-   * they are freed only when its own deadline has passed for certain.
+   * Disconnects a client, which may not notice for a while and keeps relying on its locks. They are freed
+   * only once its session lease has certainly expired.
    */
   turnAway(reason: string): void {
     if (this.#ended) return
@@ -240,7 +240,7 @@ class ClientChannel implements Reader {
   }
 }
 
-/** Calls that the client makes by itself, and that have no answer. */
+/** Protocol calls that the client library makes on its own. They do not count towards `sessionCallsMax`. */
 const uncounted: ReadonlySet<SessionCall['kind']> = new Set<OwnCall['kind']>([
   'ping',
   'close',

@@ -51,7 +51,7 @@ const FIELDS = {
 
 type Message<Kind> = Extract<LockMessage, { readonly kind: Kind }>
 
-/** The binary forms of the most frequent lock messages between nodes, for the codec of a transport. */
+/** Compact binary encodings of the most frequent lock messages between nodes, for a transport's codec. */
 export const hotMessages: FixedForms<unknown> = {
   write(to, unchecked) {
     // Other messages between nodes have other kinds or fields, so no case below fits them.

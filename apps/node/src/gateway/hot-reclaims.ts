@@ -1,10 +1,13 @@
 /**
- * The fixed forms of the messages with which a session reclaims a plain lock. `hot-messages.ts` explains the rows.
+ * Compact binary encodings of the messages that reclaim a plain lock. `hot-messages.ts` explains the
+ * notation.
  *
- *  11 reclaim     lock takenOver ask session sessionLock flags heldMs known (uint each), mode, key, the id of the route (latin1),
- *                 its number (uint), which of token (uint63) and the directory's takenOver (uint) follow (flags)
- *  12 reclaim-at  lock master takenOver (uint)
- *  13 reclaimed   lock takenOver sequence (uint), mode, valid and whether a token follows (flags), token (uint63)
+ *     11 reclaim     lock takenOver ask session sessionLock flags heldMs known (uint each), mode,
+ *                    key, route id (latin1), route number (uint),
+ *                    which of token (uint63) and the directory's takenOver (uint) follow (flags)
+ *     12 reclaim-at  lock master takenOver (uint)
+ *     13 reclaimed   lock takenOver sequence (uint), mode,
+ *                    valid and whether a token follows (flags), token (uint63)
  */
 import { type EngineOutput, lockModes } from '@holdfast/lock-engine'
 import { flagsMax, isKey, keyLengthMax } from '@holdfast/lock-engine/internal'

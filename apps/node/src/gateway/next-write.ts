@@ -2,13 +2,16 @@ import type { Millis } from '@holdfast/primitives'
 import type { SessionEvent } from '@holdfast/session'
 import { clearTimeout, queueMicrotask, setTimeout } from '@holdfast/transport/timers'
 
-/** How long `queued` waits for another event. A waiter keeps its place over the crash of its node only after that. */
+/**
+ * How long a `queued` event may be held back. A waiter's queue position survives a crash of its node only
+ * once it is sent.
+ */
 const QUEUED_MS: Millis = 25
 
 /**
- * Decides when the events of a client are written: at the end of the turn. Only `queued` waits a moment, because its
- * grant mostly follows soon. A write costs more than the work for a lock. The answer to an unlock is written last,
- * so that the next holder begins sooner.
+ * Batches a client's events and flushes them at the end of the turn, because a write costs more than a lock
+ * operation. Only `queued` is delayed further, since its grant usually follows soon. Unlock responses are
+ * flushed last, so that the next holder starts sooner.
  */
 export class NextWrite {
   readonly #write: () => void

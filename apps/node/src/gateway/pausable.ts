@@ -11,7 +11,7 @@ import { queueMicrotask } from '@holdfast/transport/timers'
 export const BUFFERED_BYTES_MAX: number = 32 * 1_024 * 1_024
 /** The memory that a buffered frame needs besides its bytes. */
 const FRAME_OVERHEAD_BYTES = 128
-/** `queuedBytes` of a channel that reports `full`, because its adapter tells no number. */
+/** The assumed `queuedBytes` of a channel that reports `full`; its adapter gives no byte count. */
 const FULL_BYTES = 8 * 1_024 * 1_024
 
 /** What the gateway uses of a channel. */
@@ -28,7 +28,7 @@ export function pausable(channel: Channel, onFlood: () => void): Pausable {
     : (channel as Pausable)
 }
 
-/** The adapter goes on reading during a pause, so the frames wait here. */
+/** The adapter keeps reading while paused, so frames are buffered here. */
 class BufferingChannel implements Pausable {
   queuedBytes = 0
   readonly #channel: Channel

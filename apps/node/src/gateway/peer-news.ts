@@ -1,3 +1,4 @@
+/** Debounces connection failures and suspicions into `peer-gone` and `peer-back` events. */
 import type { PeerFact } from '@holdfast/driver'
 import type { MembershipFact } from '@holdfast/membership'
 import type { Instant, Millis, NodeName } from '@holdfast/primitives'
@@ -46,7 +47,8 @@ export class PeerWatch {
     if (fact.kind === 'dial-failed' && this.#members?.includes(fact.node) !== false) {
       this.#onFailure(fact.node, fact.reason, GRACE_MS)
     }
-    // A node that restarts suspects the members of its last view, and itself as it was then.
+    // Ignore suspicions before the first view: a restarted node suspects all members of its last view,
+    // including its own previous incarnation.
     if (fact.kind === 'suspect' && this.#members !== undefined) {
       const reason = `it has been silent for ${Math.round(fact.silentMs)} ms`
       this.#onFailure(fact.node, reason, 0)

@@ -1,3 +1,4 @@
+/** Derives `session-opened` and `session-ended` events from the traffic on a client connection. */
 import type { Instant, Millis } from '@holdfast/primitives'
 import { defined } from '@holdfast/primitives/internal'
 import type { SessionCall, SessionEvent } from '@holdfast/session'
@@ -9,7 +10,7 @@ import { idOfSecret } from './session-id.ts'
 export type SessionNews =
   | ({
       readonly kind: 'session-opened'
-      /** Present when the session comes from another connection, with its locks. */
+      /** Set when the session migrates from another connection, with its locks. */
       readonly isMoving?: true
     } & SessionProgram)
   | ({
@@ -20,22 +21,28 @@ export type SessionNews =
        * another connection. Any other value is the node's reason for ending it.
        */
       readonly reason: string
-      /** Details of the reason, for people. */
+      /** Human-readable details of the reason. */
       readonly detail?: string
     } & SessionProgram)
 
 interface SessionProgram {
   /** The name of the session at this node: `n1/3`. */
   readonly session: string
-  /** The session keeps it for life. Commands show its first 8 digits. Absent for a client of version 1. */
+  /**
+   * Stable for the session's lifetime. Commands show its first 8 digits. Absent for a client of protocol
+   * version 1.
+   */
   readonly id?: string
-  /** Present for a further connection of a busy program. `id` is then that of its first session. */
+  /**
+   * Set for a direct session (branch), which a busy client opens to a master. `id` is then that of its
+   * primary session.
+   */
   readonly isBranch?: true
-  /** The program that has the session, in words: `billing-7 on host-3 (pid 412)`. */
+  /** A description of the client: `billing-7 on host-3 (pid 412)`. */
   readonly client: string
   /** The address of its connection. Absent when the transport does not know it. */
   readonly from?: string
-  /** With an access file: the user, and the id of the token that the client has shown. */
+  /** With an access file: the user, and the id of the token that the client presented. */
   readonly user?: string
   readonly tokenId?: string
 }
@@ -53,7 +60,7 @@ export class SessionWatch {
   #opened: { readonly session: string; readonly since: Instant } | undefined
   /** The opening is reported with the first call after `introduce`, which has the secret of the session. */
   #isAnnounced = false
-  /** True for a spare connection and for an `attach`. These have no session until the client confirms. */
+  /** True for a standby connection or an `attach`. Neither has a session until the client confirms. */
   #isMoving = false
   #ids: Pick<SessionProgram, 'id' | 'isBranch'> = {}
 

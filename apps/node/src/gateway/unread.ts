@@ -1,9 +1,8 @@
 import { clearInterval, setInterval } from '@holdfast/transport/timers'
 
 /**
- * A client with unread answers. They wait in the memory of the node, so the node limits them for each client
- * and for all clients together. It stops reading from a client that is behind, and ends the session of one that
- * has stopped reading.
+ * A client with unread responses. They are buffered in the node's memory, so they are limited per client and
+ * in total. The node applies backpressure to a client that lags, and disconnects one that stops reading.
  */
 export interface Reader {
   /** How many bytes wait for this client. */
@@ -16,11 +15,13 @@ export interface Reader {
 }
 
 export interface UnreadLimits {
-  /** How many bytes may wait for one client before the node stops reading from it. Default 512 KiB. */
+  /**
+   * Maximum response bytes buffered for one client before the node stops reading from it. Default 512 KiB.
+   */
   readonly clientUnreadMax: number
   /**
-   * How many bytes may wait for all clients. Above that the node ends the session of the client with the most.
-   * Default 256 MiB.
+   * Maximum response bytes buffered for all clients. Above it, the node ends the session with the largest
+   * backlog. Default 256 MiB.
    */
   readonly allUnreadMax: number
 }
@@ -28,8 +29,8 @@ export interface UnreadLimits {
 /** How often the node checks the clients that are behind, in ms. */
 const CHECK_MS = 50
 /**
- * How long a client may read nothing, in ms. The node counts its checks and not the time, so a pause of the
- * node itself does not count.
+ * Timeout for a client that reads nothing, in ms. Measured by counting checks, so that a stall of the node
+ * itself does not count.
  */
 const STALLED_MS_MAX = 5_000
 

@@ -13,8 +13,8 @@ export function clientTokenPath(dataDir: string): string {
 }
 
 /**
- * The client token of a data folder. The first start creates it, readable by its user only. Call this when the
- * folder belongs to this process. Rejects with `NodeError`.
+ * Returns the client token in the data directory. The first start creates it, readable only by its owner.
+ * Call this while holding the directory's lock. Rejects with `NodeError`.
  */
 export async function ensureClientToken(dataDir: string | undefined): Promise<string> {
   const fresh = randomToken()
@@ -30,7 +30,7 @@ export async function ensureClientToken(dataDir: string | undefined): Promise<st
   throw new NodeError(detail, { code: 'store-unusable' })
 }
 
-/** Returns an empty text when there is no token. */
+/** Returns an empty string if there is no token. */
 async function readStored(path: string): Promise<string> {
   try {
     return (await readTextFile(path, { bytesMax: 65_536 })).trim()
@@ -40,7 +40,7 @@ async function readStored(path: string): Promise<string> {
   }
 }
 
-/** Writes a draft and renames it. If a start is killed in between, the next start writes the draft again. */
+/** Writes a temporary file and renames it. After a crash in between, the next start overwrites that file. */
 async function writeToken(path: string, token: string): Promise<void> {
   const draft = `${path}.draft`
   const file = await open(draft, 'w', 0o600)

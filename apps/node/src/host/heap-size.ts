@@ -1,13 +1,13 @@
 /**
- * Finds how many bytes of long-lived objects this process can have. V8 reports only one limit, which includes the space for
- * new objects. That space has 3 to 192 MiB, by the machine's memory and the release of Node.js.
+ * Estimates the maximum size of V8's old generation. V8 reports a single limit that includes the young
+ * generation, which takes 3 to 192 MiB depending on the host's memory and the Node.js version.
  */
 import { totalmem } from 'node:os'
 import { getHeapStatistics } from 'node:v8'
 
 export const MIB: number = 2 ** 20
 
-/** The facts from which V8 chooses the size of its heap. */
+/** The inputs from which V8 sizes its heap. */
 export interface HeapFacts {
   /** `heap_size_limit` of V8, in bytes. */
   readonly limit: number
@@ -20,7 +20,8 @@ export interface HeapFacts {
 export function heapBytesMax({ limit, memory, flags }: HeapFacts = ownFacts()): number {
   const old = sizeIn(flags, 'old')
   if (old !== undefined) return Math.min(old, limit)
-  // New objects take three semi-spaces. Node.js 24 has the largest ones: a 64th of the memory, up to 64 MiB.
+  // The young generation takes three semi-spaces. They are largest in Node.js 24: 1/64 of memory, up to 64
+  // MiB.
   const semi = sizeIn(flags, 'semi') ?? Math.min(memory / 64, 64 * MIB)
   return Math.max(limit / 8, limit - 3 * 2 ** Math.ceil(Math.log2(semi)))
 }

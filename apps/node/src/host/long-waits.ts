@@ -1,4 +1,4 @@
-/** Reports each call that waits for long, once, at the master of its resource. */
+/** Reports each long-waiting lock call once, on the master of its resource. */
 import type { LockEngine } from '@holdfast/lock-engine'
 import { writeResource } from '@holdfast/lock-engine/internal/script'
 import type { Instant, Millis } from '@holdfast/primitives'
@@ -7,7 +7,7 @@ import type { NodeEvent } from '../options/events.ts'
 
 const LONG_MS: Millis = 5_000
 const PAUSE_MS: Millis = 1_000
-/** The watch rests after so many resources, so that it costs a node with a million of them little. */
+/** The scan pauses after this many resources, to stay cheap on a node with a million of them. */
 const PORTION = 5_000
 const REST_MS: Millis = 25
 
@@ -18,7 +18,10 @@ interface WaitWatch {
   readonly isOver: () => boolean
 }
 
-/** Each look covers the calls that have become long since the look before, so the watch remembers no call. */
+/**
+ * Each scan covers the calls that crossed the threshold since the previous one, so no per-call state is
+ * needed.
+ */
 export async function watchLongWaits({ engine, now, tell, isOver }: WaitWatch): Promise<void> {
   const pause = (ms: Millis): Promise<void> => delay(ms, undefined, { ref: false })
   for (let after = now() - LONG_MS; ; ) {

@@ -1,3 +1,4 @@
+/** Derives the default lock limit from the heap size, and detects memory pressure. */
 import { constants, PerformanceObserver } from 'node:perf_hooks'
 import { getHeapSpaceStatistics } from 'node:v8'
 import type { NodeInput } from '../machine/index.ts'
@@ -5,12 +6,16 @@ import type { NodeEvent } from '../options/events.ts'
 import { heapBytesMax, MIB } from './heap-size.ts'
 
 /**
- * The memory that the node reserves for each lock. A lone lock takes less than a tenth of it. But a lock grows to this size with a
- * conversion, with a second lock on its name, or when it moves. The node cannot refuse all of these.
+ * Memory budgeted per lock. An uncontended lock in compact form (lone lock) takes under a tenth of this. It
+ * grows to full size on a conversion, a second lock on its resource, or a migration, and the node cannot
+ * refuse all of those.
  */
 const LOCK_BYTES = 3_072
 
-/** The parts of the heap at which the node refuses new locks, and at which it accepts them again. */
+/**
+ * High and low watermarks, as fractions of the heap: the node refuses new locks above the first, and accepts
+ * them again below the second.
+ */
 const SHORT_AT = 0.75
 const FREE_AT = 0.7
 
@@ -20,8 +25,9 @@ export function locksForHeap(): number {
 }
 
 /**
- * Whether memory is short when this part of the heap is used. `undefined` between the two marks, where the node keeps its
- * limit. An idle node may not collect garbage again for minutes, so a lower limit would refuse all locks for that long.
+ * Whether this fraction of heap use means memory pressure. `undefined` between the watermarks, where the lock
+ * limit stays unchanged: an idle node may not run a GC for minutes, and a lower limit would refuse all locks
+ * until then.
  */
 export function isShortAt(part: number): boolean | undefined {
   if (part > SHORT_AT) return true
@@ -34,9 +40,9 @@ export interface MemoryWatch {
 }
 
 /**
- * Tells a node when its memory runs short. The check follows each full garbage collection, because only then is
- * the used part of the heap known. V8 collects more often as room gets scarce, at the latest when half of the
- * rest is used up. Returns a function that ends the watch.
+ * Notifies the node of memory pressure. Checks after each full GC, the only time when the live heap size is
+ * known. V8 collects more often as the heap fills, at the latest when half of the headroom is used. Returns a
+ * function that stops watching.
  */
 export function watchMemory({ put, tell }: MemoryWatch): () => void {
   const bytesMax = heapBytesMax()

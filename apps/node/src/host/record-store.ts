@@ -3,7 +3,7 @@ import { createFileStore, type FileStore, StoreError } from '@holdfast/driver'
 import { formatRefusal } from '@holdfast/membership/internal'
 import { NodeError } from '../options/errors.ts'
 
-/** The durable record of a node, for all its starts in this process. */
+/** The node's durable record, shared by all its incarnations in this process. */
 export interface RecordStore {
   /** The value that was written last; `undefined` before the first write. */
   readonly value: unknown
@@ -14,7 +14,7 @@ export interface RecordStore {
   close(): Promise<void>
 }
 
-/** Opens the record. Without a folder it lives only as long as this process. Rejects with `NodeError`. */
+/** Opens the record. Without a data directory it is kept in memory only. Rejects with `NodeError`. */
 export async function openRecordStore(dataDir: string | undefined): Promise<RecordStore> {
   if (dataDir === undefined) return createRecordStore(undefined)
   try {

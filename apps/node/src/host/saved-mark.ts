@@ -1,12 +1,19 @@
 /**
- * Warns the next node on the same loopback port that programs still hold locks from the node before it.
+ * A marker file that warns the next node on the same loopback port of session leases that outlive its
+ * predecessor.
  *
- * A node that is alone saves its locks in its data folder when it stops in order, or when a program asks for that. The programs keep these locks during
- * the restart. The next node may start with another data folder, and would then grant the same locks a second time.
+ * A single-node cluster saves sessions in its data directory, at graceful shutdown or on a client's request.
+ * Those clients keep their locks during a restart.
  *
- * So the node also writes a *mark*: a small file for its port, outside the data folder, beside the loopback token.
- * The next node may find a fresh mark without the saved locks that belong to it. That node grants nothing until the programs'
- * trust in those locks has expired (`machine/restart/restoring.ts`).
+ * Invariant: the next node on that port grants no conflicting lock while such a lease may be valid.
+ *
+ * The data directory alone cannot ensure this. Suppose client A holds a lock in EX, and the node saves A's
+ * session and stops. A node starts on the same port with a different data directory, knows nothing of A, and
+ * grants the lock to B while A still uses it.
+ *
+ * So each save also writes a marker file for the port, outside the data directory, next to the loopback
+ * token. A node that finds a recent marker without the matching saved state grants nothing until the longest
+ * possible lease has expired (`machine/restart/restoring.ts`).
  */
 import { ORDERED_PROMISE_MAX } from '@holdfast/membership'
 import type { Millis } from '@holdfast/primitives'
@@ -18,12 +25,18 @@ import {
   markLoopbackPort,
 } from '@holdfast/transport-ws/internal'
 
-/** A ping may be answered between the mark and the promise. And some systems count whole seconds. */
+/**
+ * The node may extend a lease after writing the marker file, so the file counts for 5 s longer. Also, some
+ * file systems keep only whole seconds.
+ */
 const SLACK_MS: Millis = 5_000
 
 let lastMark: Promise<unknown> = Promise.resolve()
 
-/** Sets or removes the mark, after the earlier calls have done so. Rejects when the next node would miss it. */
+/**
+ * Writes or removes the marker file, serialized with earlier calls. Rejects if that fails where the next node
+ * would rely on markers.
+ */
 export async function markSaved(address: string, hasSaved: boolean): Promise<void> {
   const port = loopbackPort(address)
   if (port === undefined) return
@@ -34,12 +47,18 @@ export async function markSaved(address: string, hasSaved: boolean): Promise<voi
   })
 }
 
-/** False where no folder for marks can be written, as on a read-only root. There a new node waits instead (`listen-first.ts`). */
+/**
+ * False if no marker directory is writable, as on a read-only root. A new node then waits instead
+ * (`bootstrap-delay.ts`).
+ */
 export async function takesMarks(): Promise<boolean> {
   return Number.isFinite(await loopbackMarksKeptMs())
 }
 
-/** The time of day at which the last node on this port saved locks. `undefined` when no program can trust them any more. */
+/**
+ * The wall-clock time at which the previous node on this port saved locks. `undefined` if none of its leases
+ * can still be valid.
+ */
 export async function timeOfMark(address: string): Promise<number | undefined> {
   const port = loopbackPort(address)
   const ageMs = port === undefined ? undefined : await loopbackMarkAgeMs(port)

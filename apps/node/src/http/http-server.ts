@@ -1,4 +1,4 @@
-/** Serves the health and the metrics of a node over HTTP, for monitoring. It accepts no orders. */
+/** Serves a node's health checks and metrics over HTTP. Read-only: it accepts no admin commands. */
 import type { IncomingMessage, Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { messageOf, NodeError } from '../options/errors.ts'
@@ -22,7 +22,8 @@ const SETTINGS = {
   headersTimeout: 5_000,
   requestTimeout: 10_000,
   keepAliveTimeout: 5_000,
-  // Node.js checks the limits above only this often. Meanwhile silent connections keep a probe out.
+  // Node.js enforces the timeouts above only at this interval. Until then, idle connections can lock out a
+  // health probe.
   connectionsCheckingInterval: 1_000,
 }
 const CONNECTIONS_MAX = 64
@@ -109,8 +110,8 @@ function answersOf(node: Measured): Answers {
 }
 
 /**
- * Ready means that the node may grant, and that the view which admitted it has been active. A later change of
- * the cluster does not count. Otherwise the death of one node would make all others unready.
+ * Ready means that the node may grant, and has been a member of an active view. Later view changes are
+ * ignored; otherwise one node's failure would make all others unready.
  */
 async function readiness(measured: Measured): Promise<Answer> {
   const { node, state, members, trouble } = await measured.status()

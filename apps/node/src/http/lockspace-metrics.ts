@@ -1,12 +1,15 @@
-/** Chooses the lockspaces that the metrics name. Each name makes more series, so their number has a bound. */
+/** Chooses which lockspaces get their own metric label, to bound cardinality. */
 import type { Census, SpaceCensus } from '@holdfast/lock-engine'
 import { writeName } from '@holdfast/lock-engine/internal/script'
 
 const NAMED_MAX = 100
-/** The label of all lockspaces that are not named. */
+/** The label that aggregates all remaining lockspaces. */
 const OTHERS = '(others)'
 
-/** The counts by their labels. The lockspaces with the oldest waits are named first, and then those with most locks. */
+/**
+ * Counts by label. Lockspaces with the oldest waiters get their own label first, then those with the most
+ * locks.
+ */
 export function byLockspace(
   { spaces }: Census,
   mayRead: (space: string) => boolean,

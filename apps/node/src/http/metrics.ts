@@ -16,9 +16,9 @@ export interface Measured {
   /** True when the node has stopped for good. */
   isOver(): boolean
   status(): Promise<NodeStatus>
-  /** `undefined` between two starts of the node. */
+  /** `undefined` between two incarnations. */
   running(): Running | undefined
-  /** Tells which lockspaces the metrics may name for a request with this token. */
+  /** Returns which lockspaces a scrape with this token may see by name. */
   readableBy(token: string): (space: string) => boolean
 }
 
@@ -247,7 +247,8 @@ export function createMetrics(node: Measured): (token: string) => Promise<Page> 
     }
     return { type: registry.contentType, text: await registry.metrics() }
   }
-  // Requests share the registry, so they take turns. Otherwise one might get the lockspaces of another one's token.
+  // Scrapes share the registry, so serialize them. Otherwise one could see lockspaces that only another's
+  // token may read.
   let last: Promise<unknown> = Promise.resolve()
   return (token) => {
     const page = last.then(() => write(token))

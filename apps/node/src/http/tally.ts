@@ -35,8 +35,8 @@ const CLOSE_REASONS: Readonly<Record<CloseReason, 0>> = {
 const MODES = Object.fromEntries(['none', ...lockModes].map((mode) => [mode, 0]))
 
 /**
- * Counts the events of a node. It runs for every answer to a session, so it only adds one to a number. The text
- * is made when someone reads the metrics.
+ * Event counters for metrics. This runs for every response to a session, so it only increments numbers;
+ * formatting happens at scrape time.
  */
 export class Tally {
   /** Calls for locks that have ended, by outcome and then by granted mode. */
@@ -53,13 +53,13 @@ export class Tally {
   recoveries = 0
   /** From the last new view to each stage of its recovery. */
   readonly recoverySeconds = { activated: 0, recovered: 0 }
-  /** True once a view was active in which this start of the node was a member. */
+  /** True once this incarnation has been a member of an active view. */
   wasActive = false
   #installedAt: Instant = 0
   /** The numbers of the pending conversions of each session. */
   readonly #converting = new Map<number, Set<number>>()
 
-  /** The same codec, which also counts the bytes. */
+  /** Wraps a codec to count its bytes. */
   counting(codec: PacketCodec): PacketCodec {
     return {
       encode: (packet) => {

@@ -1,4 +1,4 @@
-/** The pure machine of a node. The daemon, embedded nodes and the simulator all run it. */
+/** The node's pure state machine. The daemon, embedded nodes and the simulator all run it. */
 export type { NodeInput, Packet, PacketSource, SessionNumber } from './model/inputs.ts'
 export { nodeLanes } from './model/lanes.ts'
 export type { NodeMachine } from './model/machine-interface.ts'

@@ -1,4 +1,4 @@
-/** Creates the parts of a node, and tells each what it needs of the others. `node-machine.ts` gives them their inputs. */
+/** Creates the node's components and wires them together. `node-machine.ts` feeds them inputs. */
 import type { LockEngine } from '@holdfast/lock-engine'
 import type { Membership } from '@holdfast/membership'
 import { createMembership, ORDERED_PROMISE_MAX } from '@holdfast/membership'
@@ -42,7 +42,7 @@ export class NodeParts {
   readonly departure: Departure
   /** See `lossThroughStore`. */
   readonly threat: (now: Instant) => string | undefined
-  /** True while the node has its authority lease. Only the node machine sets it. */
+  /** True while the node's lease is valid. Set only by `node-machine.ts`. */
   isActing = false
 
   constructor(options: NodeMachineOptions, status: (now: Instant) => NodeStatus) {
@@ -83,7 +83,10 @@ export class NodeParts {
     this.departure = this.#createDeparture(limits.drainMs)
   }
 
-  /** A limit for each session would count for each branch again. */
+  /**
+   * The directory that clients use to open direct sessions (branches). Empty under a per-session lock limit,
+   * which branches would multiply.
+   */
   #directory({ engineLimits }: NodeMachineOptions): ReturnType<typeof directoryOf> {
     const isFit = engineLimits?.locksPerSessionMax === undefined && this.desk.hasRoomForBranches
     const { view } = this.membership
@@ -181,7 +184,10 @@ export class NodeParts {
     return mayRestore
   }
 
-  /** A new cluster waits for `ORDERED_PROMISE_MAX`, so the grace does not reach beyond that. */
+  /**
+   * The longest lease available to this session. The grace period never extends it past
+   * `ORDERED_PROMISE_MAX`, which is all that a newly bootstrapped cluster waits.
+   */
   #promiseTo(id: string, now: Instant): Millis {
     if (this.#authorityMs(now) === 0) return 0
     const { timing } = this.membership

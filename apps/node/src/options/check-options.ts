@@ -12,13 +12,13 @@ export function timingOf({ timing }: NodeOptions): MembershipTiming | undefined 
   return typeof timing === 'string' ? TIMINGS[timing] : timing
 }
 
-/** Throws `NodeError` with all mistakes in the options, so that the caller can correct them together. */
+/** Throws one `NodeError` listing all validation errors, so that the caller can fix them together. */
 export function checkOptions(options: NodeOptions): void {
   const wrong = faultsIn(optionsSchema, options, 'createNode')
   refuse(wrong.length > 0 ? wrong : conflicts(options))
 }
 
-/** The same for the certificates that a running node gets. */
+/** Validates replacement certificates for a running node in the same way. */
 export function checkTls(tls: NodeTls): void {
   refuse(faultsIn(tlsSchema, tls, 'renewTls'))
 }
@@ -27,7 +27,7 @@ function refuse(faults: readonly string[]): void {
   if (faults.length > 0) throw new NodeError(faults.join('; '), { code: 'bad-options' })
 }
 
-/** Mistakes in options that have the right types. */
+/** Semantic errors in options that passed the schema. */
 function conflicts(options: NodeOptions): readonly string[] {
   const timing = timingOf(options)
   return [
@@ -41,7 +41,7 @@ function conflicts(options: NodeOptions): readonly string[] {
         peers: options.peers ?? [],
         join: options.join ?? false,
         host: options.listen?.host ?? '127.0.0.1',
-        // A transport of the program's own has its own means for both.
+        // A custom transport handles authentication and encryption itself.
         hasPeerToken: (options.peerToken ?? options.transport ?? options.store) !== undefined,
         hasTls: (options.tls ?? options.transport ?? options.store) !== undefined,
       },
@@ -66,7 +66,9 @@ interface Requirements {
   readonly hasTls: boolean
 }
 
-/** A sentence for each option that other ones require. `give` has the words for supplying it: options or flags. */
+/**
+ * One error per missing option that another requires. `give` says how to supply it: as an option or a flag.
+ */
 export function missingOptions(
   { peers, join, host, hasPeerToken, hasTls }: Requirements,
   give: { readonly peerToken: string; readonly tls: string },
@@ -90,7 +92,7 @@ export function missingOptions(
 type StoreSettings = Pick<NodeOptions, 'peers' | 'join' | 'witness' | 'tieBreaker' | 'votersMax'> &
   Omit<NodeStoreOptions, 'store'> & { readonly store?: unknown }
 
-/** A sentence for each option that belongs to the other way to agree. */
+/** One error per option that does not fit the membership mode, store or voters. */
 export function storeFaults(given: StoreSettings): readonly string[] {
   const { store, outageMs = 60_000, aloneMs = 0 } = given
   const isGiven = (key: keyof StoreSettings): boolean =>

@@ -1,17 +1,17 @@
 import { isError, PlainError } from '@holdfast/primitives/internal'
 
-/** The reason why a node could not start or go on. */
+/** Why a node could not start or continue. */
 export type NodeErrorCode =
-  /** The options are wrong. The message lists the mistakes. */
+  /** The options are invalid. The message lists the errors. */
   | 'bad-options'
-  /** Another process uses the data folder, or the folder cannot be read or written. Or the store is set up wrongly. */
+  /** The data directory is in use, unreadable or unwritable, or the store is misconfigured. */
   | 'store-unusable'
   /** The node cannot listen on its address. */
   | 'listen-failed'
   /** The node has stopped for good. The message has the reason. */
   | 'stopped'
 
-/** A node could not start, or was used after its end. */
+/** A node could not start, or was used after it stopped. */
 export class NodeError extends PlainError {
   override readonly name = 'NodeError'
   readonly code: NodeErrorCode

@@ -13,17 +13,20 @@ interface Actor {
 }
 
 /**
- * An event of a node, for the program around it and for logs. No part of the node depends on a reader of
- * events.
+ * A node event, for the host application and for logs. Informational: the node does not depend on any
+ * listener.
  */
 export type NodeEvent =
-  /** A start of the node listens, and looks for its cluster. */
+  /** A new incarnation is listening and looking for its cluster. */
   | { readonly kind: 'started'; readonly address: string; readonly incarnation: Incarnation }
-  /** The store has answered, and the record is at this exact place. */
+  /** The store has responded. `store` is the record's exact location. */
   | { readonly kind: 'store-found'; readonly store: string }
   /** Health and metrics are served at that address. */
   | { readonly kind: 'http-started'; readonly address: string }
-  /** How many locks and clients this node accepts. The memory and the open files of its process decide. */
+  /**
+   * How many locks and clients this node accepts, derived from the process's memory and file descriptor
+   * limits.
+   */
   | { readonly kind: 'limits'; readonly locksMax: number; readonly clientsMax: number }
   /** `memory-short`: the node refuses new locks and clients. `memory-free`: it accepts them again. */
   | {
@@ -32,11 +35,14 @@ export type NodeEvent =
       readonly ofMiB: number
     }
   /**
-   * The cluster has voters that this node's options do not list. With an empty folder, this node could found a second
-   * cluster.
+   * The cluster has voters that this node's options do not list. With an empty data directory, this node
+   * could bootstrap a second cluster (split brain).
    */
   | { readonly kind: 'outgrown'; readonly voters: readonly string[] }
-  /** So many calls have now waited for 5 s at this master. `mode` and `forMs` are those of the first. Each call counts once. */
+  /**
+   * `calls` calls have now waited 5 s at this master. `mode` and `forMs` describe the first. Each call is
+   * reported once.
+   */
   | {
       readonly kind: 'long-wait'
       /** The name as the command prints it. */
@@ -45,18 +51,18 @@ export type NodeEvent =
       readonly forMs: Millis
       readonly calls: number
     }
-  /** A fact of the machine. */
+  /** An event from the state machine. */
   | NodeFact
-  /** A peer cannot be reached, or can be reached again. Each comes once. */
+  /** A peer became unreachable, or reachable again. Emitted once per transition. */
   | PeerNews
-  /** An event of a connection to another node. With each attempt to connect, several may come in a second. */
+  /** A low-level peer connection event. Each dial attempt emits some, so there may be several per second. */
   | { readonly kind: 'peer'; readonly fact: PeerFact }
   /** A client on a connection has opened a session, or its session has ended. */
   | SessionNews
   | { readonly kind: 'client-turned-away'; readonly client: string; readonly reason: string }
   /** The node has read its access file, and the rights in it apply. */
   | { readonly kind: 'access-read'; readonly file: string; readonly users: number }
-  /** The access file cannot be read, or has a fault. The old rights stay. */
+  /** The access file is unreadable or invalid. The previous permissions remain in effect. */
   | { readonly kind: 'access-refused'; readonly reason: string }
   /** Every user of the machine can read or change the access file. */
   | { readonly kind: 'access-exposed'; readonly file: string }
@@ -67,7 +73,7 @@ export type NodeEvent =
       readonly lockspace?: string
       readonly reason: string
     } & Actor)
-  /** With an access file: a user asks for a revocation, a purge or a change of the cluster, and has the right. */
+  /** With an access file: an authorized user requested a revocation, a purge or a cluster change. */
   | ({ readonly kind: 'operator-action'; readonly action: string } & Actor)
   /**
    * Programs of the same user cannot find the client token by themselves, so they need the token as an option.
@@ -79,6 +85,6 @@ export type NodeEvent =
   | { readonly kind: 'store-repaired'; readonly reason: string }
   /** The external fence failed. */
   | { readonly kind: 'fence-failed'; readonly node: string; readonly reason: string }
-  /** This start has ended, and a new one with a new incarnation follows. */
+  /** This incarnation has ended, and a new one follows. */
   | { readonly kind: 'restarting'; readonly reason: string }
   | { readonly kind: 'stopped'; readonly why: string; readonly reason: string }

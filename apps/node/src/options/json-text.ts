@@ -1,4 +1,4 @@
-/** Reads JSON as people type it: with comments, and with a comma after the last entry. */
+/** Parses JSON with comments and trailing commas (JSONC). */
 import { parse, type ValueNode } from '@humanwhocodes/momoa'
 
 /** The content of a file, and its name for messages. */
@@ -7,12 +7,15 @@ export interface JsonFile {
   readonly text: string
 }
 
-/** A short file with very many entries could fill a small heap, or stall a node until it is evicted. Its readers recurse. */
+/**
+ * Size limits. A short file with very many entries could exhaust a small heap, or stall the node until it is
+ * evicted. Depth is limited because parsing recurses.
+ */
 const ENTRIES_MAX = 40_000
 const KEYS_MAX = 200
 const LENGTH_MAX = 2 * 2 ** 20
 const DEPTH_MAX = 32
-/** A text, a comment, or a sign of structure. */
+/** Matches a string, a comment or a structural character. */
 const PART = /"(?:[^"\\\n]+|\\.)*"?|\/\/.*|\/\*[\s\S]*?(?:\*\/|$)|[[\]{},:]/g
 
 function sizeFault(text: string): string | undefined {
@@ -37,14 +40,14 @@ function excessOf(entries: number, open: readonly number[]): string | undefined 
   return entries > ENTRIES_MAX ? `${ENTRIES_MAX} entries: shorten it` : undefined
 }
 
-/** The value with the place of each part, or a sentence that tells the fault. */
+/** Returns the syntax tree with source locations, or an error message. */
 export function parseJson({ name, text }: JsonFile): ValueNode | string {
   const excess = sizeFault(text)
   if (excess !== undefined) return `the file ${name} ${excess}`
   try {
     return parse(text, { mode: 'jsonc', allowTrailingCommas: true }).body
   } catch (error) {
-    // The parser's own message may show a token that lacks its quotes.
+    // Do not use the parser's message: it could leak an unquoted access token.
     const { line = 1, column = 1 } = error as { line?: number; column?: number }
     const rules =
       'keys and texts stand in "straight double quotes", with commas between the entries'

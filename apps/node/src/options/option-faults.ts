@@ -1,8 +1,8 @@
-/** Puts what a schema of options refuses into words: which option is wrong, and what to do. */
+/** Formats schema violations as error messages that name the invalid option and the fix. */
 import { nearestName } from '@holdfast/primitives/internal'
 import { z } from 'zod'
 
-/** A sentence for each mistake in the options of `whose`. `place` says where they were given. */
+/** One message per error in the options of `whose`. `location` says where they were given. */
 export function faultsIn(
   schema: z.ZodType,
   options: unknown,
@@ -42,7 +42,7 @@ interface Option {
   readonly value: unknown
 }
 
-/** The option at the end of a path. A union ends the path, because its words describe all its forms. */
+/** Resolves a path to its option. Stops at a union, whose description covers all its variants. */
 function follow(
   path: readonly PropertyKey[],
   { schema, value }: Option,

@@ -1,7 +1,8 @@
 /**
- * The type and the range of each option of a node, for `createNode` and for the settings of a daemon. A mistyped `dataDir`
- * would start a node that forgets, and a mistyped `tls.ca` a node that asks for no certificates.
- * The description of each schema has the right values, in words that follow "must be".
+ * The type and range of each node option, for `createNode` and the daemon's settings. Unknown keys are
+ * rejected: a mistyped `dataDir` would start a node without persistence, and a mistyped `tls.ca` one that
+ * requires no peer certificates. Each schema's description lists the valid values, phrased to follow "must
+ * be".
  */
 import { ORDERED_PROMISE_MAX } from '@holdfast/membership'
 import { TIMINGS } from '@holdfast/membership/internal'

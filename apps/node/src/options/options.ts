@@ -12,13 +12,13 @@ export interface NodePeer {
   readonly node: NodeName
   /** The address of the node, in the transport's own form. */
   readonly address: string
-  /** The node's votes as one of the first voters. Default 1. */
+  /** The node's votes as an initial voter. Default 1. */
   readonly votes?: number
 }
 
-/** The options that count when a node founds a cluster, or joins one. */
+/** Options for bootstrapping or joining a cluster. */
 export interface NodeEntryOptions {
-  /** The votes of this node. A member with 0 votes has no part in decisions. Default 1. */
+  /** This node's votes. 0 makes it a non-voting member. Default 1. */
   readonly votes?: number
   /**
    * This node's share of the resources relative to the others, 0 to 10. A node with 2 keeps twice as many
@@ -27,8 +27,8 @@ export interface NodeEntryOptions {
    */
   readonly weight?: number
   /**
-   * True when the cluster exists already and this node joins it. With false, the default, this node and `peers`
-   * are the first voters. All of them must name the same ones.
+   * True to join an existing cluster. With false, the default, this node and `peers` are the initial voters
+   * of a new one, and all must list the same set.
    */
   readonly join?: boolean
   /**
@@ -44,58 +44,62 @@ export interface NodeEntryOptions {
    */
   readonly witness?: boolean
   /**
-   * The node that wins an even split of the votes, the same on every first voter. Only a new cluster uses this
-   * option: later `holdfast tie-breaker` changes it.
+   * The node whose side wins when a partition splits the votes evenly. Must be the same on all initial
+   * voters. Used only at bootstrap; change it later with `holdfast tie-breaker`.
    */
   readonly tieBreaker?: NodeName
   /**
-   * How many voters the cluster chooses at most, 1 to 32, best an odd number. The same on every first voter.
-   * Only a new cluster uses this option: later `holdfast voters` changes it. Default 5.
+   * The maximum number of voters, 1 to 32, preferably odd. Must be the same on all initial voters. Used only
+   * at bootstrap; change it later with `holdfast voters`. Default 5.
    */
   readonly votersMax?: number
   /**
-   * The timing of a new cluster, the same on all its first nodes. An existing cluster has a timing already: a
-   * node that was given another one stops. Default `default`.
+   * The heartbeat interval, lease duration and timeouts of a new cluster. Must be the same on all initial
+   * nodes. A node stops if this differs from an existing cluster's timing. Default `default`.
    */
   readonly timing?: 'default' | 'fast' | 'wan' | MembershipTiming
 }
 
 /** The options of a cluster that agrees on its views through a store, and has no voters. */
 export interface NodeStoreOptions {
-  /** The store, such as `postgres(pool)`. The node then needs no peers, name, folder, tokens or certificates. */
+  /**
+   * The store, such as `postgres(pool)`. The node then needs no peers, name, data directory, tokens or
+   * certificates.
+   */
   readonly store?: Store
   /**
-   * How long the nodes go on while the store is away, in ms. It is also the wait after a crash of more than half of
-   * them. The value of the oldest member holds. Default 60,000.
+   * How long the nodes keep serving while the store is unavailable, in ms. Also the wait after more than half
+   * of them crash. The oldest member's value applies. Default 60,000.
    */
   readonly outageMs?: number
-  /** The same while a node is the only member. Default 10,000, or `outageMs` if that is shorter. */
+  /** The outage time of a single-node cluster, in ms. Default 10,000, or `outageMs` if that is shorter. */
   readonly aloneMs?: number
   /**
-   * True when your platform starts this node only after the last process with its `name` has ended. A restart then
-   * waits for 3 s, and not for the outage time. Two live processes with one exclusive name may both grant. Default false.
+   * Set this if your platform starts this node only after the previous process with its `name` has exited. A
+   * restart then waits 3 s instead of the outage time. Two live processes with the same exclusive name may
+   * both grant locks (split brain). Default false.
    */
   readonly exclusiveName?: boolean
 }
 
-/** How `createNode` starts a node on a store. The name is that of the machine by default, with a random ending. */
+/** The options of `createNode` with a store. The name defaults to the host name plus a random suffix. */
 export interface StoreNodeOptions extends Omit<NodeOptions, 'name'> {
   readonly store: Store
   readonly name?: NodeName
 }
 
-/** The options that count when a client or another node connects. */
+/** Authentication, authorization and TLS options for clients and peers. */
 export interface NodeCredentials {
   /**
-   * The token that clients need. Default: a random one. The node keeps it in `dataDir` if there is one, and
-   * leaves it where programs of the same user on this machine find it.
+   * The access token for clients. Default: a random one, stored in `dataDir` if that is set. The node
+   * publishes it where local programs of the same OS user find it.
    */
   readonly clientToken?: string
   /** The token that nodes need to connect to each other. Required with `peers`. */
   readonly peerToken?: string
-  /** A second token that the node accepts from clients, while an operator changes `clientToken`. Default: none. */
+  /** A second accepted client token, for rotating `clientToken`. Default: none. */
   readonly spareClientToken?: string
-  /** The same for `peerToken`. The node shows only `peerToken` to others. */
+  /** A second accepted peer token, for rotating `peerToken`. The node itself presents only `peerToken`. */
   readonly sparePeerToken?: string
   /**
    * The path of a JSON file with users, their tokens and their rights. The node reads it again when it changes. The client
@@ -121,27 +125,32 @@ export interface NodeOptions extends NodeEntryOptions, NodeStoreOptions, NodeCre
   readonly socketPath?: string
   /** The address that others dial, if it is not the one that the node listens on. */
   readonly advertise?: string
-  /** The other nodes. Default: none, for a cluster of one. */
+  /** The other nodes. Default: none, for a single-node cluster. */
   readonly peers?: readonly NodePeer[]
-  /** The data folder, for this node alone. Default: none, and then a restart counts as a lost disk. */
+  /**
+   * The data directory, exclusive to this node. Default: none, in which case a restart counts as a lost disk.
+   */
   readonly dataDir?: string
-  /** What the node keeps at most. Each limit has its default. */
+  /** Resource limits and timeouts. Each has a default. */
   readonly limits?: Partial<NodeLimits & GatewayLimits>
   /** Limits of the sessions that `connect()` opens. */
   readonly clientLimits?: Partial<ClientLimits>
-  /** Creates the transport for each start of this node. Default: WebSockets and plain frames, on one port. */
+  /**
+   * Creates the transport for each incarnation of this node. Default: WebSocket and framed TCP on one port.
+   */
   readonly transport?: (identity: PeerIdentity) => Transport
   /**
-   * Stops another node for certain, for example with a power switch, and resolves with what it has stopped.
+   * Node fencing (STONITH): stops another node for certain, for example by cutting its power, and resolves
+   * with what was stopped.
    *
-   * - `'node'`: the cluster still waits until its support for that node has run out, because its remote
-   *   clients trust their locks until then.
-   * - `'node-and-clients'`: the cluster grants the locks again at once. Use it only if every client of that
-   *   node is stopped, on whatever machine.
+   * - `'node'`: the cluster still waits for that node's lease to expire, because its remote clients rely on
+   *   their locks until then.
+   * - `'node-and-clients'`: the cluster grants the locks again immediately. Use it only if every client of
+   *   that node is stopped, on any host.
    *
-   * After a rejection it is called again, with pauses that grow to 30 s. Until it settles, the dead node's
-   * locks block others, and no node can join. So set a time limit of your own. The leader calls it, so give it
-   * to every node. It may be called more than once for the same start.
+   * A rejection is retried with backoff of up to 30 s. Until the call settles, the failed node's locks block
+   * others and no node can join, so apply your own timeout. The leader calls it, so configure it on every
+   * node. It may be called more than once for the same incarnation.
    */
   readonly fence?: (
     node: NodeName,
@@ -154,13 +163,13 @@ export interface NodeOptions extends NodeEntryOptions, NodeStoreOptions, NodeCre
   readonly onEvent?: (event: NodeEvent) => void
 }
 
-/** Texts in the format PEM. */
+/** PEM-encoded TLS credentials. */
 export interface NodeTls {
   /** The certificate of this node. */
   readonly cert: string
   /** The private key of the certificate. */
   readonly key: string
-  /** The authority that signs the certificates. With it, each other node needs a certificate of this authority. */
+  /** The CA certificate. If set, every peer must present a certificate signed by it. */
   readonly ca?: string
 }
 export interface HttpOptions {

@@ -1,4 +1,6 @@
-/** Reads the text of an access file. Each fault has its line. No fault shows a value, because that may be a token. */
+/**
+ * Parses and validates an access file. Errors give a line number but never a value, which might be a token.
+ */
 import { readTextFile } from '@holdfast/driver/internal'
 import { encodingFault, nearestName, readWhole, visible } from '@holdfast/primitives/internal'
 import { evaluate, type MemberNode, traverse, type ValueNode } from '@humanwhocodes/momoa'
@@ -9,12 +11,12 @@ import { optionFields } from '../options/option-schema.ts'
 import { countSlip, patternDoubt, patternSlip, tokenSlip, type Written } from './slips.ts'
 import type { UserEntry } from './user.ts'
 
-/** A node tries each token when a client connects. */
+/** Bounded because the node tries every token when a client connects. */
 const TOKENS_MAX = 2_000
 /** Enough for that many users with a kilobyte each. */
 const FILE_BYTES_MAX = 2 * 1_024 * 1_024
 const FAULTS_SHOWN_MAX = 5
-/** The search for a line takes time, in which a running node sends no heartbeat. */
+/** Locating an error's line blocks the event loop, which delays heartbeats. */
 const FAULTS_SOUGHT_MAX = 20
 /** A longer key may be a token. */
 const KEY_SHOWN_MAX = 15
@@ -104,7 +106,7 @@ function inWords(file: JsonFile, faults: readonly Fault[]): string {
   return `the file ${file.name}, ${sentences.join('; ')}`
 }
 
-/** The first fault of a user that is not in a file yet. */
+/** The first validation error of a user entry that is not in a file yet. */
 export function userFault(entry: UserEntry): string | undefined {
   const [issue] = user.safeParse(entry, { jitless: true }).error?.issues ?? []
   return issue && `${z.core.toDotPath(issue.path)} ${issue.message}`
@@ -147,7 +149,7 @@ function shown(key: string): string {
   return key.length <= KEY_SHOWN_MAX ? `the key ${JSON.stringify(key)}` : 'a key'
 }
 
-/** A reader of the file might see one of the two, and the node the other. */
+/** Duplicate keys are errors: a reviewer might read one value while the node uses the other. */
 function repeatedKeys(body: ValueNode): readonly Fault[] {
   const faults: Fault[] = []
   traverse(body, {

@@ -1,4 +1,7 @@
-/** The rights of a node with an access file: reads that file again and again, and applies each good version to all sessions. */
+/**
+ * Access control for a node with an access file: polls the file, and applies each valid version to all
+ * sessions.
+ */
 import { stat } from 'node:fs/promises'
 import { readPath } from '@holdfast/driver/internal'
 import type { Millis } from '@holdfast/primitives'
@@ -16,7 +19,10 @@ import {
 } from './guarded-desk.ts'
 import { Users } from './users.ts'
 
-/** The node compares the content, because times of files can be coarse, and `fs.watch` misses a link that Kubernetes swaps. */
+/**
+ * Polls and compares content, because modification times can be coarse and `fs.watch` misses the symlink
+ * swaps of Kubernetes.
+ */
 const POLL_MS: Millis = 500
 const OTHERS_READ_OR_WRITE = 0o006
 
@@ -25,9 +31,9 @@ export class Access {
   readonly #options: NodeOptions
   #users = new Users([], [])
   #guard: Guard | undefined
-  /** The text of the last look at the file, or its error. */
+  /** The content or error from the last read. */
   #seen: string | undefined
-  /** Looks come one after the other, so that an older text never replaces a newer one. */
+  /** Serializes reads, so that older content never replaces newer. */
   #looking: Promise<unknown> = Promise.resolve()
   #timer: NodeJS.Timeout | undefined
   #isClosed = false
@@ -49,7 +55,7 @@ export class Access {
     return this.#users
   }
 
-  /** Guards the connections of a new start of the node. */
+  /** Enforces access control on the connections of a new incarnation. */
   guard(node: GuardedNode): NonNullable<GatewayOptions['forUser']> {
     const guard = createGuard(node, () => this.#users)
     this.#guard = guard
@@ -72,7 +78,7 @@ export class Access {
   #pollLater(): void {
     if (this.#isClosed) return
     const poll = async (): Promise<void> => {
-      // The event `access-refused` has told of the error.
+      // The `access-refused` event has already reported the error.
       await this.#look(false).catch(() => undefined)
       this.#pollLater()
     }

@@ -1,11 +1,14 @@
-/** Decides which calls a user may make. Each call that comes over a connection passes here. `lost-rights.ts` has the exceptions. */
+/**
+ * Authorizes a user's calls. Every call from a remote connection passes through here. `lost-rights.ts` has
+ * the exceptions.
+ */
 import type { LockEngine } from '@holdfast/lock-engine'
 import { type SessionCall, textOfName } from '@holdfast/session'
 import type { User } from './user.ts'
 
 /** Why a call is forbidden. */
 export interface Forbidden {
-  /** A sentence for people, which names the user and the lockspace. */
+  /** A human-readable message that names the user and the lockspace. */
   readonly reason: string
   readonly lockspace?: string
 }
@@ -19,7 +22,10 @@ export interface Caller {
 type CallOf<Kind> = Extract<SessionCall, { readonly kind: Kind }>
 type Rule<Call> = (caller: Caller, call: Call) => Forbidden | undefined
 
-/** For a call that concerns only the caller's session, or that gives something up. A user who has lost a right can still unlock. */
+/**
+ * Allows calls that affect only the caller's session or release something. A user who has lost access can
+ * still unlock.
+ */
 const anybody = (): undefined => undefined
 
 /** The compiler demands a rule for each kind of call. */
@@ -31,7 +37,7 @@ const rules: { readonly [Kind in SessionCall['kind']]: Rule<CallOf<Kind>> } = {
   'open-space': ({ user }, { space }) => toLock(user, space),
   purge: ({ user }, { space }) =>
     space === undefined ? toAdminister(user, 'purge all lockspaces') : toLock(user, space),
-  // `visible.ts` takes out of a report what the user may not read.
+  // `redact.ts` removes from the report whatever the user may not read.
   query: ({ user }, { filter }) => filter?.resource && toRead(user, filter.resource.space),
   revoke: ({ user }) => toAdminister(user, 'revoke a session or a lock'),
   order: ({ user }) => toAdminister(user, 'give orders to the cluster'),

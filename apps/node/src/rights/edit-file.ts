@@ -1,4 +1,6 @@
-/** Changes the users and tokens of an access file for the command. Comments and layout stay, and the file becomes UTF-8. */
+/**
+ * Edits the users and tokens of an access file for the CLI. Preserves comments and layout, and writes UTF-8.
+ */
 import { open, realpath, rename, rm, stat } from 'node:fs/promises'
 import type { ValueNode } from '@humanwhocodes/momoa'
 import { randomToken } from '../host/client-token.ts'
@@ -129,7 +131,7 @@ async function withNewToken(path: string, change: Change): Promise<NewToken> {
   return { token, tokenId: tokenIdOf(token) }
 }
 
-/** Resolves with the new text, which a node can read. */
+/** Resolves with the new content, which is validated before it is written. */
 async function rewrite(path: string, change: (file: JsonFile) => string): Promise<string> {
   const real = await realpath(path).catch(() => path)
   let changed = ''
@@ -141,7 +143,10 @@ async function rewrite(path: string, change: (file: JsonFile) => string): Promis
   return changed
 }
 
-/** Writes a draft and renames it, so that a node never reads half a file. The draft also keeps a second command out. */
+/**
+ * Writes a temporary file and renames it, so that a node never reads a partial file. The temporary file also
+ * locks out concurrent edits.
+ */
 async function replace(path: string, change: (text: string) => string): Promise<void> {
   const draftPath = `${path}.draft`
   const draft = await open(draftPath, 'wx', 0o600)

@@ -1,6 +1,7 @@
 /**
- * Tells the calls that only give something up from those that take. Neither needs more than what the session has already.
- * To split or merge the ranges of a file lock, an owner asks for bytes that it has, and then gives the others back.
+ * Recognizes calls that acquire nothing beyond what the session already holds: down-conversions, and range
+ * splits and merges. To split or merge the ranges of a file lock, an owner requests bytes that it holds, then
+ * releases the others.
  */
 import type { LockMode } from '@holdfast/lock-engine'
 import {
@@ -21,7 +22,7 @@ type Request = Extract<LockCall, { readonly kind: 'request' }>
 /** The locks of one owner in the caller's session. */
 export type LocksOf = (owner: string) => readonly LockPlace[]
 
-/** The conversion without a read of the value, or `undefined` for one that takes something. */
+/** Returns the conversion without any value block read, or `undefined` if it is not a downgrade or merge. */
 export function asGivingUp(call: Convert, from: LockPlace, locksOf: LocksOf): Convert | undefined {
   const { mode, range = from.range } = call
   if (hasAlternate(call) || (mode === from.granted && isSameRange(range, from.range)))
@@ -32,7 +33,7 @@ export function asGivingUp(call: Convert, from: LockPlace, locksOf: LocksOf): Co
   return valueMove(from.granted, mode) === 'read' ? { ...call, useValue: false } : call
 }
 
-/** The request for a part of what its owner has, or `undefined`. It never waits. */
+/** Returns the request as non-blocking if its owner already holds the range, or else `undefined`. */
 export function asSplit(call: Request, locksOf: LocksOf): Request | undefined {
   const { owner, range, anyOrder, parent, useValue, persistent, keep } = call
   if (owner === undefined || range === undefined || anyOrder !== true) return undefined
@@ -47,7 +48,7 @@ function hasAlternate({ alternatePR, alternateCW }: Convert | Request): boolean 
   return alternatePR === true || alternateCW === true
 }
 
-/** True when these locks have each byte of the claim, in its mode or a stronger one. */
+/** True if these locks cover every byte of the claim, in its mode or a stronger one. */
 function isWithin({ mode, range }: Claim, locks: readonly LockPlace[]): boolean {
   const isEnough = (granted: LockMode | undefined): boolean =>
     granted !== undefined && commonMode(granted, mode) === mode

@@ -1,4 +1,7 @@
-/** The front desk as one connection sees it. Calls go in only as `decide` allows, and events come out as `visibleTo` allows. */
+/**
+ * Wraps the session dispatcher with access control for one connection. `authorize` checks incoming calls, and
+ * `visibleTo` redacts outgoing events.
+ */
 import type { LockEngine } from '@holdfast/lock-engine'
 import type { Millis } from '@holdfast/primitives'
 import { type SessionCall, type SessionEvent, textOfName } from '@holdfast/session'
@@ -15,7 +18,7 @@ import { User } from './user.ts'
 import type { Login, Users } from './users.ts'
 import { type Viewer, visibleTo, withoutHiddenSearch } from './visible.ts'
 
-/** The parts of one start of the node that its guards use. */
+/** The parts of an incarnation that access control depends on. */
 export interface GuardedNode {
   readonly desk: ClientDesk
   put(input: NodeInput): void
@@ -23,7 +26,7 @@ export interface GuardedNode {
   tell(event: NodeEvent): void
 }
 
-/** What the desks of all connections share. */
+/** State shared by all guarded connections. */
 export interface Guard extends GuardedNode {
   users(): Users
   readonly open: Set<GuardedDesk>
@@ -41,13 +44,16 @@ export function applyUsers(guard: Guard): void {
   for (const desk of guard.open) desk.onUsersChanged()
 }
 
-/** The front desk knows no session with this number, and ignores its calls. */
+/** The dispatcher never assigns this session number, and ignores calls for it. */
 const NO_SESSION: SessionNumber = 0
 const NO_TOKEN = 'the access file does not have this token any more'
-/** At the user's quota a connection has so long to say that it needs no session. A client of 57f3d7ca may wait for the node. */
+/**
+ * When the user is at its quota, a connection has this long to show that it needs no session. A client from
+ * before 0.2.0 may wait for the node to speak first.
+ */
 const FIRST_CALL_MS: Millis = 2_000
 
-/** A connection that has to say what it is for before it gets a session. */
+/** A connection that gets no session until its first calls reveal its purpose. */
 interface Waiting {
   readonly open: () => void
   readonly timer: NodeJS.Timeout
@@ -58,15 +64,15 @@ interface Waiting {
 export class GuardedDesk implements ClientDesk, LosingSession, Viewer {
   user: User
   readonly #guard: Guard
-  /** `undefined` when the file has lost the token during the handshake. */
+  /** `undefined` if the token was removed from the file during the handshake. */
   readonly #token: ShownToken | undefined
   #session = NO_SESSION
   #program: SessionLabel = { label: '' }
-  /** `undefined` after the end. */
+  /** `undefined` once closed. */
   #onEvents: OnEvents | undefined
   #seat: Seat | undefined
   #waiting: Waiting | undefined
-  /** `undefined` while the session can have nothing in a lockspace without the right. */
+  /** Created once the session might hold something in a lockspace that its user may not lock. */
   #lost: LostRights | undefined
 
   constructor(guard: Guard, tokenName: string | undefined) {
@@ -167,7 +173,10 @@ export class GuardedDesk implements ClientDesk, LosingSession, Viewer {
     this.#guard.desk.abandon(this.#session)
   }
 
-  /** Takes the rights of the new file. The session stays when only its token or a right has gone. */
+  /**
+   * Applies a reloaded access file. The session survives the removal of its token or a permission, but not of
+   * its user.
+   */
   onUsersChanged(): void {
     const before = this.user
     const user = this.userOf(before.name)
@@ -266,7 +275,7 @@ export class GuardedDesk implements ClientDesk, LosingSession, Viewer {
   }
 }
 
-/** The words for a call that changes more than the caller's own session. */
+/** The audit log description of a call that affects more than the caller's own session. */
 function actionOf(call: SessionCall): string | undefined {
   if (call.kind === 'order') return call.order
   if (call.kind === 'revoke') return `revoke ${call.target}`

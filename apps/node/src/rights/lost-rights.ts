@@ -1,10 +1,10 @@
 /**
- * The one rule for a session in a lockspace that its user has lost: it may give up, and it takes nothing.
+ * Restricts a session whose user has lost access to a lockspace: it may release, but not acquire.
  *
- *   a held lock         stays, and may be unlocked, converted down, shrunk or split
- *   a waiting call      ends as forbidden
- *   a kept lock         gets no further use
- *   a move              leaves these locks behind, because a master that has taken a tree over cannot check a reclaim
+ *     held lock       stays, and may be unlocked, down-converted, shrunk or split
+ *     waiting call    fails as forbidden
+ *     kept lock       cannot be reused
+ *     failover        drops these locks, because a master cannot verify a reclaim after a takeover
  */
 import type { LockEngine } from '@holdfast/lock-engine'
 import type { LockPlace } from '@holdfast/lock-engine/internal'
@@ -19,14 +19,17 @@ type Completion = Extract<SessionEvent, { readonly kind: 'completion' }>
 /** The session whose user has lost a right. */
 export interface LosingSession extends Caller {
   placesOf(owner?: string): ReturnType<LockEngine['placesOf']>
-  /** Gives the node a call. */
+  /** Forwards a call to the node. */
   pass(call: SessionCall): void
-  /** Gives the client an event. */
+  /** Sends an event to the client. */
   tell(event: SessionEvent): void
   withhold(locks: readonly number[], forbidden: Forbidden): void
 }
 
-/** The number of the node's own cancels. No client counts so far, and its own calls have the two highest numbers. */
+/**
+ * A reserved call id for cancels that the node issues, too high for a client's counter to reach. The client
+ * library reserves the two above it.
+ */
 export const OWN_CANCEL: number = Number.MAX_SAFE_INTEGER - 2
 
 const CLOSED =
@@ -36,9 +39,12 @@ export class LostRights {
   readonly #session: LosingSession
   /** The reason for each call that the node cancels, by the number of that call. */
   readonly #cancelled = new Map<number, string>()
-  /** What a lock will have after its conversion or unlock without an answer. The engine may not have read that one yet. */
+  /**
+   * The state of each lock after its in-flight conversion or unlock, which the engine may not have processed
+   * yet.
+   */
   readonly #lowered = new Map<number, LockPlace & { readonly call: number }>()
-  /** The locks that stay behind in the present move, and the open lockspaces that did. */
+  /** The locks dropped in the current failover, and the open lockspaces that were dropped. */
   readonly #withheld = new Set<number>()
   readonly #closedSpaces = new Set<string>()
 
@@ -46,7 +52,7 @@ export class LostRights {
     this.#session = session
   }
 
-  /** Call this when the user has lost a lockspace. */
+  /** Call this when the user loses access to a lockspace. */
   onLoss(): void {
     for (const [lock, place] of [...this.#session.placesOf()]) {
       this.#cancel(lock, place)
@@ -54,7 +60,9 @@ export class LostRights {
     }
   }
 
-  /** Takes a call that `decide` forbids. Returns false when it stays forbidden. */
+  /**
+   * Handles a call that `authorize` rejected, if an exception applies. Returns false if it stays forbidden.
+   */
   takeForbidden(call: SessionCall, forbidden: Forbidden): boolean {
     if (call.kind === 'open-space' && call.again === true) {
       this.#closedSpaces.add(call.space)
@@ -65,7 +73,7 @@ export class LostRights {
     return allowed !== undefined
   }
 
-  /** Takes a call about something that has stayed behind in the move. Returns false for any other call. */
+  /** Handles a call on a lock or lockspace dropped in the failover. Returns false for any other call. */
   takeWithheld(call: SessionCall): boolean {
     if (call.kind === 'reclaims-end') this.#withheld.clear()
     if (call.kind === 'open-space' && this.#session.user.mayLock(call.space))
@@ -79,7 +87,7 @@ export class LostRights {
       this.#session.tell(refusalOf(call, CLOSED, 'forbidden'))
       return true
     }
-    // The client ends its calls on such a lock when it hears of the loss.
+    // The client fails its calls on such a lock itself when it is notified of the loss.
     return 'lock' in call && this.#withheld.has(call.lock)
   }
 
@@ -89,10 +97,12 @@ export class LostRights {
     this.#lowered.set(lock, { ...place, granted: undefined, call })
   }
 
-  /** The events that the client gets for this one. A call may have been on its way to the engine at the loss. */
+  /**
+   * Maps an event to those that the client gets. Also cancels calls that were in flight when access was lost.
+   */
   eventsFor(event: SessionEvent): readonly SessionEvent[] {
     if (event.kind === 'queued') this.#cancel(event.lock, this.#session.placeOf(event.lock))
-    // A route takes no cancel while it reclaims its locks.
+    // A route accepts no cancel while reclaiming, so repeat them now.
     if (event.kind === 'resumed')
       for (const [lock, place] of [...this.#session.placesOf()]) this.#cancel(lock, place)
     return event.kind === 'completion' ? this.#onCompletion(event) : [event]
@@ -118,7 +128,10 @@ export class LostRights {
     this.#session.pass({ kind: 'cancel', call: OWN_CANCEL, lock })
   }
 
-  /** A client of any release unlocks a kept lock after its present use when another program wants it. */
+  /**
+   * Synthesizes a blocking callback, which makes a client of any release unlock a kept lock after its current
+   * use.
+   */
   #endOfKeeping(lock: number, place: LockPlace | undefined): readonly SessionEvent[] {
     const isKept = place?.isKept === true && place.granted !== undefined
     if (!isKept || this.#session.user.mayLock(place.space)) return []

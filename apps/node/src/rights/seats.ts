@@ -1,17 +1,17 @@
 /**
- * Counts the sessions of each user for its quota. Only those count that `sessions` lists. A spare connection does not, nor
- * a branch of a busy program, nor a route that is not confirmed. A session that connects again counts once.
+ * Enforces each user's session quota. Only sessions that `sessions` lists count: not standby connections,
+ * direct sessions (branches) or unconfirmed attaches. A reconnecting session counts once.
  */
 import type { SessionCall } from '@holdfast/session'
 import { firstSecretIn, offerIn } from '@holdfast/session/internal'
 import type { User } from './user.ts'
 
-/** For each session of its quota a user may have so many connections, so that the uncounted ones have a limit, too. */
+/** Connections allowed per session of the quota, so that uncounted connections are bounded too. */
 const CONNECTIONS_PER_SESSION = 64
 
 /** One connection of a user. */
 export class Seat {
-  /** A new connection counts until its first calls tell more. */
+  /** A new connection counts as a session until its first calls reveal its purpose. */
   #kind: 'new' | 'spare' | 'attached' | 'branch' | 'listed' = 'new'
   #secret: string | undefined
   #isAdmitted = false
@@ -22,12 +22,15 @@ export class Seat {
     this.#all = all.add(this)
   }
 
-  /** False while the node must hear the first calls before it opens a session. */
+  /** False while the node must see the first calls before it opens a session. */
   get isAdmitted(): boolean {
     return this.#isAdmitted
   }
 
-  /** Admits the connection if there is room for whatever it may be. Returns the reason if there is room for nothing. */
+  /**
+   * Admits the connection immediately if the user is under its session quota. Returns an error message if the
+   * connection limit is exceeded.
+   */
   begin({ name, sessionsMax }: User): string | undefined {
     const most = sessionsMax * CONNECTIONS_PER_SESSION
     if (this.#all.size > most)
@@ -36,7 +39,10 @@ export class Seat {
     return undefined
   }
 
-  /** Notes a call. Returns the reason if it begins a session for which the user has no room. */
+  /**
+   * Classifies the connection by a call. Returns an error message if the call starts a session beyond the
+   * quota.
+   */
   hear(call: SessionCall, user: User): string | undefined {
     const before = this.#kind
     if (before === 'listed' || before === 'branch') return undefined
@@ -44,7 +50,7 @@ export class Seat {
     if (call.kind === 'ticket') this.#secret ??= offerIn(call.ticket)?.secret
     this.#kind = this.#kindAfter(call)
     if (this.#kind === before) return undefined
-    // A client trusts only this route once it confirms, so its `attach` is judged.
+    // Enforce the quota at `attach`: after `confirm` the client relies on this route's lease alone.
     const hasPlace = before === 'attached' || (before === 'new' && this.#isAdmitted)
     const needsNone = this.#kind === 'spare' || this.#kind === 'branch'
     if (!(hasPlace || needsNone || this.#hasRoom(user.sessionsMax))) return whyNoRoom(user)

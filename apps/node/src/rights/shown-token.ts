@@ -1,9 +1,12 @@
-/** The token that a connection has shown last. While its user has a newer one, the node asks the program now and then. */
+/**
+ * The access token that a connection last presented. While its user has a newer one, the node periodically
+ * asks the client for its current token.
+ */
 import type { Instant, Millis } from '@holdfast/primitives'
 import { performance } from '@holdfast/transport/timers'
 import type { Login, Users } from './users.ts'
 
-/** The pause between two questions doubles, because a program may fetch its token from far away. */
+/** Exponential backoff between requests, because the client may fetch its token from a remote service. */
 const PAUSE_MS = { first: 500, most: 10_000 }
 
 export class ShownToken {
@@ -27,7 +30,7 @@ export class ShownToken {
     this.#pauseMs = PAUSE_MS.first
   }
 
-  /** Takes the program's answer. Returns true for another token of the same user. */
+  /** Handles the client's response. Returns true if it is a different token of the same user. */
   replace(digest: string, users: Users): boolean {
     const login = users.loginOf(digest)
     if (digest === this.#digest || login?.user !== this.login.user) return false

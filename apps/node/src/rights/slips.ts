@@ -1,11 +1,11 @@
-/** Finds values of an access file that are valid, and yet not what their writer meant. */
+/** Detects access file values that are valid but probably unintended, such as unexpanded placeholders. */
 import type { ValueNode } from '@humanwhocodes/momoa'
 
 /** A placeholder of a shell, a CI or a tool for deployments. */
 const PLACEHOLDER = /\$[{(][A-Za-z_][^{}()]*[})]|\{\{.*\}\}/
-/** Further forms of one, which a lockspace may also have as its name, such as `$SYS`. */
+/** Placeholder forms that could also be real lockspace names, such as `$SYS`. */
 const BARE_PLACEHOLDER = /^\$[A-Z_][A-Z\d_]*$|^%\w+%$|^<[\w%=.: -]+>$|^[#%]?\{[\w.]+\}#?$/
-/** Further marks of a secret that is somewhere else. A random token has none of them. */
+/** Patterns that refer to a secret stored elsewhere. A random token matches none of them. */
 const REFERENCE =
   /^(__|@)[A-Z][A-Z\d_]*\1$|^\$[a-z]+(_[a-z]+)+$|^(\$?env|file|vault):|^[a-z+]+:\/\/|^ENC\[|^\/(run|etc|var)\/|^(change|replace)[_-]?(me|with|this)\D*$/i
 const QUOTED = /^(["'“‘]).*["'”’]$/s
@@ -27,7 +27,7 @@ export function tokenSlip({ node }: Written): string | undefined {
   return isUnfilled ? `${UNFILLED}: write the secret itself, or make one with add-token` : undefined
 }
 
-/** Looks at the text in the file, so that an escape such as `\u002c` says that a sign is meant. */
+/** Checks the source text, so that an escape such as `\u002c` marks a character as intended. */
 export function patternSlip({ node, source }: Written): string | undefined {
   const pattern = node.type === 'String' ? node.value : ''
   if (/, |,.*\*|\*.*,/.test(source))
@@ -39,7 +39,7 @@ export function patternSlip({ node, source }: Written): string | undefined {
   return PLACEHOLDER.test(source) ? `${UNFILLED}: write the lockspace itself` : undefined
 }
 
-/** What may be a slip, and may as well be the name of a lockspace that an earlier release has read rightly. */
+/** Only warns: these may be typos, or real lockspace names that an earlier release accepted. */
 export function patternDoubt({ source }: Written): string | undefined {
   if (/[,;|]| .*\*/.test(source)) return `is taken as one name: if it is a list, ${OWN_QUOTES}`
   const text = source.slice(1, -1)

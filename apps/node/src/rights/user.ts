@@ -49,8 +49,8 @@ export class User {
   }
 
   /**
-   * True when this user may read each lockspace in which the other one may lock. Only a star can match a star.
-   * So it is enough to match their patterns as if they were names.
+   * True if this user may read every lockspace in which the other may lock. Only a wildcard matches a `*`, so
+   * it suffices to match the other's patterns as if they were names.
    */
   readsAllOf(other: User): boolean {
     return other.#lock.length > 0 && other.#lock.every(({ bytes }) => this.mayRead(bytes))
@@ -62,7 +62,10 @@ export class User {
   }
 }
 
-/** A name with stars. A regular expression could take very long for a lockspace that a client chooses. */
+/**
+ * A name with `*` wildcards. Not a regular expression, which a client-chosen lockspace could drive into
+ * catastrophic backtracking.
+ */
 interface Pattern {
   readonly bytes: string
   /** The bytes before the first star, between the stars, and after the last one. Without a star there is only `first`. */

@@ -5,7 +5,7 @@ import { User, type UserEntry } from './user.ts'
 /** The user of the client token. No user of the file can have this name. */
 const CLIENT_TOKEN_USER = '(client-token)'
 
-/** Who has shown a token, and which one. */
+/** An authenticated user, and the token that it presented. */
 export interface Login {
   readonly user: string
   readonly tokenId: string
@@ -47,12 +47,12 @@ export class Users {
     return tokenName === undefined ? undefined : this.#logins.get(tokenName)
   }
 
-  /** Nothing tells which of the two client tokens is the newer one, so the node takes both for that. */
+  /** Both client tokens count as newest, because their order is unknown. */
   isNewest(tokenName: string): boolean {
     return this.#newest.has(tokenName)
   }
 
-  /** Looks up the digest, so the time tells nothing about a token. */
+  /** Looks up by digest, so that timing reveals nothing about a token. */
   withToken(token: string): User | undefined {
     const login = this.loginOf(digestOf(token))
     return login && this.get(login.user)

@@ -1,4 +1,4 @@
-/** Takes out of a session's events what its user may not read. */
+/** Redacts from a session's events whatever its user may not read. */
 import { defined } from '@holdfast/primitives/internal'
 import type { LockName, LockReport, Program, SessionCall, SessionEvent } from '@holdfast/session'
 import type { User } from './user.ts'
@@ -24,25 +24,28 @@ export function visibleTo(
   })
 }
 
-/** A quota counts at each node, so a program that has one must open no branches. */
+/** Quotas apply per node, so a client with a quota must not open direct sessions (branches). */
 function withinQuota({ locksMax, sessionsMax }: User, event: SessionEvent): SessionEvent {
   if (event.kind !== 'report' || !Number.isFinite(Math.min(locksMax, sessionsMax))) return event
   return event.directory === undefined ? event : { ...event, directory: [] }
 }
 
-/** All other events tell only of the session's own locks and lockspaces, or of nodes. */
+/** All other events concern only the session's own locks and lockspaces, or nodes. */
 function isAboutOthers(event: SessionEvent): boolean {
   return event.kind === 'completion' ? event.outcome === 'deadlock' : event.kind === 'report'
 }
 
-/** The pages of a search would tell whether a hidden name exists. So a limited user gets all its locks, and its client searches. */
+/**
+ * Paginating a search would reveal whether a hidden name exists. So a restricted user gets all its readable
+ * locks, and its client filters them.
+ */
 export function withoutHiddenSearch(user: User, call: SessionCall): SessionCall {
   if (call.kind !== 'query' || call.filter === undefined || user.readsAll) return call
   const { search: _, ...filter } = call.filter
   return { ...call, filter }
 }
 
-/** Copies only the parts that it knows, so that a new part of reports stays hidden until it has a rule here. */
+/** Copies an allowlist of fields, so that a new report field stays hidden until it has a rule here. */
 function reportFor(viewer: Viewer, report: Report): Report {
   const { kind, call, next, partial, status, directory, sessions, locks } = report
   const { user } = viewer
@@ -62,7 +65,10 @@ function reportFor(viewer: Viewer, report: Report): Report {
   })
 }
 
-/** The user's own locks in a lockspace that it has lost count for its quota. So it sees them, without what concerns others. */
+/**
+ * A user's own locks count towards its quota even after it loses access to their lockspace. So it sees them,
+ * without details about others.
+ */
 function ifOwn({ name }: User, lock: LockReport): readonly LockReport[] {
   if (lock.program?.user !== name) return []
   const { value: _, counts: _c, blockedBy: _b, blocks: _s, ...rest } = lock
@@ -70,7 +76,9 @@ function ifOwn({ name }: User, lock: LockReport): readonly LockReport[] {
   return [own]
 }
 
-/** The name of a program or a user often tells its lockspace. So a session is hidden if it could lock in a hidden one. */
+/**
+ * Program and user names often reveal a lockspace, so a session is hidden if it could lock in a hidden one.
+ */
 function seesSession(viewer: Viewer, { user: name }: Program): boolean {
   const { user } = viewer
   if (user.readsAll || name === user.name) return true
@@ -88,7 +96,7 @@ function lockFor(viewer: Viewer, lock: LockReport): LockReport {
   })
 }
 
-/** With the id of a weak token, another user could guess that token without asking a node. */
+/** Hides other users' token ids, which would allow offline guessing of a weak token. */
 function withProgramFor<Item extends { readonly program?: Program }>(
   viewer: Viewer,
   item: Item,

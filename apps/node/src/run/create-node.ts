@@ -1,7 +1,6 @@
 /**
- * Runs a whole node in this process: the machine on a real clock, over a real transport, with its record on a
- * real disk. One `Node` has several starts: after an eviction it begins again by itself, with a new
- * incarnation.
+ * Runs a complete node in this process: the state machine with a real clock, transport and disk. One `Node`
+ * can span several incarnations, because it restarts automatically after an eviction.
  */
 import { type Cluster, type ClusterOptions, createCluster } from '@holdfast/client'
 import type { NodeName } from '@holdfast/primitives'
@@ -38,9 +37,9 @@ export interface Node extends AsyncDisposable {
   /** The state of this node and of its cluster, as this node sees it. */
   status(): Promise<NodeStatus>
   /**
-   * Hands over all work and leaves the cluster. Resolves when that is done. With `permanent` (default false)
-   * the node also gives up its vote: use it for a node that will not come back. Leaving needs a quorum, so it
-   * may take for ever. Set a time limit, and call `close` after it.
+   * Graceful shutdown: hands over all work, leaves the cluster, and then resolves. With `permanent` (default
+   * false) the node also gives up its vote; use that for a node that will not return. Leaving needs a quorum
+   * and may block indefinitely, so apply a timeout and then call `close`.
    */
   leave(options?: { readonly permanent?: boolean }): Promise<void>
   /**
@@ -55,7 +54,7 @@ export interface Node extends AsyncDisposable {
   reloadAccess(): Promise<void>
   /** Stops this node at once, like a crash, but notifies its sessions. Idempotent. */
   close(): Promise<void>
-  /** Resolves when the node has ended for good: after `leave`, `close` or a fatal fault. */
+  /** Resolves when the node has stopped permanently: after `leave`, `close` or a fatal error. */
   readonly stopped: Promise<StartEnd>
 }
 
@@ -71,7 +70,7 @@ export function createNode(given: NodeOptions | StoreNodeOptions): Promise<Node>
   return createDaemonNode(given)
 }
 
-/** A node with what only a daemon needs of it. */
+/** A node with the extra methods that the daemon needs. */
 export interface DaemonNode extends Node {
   /** The size of the lock engine's tables. */
   rowCount(): number
@@ -112,7 +111,7 @@ export async function createDaemonNode(given: NodeOptions | StoreNodeOptions): P
   }
 }
 
-/** A node without the file does not load the code for rights. */
+/** Loads the access control code only if there is an access file. */
 async function openAccess(options: NodeOptions): Promise<Access | undefined> {
   if (options.accessFile === undefined) return undefined
   const rights = await import('../rights/access.ts')
@@ -253,7 +252,7 @@ class RunningNode implements DaemonNode {
       const start = this.#start ?? (await this.#beginning)
       if (start === undefined) throw new NodeError(`${this.name} has stopped`, { code: 'stopped' })
       if (!start.isOver) return start
-      // The node is between an eviction and its next start. Whether it goes on is known when the old start has
+      // This incarnation is stopping. Whether another follows, as after an eviction, is known once it has
       // ended.
       await start.ended
     }
@@ -273,7 +272,8 @@ class RunningNode implements DaemonNode {
     const { onEvent } = this.#options
     if (end.why === 'evicted') {
       onEvent?.({ kind: 'restarting', reason: end.reason })
-      // The next start adopts the cluster's timing, because an operator's order may have replaced that of the options.
+      // The next incarnation adopts the cluster's timing, because an admin command may have replaced the
+      // configured one.
       const { timing: _, ...options } = this.#options
       this.#options = options
       this.begin().catch((error: unknown) => this.#giveUp(error))

@@ -3,8 +3,9 @@ import type { Channel } from '@holdfast/transport'
 type Accept = (channel: Channel) => void
 
 /**
- * Keeps the channels that arrive before the node's machine exists: the node listens first, because the machine needs its
- * address. A slow disk can make that take long, so the channels are paused, and the number of clients is limited.
+ * Holds the channels that arrive before the state machine exists: the node listens first, because the state
+ * machine needs its address. A slow disk can prolong that gap, so the channels are paused and the number of
+ * clients is limited.
  */
 export class EarlyChannels {
   readonly #channels: Channel[] = []
@@ -26,7 +27,10 @@ export class EarlyChannels {
     }
   }
 
-  /** Passes on the kept channels, which may have frames or be closed by now, and all later ones. */
+  /**
+   * Hands the held channels, which may have buffered frames or be closed by now, and all later ones to
+   * `accept`.
+   */
   passTo(accept: Accept): void {
     this.#accept = accept
     for (const channel of this.#channels.splice(0)) {

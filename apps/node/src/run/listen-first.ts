@@ -1,3 +1,10 @@
+/**
+ * Delays the bootstrap of a node that has no record.
+ *
+ * Invariant: a new cluster grants nothing while a lease from a forgotten predecessor may be valid. Suppose
+ * all nodes restart with empty data directories while a partitioned client holds a lock. An immediate
+ * bootstrap would grant that lock again within the client's lease. `quickStart` waives this protection.
+ */
 import { PEER_LIMITS } from '@holdfast/driver'
 import { ORDERED_PROMISE_MAX, TIMING_DEFAULT, type View } from '@holdfast/membership'
 import type { Millis } from '@holdfast/primitives'
@@ -7,16 +14,17 @@ import { timingOf } from '../options/check-options.ts'
 import type { NodeOptions } from '../options/options.ts'
 
 /**
- * How long a node without a record listens before it may found a cluster. The node has two reasons to wait:
+ * How long a node without a record listens before it may bootstrap a cluster. It waits for two reasons:
  *
- * - The node may belong to a cluster already. The members then dial it again and again, so it hears one even with
+ * - It may already belong to a cluster. The members then keep redialing it, so one reaches it even with
  *   `quickStart`.
- * - An earlier start of this node may have supported a member, or promised locks to a program, and no record remembers
- *   that. A node that hangs, or a client that is cut off, relies on it until it runs out. An order may have changed the
- *   timing since the options were written, so the node expects the longest one.
+ * - A previous incarnation may have granted leases that a stalled member or partitioned client still relies
+ *   on. An admin command may have changed the timing since the options were written, so the node assumes the
+ *   longest lease.
  *
- * A node without peers that serves only its own machine does not wait. Only saved locks outlast such a node, and a mark
- * tells of those (`saved-mark.ts`). A new container has lost the marks, and a read-only root takes none, so there the node waits all the same.
+ * A node without peers that serves only its own host does not wait. Only saved sessions outlive it, and a
+ * marker file reveals those (`restart-marker.ts`). It does wait in a new container, which has lost the
+ * markers, and on a read-only root, which cannot store them.
  */
 export async function listenMsOf(options: NodeOptions): Promise<Millis> {
   const { peers = [], peerToken, transport, tls, quickStart = false } = options
@@ -27,15 +35,19 @@ export async function listenMsOf(options: NodeOptions): Promise<Millis> {
   return (Math.max(promiseMs, ORDERED_PROMISE_MAX) * (1 + rho)) / (1 - rho)
 }
 
-/** True for a node that saves locks, while the folders for marks are missing, or younger than the promise of such locks. */
+/**
+ * True if the node saves locks, and the marker directories are missing or younger than the longest saved
+ * lease.
+ */
 async function mayMissMark({ dataDir, limits, quickStart }: NodeOptions): Promise<boolean> {
   if (dataDir === undefined || limits?.restartMs === 0 || quickStart === true) return false
   return !(await takesMarks()) || (await loopbackMarksKeptMs()) < ORDERED_PROMISE_MAX
 }
 
 /**
- * The voters of the cluster that the options do not list. On an empty folder, and cut off from them, this node would
- * found a second cluster, because that looks like its very first start. Only the option `join` prevents it.
+ * The cluster's voters that the options do not list. With an empty data directory and partitioned from them,
+ * this node would assume a first start and bootstrap a second cluster (split brain). Only the `join` option
+ * prevents that.
  */
 export function unlistedVoters(options: NodeOptions, view: View | undefined): readonly string[] {
   const { name, peers = [], join = false } = options

@@ -6,7 +6,7 @@ import { defined } from '@holdfast/primitives/internal'
 import { timingOf } from '../options/check-options.ts'
 import type { NodeOptions } from '../options/options.ts'
 
-/** What one start adds to the options of its node. */
+/** The per-incarnation values that supplement the node's options. */
 interface OfStart {
   readonly incarnation: Incarnation
   readonly address: string
@@ -14,7 +14,10 @@ interface OfStart {
   readonly listenMs: Millis
 }
 
-/** The options of the membership machine. With a store, a voter's record in the data folder does not count. */
+/**
+ * The options of the membership state machine. With a store, any voter record in the data directory is
+ * ignored.
+ */
 export function membershipOptions(options: NodeOptions, start: OfStart): MembershipOptions {
   const { name, cluster = 'holdfast', votes = 1, weight = 1, peers = [], join = false } = options
   const self = { node: name, incarnation: start.incarnation, address: start.address, votes, weight }

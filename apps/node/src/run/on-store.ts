@@ -1,4 +1,4 @@
-/** What a node does otherwise when a store decides its views. */
+/** Setup specific to store-backed membership: the default name, the register and the transport. */
 import { StoreSetupError } from '@holdfast/store'
 import { defaultName, isWildcard, reachableHost } from '@holdfast/store/internal/own-place'
 import { type HostRegister, openRegister } from '@holdfast/store/register'
@@ -32,8 +32,9 @@ export async function registerOf({
 }
 
 /**
- * The WebSocket transport of a node whose peers know it by the secret in the store. Beyond loopback, and without the
- * user's certificates, that secret is the key of their TLS. Clients do not have it, so they come in on loopback.
+ * The WebSocket transport of a node whose peers authenticate with the shared secret in the store. Beyond
+ * loopback and without user-supplied certificates, that secret also keys their TLS. Clients do not have it,
+ * so they connect over loopback.
  */
 export class StoreTransport implements RenewableTransport {
   /** The address that other nodes dial. */

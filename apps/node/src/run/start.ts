@@ -1,6 +1,6 @@
 /**
- * One start of a node, from its first message to its last. It connects the machine with the world: it carries
- * out the outputs, and turns events into inputs.
+ * Runs one incarnation of a node. Connects the state machine to real I/O: executes its outputs, and turns
+ * external events into inputs.
  */
 import { randomBytes } from 'node:crypto'
 import { getHeapStatistics } from 'node:v8'
@@ -56,13 +56,13 @@ import { membershipOptions } from './membership-options.ts'
 import { StoreTransport } from './on-store.ts'
 import { defaultTransport, listen, publishToken, type StartOptions } from './way-in.ts'
 
-/** Why a node is over. `reason` is a sentence for people. */
+/** Why a node stopped. `reason` is human-readable. */
 export interface StartEnd {
   readonly why: 'left' | 'evicted' | 'halted' | 'closed'
   readonly reason: string
 }
 
-/** Begins a start. Rejects with `NodeError`: `listen-failed`, `store-unusable`. */
+/** Starts an incarnation. Rejects with `NodeError`: `listen-failed`, `store-unusable`. */
 export async function beginStart(options: StartOptions, store: RecordStore): Promise<Start> {
   const incarnation = randomBytes(8).toString('hex')
   const cluster = options.cluster ?? 'holdfast'
@@ -110,16 +110,16 @@ interface Parts {
   readonly transport: Transport
   readonly incarnation: Incarnation
   readonly address: string
-  /** The address for other nodes, which only a store may let differ. */
+  /** The address for peers. Differs from `address` only with a store. */
   readonly peerAddress: string
-  /** The address on this machine. */
+  /** The local listen address. */
   readonly listened: string
   readonly markedAt: number | undefined
   readonly withdrawToken: () => Promise<void>
   readonly listenMs: Millis
 }
 
-/** One start of a node: its machine, with the clock, the sockets and the disk. */
+/** One incarnation of a node: its state machine, clock, sockets and disk. */
 export class Start {
   /** The address that others dial. */
   readonly address: string
@@ -174,7 +174,7 @@ export class Start {
     return isAllowed ? this.#machine?.engine : undefined
   }
 
-  /** True as soon as this start answers nothing more. */
+  /** True as soon as this incarnation stops responding. */
   get isOver(): boolean {
     return this.#closing !== undefined
   }
@@ -244,23 +244,23 @@ export class Start {
     else this.desk.hasRoom(session)
   }
 
-  /** The state of this node and of its cluster, as this start sees it. */
+  /** The state of the node and its cluster, as this incarnation sees it. */
   status(): NodeStatus {
     if (this.#machine === undefined) throw new Error('a start runs before anybody has it')
     return this.#machine.status(this.#clock.now())
   }
 
-  /** The machine and its clock, for metrics. */
+  /** The state machine and its clock, for metrics. */
   get running(): Running | undefined {
     return this.#machine && { machine: this.#machine, now: this.#clock.now }
   }
 
-  /** Begins to hand over. `ended` reports the end. */
+  /** Starts a graceful shutdown. `ended` resolves when it completes. */
   leave(permanent: boolean): void {
     this.put({ kind: 'leave', permanent, timeOfDay: timeOfDay() })
   }
 
-  /** Stops this start at once. Idempotent. */
+  /** Stops this incarnation immediately. Idempotent. */
   close(): Promise<void> {
     this.#closing ??= this.#close({ why: 'closed', reason: 'closed by this process' })
     return this.#closing
@@ -321,10 +321,10 @@ export class Start {
   }
 
   /**
-   * Adapts the limits for peers to the agreed timing. The time between heartbeats also tells how distant nodes
-   * may be. A peer is silent when two heartbeats are missing. A dial takes four round trips: for TCP, for TLS or the
-   * proof of the token, for the upgrade and for the greeting. They may fill half of `suspectMs`. Before its first view the
-   * node must expect a cluster that is far away.
+   * Scales the peer timeouts to the cluster's timing, whose heartbeat interval reflects the expected latency.
+   * A peer is silent after two missed heartbeats. A dial may take half of `suspectMs` for its four round
+   * trips: TCP, TLS or token proof, upgrade, and greeting. With no view and no configured timing, assume a
+   * WAN.
    */
   #adjustPeerLimits(): void {
     const { heartbeatMs, suspectMs } =
@@ -361,8 +361,8 @@ export class Start {
   async #close(end: StartEnd): Promise<void> {
     this.#endMemoryWatch?.()
     this.#driver?.stop()
-    // The last messages to sessions and peers were sent in this turn, and need a turn of the event loop to
-    // leave.
+    // The last messages to sessions and peers were queued in this turn, and need an event loop iteration to
+    // be flushed.
     await new Promise((resolve) => setImmediate(resolve))
     this.desk.closeAll()
     await new Promise((resolve) => setImmediate(resolve))
@@ -386,7 +386,7 @@ export class Start {
   }
 }
 
-/** How many bytes of unread answers this process may keep: 268 MB where Node.js has a heap of 4.3 GB. */
+/** The memory budget for unread responses: 268 MB with a 4.3 GB heap. */
 function memoryForUnread(): number {
   return getHeapStatistics().heap_size_limit / 16
 }

@@ -1,4 +1,6 @@
-/** Lets peers and clients reach one start of a node. */
+/**
+ * Sets up the transport through which peers and clients reach an incarnation, and publishes the client token.
+ */
 import type { HostRegister } from '@holdfast/store/register'
 import { type PeerIdentity, type Transport, TransportError } from '@holdfast/transport'
 import { socketTransport } from '@holdfast/transport/internal/sockets'
@@ -19,14 +21,17 @@ export type StartOptions = NodeOptions & {
   readonly access?: Access | undefined
 }
 
-/** The transport with the address and the secrets of the options. A node whose peers all have plain addresses gives one as its own. */
+/**
+ * Creates the transport from the configured address and credentials. If no peer has a WebSocket address, the
+ * node advertises a plain one too.
+ */
 export function defaultTransport(options: StartOptions, identity: PeerIdentity): Transport {
   const { peers = [] } = options
   const isPlain = peers.length > 0 && !peers.some(({ address }) => /^ws/i.test(address))
   return bothProtocols(transportOptions(options, identity), isPlain)
 }
 
-/** WebSockets and plain frames on one port. `isPlain` says which of them names the address. */
+/** Serves WebSocket and framed TCP on one port. `isPlain` selects the scheme of the reported address. */
 export function bothProtocols(
   options: SocketTransportOptions,
   isPlain = false,
@@ -47,7 +52,7 @@ export function transportOptions(
     identity,
     listen: { host, port },
     socketPath: options.socketPath,
-    // A node without peers gets a random token for them, which no other process knows.
+    // Without a peer token, use a random one, so that nobody can connect as a peer.
     tokens: {
       peer: peerToken ?? randomToken(),
       client: clientToken,
@@ -92,7 +97,7 @@ export async function publishToken(
     try {
       if (place !== undefined) withdrawals.push(await publishLoopbackToken(place, clientToken))
     } catch (error) {
-      // Clients can still get the token as an option, so the node goes on.
+      // Not fatal: clients can still be given the token as an option.
       onEvent?.({ kind: 'token-not-published', reason: messageOf(error) })
     }
   }

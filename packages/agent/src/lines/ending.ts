@@ -2,7 +2,7 @@ import type { CompletionEvent } from '@holdfast/session'
 import { hexOfBytes } from './hex.ts'
 import type { Ending } from './words.ts'
 
-/** The fields of a completion, as a line has them. */
+/** Converts a completion event to the fields of a protocol line. */
 export function endingOf(completion: CompletionEvent): Ending {
   const { outcome, mode, token, range, value, demoted, alternate, reason, code } = completion
   return {

@@ -1,4 +1,4 @@
-/** Reads one line of a program. No reason of a refusal shows a value, because that may be a token. */
+/** Parses one line from a program. Error messages never quote a value, because it may be an access token. */
 import { messageOf, nearestName } from '@holdfast/primitives/internal'
 import { type LockRange, nameOfBytes, nameOfText } from '@holdfast/session'
 import { FORMS, type Form, isCount } from './fields.ts'
@@ -9,7 +9,7 @@ type Fields = Record<string, unknown>
 
 const KEY_SHOWN_MAX = 20
 const KINDS = [...FORMS.keys()].join(', ')
-/** The fields that the session has in another form, or with other numbers. */
+/** Fields that are converted or renumbered for the session, instead of being passed through. */
 const NO_TERMS: ReadonlySet<string> = new Set(
   'kind call lock parent space spaceHex name nameHex start end value'.split(' '),
 )

@@ -1,4 +1,4 @@
-/** The lines between a program and the agent. `apps/docs/agent-protocol.md` explains each. */
+/** Message types of the line protocol between a program and the agent. See `apps/docs/agent-protocol.md`. */
 import type { Millis } from '@holdfast/primitives'
 import type { LockCall, LockMode, Outcome, RefusalCode } from '@holdfast/session'
 
@@ -12,7 +12,7 @@ export interface Hello {
   readonly mayBlockMs?: Millis
 }
 
-/** A call with the program's own numbers. `terms` are the other fields, in the form of the session. */
+/** A call with the program's own ids. `params` holds the remaining fields, in the session's format. */
 export interface CallLine {
   readonly kind: LockCall['kind'] | 'purge' | 'back-up' | 'count'
   readonly call: number
@@ -23,7 +23,7 @@ export interface CallLine {
   readonly terms: Readonly<Record<string, unknown>>
 }
 
-/** A line that the agent cannot use, with the numbers that it could read. */
+/** An invalid line, with whichever ids could be parsed. */
 export interface WrongLine {
   readonly kind: 'wrong'
   readonly reason: string
@@ -54,7 +54,7 @@ export interface Ending {
   readonly code?: RefusalCode | undefined
 }
 
-/** Why a lock is lost, or why the agent serves a program no more. */
+/** Why a lock was lost, or why the agent stopped serving a program. */
 export interface Why {
   readonly reason: string
   readonly detail?: string | undefined

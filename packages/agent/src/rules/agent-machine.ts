@@ -1,14 +1,21 @@
 /**
- * Serves one program: a pure machine between its lines, its session, and the session's connections.
+ * Pure state machine that serves one program. It sits between the program's lines, its session, and the
+ * session's connections, and passes the session lease on to the program as a sublease: each pong carries a
+ * deadline.
  *
  *     program ── lines ── calls ── session ── gate ── nodes
- *                           └──── loan ────────┘
+ *                           └── sublease ──────┘
  *
  * Invariants:
- *   A1  The deadline of each pong is covered by the session's trust when the agent writes it.
- *   A2  A grant follows a pong that the session still covers.
- *   A3  No node hears anything that ends its promise early, while the program's deadline may rest on it: see `gate.ts`.
- *   A4  A program that holds a lock and is silent loses its session, but never before its deadline.
+ *
+ * - A1: The session lease covers the deadline of each pong at the time the agent writes it.
+ * - A2: A grant follows a pong that the session lease still covers.
+ * - A3: Nothing that ends a node's lease early is sent while the program's deadline may depend on it: see
+ *   `gate.ts`.
+ * - A4: A program that holds a lock and falls silent loses its session, but never before its deadline.
+ *
+ * Without A2, for example, a program could apply the long deadline of an ended session to a lock of the next
+ * session, and keep using that lock after the cluster has freed it.
  */
 import { earliestOf, type Instant, type Machine, type Millis } from '@holdfast/primitives'
 import {
@@ -26,10 +33,10 @@ import { Loan } from './loan.ts'
 import type { SpaceCounts } from './space-counts.ts'
 import type { AgentInput, AgentOutput, OpenCall } from './words.ts'
 
-/** A program that holds a lock may be silent for so long, or until its deadline. */
+/** A program that holds a lock may stay silent for this long, or until its deadline if that is later. */
 const SILENCE_MS: Millis = 3_000
 const HELLO_MS: Millis = 60_000
-/** After these ends of a session, the program must not get another one unasked. */
+/** A session that ends for one of these reasons must not be replaced automatically. */
 const FINAL_ENDS: readonly string[] = ['revoked', 'refused']
 
 export class AgentMachine<Port> implements Machine<AgentInput<Port>, AgentOutput<Port>> {
@@ -56,7 +63,7 @@ export class AgentMachine<Port> implements Machine<AgentInput<Port>, AgentOutput
     }
     if (input.kind === 'program-gone') this.#onProgramGone()
     else if (input.kind === 'send' || input.kind === 'hang-up') {
-      // The gate must know whether the session has taken trust back.
+      // The gate must know whether the session lease has been shortened.
       this.#review(now)
       this.#gate.put(input, now)
     } else if (!this.#isOver) this.#take(input, now)

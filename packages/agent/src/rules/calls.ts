@@ -12,7 +12,7 @@ export class Calls {
   /** How many locks the program may believe that it has. */
   heldCount = 0
   readonly #put: (output: CallOutput) => void
-  /** By the program's numbers. */
+  /** Keyed by the program's lock ids. */
   readonly #locks = new Map<number, ProgramLock>()
   /** The oldest comes first. */
   readonly #open = new Set<OpenCall>()
@@ -47,7 +47,7 @@ export class Calls {
   #faultOf(line: CallLine): Ending | undefined {
     const { kind, lock, parent } = line
     const known = this.#locks.get(lock ?? -1)
-    // The program can always give a lock back, but not for ever with the same lock.
+    // Unlock and cancel are exempt from the quota, but only for a few open calls per lock.
     const isWayOut = (kind === 'unlock' || kind === 'cancel') && (known?.calls ?? 0) < 4
     if (this.#open.size >= OPEN_CALLS_MAX && !isWayOut)
       return { ...refused(`${OPEN_CALLS_MAX} calls are open: let some of them end`), code: 'quota' }
@@ -78,7 +78,10 @@ export class Calls {
     }
   }
 
-  /** No node has the request. The agent withdraws it by itself, and any other call waits behind it. */
+  /**
+   * Handles a call on a lock whose request is still unsent. Unlock and cancel withdraw it locally; other
+   * calls wait behind it.
+   */
   #follow(first: OpenCall, open: OpenCall): void {
     const { kind, terms } = open.line
     if (kind === 'convert' || terms['subtree'] === 'below') return
@@ -133,7 +136,10 @@ export class Calls {
     if (this.#locks.get(lock.own) === lock) this.#locks.delete(lock.own)
   }
 
-  /** True when the end of the session has cost the program nothing, and has left nothing behind. */
+  /**
+   * True if the ended session can be replaced transparently: no lock was held, and no sent call may have had
+   * a lasting effect.
+   */
   get mayRenew(): boolean {
     const mayLast = ({ line: { kind, terms }, lock, isSent }: OpenCall): boolean =>
       isSent &&
@@ -141,7 +147,7 @@ export class Calls {
     return this.heldCount === 0 && ![...this.#open].some(mayLast)
   }
 
-  /** The open calls go to a new session. */
+  /** Resubmits the open calls on a new session. */
   renew(): void {
     this.#hasSession = false
     for (const open of this.#open) open.isSent = false

@@ -1,12 +1,18 @@
 /**
- * Stands between the session and its nodes. A node keeps the locks for as long as it has promised, unless the session says one
- * of three things. The gate holds each back while the program's deadline may still rest on that promise:
+ * Delays the session's messages that would end its lease early.
  *
- *     give-up   frees a revoked lock           waits until the program trusts no lost lock
- *     close     frees all locks                the same
- *     confirm   ends the last node's promise   the same, and until the next node's promise covers the deadline
+ * Invariant (A3): no node frees a lock while the program may still rely on it. A node keeps the locks until
+ * the lease expires, unless it receives one of three messages, so the gate holds these back:
  *
- * To a node that is only a slow network. Later calls keep their order, but pings pass, so that the session lives on.
+ *     give-up   frees a revoked lock             until the program relies on no lost lock
+ *     close     frees all locks                  the same
+ *     confirm   ends the previous node's lease   the same, and until the new lease covers the deadline
+ *
+ * Without the gate: a lock is revoked while the program is paused, `give-up` frees it, and another program
+ * gets it. The first one resumes before its deadline, has not yet read `lost`, and writes.
+ *
+ * To a node the delay looks like a slow network. Later calls keep their order, but pings overtake them to
+ * keep the session alive.
  */
 import type { Instant } from '@holdfast/primitives'
 import type { Loan } from './loan.ts'
@@ -34,7 +40,7 @@ export class Gate<Port> {
     else this.#held.set(order.port, [order])
   }
 
-  /** Lets all pass that may. */
+  /** Forwards all held commands that are due. */
   release(now: Instant): void {
     for (const [port, queue] of [...this.#held]) {
       if (now < this.#dueAt(queue[0])) continue

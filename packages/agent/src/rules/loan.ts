@@ -1,30 +1,39 @@
 /**
- * The trust that the agent has lent to its program. The program may stand still at any line. So the agent counts each deadline
- * that it has written until that has passed, or until the program has answered a later `recall`.
+ * The part of the session lease that the agent has passed on to its program.
+ *
+ * Invariant: every deadline written to the program counts until it expires, or until the program acknowledges
+ * a later `recall`. Writing a correction is not enough: a program may read a long deadline, stall before the
+ * line that shortens it or reports a loss, and then act on the old deadline.
  */
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { AgentLine } from '../lines/words.ts'
 
-/** Agent and program share a machine, so a time daemon slews both alike. Beyond that, each clock may be 1 % off. */
+/**
+ * Agent and program share a host, so a time daemon slews both clocks alike. Beyond that, each may drift by 1
+ * %.
+ */
 const CLOCK_SHARE = 0.99 / 1.01
-/** The agent lends unasked only so soon after a ping. So a frozen program gets no more time. */
+/** Unsolicited extensions are sent only within this time of a ping, so a frozen program gets no more time. */
 const AWAKE_MS: Millis = 1_000
 const NEVER: Instant = Number.NEGATIVE_INFINITY
 
 export class Loan {
-  /** Until when the session is trusted. */
+  /** When the session lease expires. */
   trustedUntil: Instant = NEVER
   /** The deadline of the last pong is no later than this, by the agent's clock. */
   until: Instant = NEVER
-  /** Until when the program may trust its locks by an earlier pong, which was longer than the last one. */
+  /** Until when the program may rely on an earlier pong whose deadline was later than the last one's. */
   staleUntil: Instant = NEVER
-  /** Until when the program may trust a lock that the session has given up. */
+  /** Until when the program may rely on a lock that the session has given up. */
   doubtUntil: Instant = NEVER
   readonly #write: (line: AgentLine) => void
-  /** The program has read its clock before the agent read the ping, so a time from `at` ends no later for it. */
+  /**
+   * The last ping. The program read its clock before `at`, so a duration counted from `sent` ends no later
+   * than one from `at`.
+   */
   #ping: { readonly sent: number; readonly at: Instant } | undefined
   #recalls = 0
-  /** The recall that follows all lines which have taken something back. */
+  /** The id of the recall sent after the last line that shortened the deadline or reported a loss. */
   #awaited: number | undefined
 
   constructor(write: (line: AgentLine) => void) {
@@ -36,7 +45,7 @@ export class Loan {
     this.#lend(holds)
   }
 
-  /** Corrects a deadline that the session covers no more, and extends one that runs low. */
+  /** Shortens a deadline that the session lease no longer covers, and extends one that is running low. */
   review(holds: boolean, now: Instant): void {
     const isAwake = now - (this.#ping?.at ?? NEVER) <= AWAKE_MS
     const isLow = this.trustedUntil > now && this.until - now < (this.trustedUntil - now) / 2
@@ -55,13 +64,13 @@ export class Loan {
     this.#write({ kind: 'pong', sent, trustMs })
   }
 
-  /** Call this with each line that tells of a lost lock. */
+  /** Call this for each line that reports a lost lock. */
   onLoss(): void {
     this.doubtUntil = Math.max(this.doubtUntil, this.staleUntil, this.until)
     this.#awaited = undefined
   }
 
-  /** Asks the program to say that it has handled all lines so far. */
+  /** Asks the program to acknowledge all lines so far. */
   recall(): void {
     if (this.#awaited !== undefined) return
     this.#recalls += 1
@@ -73,7 +82,7 @@ export class Loan {
     if (recall === this.#awaited) this.forgive()
   }
 
-  /** The program has handled all lines so far, or trusts no lock any more. */
+  /** Call when the program has acknowledged all lines so far, or no longer relies on any lock. */
   forgive(): void {
     this.staleUntil = NEVER
     this.doubtUntil = NEVER

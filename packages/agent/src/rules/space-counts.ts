@@ -2,11 +2,14 @@ import type { Ending } from '../lines/words.ts'
 
 const SPACES_MAX = 4_096
 
-/** How often the programs of one agent have created each lockspace, for each token apart. The kernel keeps such a number for libdlm. */
+/**
+ * Counts how often the agent's programs have created each lockspace, per access token. Mirrors the kernel's
+ * count for libdlm.
+ */
 export class SpaceCounts {
   readonly #byToken = new Map<string | undefined, Map<string, number>>()
 
-  /** The ending has the number before the change. */
+  /** The result carries the count before the change. */
   change(token: string | undefined, space: string, change: unknown): Ending {
     const counts = this.#byToken.get(token) ?? new Map<string, number>()
     this.#byToken.set(token, counts)

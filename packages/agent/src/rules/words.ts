@@ -1,13 +1,13 @@
-/** The inputs and outputs of the machine that serves one program. */
+/** Inputs and outputs of the state machine that serves one program. */
 import type { Instant } from '@holdfast/primitives'
 import type { LockMode, ResourceName, SessionCall } from '@holdfast/session'
 import type { AgentLine, CallLine, Ending, Hello, ProgramLine, Why } from '../lines/words.ts'
 
 /** A lock of the program, from its request until it is gone. */
 export interface ProgramLock {
-  /** The program's number of the lock. */
+  /** The program's id for the lock. */
   readonly own: number
-  /** The session's number, which is never used again. */
+  /** The session's id for the lock. Never reused. */
   readonly number: number
   readonly resource: ResourceName
   readonly parent: ProgramLock | undefined
@@ -22,11 +22,11 @@ export interface ProgramLock {
 export interface OpenCall {
   readonly line: CallLine
   readonly lock: ProgramLock | undefined
-  /** True when the present session has the call. */
+  /** True once the call has been submitted to the current session. */
   isSent: boolean
 }
 
-/** What the session wants of its connection to a node. The caller tells its connections apart by `port`. */
+/** A command from the session to one of its node connections, identified by `port`. */
 export type PortOrder<Port> =
   | { readonly kind: 'send'; readonly port: Port; readonly call: SessionCall }
   | { readonly kind: 'hang-up'; readonly port: Port; readonly reason: string }
@@ -34,7 +34,7 @@ export type PortOrder<Port> =
 export type AgentInput<Port> =
   | { readonly kind: 'tick' }
   | { readonly kind: 'line'; readonly line: ProgramLine }
-  /** The program has closed its connection, or has died. Never say this when the agent has closed it. */
+  /** The program has closed its connection, or has died. Never report this when the agent closed it. */
   | { readonly kind: 'program-gone' }
   /** The agent stops, or the nodes refuse the program. */
   | { readonly kind: 'stop'; readonly why: Why }
@@ -42,9 +42,9 @@ export type AgentInput<Port> =
   | { readonly kind: 'connected' }
   /** Answers `find-session`: the session takes requests. */
   | { readonly kind: 'session-ready' }
-  /** Comes before the session's `close`, in place of the ends of its locks and calls. */
+  /** Precedes the session's `close`, and replaces the individual events for its locks and calls. */
   | { readonly kind: 'session-ended'; readonly why: Why }
-  /** Until when the session is trusted. Comes before each other input, if that has changed. */
+  /** The expiry of the session lease. When it has changed, this precedes any other input. */
   | { readonly kind: 'trust'; readonly until: Instant }
   | { readonly kind: 'completed'; readonly open: OpenCall; readonly ending: Ending }
   | { readonly kind: 'blocking'; readonly lock: ProgramLock; readonly mode: LockMode }
@@ -64,6 +64,6 @@ export type AgentOutput<Port> =
   /** Reach a node for this program. Answer with `connected`, or with `stop`. */
   | { readonly kind: 'connect'; readonly hello: Hello }
   | { readonly kind: 'close-session' }
-  /** The program trusts no lock any more, and its last line is written. Close its connection. */
+  /** The program no longer relies on any lock, and the last line is written. Close its connection. */
   | { readonly kind: 'finished' }
   | PortOrder<Port>

@@ -11,7 +11,7 @@ export interface Agent extends AsyncDisposable {
    * The end of `input` frees the program's locks at once, so only the program may cause it.
    */
   serve(input: Readable, output: Writable): Promise<void>
-  /** Tells each program that its locks are lost. Resolves when none trusts them any more. */
+  /** Notifies each program that its locks are lost. Resolves once no program can still rely on them. */
   close(): Promise<void>
 }
 

@@ -1,4 +1,7 @@
-/** Cuts the bytes of a program into lines. Whatever the program sends, the reader keeps at most one chunk and one line. */
+/**
+ * Splits a program's byte stream into lines. Buffers at most one chunk and one line, whatever the program
+ * sends.
+ */
 import { readLine } from '../lines/read-line.ts'
 import type { ProgramLine } from '../lines/words.ts'
 

@@ -1,4 +1,4 @@
-/** Runs the machine of one program on the client's sessions and clock. */
+/** Drives one program's state machine with the client's sessions and clock. */
 import { ConnectError, type ConnectOptions, SessionClosedError } from '@holdfast/client'
 import {
   type Alarm,
@@ -26,17 +26,17 @@ export interface AgentOptions extends Pick<ConnectOptions, 'cluster' | 'token' |
   readonly requireToken?: boolean
 }
 
-/** The way to a program. */
+/** The connection to a program. */
 export interface Wire {
   /** Takes one line, with its line feed. */
   write(text: string): void
-  /** The program trusts no lock any more. Called once, after the last line. */
+  /** Called once, after the last line, when the program no longer relies on any lock. */
   close(): void
 }
 
 const RETRY_MS = 250
 
-/** One program of an agent, from its first line until it trusts no lock any more. */
+/** One program served by an agent, from its first line until it no longer relies on any lock. */
 export class ServedProgram {
   readonly #wire: Wire
   readonly #options: AgentOptions
@@ -45,7 +45,7 @@ export class ServedProgram {
   readonly #alarm: Alarm
   readonly #closing = new AbortController()
   #sessions: Sessions | undefined
-  /** The session of the program's locks, until the machine has heard of its end. */
+  /** The session that holds the program's locks. Cleared when its end is reported to the state machine. */
   #session: Session | undefined
   #trustedUntil: Instant | undefined
   #isExecuting = false
@@ -62,7 +62,7 @@ export class ServedProgram {
 
   /** Takes the next line of the program. */
   onLine(line: ProgramLine): void {
-    // The session looks for time that its clock has lost, before the agent lends on its trust.
+    // Make the session check for a clock jump before the agent passes its lease on.
     if (line.kind === 'ping') this.#session?.trusted()
     this.#put({ kind: 'line', line })
   }
@@ -72,14 +72,14 @@ export class ServedProgram {
     this.#put({ kind: 'program-gone' })
   }
 
-  /** Tells the program that its locks are lost, and frees them when it trusts them no more. */
+  /** Notifies the program that its locks are lost, and frees them once it can no longer rely on them. */
   stop(why: Why): void {
     this.#put({ kind: 'stop', why })
   }
 
   readonly #tick = (): void => this.#put({ kind: 'tick' })
 
-  /** With `from`, the input counts only while that session lasts. */
+  /** With `from`, the input is dropped unless that session is still the current one. */
   #put(input: AgentInput<SessionPort>, from?: Session): void {
     const [machine, now] = [this.#machine, this.#now()]
     const { ended, trustedUntil = Number.NEGATIVE_INFINITY } = this.#session ?? {}
@@ -94,7 +94,7 @@ export class ServedProgram {
     this.#executeAll()
   }
 
-  /** The receiver of an output may give the machine another input. The outer loop then goes on. */
+  /** Executing an output may feed the state machine another input. The outermost call drains the results. */
   #executeAll(): void {
     if (this.#isExecuting) return
     this.#isExecuting = true
@@ -159,7 +159,10 @@ export class ServedProgram {
     }
   }
 
-  /** All that a session sends passes the machine's gate. Operators see the program's process, and not the agent's. */
+  /**
+   * Routes everything the session sends through the gate, and reports the program's pid in place of the
+   * agent's.
+   */
   #gated(port: SessionPort, { pid }: Hello): SessionPort {
     const named = (call: SessionCall): SessionCall => {
       if (call.kind !== 'introduce') return call
@@ -174,7 +177,7 @@ export class ServedProgram {
     }
   }
 
-  /** A pong of a node may let the agent lend more, or open its gate. */
+  /** A node's pong may extend the sublease, or open the gate. */
   #watched(events: SessionPortEvents): SessionPortEvents {
     return {
       ...events,

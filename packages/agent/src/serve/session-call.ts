@@ -1,4 +1,4 @@
-/** Makes an open call of a program in its session. */
+/** Submits a program's call to its session. */
 import { SessionClosedError } from '@holdfast/client'
 import type { Session } from '@holdfast/client/internal'
 import type { LockCall } from '@holdfast/session'
@@ -15,7 +15,7 @@ const DEFAULTS: Readonly<Record<string, object>> = {
   convert: { noQueue: false, queueFair: false, useValue: false },
 }
 
-/** `tell` gets the end of the call, and the later news of a lock that the call grants. */
+/** `emit` receives the call's completion, and later events of the lock that it grants. */
 export function makeCall(session: Session, open: OpenCall, tell: Tell): void {
   const { lock } = open
   const end = (ending: Ending): void => tell({ kind: 'completed', open, ending })

@@ -1,4 +1,7 @@
-/** Carries the lines of one program over streams. No program gets more than its share of a turn, or of the agent's memory. */
+/**
+ * Carries one program's lines over streams. Bounds its share of each event loop turn, and of the agent's
+ * memory.
+ */
 import type { Readable, Writable } from 'node:stream'
 import { queueMicrotask, setImmediate, setTimeout } from '@holdfast/transport/timers'
 import { LineReader } from './line-reader.ts'
@@ -7,7 +10,7 @@ import type { ServedProgram, Wire } from './served-program.ts'
 const LINES_PER_TURN = 128
 /** A chunk that fills the reader without an end of line costs time, too. */
 const BYTES_PER_TURN = 16_384
-/** A program that reads nothing gets no further lines after so many bytes. */
+/** A program is stopped when it leaves more output than this unread. */
 const UNREAD_BYTES_MAX = 32 * 1_024 * 1_024
 /** How long the last line may wait for a program that does not read. */
 const LAST_LINE_MS = 1_000
@@ -21,7 +24,7 @@ export class StreamWire implements Wire {
   readonly #reader = new LineReader()
   #program: ServedProgram | undefined
   #unwritten = ''
-  /** True while the reader has lines that wait for a later turn, or for room in the output. */
+  /** True while buffered lines wait for a later turn, or for the output to drain. */
   #isBehind = false
   #hasEnded = false
 
@@ -46,7 +49,7 @@ export class StreamWire implements Wire {
     })
   }
 
-  /** The program's last unlock may carry a value, so its lines come before its end. */
+  /** The program's last unlock may carry a value, so buffered lines are handled before the end of input. */
   readonly #onEnd = (): void => {
     this.#hasEnded = true
     if (!this.#isBehind) this.#program?.onGone()

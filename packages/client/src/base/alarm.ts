@@ -1,16 +1,16 @@
 import type { Instant } from '@holdfast/primitives'
 import { clearTimeout, setTimeout } from '@holdfast/transport/timers'
 
-/** Node.js would ring at once for a longer time. A machine takes an early tick. */
+/** Node.js fires a longer timer immediately. An early tick is harmless to a state machine. */
 const TIMER_MS_MAX = 2 ** 31 - 1
 
-/** A timer for the deadline of a machine. */
+/** A timer for a state machine's deadline. */
 export interface Alarm {
   /** With `keepsAlive` the process waits for the alarm. */
   set(at: Instant | undefined, keepsAlive?: boolean): void
 }
 
-/** A timer that is set anew only when the deadline moves closer, since most deadlines move away. */
+/** Re-arms the timer only when the deadline moves earlier, since most deadlines move later. */
 export function createAlarm(now: () => Instant, ring: () => void): Alarm {
   let timer: NodeJS.Timeout | undefined
   let armedAt = Number.POSITIVE_INFINITY

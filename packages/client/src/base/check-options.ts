@@ -1,4 +1,4 @@
-/** Finds mistakes in the arguments of a program before a node is asked. Nodes check the flags of calls. */
+/** Validates a program's arguments before anything is sent. The flags of calls are validated by the nodes. */
 import { type Check, optionFaults, worded } from '@holdfast/primitives/internal'
 
 /** Throws `TypeError` for an unknown option, or one of a wrong type. `whose` names the call. */
@@ -9,13 +9,13 @@ export function assertOptions(check: Check, options: unknown, whose: string): vo
 
 export const isSignal: Check<AbortSignal> = worded('an AbortSignal', isAbortSignal)
 
-/** A limit that has passed is no mistake: a free lock is still granted. */
+/** An elapsed timeout (zero or negative) is valid: a free lock is still granted. */
 export const isTimeLeft: Check<number> = worded(
   'a number of ms',
   (value) => typeof value === 'number' && !Number.isNaN(value),
 )
 
-/** Throws `TypeError` when the options are none, as in `acquire('order/42', 'PR')`. */
+/** Throws `TypeError` when the options are not an object, as in `acquire('order/42', 'PR')`. */
 export function assertObject(options: unknown, whose: string, example: string): void {
   if (typeof options === 'object' && options !== null) return
   throw new TypeError(`the options of ${whose} must be an object, such as { ${example} }`)
@@ -27,7 +27,7 @@ export function assertSignal(signal: AbortSignal | undefined): void {
   throw new TypeError('the signal must be an AbortSignal, such as `controller.signal`')
 }
 
-/** Throws `TypeError` for work that is no function, before a lock is taken for it. */
+/** Throws `TypeError` if the body is not a function. Called before the lock is taken. */
 export function assertWork(body: unknown, place: string): void {
   if (typeof body === 'function') return
   throw new TypeError(
@@ -41,7 +41,7 @@ export function assertCallback(name: string, callback: unknown): void {
   throw new TypeError(`${name} must be a function`)
 }
 
-/** A signal of another realm, such as that of a test environment, is no instance of this one's class. */
+/** Duck-typed, because a signal from another realm, such as a test environment, fails `instanceof`. */
 function isAbortSignal(value: unknown): boolean {
   return typeof value === 'object' && value !== null && 'throwIfAborted' in value
 }

@@ -2,9 +2,9 @@ import { type Check, isShape } from '@holdfast/primitives/internal'
 import { isSignal, isTimeLeft } from './check-options.ts'
 import { limitClock } from './limit-clock.ts'
 
-/** Limits the whole time of a call that waits several times. */
+/** Timeout and cancellation for a whole call, even if it waits several times. */
 export interface WaitOptions {
-  /** Ends the call while it waits. */
+  /** Aborts the call while it waits. */
   readonly signal?: AbortSignal
   /** How long the call may wait, in ms. Then it rejects with `LockTimeoutError`. */
   readonly timeoutMs?: number

@@ -10,7 +10,7 @@ export type ValueCopy = ValueBlock
 /** The outdated members of `SessionClock`. */
 export interface DeprecatedClock {
   /**
-   * True once after time was lost that the monotonic clock does not show.
+   * True once after a clock jump, such as a suspend, that the monotonic clock does not show.
    * @deprecated Use `jumps`.
    */
   jumped?(): boolean
@@ -23,7 +23,7 @@ export interface CountingClock {
   stands?(jumps: number): boolean
 }
 
-/** All sessions on a clock share its count, because `jumped` tells only the first that asks. */
+/** All sessions on a clock share one count, because `jumped` reports a jump only to its first caller. */
 const counts = new WeakMap<object, number>()
 
 /** Takes a clock with `jumps`, or with `jumped`. */

@@ -48,11 +48,11 @@ abstract class LockError extends PlainError {
 }
 
 /**
- * The lock may no longer be trusted. Stop writing: a write without the fencing token may be overwritten.
+ * The lock can no longer be relied on. Stop writing: a write without the fencing token may be overwritten.
  *
- * The signal of the lock has this error before the cluster can grant the lock to another program. One case is
- * an exception: a program with `outliveMs: 0` whose connection is ended from outside. See "Who may
- * connect" in the README of the node.
+ * The lock's signal aborts with this error before the cluster can grant the lock to another program. The one
+ * exception is a program with `outliveMs: 0` whose connection is closed from outside. See "Who may connect"
+ * in the README of the node.
  */
 export class LockLostError extends LockError {
   override readonly name = 'LockLostError'
@@ -61,8 +61,8 @@ export class LockLostError extends LockError {
   readonly token: bigint | undefined
   readonly reason: LockEnd['reason']
   /**
-   * True when the lock was lost during a call that writes the value block, so that the outcome of the call is not
-   * known. The next lock with `useValue` tells it: the value is the new one, or it is not valid.
+   * True when the lock was lost during a call that writes the value block, so the call's outcome is unknown.
+   * The next lock with `useValue` reveals it: the value is either the new one, or not valid.
    */
   readonly mayHaveWritten: boolean = false
 
@@ -105,7 +105,10 @@ export function busyReason(holder: string | undefined): string {
   return holder === undefined ? BUSY : `${BUSY}; ${holder}`
 }
 
-/** Another program has the lock, and the call was not to wait. Try again later. The message tells which program. */
+/**
+ * Another program holds the lock, and the call was non-blocking. Try again later. The message names that
+ * program.
+ */
 export class LockDeniedError extends LockError {
   override readonly name = 'LockDeniedError'
   readonly code = 'lock-denied'
@@ -126,7 +129,7 @@ export class LockDeniedError extends LockError {
 export class LockDeadlockError extends LockError {
   override readonly name = 'LockDeadlockError'
   readonly code = 'lock-deadlock'
-  /** The parties of the deadlock and their locks, in words. */
+  /** A description of the wait cycle: its parties and their locks. */
   readonly cycle: string | undefined
 
   constructor(subject: LockSubject, cycle: string | undefined) {
@@ -141,8 +144,8 @@ export class LockDeadlockError extends LockError {
 }
 
 /**
- * The call has waited for its `timeoutMs`. A conversion keeps its mode. Try again later. The message
- * tells which program has the lock.
+ * The call timed out after `timeoutMs`. After a conversion the lock keeps its old mode. Try again later. The
+ * message names the holder.
  */
 export class LockTimeoutError extends LockError {
   override readonly name = 'LockTimeoutError'
@@ -160,8 +163,8 @@ export class LockTimeoutError extends LockError {
 }
 
 /**
- * The limit of a conversion has passed, its node has not answered, and the client cannot undo that conversion. So the node
- * may still grant it. Until then `lock.mode` and `lock.range` tell the part that the program has in either case.
+ * A conversion timed out without an answer from its node, and the client cannot undo it, so the node may
+ * still grant it. Until then `lock.mode` and `lock.range` report what the program holds in either case.
  */
 export class LockInDoubtError extends LockError {
   override readonly name = 'LockInDoubtError'
@@ -243,7 +246,10 @@ export class OrphanNotFoundError extends LockError {
   }
 }
 
-/** The call was wrong or beyond a limit, and changed nothing. The message says what is wrong and what to do. */
+/**
+ * The call was invalid or exceeded a limit, and changed nothing. The message says what is wrong and what to
+ * do.
+ */
 export class LockRefusedError extends LockError {
   override readonly name = 'LockRefusedError'
   readonly code = 'lock-refused'
@@ -278,10 +284,13 @@ export class SessionClosedError extends PlainError {
   override readonly name = 'SessionClosedError'
   readonly code = 'session-closed'
   readonly reason: EndReason
-  /** True for a `purge`, `revoke`, `order` or persistent request that the node may have carried out. The message tells how to find out. */
+  /**
+   * True for a `purge`, `revoke`, admin command (`order`) or persistent request that may have taken effect.
+   * The message explains how to check.
+   */
   readonly isInDoubt: boolean
 
-  /** `doubt`: the words for a call that the node may have carried out. */
+  /** `doubt` is the message suffix for a call that may have taken effect. */
   constructor(end: SessionEnd, doubt?: string) {
     super(`session closed: ${textOfEnd(end)}${doubt === undefined ? '' : `; ${doubt}`}`)
     this.isInDoubt = doubt !== undefined
@@ -315,8 +324,8 @@ export class CallRefusedError extends PlainError {
 }
 
 /**
- * The user of the token lacks the right to this call. The message names the user and the lockspace. The session and its
- * locks stay.
+ * The access token's user lacks permission for this call. The message names the user and the lockspace. The
+ * session and its locks are unaffected.
  */
 export class ForbiddenError extends PlainError {
   override readonly name = 'ForbiddenError'
@@ -370,7 +379,7 @@ export interface ConnectAttempt {
   /** The code of the error, such as `unreachable`. `failed` when the error has none. */
   readonly code: string
   readonly detail: string
-  /** True when a later attempt may succeed, for example because the node is not up yet. */
+  /** True for a transient failure: a retry may succeed, for example because the node is not up yet. */
   readonly mayPass: boolean
 }
 

@@ -27,7 +27,7 @@ export function createGuardedClock(
       return jumps
     },
     lostMs: () => totalMs,
-    // Wrong only when the time of day is set back to exactly this millisecond.
+    // Wrong only if the wall clock is stepped back to exactly this millisecond.
     stands: (known) => known === jumps && readWall() === wall,
   }
 }

@@ -5,7 +5,7 @@ import type { SessionCall } from '@holdfast/session'
 /** The longest name of a program or host that a node accepts, in characters. */
 const LENGTH_MAX = 64
 
-/** The first call of a session, which names the program that has it. */
+/** The first call of a session, which identifies its program. */
 export function introductionOf(
   name: string = programName(),
 ): Extract<SessionCall, { readonly kind: 'introduce' }> {

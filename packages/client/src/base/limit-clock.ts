@@ -1,6 +1,7 @@
 /**
- * The clock of the time limits that a program gives. Its time is real, also under fake timers, because the nodes count the
- * same limits. While a cluster for tests is open, it is the program's own time.
+ * The clock for timeouts that a program passes in. It uses real time even under fake timers, because the
+ * nodes enforce the same timeouts. While a test cluster is open, it follows the program's own, possibly fake,
+ * timers.
  */
 import type { Instant } from '@holdfast/primitives'
 import type { Wait } from '@holdfast/transport'
@@ -13,7 +14,7 @@ interface LimitClock {
 }
 
 const realClock: LimitClock = { now: () => performance.now(), wait: waitByTimer }
-/** The clocks of the open clusters for tests. The newest counts. */
+/** The clocks of the open test clusters. The newest one is used. */
 const borrowed: LimitClock[] = []
 
 export const limitClock: LimitClock & { isReal(): boolean } = {

@@ -1,7 +1,7 @@
 import { isUint8Array } from '@holdfast/primitives/internal'
 import { type LockRange, nameOfBytes, nameOfText, type ResourceName } from '@holdfast/session'
 
-/** The name of a resource or a lockspace, 1 to 255 bytes. Text stands for its UTF-8. */
+/** The name of a resource or a lockspace, 1 to 255 bytes. A string is encoded as UTF-8. */
 export type Name = string | Uint8Array
 
 /** A resource by the names that applications use. */

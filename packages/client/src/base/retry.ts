@@ -1,4 +1,4 @@
-/** When the client tries again, and after which pause. */
+/** The client's retry conditions and backoff. */
 import { randomInt } from 'node:crypto'
 import type { Millis } from '@holdfast/primitives'
 import { ConnectError } from './errors.ts'
@@ -6,7 +6,10 @@ import { ConnectError } from './errors.ts'
 /** The pause between two searches for a node, in ms. Each search has pauses of its own. */
 export const SEARCH_PAUSE_MS = 100
 
-/** At least `firstMs` in round 0, and twice as long in each round. It is random, so that clients do not come back together. */
+/**
+ * Exponential backoff: at least `firstMs` in round 0, doubling each round. Jitter keeps clients from retrying
+ * together.
+ */
 export function growingPauseMs(firstMs: Millis, round: number, roundMax: number): Millis {
   return randomInt(firstMs, 2 * firstMs) * 2 ** Math.min(round, roundMax)
 }

@@ -1,7 +1,10 @@
 import { clearInterval, setInterval } from '@holdfast/transport/timers'
 import { offAbort, onAbort } from './on-abort.ts'
 
-/** When no task has ended for so long, the next one begins. The running tasks may wait for a node that never answers. */
+/**
+ * If no task resolves for this long, the next one starts anyway: the running ones may be waiting for a node
+ * that never answers.
+ */
 const STALL_MS = 500
 
 /** Limits how many tasks run at a time. The others wait in a queue. */
@@ -57,7 +60,7 @@ export class TaskQueue {
     })
   }
 
-  /** Gives the place of a task to the first one in the queue. */
+  /** Passes a task's slot to the first waiter. */
   #passTurn(): void {
     const [next] = this.#waiting
     if (next === undefined) this.#free += 1

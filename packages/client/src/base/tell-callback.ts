@@ -16,8 +16,8 @@ export function runCallbackSafely(
 }
 
 /**
- * Binds a callback to the asynchronous context of the present call. Sockets and timers would run it in the context that
- * opened them, where an `AsyncLocalStorage` has the data of another request.
+ * Binds a callback to the current async context. Sockets and timers would run it in the context that created
+ * them, where an `AsyncLocalStorage` holds another request's data.
  */
 export function inContext<Value>(callback: (value: Value) => unknown): (value: Value) => unknown {
   const context = new AsyncResource('HoldfastCallback')

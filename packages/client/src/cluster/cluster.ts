@@ -18,7 +18,9 @@ import type { ClusterOptions, LeavingNode } from '../session/cluster-options.ts'
 import { pagesOf } from '../session/lists.ts'
 import { type LockQuery, listLocks } from './lock-list.ts'
 
-/** A program's access to the cluster: a session on one node, and another one when that is lost. */
+/**
+ * A program's handle to the cluster. It keeps a session on one node, and opens a new one when that is lost.
+ */
 export interface Cluster extends AsyncDisposable {
   /**
    * The lockspace of that name. The same name gives the same lockspace on every node, and needs no agreement.
@@ -30,7 +32,7 @@ export interface Cluster extends AsyncDisposable {
    * `CallRefusedError` when the attributes differ, or when `create` does not allow it.
    */
   openLockspace(name: Name, options?: OpenLockspaceOptions): Promise<OpenLockspace>
-  /** The node that has the present session; `undefined` while there is none. */
+  /** The node of the current session; `undefined` while there is none. */
   readonly node: NodeName | undefined
   /**
    * True when that node can grant locks. A node cannot while it leaves, or before it is a member of a cluster
@@ -57,30 +59,32 @@ export interface Cluster extends AsyncDisposable {
    */
   sessions(options?: { readonly onPartial?: () => void }): AsyncIterable<SessionReport>
   /**
-   * Takes a session from its program: by its `id`, or as `n1/3`. With `#5` it takes only that lock. Rejects with `CallRefusedError`.
+   * Revokes a session, given by its `id` or as `n1/3`. With `#5` it revokes only that lock. Rejects with
+   * `CallRefusedError`.
    *
-   * The program is notified at once by `lock.signal`. Others are granted the locks when the program can no
-   * longer trust them. The log of the node has the name of your program, and `why`.
+   * The program is notified at once through `lock.signal`. The locks are granted to others only when it can
+   * no longer rely on them. The node logs your program's name and `why`.
    *
-   * The persistent locks of a session stay as orphans. To free one orphan and the orphans below it, name that lock.
+   * A session's persistent locks remain as orphans. To free one orphan and the orphans below it, name that
+   * lock.
    */
   revoke(target: string, why?: string): Promise<void>
   /** Frees the orphans of all lockspaces. See `Lockspace.purge`. */
   purge(options?: PurgeOptions): Promise<number>
   /**
-   * Orders a change of the cluster, such as `remove n3`, as the `holdfast` command does. Resolves when the
-   * nodes have agreed on it. Rejects with `CallRefusedError`, which has the reason.
+   * Runs an admin command that changes the cluster, such as `remove n3`, as the `holdfast` command does.
+   * Resolves when the nodes have agreed on it. Rejects with `CallRefusedError`, which gives the reason.
    */
   order(order: string): Promise<void>
   /**
-   * Sets a callback for the news that the node leaves the cluster. Calls and locks move to another node by
-   * themselves. When no other node can be reached, the locks are lost after `forMs`. Returns a function that
+   * Registers a callback for the graceful shutdown of the session's node. Calls and locks migrate to another
+   * node automatically. If none is reachable, the locks are lost after `forMs`. Returns a function that
    * removes the callback.
    */
   onLeaving(callback: (leaving: LeavingNode) => unknown): () => void
   /**
-   * Sets a callback for the end of a session. A move to another node is none. The locks of that session are lost by
-   * then. Returns a function that removes the callback.
+   * Registers a callback for the end of a session, whose locks are lost by then. A failover to another node
+   * does not trigger it. Returns a function that removes the callback.
    */
   onClosed(callback: (end: SessionEnd) => unknown): () => void
   /** Ends the session and frees its locks. Later calls reject with `SessionClosedError`. Idempotent. */
@@ -94,7 +98,7 @@ export function createCluster(options: ClusterOptions, signal?: AbortSignal): Pr
   return openCluster(options, signal, undefined)
 }
 
-/** With `dialBranch` a busy program goes straight to the masters of its names. */
+/** With `dialBranch`, a busy program opens direct sessions (branches) to the masters of its resources. */
 export async function openCluster(
   options: ClusterOptions,
   signal: AbortSignal | undefined,
@@ -208,7 +212,7 @@ class ConnectedCluster implements Cluster {
 /** The callbacks of one kind, each with the function that removes it. */
 type Removers = Map<unknown, () => void>
 
-/** Sets a callback in the context of the present call. A callback that is set twice runs once. */
+/** Registers a callback, bound to the current async context. A callback registered twice runs once. */
 function listen<News>(
   removers: Removers,
   callback: (news: News) => unknown,

@@ -1,4 +1,4 @@
-/** The options of `connect`, and their check. */
+/** The options of `connect`, and their validation. */
 import type { Millis } from '@holdfast/primitives'
 import { type Check, isShape, isWord, option, secret, worded } from '@holdfast/primitives/internal'
 import { isClientLimits } from '@holdfast/session/internal'
@@ -13,16 +13,17 @@ export interface ConnectOptions extends Omit<ClusterOptions, 'openPort' | 'other
   /** Aborts the attempt to connect. It does not end an open session. */
   readonly signal?: AbortSignal
   /**
-   * How long this program may block its event loop without losing its locks, ms. Above 0 the connection gets a
-   * thread of its own, which keeps the locks meanwhile. A program that hangs loses them up to 3 s after this
-   * time. Default 0: the locks are lost when the program blocks for about 2 s.
+   * How long this program may block its event loop without losing its locks, in ms. Above 0 the connection
+   * runs in a keepalive thread, which renews the session lease meanwhile. A hung program loses its locks up
+   * to 3 s after this time. Default 0: the locks are lost when the program blocks for about 2 s.
    *
-   * The thread also moves the session when its node fails or leaves. A blocked program gives no lock back when others want it.
+   * The thread also performs session failover when the node fails or leaves. A blocked program cannot release
+   * a lock that others want.
    */
   readonly mayBlockMs?: Millis
   /**
-   * For a program with one address. The program asks that node for the others, so that its session can move there.
-   * Default true.
+   * Node discovery, for a program with one address: the client asks that node for the other members, so that
+   * the session can fail over to them. Default true.
    */
   readonly follow?: boolean
   /**

@@ -15,17 +15,20 @@ import { withEnvironmentToken } from './environment-token.ts'
 import { warnOfSettings, withSettings } from './settings.ts'
 
 /**
- * Opens a session with the settings of the `holdfast` command: `HOLDFAST_ADDRESS`, the token, the cluster and the authority.
- * They come from the environment, or else from `/etc/holdfast/client.env`. Default: a node on this machine. Options come first.
+ * Opens a session with the settings of the `holdfast` command: `HOLDFAST_ADDRESS`, the access token, the
+ * cluster name and the certificate authority. They come from the environment, or else from
+ * `/etc/holdfast/client.env`. Default: a node on this machine. Options take precedence.
  */
 export function connect(options?: ConnectOptions): Promise<Cluster>
 /**
- * Opens a session on the first node that answers. `addresses` are such as `localhost:7400` or
- * `wss://n1.example.org:7400`, in a list or in one text with commas. While none does, tries again for `patienceMs`. Rejects with
- * `ConnectError`, which has each address and its cause, with `TypeError` for a wrong option, or with the signal's reason.
+ * Opens a session on the first node that answers. `addresses` is an array or a comma-separated string of
+ * addresses such as `localhost:7400` or `wss://n1.example.org:7400`. Retries for `patienceMs`. Rejects with
+ * `ConnectError`, which lists each address and its failure, with `TypeError` for an invalid option, or with
+ * the signal's reason.
  *
- * Without the option `token` it takes `HOLDFAST_CLIENT_TOKEN` or its file, with `HOLDFAST_TLS_CA`, unless `HOLDFAST_ADDRESS` or
- * `HOLDFAST_CLUSTER` names other nodes. Reads the other settings of the command only when `addresses` is `undefined`.
+ * Without the option `token` it uses `HOLDFAST_CLIENT_TOKEN` or its file, with `HOLDFAST_TLS_CA`, unless
+ * `HOLDFAST_ADDRESS` or `HOLDFAST_CLUSTER` names other nodes. Reads the command's other settings only when
+ * `addresses` is `undefined`.
  */
 export function connect(
   addresses: string | readonly string[] | undefined,
@@ -46,11 +49,11 @@ export async function connect(
   return await connectTo(listOf(address), options)
 }
 
-/** Beside a good address a wrong one gives no error, and the program would miss that node only in a failover. */
+/** Warns about an invalid address among valid ones, which would otherwise go unnoticed until a failover. */
 function listOf(addresses: string | readonly string[]): readonly string[] {
   const list = readAddresses(addresses)
   const wrong = list.findIndex((one) => !isAddress(one))
-  // A wrong address may have a password, so the warning gives only its place.
+  // An invalid address may contain a password, so the warning gives only its position.
   if (wrong >= 0 && list.some(isAddress))
     warnOfSettings(`entry ${wrong + 1} of the list is no address, and is not dialled: mend it`)
   return [...new Set(list)]
@@ -64,7 +67,7 @@ function isPlainObject(value: unknown): value is ConnectOptions {
 async function connectTo(list: readonly string[], options: ConnectOptions): Promise<Cluster> {
   const { signal, mayBlockMs = 0, direct = true } = options
   const clusterOptions = clusterOptionsOf(list, options)
-  // A thread, a session that must not move, and a limit of calls each stand for one connection.
+  // A keepalive thread, `reconnect: false` and a limit on pending calls each imply a single connection.
   const staysOnOne =
     mayBlockMs > 0 || options.reconnect === false || options.limits?.pendingCallsMax !== undefined
   const follows = clusterOptions.others !== undefined
@@ -74,15 +77,16 @@ async function connectTo(list: readonly string[], options: ConnectOptions): Prom
 
 /** The sessions of one program, one after the other. */
 export interface Sessions {
-  /** The present session or a new one, when a node can grant. */
+  /** Resolves with the current session or a new one, once a node can grant. */
   next(signal: AbortSignal): Promise<Session>
   /** Ends all sessions, and frees their locks. */
   close(): Promise<void>
 }
 
 /**
- * Connects for locks that another process relies on. So no broken connection frees them early, and there are no
- * branches. `wrap` gets each port before the session does. Rejects like `connect`.
+ * Connects on behalf of another process that relies on the locks. A broken connection therefore never frees
+ * them early, and no direct sessions (branches) are opened. `wrap` gets each port before the session does.
+ * Rejects like `connect`.
  */
 export async function connectForAnother(
   addresses: readonly string[],

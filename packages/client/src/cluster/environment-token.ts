@@ -1,4 +1,7 @@
-/** Decides whether the token in the environment is for the addresses that a program has given, and says so where it is not used. */
+/**
+ * Decides whether the access token in the environment is meant for the program's addresses, and warns when it
+ * is not used.
+ */
 import { readClientSettings, tokenSourceOf } from '@holdfast/driver/internal'
 import { readPlain, readVariables } from '@holdfast/primitives/internal'
 import { readLoopbackToken } from '@holdfast/transport-ws/internal'
@@ -11,12 +14,15 @@ import { warnOfSettings } from './settings.ts'
 type Open = (options: ConnectOptions) => Promise<Cluster>
 type Variables = Readonly<Record<string, string>>
 
-/** The file counts before the token itself. */
+/** The file takes precedence over the inline token. */
 const TOKENS = ['HOLDFAST_CLIENT_TOKEN_FILE', 'HOLDFAST_CLIENT_TOKEN']
 const OTHERS = ['HOLDFAST_ADDRESS', 'HOLDFAST_CLUSTER', 'HOLDFAST_TLS_CA']
 const INSTEAD = 'This program uses the token that the node has left for its own account'
 
-/** Opens the session. A program without the option `token` gets that of the environment, but never that of the machine's file. */
+/**
+ * Opens the session. Without the option `token` it uses the environment's token, but never that of the
+ * host-wide settings file.
+ */
 export async function withEnvironmentToken(
   addresses: readonly string[],
   options: ConnectOptions,
@@ -54,7 +60,7 @@ function otherPurpose(
   return stranger && `HOLDFAST_ADDRESS does not name ${stranger}`
 }
 
-/** A node takes all protocols at one port. */
+/** Omits the scheme, because a node accepts all protocols on one port. */
 function placeOf(address: string): string {
   const { protocol, hostname, port, pathname } = new URL(address)
   const host = isHere(address) ? '' : hostname
@@ -69,7 +75,7 @@ async function withToken(options: ConnectOptions, variables: Variables): Promise
   return { ...options, token, ...(ca !== undefined && { tls: { ...tls, ca } }) }
 }
 
-/** True when the token has failed, at a node that has left its own for this account. */
+/** True if the token failed at a node that has published a loopback token for this account. */
 async function mayGetInWithout(addresses: readonly string[], error: unknown): Promise<boolean> {
   const isUnread = (error as Error | undefined)?.name === 'TypeError'
   const attempts = ConnectError.is(error) ? error.attempts : []

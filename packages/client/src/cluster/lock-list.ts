@@ -16,10 +16,11 @@ export interface LockQuery {
   /** The largest number of locks in one page, 1 to 1,000. Default 1,000. A page also ends at about 64 KiB. */
   readonly pageSize?: number
   /**
-   * Called when locks may be missing, at most once for each page. That happens when a node may not act now, or
-   * when it has not yet heard of all locks that it took over.
+   * Called when locks may be missing, at most once per page. That happens when a node may not act at the
+   * moment, or has not yet received all locks of a takeover.
    *
-   * Without this callback a list is never partial. It waits for the end of a recovery, or rejects with `CallRefusedError`.
+   * Without this callback a list is never partial. It waits for recovery to finish, or rejects with
+   * `CallRefusedError`.
    */
   readonly onPartial?: () => void
 }
@@ -45,14 +46,14 @@ export async function* listLocks(
   const asked = queryOf(query)
   const search = asked.filter?.search
   for await (const locks of pagesWithBranches(openSession, asked, query.onPartial?.bind(query))) {
-    // Not each node searches, and not for each user.
+    // Filter here too: not every node applies the search, and not for every user.
     yield* search === undefined
       ? locks
       : locks.filter(({ resource }) => hasInName(resource, search))
   }
 }
 
-/** A first session and its branches count as one, whichever of them the filter names. */
+/** A primary session and its direct sessions (branches) count as one, whichever of them the filter names. */
 async function* pagesWithBranches(
   openSession: () => Promise<Session>,
   asked: Query<'locks'>,

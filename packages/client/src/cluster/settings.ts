@@ -6,7 +6,7 @@ export function warnOfSettings(sentence: string): void {
   process.emitWarning(visible(sentence), 'HoldfastSettingsWarning')
 }
 
-/** Adds the settings of the `holdfast` command to the options, which come first, like its flags. */
+/** Merges in the settings of the `holdfast` command. Options take precedence, as the command's flags do. */
 export async function withSettings(
   options: ConnectOptions,
 ): Promise<{ readonly address: string; readonly options: ConnectOptions }> {
@@ -14,7 +14,8 @@ export async function withSettings(
   const environment = {
     ...process.env,
     ...(cluster !== undefined && { HOLDFAST_CLUSTER: cluster }),
-    // The variable only says that the program has a token. So that token never goes to the nodes of the machine's file.
+    // A placeholder that marks the token as given, so the program's token is never sent to the nodes in the
+    // host-wide settings file.
     ...(own !== undefined && { HOLDFAST_CLIENT_TOKEN: 'given', HOLDFAST_CLIENT_TOKEN_FILE: '' }),
     ...(tls?.ca !== undefined && { HOLDFAST_TLS_CA: '' }),
   }

@@ -1,4 +1,4 @@
-/** Addresses of nodes as people write them. */
+/** Parses and normalizes node addresses as users write them. */
 import { existsSync, statSync } from 'node:fs'
 import { readList } from '@holdfast/primitives/internal'
 import { socketPathOf } from '@holdfast/transport/internal/sockets'
@@ -7,9 +7,10 @@ import { isLoopback } from '@holdfast/transport-ws/internal'
 const PORT = 7_400
 
 /**
- * Completes addresses, given as a list or as one text with commas or spaces: `localhost`, `n1:7401`, `[::1]:7400`,
- * `wss://gateway.example.org/locks`, `tls://n1`, `unix:/run/holdfast.sock`. An address without a scheme gets `ws` on this machine and `wss` elsewhere, and port
- * 7400 if it has none. The path of a socket may have blanks, also as `%20`. What is no address stays as it is.
+ * Normalizes addresses, given as an array or as one string separated by commas or spaces: `localhost`,
+ * `n1:7401`, `[::1]:7400`, `wss://gateway.example.org/locks`, `tls://n1`, `unix:/run/holdfast.sock`. An
+ * address without a scheme gets `ws` on this machine and `wss` elsewhere, and port 7400 if it has none. A
+ * socket path may contain spaces, also as `%20`. Invalid entries are returned unchanged.
  */
 export function readAddresses(given: string | readonly string[]): readonly string[] {
   const typed = typeof given === 'string' ? split(given) : given
@@ -25,13 +26,13 @@ export function readAddresses(given: string | readonly string[]): readonly strin
 }
 
 const SOCKET_NAME = /\.sock(et)?$/i
-/** A word with a scheme, a port or the numbers of an IP address, or `localhost`. */
+/** An entry with a scheme, a port or a numeric IP address, or `localhost`. */
 const SURELY_ADDRESS = /^["'[]*(\w*:|[\w.-]+:\d|localhost\b|\d+\.\d+\.\d+\.\d+)/i
 
-/** A blank belongs to the path of a socket when the path goes on behind it, and no address follows. */
+/** A space is part of a socket path if the path continues after it and no address follows. */
 function split(text: string): readonly string[] {
   const hasSeparators = /[,;"']/.test(text)
-  // NUL stands in no path, and keeps the place of a blank while the list is split.
+  // NUL cannot occur in a path, so it serves as a placeholder for spaces while the list is split.
   const join = (before: string, word: string, at: number, words: readonly string[]): string => {
     const path = /unix:(\/\S*[^\s'])$/i.exec(before)?.[1]?.replaceAll('\0', ' ')
     const mayGoOn = path !== undefined && !isSocket(path) && !SURELY_ADDRESS.test(word.trim())
@@ -44,7 +45,10 @@ function split(text: string): readonly string[] {
   return readList(kept).map((one) => one.replaceAll('\0', ' '))
 }
 
-/** True when the next words lead to a further folder, or to a socket. Otherwise they may be the names of hosts. */
+/**
+ * True if the next entries extend the path to another directory or to a socket. Otherwise they may be host
+ * names.
+ */
 function leadsOn(path: string, words: readonly string[]): boolean {
   let more = ''
   for (const word of words) {

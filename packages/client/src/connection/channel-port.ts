@@ -13,11 +13,14 @@ import { tellEvents } from '../base/deprecated.ts'
 /** How many calls the port writes before it checks again whether the channel is full. */
 const CALLS_AT_ONCE = 1_024
 /**
- * A program that makes more calls than this in one turn sends the first ones early. The node then works while
- * the program makes the others. Each further portion of the turn is twice as long, because each costs a write.
+ * When a program makes this many calls in one turn, they are flushed early, so the node works while the
+ * program makes the rest. Each further batch of the turn is twice as large, because each costs a write.
  */
 const FIRST_PORTION = 64
-/** After a turn with so many calls, the next write waits until the event loop has read all sockets. Their answers bring more calls. */
+/**
+ * After a turn with this many calls, the next write waits until the event loop has read all sockets: their
+ * answers trigger more calls.
+ */
 const BUSY_CALLS = 4
 
 /** The port of a session over a channel. */
@@ -144,7 +147,8 @@ class CallQueue {
       if (result !== 'refused') continue
       this.#isRefused = true
       this.drop()
-      // A channel with room refuses because it has ended, and says so soon. That end is not the client's own.
+      // A channel that is not full refuses only because it has closed, and will report that soon. That close
+      // is not client-initiated.
       if (this.#isFull) this.#fail('the connection takes nothing more')
       return
     }

@@ -24,40 +24,45 @@ export interface DialOptions {
   /** The name of the cluster. Default `holdfast`. */
   readonly cluster?: string
   /**
-   * The token that the nodes expect of clients. Default, on loopback only: the token that a node of the same
-   * user left. The client calls a function before each attempt to connect, so that the token may change.
+   * The access token that the nodes expect from clients. Default, on loopback only: the token published by a
+   * node of the same OS user. A function is called before each connection attempt, so the token can be
+   * rotated.
    */
   readonly token?: TokenSource
   /** The order in which several addresses are tried: as given, or shuffled. Default `given`. */
   readonly order?: 'given' | 'random'
-  /** The authority of the nodes, if it is a private one, and a certificate of this program. */
+  /** The nodes' certificate authority, if it is a private one, and this program's client certificate. */
   readonly tls?: TlsSettings
   /**
-   * How long the addresses are tried again while no node is up or each is full, in ms. With 0 each address is
-   * tried once. An error that cannot pass, such as a wrong token, rejects at once. Default 5,000.
+   * Retry budget for connecting, in ms: how long to retry while every node is down or full. With 0 each
+   * address is tried once. A permanent error, such as a wrong token, rejects at once. Default 5,000.
    */
   readonly patienceMs?: Millis
   /**
-   * How long the locks of this program outlive a broken connection, in ms, so that the session can move to
-   * another one. Default 10,000, and 0 for a connection on loopback without a tunnel or a proxy.
+   * Session timeout after a disconnect, in ms: how long this program's locks survive a broken connection, so
+   * that the session can fail over. Default 10,000, and 0 on loopback without a tunnel or a proxy.
    *
-   * Locks never outlive the program's trust in them, which is 3 s with the default timing. A node cannot tell a
-   * broken connection from a killed program. So a killed program blocks others for that long, too. With 0 the
-   * node frees the locks at the end of the connection, as soon as it knows that the session has not moved.
-   * After `lock.backUp()` at a node that is alone, the trust lasts up to 10 s, unless this is below 10,000.
+   * Locks never outlive the session lease, which is 3 s with the default timing. A node cannot distinguish a
+   * broken connection from a killed program, so a killed program blocks others for that long, too. With 0 the
+   * node frees the locks when the connection closes, as soon as it knows that the session has not failed
+   * over. After `lock.backUp()` on a single-node cluster the lease lasts up to 10 s, unless this is below
+   * 10,000.
    */
   readonly outliveMs?: Millis
 }
 
 const PATIENCE_MS = 5_000
 export const OUTLIVE_MS = 10_000
-/** A node promises no more than `outliveMs`, and a program could trust no lock on less than this. So less counts as 0. */
+/**
+ * `outliveMs` caps the session lease, and a lease shorter than this would be unusable. Smaller values count
+ * as 0.
+ */
 const OUTLIVE_MS_MIN = 100
 
 /**
- * Returns a function that opens a port on the first node that answers. That function rejects with
- * `ConnectError` or with the signal's reason. Its next call begins with another address, because the last node
- * has failed or refused. `others` are further addresses, which a node has named, with their tokens.
+ * Returns a function that opens a port on the first node that answers, and rejects with `ConnectError` or the
+ * signal's reason. Its next call starts at another address, because the last node has failed or refused.
+ * `others` maps discovered addresses to their access tokens.
  */
 export function createPortOpener(
   addresses: readonly string[],
@@ -82,7 +87,7 @@ export function createPortOpener(
     const { port, at, tried } = await dialUntilPatienceEnds(async () => {
       const token = typeof source === 'function' ? await freshToken(source, signal) : source
       const mayChange = typeof source === 'function' && (hasConnected || isMoving)
-      // The program may hear of further nodes while it dials.
+      // More nodes may be discovered between retries.
       const others = [...tokens.keys()]
       const tried = [
         ...others.filter((one) => !inOrder.includes(one)),
@@ -115,9 +120,9 @@ export interface Dialing extends Omit<DialOptions, 'token'> {
   readonly token?: string | undefined
   /** True when the next dial may have another token. */
   readonly mayChange?: boolean
-  /** True when a session has about a second to find another node. */
+  /** True during a failover, when the session has about a second to find another node. */
   readonly isMoving?: boolean
-  /** The addresses that a node has named. Their tokens count when the program has given none. */
+  /** Discovered addresses and their access tokens, which are used if the program has given none. */
   readonly tokens: ReadonlyMap<string, string>
 }
 
@@ -165,7 +170,7 @@ interface Patience {
   readonly onFailed: ((error: ConnectError) => void) | undefined
 }
 
-/** Repeats the dial while waiting may help. */
+/** Retries the dial while a failure is transient and the retry budget lasts. */
 async function dialUntilPatienceEnds<Result extends Dialed>(
   dial: () => Promise<Result>,
   { patienceMs, isUrgent, signal, onFailed }: Patience,
@@ -188,7 +193,7 @@ async function dialUntilPatienceEnds<Result extends Dialed>(
   }
 }
 
-/** A long pause within this time could outlast the program's trust in its locks, in ms. */
+/** For this many ms the backoff stays short, because a long pause could outlast the session lease. */
 const HURRY_MS = 3_000
 
 /** After this time the client tries the next address, too, in ms. */
@@ -250,7 +255,7 @@ function attemptOf(error: TransportError, address: string, dialing: Dialing): Co
   const { cluster, token, tokens, mayChange = false } = dialing
   // A killed node leaves its old token behind, until the next node writes a new one.
   const mayBeOldToken = (token === undefined || mayChange) && error.code === 'refused'
-  // An address that a node has named is only a guess, and must not end the wait for the given ones.
+  // A discovered address is only a guess, and must not end the retries for the configured ones.
   const isGuess = tokens.has(address)
   return {
     address,
@@ -265,7 +270,7 @@ function endsWithProgram(address: string, { isDirect }: Channel): boolean {
   return isDirect === true && isHere(address)
 }
 
-/** Errors of the system that can pass, because the node is not up yet or is full. */
+/** System errors that are transient: the node is not up yet, or is full. */
 const TEMPORARY_ERRORS = new Set([
   'EADDRNOTAVAIL',
   'EAGAIN',

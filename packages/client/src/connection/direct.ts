@@ -1,18 +1,21 @@
-/** Finds the direct way to a member, for a branch. Behind a balancer, a proxy or a tunnel a program has none. */
+/**
+ * Finds a member's address for a direct session (branch). A program behind a load balancer, proxy or tunnel
+ * has none.
+ */
 import type { NodeName } from '@holdfast/primitives'
 import type { NodeStatus, SessionPort } from '@holdfast/session'
 import { isHere } from './addresses.ts'
 import { createPortOpener, type DialOptions } from './dial.ts'
 import { addressFor, isSamePlace, textOfAddress } from './member-addresses.ts'
 
-/** Rejects when there is no direct way to that node. */
+/** Rejects when that node is not directly reachable. */
 export type DialBranch = (
   node: NodeName,
   status: NodeStatus,
   signal: AbortSignal,
 ) => Promise<SessionPort>
 
-/** `follows`: the program may use the addresses that a node names. */
+/** `follows`: whether discovered addresses may be used. */
 export function createBranchDial(
   given: readonly string[],
   options: DialOptions,
@@ -40,9 +43,10 @@ function directAddress(
   const own = givenFor(status.node) ?? status.members.map((one) => givenFor(one.node)).find(Boolean)
   if (own === undefined) return undefined
   const target = givenFor(node) ?? (follows ? addressFor(own, status, node) : undefined)
-  // Only a node on its own machine frees the locks of a killed program at once, so such a program stays there.
+  // Only a local node frees a killed program's locks at once, so a program on a local node uses only local
+  // nodes.
   if (target === undefined || isHere(target) !== isHere(own)) return undefined
-  // A node takes both protocols at one port.
+  // A node accepts both protocols on one port.
   const isAlike = isSecure(target) === isSecure(own) && !urls.includes(target)
   return textOfAddress(target, isAlike ? own.protocol : target.protocol)
 }

@@ -1,6 +1,7 @@
 /**
- * Runs a machine of a session on real connections and a clock. The driver gives the machine what the ports and the clock
- * have, sends its calls, dials, hangs up, and sets its timer. A subclass handles the other outputs, in order.
+ * Runs a session's state machine on real connections and a clock. The driver feeds it port events and the
+ * time, sends its calls, opens and closes connections, and sets its timer. A subclass handles the other
+ * outputs, in order.
  */
 import type { Instant, Machine, Millis } from '@holdfast/primitives'
 import type { SessionEvent, SessionPort, SessionPortEvents } from '@holdfast/session'
@@ -8,20 +9,20 @@ import type { Connection, LineInput, LineOutput } from '@holdfast/session/intern
 import { type Alarm, createAlarm } from '../base/alarm.ts'
 import type { CountingClock } from '../base/deprecated.ts'
 
-/** Opens a port to the next node. Calls `onFailed` after each round in vain, if it tries again by itself. */
+/** Opens a port to the next node. If it retries internally, it calls `onFailed` after each failed round. */
 export type DialNext = (signal: AbortSignal, onFailed: () => void) => Promise<SessionPort>
 
 export interface DriverOptions {
   /** The first connection. */
   readonly port: SessionPort
   readonly clock: CountingClock
-  /** Absent for a session that does not move. */
+  /** Absent for a session without failover. */
   readonly dial?: DialNext | undefined
 }
 
 const FIRST = 1
 
-/** How a machine knows a port. */
+/** Describes a port to the state machine. */
 export function connectionOf(
   { outliveMs = 0, mayBreak = true }: SessionPort,
   connection: number = FIRST,
@@ -31,9 +32,9 @@ export function connectionOf(
 
 export abstract class Driver<Input, Output extends { readonly kind: string }> {
   protected readonly clock: CountingClock
-  /** The number of clock jumps that the machine has been told. */
+  /** The number of clock jumps reported to the state machine so far. */
   protected jumps: number
-  /** The length of these jumps together. */
+  /** The total length of those jumps. */
   #lostMs: Millis
   readonly #machine: Machine<Input | LineInput, Output | LineOutput>
   readonly #dial: DialNext | undefined
@@ -65,7 +66,9 @@ export abstract class Driver<Input, Output extends { readonly kind: string }> {
     this.put({ kind: 'tick' })
   }
 
-  /** Tells the machine what has happened unheard. Call this before each input that may rest on trust. */
+  /**
+   * Reports new clock jumps to the state machine. Call this before any input that depends on lease validity.
+   */
   protected catchUp(now: Instant): void {
     const jumps = this.clock.jumps()
     if (jumps === this.jumps) return
@@ -83,7 +86,7 @@ export abstract class Driver<Input, Output extends { readonly kind: string }> {
     this.executeAll()
   }
 
-  /** The receiver of an output may give the machine another input. The outer loop then goes on. */
+  /** Executing an output may feed the state machine another input. The outermost call drains the results. */
   protected executeAll(): void {
     if (this.#isExecuting) return
     this.#isExecuting = true

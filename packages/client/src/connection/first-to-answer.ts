@@ -7,7 +7,7 @@ import { eitherSignal } from '../base/on-abort.ts'
 /** Dials one address. Rejects with the reason of the signal when that aborts. */
 type DialOne = (signal: AbortSignal) => Promise<SessionPort | ConnectAttempt>
 
-/** So many further dials may begin while a node is silent. */
+/** The maximum number of extra dials while a node is unresponsive. */
 const REDIALS_MAX = 4
 
 /**

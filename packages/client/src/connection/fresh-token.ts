@@ -6,7 +6,7 @@ import { clearTimeout, setTimeout } from '@holdfast/transport/timers'
 import { abortable } from '../base/abortable.ts'
 import { ConnectError } from '../base/errors.ts'
 
-/** A token, or a function that returns the present one. */
+/** An access token, or a function that returns the current one. */
 export type TokenSource = string | (() => string | Promise<string>)
 
 /** How long the function may take, in ms. The client then calls it again. */

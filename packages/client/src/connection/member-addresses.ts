@@ -4,8 +4,9 @@ import type { NodeStatus } from '@holdfast/session'
 import { isHere } from './addresses.ts'
 
 /**
- * The address of a member for a client that was given `own`. Nodes on a store without the user's certificates announce
- * addresses that need their secret. Each takes clients on loopback, at the same port. Those with the host of this program's node run here.
+ * A member's address for a client that was configured with `own`. Nodes on a store without user-supplied
+ * certificates announce addresses that require their shared secret, but also accept clients on loopback at
+ * the same port. A member is local if it has the same host as this program's node.
  */
 export function addressFor(own: URL, status: NodeStatus, member: NodeName): URL | undefined {
   const announcedBy = (name: NodeName): URL | undefined =>
@@ -19,8 +20,8 @@ export function addressFor(own: URL, status: NodeStatus, member: NodeName): URL 
 }
 
 /**
- * What a Unix socket stands for: the port of its node, for a program on the same network as that node. `undefined` when the node
- * announces no port that such a program could dial on loopback.
+ * The loopback address equivalent to a node's Unix socket, for a program that shares the node's network.
+ * `undefined` when the node announces no port that can be dialed on loopback.
  */
 export function loopbackOfSocket(status: NodeStatus): string | undefined {
   const home = URL.parse(status.members.find(({ node }) => node === status.node)?.address ?? '')

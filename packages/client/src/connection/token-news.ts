@@ -1,10 +1,13 @@
-/** Tells a node which token the program has now, when the node asks. So an operator sees how far a rotation has come. */
+/**
+ * Reports a digest of the program's current access token when a node asks, so operators can track a token
+ * rotation.
+ */
 import { createHash } from 'node:crypto'
 import type { SessionEvent, SessionPort } from '@holdfast/session'
 import { tellEvents } from '../base/deprecated.ts'
 import { freshToken, type TokenSource } from './fresh-token.ts'
 
-/** The next ping carries the answer. A port that lasts has its connections in another thread, which answers there. */
+/** The next ping carries the answer. A port with `lasts` is left alone: its connection thread answers. */
 export function withTokenNews(port: SessionPort, source: TokenSource | undefined): SessionPort {
   if (typeof source !== 'function' || port.lasts === true) return port
   let tokenDigest: string | undefined

@@ -5,7 +5,7 @@ import type { LockMode, LockRange } from '@holdfast/session'
 /** Many owners may read a byte, or one may write it. */
 export type FileLockMode = 'read' | 'write'
 
-/** A part of a file. It may lie beyond the present end of the file, and ends at 2^63 at the latest. */
+/** A part of a file. It may lie beyond the current end of the file, and ends at 2^63 at the latest. */
 export interface ByteRange {
   /** The first byte. Default 0. */
   readonly start?: number | bigint | undefined

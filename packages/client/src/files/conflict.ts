@@ -14,7 +14,7 @@ import type { FileLockConflict } from './open-file.ts'
 
 /** The pause before the client asks again, in ms. */
 const PAUSE_MS = 20
-/** A node that is well has so many more ms for its answer, as in `acquire`. */
+/** Extra time for a healthy node to answer, in ms, as in `acquire`. */
 const LAG_MS = 250
 
 interface Question {

@@ -5,7 +5,7 @@ import { notePath } from './inode-pins.ts'
 
 /** A file that is open already: a `FileHandle` of `node:fs/promises`. */
 export interface FileWithStatus {
-  /** Tells the inode of the file. */
+  /** Returns the file's inode number. */
   stat(options: { readonly bigint: true }): Promise<{ readonly ino: bigint }>
 }
 

@@ -1,9 +1,9 @@
 /**
- * Keeps the inode of an open file from passing to a new file, which would find itself locked. As with the kernel's locks, a
- * descriptor does that: a file system reuses no inode that is still open.
+ * Prevents the inode of an open file from being reused by a new file, which would appear locked. As with
+ * kernel locks, holding a descriptor achieves that: a file system never reuses an open inode.
  *
- * The time of birth in the name would not do. Programs of earlier releases would lock another name, and where Node.js
- * cannot read that time, it gives the time of the last change.
+ * Adding the birth time to the name would not work. Programs of earlier releases would lock a different name,
+ * and where Node.js cannot read the birth time it reports the change time.
  */
 import { close, fstat, open } from 'node:fs'
 import { promisify } from 'node:util'
@@ -16,7 +16,7 @@ import type { Name } from '../base/name.ts'
 const O_PATH = 0o10_000_000
 const canPin = process.platform === 'linux' && !('Deno' in globalThis || 'Bun' in globalThis)
 
-/** The client remembers so many paths, and uses so many of the program's descriptors. */
+/** The limit on remembered paths, and on descriptors used for pins. */
 const PINS_MAX = 500
 
 interface Place {

@@ -44,7 +44,7 @@ export interface FileLockConflict extends LockedRange {
 export interface OpenFile extends AsyncDisposable {
   /** The name of this owner in lists of locks and in deadlock errors. */
   readonly owner: string
-  /** The ranges of this owner, merged and sorted. Empty after a loss. Each read looks at the clock. */
+  /** This owner's ranges, merged and sorted. Empty after a loss. Each read checks the session lease. */
   readonly held: readonly LockedRange[]
   /**
    * Aborts with `LockLostError` when a range is lost, before the cluster can grant it again. Close the file then, and open it
@@ -60,8 +60,8 @@ export interface OpenFile extends AsyncDisposable {
   /** One lock of another owner that conflicts with the range, as `F_OFD_GETLK`. `undefined` when there is none. */
   test(options: FileLockOptions): Promise<FileLockConflict | undefined>
   /**
-   * Opens another file for the same owner, so that the deadlock search finds circles through both files. Each is closed by
-   * itself. Rejects with `TypeError` for a file that this owner has open.
+   * Opens another file for the same owner, so that deadlock detection finds wait cycles through both files.
+   * Each is closed separately. Rejects with `TypeError` for a file that this owner already has open.
    */
   openAlso(name: Name): Promise<OpenFile>
   /** Ends the waiting calls and unlocks everything. Idempotent. */

@@ -1,8 +1,9 @@
 /**
- * An open file: it checks the calls, and makes the changes of its pieces one after the other.
+ * An open file: validates calls, and serializes the changes to its range locks (pieces).
  *
- * A call that waits for another owner must not hold up the other calls. So it waits with a request of its own for exactly
- * its range, and takes its turn after the grant. All requests have `anyOrder`, so a waiter blocks nobody.
+ * A call that waits for another owner must not block the other calls. So it waits with a separate request for
+ * exactly its range, and queues its change only after the grant. All requests have `anyOrder`, so a waiter
+ * blocks nobody.
  */
 import { randomBytes } from 'node:crypto'
 import { type Check, type Draft, isShape, isWord } from '@holdfast/primitives/internal'
@@ -36,7 +37,7 @@ import {
 } from './open-file.ts'
 import { Pieces, type Token } from './pieces.ts'
 
-/** `readRange` judges offsets. */
+/** `readRange` validates offsets. */
 const offset = ((_) => true) as Check<number | bigint>
 const offsets = { start: offset, length: offset }
 const isRange = isShape<ByteRange>({}, offsets)
@@ -192,7 +193,10 @@ export class OwnedFile implements OpenFile {
     return this.#space.acquire(name, options)
   }
 
-  /** Converting a piece spares a round trip. But no limit could end the wait for a turn, so the call must have its turn now. */
+  /**
+   * Converting a piece saves a round trip. But waiting behind another change cannot time out, so none may be
+   * running.
+   */
   #mayConvert(span: Span): boolean {
     return this.#lastChange === undefined && this.#pieces.touch(span)
   }
@@ -203,7 +207,7 @@ export class OwnedFile implements OpenFile {
 
   #add(span: Span, lock: Lock): FileLockGrant | Promise<FileLockGrant> {
     const granted = { mode: span.mode, start: span.start, end: span.end, lock }
-    // Most calls lock a range by itself, and need no turn.
+    // Fast path: most ranges touch no other piece, and need no serialization.
     if (this.#lastChange === undefined && !this.#end.signal.aborted && !this.#pieces.touch(span)) {
       this.#pieces.insert(granted)
       return this.#grantOf(span, lock.token)

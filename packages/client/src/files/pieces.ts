@@ -1,14 +1,17 @@
 /**
- * The engine's locks of one open file. They have one owner, so they may overlap for a moment. A change has two steps:
+ * The range locks (pieces) of one open file. They share an owner, so they may overlap briefly.
  *
- * 1. **Take** all that the owner shall have: by a request, or by a conversion that gives nothing up. Only this step can be
- *    refused, and then nothing has changed.
- * 2. **Give back** the rest, by unlocks and by conversions that only give up.
+ * Invariant: no byte that the owner keeps across a change is ever free in between. A change has two steps:
  *
- * Most changes need only one of them. The second must await the answer to the first: after the death of a node, the
- * cluster protects only what the program has heard of. So no byte that the owner keeps is ever free in between.
+ * 1. **Take** everything the owner is to hold, by a request or by a conversion that gives nothing up. Only
+ *    this step can be refused, and then nothing has changed.
+ * 2. **Give back** the rest, by unlocks and down-conversions.
  *
- * The table of the pieces changes when the node has answered, and only as far as the node has done.
+ * Most changes need only one. Step 2 must await the answer to step 1, because after a node crash the cluster
+ * protects only grants that the program has received. If both were pipelined, a crash could lose the new lock
+ * after the old one had shrunk, and another owner could lock the bytes.
+ *
+ * The table of pieces is updated after the node answers, and only for the steps that succeeded.
  */
 import { overlaps } from '@holdfast/lock-engine/internal'
 import type { LockRange } from '@holdfast/session'
@@ -53,7 +56,7 @@ export class Pieces {
     return this.#sorted.around(range).length > 0
   }
 
-  /** Looks at the clock, so that `loss` has aborted if the time of trust is over. */
+  /** Checks the session lease, so that `loss` has aborted if it has expired. */
   checkTrust(): void {
     void this.#sorted.first?.lock.held
   }
@@ -134,7 +137,7 @@ export class Pieces {
     throw failure.reason
   }
 
-  /** After a change that the node has done only in part. When no table can show the result, the file ends as at a loss. */
+  /** Records a partly applied change. If the resulting pieces overlap, the file is treated as lost. */
   async #addOrEnd(pieces: readonly Piece[], error: unknown): Promise<void> {
     for (const piece of pieces) {
       if (!this.#sorted.around(piece).some((other) => overlaps(piece, other))) {

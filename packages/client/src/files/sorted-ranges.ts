@@ -51,14 +51,14 @@ export class SortedRanges<Item extends LockRange> {
     if (chunk.length === 0) this.#chunks.splice(at, 1)
   }
 
-  /** The first chunk that reaches the place, or else the last one. */
+  /** The first chunk that ends at or after the position, or else the last one. */
   #chunkFor(place: bigint): number {
     const chunks = this.#chunks
     return firstOf(chunks.length - 1, (at) => ((chunks[at] as Item[]).at(-1) as Item).end >= place)
   }
 }
 
-/** The first item that reaches the place. */
+/** The index of the first item that ends at or after the position. */
 function placeIn(chunk: readonly LockRange[], place: bigint): number {
   return firstOf(chunk.length, (at) => (chunk[at] as LockRange).end >= place)
 }

@@ -45,11 +45,12 @@ const isRedeemOptions = isShape<RedeemOptions>(
 )
 
 /**
- * Gives the lock up, and resolves with a ticket for it. The lock blocks others as before, until `redeem` takes it or its
- * time is over. The program may end meanwhile. If its node dies before the redemption, the lock is free and the ticket void.
+ * Gives the lock up, and resolves with a ticket for it. The lock keeps blocking others until `redeem` takes
+ * it or the ticket expires. The program may exit meanwhile. If its node dies before redemption, the lock is
+ * freed and the ticket is void.
  *
- * Rejects like `unlock`. Rejects with `LockRefusedError` for a lock below a parent, during a conversion, and while a
- * member of the cluster is of a release without tickets. The program still has the lock then.
+ * Rejects like `unlock`. Rejects with `LockRefusedError` for a child lock, during a conversion, and while any
+ * member runs a release without tickets. The program then still holds the lock.
  */
 export async function handOver(lock: Lock, options: HandOverOptions = {}): Promise<string> {
   assertOptions(isHandOverOptions, options, '`handOver`')
@@ -70,7 +71,7 @@ export async function handOver(lock: Lock, options: HandOverOptions = {}): Promi
   const ticket = textOfTicket({ ...resource, ...terms, mode: lock.mode })
   const { opened } = home
   await lock.unlock({ orphan: true, handOver: terms } as UnlockOptions)
-  // A move ends that call without the node's answer.
+  // A session failover completes that call without the node's answer.
   const isSure = home.opened === opened && !home.isBetweenNodes
   // Another node may get the ticket next, so the master must know of it.
   await new Promise<void>((resolve) => home.flush(resource, resolve))
@@ -86,11 +87,11 @@ export async function handOver(lock: Lock, options: HandOverOptions = {}): Promi
 }
 
 /**
- * Takes the lock that `handOver` has left for this ticket, on any node. A lock that can write gets a new fencing token.
- * When `signal` or `timeoutMs` ends the call, the ticket stays good.
+ * Takes the lock that `handOver` has left for this ticket, on any node. A lock that can write gets a new
+ * fencing token. If `signal` or `timeoutMs` ends the call, the ticket stays valid.
  *
- * Rejects with `OrphanNotFoundError` when the ticket is redeemed, over or void. Another program may have had the lock since.
- * Rejects with `TypeError` for text that is no ticket of this lockspace.
+ * Rejects with `OrphanNotFoundError` when the ticket is already redeemed, expired or void. Another program
+ * may have held the lock since. Rejects with `TypeError` for a string that is not a ticket of this lockspace.
  */
 export async function redeem(
   space: Lockspace,

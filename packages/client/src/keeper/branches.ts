@@ -22,18 +22,21 @@ export interface BranchesContext {
   readonly order: CallOrder
   readonly party: JointParty
   now(): Instant
-  /** Rejects when the program has no direct way to that node. */
+  /** Rejects when that node is not directly reachable. */
   open(node: NodeName, status: NodeStatus): Promise<Session>
 }
 
-/** A program is busy when it asks for so many locks within this time. It keeps its branches for `staysMs` after that. */
+/**
+ * A program is busy when it makes `requests` lock requests within `withinMs`. It keeps its branches for
+ * `staysMs` after that.
+ */
 const BUSY = { requests: 64, withinMs: 10_000, staysMs: 30_000 }
-/** After so many requests for the names of a node, the program opens a branch there. */
+/** After this many requests for a node's resources, the program opens a branch there. */
 const MISSES_MIN = 8
 const BRANCHES_MAX = 15
-/** How often the program asks for the members again, and closes the branches that it needs no more. */
+/** How often the member list is refreshed and unneeded branches are closed. */
 const LOOK_MS: Millis = 5_000
-/** The pauses after a dial in vain. */
+/** Backoff after a failed dial. */
 const PAUSE_MS = { first: 1_000, most: 60_000 }
 /** `outliveMs` caps each lease, and a failover needs as much as the fastest timing gives. */
 const OUTLIVE_MS_MIN: Millis = 1_000
@@ -53,11 +56,11 @@ interface Target {
 
 export class Branches {
   readonly #context: BranchesContext
-  /** The first session comes first. */
+  /** The primary session is at index 0. */
   #sessions: readonly Session[]
   #status: NodeStatus | undefined
   #directory: NonNullable<Report['directory']> = []
-  /** The members, by their small numbers. */
+  /** The members, by numeric id. */
   #targets = new Map<number, Target>()
   #requests = 0
   #countedAt: Instant
@@ -91,7 +94,7 @@ export class Branches {
     return session !== undefined && order.isReady ? session : first
   }
 
-  /** Resolves when each earlier call in that lockspace has an answer, or a place in a queue. */
+  /** Resolves when every earlier call in that lockspace has been answered or queued. */
   settled(space: string): Promise<void> {
     return new Promise((resolve) => this.#context.order.afterAll(space, resolve))
   }
@@ -161,7 +164,8 @@ export class Branches {
     const status = this.#status
     target.dialAt = Number.POSITIVE_INFINITY
     const branch = status && (await open(target.node, status).catch(() => undefined))
-    // A node that names no directory is of an earlier release, is crowded, or has a quota for this user.
+    // A node offers no directory if it runs an earlier release, is short of capacity, or has a quota for this
+    // user.
     const report = branch && (await reportOf(branch))
     const isOffered = (report?.directory?.length ?? 0) > 0 && isOneCluster(status, report?.status)
     const isFit = isOffered && branch?.canGrant === true && branch.opened.node === target.node

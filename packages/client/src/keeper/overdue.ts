@@ -1,7 +1,7 @@
 /**
- * Ends calls whose time limit has passed although no node has ended them. The client first asks a node for its status,
- * so that the error can give a reason. 100,000 limits may pass at once. So the calls share one such question, and end
- * in portions that leave time for pings.
+ * Fails calls that have timed out without any node completing them. The client first queries a node's status,
+ * so that the error can give a reason. 100,000 timeouts may expire at once, so the calls share one query, and
+ * are failed in batches that leave time for pings.
  */
 import type { NodeStatus } from '@holdfast/session'
 import { delay, setImmediate } from '@holdfast/transport/timers'
@@ -9,15 +9,18 @@ import { askAny } from '../session/ask-any.ts'
 import { textOfStoreWait } from '../session/store-wait.ts'
 import type { SessionKeeper } from './session-keeper.ts'
 
-/** Ends one call. `reason` tells people why no node has granted the lock. */
+/** Fails one call. `reason` explains why no node has granted the lock. */
 type EndCall = (reason: string) => void
 
-/** How long the client waits for the reason, in ms. With the lag of the limit's timer, which rounds up, it stays below 250. */
+/**
+ * How long the client waits for the reason, in ms. Together with the lag of the timeout's timer, which rounds
+ * up, it stays below 250.
+ */
 const REASON_MS = 145
 /** How many calls end in one turn of the event loop. */
 const PORTION = 500
 
-/** The calls that wait for the answer to the present question. */
+/** The calls that wait for the status query in flight. */
 const waiting = new WeakMap<SessionKeeper, EndCall[]>()
 
 export function endOverdue(keeper: SessionKeeper, end: EndCall): void {
@@ -44,7 +47,7 @@ async function findReason(keeper: SessionKeeper): Promise<string> {
   if (status === undefined) return refusalIn(keeper) ?? 'no node has answered'
   const trouble = textOfStoreWait(status) ?? troubleIn(status)
   if (trouble !== undefined) return trouble
-  // A node that is well may still end the call itself, and it knows who has the lock.
+  // A healthy node may still complete the call itself, and it knows who holds the lock.
   await over
   return `${status.node} is busy with earlier calls, or with a change of the cluster`
 }

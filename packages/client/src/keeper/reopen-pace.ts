@@ -5,8 +5,8 @@ const LASTING_MS = 5_000
 const FIRST_PAUSE_MS = 50
 const PAUSE_MS_MAX = 5_000
 /**
- * Decides how soon a new session follows a lost one. Usually it follows at once. But some call may make a node
- * end each session soon. Repeating that call without a pause would load the node.
+ * Backoff between a lost session and its replacement. Usually there is none. But some call may make a node
+ * close every session quickly, and retrying it without a delay would load the node.
  */
 export class ReopenPace {
   /** How many sessions in a row ended soon. */

@@ -16,8 +16,9 @@ import { SessionSearch } from './session-search.ts'
 import { YoungCalls } from './young-calls.ts'
 
 /**
- * Keeps one session for new calls, on a node that can grant. That session moves from node to node by itself. When it is
- * lost, the next call opens another one. The keeper decides when a session is needed, and `SessionOpener` opens it.
+ * Maintains one session for new calls, on a node that can grant. That session fails over by itself. When it
+ * is lost, the next call opens another one. The manager decides when a session is needed, and `SessionOpener`
+ * opens it.
  */
 export class SessionKeeper {
   readonly reconnect: boolean
@@ -26,7 +27,7 @@ export class SessionKeeper {
   readonly openSpaces: OpenSpaces = new OpenSpaces()
   readonly kept: KeptLocks = new KeptLocks()
   readonly young: YoungCalls = new YoungCalls()
-  /** Those of the present session. */
+  /** The direct sessions (branches) that belong to the current session. */
   branches: Branches | undefined
   readonly #options: ClusterOptions
   readonly #opener: SessionOpener
@@ -35,7 +36,7 @@ export class SessionKeeper {
   /** All sessions that were ever opened here. */
   readonly #own = new WeakSet<Session>()
   readonly #open = new Set<Session>()
-  /** The session for new calls. It may be moving. */
+  /** The session for new calls. It may be failing over. */
   #present: Session | undefined
   /** The newest session, even if it has ended or has not opened the lockspaces yet. */
   #newest: Session | undefined
@@ -48,8 +49,8 @@ export class SessionKeeper {
     this.reconnect = options.reconnect ?? true
     this.backUpFirst = options.backUpFirst ?? false
     const tell = options.onCallbackError ?? warn
-    // The callback may throw to end the program. It runs later, so that it does not interrupt the news for
-    // others.
+    // The callback may throw to terminate the program. It is deferred, so that it cannot interrupt the
+    // delivery of other events.
     this.onCallbackError = (error) => queueMicrotask(() => tell(error))
     this.#opener = new SessionOpener(options, signal, {
       reconnect: this.reconnect,
@@ -60,17 +61,17 @@ export class SessionKeeper {
     })
   }
 
-  /** The session for new locks; `undefined` while it moves. */
+  /** The session for new locks; `undefined` during a failover. */
   get current(): Session | undefined {
     return this.#present?.isMoving === false ? this.#present : undefined
   }
 
-  /** The session that has the program's locks, also while it moves. */
+  /** The session that holds the program's locks, even during a failover. */
   get present(): Session | undefined {
     return this.#present
   }
 
-  /** The other sessions that have locks or calls: branches, and sessions that could not move. */
+  /** The other sessions that have locks or calls: branches, and sessions that could not migrate. */
   get othersInUse(): readonly Session[] {
     const earlier = [...this.#open].filter((one) => one !== this.#present && !one.isIdle)
     return [...new Set([...(this.branches?.inUse ?? []), ...earlier])]
@@ -81,7 +82,7 @@ export class SessionKeeper {
     return this.current === undefined ? this.#opener.failure : undefined
   }
 
-  /** The node that answers questions, whether or not it can grant. */
+  /** The node that answers queries, whether or not it can grant. */
   get node(): NodeName | undefined {
     return (this.#present ?? this.#search?.spare)?.opened.node
   }
@@ -97,13 +98,13 @@ export class SessionKeeper {
     this.#opener.forgetFirstSignal()
   }
 
-  /** A session for questions. It may be on a node that cannot grant, if no other node can. */
+  /** A session for queries. It may be on a node that cannot grant, if no other node can. */
   async any(signal: AbortSignal | undefined): Promise<Session> {
     this.#assertReconnects()
     return this.#any(signal)
   }
 
-  /** The present session or a new one, when a node can grant. */
+  /** Resolves with the current session or a new one, once a node can grant. */
   async next(signal: AbortSignal | undefined): Promise<Session> {
     this.#assertReconnects()
     return this.#session(signal)
@@ -114,7 +115,7 @@ export class SessionKeeper {
     throw new SessionClosedError(this.#newest?.ended ?? { reason: 'connection-lost' })
   }
 
-  /** The present session, or the newest one. In that case a new one is opened for later calls. */
+  /** The current session, or else the newest one. In the latter case a new one is opened for later calls. */
   last(): Session {
     if (this.#present !== undefined) return this.#present
     // Later calls get the reason when no session can be opened.
@@ -141,7 +142,7 @@ export class SessionKeeper {
   async close(): Promise<void> {
     this.#opener.close()
     clearTimeout(this.#learnTimer)
-    // The first session comes last, so that it still sends the calls that wait for a branch.
+    // The primary session closes last, so that it still sends the calls that wait for a branch.
     for (const session of [...this.#open].reverse()) session.close()
     this.young.close()
     await this.#opening?.catch(() => undefined)
@@ -152,7 +153,8 @@ export class SessionKeeper {
     const found = this.#session(signal)
     const { answer } = this.#search ?? {}
     if (answer === undefined) return found
-    // A session that can grant first becomes the present one, so that questions follow the earlier calls.
+    // A session that can grant must become current before it is returned, so that queries stay behind earlier
+    // calls.
     const first = answer.then((session) => (session.canGrant ? found : session))
     return abortable(Promise.race([found, first]), signal)
   }
@@ -167,7 +169,7 @@ export class SessionKeeper {
     return await abortable(this.#opening, signal)
   }
 
-  /** Chooses the next session, opens the lockspaces there, and makes it the present one. */
+  /** Chooses the next session, reopens the lockspaces there, and makes it current. */
   async #openNext(): Promise<Session> {
     const session = await this.#find()
     if (this.#opener.isClosed) session.close()
@@ -222,7 +224,7 @@ export class SessionKeeper {
     if (status?.state === 'member' && status.active && !session.canGrant) await this.#learn(session)
   }
 
-  /** A program with one address asks its node for the others, and again from time to time. Never rejects. */
+  /** Node discovery: a program with one address periodically asks its node for the others. Never rejects. */
   async #learn(session: Session, onChange?: () => void): Promise<void> {
     const { others } = this.#options
     if (others === undefined || !this.reconnect) return
@@ -250,7 +252,7 @@ export class SessionKeeper {
     if (this.reconnect && !session.isMoving) this.#replace(session)
   }
 
-  /** A session that cannot move keeps its locks where they are. New locks belong into another one. */
+  /** A session that cannot migrate keeps its locks where they are. New locks go to a new session. */
   #replace(session: Session): void {
     this.#present = undefined
     // A program in the node's own process has no other node.
@@ -263,9 +265,9 @@ export class SessionKeeper {
 
   #onEnd(session: Session, end: SessionEnd, lastedMs: Millis): void {
     if (this.#present === session) this.#present = undefined
-    // The keeper itself has closed a session that it needs no more.
+    // The manager itself has closed a session that it no longer needs.
     if (end.reason === 'asked' && !this.#opener.isClosed) return
-    // A node that stops in order would have ended any session, so that does not count as a failure.
+    // A graceful shutdown would have ended any session, so it does not count towards the backoff.
     if (end.reason !== 'node-stopped') this.#opener.pace.ended(lastedMs)
     for (const callback of this.#closedCallbacks) {
       runCallbackSafely(() => callback(end), this.onCallbackError)
@@ -273,14 +275,14 @@ export class SessionKeeper {
   }
 }
 
-/** The pause between two questions for other nodes. */
+/** The interval of node discovery. */
 const LEARN_MS = 30_000
 
 function warn(error: unknown): void {
   try {
     process.emitWarning(error as Error, 'HoldfastCallbackWarning')
   } catch {
-    // Node.js takes only a text, or an error of its own realm. That of a test under Jest is neither.
+    // Node.js accepts only a string, or an error of its own realm. An error from a Jest test is neither.
     process.emitWarning(String(error), 'HoldfastCallbackWarning')
   }
 }

@@ -14,12 +14,12 @@ import { systemClock } from '../session/system-clock.ts'
 import { Branches, type BranchesContext, outlivesNode } from './branches.ts'
 import { ReopenPace } from './reopen-pace.ts'
 
-/** What the opener needs from the keeper of the sessions. */
+/** What the opener needs from the session manager. */
 interface Keeper {
   readonly reconnect: boolean
   readonly dialBranch: DialBranch | undefined
   readonly onCallbackError: (error: unknown) => void
-  /** Finds other nodes. `onChange` comes before their trial has ended. */
+  /** Discovers other nodes. `onChange` is called before they have been probed. */
   readonly learn: (session: Session, onChange?: () => void) => Promise<void>
   /** The opener calls this function with each new session, before any caller gets that session. */
   onOpened(session: Session): void
@@ -164,7 +164,10 @@ export class SessionOpener {
     return port
   }
 
-  /** A program in the node's own process ends with that node. A port with a thread moves by itself. */
+  /**
+   * No failover dial is needed for an embedded node, which dies with the program, or for a threaded port,
+   * which fails over by itself.
+   */
   #dialForMoves({ shortcut, readNews, lasts }: SessionPort): DialNext | undefined {
     if (!this.#keeper.reconnect || (shortcut ?? readNews) !== undefined || lasts) return undefined
     return (signal, onFailed) => this.#dial(signal, onFailed)

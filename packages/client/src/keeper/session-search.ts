@@ -3,7 +3,7 @@
  * with a quorum.
  *
  *     address ──► session ──► can its node grant? ── yes ──► found; the search is over
- *                                    └── no ──► the spare: it answers questions, and may be found later
+ *                                    └── no ──► standby: answers queries, may qualify later
  */
 
 import { delay } from '@holdfast/transport/timers'
@@ -12,7 +12,7 @@ import type { Session } from '../session/session.ts'
 
 const PAUSE_MS_MAX = 2_000
 
-/** How long a search waits for a node that cannot grant yet. Then the session is given out for questions. */
+/** How long a search waits for a node that cannot grant yet, before it offers the session for queries. */
 const START_MS = 100
 
 export interface SessionSearchOptions {
@@ -42,7 +42,7 @@ export class SessionSearch {
     return this.#found.promise
   }
 
-  /** The same session, or the spare when each address has been tried. */
+  /** The same session, or the standby once every address has been tried. */
   get answer(): Promise<Session> {
     return this.#answer.promise
   }
@@ -88,7 +88,7 @@ export class SessionSearch {
     }
   }
 
-  /** The spare has lost its connection. A caller that still waits for an answer gets the next spare. */
+  /** The standby has lost its connection. A caller that is still waiting gets the next standby. */
   #forgetAnswer(spare: Session): void {
     if (spare !== this.#spare || this.#isOver || !this.#isAnswered) return
     this.#isAnswered = false
@@ -96,7 +96,7 @@ export class SessionSearch {
   }
 
   #end(session: Session): void {
-    // The spare may have been found while another session was opened.
+    // The standby may have qualified while another session was being opened.
     if (this.#isOver) session.close()
     else {
       this.#isOver = true
@@ -111,8 +111,8 @@ export class SessionSearch {
     const spare = this.#spare
     if (spare === undefined) return
     const end = spare.authorityOrEnd
-    // A node that has just started can grant within moments. The wait saves the program from hearing of both
-    // states.
+    // A node that has just started can grant within moments. Waiting hides that transient state from the
+    // program.
     if (round === 0) await Promise.race([end, delay(START_MS)])
     if (this.#isOver || !this.#isSpareOpen) return
     this.#isAnswered = true

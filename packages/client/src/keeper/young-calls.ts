@@ -1,19 +1,19 @@
 /**
- * The calls with a time limit that have just begun. Most are granted within a moment, and a timer with a signal would
- * cost them more than the lock. So they share one timer, after which those that still wait get their own.
+ * A newly started call with a timeout. Most are granted at once, and a timer with a signal would cost more
+ * than the lock. So they share one timer, and only those still waiting when it fires get their own.
  */
 import type { Millis } from '@holdfast/primitives'
 import { Queue, type Queued } from '@holdfast/primitives/internal'
 import { waitByTimer } from '@holdfast/transport/internal'
 
 export interface YoungCall extends Queued<YoungCall> {
-  /** The call removes itself from the row, and sets its own timer. */
+  /** The call removes itself from the queue, and sets its own timer. */
   growUp(): void
 }
 
-/** No limit of the client ends sooner. */
+/** No client-side timeout expires sooner. */
 const YOUNG_MS: Millis = 50
-/** How many calls grow up in one turn of the event loop. */
+/** How many calls arm their timers in one turn of the event loop. */
 const PORTION = 2_000
 
 export class YoungCalls {

@@ -1,6 +1,6 @@
 /**
- * The option `backUpFirst`: a call that grants a lock ends only after `lock.backUp()`. So the lock survives the crash of
- * a node that is alone from the moment at which the program gets it.
+ * The option `backUpFirst`: a call that grants a lock completes only after `lock.backUp()`. So from the
+ * moment the program gets the lock, it survives the crash of a single-node cluster.
  */
 import { performance } from '@holdfast/transport/timers'
 import { abortable } from '../base/abortable.ts'
@@ -17,8 +17,8 @@ interface Granted {
 }
 
 /**
- * Call this when a call begins. The returned function waits for `lock.backUp()`, for at most a second and within the limits of that
- * call. It never rejects.
+ * Call this when a call begins. The returned function waits for `lock.backUp()`, for at most a second and
+ * subject to that call's timeout and signal. It never rejects.
  */
 export function backupWait({
   signal,

@@ -7,7 +7,7 @@ import type { LockRecord } from './lock-record.ts'
 
 /** How long a program waits in `lock.backUp()`. */
 export interface BackUpOptions {
-  /** In ms. The client goes on trying after that. Default 1,000. */
+  /** In ms. The client keeps trying in the background after that. Default 1,000. */
   readonly timeoutMs?: number
 }
 

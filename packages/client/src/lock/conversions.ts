@@ -33,7 +33,7 @@ export class Conversions {
     return this.#open.size
   }
 
-  /** What the lock has, however its conversions end. */
+  /** The mode and range that the lock holds whatever the outcome of its conversions. */
   certainClaim(): Claim {
     let certain = this.#lock.claim
     for (const conversion of this.#open) certain = whileConverting(certain, conversion)

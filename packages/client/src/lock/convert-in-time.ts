@@ -1,10 +1,10 @@
 /**
- * Keeps the limits of `Lock.convert` in real time, also while the node hangs or cannot grant.
+ * Enforces the timeout and signal of `Lock.convert` on the client, even while the node hangs or cannot grant.
  *
- *     `timeoutMs` has passed, or the signal aborts ──► cancel ──► no answer ──► the call ends ──► a late grant is undone
+ *     timeout or abort ──► cancel ──► no answer ──► the call fails ──► a late grant is undone
  *
- * The client can undo only a conversion that gives nothing up, writes no value, and is the only open one of its lock. Any
- * other one ends with `LockInDoubtError`.
+ * The client can undo only a conversion that gives nothing up, writes no value, and is the only pending one
+ * on its lock. Any other fails with `LockInDoubtError`.
  */
 import { type Claim, givesUp } from '@holdfast/lock-engine/internal'
 import type { Instant } from '@holdfast/primitives'
@@ -17,12 +17,12 @@ import type { ConvertFlags, ConvertOptions } from './granted-lock-options.ts'
 import type { Completion } from './lock-handle.ts'
 import type { LockRecord } from './lock-record.ts'
 
-/** The client cancels so many ms after `timeoutMs`, so that the node usually ends the wait itself. */
+/** The client cancels this many ms after `timeoutMs`, so that the node usually ends the wait itself. */
 const CANCEL_AFTER_MS = 100
 /** How long the client waits for the answer to its cancel, in ms. */
 const ANSWER_MS = 150
 
-/** For each lock, the ends of the conversions that the program no longer waits for. */
+/** For each lock, promises that settle when its abandoned conversions have completed. */
 const abandoned = new WeakMap<LockRecord, Set<Promise<boolean>>>()
 
 /** Resolves with `undefined` when the node has not answered in time, and the lock keeps its mode. */
@@ -60,13 +60,16 @@ export async function convertInTime(
   throw new LockInDoubtError({ resource: lock.resource, mode }, outcome)
 }
 
-/** A call with `noQueue` has no wait for the node to end, and older nodes refuse its limit. The node judges a wrong one. */
+/**
+ * Strips the timeout from a `noQueue` call, which never waits at the node: older nodes refuse it. An invalid
+ * one is left for the node to reject.
+ */
 function flagsForNode(flags: ConvertFlags): ConvertFlags {
   const { timeoutMs = 0, ...unlimited } = flags
   return flags.noQueue === true && timeoutMs > 0 ? unlimited : flags
 }
 
-/** Returns the function that lets the conversions go on. */
+/** Returns the function that lets later conversions continue. */
 function holdBackConversions(lock: LockRecord): () => void {
   const ends = abandoned.get(lock) ?? new Set()
   const { promise, resolve } = Promise.withResolvers<boolean>()
@@ -81,7 +84,7 @@ async function undoLateGrant(
   undo?: Claim,
 ): Promise<void> {
   const isGranted = (await late) === 'granted'
-  // This call fails for a lock that has gone. A pending unlock does not tell that, because the node may refuse it.
+  // This fails if the lock is gone. A pending unlock does not prove that, because the node may refuse it.
   if (isGranted && undo !== undefined)
     await lock.convert(undo.mode, undo.range && { range: undo.range })
 }

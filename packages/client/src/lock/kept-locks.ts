@@ -1,17 +1,19 @@
 /**
- * Kept locks: they stay with this program after their unlock, until another program wants them. The next use of
- * a kept lock costs no message.
+ * Kept locks are a client-side lock cache: they stay with this program after an unlock, until another program
+ * wants them. Reusing a kept lock costs no message.
  *
- *     acquire ──► here, free, in that mode? ──► the next use, with the next token
+ *     acquire ──► cached, idle, same mode? ──► the next use, with the next fencing token
  *                        └─ no ─► an ordinary request; its grant is the first use
- *     unlock ───► does another program want it? ─ no ─► it stays here, free
+ *     unlock ───► does another program want it? ─ no ─► it stays cached, idle
  *                        └─ yes ─► an ordinary unlock
  *
- * While a kept lock is in use, another task of this program asks the node for it, like any other program. So
- * all tasks and programs wait in one queue, and the present use becomes the last one.
+ * While a kept lock is in use, another task of this program requests it from the node, like any other
+ * program. So all tasks and programs wait in one queue, and the current use becomes the last one.
  *
- * A kept lock with tokens is in PW or EX, and has the whole resource. So no other program gets a token of the
- * resource meanwhile. `KeptUses` of the session counts the uses.
+ * Invariant: tokens issued locally still rise across all holders. A kept lock with tokens is in PW or EX on
+ * the whole resource, so no other program gets a token meanwhile. In CW or with a range, a concurrent writer
+ * could get a higher token than the next local use, so `checkKeep` rejects both. `KeptUses` in the session
+ * package counts the uses.
  */
 
 import type { LockEnd, LockMode, ResourceName } from '@holdfast/session'
@@ -24,8 +26,8 @@ import type { KeptLockLink } from './lock-record-parts.ts'
 import type { AcquireOptions } from './request-options.ts'
 
 /**
- * How many locks a program keeps at a time. A program may use each name only once, and would fill the node with
- * locks that it never needs again.
+ * The cache size. Without a bound, a program that uses each name only once would fill the node with locks it
+ * never needs again.
  */
 const KEPT_MAX = 1_000
 
@@ -72,7 +74,7 @@ export class KeptLocks {
     if (names?.size === 0) this.#spaces.delete(space)
   }
 
-  /** Unlocks all kept locks. Those in use are unlocked after their present use. */
+  /** Unlocks all kept locks. Those in use are unlocked after their current use. */
   end(): void {
     for (const lock of [...this.#inOrder]) lock.end()
   }
@@ -89,7 +91,7 @@ export class KeptLock implements KeptLockLink {
   readonly #home: Session
   readonly #number: number
   readonly #mode: LockMode
-  /** The present use; `undefined` while no task uses the lock. */
+  /** The current use; `undefined` while no task uses the lock. */
   #use: LockRecord | undefined
   /** `undefined` until the grant, and when the program keeps another lock of that name. */
   #uses: KeptUses | undefined
@@ -117,7 +119,7 @@ export class KeptLock implements KeptLockLink {
   next(mode: LockMode): LockRecord | undefined {
     const uses = this.#uses
     if (uses?.isReady !== true || mode !== this.#mode) return undefined
-    // When the session may no longer be trusted, `trustedInTurn` calls `heardLost` before it returns.
+    // If the session lease has expired, this check calls `heardLost` before it returns.
     if (!this.#home.trustedInTurn()) return undefined
     this.#use = new LockRecord(this.#home, this.resource, mode, this.#number)
     this.#use.useKept(this, uses.next())
@@ -144,14 +146,14 @@ export class KeptLock implements KeptLockLink {
     const home = this.#home
     const call = { kind: 'unlock', call: home.nextNumber(), lock: this.#number } as const
     home.call(call, this, (completion) => {
-      // A revocation may cross the unlock, which the node then refuses.
+      // A revocation may race with the unlock, which the node then refuses.
       if (completion.outcome === 'unlocked' || completion.outcome === 'lost' || this.#isLost) return
       const subject = { resource: this.resource, mode: this.#mode }
       home.onCallbackError(outcomeError(subject, completion, home.ended))
     })
   }
 
-  /** Unlocks the lock now, or after the present use. */
+  /** Unlocks the lock now, or after the current use. */
   end(): void {
     this.unlockIdle()
     this.leave()

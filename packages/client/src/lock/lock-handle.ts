@@ -1,4 +1,4 @@
-/** A lock with every call that nodes know, as a program sees it. */
+/** The low-level lock interface, which exposes every call and flag of the protocol. */
 import { defined } from '@holdfast/primitives/internal'
 import type {
   CompletionEvent,
@@ -14,8 +14,8 @@ import type { CancelFlags, ConvertFlags, UnlockFlags } from './granted-lock-opti
 export type Completion = Omit<CompletionEvent, 'kind'> & { readonly of: LockCall['kind'] }
 
 /**
- * A lock with every call that nodes know, from its request on. Outcomes are data: each call resolves with its
- * completion, and no promise here rejects.
+ * A low-level handle to a lock, available from the request on, with every call and flag of the protocol.
+ * Outcomes are data: each call resolves with its completion, and never rejects.
  */
 export interface LockHandle {
   /** The number of the lock in its session, as in reports. */
@@ -23,7 +23,7 @@ export interface LockHandle {
   /** The session of the lock, as in reports. */
   readonly session: string
   readonly resource: ResourceName
-  /** The name of the resource, for people. */
+  /** The human-readable name of the resource. */
   readonly name: string
   /** The completion of the request. */
   readonly completion: Promise<Completion>
@@ -44,7 +44,7 @@ export interface LockHandle {
   readonly range: LockRange | undefined
   /** The value block at the last grant. Present only with `useValue`. */
   readonly value: ValueBlock | undefined
-  /** True while the lock may be trusted. Each read looks at the clock. */
+  /** True while the lock is granted and the session lease is valid. Each read checks the clock. */
   readonly held: boolean
   /**
    * Aborts with `LockLostError` when the lock is lost, before the cluster can grant it again. Aborts with
@@ -68,7 +68,7 @@ export function completionOf({ kind: of }: LockCall, event: CompletionEvent): Co
   return { ...event, of }
 }
 
-/** The completion of a grant, made from the present state of the lock. */
+/** Builds the completion of a grant from the lock's current state. */
 export function grantOf(handle: LockHandle, mode: LockMode, token: bigint | undefined): Completion {
   const { number: lock, value, range } = handle
   const grant = { call: 0, lock, outcome: 'granted', of: 'request', mode } as const

@@ -33,7 +33,7 @@ export interface Extras {
   value?: ValueBlock | undefined
   completion?: Promise<Completion>
   onCompletion?: ((completion: Completion) => unknown) | undefined
-  /** Each callback, and the same one in the context of the call that gave it. */
+  /** Maps each callback to a copy bound to the async context in which it was registered. */
   onBlocking?: Map<unknown, (wanted: LockMode) => unknown>
   /** The mode that another session waits for because of this lock. */
   blockedMode?: LockMode | undefined
@@ -45,12 +45,12 @@ export interface Extras {
   unlocksPending?: number
 }
 
-/** The kept lock, as the record of one use sees it. It passes the lock's events on to the present use. */
+/** The kept lock, as seen by the record of one use. It forwards the lock's events to the current use. */
 export interface KeptLockLink extends LockListener {
   readonly resource: ResourceName
-  /** Ends the present use. Returns false when the lock does not stay, so the caller has to unlock it. */
+  /** Ends the current use. Returns false if the lock is not kept, so the caller has to unlock it. */
   endUse(): boolean
-  /** Stops keeping the lock. After the present use the program unlocks it like any other. */
+  /** Stops keeping the lock. After the current use the program unlocks it like any other. */
   leave(): void
 }
 

@@ -76,7 +76,7 @@ export class LockRecord implements LockHandle, LockListener {
     )
   }
 
-  /** Takes the lock within this call. Returns false when the caller has to ask the node for it. */
+  /** Takes the lock synchronously. Returns false when the caller has to send a request. */
   grantNow(notify: boolean, label: string | undefined): boolean {
     const request = { lock: this.number, resource: this.resource, mode: this.#mode, notify }
     const token = this.home.grantNow(label === undefined ? request : { ...request, label }, this)
@@ -93,7 +93,7 @@ export class LockRecord implements LockHandle, LockListener {
     this.#phase = 'granted'
   }
 
-  /** Frees the lock within this call. Returns false when the caller has to ask the node for it. */
+  /** Frees the lock synchronously. Returns false when the caller has to send an unlock. */
   freeNow(): boolean {
     if (this.#phase !== 'granted' || this.#unlocksPending > 0) return false
     if (this.#kept === undefined) {
@@ -183,7 +183,7 @@ export class LockRecord implements LockHandle, LockListener {
   get signal(): AbortSignal {
     const extras = this.#ensureExtras()
     extras.controller ??= new ContextAbortController()
-    // A program that has just stood still may ask here first. `held` looks at the clock.
+    // This may be the program's first access after a stall. `held` checks the lease.
     if (!this.held) this.abortSignal()
     return extras.controller.signal
   }
@@ -308,7 +308,9 @@ export class LockRecord implements LockHandle, LockListener {
     this.home.call(call, to, finish)
   }
 
-  /** Stops keeping a lock that the program converts, cancels or unlocks itself. The present use is its last. */
+  /**
+   * Stops keeping a lock that the program converts, cancels or unlocks itself. The current use is its last.
+   */
   leaveKept(): void {
     this.#kept?.leave()
   }
@@ -366,7 +368,7 @@ export class LockRecord implements LockHandle, LockListener {
 
   heardUnlocked(): void {
     const wasGranted = this.#phase === 'granted'
-    // A program that unlocked this lock itself needs no news of that.
+    // A program that unlocked this lock itself needs no notification.
     this.#phase = this.#unlocksPending > 0 ? 'unlocked' : 'freed-above'
     this.#extras?.place?.leave()
     if (wasGranted) traceEnd(this, this.#mode)
@@ -393,7 +395,10 @@ export class LockRecord implements LockHandle, LockListener {
   }
 }
 
-/** A call may wait in the client, or be repeated after a move. The program may use its buffer again meanwhile. */
+/**
+ * Copies the value: a call may be queued in the client or resent after a failover, and the program may reuse
+ * its buffer meanwhile.
+ */
 function withOwnValue(call: LockCall): LockCall {
   const isWrite = 'value' in call && isUint8Array(call.value)
   return isWrite ? { ...call, value: Uint8Array.from(call.value ?? []) } : call

@@ -36,7 +36,7 @@ export interface Lock
    * common part of the old mode and of every mode that may be granted.
    */
   readonly mode: LockMode
-  /** The same lock with every call that nodes know, and with outcomes as data. */
+  /** The low-level handle of this lock, with every call of the protocol, and outcomes as data. */
   readonly handle: LockHandle
   /**
    * Aborts with `LockLostError` when the lock is lost, before the cluster can grant it again. Aborts with
@@ -52,7 +52,8 @@ export interface Lock
   read<Value>(type: ValueType<Value>): ValueReading<Value>
   /**
    * Changes the mode or the range. Rejects with `LockDeniedError`, `LockDeadlockError`, `LockLostError`, ...
-   * At its limit the call rejects with `LockTimeoutError`, or with `LockInDoubtError` when the node may still grant it.
+   * On timeout it rejects with `LockTimeoutError`, or with `LockInDoubtError` when the node may still grant
+   * it.
    */
   convert(mode: LockMode, options?: ConvertOptions): Promise<void>
   /**
@@ -67,13 +68,15 @@ export interface Lock
    */
   release(): void
   /**
-   * Resolves with true when the program's locks are ready for the crash of their node. In a cluster they survive that without
-   * this call, which only opens the spare connection to another node at once.
+   * Makes the program's locks survive a crash of their node, and resolves with true once they would. No data
+   * is copied. In a multi-node cluster they survive anyway, and this call only opens the standby connection
+   * to another node at once.
    *
-   * A node that is alone notes the session on its disk. The locks then survive a crash when the node listens again within 5 s.
+   * A single-node cluster saves the session to disk. The locks then survive a crash if the node is listening
+   * again within 5 s.
    *
-   * Resolves with false after `timeoutMs`, and at once when neither is possible. The program still has the lock then.
-   * Rejects with `LockLostError` or `LockUnlockedError` when it does not.
+   * Resolves with false after `timeoutMs`, and at once when neither is possible. The program still holds the
+   * lock then. Rejects with `LockLostError` or `LockUnlockedError` when it does not.
    */
   backUp(options?: BackUpOptions): Promise<boolean>
 }

@@ -69,7 +69,7 @@ export interface AcquireOrphanOptions
     Pick<AcquireOptions, 'mode' | 'useValue' | 'notify' | 'signal' | 'timeoutMs'> {
   /**
    * Leaves an orphan again when the session ends. Default true, because the work is still unfinished then.
-   * With false, the end of the session frees the lock, even if the program has not heard of the grant.
+   * With false, the end of the session frees the lock, even if the program has not received the grant.
    */
   readonly persistent?: boolean
 }
@@ -78,8 +78,8 @@ interface HandleOptions extends CommonOptions {
   readonly name: Name
   readonly mode: LockMode
   /**
-   * Gets the completion of each call on this lock, in order. Notices of blocking that came later follow later.
-   * Never runs during a call.
+   * Receives the completion of each call on this lock, in order with each other and with later blocking
+   * notices. Never runs synchronously within a call.
    */
   readonly onCompletion?: (completion: Completion) => unknown
   /** Gets the mode that another session waits for because of this lock. */

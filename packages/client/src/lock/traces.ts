@@ -1,5 +1,6 @@
 /**
- * Publishes the life of each lock on `node:diagnostics_channel`. Without a subscriber each place costs one test of a flag.
+ * Publishes each lock's lifecycle on `node:diagnostics_channel`. Without a subscriber, each trace point costs
+ * one flag test.
  *
  *     holdfast:acquire    a tracing channel, from the call to its outcome
  *     holdfast:release    a granted lock was unlocked
@@ -11,7 +12,7 @@ import { type Name, nameOf } from '../base/name.ts'
 import { WITHOUT_HOLDER } from '../session/who-has.ts'
 import type { Completion, LockHandle } from './lock-handle.ts'
 
-/** A message of the channels `holdfast:release` and `holdfast:lost`. The names are texts for people. */
+/** A message of the channels `holdfast:release` and `holdfast:lost`. The names are human-readable. */
 export interface LockTrace {
   readonly lockspace: string
   readonly name: string
@@ -34,7 +35,10 @@ export interface AcquireTrace {
   token?: bigint | undefined
   /** Present after a grant. */
   lock?: LockHandle
-  /** The error with which the call rejects. A try that finds its lock busy has none, and no inner try of a recipe has one. */
+  /**
+   * The error with which the call rejects. Absent when `tryAcquire` finds the lock busy, and for a recipe's
+   * internal attempts.
+   */
   error?: unknown
 }
 
@@ -58,7 +62,10 @@ export function isTraced(): boolean {
   return acquiring.hasSubscribers
 }
 
-/** Marks the options of a call whose failure is no failure of the recipe that makes it. Its trace has an outcome, and no error. */
+/**
+ * Marks a recipe's internal attempt, whose failure does not fail the recipe. Its trace has an outcome, but no
+ * error.
+ */
 export const INNER_TRY: unique symbol = Symbol('inner try')
 
 interface Wanted {
@@ -66,7 +73,10 @@ interface Wanted {
   readonly signal?: AbortSignal
 }
 
-/** A caller that does not ask for the holder takes a busy lock as an answer. */
+/**
+ * True for a failure that is a normal result: a recipe's internal attempt, or a denial for a caller like
+ * `tryAcquire`.
+ */
 function isExpected({ outcome }: AcquireTrace, options: Wanted): boolean {
   return INNER_TRY in options || (outcome === 'denied' && WITHOUT_HOLDER in options)
 }

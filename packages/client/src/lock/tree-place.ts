@@ -1,13 +1,16 @@
 /**
- * The place of a lock in its program's tree of locks. The node frees a subtree lock by lock, and answers only at the end.
- * So the locks below must count as unlocked from the call on, because other programs may get them before the answer.
+ * A lock's position in its program's tree of parent and child locks.
+ *
+ * Invariant: descendants count as unlocked from the moment a subtree unlock is sent. The server frees a
+ * subtree lock by lock and answers only at the end, so another program may be granted a child before that
+ * answer arrives.
  */
 import type { LockCall } from '@holdfast/session'
 import { callFault } from '@holdfast/session/internal'
 import { queueMicrotask } from '@holdfast/transport/timers'
 
 export class TreePlace {
-  /** The session's number of the lock above. */
+  /** The session's id for the parent lock. */
   readonly parent: number | undefined
   readonly #above: TreePlace | undefined
   #below: Set<TreePlace> | undefined
@@ -34,8 +37,8 @@ export class TreePlace {
   }
 
   /**
-   * Tells all locks below this one that their unlock has begun. Call this just before the session gets the unlock.
-   * Give the answer to the result, which passes it on to `settle`.
+   * Notifies all descendants that their unlock has begun. Call this just before the session gets the unlock.
+   * Pass the answer to the returned function, which forwards it to `settle`.
    */
   beginUnlock<Answer>(settle: (answer: Answer) => void): (answer: Answer) => void {
     const freed = new Set<TreePlace>()
@@ -49,7 +52,7 @@ export class TreePlace {
     }
   }
 
-  /** Returns the places that the set did not have. */
+  /** Adds all descendants to the set, and returns those that are new to it. */
   #addBelow(freed: Set<TreePlace>): readonly TreePlace[] {
     const all = [...(this.#below ?? [])]
     // The array grows during this loop.

@@ -24,8 +24,8 @@ export type ValueReading<Value> =
   /** No value was written yet. */
   | { readonly state: 'empty' }
   /**
-   * A writer died, or marked the value, so the last value may be lost. `last` is the last known one;
-   * `undefined` when none can be read. A new value is valid again.
+   * A writer died or invalidated the value, so the latest one may be lost. `last` is the last known one;
+   * `undefined` when none can be read. Writing a new value makes it valid again.
    */
   | { readonly state: 'not-valid'; readonly last: Value | undefined }
 
@@ -35,7 +35,7 @@ const BYTES_MAX = 1_024
 /** The bytes as they are. */
 export const bytes: ValueType<Uint8Array> = { of: checkSize, from: (given) => given }
 
-/** A count from 0 to 2^64 - 1, as eight bytes, the highest first. Beyond that it throws `RangeError`. */
+/** A count from 0 to 2^64 - 1, as eight big-endian bytes. Beyond that it throws `RangeError`. */
 export const counter: ValueType<bigint> = {
   of(value) {
     if (typeof value !== 'bigint') throw new TypeError('a counter is a bigint, such as 5n')

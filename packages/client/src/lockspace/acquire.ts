@@ -1,10 +1,10 @@
 /**
- * Gets the lock for `acquire`. The client takes the first of these ways that works:
+ * Implements `acquire`. The client takes the first of these paths that applies:
  *
- * 1. The program keeps the lock from an earlier use (`keep`), so the client sends nothing.
- * 2. The node runs in this process, and grants the lock within the call.
- * 3. The client sends a request in the present session, or in a branch of it.
- * 4. The client sends the request in the next session, when there is none now or the present one ends before the grant.
+ * 1. The program has kept the lock from an earlier use (`keep`), so nothing is sent.
+ * 2. The node runs in this process, and grants the lock synchronously.
+ * 3. The request is sent in the current session, or in one of its direct sessions (branches).
+ * 4. The request is sent in the next session, if there is none now or the current one ends before the grant.
  */
 
 import { type HandOverTerms, isPlainLimit, orphanNotReady } from '@holdfast/lock-engine/internal'
@@ -41,7 +41,7 @@ interface Acquisition extends WantedLock {
   readonly duplicateUntil?: Instant
 }
 
-/** The adoption of a hand-over. `prepare` runs first, within the limits of the call. */
+/** The adoption of a hand-over. `prepare` runs first, subject to the call's timeout and signal. */
 export interface Redemption {
   readonly terms: HandOverTerms
   prepare(signal: AbortSignal | undefined): Promise<void>
@@ -115,7 +115,7 @@ async function askInTime(
   const { signal, stop } = beginLimit(context, name, options, 0)
   try {
     const asked = { ...options, signal }
-    // An adoption has no wait for the node to end.
+    // An adoption never queues at the node, so the node needs no timeout.
     if (get !== ask) delete asked.timeoutMs
     return await get(context, name, asked)
   } finally {
@@ -138,17 +138,17 @@ function ask(
     const wanted: Acquisition = { kind: 'request', name, options, notify: true, alone: true }
     if (current !== undefined && options.parent === undefined)
       return acquireIn(context, branchFor(context, wanted) ?? current, wanted, needsLimit)
-    // The look at a kept lock may have ended the session.
+    // The lease check for a kept lock may have ended the session.
     return needsLimit ? askInTime(context, name, options, ask) : acquireLater(context, wanted)
   } catch (error) {
     return Promise.reject(error)
   }
 }
 
-/** Marks the options of a call that must stay in the first session. */
+/** Marks the options of a call that must stay in the primary session. */
 export const IN_FIRST_SESSION: unique symbol = Symbol('in the first session')
 
-/** The locks of an owner, those that outlive their session, and those of an open lockspace stay in the first session. */
+/** Locks with an owner, persistent locks, and locks of an open lockspace stay in the primary session. */
 function branchFor(
   { keeper, space, owner }: LockspaceContext,
   { name, options }: Acquisition,
@@ -168,7 +168,7 @@ function useKept(
   return context.keeper.kept.findByGivenName(context.space, name)?.next(options.mode ?? 'EX')
 }
 
-/** The options that a node can follow when it grants a lock within the call. */
+/** The options that an embedded node supports for a synchronous grant. */
 const SHORTCUT_OPTIONS: ReadonlySet<string> = new Set<keyof AcquireOptions>([
   'mode',
   'notify',
@@ -200,7 +200,7 @@ async function acquireLater(context: LockspaceContext, wanted: Acquisition): Pro
   return acquireIn(context, parent?.home ?? (await waitForSession(context, wanted.options)), wanted)
 }
 
-/** Waits for a session until the caller's own limit, also while no node is up. */
+/** Waits for a session until the caller's timeout or abort, even while no node is up. */
 async function waitForSession(
   context: LockspaceContext,
   { signal, noQueue }: AcquireOptions,
@@ -243,7 +243,7 @@ class WaitingAcquire implements Turn, YoungCall {
   #signal: AbortSignal | undefined
   #lock: LockRecord | undefined
   #kept: KeptLock | undefined
-  /** The beginning of a call that has a time limit, and no timer yet. */
+  /** The start time of a call that has a timeout, but no timer yet. */
   #youngSince: Instant | undefined
 
   constructor(call: AcquireCall, needsLimit: boolean) {
@@ -329,7 +329,7 @@ class WaitingAcquire implements Turn, YoungCall {
 
   #settle(lock: LockRecord, completion: CompletionEvent): void {
     const { outcome, token } = completion
-    // Another session may ask again, and must keep the limit.
+    // The request may be retried in another session, and must keep its timeout.
     if (outcome === 'lost' || outcome === 'refused') this.growUp()
     const { context, wanted, resolve, reject } = this.#call
     const { ended } = lock.home

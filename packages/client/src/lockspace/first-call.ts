@@ -15,7 +15,7 @@ export interface WantedLock {
   readonly options: AcquireOptions | EnqueueOptions
   /** The value of `notify` when the options leave it out. */
   readonly notify: boolean
-  /** True when the lock is a party of its own, unless it has an owner. */
+  /** True if deadlock detection treats the lock as a party of its own, unless it has an owner. */
   readonly alone: boolean
 }
 
@@ -74,7 +74,7 @@ export function firstCall(
   if (options.range !== undefined) call['range'] = rangeOf(options.range)
   // An unknown flag goes into the call, too. The session then refuses the call and names the flag.
   const given = options as Readonly<Record<string, unknown>>
-  // An `acquire` with `noQueue` has no wait for the node to end.
+  // An `acquire` with `noQueue` never queues at the node, so the node needs no timeout.
   const unsent = alone && given['noQueue'] === true ? 'timeoutMs' : undefined
   for (const option in given) {
     const isSent = option !== unsent && !NOT_SENT.has(option)

@@ -1,6 +1,7 @@
 /**
- * Leaves a lockspace in several sessions, or in none. A node judges only its own session, and frees that one's NL locks at
- * once. So the client judges the locks of all sessions at one instant, and no later call or grant changes that verdict.
+ * Leaves a lockspace in all of these sessions, or in none. A node checks only its own session, and frees that
+ * one's NL locks at once. So the client checks the locks of all sessions at one instant, and no later call or
+ * grant changes the decision.
  */
 import { leaveFault } from '@holdfast/lock-engine/internal'
 import { CallRefusedError } from '../base/errors.ts'

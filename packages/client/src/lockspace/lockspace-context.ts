@@ -1,7 +1,7 @@
 import type { SessionKeeper } from '../keeper/session-keeper.ts'
 import type { Session } from '../session/session.ts'
 
-/** A lockspace with the program's options for it, and the keeper of its sessions. */
+/** A lockspace with the program's options for it, and its session manager. */
 export interface LockspaceContext {
   readonly keeper: SessionKeeper
   /** The name as bytes. */
@@ -12,7 +12,7 @@ export interface LockspaceContext {
   readonly assertOpen?: () => void
 }
 
-/** Resolves with the present session, or with a new one. */
+/** Resolves with the current session, or with a new one. */
 export async function nextSession(
   context: LockspaceContext,
   signal: AbortSignal | undefined,

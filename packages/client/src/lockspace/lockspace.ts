@@ -22,19 +22,22 @@ import { type LockspaceContext, nextSession } from './lockspace-context.ts'
 
 /** A set of names. The same name in another lockspace is another resource. */
 export interface Lockspace {
-  /** The name of the lockspace, for people. */
+  /** The human-readable name of the lockspace. */
   readonly name: string
   /**
-   * Waits for a lock. Without an `owner` the lock is a party of its own. Two tasks of one program then wait for
-   * each other's locks like two programs.
+   * Waits for a lock. Without an `owner` each lock is independent, also in deadlock detection: two tasks of
+   * one program wait for each other's locks like two programs.
    *
    * Rejects with the signal's reason, or with one of these errors:
    *
-   * - `LockDeniedError` (only with `noQueue`), `LockTimeoutError` (only with `timeoutMs`), `LockDeadlockError`;
+   * - `LockDeniedError` (only with `noQueue`), `LockTimeoutError` (only with `timeoutMs`),
+   *   `LockDeadlockError`;
    * - `LockRefusedError`, `LockQuotaError`;
-   * - `TypeError` or `RangeError` for a wrong name or range;
-   * - `SessionClosedError` after `close`, and `ConnectError` when the nodes refuse this program. While no node is
-   *   up, the call waits for one. Only a call with `noQueue` and without a limit gives up after `patienceMs`.
+   * - `TypeError` or `RangeError` for an invalid name or range;
+   * - `SessionClosedError` after `close`, and `ConnectError` when the nodes refuse this program.
+   *
+   * While no node is up, the call waits for one. Only a call with `noQueue` and neither timeout nor signal
+   * gives up after the retry budget, `patienceMs`.
    */
   acquire(name: Name, options?: AcquireOptions): Promise<Lock>
   /**
@@ -63,17 +66,17 @@ export interface Lockspace {
    */
   acquireOrphan(name: Name, options?: AcquireOrphanOptions): Promise<Lock>
   /**
-   * Asks for a lock with any flag, and returns at once. Outcomes are data. The party is the session, unless
-   * `owner` or `alone` says otherwise. Without a session the outcome is `lost`, and the client opens a new one:
-   * see `cluster.ready()`. Throws only for a call that cannot be sent.
+   * Requests a lock with any flag, and returns at once. Outcomes are data. Deadlock detection attributes the
+   * lock to the session, unless `owner` or `alone` says otherwise. Without a session the outcome is `lost`,
+   * and the client opens a new one: see `cluster.ready()`. Throws only for a call that cannot be sent.
    */
   enqueue(options: EnqueueOptions): LockHandle
   /** Takes over an orphan with any flag, and returns at once, like `enqueue`. */
   adopt(options: AdoptOptions): LockHandle
   /**
-   * Frees the orphans of this lockspace, and resolves with their number. `node` selects those that one
-   * member holds, by the small number of the node in the status. Rejects with `CallRefusedError`. When the connection ends
-   * before the answer, rejects with a `SessionClosedError` that has `isInDoubt`.
+   * Frees the orphans of this lockspace, and resolves with their count. `node` selects those held by one
+   * member, by its numeric id in the status. Rejects with `CallRefusedError`. If the connection closes before
+   * the answer, rejects with a `SessionClosedError` that has `isInDoubt`.
    */
   purge(options?: PurgeOptions): Promise<number>
   /** The same lockspace with an owner for all its locks. A call may still name another owner. */
@@ -85,7 +88,7 @@ export type LockBody<Result> = (lock: Lock) => Result | PromiseLike<Result>
 
 /** Which orphans to free. Default: all. */
 export interface PurgeOptions {
-  /** The small number of a member, as `status` shows it. The purge frees only the orphans that this member holds. */
+  /** The numeric id of a member, as `status` shows it. Only the orphans that this member holds are freed. */
   readonly node?: number
 }
 
@@ -231,7 +234,7 @@ function adopting(
   return keeper.backUpFirst ? withBackup(granting, options) : granting
 }
 
-/** A body may unlock the lock itself. But it must not end well after the lock was lost. */
+/** A body may unlock the lock itself, but must not succeed after the lock was lost. */
 export function assertNotLost(lock: Lock): void {
   try {
     lock.assertHeld()

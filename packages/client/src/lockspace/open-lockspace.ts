@@ -20,10 +20,10 @@ import type { Session } from '../session/session.ts'
 import { leaveTogether } from './leave-together.ts'
 import { type Lockspace, NamedLockspace } from './lockspace.ts'
 
-/** The next node of a session may lag behind the last one by so many steps of recoveries. */
+/** A session's next node may lag behind the previous one by this many recovery events. */
 const RECENT_NEWS_MAX = 32
 
-/** How to open a lockspace, and what to hear of it. */
+/** How to open a lockspace, and which of its events to receive. */
 export interface OpenLockspaceOptions {
   /**
    * `new`: refused when another program has the lockspace open. `existing`: refused when none has. Default:
@@ -36,9 +36,10 @@ export interface OpenLockspaceOptions {
    */
   readonly attributes?: Partial<SpaceAttributes>
   /**
-   * Called when the members of the cluster change. The news tell what was stopped, what was lost, and when all
-   * goes on. Not called while there is no session. A program that opens the lockspace during a recovery hears the
-   * steps that it has missed. The news count all members, whether they have the lockspace open or not.
+   * Called on membership changes. The events report what was stopped, what was lost, and when locking
+   * resumes. Not called while there is no session. A program that opens the lockspace during a recovery
+   * receives the steps that it has missed. The events cover all members, whether or not they have the
+   * lockspace open.
    */
   readonly onRecovery?: (recovery: RecoveryNews) => unknown
   /**
@@ -46,11 +47,11 @@ export interface OpenLockspaceOptions {
    * client waits for its answer, or for the end of the session.
    */
   readonly signal?: AbortSignal
-  /** Ends that wait after so many ms. The call then rejects with `CallRefusedError`, which has the reason. */
+  /** Timeout for that wait, in ms. The call then rejects with `CallRefusedError`, which gives the reason. */
   readonly timeoutMs?: number
 }
 
-/** A step of the cluster's recovery after a change of its members. */
+/** A recovery event: one step of the cluster's recovery after a membership change. */
 export type RecoveryNews = Omit<RecoveryEvent, 'kind' | 'space'>
 
 /** How to leave a lockspace. */
@@ -79,8 +80,9 @@ export interface OpenLockspace extends Lockspace, AsyncDisposable {
 }
 
 /**
- * Opens the lockspace in the present session, and in each later one. Rejects with `CallRefusedError`, or with
- * `ConnectError` when no node is there. With `create: 'new'`, also with `SessionClosedError` when the session ends meanwhile.
+ * Opens the lockspace in the current session, and in each later one. Rejects with `CallRefusedError`, or with
+ * `ConnectError` when no node is reachable. With `create: 'new'`, also with `SessionClosedError` when the
+ * session ends meanwhile.
  */
 export async function openLockspace(
   keeper: SessionKeeper,
@@ -135,12 +137,15 @@ class SpaceKeeper implements ReopenableSpace {
   readonly keeper: SessionKeeper
   readonly space: string
   readonly #onRecovery: OpenLockspaceOptions['onRecovery']
-  /** The sessions in which the lockspace was opened. One that cannot move keeps its locks beside the next one. */
+  /**
+   * The sessions in which the lockspace was opened. One that cannot migrate keeps its locks alongside its
+   * successor.
+   */
   #sessions: readonly Session[] = []
   #attributes: SpaceAttributes | undefined
   #fault: Error | undefined
   #isLeft = false
-  /** The last news of recoveries. After a move the session may hear them again, and the callback runs once for each. */
+  /** Recent recovery events, for deduplication: the session may receive them again after a failover. */
   #recentNews: readonly string[] = []
 
   constructor(keeper: SessionKeeper, space: string, { onRecovery }: OpenLockspaceOptions) {

@@ -1,4 +1,6 @@
-/** The client's own timer for a call with `timeoutMs`. The node counts that limit only while it can grant. */
+/**
+ * The client-side timer for a call with `timeoutMs`. The node enforces that timeout only while it can grant.
+ */
 import type { Millis } from '@holdfast/primitives'
 import { LockTimeoutError } from '../base/errors.ts'
 import { limitClock } from '../base/limit-clock.ts'
@@ -11,7 +13,10 @@ import type { LockspaceContext } from './lockspace-context.ts'
 /** The timer ends this many ms after `timeoutMs`. So the node usually ends the wait, and can name the holder. */
 const TIMER_LAG_MS = 100
 
-/** Returns a signal that aborts at the limit, or with the program's signal. Call `stop` when the call has ended. */
+/**
+ * Returns a signal that aborts on timeout, or with the program's signal. Call `stop` when the call has
+ * completed.
+ */
 export function beginLimit(
   context: LockspaceContext,
   name: Name,

@@ -29,13 +29,13 @@ export interface AcquireAllOptions extends WaitOptions {
 
 const isAllOptions = isShape<AcquireAllOptions>(
   {},
-  // The session refuses a text that is no mode, and names the modes.
+  // The session rejects an invalid mode, and lists the valid ones.
   { mode: option.text as Check<LockMode>, signal: isSignal, timeoutMs: isTimeLeft },
 )
 
 /** How long a call that fails waits for its unlocks, in ms. Their node may be the one that does not answer. */
 const UNLOCK_MS = 100
-/** When the time is up, free locks have so many more ms for their grants, as in `acquire`. */
+/** Extra time after the timeout for free locks to be granted, in ms, as in `acquire`. */
 const GRACE_MS = 250
 
 /** The locks of one `acquireAll`, which are unlocked together. */
@@ -76,7 +76,8 @@ export async function acquireAll(
     abortWith(lost, lock.signal)
   }
   try {
-    // Each round tries twice as many names as the last one got. So many busy names cost few tries in vain.
+    // Each round tries twice as many names as the last one got, which bounds the wasted attempts when many
+    // are busy.
     for (let size = sorted.length; held.size < sorted.length; ) {
       const from = held.size
       const round = sorted.slice(from, from + size)
@@ -123,7 +124,9 @@ async function takeFree(
   for (const tried of tries) if (tried.status === 'rejected') throw tried.reason
 }
 
-/** The tries share one timer, because thousands of timers and errors would take longer than the limit. */
+/**
+ * The attempts share one timer, because thousands of timers and errors would take longer than the timeout.
+ */
 async function tryAll(
   lockspace: Lockspace,
   names: readonly Name[],
@@ -161,7 +164,7 @@ export async function requestAll<Result>(
   await using held = await acquireAll(lockspace, names, options)
   const result = await runInsideRecipe(lockspace, held.locks, () => body(held))
   for (const lock of held.locks) {
-    // `held` looks at the clock. A lock that the body has unlocked is not lost.
+    // `held` checks the lease. A lock that the body has unlocked is not lost.
     if (!lock.held) lock.signal.throwIfAborted()
   }
   return result

@@ -19,7 +19,7 @@ import { json } from '../lock/values.ts'
 import type { Lockspace } from '../lockspace/lockspace.ts'
 import { acquireNested, runInsideRecipe } from './nested-calls.ts'
 
-/** The program that leads at present. */
+/** The current leader. */
 export interface Leader {
   /** The number of the term, which rises from leader to leader. It is a fencing token. */
   readonly token: bigint
@@ -49,7 +49,10 @@ const isLeadOptions = isShape<LeadOptions>(
   { signal: isSignal, timeoutMs: isTimeLeft, stopOnAbort: option.flag },
 )
 
-/** How often `watch` looks for the leader, in ms. A follower that waited for the lock could hold up the next leader. */
+/**
+ * The polling interval of `watch`, in ms. A follower that waited for the lock instead could delay the next
+ * leader.
+ */
 const WATCH_MS = 500
 
 /** A signal that ends the wait. */
@@ -66,11 +69,11 @@ export interface Election {
     body: (term: Term) => Result | PromiseLike<Result>,
     options?: LeadOptions,
   ): Promise<Result>
-  /** The present leader; `undefined` while there is none. Does not wait for one. */
+  /** The current leader; `undefined` while there is none. Does not wait for one. */
   leader(options?: FollowOptions): Promise<Leader | undefined>
   /**
-   * The present leader, and then each new one. Ends when the caller leaves the loop. Rejects when the signal
-   * aborts.
+   * Yields the current leader, and then each new one. Ends when the caller leaves the loop. Rejects when the
+   * signal aborts.
    */
   follow(options?: FollowOptions): AsyncIterable<Leader>
   /** As `follow`, and gives `undefined` when there is no leader: at the beginning, and within a second after a term. */
@@ -158,7 +161,7 @@ class LockElection implements Election {
     }
   }
 
-  /** `anyOrder` passes the programs that wait to lead. */
+  /** `anyOrder` bypasses the candidates in the queue. */
   #lockAsFollower(options: FollowOptions): Promise<Lock> {
     assertOptions(isWaitOptions, options, 'an election')
     const asked = { ...options, mode: 'CR', anyOrder: true, useValue: true } as const

@@ -3,7 +3,10 @@ import type { Name } from '../base/name.ts'
 
 const NAME_BYTES_MAX = 255
 
-/** The name of a further lock that a recipe needs: `nightly/ran`. A digest stands for a name that leaves no room. */
+/**
+ * The name of a recipe's auxiliary lock, such as `nightly/ran`. If that would be too long, a digest replaces
+ * the base name.
+ */
 export function nameBeside(name: Name, ending: string): Name {
   const whole = Buffer.concat([Buffer.from(name), Buffer.from(`/${ending}`)])
   if (whole.length <= NAME_BYTES_MAX) return whole

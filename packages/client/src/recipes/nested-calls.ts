@@ -1,9 +1,9 @@
 /**
- * Notices a recipe that is called from the function of a recipe, for a lock that this function has.
+ * Detects self-deadlock: a recipe called from another recipe's body, for a lock that this body holds.
  *
- * Such a call is harmless unless the function awaits it. The asynchronous context tells which functions a call comes
- * from. Only the asynchronous stack trace tells whether they await it. Where a trace does not show that, the call waits on.
- * A trace shows no wait through a callback or a shared promise, and under Bun none at all.
+ * Such a call is harmless unless the body awaits it. The async context shows which bodies a call comes from,
+ * but only the async stack trace shows whether they await it. Without that evidence the call keeps waiting. A
+ * trace misses waits through a callback or a shared promise, and under Bun all waits.
  */
 
 import { AsyncLocalStorage } from 'node:async_hooks'
@@ -32,13 +32,13 @@ interface Wanted {
   readonly mode: LockMode
 }
 
-/** The functions that the present code was called from, the innermost one first. */
+/** The enclosing recipe bodies, innermost first. */
 const bodies = new AsyncLocalStorage<readonly RunningBody[]>()
 /** The functions that await a call, by that call. */
 const awaiting = new Map<Wanted, readonly RunningBody[]>()
-/** The locks that were allowed to pass the queue. */
+/** The locks that were allowed to bypass the queue. */
 const passers = new WeakSet<Lock>()
-/** The pauses between two looks at a call that waits, in ms. They double. */
+/** The interval between checks of a waiting call, in ms. It doubles each time. */
 const FIRST_PAUSE_MS = 50
 const PAUSE_MS_MAX = 2_000
 
@@ -58,7 +58,10 @@ export async function runInsideRecipe<Result>(
   }
 }
 
-/** As `lockspace.acquire`. A lock that the calling function shares passes the queue, which may wait for that function. */
+/**
+ * As `lockspace.acquire`. A request compatible with the enclosing body's lock bypasses the queue, whose
+ * waiters may be waiting for that body.
+ */
 export function acquireNested(
   lockspace: Lockspace,
   name: Name,
@@ -73,7 +76,10 @@ export function acquireNested(
   return isShared ? share(wanted, own, ask) : waitUnlessSelfBlocked(wanted, options, ask)
 }
 
-/** A lock that has passed the queue lets only an awaited call pass. Otherwise a chain of reads would starve a writer. */
+/**
+ * Under a lock that has itself bypassed the queue, only an awaited call may bypass it. Otherwise a chain of
+ * reads would starve a writer.
+ */
 async function share(
   wanted: Wanted,
   own: readonly Lock[],
@@ -109,7 +115,7 @@ export async function waitUnlessSelfBlocked(
       awaiting.set(wanted, awaitingAmong(outer))
       const error = selfDeadlockOf(wanted)
       if (error === undefined) continue
-      // The next call of the circle must not fail, too.
+      // The next call in the wait cycle must not fail, too.
       awaiting.delete(wanted)
       circle.abort(error)
     }

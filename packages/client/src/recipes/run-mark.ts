@@ -1,9 +1,10 @@
 /**
- * The mark of `runOnce` with `leaveMark`: a persistent lock on `nightly/ran`, whose range is the time of day that the run stands for.
- * The program unlocks it after `atLeastMs`. When the program dies or is cut off before that, the mark stays as an orphan.
- * It then blocks only the calls for the same time, and the next run removes it.
+ * The marker of `runOnce` with `leaveMark`: a persistent lock on `nightly/ran`, whose range is the wall-clock
+ * interval of the run. The program unlocks it after `atLeastMs`. If the program dies or is partitioned before
+ * that, the marker remains as an orphan. It then blocks only calls for the same interval, and the next run
+ * removes it.
  *
- * Each machine takes the time from its own clock, by which its timer fires, too. So the clocks may differ.
+ * Each machine takes the time from the same clock that fires its timer, so clock skew does not matter.
  */
 
 import type { WaitOptions } from '../base/deadline.ts'
@@ -15,13 +16,13 @@ import type { Lockspace } from '../lockspace/lockspace.ts'
 import { nameBeside } from './name-beside.ts'
 
 export class RunMark implements AsyncDisposable {
-  /** The mark, once this program has set it. */
+  /** The marker lock, once this program has set it. */
   lock: Lock | undefined
   readonly #lockspace: Lockspace
   readonly #name: Name
   readonly #range: RangeLike | undefined
 
-  /** With `forMs` 0 there is no mark. */
+  /** With `forMs` 0 there is no marker. */
   constructor(lockspace: Lockspace, job: Name, dueAt: number, forMs: number) {
     this.#lockspace = lockspace
     this.#name = nameBeside(job, 'ran')
@@ -30,14 +31,15 @@ export class RunMark implements AsyncDisposable {
     this.#range = forMs > 0 ? { start, end } : undefined
   }
 
-  /** True when another program has marked this time. Otherwise removes an earlier mark. */
+  /** True if another program has marked this interval. Otherwise removes an earlier marker. */
   async isSet(limits: () => WaitOptions): Promise<boolean> {
     const range = this.#range
     if (range === undefined) return false
     const look = await this.#lockspace.tryAcquire(this.#name, { ...limits(), mode: 'PR', range })
     if (look === undefined) return true
     await look.unlock()
-    // Usually no earlier run has left a mark. A failure here is harmless, because an old mark blocks no other time.
+    // Usually no earlier run has left a marker. A failure is harmless, because an old marker blocks no other
+    // interval.
     const terms = { ...limits(), persistent: false, [INNER_TRY]: true }
     await this.#lockspace
       .acquireOrphan(this.#name, terms)
@@ -46,7 +48,7 @@ export class RunMark implements AsyncDisposable {
     return false
   }
 
-  /** Sets the mark, and waits until it would survive the crash of the node. */
+  /** Sets the marker, and waits until it would survive a crash of the node. */
   async set(limits: WaitOptions): Promise<void> {
     const range = this.#range
     if (range === undefined) return

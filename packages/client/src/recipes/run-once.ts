@@ -3,9 +3,9 @@
  *
  *     schedule('0 3 * * *', () => runOnce(lockspace, 'nightly', cleanUp, { atLeastMs: 60_000 }))
  *
- * A short job may end before the clocks of the other machines reach three o'clock. So the program keeps the
- * lock for `atLeastMs`. That must be twice the difference of the clocks, and shorter than the time
- * between two runs. The other half is for the way to a node: a call that takes longer may have missed the run.
+ * A short job may finish before the other machines' clocks reach three o'clock, so the program keeps the lock
+ * for `atLeastMs`. That must be twice the clock skew, and shorter than the interval between runs. One half
+ * covers the skew, the other the time to reach a node: a call that takes longer may have missed the run.
  */
 
 import { isShape, option } from '@holdfast/primitives/internal'
@@ -23,7 +23,7 @@ import type { LockBody, Lockspace } from '../lockspace/lockspace.ts'
 import { acquireNested, runInsideRecipe } from './nested-calls.ts'
 import { RunMark } from './run-mark.ts'
 
-/** How long other programs stay away from a job. */
+/** How long other programs are kept from starting a job. */
 export interface RunOnceOptions {
   /** For how long after its start no other program may start the job, in ms. */
   readonly atLeastMs: number
@@ -39,8 +39,9 @@ export interface RunOnceOptions {
    */
   readonly takeOver?: boolean
   /**
-   * Keeps the others away for `atLeastMs` also when this program dies before. It then leaves the orphan `NAME/ran`, which
-   * the next run removes. All machines must give this option. A node that is alone backs up no lock during the call.
+   * Leaves a marker that excludes the others for `atLeastMs` even if this program dies earlier. The marker is
+   * the orphan `NAME/ran`, which the next run removes. All machines must set this option. On a single-node
+   * cluster, no lock is backed up (see `lock.backUp()`) during the call.
    */
   readonly leaveMark?: boolean
   /**
@@ -50,7 +51,10 @@ export interface RunOnceOptions {
   readonly returnEarly?: boolean
   /** Gives the lock back as soon as the job has ended. Before the job, it ends the call. */
   readonly signal?: AbortSignal
-  /** How long the call may wait before the job, in ms. Then it rejects with `LockTimeoutError`. It cannot lengthen the limit of `runOnce`. */
+  /**
+   * How long the call may wait before the job, in ms. Then it rejects with `LockTimeoutError`. It cannot
+   * extend the built-in timeout of `runOnce`.
+   */
   readonly timeoutMs?: number
 }
 
@@ -72,7 +76,7 @@ const isRunOnceOptions = isShape<RunOnceOptions>(
  */
 const JOB_DONE = Uint8Array.of(1)
 
-/** A call has at least so many ms to reach a node, however short `atLeastMs` is. */
+/** The minimum time that a call gets to reach a node, in ms, however short `atLeastMs` is. */
 const REACH_MS_MIN = 1_000
 
 /**
@@ -130,7 +134,7 @@ async function runAndStay(
     throw error
   } finally {
     await keep(lock, leftMs, signal)
-    // The mark may survive the lock.
+    // The marker may outlive the lock.
     if (!lock.held && mark.lock !== undefined) await keep(mark.lock, leftMs, signal)
   }
   if (takeOver && lock.held && lock.mode !== 'CR') await lock.unlock({ value: JOB_DONE })
@@ -162,7 +166,10 @@ interface Call {
   readonly early: PromiseWithResolvers<true> | undefined
 }
 
-/** Reads both clocks: the monotonic one stands still while the machine is suspended, and the other one may be set back. */
+/**
+ * Reads both clocks: the monotonic clock stops while the machine is suspended, and the wall clock may be set
+ * back.
+ */
 function timeToReach(dueAt: number, atLeastMs: number): () => number {
   const allMs = atLeastMs === 0 ? Number.POSITIVE_INFINITY : Math.max(atLeastMs / 2, REACH_MS_MIN)
   const calledAt = performance.now()
@@ -177,7 +184,7 @@ async function tryInTime(call: Call, terms: AcquireOptions = {}): Promise<Lock |
   const timeoutMs = Math.min(limits.timeoutMs ?? Number.POSITIVE_INFINITY, reachMs())
   const limit = Number.isFinite(timeoutMs) ? { timeoutMs } : {}
   const lock = await lockspace.tryAcquire(name, { ...terms, ...limits, ...limit })
-  // A process that has stood still hears of its grant before its timers fire.
+  // After a stall, a process receives its grant before its timers fire.
   if (lock === undefined || reachMs() > 0) return lock
   lock.release()
   throw tooLate(call)

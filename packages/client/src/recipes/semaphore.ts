@@ -1,12 +1,13 @@
 /**
- * Limits how many callers are inside at a time, in all programs together.
+ * A counting semaphore across all programs.
  *
  *     const exports = semaphore(lockspace, 'exports', { slots: 3 })
  *     await exports.request((slot) => exportReport(slot.signal))
  *
  * Each slot is a lock: `exports/1`, `exports/2`, `exports/3`. A caller that finds all of them busy waits for
- * any of them. Only one caller does that at a time. The others wait for the lock `exports/turn-of-3`, so all are
- * served in the order in which they came. Each size has its own turn, so no caller waits behind one that knows fewer slots.
+ * any of them. Only one caller does that at a time. The others queue on the turnstile lock
+ * `exports/turn-of-3`, so all are served in FIFO order. Each size has its own turnstile, so no caller waits
+ * behind one that knows fewer slots.
  */
 
 import { isShape, option } from '@holdfast/primitives/internal'
@@ -42,7 +43,7 @@ export interface Semaphore {
 
 /** A call that finds all slots busy asks for each of them, so their number is limited. */
 const SLOTS_MAX = 1_000
-/** A call that may wait tries so many slots one after the other. Then it asks for all of them at once. */
+/** A blocking call tries this many slots one by one, and then requests all of them at once. */
 const TRIES_MAX = 16
 
 const isSize = isShape<SemaphoreOptions>({ slots: option.whole(1, SLOTS_MAX) }, {})
@@ -81,7 +82,7 @@ export function semaphore(lockspace: Lockspace, name: string, size: SemaphoreOpt
         (await acquireAny(lockspace, name, names, timeLeft()))
       )
     } finally {
-      // An unlock could wait beyond the time limit.
+      // Awaiting the unlock could exceed the timeout.
       turn.release()
     }
   }

@@ -7,7 +7,7 @@ import type { Session } from './session.ts'
 type Report = AnswerTo<Extract<PlainCall, { readonly kind: 'query' }>>
 export type AnySession = () => Promise<Session>
 
-/** A node may end its session because it has lost its authority, and so may the next one. */
+/** A node may close the session because it has lost its own lease, and so may the next node. */
 const SESSIONS_MAX = 5
 
 /**
@@ -30,7 +30,7 @@ export async function repeatInAnySession<Result>(
   }
 }
 
-/** A question changes nothing, so it may be asked again. Rejects like `any`, or with `CallRefusedError`. */
+/** A query is read-only, so it is safe to retry. Rejects like `any`, or with `CallRefusedError`. */
 export function askAny(any: AnySession, query: Query<'status'>): Promise<Report> {
   return repeatInAnySession(any, (session) => session.ask(query))
 }

@@ -1,20 +1,23 @@
 /**
- * Keeps the calls of a program in order, although its first session and its branches have a connection each.
+ * Preserves the order of a program's calls, although its primary session and each direct session (branch)
+ * have their own connection. Otherwise a `tryAcquire` could overtake the program's earlier unlock, and be
+ * denied by that very lock.
  *
  * Invariants:
- *   U1  The unsettled calls on one tree are all of one session. A call is *settled* when it has an answer, or a place in a
- *       queue of its master. A call of another session waits here until then.
- *   U2  A node may answer a down-conversion before the master has it. So the next call of another session waits for a
- *       question that follows the conversion to the master. An answer during a recovery does not count.
- *   U3  Requests wait in one row while their node has much to read.
- *   U4  During a pause of a lockspace, no session sends a later call on its locks.
+ *
+ * - U1: All unsettled calls on one tree belong to one session. A call is *settled* once it is answered, or
+ *   queued at its master. Another session's call waits here until then.
+ * - U2: A node may answer a down-conversion before the master has it. So another session's next call waits
+ *   for a query that follows the conversion to the master. An answer during a recovery does not count.
+ * - U3: Under backpressure from their node, requests wait in a single queue.
+ * - U4: While a lockspace is paused, no session sends a later call on its locks.
  */
 import { keyOf } from '@holdfast/lock-engine/internal'
 import type { Instant, Millis } from '@holdfast/primitives'
 import { BusyMap, Fifo } from '@holdfast/primitives/internal'
 import type { ResourceName } from '@holdfast/session'
 
-/** A session, as the order sees it. */
+/** What `CallOrder` needs from a session. */
 export interface Sender {
   readonly isCrowded: boolean
   /** Calls `onEnd` when the master of that tree has all that this session has sent, or when the session has ended. */
@@ -46,7 +49,7 @@ type Converted = Map<string, Sender>
 
 /** A node that does not pass a conversion on for this long is evicted. */
 const CONVERSION_MS: Millis = 30_000
-/** With more lockspaces than this, the order forgets those without calls. */
+/** Beyond this many lockspaces, the entries of those without calls are dropped. */
 const SPACES_MAX = 64
 
 export class CallOrder {
@@ -111,7 +114,9 @@ export class CallOrder {
       calls.names.delete(calls.name)
   }
 
-  /** Runs the action when the present calls of other sessions are settled: those on that tree, or else all. */
+  /**
+   * Runs the action when the pending calls of other sessions are settled: those on that tree, or else all.
+   */
   afterOthers(sender: Sender, resource: ResourceName | undefined, action: () => void): void {
     const all =
       resource === undefined
@@ -121,14 +126,17 @@ export class CallOrder {
   }
 
   /**
-   * Runs the action when the present calls of all sessions in that lockspace are settled. Before `start` it runs at once,
-   * because a session that cannot move hears of no places.
+   * Runs the action when the pending calls of all sessions in that lockspace are settled. Before `start` it
+   * runs at once, because a session without failover is not sent queue positions.
    */
   afterAll(space: string, action: () => void): void {
     this.#after([...(this.#spaces.get(space)?.values() ?? [])], undefined, action)
   }
 
-  /** Makes the next call on that tree wait until the present ones are settled, also those of its own session. */
+  /**
+   * Makes the next call on that tree wait until the pending ones are settled, including those of its own
+   * session.
+   */
   drain(resource: ResourceName): void {
     this.#after(
       [this.#spaces.get(resource.space)?.get(rootOf(resource))],
@@ -165,7 +173,7 @@ export class CallOrder {
     }
     const begin = (calls: TreeCalls): void => {
       countDown()
-      // The loop of `leave` goes on. A further `leave` for each action would fill the stack.
+      // The loop in `leave` continues from here. A nested `leave` for each action would overflow the stack.
       calls.unsettled -= 1
     }
     for (const calls of all) {
@@ -213,7 +221,7 @@ export class CallOrder {
     else turn.begin()
   }
 
-  /** Call this when a session has room again, or has ended. */
+  /** Call this when a session's backpressure has cleared, or the session has ended. */
   takeTurns(): void {
     while (this.#turns.first?.sender.isCrowded === false) this.#turns.take()?.begin()
   }

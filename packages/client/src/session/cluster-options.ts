@@ -8,9 +8,10 @@ import type { SessionClock } from './session-driver.ts'
 /** How a cluster object opens its sessions. */
 export interface ClusterOptions {
   /**
-   * Opens a port to a node: for a new session, a move or a spare connection. The signal ends the attempt. It is that of `connect`, or it
-   * aborts when the program closes the cluster. A function that tries again tells `onFailed` of each failure.
-   * With `isMoving` the locks of a session depend on a quick answer.
+   * Opens a port to a node: for a new session, a failover or a standby connection. The signal aborts the
+   * attempt: it is that of `connect`, or aborts when the program closes the cluster. An implementation that
+   * retries reports each failure to `onFailed`. `isMoving` marks a failover, in which a session's locks
+   * depend on a quick answer.
    */
   readonly openPort: (
     signal: AbortSignal | undefined,
@@ -18,26 +19,31 @@ export interface ClusterOptions {
     onFailed?: (error: ConnectError) => void,
     isMoving?: boolean,
   ) => Promise<SessionPort>
-  /** Learns further addresses from the status of a node. `openPort` gets them with their tokens. */
+  /**
+   * Node discovery: learns further addresses from a node's status. `openPort` gets them with their access
+   * tokens.
+   */
   readonly others?: OtherNodes
   /** The name of this program in lists of sessions and locks. Default: the name of its file. */
   readonly name?: string
   /** How many nodes `openPort` tries, one after the other. Default 1. */
   readonly portsMax?: number
   /**
-   * Moves the session to another node when the connection breaks or the node fails or leaves. Locks stay, and waiting
-   * requests keep their places. After the loss of a session the next call opens a new one. When several sessions end soon, the
-   * client pauses between them, for up to 5 s. Default true.
+   * Session failover: resumes the session on another node when the connection breaks or the node fails or
+   * leaves. Locks are kept, and waiting requests keep their queue positions. After a session is lost, the
+   * next call opens a new one. When several sessions end quickly, the client backs off for up to 5 s. Default
+   * true.
    */
   readonly reconnect?: boolean
   /**
-   * `acquire`, `acquireOrphan` and `convert` wait for `lock.backUp()`, for at most a second. So do `request`, the recipes and
-   * web locks, which use these calls. Use it with a node that is alone, so that locks survive its crash. Default false.
+   * Makes locks survive the crash of a single-node cluster: `acquire`, `acquireOrphan` and `convert` wait for
+   * `lock.backUp()`, for at most a second. So do `request`, the recipes and web locks, which use these calls.
+   * Default false.
    */
   readonly backUpFirst?: boolean
   /** Gets the error of a callback, because no caller could catch it. Default: a process warning. */
   readonly onCallbackError?: (error: unknown) => void
-  /** How much a session may ask, and how long it waits. Each limit has its default. */
+  /** A session's limits and timeouts. Each has a default. */
   readonly limits?: Partial<ClientLimits>
   /** Default: the clocks of this machine. */
   readonly clock?: SessionClock
@@ -46,6 +52,6 @@ export interface ClusterOptions {
 /** A node that leaves the cluster. */
 export interface LeavingNode {
   readonly node: NodeName
-  /** How long the node keeps locks that cannot move to another node, in ms. */
+  /** How long the node keeps locks that cannot migrate to another node, in ms. */
   readonly forMs: Millis
 }

@@ -1,6 +1,7 @@
 /**
- * The lockspaces that a session leaves whatever it is granted meanwhile. The program gets no lock there that it has asked for
- * before that: neither by a grant that crosses the call, nor by a request that has waited in the client.
+ * Tracks lockspaces that a session is leaving regardless of what it is granted meanwhile. The program never
+ * gets a lock there that it requested before the leave: neither from a grant that races with it, nor from a
+ * request still queued in the client.
  */
 import type { CompletionEvent, LockCall, PlainCall } from '@holdfast/session'
 
@@ -22,13 +23,13 @@ export class DiscardedSpaces {
     return this.#leaves.get(space)?.isCrossed === true
   }
 
-  /** Returns the end of a call on a discarded lock, and `undefined` for any other lock. */
+  /** Returns a `lost` completion for a call on a discarded lock, and `undefined` for any other lock. */
   withhold({ kind, call, lock }: LockCall, space: string | undefined): CompletionEvent | undefined {
     if (this.#leaves.size === 0 || space === undefined) return undefined
     const leave = this.#leaves.get(space)
-    // Locks and calls share one count.
+    // Lock ids and call ids come from one counter.
     if (leave === undefined || lock > leave.call) return undefined
-    // With `discard` the program has heard of the loss of each granted lock already.
+    // With `discard`, each granted lock has already been reported as lost.
     if (leave.force === 'discard' && kind === 'convert') return undefined
     leave.isCrossed = true
     return { kind: 'completion', call, lock, outcome: 'lost' }

@@ -1,11 +1,15 @@
 /**
- * Makes a program's first session and its branches one party. A lock without `owner` or `alone` belongs to its session, and
- * one below a parent is in the parent's session, which may be a branch.
+ * Makes deadlock detection treat a program's primary session and its direct sessions (branches) as one party.
+ * A lock without `owner` or `alone` belongs to its session's party, and a child lock lives in its parent's
+ * session, which may be a branch.
  *
  * Invariants:
- *   J1  A session with such a lock has told its node, so the deadlock search puts the sessions together.
- *   J2  A call that would wait for such a lock of another session ends `deadlock` at once, as within one session.
- *   J3  A search of 290adb28 misses a cycle that passes from one session to another. Then no call waits long on such a way.
+ *
+ * - J1: A session with such a lock has notified its node, so deadlock detection merges the sessions.
+ * - J2: A call that would wait for such a lock in another session fails with `deadlock` at once, as within
+ *   one session.
+ * - J3: Nodes before 0.2.0 miss deadlocks across branches. While one runs, the client fails such waits within
+ *   10 s.
  */
 import {
   type Claim,
@@ -21,7 +25,7 @@ import { asksForParty, type Holdings, isFirstCall } from '@holdfast/session/inte
 export interface Member {
   readonly holdings: Holdings
   readonly ended: unknown
-  /** Tells the node that the session is in the joint party. */
+  /** Notifies the node that the session belongs to the shared party. */
   join(): void
   /** Ends a queued call with `deadlock`, unless it is granted first. */
   deny(asked: AskedOfLock, reason: string): void
@@ -29,7 +33,10 @@ export interface Member {
 
 type Asking = Extract<LockCall, { readonly kind: 'request' | 'convert' }>
 
-/** How many locks of one resource and session the party reads for a call. The deadlock search reads all. */
+/**
+ * How many locks per resource and session are checked for one call. The cluster's deadlock detection checks
+ * all.
+ */
 const LOOKS_MAX = 1_000
 const UNSEARCHED =
   'the call has waited for long, and a node of an earlier release cannot tell whether on a cycle: unlock its parents, and begin again'
@@ -67,7 +74,10 @@ export class JointParty {
     }
   }
 
-  /** Call this at the turn of such a call. Describes the program's own lock for which the call must not wait. */
+  /**
+   * Call this just before such a call is sent. Describes the program's own lock that would block it, if there
+   * is one.
+   */
   onTurn(session: Member, call: LockCall, resource: ResourceName): string | undefined {
     if (!this.#members.has(session)) return undefined
     if (isFirstCall(call)) this.#add(session, call.lock, resource)
@@ -85,7 +95,10 @@ export class JointParty {
     if (holders?.size === 0) this.#children.delete(key)
   }
 
-  /** Call this from time to time while the search cannot put sessions together. A call is denied when it is seen twice. */
+  /**
+   * Call this periodically while deadlock detection cannot merge sessions. A call still waiting at the second
+   * check is failed.
+   */
   endLongWaits(): void {
     const active = [...this.#members].filter(({ holdings }) => holdings.hasParty)
     const earlier = this.#doubted

@@ -6,7 +6,10 @@ import { type AnySession, repeatInAnySession } from './ask-any.ts'
 import { type Items, type Page, type Query, retryPauseMs } from './pages.ts'
 import type { Session } from './session.ts'
 
-/** How long a page is requested again while it is partial. The locks of the cluster wait without limit, as they do for a quorum. */
+/**
+ * How long a partial page is retried. A cluster-wide lock list is retried indefinitely, just as it waits for
+ * a quorum.
+ */
 const PATIENCE_MS: Millis = 10_000
 
 /** The pages of a list, as far as the caller reads. All come from the session that gave the first one. */

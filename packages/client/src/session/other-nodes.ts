@@ -1,5 +1,6 @@
 /**
- * Finds other nodes for a program that was given one address. The program needs them when its node fails or leaves.
+ * Node discovery for a program that was given one address. It needs other nodes for failover when its own
+ * fails or leaves.
  */
 import type { NodeStatus } from '@holdfast/session'
 import { readLoopbackToken } from '@holdfast/transport-ws/internal'
@@ -20,13 +21,14 @@ const OTHERS_MAX = 4
 /** Further addresses of the cluster. */
 export interface OtherNodes {
   /**
-   * The addresses at which no node has refused this program, each with its token. A later process at such an address
-   * may belong to another cluster, so the program must not look for that one's token.
+   * The discovered addresses that have not refused this program, each with its access token. The token is
+   * pinned: a later process at that address may belong to another cluster, so its token must not be looked up
+   * again.
    */
   readonly tokens: ReadonlyMap<string, string>
   /**
-   * Forgets the nodes that are no members, and tries out new ones. Resolves when an address is known, or when all
-   * have failed. Calls `onChange` whenever `tokens` may have changed.
+   * Drops nodes that are no longer members, and probes new ones. Resolves when an address is known, or when
+   * all probes have failed. Calls `onChange` whenever `tokens` may have changed.
    */
   learn(status: NodeStatus, signal: AbortSignal, onChange?: () => void): Promise<void>
 }
@@ -45,7 +47,10 @@ interface FollowOptions extends DialOptions {
 
 export function createOtherNodes(given: string, options: FollowOptions): OtherNodes {
   const tokens = new Map<string, string>()
-  /** The node may fail before the trial of an address has ended, so the address counts at once. Returns how to dial it. */
+  /**
+   * Records the address at once, because the current node may fail before the probe finishes. Returns its
+   * dial options.
+   */
   const note = async (address: string): Promise<FollowOptions | undefined> => {
     const token = options.token ?? (await readLoopbackToken(address).catch(() => undefined))
     if (token === undefined) return undefined
@@ -110,7 +115,10 @@ function behindSocket(given: string, options: FollowOptions): OthersIn {
   }
 }
 
-/** True for a socket or the direct address of one of several nodes on a store. Behind a balancer a session moves by that balancer. */
+/**
+ * True for a socket, or the direct address of one of several nodes on a store. Behind a load balancer,
+ * failover goes through the balancer.
+ */
 function isOneOfSeveral(given: string, status: NodeStatus): boolean {
   if (given.startsWith('unix:')) return status.members.length > 1
   if (status.store === undefined || status.members.length < 2) return false
@@ -146,9 +154,9 @@ export function otherAddresses(
 }
 
 /**
- * Resolves when a node at that address accepts this program. Behind a load balancer none may answer. The search for
- * a session must not dial such an address, because that would use up the time in which the node leaves.
- * The result is true for a connection within this machine, without a tunnel or a proxy.
+ * Resolves when a node at that address accepts this program. Behind a load balancer the address may be
+ * unreachable, and a session search that dialed it would use up the time of a graceful shutdown. The result
+ * is true for a local connection without a tunnel or a proxy.
  */
 async function tryOut(
   address: string,
@@ -156,7 +164,7 @@ async function tryOut(
   signal: AbortSignal,
 ): Promise<boolean> {
   const port = await createPortOpener([address], { ...options, patienceMs: 0 })(signal)
-  // The log of that node has this session, too.
+  // The probe appears as a session in that node's log, so give it a name.
   port.send(introductionOf(options.name))
   port.close('the address was only tried out')
   return port.mayBreak === false

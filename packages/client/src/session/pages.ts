@@ -40,7 +40,7 @@ export function pageOf<What extends keyof Items>(
   return partial ? { isPartial: true, known: items, next } : { isPartial: false, items, next }
 }
 
-/** Limits the queries in flight, and repeats those for which the node has no room. */
+/** Limits the queries in flight, and retries those that exceed the node's quota. */
 export class QueryWindow {
   readonly #send: SendQuery
   readonly #waiting = new Fifo<() => void>()

@@ -1,9 +1,9 @@
 /**
- * A session for tools. It sends the calls of the lock engine as they are, and returns every event. It opens no
- * further session and keeps no state of locks. Applications should use a `Cluster`.
+ * A low-level session for tools. It sends lock engine calls unchanged, and returns every event. It never
+ * reconnects, and keeps no lock state. Applications should use a `Cluster`.
  *
- * The session pings by itself. It holds a grant back while it is not trusted. It reports a lost lock before the
- * cluster can grant that lock again.
+ * The session sends its own pings. It withholds a grant while its lease is not valid, and reports a lost lock
+ * before the cluster can grant it again.
  */
 
 import type {
@@ -31,7 +31,7 @@ export type NumberlessCall = RawCall extends infer Call
     : never
   : never
 
-/** The events that a tool gets. `onEnd` reports the end of the session. The session does not move. */
+/** The events that a tool receives. `onEnd` reports the end of the session. There is no failover. */
 export type RawEvent = Exclude<
   SessionEvent,
   {
@@ -52,11 +52,11 @@ export type RawEvent = Exclude<
   }
 >
 
-/** How a tool opens a session, and where it hears of events. */
+/** How a tool opens a session, and its event callbacks. */
 export interface RawSessionOptions {
   /** Opens a port to a node. `createPortOpener` makes such a function. Called once. */
   readonly openPort: ClusterOptions['openPort']
-  /** Gets each event as soon as the tool may trust it, in order. */
+  /** Receives each event in order, as soon as the tool may rely on it. */
   readonly onEvent: (event: RawEvent) => void
   /**
    * Called at the end of the session. Before that, each held lock has had the event `lost`, and each pending
@@ -155,7 +155,7 @@ class ToolSession extends SessionDriver implements RawSession {
         if (this.wasOpen) this.#onEnd(output.end)
         break
       default:
-      // The completion reports an unlock already, and a tool needs no `room`.
+      // The completion already reports an unlock, and a tool ignores backpressure (`room`).
     }
   }
 }

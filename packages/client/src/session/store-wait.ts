@@ -1,4 +1,4 @@
-/** Tells whom a cluster on a store waits for, in the error of a call that has timed out. */
+/** Describes which nodes a cluster on a store is waiting for, for use in timeout errors. */
 import type { NodeStatus } from '@holdfast/session'
 import { delay } from '@holdfast/transport/timers'
 import { statusAt } from './other-nodes.ts'
@@ -15,7 +15,7 @@ export function textOfStoreWait({ store, trouble }: NodeStatus): string | undefi
   return `the cluster waits for ${store.waitsFor.join(', ')}, whose locks may still hold; the wait ends in ${left}`
 }
 
-/** The question of each session that has no answer yet. Many calls may time out at once, so they share it. */
+/** Each session's status query in flight. Many calls may time out at once, so they share it. */
 const questions = new WeakMap<Session, Promise<string | undefined>>()
 
 /** Never rejects. */

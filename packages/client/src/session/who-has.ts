@@ -15,7 +15,7 @@ import { askStoreWait } from './store-wait.ts'
 const PAGES_MAX = 4
 /** The longest wait for the description, in ms. */
 const ANSWER_MS = 250
-/** How many such questions of one session may wait. The errors of further calls name no holder. */
+/** The limit on pending holder queries per session. The errors of further calls name no holder. */
 const QUESTIONS_MAX = 256
 
 const LAST_UNIT = 2n ** 64n - 1n
@@ -115,7 +115,7 @@ function textOfRange(range: LockReport['range']): string {
 /** Marks the options of a call whose caller does not read the error, so that the client need not ask for the holder. */
 export const WITHOUT_HOLDER: unique symbol = Symbol('without holder')
 
-/** The error for a call that was not to wait, or not that long. It takes a moment to learn which program has the lock. */
+/** The error for a call that was denied or timed out. Looking up the holder takes a moment. */
 export async function busyError(
   outcome: 'denied' | 'timed-out',
   blocked: BlockedCall,
@@ -130,16 +130,19 @@ export async function busyError(
   return new LockTimeoutError(blocked, reasons.length === 0 ? undefined : reasons.join('; '))
 }
 
-/** The questions of each session that have no answer yet, by what they ask. */
+/** Each session's queries in flight, keyed by their parameters. */
 const questions = new WeakMap<Session, Map<string, Promise<readonly LockReport[]>>>()
 
-/** The locks in the way; empty without a timely answer. Many calls may time out at once, so they share questions. */
+/**
+ * The blocking locks; empty without a timely answer. Many calls may time out at once, so they share queries.
+ */
 function sharedList(blocked: BlockedCall): Promise<readonly LockReport[]> {
   const { session, resource } = blocked
   const open = questions.get(session) ?? new Map<string, Promise<readonly LockReport[]>>()
   questions.set(session, open)
   const { mode, range, anyOrder } = blocked
-  // Transactions that want all of a name share a question. An owner has many locks on one name only with ranges.
+  // Transactions that want the whole resource share a query. An owner has many locks on one name only with
+  // ranges.
   const owner = range && blocked.owner
   const key = JSON.stringify([resource, mode, `${range?.start}-${range?.end}`, owner, anyOrder])
   const known = open.get(key)

@@ -1,9 +1,9 @@
 /**
- * Lifts the fencing tokens of a node for tests above those of all earlier ones. Each engine counts from 1, and a database
- * that one test has fenced would refuse the next test.
+ * Offsets a test node's fencing tokens above those of all earlier test nodes. Each engine counts from 1, so a
+ * database fenced by one test would reject the next.
  *
- * As in a real cluster, the real time of day gives the first token. So tokens also rise to the next test file and the
- * next run. But tests start many clusters within one era of the engine, so each millisecond has its own tokens.
+ * As in a real cluster, the first token derives from the real wall clock, so tokens also rise across test
+ * files and runs. But tests start many clusters within one era, so each millisecond gets its own token range.
  */
 import { counterMax, usesFrom } from '@holdfast/lock-engine/internal'
 import { timeOfDay } from '@holdfast/transport/timers'

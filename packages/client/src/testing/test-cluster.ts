@@ -9,7 +9,10 @@ import type { ClusterOptions } from '../session/cluster-options.ts'
 import { TestNode } from './test-node.ts'
 import { waitAsProgram } from './time-limits.ts'
 
-/** A `Cluster` for the code under test, and the means to put it into trouble. `close` ends all its programs. */
+/**
+ * A `Cluster` for the code under test, with ways to inject contention and lock loss. `close` disconnects all
+ * its programs.
+ */
 export interface TestCluster extends Cluster {
   /**
    * Lets another program hold the name, by default in EX. Unlock the result to end that. Rejects with `LockDeniedError` when a
@@ -56,7 +59,8 @@ export async function testCluster(options: TestProgramOptions = {}): Promise<Tes
     async makeBusy(space: Name, name: Name, wanted: BusyOptions = {}): Promise<Lock> {
       const free = await rival.lockspace(space).tryAcquire(name, wanted)
       if (free !== undefined) return free
-      // The try has asked the programs for their kept locks. Each has given them back when it has a later answer.
+      // The attempt has asked the programs to release their kept locks. After one more round trip, each has
+      // done so.
       await Promise.allSettled(programs.map((program) => program.status()))
       return await rival.lockspace(space).acquire(name, { ...wanted, noQueue: true })
     },

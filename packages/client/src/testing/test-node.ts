@@ -1,6 +1,6 @@
 /**
- * A node for tests: the real lock engine, alone in its cluster, behind ports within the process. It has no lease that could
- * run out, so a slow test or a breakpoint loses no lock.
+ * A node for tests: the real lock engine as a single-node cluster, behind in-process ports. It has no lease
+ * that could expire, so a slow test or a breakpoint loses no lock.
  */
 import { createLockEngine, type EngineCall, type EngineInput } from '@holdfast/lock-engine'
 import type {
@@ -25,9 +25,12 @@ import { RisingTokens } from './rising-tokens.ts'
 import { TimeLimits } from './time-limits.ts'
 
 const NODE = 'test'
-/** The clock of the sessions stands still, so any length will do. */
+/** The sessions' clock is frozen, so any duration will do. */
 const LEASE_MS = 60_000
-/** Events come without a turn of the event loop, so that fake timers need no real time. But a program that polls must not stop all others. */
+/**
+ * Events are delivered in microtasks, so that fake timers need no real time. This cap keeps a polling program
+ * from starving the event loop.
+ */
 const DELIVERIES_MAX = 1_000
 
 /** A longer timer would fire at once. */
@@ -83,7 +86,7 @@ export class TestNode {
     }
   }
 
-  /** Takes locks from their program, as an operator does. The engine frees them when the program has heard that. */
+  /** Revokes locks, as an operator does. The engine frees them once the program has acknowledged that. */
   revoke(session: number, locks: readonly number[]): void {
     for (let from = 0; from < locks.length; from += REVOKED_MAX) {
       const some = locks.slice(from, from + REVOKED_MAX)
@@ -134,7 +137,7 @@ export class TestNode {
     if (![...this.#lines.values()].some(({ limits }) => limits.isWaiting)) this.#timer.unref()
   }
 
-  /** The engine does one portion of long work for each `drain`. */
+  /** The engine does one chunk of long-running work per `drain`. */
   #turn(input: EngineInput): void {
     this.#engine.handle(input, performance.now())
     for (const output of this.#engine.drain()) {

@@ -1,13 +1,15 @@
-/** Ends waiting calls by the timers of the program, which a test may fake. The engine would count real time. */
+/**
+ * Times out waiting calls with the program's timers, which a test may fake. The engine would use real time.
+ */
 import type { Millis } from '@holdfast/primitives'
 import type { LockCall, SessionCall, SessionEvent } from '@holdfast/session'
 
 /** The longest time of a timer in Node.js. */
 const TIMER_MS_MAX = 2 ** 31 - 1
-/** The number of each cancel that this file makes. No session counts so far. */
+/** A reserved call id for the cancels made here, too high for a session's counter to reach. */
 const OWN_CALL = Number.MAX_SAFE_INTEGER
 
-/** Waits with the present global timers. A longer time than they can count never ends. */
+/** Waits with the current global timers. A delay beyond their maximum never fires. */
 export function waitAsProgram(ms: Millis, task: () => void): () => void {
   // The test may switch its fakes on or off before the wait ends.
   const { setTimeout, clearTimeout } = globalThis
@@ -15,7 +17,7 @@ export function waitAsProgram(ms: Millis, task: () => void): () => void {
   return () => clearTimeout(timer)
 }
 
-/** The time limits of one session. */
+/** The timeouts of one session's calls. */
 export class TimeLimits {
   readonly #put: (cancel: LockCall) => void
   /** For each request or conversion without an answer, the function that stops its timer. */
@@ -37,7 +39,7 @@ export class TimeLimits {
     const { timeoutMs = 0, ...unlimited } = call
     const stop = timeoutMs > 0 ? waitAsProgram(timeoutMs, () => this.#expire(call)) : undefined
     this.#waiting.set(call.call, stop)
-    // The engine refuses a wrong limit.
+    // An invalid timeout is passed on for the engine to refuse.
     return stop === undefined ? call : unlimited
   }
 

@@ -13,7 +13,7 @@ export interface LockOptions {
   readonly mode?: LockMode
   /** Runs the callback with `null` instead of waiting. Default false. */
   readonly ifAvailable?: boolean
-  /** Takes the lock from its present holders. Default false. */
+  /** Takes the lock from its current holders. Default false. */
   readonly steal?: boolean
   /** Ends the wait: the promise rejects with the signal's reason. */
   readonly signal?: AbortSignal

@@ -74,7 +74,7 @@ export class ClusterLocks {
     const snapshot: LockManagerSnapshot = { held: [], pending: [] }
     for (const { resource, node, session, queue, granted, wanted } of reports) {
       const mode = queue === 'granted' ? granted : wanted
-      // A thief has NL for a moment before it asks for the lock. The pieces of long names have NL, too.
+      // A `steal` request holds NL briefly before it converts. The pieces of long names are NL, too.
       if (mode === 'NL') continue
       snapshot[queue === 'granted' ? 'held' : 'pending'].push({
         name: names.get(resource.name) ?? nameOf(long.get(resource.name) ?? resource.name),

@@ -1,12 +1,12 @@
 /**
  * The `LockManager` of the Web Locks API (https://w3c.github.io/web-locks/), for a whole cluster. A program
- * that uses `navigator.locks` needs another object, and no other code.
+ * that uses `navigator.locks` only has to swap that object.
  *
  *     const locks = webLocks(await connect('ws://127.0.0.1:7400'))
  *     await locks.request('invoices', async (lock) => bill(lock.token))
  *
- * A browser ends a page together with its locks. A program here goes on when its session is lost. So a `Lock`
- * has two more fields than in the specification: `signal` and `token`.
+ * In a browser a page dies together with its locks, but here a program keeps running when its session is
+ * lost. So a `Lock` has two more fields than in the specification: `signal` and `token`.
  */
 
 import { type Name, nameOf } from '../base/name.ts'

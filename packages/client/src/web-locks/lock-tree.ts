@@ -36,9 +36,11 @@ import { LongNames } from './long-names.ts'
 import { resourceOf } from './resource-name.ts'
 
 const rootName = 'all'
-/** How long later calls wait for a theft, in ms. The program that has the lock may hang. */
+/** How long later calls wait for a steal, in ms. The holder may hang. */
 const THEFT_MS = 250
-/** A query fails, or misses locks, when the cluster changes meanwhile. The client repeats it so often, after such a pause in ms. */
+/**
+ * Retry count and delay, in ms, for a query that fails or is partial because the cluster changed meanwhile.
+ */
 const QUERY_TRIES_MAX = 100
 const QUERY_PAUSE_MS = 100
 
@@ -55,7 +57,7 @@ export class LockTree {
   readonly #cluster: Cluster
   readonly #space: Name
   readonly #lockspace: Lockspace
-  /** The lock on the root, in the present session. */
+  /** The lock on the root, in the current session. */
   #root: Promise<Lock> | undefined
   #turn: Promise<unknown> = Promise.resolve()
   /** The end of the last query, while one runs. A lock is given back after that, so that the query shows it. */
@@ -74,7 +76,7 @@ export class LockTree {
     cluster.onLeaving(() => this.#leaveRoot())
   }
 
-  /** Resolves when the next request may be sent: all thieves are in their queues. Never rejects. */
+  /** Resolves when the next request may be sent: all `steal` requests are queued. Never rejects. */
   get turn(): Promise<unknown> {
     return this.#turn
   }
@@ -91,7 +93,7 @@ export class LockTree {
         return await (request.steal ? this.#steal(request) : this.#ask(request))
       } catch (error) {
         if (LockDeniedError.is(error)) return undefined
-        // A thief waits for a node outside of its turn, because queries would wait behind it.
+        // A `steal` request waits for a node here, outside its turn, so that it does not hold up queries.
         const isAgain = this.#rootsLeft !== before || (request.steal && mayPass(error))
         if (!isAgain || request.signal?.aborted === true) throw error
       }
@@ -156,8 +158,8 @@ export class LockTree {
   }
 
   /**
-   * A call that must not wait rejects while nodes answer and none can grant. All calls take the same number of steps here,
-   * so that they keep their order.
+   * Rejects a non-blocking call while nodes answer but none can grant. All calls take the same number of
+   * microtasks here, so that they keep their order.
    */
   #unlessStuck<Result>(answer: Promise<Result>, mayWait: boolean): Promise<Result> {
     const cluster = this.#cluster

@@ -17,7 +17,7 @@ const PIECE_BYTES = NAME_BYTES_MAX - TEXT_AT
 /** Other programs see only the hash of a longer name. This length costs 4,900 locks. */
 const SHOWN_BYTES_MAX = 1_048_576
 
-/** The locks that spell one name below one root, and how many requests need them. */
+/** The locks that encode one name below one root, and how many requests need them. */
 interface Spelling {
   readonly parent: Lock
   readonly pieces: Promise<readonly (Lock | undefined)[]>
@@ -79,7 +79,7 @@ export class LongNames {
   }
 }
 
-/** The resources that spell a name. A name that fits into its own resource has none. */
+/** The resources that encode a name. A name that fits into its own resource has none. */
 function piecesOf(name: string): readonly Uint8Array[] {
   const bytes = bytesOf(name)
   if (bytes.length <= NAME_BYTES_MAX || bytes.length > SHOWN_BYTES_MAX) return []

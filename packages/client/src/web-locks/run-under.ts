@@ -26,7 +26,7 @@ class WebLock {
   }
 
   get signal(): AbortSignal {
-    // A program that has just stood still may ask here first. `held` looks at the clock.
+    // This may be the program's first access after a stall. `held` checks the lease.
     void this.#lock.held
     return this.#signal
   }
@@ -39,7 +39,7 @@ asInterface(WebLock, 'Lock')
 
 /** Calls of this program that come before the unlock. Each is `undefined` when there is none. */
 interface EarlierCalls {
-  /** Resolves when a thief of this lock is in the queue. */
+  /** Resolves when a `steal` request for this lock is queued. */
   thief(): Promise<unknown> | undefined
   query(): Promise<unknown> | undefined
 }
@@ -68,7 +68,7 @@ export async function runUnder(
     } finally {
       const queued = earlier.thief()
       if (queued !== undefined) {
-        // The thief gets the lock before those who wait.
+        // The `steal` request gets the lock ahead of the waiters.
         await queued
         theft.abort(stolen(request.name))
       }

@@ -22,9 +22,8 @@ export interface LockManager {
     callback: (lock: Lock | null) => Result,
   ): Promise<Awaited<Result>>
   /**
-   * All locks and requests of the cluster. Locks of this program come first. While the members of the cluster
-   * change, the call asks again for about 10 s. After that it rejects with `CallRefusedError`, or its list lacks the
-   * locks of a node that may not act.
+   * All locks and requests of the cluster. Locks of this program come first. During a membership change, or
+   * while the list is partial, the call retries for about 10 s, and then rejects with `CallRefusedError`.
    */
   query(): Promise<LockManagerSnapshot>
 }
@@ -33,7 +32,10 @@ export interface LockManager {
 export interface Lock {
   readonly name: string
   readonly mode: LockMode
-  /** Aborts when the lock is lost or stolen, before the cluster can grant it again. Each read looks at the clock. */
+  /**
+   * Aborts when the lock is lost or stolen, before the cluster can grant it again. Each read checks the
+   * session lease.
+   */
   readonly signal: AbortSignal
   /** The fencing token, which rises from grant to grant. `undefined` for a shared lock. */
   readonly token: bigint | undefined

@@ -1,4 +1,6 @@
-/** The answers of a node to the searcher, from its own tables. */
+/**
+ * Builds this node's replies to the node that runs deadlock detection (the searcher), from the local tables.
+ */
 import type { Instant } from '@holdfast/primitives'
 import { invariant } from '@holdfast/primitives/internal'
 import { type LockId, lockKey } from '../model/lock-id.ts'
@@ -29,8 +31,8 @@ export function changedOf(graph: WaitGraph, { locks }: Check): readonly LockId[]
 }
 
 /**
- * One answer, in one or more messages. Only the last message is marked as such. The generator yields after each
- * look.
+ * One reply, split over one or more messages, the last of them marked. The generator yields after each item
+ * visited.
  */
 export class Answer {
   readonly #graph: WaitGraph
@@ -42,7 +44,7 @@ export class Answer {
   #callsTold = 0
   #busy: number[] = []
   #isIncomplete = false
-  /** Crowds that were sent already, by their list of locks. */
+  /** The blocker groups already sent, keyed by their lock lists. */
   readonly #crowds = new Map<readonly Blocker[], Blocker>()
 
   constructor(graph: WaitGraph, ask: Ask, now: Instant, send: Send) {
@@ -81,7 +83,7 @@ export class Answer {
     if (isIncomplete()) this.#isIncomplete = true
   }
 
-  /** Sends a crowd as calls of a party that does not exist. Each of these calls waits for some of the locks. */
+  /** Encodes a blocker group as the calls of a synthetic party, each waiting for some of its locks. */
   *#tellCrowd(crowd: readonly Blocker[]): Generator<undefined, Blocker> {
     const known = this.#crowds.get(crowd)
     if (known !== undefined) return known
@@ -153,7 +155,7 @@ export class Answer {
   }
 }
 
-/** Bytes of field names and numbers in a message, without texts. */
+/** The encoded size of field names and numbers, excluding strings. */
 const waitBytes = 140
 const placeBytes = 3
 const blockerBytes = 82
@@ -182,7 +184,7 @@ class Page {
   }
 }
 
-/** One lock may block one call by its granted mode, and another call by its place. */
+/** A lock may block one call by its granted mode, and another by its queue position. */
 function nameOf(blocker: Blocker): string {
   return `${lockKey(blocker)} ${blocker.held} ${blocker.party}`
 }

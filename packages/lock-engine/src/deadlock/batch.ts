@@ -1,15 +1,16 @@
 /**
- * One search, from the calls that have waited for long to the last victim.
+ * One run of distributed deadlock detection, from the long-waiting calls to the last victim.
  *
- *   read     asks masters what blocks each call, and holders which calls each party has queued, until no answer
- *            has anything new
- *   check    finds cycles, in portions, and asks whether any lock on them has changed since it was read
- *   end      ends the losing call of each unchanged cycle, and reads the changed locks again
+ *     read     asks masters what blocks each call, and holders which calls each party has queued, until no reply
+ *              adds anything
+ *     check    finds cycles, in chunks, and asks whether any lock on them has changed since it was read
+ *     end      fails the victim of each unchanged cycle, and rereads the changed locks
  *
- * The batch is over when there is no cycle left, or at a limit. Invariants:
- *   B1  A check is sent when all earlier questions are answered. So a cycle without a changed lock was whole at
- *       the moment when its check was sent (docs/deadlock.md).
- *   B2  An answer counts once, only from the node that was asked, and only for the question.
+ * The batch ends when no cycle is left, or at a limit. Invariants:
+ * - B1: A check is sent only after all earlier requests are answered. So a cycle with no changed lock really
+ *   existed when its check was sent (docs/deadlock.md). Otherwise edges read at different times could form a
+ *   phantom deadlock.
+ * - B2: A reply counts once, only from the node that was asked, and only for its request.
  */
 import type { Instant, NodeId } from '@holdfast/primitives'
 import { lockKey } from '../model/lock-id.ts'
@@ -38,10 +39,10 @@ type Question = Extract<
 export interface BatchWorld {
   readonly members: readonly NodeId[]
   readonly limits: SearchLimits
-  /** A new number for a question. */
+  /** Allocates a request id. */
   nextAsk(): number
   send(to: NodeId, message: DeadlockMessage): void
-  /** Does long work in portions, after the work that waits already. */
+  /** Queues a long job, to run in chunks after those already queued. */
   later(work: Iterator<undefined, void>): void
 }
 
@@ -56,7 +57,7 @@ export interface BatchTally {
 export class Batch {
   readonly #world: BatchWorld
   readonly #reading: Reading
-  /** Questions without a complete answer. */
+  /** Requests still awaiting a complete reply. */
   readonly #awaited = new Map<number, { readonly to: NodeId; readonly question: Question }>()
   #phase: 'read' | 'check' | 'end' | 'over' = 'read'
   #deadlocks: readonly Deadlock[] = []

@@ -1,6 +1,7 @@
 /**
- * Finds the holders that block calls, for one answer to the searcher. Calls that want the same share one *crowd*
- * of holders. So a thousand calls behind ten thousand holders cost eleven thousand looks, and not ten million.
+ * Finds the holders that block queued calls, for one reply to the deadlock search. Calls that want the same
+ * mode and range share one *blocker group*, so a thousand calls behind ten thousand holders cost eleven
+ * thousand visits instead of ten million.
  */
 
 import { isBlocking } from '../master/grant-test.ts'
@@ -35,7 +36,7 @@ export class Crowd {
     const own = isOfSession(waiter) ? this.#holders.get(partyOf(waiter)) : undefined
     if (own === undefined) return undefined
     if (own.placed && isBlocking(own, waiter)) return own
-    // The lock has gone since the crowd was read. Perhaps another lock of the session blocks the call now.
+    // The lock was released after the group was read. Another lock of the session may block the call now.
     this.isIncomplete = true
     return undefined
   }
@@ -45,7 +46,7 @@ export class Crowds {
   readonly #shared = new Map<string, Crowd>();
 
   *blockersOf(waiter: WantingCopy): Generator<undefined, Crowd> {
-    // The call may be granted before all holders are read, but other calls still need the crowd.
+    // The call may be granted before all holders are read, but other calls still need the group.
     const waiterSnapshot = { ...waiter }
     const want = nameOfWant(waiter)
     if (want === undefined) return yield* this.#read(waiter, waiterSnapshot)
@@ -83,14 +84,14 @@ function blockingParts({ resource, wanted }: WantingCopy): readonly MasterCopy[]
   return found
 }
 
-/** The same key for calls that the same holders block; `undefined` when the call needs a crowd of its own. */
+/** A key shared by calls with the same blockers; `undefined` if the call needs its own group. */
 function nameOfWant({ resource, wanted, granted = 'NL' }: WantingCopy): string | undefined {
   const { mode, range } = wanted
   if (alternateOf(wanted) !== undefined || !isCompatible(granted, mode)) return undefined
   return `${mode} ${range?.start}-${range?.end} ${resource.key}`
 }
 
-/** A granted lock that is a party of its own waits for nothing, so it is on no cycle. */
+/** A granted lock with the flag `alone` waits for nothing, so it cannot be on a cycle. */
 function isCounted(holder: MasterCopy, waiter: WantingCopy): boolean {
   if (holder.queue === 'granted' && has(holder.traits, flag.alone)) return false
   return isBlockSeen(holder) && isBlocking(holder, waiter) && blocksAlternate(holder, waiter)

@@ -3,7 +3,7 @@ import { cycleBytesMax, stepBytesMax, stepsMax } from '../protocol/deadlock-mess
 import type { Step } from './cycles.ts'
 import { wordsOfParty } from './graph.ts'
 
-/** Stands between the lines of a cycle in its description. */
+/** Separates the lines of a cycle's description. */
 export const cycleJoint = '; '
 
 /** Bytes that are reserved for the last line. */
@@ -16,7 +16,7 @@ export function wordsOfCycle(steps: readonly Step[]): readonly string[] {
   return rest === 0 ? lines : [...lines, `and ${rest} more waits back to the first`]
 }
 
-/** Tells where each wait begins once these lines are joined, and in which lockspace it is. */
+/** The offset of each wait in the joined lines, and its lockspace. */
 export function stepsOfCycle(steps: readonly Step[]): readonly CycleStep[] {
   let start = 0
   return linesThatFit(steps).map((line, place) => {
@@ -44,7 +44,7 @@ function wordsOfStep({ read, blocker }: Step): string {
   return `${wordsOfParty(party)} waits for ${words}, which ${wordsOfParty(blocker.party)} ${blocker.words}`
 }
 
-/** Cuts a text to a number of bytes in UTF-8. */
+/** Truncates a string to a number of UTF-8 bytes. */
 function cut(text: string, bytesMax: number): string {
   if (bytesOf(text) <= bytesMax) return text
   let end = 0
@@ -52,7 +52,7 @@ function cut(text: string, bytesMax: number): string {
   return `${text.slice(0, end - 1)}…`
 }
 
-/** An upper bound for the bytes of a text in UTF-8. */
+/** An upper bound on a string's size in UTF-8. */
 export function bytesOf(text: string): number {
   let bytes = 0
   for (let index = 0; index < text.length; index += 1) bytes += bytesAt(text, index)

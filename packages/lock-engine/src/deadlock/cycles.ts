@@ -1,3 +1,4 @@
+/** Finds cycles in the collected wait-for graph, and chooses their victims. */
 import type { Instant, NodeId } from '@holdfast/primitives'
 import { invariant } from '@holdfast/primitives/internal'
 import type { Blocker, Party, Wait } from '../protocol/waits.ts'
@@ -23,25 +24,23 @@ export interface Step {
 }
 
 /**
- * Each step leads to the party of the next one, and the last step to the party of the first. The first call
- * loses.
+ * Each step leads to the party of the next, and the last to that of the first. The first call is the victim.
  */
 export type Cycle = readonly [Step, ...Step[]]
 
 export interface Deadlock {
   readonly cycle: Cycle
-  /** The edges that the choice of the victim rests on: the cycle, and a lock of the victim's party that blocks. */
+  /** The edges that justify the choice of victim: the cycle, and a blocking lock of the victim's party. */
   readonly grounds: readonly Step[]
 }
 
 /**
- * Finds cycles of parties that wait for each other's granted modes. Only when there are none, it finds cycles
- * with an edge from the order of a queue. The reason: a party that only stands in a queue before a deadlock
- * is on a cycle of the second kind. To end its call would free no other party.
+ * Finds cycles of parties that wait for each other's granted modes. Queue-order edges are considered only if
+ * there is no such cycle: a party that is merely queued ahead of a deadlock lies on a queue-order cycle, and
+ * failing its call would unblock nobody.
  *
- * For each set of parties that wait for each other, the result has one cycle. It is a shortest one through the
- * call that loses first. No two of these cycles share a party. The shortest cycle of all would cost one walk for
- * each party. The generator yields after each edge.
+ * Returns one cycle per strongly connected component: a shortest one through the preferred victim. No two
+ * share a party. Finding the globally shortest would cost one traversal per party. Yields after each edge.
  */
 export function* findCycles(reads: readonly ReadWait[]): Generator<undefined, readonly Deadlock[]> {
   const all = yield* graphOf(reads, false)
@@ -99,7 +98,7 @@ class PartyGraph {
     else known.push(read)
   }
 
-  /** Sets of parties that wait for each other. */
+  /** The strongly connected components: sets of parties that wait for each other. */
   knots(): Generator<undefined, readonly ReadonlySet<Party>[]> {
     return stronglyConnected(this.#waitsOf.keys(), (party) => this.#successors(party))
   }
@@ -178,7 +177,7 @@ class PartyGraph {
     const reach = (step: Step): void => {
       const { party } = step.blocker
       if (!knot.has(party) || cameBy.has(party)) return
-      // A party can be in the crowd that blocks its own call. That lock is no way back.
+      // A party can be in the group that blocks its own call. That does not close a cycle.
       const before = cameBy.get(step.read.wait.party)?.read.wait.party
       if (party === home && isCrowd(step.read.wait.party) && before === home) return
       cameBy.set(party, step)
@@ -204,7 +203,7 @@ function wayBack(home: Party, cameBy: ReadonlyMap<Party, Step>): Cycle {
     const step = cameBy.get(party)
     invariant(step !== undefined, 'each party on the way was reached from the one before')
     const after = steps.at(-1)
-    // A crowd is no real party. So the call that waits for the crowd waits for the next lock on the way.
+    // A blocker group is not a real party, so link the call that waits for it to the next lock on the path.
     if (after !== undefined && isCrowd(after.read.wait.party)) {
       steps[steps.length - 1] = { read: step.read, blocker: after.blocker }
     } else steps.push(step)

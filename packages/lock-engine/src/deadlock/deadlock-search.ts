@@ -1,11 +1,11 @@
 /**
- * The deadlock search of one node.
+ * This node's part in distributed deadlock detection.
  *
- * The eligible member with the lowest number searches for the whole cluster. So two searches never judge one
- * cycle at once. Every node names the parties that may have closed a cycle, and answers the questions of the
- * searcher. A search ends with its view.
+ * The eligible member with the lowest id (the *searcher*) searches for the whole cluster, so two searches
+ * never pick victims for the same cycle at once. Every node reports the parties that may have closed a cycle,
+ * and answers the searcher's requests. A view change aborts the search.
  *
- * Long work is done in portions, one in each tick, so that other inputs come in between.
+ * Long work runs in chunks, one per tick, so that other inputs are not starved.
  */
 import type { Instant, NodeId } from '@holdfast/primitives'
 import { unreachable } from '@holdfast/primitives/internal'
@@ -24,7 +24,7 @@ export interface SearchFact extends BatchTally {
 }
 
 export interface SearchOrders {
-  /** Sends to a member, or to this node itself. The message is handled after the present input. */
+  /** Sends to a member or to this node itself. The message is handled after the current input. */
   send(to: NodeId, message: DeadlockMessage): void
   observe(fact: SearchFact): void
 }
@@ -51,18 +51,18 @@ export class DeadlockSearch {
   #searcher: NodeId | undefined
   #asks = 0
   /**
-   * The parties that this node has named and the searcher has not finished with. One list for each message,
+   * The parties that this node has reported and the searcher has not finished with. One list per message,
    * oldest first.
    */
   #named: (readonly Suspect[])[] = []
-  /** At the searcher: the messages that wait for a batch, oldest first, and the messages of the present batch. */
+  /** At the searcher: the messages waiting for a batch, oldest first, and those of the current batch. */
   #queued: Named[] = []
   #started: Named[] = []
   #batch: Batch | undefined
-  /** Long work, oldest first, and when the first of it began. */
+  /** Background jobs, oldest first, and when the first began. */
   #work: Iterator<undefined, void>[] = []
   #workSince: Instant = 0
-  /** How many looks this node has made since the last batch. */
+  /** How many items this node has visited since the last batch. */
   #looks = 0
   /** The earliest times for the next `due` message and for the next batch. */
   #nextDueAt: Instant = 0
@@ -110,7 +110,7 @@ export class DeadlockSearch {
   }
 
   /**
-   * Names due parties in one message. After a full message the next one follows at once, otherwise after a
+   * Reports due parties in one message. The next follows immediately if this one was full, otherwise after a
    * pause.
    */
   #nameDue(now: Instant): void {
@@ -241,7 +241,7 @@ export class DeadlockSearch {
     return this.#asks
   }
 
-  // --- work in portions ---------------------------------------------------------------------------
+  // --- chunked work ----------------------------------------------------------------------------
 
   #later(work: Iterator<undefined, void>, now: Instant): void {
     if (this.#work.length === 0) this.#workSince = now

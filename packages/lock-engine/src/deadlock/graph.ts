@@ -1,6 +1,6 @@
 /**
- * The wait-for graph of the deadlock search. Its nodes are parties. Each edge is a queued call and a lock that
- * blocks it.
+ * The wait-for graph. Its vertices are *parties*: sessions, owners, programs or independent locks. Each edge
+ * is a queued call and a lock that blocks it.
  */
 import type { Instant, NodeId } from '@holdfast/primitives'
 import type { CycleStep } from '../model/events.ts'
@@ -14,7 +14,7 @@ export interface Suspect {
   readonly isNew: boolean
 }
 
-/** The results of a search that yields after each look. `undefined` stands for a look without a result. */
+/** The results of a search that yields after each item visited. `undefined` is a step without a result. */
 export type Looked<Item> = Iterable<Item | undefined>
 
 export interface WaitFound {
@@ -83,7 +83,7 @@ export function wordsOfParty(party: Party): string {
   return party.startsWith('=') ? `owner ${party.slice(1)}` : `n${party}`
 }
 
-/** The first character of the name of a joint party (`joint.ts`). */
+/** The name prefix of a joint party (`joint-parties.ts`). */
 export const jointMark = '&'
 
 export function isJoint(party: Party): boolean {
@@ -91,8 +91,8 @@ export function isJoint(party: Party): boolean {
 }
 
 /**
- * The first character of a crowd's name. A crowd stands for many locks: many calls wait for it, and it waits for
- * the locks.
+ * The name prefix of a blocker group, a synthetic party that stands for many locks: calls wait for it, and it
+ * waits for the locks.
  */
 export const crowdMark = '*'
 

@@ -1,6 +1,6 @@
 /**
- * Several sessions of one program may be one *joint* party. Masters know only the sessions, so the searcher puts them
- * together after the nodes of these sessions have told it.
+ * Deadlock detection can treat several sessions of one program as a single *joint* party. Masters know only
+ * sessions, so the searching node merges them once their nodes have reported the membership.
  */
 import { lockKey } from '../model/lock-id.ts'
 import type { Blocker, Party } from '../protocol/waits.ts'

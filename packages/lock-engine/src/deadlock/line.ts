@@ -1,13 +1,13 @@
 /**
- * The order of the queued calls on one resource, for one answer to the searcher.
+ * The wait-for edges that come from queue order on one resource, for one reply to the deadlock search.
  *
- * Each queued call waits for all calls before it. To name all of them for each call would cost the square of their
- * number. So the list of a call ends at the nearest earlier call that itself waits for all before it. The list also has
- * the calls 2, 4, 8 and more places ahead, which only make cycles shorter.
+ * Each queued call waits for all calls ahead of it, but listing them all would be quadratic. So a call's list
+ * stops at the nearest earlier call that itself waits for everything ahead. It also includes the calls 2, 4,
+ * 8, … positions ahead, which merely shorten cycles.
  *
- * The party of a request with the flag `alone` has no other lock or call. So the lists name only the first such request of
- * each mode, which stands for the later ones. One exception: a request with `alone` may stand between two calls of one
- * party. Then that request closes a cycle, so the list of the later call names it.
+ * A request with the flag `alone` is a party with no other lock or call, so only the first such request per
+ * mode is listed, and represents the later ones. The exception is one queued between two calls of the same
+ * party: it closes a cycle, so the later call lists it.
  */
 
 import { keepsOrder } from '../master/blockers.ts'
@@ -32,7 +32,7 @@ interface Place {
 export class Line {
   readonly #places: Place[] = []
   readonly #firstAlone = new Map<LockMode, MasterCopy>()
-  /** True when the queue changed during the reading, so some calls may be missing. */
+  /** True if the queue changed while it was being read, so some calls may be missing. */
   isIncomplete = false;
 
   *read({ converting, waiting }: Resource): Generator<undefined, void> {
@@ -60,7 +60,7 @@ export class Line {
     if (last !== undefined && keepsOrder(copy)) last.aloneBehind ??= copy
   }
 
-  /** The earlier calls that block this one by the order alone. */
+  /** The earlier calls that block this one purely by queue order. */
   *before(waiter: MasterCopy): Looked<Blocker> {
     if (!keepsOrder(waiter)) return
     const end = this.#countBefore(waiter)

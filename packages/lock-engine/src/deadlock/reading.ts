@@ -1,3 +1,4 @@
+/** Assembles the cluster-wide wait-for graph from the nodes' replies, round by round. */
 import type { Instant, NodeId } from '@holdfast/primitives'
 import { type LockId, lockKey } from '../model/lock-id.ts'
 import type { DeadlockMessage } from '../protocol/deadlock-messages.ts'
@@ -34,7 +35,7 @@ interface KnownWait extends ReadWait {
   readonly clock: MasterClock
 }
 
-/** The edges that a batch has read, and the questions that are left. */
+/** The edges that a batch has collected, and the requests still to send. */
 export class Reading {
   readonly #limits: SearchLimits
   readonly #members: readonly NodeId[]

@@ -1,8 +1,8 @@
 import type { Millis } from '@holdfast/primitives'
 
 /**
- * Limits of one search. A batch that reaches a limit stops reading, and judges what it has read. Its report says
- * `cut`. A limit never makes a deadlock out of a harmless wait.
+ * The limits of one deadlock detection run (batch). At a limit it stops collecting edges, evaluates those it
+ * has, and reports `cut`. A limit never causes a false deadlock.
  */
 export interface SearchLimits {
   /** Queued calls that one batch reads. Default 16,384. */
@@ -10,8 +10,8 @@ export interface SearchLimits {
   /** Parties whose calls one batch asks for. Half of them at most start the batch. Default 16,384. */
   readonly partiesPerBatchMax: number
   /**
-   * Rounds of questions in one batch, of each kind. A step of a cycle takes two rounds, if its calls are not due
-   * together. So a search finds cycles of up to half as many parties. Default 1,000.
+   * Request rounds per batch, of each kind. Following one edge takes two rounds unless the calls are due
+   * together, so cycles of up to half this many parties are found. Default 1,000.
    */
   readonly roundsPerBatchMax: number
   /**
@@ -20,13 +20,13 @@ export interface SearchLimits {
    */
   readonly pauseMs: Millis
   /**
-   * Locks, parties and edges that one node reads in one turn, at 1 to 3 µs each. The rest waits for the next
-   * turn. Default 1,000.
+   * Work budget: the locks, parties and edges that a node visits per event-loop turn, at 1 to 3 µs each. The
+   * rest waits for the next turn. Default 1,000.
    */
   readonly looksPerTurnMax: number
   /**
-   * The searcher rests so long for each look of its last batch, ms. So the search takes at most a tenth of a
-   * processor. Default 0.02.
+   * Throttle: the pause after a batch per item visited, ms. Keeps detection to at most a tenth of a CPU.
+   * Default 0.02.
    */
   readonly restPerLookMs: Millis
 }

@@ -1,4 +1,4 @@
-/** Decides which locks and calls the search takes into account, and names them. */
+/** Decides which locks and calls form edges of the wait-for graph, and which party each belongs to. */
 
 import type { MasterCopy, WantingCopy } from '../master/resource.ts'
 import { isOrphan, isStranded } from '../master/survival.ts'
@@ -9,7 +9,7 @@ import type { Blocker, Party } from '../protocol/waits.ts'
 export function partyOf(copy: MasterCopy): Party {
   const { owner, holder, session, sessionLock, traits } = copy
   if (owner !== undefined) return `=${owner}`
-  // The session of an orphan may go on, but none of its waits keeps the orphan there.
+  // An orphan's session may still be open, but its waits do not delay the orphan's release.
   const isAlone = has(traits, flag.alone) || isOrphan(copy)
   return isAlone ? `${holder}/${session}/${sessionLock}` : `${holder}/${session}`
 }
@@ -22,7 +22,10 @@ export function isWaitSeen(copy: MasterCopy): copy is WantingCopy {
   return deadlockMs !== 0 && !has(flags, flag.noDeadlockWait)
 }
 
-/** True when the lock counts as a blocker. A stranded lock does not, because it will go by itself. */
+/**
+ * True if the lock counts as a blocker. A failed node's (stranded) lock does not, because recovery resolves
+ * it.
+ */
 export function isBlockSeen(copy: MasterCopy): boolean {
   return !(isStranded(copy) || has(copy.traits, flag.noDeadlockBlock))
 }

@@ -74,7 +74,9 @@ export class TablesGraph implements WaitGraph {
     this.#joined.add({ party: entry.joint, isNew: false }, this.#engine.now)
   }
 
-  /** A searcher of 290adb28 may have missed a cycle through a joint party, so each view searches them anew. */
+  /**
+   * A searcher before 0.2.0 may have missed a cycle through a joint party, so each view searches them again.
+   */
   onView(): void {
     const parties = new Set(
       [...this.#registry.sessions.values()].flatMap(({ joint }) => joint ?? []),
@@ -166,7 +168,7 @@ export class TablesGraph implements WaitGraph {
     return entry?.joint === undefined && (entry?.locks.size ?? 0) <= 1
   }
 
-  /** One answer shares its crowds between calls that want the same. */
+  /** Within one reply, calls that want the same mode and range share a blocker group. */
   *waits(locks: readonly LockId[]): Looked<WaitFound> {
     const crowds = new Crowds()
     const lines = new Map<Resource, Line>()

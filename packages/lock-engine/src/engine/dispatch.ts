@@ -1,4 +1,4 @@
-/** Gives a message of another engine, or of this one, to the table that it is for. */
+/** Dispatches a lock message, remote or local, to the table that handles it. */
 
 import type { Epoch, NodeId } from '@holdfast/primitives'
 import { type ResourceKey, rootOf } from '../model/resource-key.ts'

@@ -1,52 +1,53 @@
 /**
- * The lock tables of one node.
+ * The lock engine: the lock tables of one node.
  *
- * A tag such as `G2` names an invariant in the header of a file. H is the holder's table, G the master's, and D the
- * directory. A is for adoptions, B for batches of the deadlock search, and M for reclaims. F is for fencing
- * tokens, L for lone locks, and O for open lockspaces. S is for the steps of a takeover.
+ * A tag such as `G2` refers to an invariant in a file header: H holder table, G master table, D directory, W
+ * adoptions, B deadlock search, E reclaims, F fencing tokens, L lone locks, O open lockspaces, S takeover
+ * steps.
  *
- * Holders, directory nodes and masters send each other messages:
+ * Holders (the nodes whose sessions have the locks), directory nodes and masters exchange messages:
  *
- *   session ── call ──► holder ── lookup ──────────► directory
- *                          │  ◄── master-is / appointed ──┘
- *                          ├── request, convert, unlock, cancel ──► master
- *                          └◄─ granted, queued, denied, unlocked, blocking ─┘
+ *     session ── call ──► holder ── lookup ──────────► directory
+ *                            │  ◄── master-is / appointed ──┘
+ *                            ├── request, convert, unlock, cancel ──► master
+ *                            └◄─ granted, queued, denied, unlocked, blocking ─┘
  *
- * A message of a node to itself takes the same way, and never leaves the node. So an operation on a local
- * master costs no network message. `dispatch.ts` gives each message to its table. `protocol/` has the messages
- * that the picture leaves out.
+ * A node's messages to itself take the same path in memory, so an operation on a local master needs no
+ * network message. `dispatch.ts` routes each message to its table, and `protocol/` defines those not shown
+ * here.
  *
- * Most locks need no message at all: `session-inputs.ts` offers each call to `lone/` first. This file unfolds a lone
- * lock before a message names it. After `appointed` it *folds* the new lock into a lone lock, if it can. The folders of
- * one engine make these synchronous calls:
+ * Most locks need no message at all: `session-inputs.ts` first offers each call to `lone/`, the fast path for
+ * uncontended locks in compact form (lone locks). This file expands (*unfolds*) a lone lock before handling a
+ * message about its name, and after `appointed` compacts (*folds*) the new lock if it can. The modules make
+ * these synchronous calls:
  *
- *   holder       ──► master        is this node the master? (`masteryOf`)
- *                ──► queries       the master of this lock has answered (`onAnswered`)
- *   directory    ──► master        is this node the master? Become the master; answer this lookup as a request
- *   master       ──► deadlock      watch this lock
- *                ──► remastering   a node has used that tree
- *   lone         ──► holder        add, remove, fold and unfold a lock (`LoneIndex`); read the sessions
- *                ──► master        take a tree out, or put it back with its copy; read the copies
- *                ──► directory     may this node have the name? Add or delete its entry; note its token counter
- *                ──► remastering   do other nodes use this name?
- *                ──► takeover      this name unfolds (`onUnfold`), only while entries are being sent
- *   reclaim      ──► holder        make or forget the records of a session; `onReclaimed`, `onGone`
- *                ──► master        give a copy its new route, or free it; `takeover/` accepts it in a closed tree
- *                ──► directory     who masters this name? Take it over
- *                ──► lone          unfold this lock, or this name
- *   deadlock     ──► master        read the queues; deny the call that lost
- *                ──► holder        read the pending calls
- *   spaces       ──► holder, lone  take the locks that keep a lockspace open; read and free the locks of a session
- *   queries      ──► master, lone  read the locks
- *                ──► holder        purge the orphans
- *   remastering  ──► master        count the locks of a tree
- *   saved        ──► holder        read the locks; request a saved lock again; `restoreGrant`
- *                ──► master        read the copies; `restoreGrant`
- *                ──► lone          unfold this lock
- *   takeover     ──► each folder   rewrite the tables, or announce the view (`takeover-steps.ts`)
+ *     holder       ──► master        is this node the master? (`masteryOf`)
+ *                  ──► queries       the master of this lock has replied (`onAnswered`)
+ *     directory    ──► master        is this node the master? Become the master; serve this lookup as a request
+ *     master       ──► deadlock      watch this lock
+ *                  ──► remastering   a node has used that tree
+ *     lone         ──► holder        add, remove, fold and unfold a lock (`LoneIndex`); read the sessions
+ *                  ──► master        remove a tree, or restore it with its copy; read the copies
+ *                  ──► directory     may this node master the name? Add or delete its entry; record its token counter
+ *                  ──► remastering   do other nodes use this name?
+ *                  ──► takeover      this name unfolds (`onUnfold`), only while entries are being sent
+ *     reclaim      ──► holder        create or drop the records of a session; `onReclaimed`, `onGone`
+ *                  ──► master        rebind a copy, or free it; `takeover/` accepts it in a closed tree
+ *                  ──► directory     who masters this name? Take it over
+ *                  ──► lone          unfold this lock, or this name
+ *     deadlock     ──► master        read the queues; deny the victim
+ *                  ──► holder        read the pending calls
+ *     spaces       ──► holder, lone  take the locks that keep a lockspace open; read and free the locks of a session
+ *     queries      ──► master, lone  read the locks
+ *                  ──► holder        purge the orphans
+ *     remastering  ──► master        count the locks of a tree
+ *     saved        ──► holder        read the locks; request a saved lock again; `restoreGrant`
+ *                  ──► master        read the copies; `restoreGrant`
+ *                  ──► lone          unfold this lock
+ *     takeover     ──► each module   rewrite the tables, or announce the view (`takeover-steps.ts`)
  *
- * Only `takeover/` writes to the locks of another table. All folders share what is in `services/`. Through them
- * a table sends messages and events, reads the attributes of lockspaces, and learns which takeovers are superseded.
+ * Only `takeover/` writes to the locks of another table. Through the shared `services/`, a table sends
+ * messages and events, reads lockspace attributes, and learns which takeovers are superseded.
  */
 
 import { type Epoch, earliestOf, type Instant, type NodeId } from '@holdfast/primitives'
@@ -100,13 +101,13 @@ export interface LockEngineOptions {
   /** Decides when trees move to another master. */
   readonly mastery?: Partial<MasteryTuning>
   /**
-   * Whether the engine keeps the only lock on a resource as one object (see `lone/`). Default true. A test sets
-   * it to false, and sees that nothing changes except time and memory.
+   * Whether uncontended local locks are stored in compact form (see `lone/`). Default true. Tests turn it off
+   * to verify that it affects only speed and memory.
    */
   readonly loneLocks?: boolean
 }
 
-/** Creates the lock tables of one start of a node. They are empty, and act only after `install`. */
+/** Creates the lock tables for one incarnation of a node. They start empty, and act only after `install`. */
 export function createLockEngine(options: LockEngineOptions = {}): LockEngine {
   return new Engine(new Tables({ ...defaultLimits, ...options.limits }, options))
 }
@@ -122,7 +123,7 @@ class Engine implements LockEngine {
     this.#steps = new WholeSteps(tables)
   }
 
-  // --- the machine --------------------------------------------------------------------------------
+  // --- the state machine -----------------------------------------------------------------------
 
   handle(input: EngineInput, now: Instant): void {
     const tables = this.#tables
@@ -152,7 +153,7 @@ class Engine implements LockEngine {
     masters.trees.retireIdle()
     holders.tick()
     search.tick(now)
-    // A move needs a view, which would begin a running recovery anew.
+    // Remastering needs a new view, which would restart a recovery in progress.
     if (this.#tables.isOpen) this.#proposeMoves(now)
   }
 
@@ -199,7 +200,7 @@ class Engine implements LockEngine {
     return room.isMemoryShort ? room.fault(holders.registry.lockCount) : undefined
   }
 
-  /** Ends a turn of the event loop, so that the next portion of long work may begin. */
+  /** Ends an event-loop turn, which resets the budget for background work. */
   drain(): readonly EngineOutput[] {
     this.#tables.longWork.newTurn()
     return this.#tables.takeOutputs()
@@ -277,7 +278,7 @@ class Engine implements LockEngine {
     return this.#steps.begin(this.#steps.open(), now)
   }
 
-  // --- over a restart ---------------------------------------------------------------------------------
+  // --- state saved across a restart ------------------------------------------------------------
 
   save(
     sessions: Iterable<number>,
@@ -303,7 +304,7 @@ class Engine implements LockEngine {
     restoreValue(this.#tables, value)
   }
 
-  // --- to look at -------------------------------------------------------------------------------------
+  // --- inspection ------------------------------------------------------------------------------
 
   get isSpent(): boolean {
     return this.#tables.longWork.isSpent

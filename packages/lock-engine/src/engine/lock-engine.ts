@@ -1,4 +1,4 @@
-/** The lock engine as its caller sees it. */
+/** The public interface of the lock engine. */
 
 import type { Epoch, Instant, Machine, NodeId } from '@holdfast/primitives'
 import type { SearchFact } from '../deadlock/deadlock-search.ts'
@@ -17,11 +17,11 @@ import type { EngineFact, EngineMessage } from '../services/services.ts'
 import type { OrphansTaken } from '../takeover/left-orphans.ts'
 import type { SavedLock, SavedRequest, SavedSession, SavedValue } from './saved/saved-lock.ts'
 
-/** What the caller tells the engine. */
+/** An input to the engine. */
 export type EngineInput =
   | { readonly kind: 'tick' }
   | { readonly kind: 'session-opened'; readonly session: number; readonly label: string }
-  /** Outdated: changes nothing. Use `session-route`. */
+  /** Obsolete: has no effect. Use `session-route`. */
   | {
       readonly kind: 'session-ticket'
       readonly session: number
@@ -29,11 +29,15 @@ export type EngineInput =
     }
   /** Limits the locks of all sessions of one user together. The last `locksMax` of a user counts. */
   | ({ readonly kind: 'session-quota' } & SessionQuota)
-  /** The deadlock search takes all sessions with this `program` as one party, on whichever node they are. The first name counts. */
+  /**
+   * Deadlock detection treats all sessions with this `program` as one party, on any node. Only a session's
+   * first such input applies.
+   */
   | { readonly kind: 'session-joint'; readonly session: number; readonly program: string }
   /**
-   * The session can move to another node. Give this before its first call. With `replays` the session has moved here: it
-   * names its granted locks in `reclaim`, repeats its unanswered calls, and names their places. `reclaims-end` follows.
+   * Enables failover for the session. Send this before its first call. With `replays`, the session has failed
+   * over to this node: it lists its granted locks in `reclaim`, resends its unanswered calls, and reports
+   * their queue positions. `reclaims-end` follows.
    */
   | {
       readonly kind: 'session-route'
@@ -48,14 +52,18 @@ export type EngineInput =
       readonly places: readonly LedgerPlace[]
     }
   | { readonly kind: 'reclaims-end'; readonly session: number }
-  /** The session goes on elsewhere. The engine forgets its locks, and `session-closed` frees those that were not reclaimed. */
+  /**
+   * The session has migrated to another node. The engine drops its lock records, and `session-closed` frees
+   * the locks that were not reclaimed.
+   */
   | { readonly kind: 'session-replaced'; readonly session: number }
   | { readonly kind: 'call'; readonly session: number; readonly call: EngineCall }
   /** The session has ended. The engine frees its locks, and sends it no more events. */
   | { readonly kind: 'session-closed'; readonly session: number }
   /**
-   * Frees these locks, named by the session's own numbers, as at the end of the session. The caller has told the
-   * session before. While the session leaves a lockspace this input waits, and frees nothing if a further lock is below these by then.
+   * Frees these locks, given by the session's lock numbers, as if the session had ended. The caller has
+   * already notified the session. While the session is leaving a lockspace this input is deferred, and frees
+   * nothing if the locks have gained another child by then.
    */
   | {
       readonly kind: 'locks-revoked'
@@ -78,25 +86,28 @@ export type EngineInput =
 export type EngineOutput =
   | { readonly kind: 'send'; readonly to: NodeId; readonly message: EngineMessage }
   | { readonly kind: 'event'; readonly session: number; readonly event: EngineEvent }
-  /** Outdated: no engine says this. */
+  /** Obsolete: never emitted. */
   | { readonly kind: 'session-continued'; readonly session: number }
-  /** Outdated: no engine says this. */
+  /** Obsolete: never emitted. */
   | { readonly kind: 'session-taken'; readonly session: number }
   | RouteStep
   | OrphansTaken
-  /** For the membership: what the next view should bring, instead of what was proposed before. */
+  /** For the membership layer: the notes to include in the next view, replacing earlier proposals. */
   | { readonly kind: 'propose'; readonly notes: readonly string[] }
   | { readonly kind: 'observed'; readonly fact: EngineFact | SearchFact }
 
-/** What is left of a step of recovery; `undefined` when the step is over. Each `next(now)` does one more portion. */
+/**
+ * The continuation of a recovery step; `undefined` if the step has finished. Each `next(now)` runs one more
+ * chunk.
+ */
 export type Rest = Generator<void, void, Instant> | undefined
 
-/** Some of the records that other nodes, or this one, need in the installed view. */
+/** A chunk of the transfer records that other nodes, or this one, need in the installed view. */
 export interface Portion {
   readonly transfers: readonly Transfer[]
-  /** True when more records of locks follow. Ask for them before `resume`. */
+  /** True if more lock records follow. Fetch them before `resume`. */
   readonly hasMoreLocks: boolean
-  /** True for the last portion in this view. */
+  /** True for the last chunk in this view. */
   readonly isOver: boolean
 }
 
@@ -105,23 +116,26 @@ type Request = Extract<LockCall, { readonly kind: 'request' }>
 /**
  * The lock tables of one node.
  *
- * To connect several engines, carry each `send` output to its engine as a `received` input. The caller guarantees:
+ * To connect several engines, deliver each `send` output to its target as a `received` input. The caller
+ * guarantees:
  *
  * - Messages between two processes arrive in order and exactly once.
  * - A message from a newer view waits until the receiver has installed that view.
- * - Messages of processes outside the installed view are dropped.
+ * - Messages from processes outside the installed view are dropped.
  *
- * A malformed message or record changes nothing, and an `observed` fact reports it. When the view changes,
- * `@holdfast/recovery` calls `install`, `transfers`, `resume`, `accept`, `activate` and `open` in the right order.
+ * A malformed message or record changes nothing, and is reported as `observed`. On a view change,
+ * `@holdfast/recovery` calls `install`, `transfers`, `resume`, `accept`, `activate` and `open` in the right
+ * order.
  *
- * The engine does long work in portions, one in each turn, and `drain` ends a turn. While work is left, `deadline()`
- * is not later than now. The engine goes on at the next `tick`, and takes other calls in between.
+ * Long-running work is done in chunks, one per event-loop turn; `drain` ends a turn. While work remains,
+ * `deadline()` is not later than now. The engine continues at the next `tick`, and accepts other calls in
+ * between.
  */
 export interface LockEngine extends Machine<EngineInput, EngineOutput> {
   /**
-   * Grants a lock within the call, if a plain request would be granted and no other lock is on the name.
-   * Otherwise does nothing. Returns the token, or `no-token` in a mode without one. `Shortcut` of the client
-   * says when to ask, and why the answer is right.
+   * Fast path: grants a lock synchronously if a plain request would be granted and the name has no other
+   * lock. Otherwise does nothing. Returns the fencing token, or `no-token` for a mode without one. The
+   * client's `Shortcut` explains when to call this, and why it is safe.
    */
   grantNow(
     session: number,
@@ -130,23 +144,26 @@ export interface LockEngine extends Machine<EngineInput, EngineOutput> {
   ): bigint | 'no-token' | undefined
   /** @deprecated Always false: give the input to `handle` in its turn. */
   overtake(input: Extract<EngineInput, { kind: 'call' | 'received' }>, now: Instant): boolean
-  /** Returns false when the caller has to make an ordinary unlock. */
+  /** Fast path for an unlock. Returns false if the caller must make an ordinary unlock call. */
   freeNow(session: number, lock: number, now: Instant): boolean
   /**
-   * Call this when the memory of the process runs short, and when it has room again. While memory is short, some
-   * locks have to go before others can come.
+   * Call when memory pressure begins and when it ends. Under pressure, some locks must be released before new
+   * ones are accepted.
    */
   onMemory(isShort: boolean): void
-  /** Why there is no room for another lock, and what to do; `undefined` when there is room. */
+  /** An actionable error message while memory pressure prevents new locks; otherwise `undefined`. */
   readonly memoryFault: string | undefined
   /**
-   * Installs a view. Trees that change their master stop granting. `install`, `resume`, `activate` and `open` return a
-   * `Rest` when one portion is not enough. Run the `Rest` to its end before the next `handle`.
+   * Installs a view. Trees that change master stop granting. `install`, `resume`, `activate` and `open`
+   * return a continuation (`Rest`) if one chunk is not enough. Run it to completion before the next `handle`.
    */
   install(view: GivenView, now: Instant): Rest
-  /** The next records that other nodes need in this view. Ask again until `isOver`. It is a list only after a view with `settled` alone. */
+  /**
+   * The next chunk of records that other nodes need in this view. Call until `isOver`. The result is an array
+   * only if the view had `settled` without `lastActive`.
+   */
   transfers(): Portion & readonly Transfer[]
-  /** Sends pending calls again, each to the node that answers for it now. */
+  /** Resends pending calls, each to the node now responsible for it. */
   resume(): Rest
   /** Takes a transfer, from another node or from this one. Give each transfer once. */
   accept(from: NodeId, record: unknown): void
@@ -157,8 +174,9 @@ export interface LockEngine extends Machine<EngineInput, EngineOutput> {
   /** Every member has sent its transfers: the trees that this node took over grant again. */
   open(now: Instant): Rest
   /**
-   * The orphans, for the next start of a node that is the only member: up to 15 MiB, and none without `withOrphans`. The
-   * given sessions go on, and their persistent locks are `bequests`. The others count as ended, so theirs are orphans.
+   * Snapshots the orphans for the restart of a single-node cluster: up to 15 MiB, and none without
+   * `withOrphans`. The given sessions survive the restart, and their persistent locks are saved as
+   * `bequests`. All other sessions count as ended, so their persistent locks are saved as orphans.
    */
   save(
     sessions: Iterable<number>,
@@ -170,20 +188,26 @@ export interface LockEngine extends Machine<EngineInput, EngineOutput> {
    */
   restore(session: number, lock: SavedLock | SavedRequest, now: Instant): boolean
   /**
-   * The value blocks of a node that is the only member. A writer outside these sessions makes its value not valid. Lone locks
-   * have none. `hasAllValues` is false when some did not fit.
+   * Snapshots the value blocks of a single-node cluster. A writer outside these sessions invalidates its
+   * value. Lone locks have none. `hasAllValues` is false if some did not fit.
    */
   saveValues(sessions: Iterable<number>): {
     readonly values: readonly SavedValue[]
     readonly hasAllValues: boolean
   }
-  /** Each resource for which no `restoreValue` follows in this view has the empty, valid value. Call this before the first one. */
+  /**
+   * Declares the saved values complete: a resource that gets no `restoreValue` in this view has the empty,
+   * valid value. Call this before the first `restoreValue`.
+   */
   expectAllValues(): void
   /** Call this before `restore`, and before `open`. */
   restoreValue(value: SavedValue): void
-  /** True when the node may take so many more locks. */
+  /** True if the node has capacity for this many more locks. */
   hasRoomFor(locks: number): boolean
-  /** True when the inputs since the last `drain` have cost a whole portion. Then let the event loop have a turn. */
+  /**
+   * True if the inputs since the last `drain` have used up the work budget. The caller should then yield to
+   * the event loop.
+   */
   readonly isSpent: boolean
   /** How long the locks that this node masters were waited for and held. */
   readonly times: LockTimes
@@ -211,7 +235,10 @@ export interface LockEngine extends Machine<EngineInput, EngineOutput> {
   countsOf(session: number): SessionCounts
   /** The lockspace and the granted mode of a session's lock. `undefined` when the session has no such lock. */
   placeOf(session: number, lock: number): LockPlace | undefined
-  /** The locks of a session by their numbers, or only those of an owner. Plain granted locks may be missing, and ending ones are. */
+  /**
+   * Summaries of a session's locks by number, or only of one owner's. Plain granted locks may be omitted, and
+   * locks being unlocked always are.
+   */
   placesOf(session: number, owner?: string): Iterable<readonly [number, LockPlace]>
   /**
    * A lock of a session and the locks below it, by the session's own numbers. Empty when the session has no such
@@ -219,8 +246,8 @@ export interface LockEngine extends Machine<EngineInput, EngineOutput> {
    */
   subtreeOf(session: number, lock: number): readonly number[]
   /**
-   * The locks that this node masters, for people; at most `limit`. A checker also wants the unlisted ones.
-   * `onlyContended` leaves out the resources on which no call waits.
+   * Lists at most `limit` locks that this node masters. `withUnlisted` includes adopted orphans, for
+   * checkers. `onlyContended` omits resources without waiters.
    */
   locks(
     limit: number,
@@ -228,7 +255,9 @@ export interface LockEngine extends Machine<EngineInput, EngineOutput> {
   ): readonly EngineLockReport[]
   /** Counts the locks, one resource in each step. Other calls may come between two steps. */
   census(): Generator<void, Census>
-  /** Finds the calls that were queued after one instant and until another one, and still wait. Works like `census`. */
+  /**
+   * Finds the calls queued in the interval (`after`, `until`] that still wait. Incremental, like `census`.
+   */
   longWaits(after: Instant, until: Instant): Generator<void, readonly LongWait[]>
   /** The resource of a session's lock; `undefined` when the session has no such lock. */
   resourceOf(session: number, lock: number): ResourceName | undefined
@@ -236,6 +265,6 @@ export interface LockEngine extends Machine<EngineInput, EngineOutput> {
   held(): readonly HeldReport[]
   /** Throws `InvariantViolation` when the tables contradict each other or the rules. */
   checkInvariants(): void
-  /** The state as a text, for the trace of a test. */
+  /** The state as a string, for test traces. */
   describe(): string
 }

@@ -1,6 +1,6 @@
 /**
- * Gives the inputs of sessions to the tables. Leaving a lockspace may take many turns. The later inputs of that
- * session wait behind it, and other sessions go on.
+ * Dispatches session inputs to the tables. Leaving a lockspace may take many turns; that session's later
+ * inputs queue behind it, while other sessions proceed.
  */
 import { Fifo } from '@holdfast/primitives/internal'
 import { type EngineCall, refusalOf } from '../model/messages.ts'
@@ -122,7 +122,7 @@ export class SessionInputs {
     this.#tables.holders.calls.revoke(session, locks)
   }
 
-  /** No master has answered for some locks, so only a sweep can free them. */
+  /** Some reclaims are still unanswered, so only a sweep at the masters can free those locks. */
   *#closeUnfinished(session: number): Job {
     yield* this.#tables.reclaims.forget(session)
     this.#close(session)

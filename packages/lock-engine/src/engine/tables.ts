@@ -1,4 +1,6 @@
-/** Connects the tables of one engine. `engine.ts` draws the messages and the calls between them. */
+/**
+ * Wires together the tables of one engine. `engine.ts` has a diagram of the messages and calls between them.
+ */
 
 import type { Epoch, Instant, NodeId } from '@holdfast/primitives'
 import { Fifo } from '@holdfast/primitives/internal'
@@ -210,7 +212,8 @@ export class Tables implements MasterServices, LockTables {
 
   drewToken(counter: number): void {
     const { tokensPerView } = this.limits
-    // A new view begins recovery anew. Until the cluster has had a rest, this node first uses half of the reserve.
+    // A new view restarts recovery. So until the cooldown has passed, use half of the token reserve before
+    // requesting one.
     const from = this.proposals.hasRested(this.now)
       ? tokensPerView
       : (tokensPerView + counterMax) / 2

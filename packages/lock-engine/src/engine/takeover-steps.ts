@@ -1,10 +1,13 @@
 /**
- * The steps of a change of view, in the order in which recovery calls them. `takeover/README.md` follows one
- * lock through them.
+ * The engine's steps in a view change, in the order in which recovery calls them. `takeover/README.md`
+ * follows one lock through them.
  *
- * A step may visit millions of locks, while the node has to go on sending heartbeats. So a step pauses after each
- * portion, and returns a generator for the remaining portions (`Rest`). Invariant:
- *   S1  Nothing else changes the tables during a pause. So a step with pauses has the effect of one without.
+ * A step may visit millions of locks while the node must keep sending heartbeats. So it pauses after each
+ * chunk, and returns a continuation (`Rest`).
+ *
+ * Invariant S1: nothing else modifies the tables during a pause, so each step is effectively atomic.
+ * Otherwise a request that arrives midway through `install` could be granted on a tree that the new view has
+ * moved, but that the step has not reached yet.
  */
 
 import type { Instant, NodeId } from '@holdfast/primitives'
@@ -15,7 +18,9 @@ import { changeTo, lostWithoutLeaving } from '../takeover/rule.ts'
 import type { Portion, Rest } from './lock-engine.ts'
 import { noView, type Tables } from './tables.ts'
 
-/** A piece of a step builds or drops all that the tables know of a lock. So it counts as this many pieces of other work. */
+/**
+ * One item of a recovery step builds or drops all state of a lock, so it costs this many ordinary work steps.
+ */
 const pieceWeight = 4
 
 export class TakeoverSteps {
@@ -107,7 +112,8 @@ export class TakeoverSteps {
       // This node masters the name, and is its directory node from now on (D2).
       directory.index(key, record)
     } else if (record.kind === 'entry' && takenOver < view.epoch) {
-      // The sender's records have come. Its entry creates no tree, because the directory node may never hear of that (D1).
+      // The sender's records have arrived. Its entry creates no tree, because the directory node might never
+      // learn of that tree (D1).
       this.#tables.send(from, { kind: 'taken', key, takenOver })
     } else if (takeover.current.isAwaited(key, takenOver)) {
       const root = takeover.master.accept(from, record)
@@ -137,9 +143,9 @@ export class TakeoverSteps {
     while (this.#tables.handleOwnMessage()) yield
   }
 
-  // --- portions ---------------------------------------------------------------------------------
+  // --- chunking --------------------------------------------------------------------------------
 
-  /** Does the first portion of a step. */
+  /** Runs the first chunk of a step. */
   begin(step: Job, now: Instant): Rest {
     this.#goOn(step, now)
     return this.#hasRest ? this.#restOf(step) : undefined

@@ -1,4 +1,7 @@
-/** A program that gives `settled` instead of `lastActive` is older than steps in portions. It gets each step whole. */
+/**
+ * Backward compatibility: a caller that passes `settled` instead of `lastActive` does not expect chunked
+ * recovery, so each step runs to completion.
+ */
 import type { Instant } from '@holdfast/primitives'
 import type { GivenView } from '../model/view.ts'
 import type { Transfer } from '../protocol/transfer.ts'

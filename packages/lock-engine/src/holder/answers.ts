@@ -1,4 +1,4 @@
-/** Applies the answers of masters to the locks of this node. */
+/** Applies replies from masters to the locks that this node holds. */
 
 import type { NodeId } from '@holdfast/primitives'
 import { flag, has, traits } from '../model/flags.ts'
@@ -31,7 +31,7 @@ export function isAnswerToLookup({ kind }: MasterMessage): boolean {
   return kind === 'granted' || kind === 'queued' || kind === 'denied' || kind === 'not-master'
 }
 
-/** True when a master answers the last attempt, and not one that was given up. */
+/** True if the reply is for the latest attempt, not for an abandoned one. */
 export function isAnswerToLast(lock: HeldLock, answer: Answer): boolean {
   switch (answer.kind) {
     case 'granted':
@@ -81,7 +81,7 @@ function noteValue(
   lock.value = isNone ? noValue : { block, sequence, valid, isUnconfirmed: false }
 }
 
-/** Notes what an old master had granted, because its answer was lost. */
+/** Records what a previous master granted in a reply that was lost. */
 function takeHeld(lock: HeldLock, held: Held | undefined): void {
   if (held === undefined) return
   lock.granted = held.mode
@@ -91,8 +91,9 @@ function takeHeld(lock: HeldLock, held: Held | undefined): void {
 }
 
 /**
- * Notes what the master has of a reclaimed lock. An answer without a place means that the master has granted a request, and
- * repeats that grant when it is asked. The request keeps the client's place until then, as with any grant that is under way.
+ * Records the master's state of a reclaimed lock. A reply without a queue position means that the master has
+ * granted the request, and will repeat the grant when the request is resent. Until then the request keeps the
+ * position that the client reported, as with any grant in flight.
  */
 export function takeReclaimed(lock: HeldLock, master: NodeId, answer: Reclaimed): void {
   const { pending } = lock
@@ -107,7 +108,7 @@ export function takeReclaimed(lock: HeldLock, master: NodeId, answer: Reclaimed)
   if (pending?.kind === 'convert') delete pending.order
 }
 
-/** The conversion has made the lock go down to NL. */
+/** The pending conversion has demoted the lock to NL. */
 function goDown(lock: HeldLock): void {
   lock.demoted = true
   lock.granted = 'NL'
@@ -190,13 +191,13 @@ export function onCancelDone(engine: Services, lock: HeldLock, answer: CancelDon
 }
 
 /**
- * Notifies the session that its lock blocks others, unless the lock has given way meanwhile. A converting
- * lock that wants that very mode is in a conversion deadlock, so its session is notified too.
+ * Delivers a blocking callback, unless the lock no longer conflicts. A converting lock that wants that same
+ * mode is in a conversion deadlock, so its session is notified too.
  */
 export function onBlocking(engine: Services, lock: HeldLock, { mode }: Blocking): void {
   if (lock.granted === undefined || lock.unlock !== undefined || lock.pending?.isAhead === true)
     return
-  // The session of an orphan may go on, but does not have the lock any more.
+  // An orphan's session may still be open, but no longer holds the lock.
   if (lock.survival?.orphan !== undefined) return
   if (isCompatible(lock.granted, mode) && lock.pending?.mode !== mode) return
   engine.event(lock.session, { kind: 'blocking', lock: lock.sessionLock, mode })

@@ -1,4 +1,6 @@
-/** Finds the fault of a call, in words that say what to do. Returns `undefined` for a good call. */
+/**
+ * Validates lock calls. Each function returns an actionable error message, or `undefined` for a valid call.
+ */
 import { isUint8Array } from '@holdfast/primitives/internal'
 import { type Claim, isDown, leastMode, neverWaits, waitingTerms } from '../model/conversion.ts'
 import { flag, has } from '../model/flags.ts'
@@ -17,7 +19,7 @@ type Request = Extract<EngineCall, { readonly kind: 'request' }>
 type Convert = Extract<EngineCall, { readonly kind: 'convert' }>
 type UnlockCall = Extract<EngineCall, { readonly kind: 'unlock' }>
 
-/** The attributes under which the fewest calls have a fault. */
+/** The most permissive lockspace attributes. */
 export const widestAttributes: SpaceAttributes = { ...defaultAttributes, mastering: 'hash' }
 
 interface NewLockGiven {
@@ -83,7 +85,7 @@ function labelFault({ label }: Request): string | undefined {
 
 type TermsWithMode = GrantTerms & { readonly mode: LockMode }
 
-/** Checks the terms that requests and conversions have in common. */
+/** Validates the parameters that requests and conversions share. */
 function termsFault(terms: TermsWithMode): string | undefined {
   const { noQueue, tellHolders, atHead, timeoutMs, range } = terms
   if (tellHolders === true && !noQueue) {
@@ -135,14 +137,14 @@ export function convertFault(
   )
 }
 
-/** Finds terms of waiting on a conversion that never waits. */
+/** Rejects wait options on a conversion that never waits. */
 function waitFault(lock: HeldLock, granted: LockMode, convert: Convert): string | undefined {
   const from = { mode: granted, range: lock.range }
   const range = convert.range === undefined ? lock.range : partOrWhole(convert.range)
   const to = { mode: convert.mode, range }
   if (convert.queueFair && neverWaits(from, to)) return neverWaitsFault(from, to, 'queueFair')
   if (!isDown(from, to)) return undefined
-  // Only flags count. A conversion that never waits ends within any time limit.
+  // Only flags are rejected: such a conversion meets any timeout.
   const given = waitingTerms.find((name) => convert[name] === true)
   return given === undefined ? undefined : neverWaitsFault(from, to, given)
 }

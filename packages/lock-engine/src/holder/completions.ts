@@ -1,4 +1,4 @@
-/** Ends calls. Each call ends in exactly one completion. */
+/** Completes lock calls. Each call gets exactly one completion event. */
 
 import { type Draft, defined } from '@holdfast/primitives/internal'
 import type { CycleStep, Noted } from '../model/events.ts'
@@ -26,7 +26,9 @@ export interface Ending {
   readonly details?: Details | undefined
 }
 
-/** Sends the completion of a call, with what the lock has now. `isOver`: the lock has nothing any more. */
+/**
+ * Sends the completion of a call, with the lock's current grant. `isOver`: the lock no longer holds anything.
+ */
 export function complete(
   engine: Services,
   lock: HeldLock,
@@ -50,7 +52,7 @@ export interface Refusal {
   readonly code?: RefusalCode
 }
 
-/** The call was wrong and changed nothing. */
+/** Rejects an invalid call, which changed nothing. */
 export function refuse(engine: Services, lock: HeldLock, { call, ...details }: Refusal): void {
   complete(engine, lock, { call, outcome: 'refused', details })
 }
@@ -71,7 +73,10 @@ export function endPending(
   else complete(engine, lock, { call: pending.call, outcome, details: allDetails })
 }
 
-/** Adds what the ledger of a session with a route cannot tell from the call and its grant. Most locks have nothing. */
+/**
+ * For a session that can fail over: adds the state that its client needs for a reclaim and cannot derive from
+ * the call and its grant. Most locks have none.
+ */
 function withNoted(
   engine: Services,
   lock: HeldLock,
@@ -86,8 +91,8 @@ function withNoted(
 }
 
 /**
- * A session's cancel may have joined a time limit that ran out. Then the call has timed out, and the cancel has
- * cancelled nothing.
+ * A session's cancel may have been merged into one that a timeout started. The call then ends `timed-out`,
+ * and the cancel `nothing-to-cancel`.
  */
 export function endCancel(engine: Services, lock: HeldLock, outcome: Outcome): void {
   const { cancel } = lock
@@ -100,8 +105,8 @@ export function endCancel(engine: Services, lock: HeldLock, outcome: Outcome): v
 }
 
 /**
- * Ends a cancel whose call has ended otherwise. The node does not wait for the answer to the cancel. Otherwise
- * it could take that answer for one to the next cancel of the lock.
+ * Completes a cancel whose target call has already ended. Does not wait for the master's reply, which could
+ * otherwise be mistaken for the reply to the lock's next cancel.
  */
 export function endCancelInVain(engine: Services, lock: HeldLock): void {
   endCancel(engine, lock, 'nothing-to-cancel')

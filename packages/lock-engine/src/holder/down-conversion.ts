@@ -24,7 +24,7 @@ export function finishDown(engine: Services, lock: HeldLock, pending: Pending): 
   endPending(engine, lock, 'granted', useValue ? { value: seenValue(lock) } : {})
 }
 
-/** Does what the master will do with the same conversion, so both count on from the same number. */
+/** Mirrors the master's handling of the conversion, so that both arrive at the same sequence number. */
 function writeValue(lock: HeldLock, { flags, value }: Pending): void {
   const isSpoilt = has(flags, flag.invalidate)
   const bytes = isSpoilt ? lock.value.block?.bytes : value

@@ -1,4 +1,7 @@
-/** The orphans of this node that end at a time. During a recovery none ends, because nobody could adopt it. */
+/**
+ * Expiry timers for this node's hand-overs, which are orphans with a TTL. None expires during recovery, when
+ * nobody could adopt it.
+ */
 import type { Instant } from '@holdfast/primitives'
 import { Schedule } from '@holdfast/primitives/internal'
 import type { HeldLock } from './lock.ts'

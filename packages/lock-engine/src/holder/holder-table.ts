@@ -1,15 +1,16 @@
 /**
- * The locks of this node's sessions.
+ * The holder side of the lock protocol: the locks of this node's sessions.
  *
  * Invariants:
- *   H1  A call ends in exactly one completion.
- *   H2  Only the node that was asked last (`sentTo`) can answer for a lock, and only the last attempt. An answer
- *       from before a takeover counts for nothing, because this node has reported the lock to the new master.
- *   H3  At most one lookup per name is in flight. Requests behind it wait, and are sent in order.
- *   H4  A lock ends only when its master says so, or when no master was asked. Otherwise a master could keep a
- *       lock that no session holds.
- *   H5  A master cannot give up a tree with a confirmed lock. So no answer changes the master of such a tree: an answer
- *       that names another master is a late one.
+ * - H1: Every call gets exactly one completion.
+ * - H2: Only the node last sent to (`sentTo`) may reply for a lock, and only to the latest attempt. Replies
+ *   from before a takeover are ignored. Otherwise a delayed grant from the old master could be accepted after
+ *   this node has reported the lock as waiting, while the new master grants a conflicting one.
+ * - H3: At most one lookup per name is in flight. Later requests wait for it, and are then sent in order.
+ * - H4: A lock is removed only when its master confirms that, or if it was never sent. Otherwise a cancel
+ *   could cross a grant, and leave the master with a lock that no session holds.
+ * - H5: A master cannot retire a tree with a confirmed lock. So no reply changes the master of such a tree:
+ *   one that names another master is stale.
  */
 
 import { type Epoch, earliestOf, type Instant, type NodeId } from '@holdfast/primitives'
@@ -103,13 +104,13 @@ export class HolderTable {
       this.registry.sessions.set(session, { label, locks: new BusyMap(), lone: new NumberMap() })
   }
 
-  /** False for a session that has ended, or has moved on. */
+  /** False for a session that has ended or migrated to another node. */
   getsEvents(session: number): boolean {
     const entry = this.registry.sessions.get(session)
     return entry !== undefined && entry.phase !== 'replaced'
   }
 
-  /** Does for a lock what is possible now: sends its call, looks its master up, or ends the lock. */
+  /** Takes the next possible step for a lock: sends its call, looks up its master, or removes it. */
   advance(lock: HeldLock): void {
     const { tree } = lock
     if (tree.lookup === lock || lock.isReclaiming) return // H3
@@ -131,7 +132,8 @@ export class HolderTable {
 
   #lookUpFor(tree: KnownTree): void {
     if (tree.lookup !== undefined || tree.unsent.size === 0) return
-    // Use the own master table first. A lookup could cross the retirement of the name, and count as a new use.
+    // Check the local master table first. A lookup could race with the retirement of the name, and count as a
+    // new use.
     tree.mastery = this.#masteryOf(tree.key)
     if (tree.mastery !== undefined) {
       this.#masterKnown(tree)
@@ -261,7 +263,7 @@ export class HolderTable {
     if (answer.adopted?.from !== undefined) this.#sendTook(lock)
   }
 
-  /** Confirms the adoption, so that the former holder can let go of its lock. */
+  /** Acknowledges the adoption, so that the former holder can release its lock. */
   #sendTook(lock: HeldLock): void {
     const { sentTo, number, sentFor: takenOver, attemptCount: attempt } = lock
 
@@ -280,7 +282,7 @@ export class HolderTable {
     this.advance(lock)
   }
 
-  /** The master has given the name up. Looks for the new master, if a call still needs one. */
+  /** The master has retired the name. Looks up the new master if a call still needs one. */
   #onNotMaster(lock: HeldLock): void {
     const { tree, sentTo } = lock
     const isBelieved = tree.mastery?.master === sentTo
@@ -290,9 +292,9 @@ export class HolderTable {
     this.advance(lock)
   }
 
-  // --- what `reclaim/` asks ------------------------------------------------------------------------
+  // --- called by `reclaim/` --------------------------------------------------------------------
 
-  /** A master has the lock under the new route. Sends the calls that this master lacks. */
+  /** The master has rebound the lock to this node. Sends the calls that it has not received. */
   onReclaimed(lock: HeldLock, master: NodeId, reclaimed: Reclaimed): void {
     const { tree, pending, number, attemptCount: ask } = lock
     const { takenOver, order } = reclaimed
@@ -313,7 +315,7 @@ export class HolderTable {
     this.advance(lock)
   }
 
-  /** Drops a lock without a word to its master, because another node has its session now. */
+  /** Drops a lock without notifying its master, because its session has migrated to another node. */
   forget(lock: HeldLock): void {
     const { tree } = lock
     lock.pending = undefined
@@ -344,7 +346,7 @@ export class HolderTable {
     return earliest
   }
 
-  /** Looks up the names whose pause is over, and ends calls whose time limit is over. */
+  /** Retries lookups whose backoff has elapsed, and cancels calls that have timed out. */
   tick(): void {
     for (const [tree, at] of this.#paused) {
       if (at > this.#engine.now) continue
@@ -364,7 +366,7 @@ export class HolderTable {
 
   // --- changes of view --------------------------------------------------------------------------
 
-  /** Call this when a view is installed. Time limits stop until everything can be granted again. */
+  /** Call when a view is installed. Suspends timeouts until granting resumes. */
   pause(): void {
     this.registry.forgetMasters()
     this.#paused.clear()
@@ -372,7 +374,7 @@ export class HolderTable {
     this.registry.handOvers.isRunning = false
   }
 
-  /** Every member has sent its transfers, so time limits count again. */
+  /** Every member has sent its transfers, so timeouts resume. */
   open(): void {
     this.#clocks.goOn(this.#engine.now)
     this.registry.handOvers.isRunning = true

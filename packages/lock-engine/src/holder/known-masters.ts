@@ -2,9 +2,9 @@ import type { ResourceKey } from '../model/resource-key.ts'
 import type { Mastery } from '../model/view.ts'
 
 /**
- * The masters of resources on which this node has no lock at present, so that the next use of a name costs no
- * lookup. An entry may be out of date. Then the master answers `not-master`. When there are too many entries,
- * the older half goes at once, so no list by age is needed. A change of view clears all.
+ * Caches the masters of resources on which this node currently has no lock, to save a lookup on their next
+ * use. A stale entry just causes a `not-master` reply. When the cache is full its older half is dropped, so
+ * no LRU list is needed. A view change clears it.
  */
 export class KnownMasters {
   readonly #limit: number

@@ -13,25 +13,28 @@ import type { SmallSet } from '../services/small-set.ts'
 /** A request or conversion that the master has not answered finally. */
 export interface Pending extends Terms {
   readonly kind: 'request' | 'convert'
-  /** Absent when the session was told already that the call is lost. */
+  /** Absent once the session has been notified that the call is lost. */
   call: number | undefined
   /** The numbers of the last attempt and of the first. */
   attempt: number
   firstAttempt?: number
-  /** The call's place, once the master has queued it. */
+  /** The call's queue position, once the master has queued it. */
   order?: number
   /** Since when this node knows that the call is queued. */
   queuedAt?: Instant
   /** The session leaves the lockspace, so the call ends `lost`, whatever the master answers. */
   isLost?: boolean
-  /** The master has changed the lock, and the session has not heard so. The master repeats its notices behind the answer. */
+  /**
+   * The master has changed the lock, and the session does not know yet. The master repeats its blocking
+   * notifications after the reply.
+   */
   isAhead?: boolean
   readonly clock?: WaitClock
   /** The id of the hand-over that the call adopts. */
   readonly redeem?: string
 }
 
-/** The time limit of a call. `endsAt` is set while the limit counts. */
+/** The timeout of a call. `endsAt` is set while it is running. */
 export interface WaitClock {
   leftMs: number
   endsAt: Instant | undefined
@@ -45,7 +48,7 @@ interface FollowUp {
 }
 
 export interface Cancel extends FollowUp {
-  /** Absent when the node itself gives up, until the session cancels too. */
+  /** Absent if the node started the cancel, until the session cancels too. */
   call?: number
   readonly outcome: Extract<Outcome, 'cancelled' | 'timed-out'>
   readonly group?: Group
@@ -97,7 +100,7 @@ export const noValue: KnownValue = {
 
 /** The fields that a lock has all its life. */
 interface Identity {
-  /** Names the lock between nodes. Never reused while the process lives. */
+  /** Identifies the lock between nodes. Never reused within a process. */
   readonly number: number
   readonly session: number
   readonly sessionLock: number
@@ -123,9 +126,9 @@ interface Grant {
   range: LockRange | undefined
   token: bigint | undefined
   value: KnownValue
-  /** The number of the last granted conversion. */
+  /** The call number of the last granted conversion. */
   grantedCall: number
-  /** For an orphan that this master has taken: its adopter, which knows the orphan by another name. */
+  /** For an orphan that this master has inherited: its adopter, which knows the orphan by another id. */
   partner: LockId | undefined
 }
 
@@ -141,7 +144,7 @@ interface Survival {
 /** Calls on the lock that have not ended. */
 interface Calls {
   pending: Pending | undefined
-  /** The pending conversion has made the lock go down to NL. */
+  /** The pending conversion has demoted the lock to NL. */
   demoted: boolean
   cancel: Cancel | undefined
   unlock: Unlock | undefined
@@ -151,14 +154,14 @@ interface Calls {
 interface Sent {
   /** The node that has the master copy, or that was asked last. */
   sentTo: NodeId | undefined
-  /** The takeover by which that node is the master, as this node knew it. */
+  /** The epoch in which that node took over as master, as this node knew it. */
   sentFor: Epoch
   /**
-   * Some node was asked for the lock. From then on only a master can end the lock. The reason: after a change
-   * of view this node cannot know which nodes have heard of the lock.
+   * The request has been sent to some node. From then on only a master can end the lock, because after a view
+   * change this node cannot tell which nodes received it.
    */
   wasSent: boolean
-  /** How many attempts were made to get something for the lock. */
+  /** How many times a request or conversion was sent for the lock. */
   attemptCount: number
   /** True until a master has answered the reclaim of this lock. Meanwhile the holder sends nothing else about it. */
   isReclaiming: boolean
@@ -184,7 +187,7 @@ export interface KnownTree {
   lookups: number
 }
 
-/** The value block for the session. The session gets bytes of its own, because it may change them. */
+/** The value block as the session sees it. The bytes are copied, because the session may mutate them. */
 export function seenValue({ value }: HeldLock): ValueBlock {
   const { block = emptyValue, valid, sequence } = value
   // Another lock may have written since these bytes were read.
@@ -193,8 +196,8 @@ export function seenValue({ value }: HeldLock): ValueBlock {
 }
 
 /**
- * True when the master has answered for the lock, so that it has a copy. False when the lock is being given
- * up: the master may have freed it already, and may have given the resource up after that.
+ * True if the master has replied for the lock, and so has a copy of it. False while the lock is being
+ * released or its request cancelled: the master may already have freed it and retired the resource.
  */
 export function isConfirmed({ granted, pending, cancel, unlock, isReclaiming }: HeldLock): boolean {
   if (unlock !== undefined || isReclaiming) return false

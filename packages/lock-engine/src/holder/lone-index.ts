@@ -1,4 +1,7 @@
-/** The holder's side of lone locks. `lone/` changes the holder's table only through this class. */
+/**
+ * The holder's index of uncontended locks in compact form (lone locks). `lone/` modifies the holder table
+ * only through this class.
+ */
 import type { NumberMap } from '@holdfast/primitives/internal'
 import { flag } from '../model/flags.ts'
 import { priorityDefault } from '../model/limits.ts'
@@ -19,7 +22,7 @@ import { newLock } from './new-lock.ts'
 import type { LockRegistry, SessionLocks } from './registry.ts'
 import type { SessionCalls } from './session-calls.ts'
 
-/** The lone locks of one session, by its numbers, for reading. */
+/** Read-only view of one session's lone locks, by lock number. */
 export type LoneOfSession = Pick<NumberMap<LoneLock>, 'get' | 'each' | 'size'>
 
 export class LoneIndex {

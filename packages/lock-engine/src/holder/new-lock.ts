@@ -1,3 +1,4 @@
+/** Builds the holder's record of a new lock, or of a pending conversion, from a session's call. */
 import type { Draft } from '@holdfast/primitives/internal'
 import { flag, flagsOf, has, traits } from '../model/flags.ts'
 import { deadlockMsDefault, priorityDefault } from '../model/limits.ts'
@@ -58,7 +59,7 @@ export function newLock(fields: NewLock): HeldLock {
   }
 }
 
-/** A conversion with all its terms. Terms that the call does not name stay as they are on the lock. */
+/** A conversion with all parameters filled in. Those that the call omits are inherited from the lock. */
 export function newConversion(lock: HeldLock, call: Convert, attributes: SpaceAttributes): Pending {
   const unchanged = lock.traits & (flag.notify | flag.alone | flag.keep | flagsLeftOpen(call))
   const flags = flagsOf(call as unknown as Readonly<Record<string, unknown>>) | unchanged
@@ -72,7 +73,7 @@ function rangeOf({ range }: Pick<Convert, 'range'>): LockRange | undefined {
   return part === undefined ? undefined : ownRange(part)
 }
 
-/** The flags that a conversion may set or clear, and does not name. */
+/** The flags that the conversion could set or clear, but leaves unspecified. */
 function flagsLeftOpen({ persistent, noDeadlockBlock }: Convert): number {
   const stays = persistent === undefined ? flag.persistent : 0
   return stays | (noDeadlockBlock === undefined ? flag.noDeadlockBlock : 0)

@@ -1,4 +1,4 @@
-/** Limits the locks that all sessions of one user have at this node, with the orphans that they have left. */
+/** Per-user quotas on the number of locks at this node, over all of the user's sessions and their orphans. */
 
 /** The part of the holder's tables that tells how many locks each session has. */
 interface LockRegistry {
@@ -12,14 +12,14 @@ interface CountedSession {
   quota?: Quota
 }
 
-/** A session belongs to a user, who may have so many locks. */
+/** Assigns a session to a user, and sets that user's quota. */
 export interface SessionQuota {
   readonly session: number
   readonly user: string
   readonly locksMax: number
 }
 
-/** The first sweep of a user's ended sessions comes at this number of sessions. */
+/** A user's ended sessions are first pruned at this many sessions. */
 const sweepMin = 64
 
 export class Quota {
@@ -27,7 +27,10 @@ export class Quota {
   readonly #registry: LockRegistry
   readonly #sessions = new Set<number>()
   #locksMax = 0
-  /** So many new locks fit for certain. The quota counts again only after them, so an unlock costs nothing. */
+  /**
+   * How many new locks are certain to fit. Locks are recounted only when this runs out, so unlocks cost
+   * nothing.
+   */
   #room = 0
   #sweepAt = sweepMin
 
@@ -43,7 +46,7 @@ export class Quota {
     if (this.#sessions.size >= this.#sweepAt) this.#count()
   }
 
-  /** Call this before each new lock. Returns why there is no room for it, or `undefined`. */
+  /** Call before each new lock. Returns an error message if the quota is used up. */
   take(): string | undefined {
     if (this.#room <= 0) this.#room = this.#locksMax - this.#count()
     this.#room -= 1

@@ -1,3 +1,4 @@
+/** Indexes the locks that this node holds: by number, session, resource tree and owner. */
 import type { NodeId } from '@holdfast/primitives'
 import { BusyMap, NumberMap } from '@holdfast/primitives/internal'
 import type { LoneLock } from '../model/lone-lock.ts'
@@ -12,29 +13,32 @@ import { type Quota, Quotas } from './quotas.ts'
 export interface SessionLocks {
   readonly label: string
   /**
-   * The full locks of a session, by its own numbers. Each number is in one of the two maps. This one keeps its order,
-   * because the deadlock search reads it lock by lock, and may stop early.
+   * The session's full (not lone) locks, by its lock numbers. Each number is in one of the two maps. This one
+   * preserves insertion order, because the deadlock search iterates over it and may stop early.
    */
   readonly locks: BusyMap<number, HeldLock>
   /** Only `LoneIndex` changes this map, and `loneCount`. */
   readonly lone: NumberMap<LoneLock>
-  /** `replaying`: the client repeats its unanswered calls. `replaced`: the session has moved, and gets no more events. */
+  /**
+   * `replaying`: the client is resending its unanswered calls after a failover. `replaced`: the session has
+   * migrated away, and gets no more events.
+   */
   phase?: 'replaying' | 'replaced' | undefined
   quota?: Quota
-  /** The name of the session's joint party in the deadlock search. */
+  /** The name under which the deadlock search groups this session with others of the same program. */
   joint?: string
 }
 
-/** The route of a session of this node. */
+/** A session's attachment to this node (route). */
 export interface OwnRoute {
   readonly route: Route
-  /** The other nodes that have got the message `route`. */
+  /** The nodes that have been sent the `route` message. */
   readonly told: Set<NodeId>
-  /** True when another node may know the route, also from a record. */
+  /** True if another node may know the route, possibly from a lock record. */
   isKnown: boolean
 }
 
-/** All locks of one node, and the ways to find them. */
+/** All locks that one node holds, with their indexes. */
 export class LockRegistry {
   readonly sessions: Map<number, SessionLocks> = new Map()
   /** By session. A replaced route stays until its sweep. */
@@ -80,7 +84,7 @@ export class LockRegistry {
     this.#add(lock)
   }
 
-  /** Takes a lock from its open session and from the lock above it. The lock itself stays. */
+  /** Detaches a lock from its open session and its parent. The lock itself stays. */
   takeFromSession(lock: HeldLock): void {
     this.sessions.get(lock.session)?.locks.delete(lock.sessionLock)
     this.countLeftBehind(lock.session, 1)
@@ -144,7 +148,7 @@ export class LockRegistry {
     this.#knownMasters.clear()
   }
 
-  /** The route for the record of a lock. An orphan belongs to none. */
+  /** The route to put in a lock's transfer record. An orphan has none. */
   routeOf({ session, survival }: HeldLock): Route | undefined {
     const own = survival?.orphan === undefined ? this.routes.get(session) : undefined
     if (own !== undefined) own.isKnown = true

@@ -1,4 +1,4 @@
-/** The messages of a holder to directory nodes and masters. */
+/** Builds and sends a holder's messages to directory nodes and masters. */
 
 import type { Epoch } from '@holdfast/primitives'
 import type { Draft } from '@holdfast/primitives/internal'

@@ -1,4 +1,4 @@
-/** Locks and the locks below them. */
+/** Helpers for parent and child locks: traversal, release order, and which locks survive as orphans. */
 import { flag, has } from '../model/flags.ts'
 import type { HeldLock } from './lock.ts'
 

@@ -3,8 +3,8 @@ import { Schedule } from '@holdfast/primitives/internal'
 import type { HeldLock, WaitClock } from './lock.ts'
 
 /**
- * The time limits of calls. A limit counts while the call is queued at a master that can grant. It starts with
- * the answer `queued`, stops at a change of view, and goes on when everything can be granted again.
+ * The timeouts of lock calls. A timeout runs only while its call is queued at a master that can grant: it
+ * starts with the `queued` reply, pauses at a view change, and resumes when granting does.
  */
 export class WaitClocks {
   readonly #ends = new Schedule<{ readonly lock: HeldLock; readonly clock: WaitClock }>(

@@ -1,4 +1,4 @@
-/** Counts the locks of a node for its metrics. The count is long work, so that no lock call pays for it. */
+/** Counts a node's locks for its metrics. Runs as a background job, so that lock calls pay nothing for it. */
 import type { Instant } from '@holdfast/primitives'
 import type { LoneLocks } from '../lone/lone-locks.ts'
 import type { MasterCopy } from '../master/resource.ts'

@@ -81,8 +81,8 @@ function checkGrants(resource: Resource, { passes }: MasterTable): void {
 }
 
 /**
- * Gives each copy the number of its lock. An adopter and its former lock are one lock until the former holder has let
- * go.
+ * Numbers the copies by logical lock. An adopter and its former lock count as one until the former holder
+ * releases it.
  */
 function numberLocks(all: readonly MasterCopy[]): readonly number[] {
   let numbers = all.map((_, at) => at)

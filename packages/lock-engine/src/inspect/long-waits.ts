@@ -16,7 +16,7 @@ export interface LongWait {
   readonly calls: number
 }
 
-/** The calls that were queued after one instant and until another one. Reads one resource in each step. */
+/** The calls queued in the interval (`after`, `until`]. Reads one resource per step. */
 export function* findLongWaits(
   resources: Iterable<Resource>,
   after: Instant,

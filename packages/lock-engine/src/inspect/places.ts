@@ -1,4 +1,4 @@
-/** Tells what the locks of one session have and want, for a node that judges calls by the rights of their user. */
+/** Summarizes what a session's locks hold and want, for the node's authorization checks. */
 import type { HeldLock } from '../holder/lock.ts'
 import type { LockRegistry, SessionLocks } from '../holder/registry.ts'
 import { flag, has } from '../model/flags.ts'
@@ -7,7 +7,7 @@ import { modeOf } from '../model/lone-lock.ts'
 import type { LockRange } from '../model/messages.ts'
 import { type ResourceKey, spaceOf } from '../model/resource-key.ts'
 
-/** A lock that was plainly granted at its own node has only the first two fields. */
+/** An uncontended lock in compact form (lone lock) has only the first two fields. */
 export interface LockPlace {
   readonly space: string
   readonly granted: LockMode | undefined
@@ -15,7 +15,7 @@ export interface LockPlace {
   readonly range?: LockRange | undefined
   readonly owner?: string | undefined
   readonly isKept?: boolean
-  /** The number of its request or conversion without an answer. */
+  /** The call number of its pending request or conversion. */
   readonly pendingCall?: number | undefined
 }
 

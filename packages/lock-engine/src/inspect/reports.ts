@@ -1,4 +1,4 @@
-/** Reads the tables of one node for people and for tests: counts, lists of locks, and a text of all tables. */
+/** Reports on one node's tables for operators and tests: counts, lock lists, and a text dump. */
 import type { Instant, NodeId } from '@holdfast/primitives'
 import { defined } from '@holdfast/primitives/internal'
 import type { HeldLock } from '../holder/lock.ts'
@@ -34,7 +34,7 @@ export interface EngineLockReport extends LockFacts {
   readonly lock: number
   /** When the lock came into its queue, on the clock of the master. */
   readonly since: Instant
-  /** True for a lock that has a new holder. Lists for people leave it out. */
+  /** True for an orphan that has been adopted. User-facing lists omit it. */
   readonly isUnlisted?: true
 }
 
@@ -116,7 +116,7 @@ function reportOf(copy: MasterCopy): EngineLockReport {
 export function heldReports({ holders, lone }: AllLocks): readonly HeldReport[] {
   const full = [...holders.locks].map((lock): HeldReport => {
     const { key, session, sessionLock, pending, token, unlock, owner, survival } = lock
-    // Nobody relies on a lock whose session has ended, or goes on as another one.
+    // Nobody relies on a lock whose session has ended or been replaced.
     const program = holders.registry.sessions.get(session)
     const isOrphan = survival?.orphan !== undefined || program === undefined
     const marks = { orphan: isOrphan, unlocking: unlock !== undefined }
@@ -145,7 +145,7 @@ function reliableGrant(lock: HeldLock): Pick<HeldReport, 'granted' | 'range'> {
   return { granted: commonMode(granted, moving.mode), ...(common && { range: common }) }
 }
 
-/** The tables in words, one resource a line: for transcripts and failure reports. */
+/** A text dump of the tables, one resource per line, for transcripts and failure reports. */
 export function describeTables({ masters, holders, directory, lone }: AllLocks): string {
   const lines = [`${holders.lockCount} locks held, ${directory.entries.size} names indexed`]
   for (const lock of lone.reader.locks()) {

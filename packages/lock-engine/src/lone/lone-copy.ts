@@ -1,4 +1,7 @@
-/** A lone lock as the master table would keep it. `holder/lone-index.ts` has the same for the holder's table. */
+/**
+ * Converts an uncontended lock in compact form (lone lock) to its master copy. `holder/lone-index.ts` does
+ * the same for the holder table.
+ */
 import { newCopy } from '../master/new-copy.ts'
 import type { MasterCopy, Resource } from '../master/resource.ts'
 import { onlyAttempt as ask, type LoneLock, modeOf, tokenOfLone } from '../model/lone-lock.ts'

@@ -17,7 +17,10 @@ interface OtherTables {
 /** A lone lock has no number between nodes. */
 const NO_NUMBER = 0
 
-/** Reads lone locks for queries, reports and checks, without unfolding them. */
+/**
+ * Reads uncontended locks in compact form (lone locks) for queries, reports and checks, without unfolding
+ * them.
+ */
 export class LoneReader {
   readonly #engine: Services & ClusterView
   readonly #tables: OtherTables
@@ -39,8 +42,9 @@ export class LoneReader {
   }
 
   /**
-   * Finds the lone locks of a node, or of one of its sessions, while others come and go. `undefined` stands for a
-   * look that found no lock. Also finds locks that were unfolded since: their copies have serials above `newest`.
+   * Iterates over the lone locks of a node or session, tolerating concurrent changes. Yields `undefined` for
+   * a step without a result. Includes locks unfolded since the scan began: their copies have a `serial` above
+   * `newest`.
    */
   *find(
     { holder, session }: Pick<AskedFilter, 'holder' | 'session'>,
@@ -62,7 +66,10 @@ export class LoneReader {
     }
   }
 
-  /** Finds the lone locks with these bytes in their whole names. `undefined` stands for a look that found no lock. */
+  /**
+   * Finds the lone locks whose full names contain these bytes. Yields `undefined` for a step without a
+   * result.
+   */
   *search(bytes: string): Generator<MasterCopy | undefined, void> {
     for (const lone of this.#locks) {
       const isSought = hasInName({ space: lone.common.space, name: lone.name }, bytes)

@@ -4,10 +4,13 @@ import { counterOf, type LoneLock, type SharedFields } from '../model/lone-lock.
 import type { EngineView } from '../model/view.ts'
 import { presentIn } from '../services/present.ts'
 
-/** The table remembers so many shared objects. Otherwise lockspaces that are used once would fill the memory. */
+/** Bounds the cache of shared objects. Otherwise lockspaces that are used once would leak memory. */
 const COMMONS_MAX = 4_096
 
-/** All lone locks of one node, by the names of their resources. Each session also has its own. */
+/**
+ * All uncontended locks in compact form (lone locks) of one node, by resource name. Each session also indexes
+ * its own.
+ */
 export class LoneTable {
   /** By lockspace and name. So a lookup does not have to build a key. */
   readonly #spaces = new Map<string, Map<string, LoneLock>>()
@@ -15,7 +18,7 @@ export class LoneTable {
   /** The newest takeover by which this node has mastered one of these names. */
   newestTakeover: Epoch = 0
   readonly #commons = new Map<string, SharedFields>()
-  /** The newest one. Most names want the same. */
+  /** The most recently used shared object, which most names need again. */
   #common: SharedFields | undefined
 
   get size(): number {
@@ -53,7 +56,7 @@ export class LoneTable {
     return lone.counter
   }
 
-  /** Returns the object with these fields that all names share. */
+  /** Interns `common`: returns the one shared object with these fields. */
   share(common: SharedFields): SharedFields {
     const { space, era, takenOver, entryAt, label } = common
     const last = this.#common
@@ -77,7 +80,7 @@ export class LoneTable {
     this.#commons.clear()
   }
 
-  /** Locks may come and go meanwhile. A lock that is there all the time comes exactly once. */
+  /** Tolerates concurrent changes. A lock that exists throughout is yielded exactly once. */
   *[Symbol.iterator](): Generator<LoneLock, void> {
     for (const names of [...this.#spaces.values()]) yield* presentIn(names.values(), names.size)
   }

@@ -1,17 +1,18 @@
 /**
- * An adoption gives a lock a new holder. The *former* lock is an orphan. The *adopter* is the lock of the new holder. The master keeps both copies for four steps:
+ * The handshake by which an orphan (the *former* lock) passes to a new holder's lock (the *adopter*). The
+ * master keeps both copies for four steps:
  *
- *   1  `begin`    master        ── granted ──► new holder
- *   2  `onTook`   new holder    ── took ─────► master
- *   3             master        ── adopted ──► former holder
- *   4  `end`      former holder ── unlock ───► master
+ *     1  `begin`    master        ── granted ──► new holder
+ *     2  `onTook`   new holder    ── took ─────► master
+ *     3             master        ── adopted ──► former holder
+ *     4  `end`      former holder ── unlock ───► master
  *
  * Invariants:
- *   W1  The former holder lets go only after the new holder knows of its lock. So a living node knows of the lock,
- *       whichever master dies meanwhile.
- *   W2  Until step 4 the former lock blocks others, and the messages of the adopter wait. So the master grants
- *       nothing that the adopter gives up. If the new holder and the master die, the former holder reports the
- *       lock in its old mode. That mode must still conflict with no other lock.
+ * - W1: The former holder releases its lock only after the new holder knows of the grant. Otherwise, if the
+ *   master crashed with the grant in flight, no node would report the lock to the next master.
+ * - W2: Until step 4 the former lock still blocks others, and the adopter's messages are deferred. Otherwise
+ *   the adopter could convert down, the master could grant a conflicting lock, and both nodes could crash.
+ *   The former holder would then report the old mode, which conflicts with that grant.
  */
 import type { NodeId } from '@holdfast/primitives'
 import { flag, has } from '../model/flags.ts'
@@ -74,7 +75,7 @@ export class Adoptions {
     noteSurvival(adopter, { orphan: false })
   }
 
-  /** Step 2. Call this also when the new holder has stopped for certain. */
+  /** Step 2. Also call this when the new holder is known to have stopped. */
   onTook(adopter: MasterCopy): void {
     const former = this.#formerByAdopter.get(adopter)
     if (former !== undefined) this.askToLetGo(former)
@@ -104,7 +105,7 @@ export class Adoptions {
     noteAdopted(adopter, undefined)
   }
 
-  /** Puts another copy in the place of a former lock. */
+  /** Substitutes another copy for a former lock. */
   passOn(former: MasterCopy, next: MasterCopy): void {
     const adoption = this.#adoptionByFormer.get(former)
     if (adoption === undefined) return
@@ -112,7 +113,7 @@ export class Adoptions {
     this.#link(next, adoption)
   }
 
-  /** Returns true, and keeps the message, when the message has to wait (W2). */
+  /** Defers the message if W2 requires it, and then returns true. */
   keepsWaiting(adopter: MasterCopy, waiting: WaitingMessage): boolean {
     const former = this.#formerByAdopter.get(adopter)
     if (former === undefined) return false
@@ -126,7 +127,10 @@ export class Adoptions {
     return (former && this.#adoptionByFormer.get(former)?.messages) ?? []
   }
 
-  /** Puts another copy in the place of an adopter, and drops the waiting messages. Returns false for a copy that is no adopter. */
+  /**
+   * Substitutes another copy for an adopter, and drops the deferred messages. Returns false if the copy is
+   * not an adopter.
+   */
   replace(adopter: MasterCopy, next: MasterCopy): boolean {
     const former = this.#formerByAdopter.get(adopter)
     const adoption = former && this.#adoptionByFormer.get(former)

@@ -21,7 +21,7 @@ export function blockingHolders(copy: MasterCopy): ReadonlySet<MasterCopy> {
   return found
 }
 
-/** So few locks always fit into one answer. */
+/** Small enough to always fit in one reply. */
 const inTheWayMax = 16
 
 /** The first locks that such a request would wait for: conflicting holders, and then queued calls. */
@@ -55,7 +55,7 @@ export function* queuedBefore(copy: MasterCopy): Iterable<MasterCopy> {
   }
 }
 
-/** The queued calls that a lock blocks, by its granted mode or by its place ahead of them. */
+/** The queued calls that a lock blocks, by its granted mode or by being ahead in the queue. */
 export function* callsHeldUpBy(copy: MasterCopy): Iterable<MasterCopy> {
   const { converting, waiting } = copy.resource
   let comesBefore = false

@@ -1,4 +1,7 @@
-/** Blocking notices: the master notifies a holder that its lock blocks another call. `docs/calls.md` has the rules. */
+/**
+ * Blocking callbacks (BASTs): the master notifies a holder that its lock blocks another call. See
+ * `docs/calls.md` for the rules.
+ */
 import { flag, has } from '../model/flags.ts'
 import {
   conflictsWith,
@@ -18,12 +21,12 @@ import type { MasterCopy, Resource, WantingCopy } from './resource.ts'
 import { isStranded } from './survival.ts'
 
 /**
- * Notifies each holder of the highest waiting mode that it blocks, if that mode is higher than in its last notice. When
- * a waiter goes, the master lowers the mode of that notice without a message. So the next waiter causes a new notice.
- * (Linux dlm keeps the old mode, and then the holder hears nothing.)
+ * Notifies each holder of the highest waiting mode that it blocks, if that is higher than the last one
+ * notified. When a waiter leaves, the master silently lowers the recorded mode, so the next waiter triggers a
+ * new notification. (Linux dlm keeps the old mode, and sends none.)
  *
- * Cost: nothing while wanted modes and granted locks are the same. Otherwise one step for each listening
- * holder that conflicts with what has changed.
+ * Costs nothing while wanted modes and granted locks are unchanged; otherwise one step per listening holder
+ * that conflicts with the change.
  */
 export function notifyHolders(master: MasterServices, resource: Resource): void {
   const { notices, wants } = resource
@@ -151,9 +154,8 @@ function notifyOnce(master: MasterServices, copy: MasterCopy, mode: LockMode): v
 }
 
 /**
- * Notifies the holders that keep a lock (`keep`) of a denied call. Otherwise a caller that only tries would
- * never get a lock that is kept and not used. Looks at the first `selfWaitLookMax` holders. A kept lock has
- * all of its resource.
+ * Notifies the holders of kept locks (`keep`) of a denied call. Otherwise a try-lock would never get a lock
+ * that is cached but unused. Examines the first `selfWaitLookMax` holders. A kept lock never has a range.
  */
 export function notifyKeepers(master: MasterServices, { resource, wanted }: WantingCopy): void {
   const { listeners } = resource.notices
@@ -168,14 +170,20 @@ export function notifyKeepers(master: MasterServices, { resource, wanted }: Want
   }
 }
 
-// --- crowds -------------------------------------------------------------------------------------
+// --- bulk notification -----------------------------------------------------------------------
 
-/** A *crowd* is a group of at least this many holders. The master notifies a crowd in portions. */
+/** From this many holders on, the master notifies them in chunks. */
 const crowdMin = 65
-/** The most calls that wait for a crowd on one resource. Further calls lose range and owner, so that they merge. */
+/**
+ * Maximum pending bulk notifications per resource. Further ones drop their range and owner, so that they
+ * coalesce.
+ */
 const crowdCallsMax = 64
 
-/** Notifies a crowd as long work. Each resource has one job, which merges equal calls, so no work piles up. */
+/**
+ * Notifies many holders in a background job. Each resource has one job, which coalesces equal notifications,
+ * so no backlog builds up.
+ */
 function notifyLater(master: MasterServices, resource: Resource, crowdCall: CrowdCall): void {
   const { notices } = resource
   const calls = notices.crowds ?? new Map<string, CrowdCall>()
@@ -203,7 +211,7 @@ function* notifyCrowds(
   notices.crowds = undefined
 }
 
-/** Looks at a holder when its turn comes, because its lock may block something else by then. */
+/** Re-evaluates a holder when the job reaches it, because what it blocks may have changed. */
 function notifyInTurn(
   master: MasterServices,
   copy: MasterCopy,

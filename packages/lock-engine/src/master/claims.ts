@@ -10,8 +10,8 @@ export interface Claimant {
 }
 
 /**
- * The modes and ranges that a set of locks hold, or want. Finds conflicts without a look at each lock. Locks
- * with all of the resource are counted by mode, and the others are in one interval tree for each mode.
+ * An index of the modes and ranges (*claims*) that a set of locks hold or want, for finding conflicts without
+ * a scan. Whole-resource locks are counted by mode; range locks are in one interval tree per mode.
  */
 export class Claims<Item extends Claimant> {
   /** How many locks have all of the resource, by rank of the mode. */
@@ -49,8 +49,8 @@ export class Claims<Item extends Claimant> {
   }
 
   /**
-   * True when a claim of another party conflicts with that mode and range. `own`: the mode that the lock itself
-   * claims of all of the resource here.
+   * True if a claim of another lock or owner conflicts with this mode and range. `own`: the lock's own
+   * whole-resource mode in this index, which is excluded.
    */
   conflict(item: Item, mode: LockMode, range: LockRange | undefined, own?: LockMode): boolean {
     for (const other of conflictsWith(mode)) {

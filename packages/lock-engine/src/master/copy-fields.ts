@@ -1,8 +1,8 @@
 /**
- * The fields of a lock at its master. A node may have millions of these locks, so an ordinary one is one flat
- * object. Facts with a shorter life are in three objects that are usually absent: `notified`, `pending` and
- * `survival`. Code that needs a granted mode or a call asks for a lock that is `Holding` or `Wanting`. Each
- * queue of a resource has locks of such a type.
+ * The fields of a master copy, which is a lock as its master stores it. A node may have millions, so an
+ * ordinary one is a single flat object. Short-lived state is in three objects that are usually absent:
+ * `notified`, `pending` and `survival`. The types `Holding` and `Wanting` narrow a copy to one with a granted
+ * mode or a pending call; each queue of a resource uses them.
  */
 import type { Instant } from '@holdfast/primitives'
 import type { LockId } from '../model/lock-id.ts'
@@ -22,7 +22,7 @@ interface Identity extends LockId {
   readonly label: string | undefined
   /** The session's number of the parent lock. */
   readonly parent: number | undefined
-  /** Rises in the order in which the master learned of its locks. */
+  /** Sequence number, in the order in which the master learned of its locks. */
   readonly serial: number
   traits: number
   priority: number
@@ -43,7 +43,7 @@ interface Grant {
   notified: Notified | undefined
 }
 
-/** The highest modes that notices have named to the holder since the lock last changed its mode or range. */
+/** The highest modes sent in blocking notifications since the lock last changed its mode or range. */
 export interface Notified {
   readonly ofWaiter: LockMode | undefined
   /** Of calls that were denied instead of queued. */
@@ -58,9 +58,9 @@ interface Call {
 
 /** Only for a call that the master does not answer at once, until its final answer: see `pending-call.ts`. */
 export interface PendingCall {
-  /** The place of the call in its queue. */
+  /** The call's queue position. */
   readonly order: number
-  /** The conversion has made the lock go down to NL. */
+  /** The conversion has demoted the lock to NL. */
   readonly demoted: boolean
   /** Present when an old master may have carried the conversion out. */
   readonly inDoubt: DueWrite | undefined
@@ -77,7 +77,10 @@ interface Place {
   /** True while the lock is in that queue. */
   placed: boolean
   since: Instant
-  /** Rises when queue, mode or range change. By it the deadlock search sees that a lock is unchanged. */
+  /**
+   * Increases when queue, mode or range change. The deadlock search uses it to verify that a lock is
+   * unchanged.
+   */
   version: number
 }
 
@@ -88,7 +91,7 @@ export interface Holding {
   readonly granted: LockMode
 }
 
-/** A request or a conversion of the lock is being judged, or is queued. */
+/** A request or conversion of the lock is being evaluated, or is queued. */
 export interface Wanting {
   readonly wanted: Terms
 }

@@ -28,13 +28,16 @@ export class CopyIndex {
     return this.#byHolder.get(holder)?.get(lock)
   }
 
-  /** The copy of that name, if it is on this resource. */
+  /** The copy with this id, if it is on this resource. */
   on(resource: Resource, id: LockId | undefined): MasterCopy | undefined {
     const copy = id && this.get(id.holder, id.lock)
     return copy?.resource === resource ? copy : undefined
   }
 
-  /** The caller may add and delete copies while it iterates. A copy that is there all the time comes exactly once. */
+  /**
+   * The caller may add and delete copies while iterating. A copy that exists throughout is yielded exactly
+   * once.
+   */
   ofHolder(holder: NodeId): Iterable<MasterCopy> {
     return this.#byHolder.get(holder)?.values() ?? []
   }

@@ -3,12 +3,12 @@ import type { MasterServices } from './master-services.ts'
 import type { Freed, Resource } from './resource.ts'
 
 /**
- * Resources on which a pass is due, for one of two reasons. A lost node had locks there, and the view was
- * installed while this node could not grant. Or an earlier pass had more to grant than one pass does.
+ * Resources that need a grant pass over their queues. Either a failed node had locks there and the view was
+ * installed while this node could not grant, or an earlier pass reached its work limit.
  */
 export class DuePasses {
   readonly #master: MasterServices
-  /** The resources, with the parts that were given up there. */
+  /** The resources, each with the ranges released on it. */
   readonly #due = new Map<Resource, Freed[]>()
 
   constructor(master: MasterServices) {
@@ -41,8 +41,8 @@ export class DuePasses {
   }
 
   /**
-   * Grants what can be granted on a resource. Call this before a call that must not wait. Behind a longer queue
-   * than `grantsMax` that call is denied, because others still wait before it.
+   * Runs the resource's outstanding passes. Call this before a `noQueue` call. Stops at `grantsMax` grants;
+   * that call is then denied, because others are still queued ahead of it.
    */
   finish(resource: Resource): void {
     const { portion } = this.#master.limits

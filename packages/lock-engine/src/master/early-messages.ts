@@ -8,7 +8,7 @@ interface EarlyMessage {
   readonly message: HolderMessage
 }
 
-/** Messages for trees that are not open yet, in the order in which they came. */
+/** Buffers messages for trees that are still being recovered, in arrival order. */
 export class EarlyMessages {
   readonly #byTree = new Map<Tree, EarlyMessage[]>()
   /** The trees of locks whose requests wait here. */

@@ -10,7 +10,7 @@ import { isWanting } from './copy-fields.ts'
 import type { MasterCopy, Resource, WantingCopy } from './resource.ts'
 import { isStranded } from './survival.ts'
 
-/** `new`: the call has just come. `queued`: a pass looks at it. */
+/** `new`: the call has just arrived. `queued`: a grant pass is re-examining it. */
 type Occasion = 'new' | 'queued'
 
 /** The mode that can be granted now: the wanted one, its alternate, or none. */
@@ -19,13 +19,13 @@ export function grantableMode(
   copy: MasterCopy,
   occasion: Occasion,
 ): LockMode | undefined {
-  // The call of a lost node keeps its place until its client has reclaimed it, or is gone.
+  // A failed node's call keeps its queue position until its client reclaims it or is gone.
   if (!isWanting(copy) || isStranded(copy)) return undefined
   const { wanted } = copy
   if (canBeGranted(resource, copy, wanted.mode, occasion)) return wanted.mode
   const alternate = alternateOf(wanted)
   if (alternate === undefined) return undefined
-  // A newcomer that would lose a conversion deadlock must not escape it by its alternate mode.
+  // A new conversion that would be a deadlock victim must not escape through its alternate mode.
   const mayQueue = occasion === 'new' && !has(wanted.flags, flag.noQueue)
   if (mayQueue && isConversionDeadlock(resource, copy)) return undefined
   return canBeGranted(resource, copy, alternate, occasion) ? alternate : undefined
@@ -88,7 +88,7 @@ export function isConversionDeadlock(resource: Resource, copy: WantingCopy): boo
   return false
 }
 
-/** Names the conversion that is ahead and waits for the newcomer's lock, for people. */
+/** A human-readable description of the earlier conversion that waits for this lock. */
 export function wordsOfConversionDeadlock(resource: Resource, copy: MasterCopy): string {
   const ahead = resource.converting.find((other) => isBlocking(copy, other))
   const name = showKey(resource.key)

@@ -1,4 +1,7 @@
-/** Grants and denials, and the pass that looks for what can be granted. */
+/**
+ * Grants, denials, and the grant pass: a walk over a resource's queues that grants whatever has become
+ * grantable.
+ */
 import type { Draft } from '@holdfast/primitives/internal'
 import { forgetsWhatItBlocks } from '../model/conversion.ts'
 import type { CycleStep } from '../model/events.ts'
@@ -39,13 +42,13 @@ export function grant(master: MasterServices, copy: MasterCopy, mode: LockMode):
   takeTerms(copy, wanted)
   placeGranted(master, copy, mode, wanted.range)
   const withValue = useValue && (move === 'read' || copy.pending?.inDoubt !== undefined)
-  // A later call of the same session has waited only in the queue so far, which is no deadlock.
+  // A later call of the same session has so far waited only on queue order, which is not a deadlock.
   if (!isInTurn || isOfSession(copy)) watchHolder(master, copy)
   master.send(copy.holder, grantedMessage(copy, withValue, mode !== wanted.mode))
   forgetPending(copy)
 }
 
-/** Counts how long a lock had its mode, which ends now. A queued conversion has no time of its own. */
+/** Records how long the lock held the mode that ends now. Records nothing for a queued conversion. */
 export function noteHeld(
   { times, now }: MasterServices,
   { granted, queue, since }: MasterCopy,
@@ -53,7 +56,7 @@ export function noteHeld(
   if (granted !== undefined && queue === 'granted') times.held.add(granted, now - since)
 }
 
-/** Tells the deadlock search of a lock that may block queued calls which did not wait for it before. */
+/** Reports to the deadlock search a lock that may have begun to block queued calls. */
 export function watchHolder(master: MasterServices, copy: MasterCopy): void {
   const { converting, waiting } = copy.resource
   if (converting.size + waiting.size > 0) master.watch(copy)
@@ -172,15 +175,15 @@ export function deny(master: MasterServices, copy: MasterCopy, denial: Denial): 
 }
 
 /**
- * Grants what can be granted: conversions from the head of their queue and those with `anyOrder`, then
- * requests likewise. Then notifies the holders that still block others.
+ * Runs a grant pass: first conversions (from the head of the queue, and those with `anyOrder`), then requests
+ * likewise. Then notifies the holders that still block others.
  *
- * Invariant: after a pass, nothing stays queued that the rules would grant. So call this after everything
- * that changes a queue or a granted mode, queueing included. Calls with `anyOrder` wait only for granted
- * modes, so a pass looks only at those that want a part of what was freed.
+ * Invariant: after a pass, nothing grantable remains queued. So call this after every change to a queue or
+ * granted mode, including an enqueue. Calls with `anyOrder` wait only for granted modes, so only those that
+ * overlap `freed` are examined.
  *
- * Granted conversions add to `freed` what they give up. One pass grants a portion at most. When more is left, another
- * pass becomes due (`passAgain`), and runs before the next input.
+ * Granted conversions append what they release to `freed`. The work per pass is bounded; if more remains,
+ * another pass is scheduled (`passAgain`) and runs before the next input.
  */
 export function pass(master: MasterServices, resource: Resource, freed: Freed[]): void {
   const isOver =
@@ -189,9 +192,9 @@ export function pass(master: MasterServices, resource: Resource, freed: Freed[])
   notifyHolders(master, resource)
 }
 
-/** The most calls that one step grants where the rules ask for all of them. Later passes grant the others. */
+/** Maximum grants in one step where the rules call for granting everything. Later passes grant the rest. */
 export const grantsMax = 2_000
-/** Each conversion with `anyOrder` costs a look at all others. After so many looks, a later pass goes on. */
+/** Each conversion with `anyOrder` visits all the others. After this many visits, a later pass continues. */
 const looksMax = 16_000
 
 /** Returns false when there may be more to grant. */
@@ -220,7 +223,7 @@ function grantAll(
     if (head !== undefined && grantIfPossible(master, head, freed)) continue
     const { isGranted, looks } = grantAnyOrder(master, resource, queue, freed)
     if (!isGranted) return true
-    // The next look at a long queue belongs to the next pass.
+    // Leave the next scan of a long queue to the next pass.
     looked += looks
     if (looks >= grantsMax || looked >= looksMax) break
   }

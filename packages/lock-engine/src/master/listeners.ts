@@ -3,7 +3,10 @@ import type { LockRange } from '../model/messages.ts'
 import { SmallSet } from '../services/small-set.ts'
 import { IntervalTree } from './interval-tree.ts'
 
-/** Granted locks whose holders want to be notified, by mode. So a notice costs no look at other locks. */
+/**
+ * Granted locks that want blocking callbacks, indexed by mode so that notifying them needs no scan of other
+ * locks.
+ */
 export class Listeners<Item extends object> {
   /** Locks that have all of the resource, and locks that have a part of it. */
   readonly #whole: (SmallSet<Item> | undefined)[] = []

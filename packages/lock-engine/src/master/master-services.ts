@@ -3,13 +3,13 @@ import type { ResourceKey } from '../model/resource-key.ts'
 import type { ClusterView, Services } from '../services/services.ts'
 import type { Freed, MasterCopy, Resource } from './resource.ts'
 
-/** The services for the functions of the master. These calls report to other tables. */
+/** The services that master code uses, including its callbacks into other tables. */
 export interface MasterServices extends Services, ClusterView {
   /** To the deadlock search: a call was queued, or a lock may conflict with queued calls. */
   watch(copy: MasterCopy): void
-  /** To the master table: one pass could not grant everything. `freed`: what was given up. */
+  /** To the master table: a grant pass reached its work limit. `freed`: the released ranges. */
   passAgain(resource: Resource, freed: readonly Freed[]): void
-  /** To the long work: a pass has looked at so many queued calls. */
+  /** To `LongWork`: charges this many visited calls against the turn's budget. */
   countLooks(calls: number): void
   /** To the master table: a request was refused during a pass, so its copy is gone. */
   forgetCopy(copy: MasterCopy): void

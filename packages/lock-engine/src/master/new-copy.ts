@@ -1,3 +1,4 @@
+/** Creates a master copy: a lock as its master stores it. */
 import type { Instant, NodeId } from '@holdfast/primitives'
 import { traits } from '../model/flags.ts'
 import { priorityDefault } from '../model/limits.ts'

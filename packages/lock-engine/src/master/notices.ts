@@ -1,3 +1,4 @@
+/** Per-resource bookkeeping for blocking callbacks. */
 import { flag, has } from '../model/flags.ts'
 import type { LockMode } from '../model/lock-mode.ts'
 import type { LockRange } from '../model/messages.ts'
@@ -12,7 +13,10 @@ export interface Want<Item> {
   readonly range: LockRange | undefined
 }
 
-/** A call that concerns too many holders for one step. `isDenied`: the call was denied instead of queued. */
+/**
+ * A notification for too many holders to send in one step. `isDenied`: the blocked call was denied instead of
+ * queued.
+ */
 export interface CrowdCall {
   readonly mode: LockMode
   readonly range?: LockRange | undefined
@@ -37,7 +41,7 @@ export class Notices<Item extends CopyFields> {
   granted: Item[] | undefined
   /** Modes that began or ceased to be wanted. */
   changedWants: Want<Item>[] | undefined
-  /** The calls whose crowds are still to be notified. Present while that work goes on. */
+  /** The pending bulk notifications. Present while their job runs. */
   crowds: Map<string, CrowdCall> | undefined
   /** How many locks and calls have only a part of the resource, or an owner. */
   #withRangeOrOwner = 0

@@ -1,4 +1,4 @@
-/** Carries out the messages of holders on an open resource: request, convert, unlock, cancel, orphan and adopt. */
+/** Executes holders' operations on an open resource: request, convert, unlock, cancel, orphan and adopt. */
 import type { NodeId } from '@holdfast/primitives'
 import { isSilent } from '../model/conversion.ts'
 import type { CycleStep } from '../model/events.ts'
@@ -93,12 +93,13 @@ function whyRefused(master: MasterServices, copy: WantingCopy): Denial | undefin
   const { flags } = copy.wanted
   if (has(flags, flag.noQueue)) return { why: 'busy' }
   if (has(flags, flag.noDeadlockWait)) return undefined
-  // This looks at some holders only. The deadlock search looks at all when the call has waited for long.
+  // Examines only some holders. The deadlock search examines all of them once the call has waited long
+  // enough.
   const own = ownBlockingLock(copy, master.limits.selfWaitLookMax)
   return own === undefined ? undefined : { why: 'deadlock', words: own, cycle: [] }
 }
 
-/** Repeats an answer that was lost when the view changed, because the holder has asked again. */
+/** Replies again to a resent request, whose first reply was lost in a view change. */
 export function repeatAnswer(
   master: MasterServices,
   copy: MasterCopy,
@@ -124,7 +125,7 @@ export function convert(master: MasterServices, copy: MasterCopy, message: Conve
   const wanted: Terms = message
   copy.attempt = message.ask
   if (message.call !== undefined && message.call <= copy.grantedCall) {
-    // The master does not remember whether the lock went down to NL on its way.
+    // The master does not remember whether the conversion demoted the lock to NL.
     if (has(wanted.flags, flag.demote)) noteDemoted(copy)
     repeatGrant(master, copy, wanted)
     forgetPending(copy)
@@ -166,7 +167,10 @@ function queueConversion(master: MasterServices, copy: WantingCopy): void {
   else enqueue(master, copy, 'converting')
 }
 
-/** Asks the holder to give way, because other conversions wait for its lock. Does nothing if the lock got its alternate. */
+/**
+ * Sends a blocking callback, because other conversions wait for this lock. Does nothing if it got its
+ * alternate mode.
+ */
 function askToGiveWay(
   master: MasterServices,
   { queue, wanted, traits, holder, lock }: MasterCopy,
@@ -175,7 +179,7 @@ function askToGiveWay(
   master.send(holder, { kind: 'blocking', lock, mode: wanted.mode })
 }
 
-/** Takes the lock down to NL, grants other conversions, and tests this one again. */
+/** Demotes the lock to NL, grants other conversions, and retries this one. */
 function demote(master: MasterServices, copy: WantingCopy): void {
   const { resource, wanted, range } = copy
   noteDemoted(copy)
@@ -223,10 +227,10 @@ function enqueue(master: MasterServices, copy: WantingCopy, queue: 'converting' 
 }
 
 /**
- * Looks for conversion deadlocks after a conversion has gone to the head of the queue. Other conversions now
- * wait behind it, and it may wait for what they hold. Each of them is treated as if it had just come, before
- * the next pass. Conversions that wait for what the new head holds are left out, because the new head was
- * tested against them. Returns what was given up.
+ * Resolves the conversion deadlocks caused by inserting a conversion at the head of the queue: others now
+ * wait behind it, and it may wait for what they hold. Each is treated as newly arrived, before the next pass.
+ * Those that wait for what the new head holds are skipped, because it was already tested against them.
+ * Returns the released ranges.
  */
 function endDeadlocksBehind(master: MasterServices, head: MasterCopy): readonly Freed[] {
   const freed: Freed[] = []
@@ -242,7 +246,7 @@ function endDeadlocksBehind(master: MasterServices, head: MasterCopy): readonly 
   return freed
 }
 
-/** Takes a queued conversion down to NL. It keeps its place. Returns what it gave up. */
+/** Demotes a queued conversion to NL, keeping its queue position. Returns the released range. */
 function demoteQueued(master: MasterServices, copy: MasterCopy): Freed {
   copy.resource.demote(copy)
   noteDemoted(copy)
@@ -318,8 +322,8 @@ export function orphan(master: MasterServices, copy: MasterCopy): void {
 }
 
 /**
- * Gives an orphan a new holder. The orphan has the requested mode, and the same owner if the call or its
- * parent names one. The oldest such orphan is taken. Both copies stay until the former holder has let go: see `adoptions.ts`.
+ * Adopts the oldest orphan with the requested mode, and with the same owner if the call or its parent names
+ * one. Both copies stay until the former holder releases its lock: see `adoptions.ts`.
  */
 export function adopt(
   master: MasterServices,
@@ -363,7 +367,7 @@ function grantInPlaceOf(
   return copy
 }
 
-/** Ends a queued call that lost a deadlock. Returns true when that ends the lock. */
+/** Fails a queued call as a deadlock victim. Returns true if that ends the lock. */
 export function denyDeadlock(
   master: MasterServices,
   copy: MasterCopy,

@@ -28,12 +28,12 @@ export function wantedBy(
   return owner === undefined && parent === undefined ? anybody : owner
 }
 
-/** The adoptions that may take this lock. */
+/** The selectors that match this lock. */
 function takersOf({ owner, survival }: Adoptable): readonly Whose[] {
   return survival?.handOver === undefined ? [anybody, owner] : [survival.handOver]
 }
 
-/** The orphans on one resource, by mode and owner. Finds the oldest orphan of a kind without a look at others. */
+/** The orphans on one resource, indexed by mode and owner to find the oldest match without a scan. */
 export class Orphans<Item extends Adoptable> {
   /** Each heap is ordered by serial. */
   readonly #byKind = new Map<string, Schedule<Item>>()
@@ -59,7 +59,7 @@ export class Orphans<Item extends Adoptable> {
     return this.#byKind.get(kindOf(mode, whose))?.peek()
   }
 
-  /** True while an adopter that gives its lock back waits for the former holder. */
+  /** True while an adopter that is becoming an orphan again still waits for the former holder. */
   hasUnready(): boolean {
     for (const item of this.#unready) {
       const waits = !isOrphan(item) && item.survival?.adopted?.from !== undefined

@@ -1,7 +1,7 @@
 /**
- * What a master knows of a call that it has not answered finally: its place in the queue, and *corrections*. A
- * correction tells the holder that its lock changed during a conversion. The lock went down to NL, or an old master
- * granted the conversion. Each answer of the master carries the corrections.
+ * The master's state for a call that has no final reply yet: its queue position, and *corrections*. A
+ * correction informs the holder that its lock changed during a conversion: it was demoted to NL, or a
+ * previous master granted the conversion. Every reply carries the corrections.
  */
 import { defined } from '@holdfast/primitives/internal'
 import type { Held } from '../protocol/lock-messages.ts'
@@ -10,7 +10,7 @@ import type { MasterCopy } from './resource.ts'
 
 const plain: PendingCall = { order: 0, demoted: false, inDoubt: undefined }
 
-/** The place of a queued call in its queue. */
+/** The queue position of a queued call. */
 export function orderOf({ pending = plain }: MasterCopy): number {
   return pending.order
 }
@@ -20,7 +20,7 @@ export function noteOrder(copy: MasterCopy, order: number): void {
   copy.pending = { order, demoted, inDoubt }
 }
 
-/** The conversion has made the lock go down to NL. */
+/** The conversion has demoted the lock to NL. */
 export function noteDemoted(copy: MasterCopy): void {
   copy.pending = { ...(copy.pending ?? plain), demoted: true }
 }
@@ -30,7 +30,7 @@ export function noteInDoubt(copy: MasterCopy, write: DueWrite): void {
   copy.pending = { ...(copy.pending ?? plain), inDoubt: write }
 }
 
-/** The fields of an answer that correct the holder: the way down to NL, and a grant by an old master. */
+/** The reply fields that correct the holder's state: a demotion to NL, and a grant by a previous master. */
 export function correctionsOf(copy: MasterCopy): {
   readonly demoted?: boolean
   readonly held?: Held
@@ -46,7 +46,7 @@ export function heldOf({ granted: mode, range, token, resource }: MasterCopy): H
   return mode && defined<Held>({ mode, range, token, valid, sequence })
 }
 
-/** The call has ended, and its answer has told the holder what the lock has. */
+/** The call has ended, and its reply carried the lock's current state. */
 export function forgetPending(copy: MasterCopy): void {
   copy.pending = undefined
 }

@@ -16,10 +16,10 @@ import { Orphans } from './orphans.ts'
 import type { KnownRoute } from './routes.ts'
 import { isOrphan } from './survival.ts'
 
-/** A lock as its master keeps it. `Queue` links the copies through themselves. */
+/** A lock as its master stores it. `Queue` links copies intrusively, through `before` and `behind`. */
 export interface MasterCopy extends CopyFields {
   readonly resource: Resource
-  /** Only `CopyIndex` sets it. Absent for an orphan, and in a session that cannot move. */
+  /** Set only by `CopyIndex`. Absent for an orphan, and for a session that cannot fail over. */
   route: KnownRoute<MasterCopy> | undefined
   before: this | undefined
   behind: this | undefined
@@ -28,7 +28,7 @@ export interface MasterCopy extends CopyFields {
 export type WantingCopy = MasterCopy & Wanting
 export type HoldingCopy = MasterCopy & Holding
 
-/** The part of a resource on which a lock gave something up. `undefined` is all of it, and `nothing` no part. */
+/** The range that a lock released. `undefined` is the whole resource, and `nothing` none of it. */
 export type Freed = LockRange | undefined | 'nothing'
 
 /** Counts versions of locks. All trees of one engine share it, so no version stands for two states. */
@@ -41,7 +41,10 @@ export class Tree {
   readonly root: Resource
   /** The view in which this node took the tree over; 0: its directory node appointed it. */
   readonly takenOver: Epoch
-  /** `open`: grants. `closed`: taken over, and some transfers may be missing. `retiring`: gives itself up. */
+  /**
+   * `open`: grants locks. `closed`: taken over, and transfers may still be missing. `retiring`: idle, and
+   * being removed from the directory.
+   */
   state: 'open' | 'closed' | 'retiring' = 'open'
   /** The counter of the newest fencing token. */
   counter: number
@@ -89,7 +92,7 @@ export class Tree {
 /** All that the master must remember of a tree without locks. */
 export interface TreeFields extends Pick<Tree, 'key' | 'takenOver' | 'entryAt' | 'counter'> {}
 
-/** The place of the first lock in a queue. Others go before and behind it. */
+/** The first queue position. Later ones count down from it at the head, and up at the tail. */
 const firstPlace = 2 ** 40
 
 export class Resource {
@@ -147,7 +150,7 @@ export class Resource {
     yield* this.unlocking ?? []
   }
 
-  /** All locks that hold something, except those that are granted a part: `held` finds them. */
+  /** All locks that hold a mode, except the range locks in `parts`, which `held` finds. */
   *wholeHolders(): Iterable<HoldingCopy> {
     yield* this.granted
     yield* this.converting
@@ -198,7 +201,7 @@ export class Resource {
     if (this.unlocking?.delete(copy) && this.unlocking.size === 0) this.unlocking = undefined
   }
 
-  /** A converting lock gives up its granted mode, and keeps its place in the queue. */
+  /** Demotes a converting lock to NL, keeping its queue position. */
   demote(copy: MasterCopy): void {
     if (copy.granted === undefined || copy.queue !== 'converting') return
     this.held.remove(copy, copy.granted, copy.range)
@@ -227,7 +230,7 @@ export class Resource {
     return this[copy.queue].first === copy
   }
 
-  /** Draws the `order` of a call that goes to that end of its queue. */
+  /** Allocates the `order` of a call inserted at that end of its queue. */
   takePlace(place: 'head' | 'tail'): number {
     if (place === 'tail') {
       this.nextPlace += 1

@@ -1,4 +1,7 @@
-/** The routes that a master knows, each with its copies. So a reclaim finds a copy by the name of its lock. */
+/**
+ * The master's index of routes, each with its lock copies. A route is a session's attachment to one node.
+ * After a failover, a reclaim finds its copy here by session id and lock number.
+ */
 import type { NodeId } from '@holdfast/primitives'
 import { NumberMap } from '@holdfast/primitives/internal'
 import type { Route } from '../model/route.ts'
@@ -6,7 +9,10 @@ import type { Route } from '../model/route.ts'
 export interface KnownRoute<Copy> extends Route {
   /** By the session's numbers of the locks. */
   readonly copies: NumberMap<Copy>
-  /** True once a higher route of the session is known, or this one has ended. The master then takes no request of it. */
+  /**
+   * True once a newer route of the session is known. The master then accepts no request from this one, as
+   * from a route that has ended.
+   */
   isOutdated: boolean
   /** True once its node has ended the route. */
   isOver: boolean

@@ -5,8 +5,8 @@ import type { MasterCopy, WantingCopy } from './resource.ts'
 import { isOrphan } from './survival.ts'
 
 /**
- * Describes a lock of the same session that blocks the call, because then the session waits for itself. Calls
- * and locks with an owner do not count. Reads at most `lookMax` locks with a range, and as many without one.
+ * Detects a self-deadlock: returns a description of a lock of the same session that blocks the call. Ignores
+ * calls and locks with an owner. Visits at most `visitMax` locks with a range, and as many without.
  */
 export function ownBlockingLock(waiter: WantingCopy, lookMax: number): string | undefined {
   if (!isOfSession(waiter)) return undefined

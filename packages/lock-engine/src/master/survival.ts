@@ -1,6 +1,6 @@
 /**
- * The fields of a copy that only orphans, stranded locks and adopters have. These fields are in an object of their
- * own, so that an ordinary copy stays small.
+ * The state of master copies that outlive their session or node: orphans, locks of failed nodes (stranded
+ * locks), and adopters. It is a separate object, so that an ordinary copy stays small.
  */
 
 import type { Instant } from '@holdfast/primitives'
@@ -29,7 +29,7 @@ const ordinary: Survival = {
   adopted: undefined,
   handOver: undefined,
 }
-// One death can leave a million orphans or stranded locks, so they share these objects.
+// One crash can leave a million orphans or stranded locks, so they share these objects.
 const plainOrphan: Survival = { ...ordinary, orphan: true }
 const plainStranded: Survival = { ...ordinary, stranded: true }
 
@@ -63,8 +63,8 @@ interface Terms {
 }
 
 /**
- * Notes what the adopter's grant says: the name, owner and priority of the former lock. After the end of the former
- * lock, a repeated grant has no name, and the adopter's own owner and priority.
+ * Records what the adopter's grant reports: the id, owner and priority of the former lock. Once that lock is
+ * gone, a repeated grant has no id, and the adopter's own owner and priority.
  */
 export function noteAdopted(adopter: Survivor & Terms, former: (LockId & Terms) | undefined): void {
   const { owner, priority } = former ?? adopter

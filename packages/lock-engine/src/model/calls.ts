@@ -1,8 +1,8 @@
 /**
  * The calls that a session makes on locks and lockspaces.
  *
- * The session's program gives each call and each lock a rising number, and never uses a number again in that
- * session. Each call that names a lock ends in exactly one `completion`: see `events.ts`.
+ * The client numbers its calls and locks in increasing order, and never reuses a number within a session.
+ * Each call on a lock ends in exactly one `completion`: see `events.ts`.
  */
 import type { NodeName } from '@holdfast/primitives'
 import type { HandOverTerms } from './hand-over.ts'
@@ -27,7 +27,7 @@ export interface LockRange {
   readonly end: bigint
 }
 
-/** How a request or a conversion is granted, and how it waits. */
+/** The parameters that control how a request or conversion waits and is granted. */
 export interface GrantTerms {
   /** The part of the resource. Default: all of it for a request, and the same part as before for a conversion. */
   readonly range?: LockRange
@@ -49,15 +49,20 @@ export interface GrantTerms {
   readonly noDeadlockBlock?: boolean
   /** The lock stays when its session ends, as an orphan (dlm PERSISTENT). Absent in a conversion: as before. */
   readonly persistent?: boolean
-  /** 0 to 255; in a deadlock the lowest loses. Default 128. Absent in a conversion: as before. */
+  /**
+   * Deadlock priority, 0 to 255: the lowest is the victim. Default 128. Absent in a conversion: unchanged.
+   */
   readonly priority?: number
-  /** Ends a waiting call with `timed-out`, ms. Counts only while the call is queued and the resource can grant. */
+  /**
+   * Timeout in ms, after which the call ends `timed-out`. Runs only while the call is queued and the resource
+   * can grant.
+   */
   readonly timeoutMs?: number
 }
 
-/** What a session may ask of the engine. `call` is a number that the session has not used before. */
+/** A session's call to the engine. `call` is a number that the session has not used before. */
 export type EngineCall =
-  /** Asks for a new lock. */
+  /** Requests a new lock. */
   | ({
       readonly kind: 'request'
       readonly call: number
@@ -68,20 +73,23 @@ export type EngineCall =
       readonly useValue: boolean
       /** Notifies the session when the lock blocks others. */
       readonly notify: boolean
-      /** Granted past all queues; NL only, without `noQueue` (dlm, VMS EXPEDITE). */
+      /** Granted immediately, bypassing all queues. NL only, without `noQueue` (dlm, VMS EXPEDITE). */
       readonly expedite?: boolean
-      /** A granted lock of this session: the name is one below that lock's resource. */
+      /** The parent: a granted lock of this session. The name is a child of that lock's resource. */
       readonly parent?: number
       /**
-       * The party that the lock belongs to, in 1 to 64 characters: a transaction or a group. Locks of one owner
-       * never conflict, in whatever sessions they are. Default: the session.
+       * The transaction or group that owns the lock, 1 to 64 characters. Locks of one owner never conflict,
+       * even across sessions. Default: the session.
        */
       readonly owner?: string
-      /** Makes the lock a party of its own, so the session may wait for itself. Not allowed with `owner`. */
+      /**
+       * Deadlock detection treats the lock as independent of its session, so the session may wait for itself.
+       * Not allowed with `owner`.
+       */
       readonly alone?: boolean
       /**
-       * Lets the holder use the lock several times until it blocks others. The grant reserves tokens for that
-       * (`usesFrom`).
+       * Lock caching: the holder may reuse the lock until it blocks others. The grant reserves fencing tokens
+       * for those uses (`usesFrom`).
        */
       readonly keep?: boolean
       /**
@@ -114,9 +122,10 @@ export type EngineCall =
       readonly redeem?: string
     }
   /**
-   * Changes mode or range of a granted lock. A conversion upwards keeps the old mode until the new one is
-   * granted. A conversion down gives the old mode up at once. A conversion sideways is from PR to CW or back,
-   * or to a range without the old one. Until its answer comes, the session may rely only on the common part.
+   * Changes the mode or range of a granted lock. An up-conversion keeps the old mode until the new one is
+   * granted. A down-conversion releases the old mode immediately. During a sideways conversion (between PR
+   * and CW, or to a range that does not cover the old one) the session may rely only on what both have in
+   * common.
    */
   | ({
       readonly kind: 'convert'
@@ -125,7 +134,10 @@ export type EngineCall =
       readonly mode: LockMode
       /** Takes its turn behind other conversions, instead of being granted in place (dlm QUECVT). */
       readonly queueFair: boolean
-      /** Goes down to NL instead of losing a conversion deadlock (dlm CONVDEADLK). Not allowed with `noQueue`. */
+      /**
+       * Demotes the lock to NL instead of failing in a conversion deadlock (dlm CONVDEADLK). Not allowed with
+       * `noQueue`.
+       */
       readonly demote?: boolean
       readonly useValue: boolean
       /** With `useValue`: the new value. Required where the value block table says "write", and refused elsewhere. */
@@ -163,7 +175,10 @@ export type EngineCall =
        * an adoption is pending: the orphan then stays an orphan. Not allowed with any other flag.
        */
       readonly orphan?: boolean
-      /** With `orphan`: only an adoption with this id takes the orphan, and its node frees it after that time. */
+      /**
+       * With `orphan`: only an adoption with this id can take the orphan, and its node frees it when the TTL
+       * expires.
+       */
       readonly handOver?: HandOverTerms
     }
   /** Ends a waiting request or conversion. Its pending call ends `cancelled`, or `granted` if that came first. */
@@ -174,7 +189,7 @@ export type EngineCall =
       /** Also cancels the waiting calls below this lock. The completion names their locks in `also`. */
       readonly subtree?: boolean
     }
-  /** Frees orphans. Orphans in PW and EX make their values not valid. Answered by `purged` or `refused`. */
+  /** Frees orphans. Those in PW or EX invalidate their value blocks. Answered by `purged` or `refused`. */
   | {
       readonly kind: 'purge'
       readonly call: number
@@ -197,7 +212,9 @@ export type EngineCall =
       readonly attributes?: Partial<SpaceAttributes>
       /** Wants `recovery` events. Default false. */
       readonly lifecycle?: boolean
-      /** The session had the lockspace open on its last route. So `attributes` count before the answer. */
+      /**
+       * The session had the lockspace open before a failover, so `attributes` apply even before the reply.
+       */
       readonly again?: boolean
     }
   /**
@@ -211,7 +228,7 @@ export type EngineCall =
       readonly space: string
       readonly force: 'unused' | 'idle' | 'discard'
     }
-  /** Outdated: clients of version 1 send this. The answer is `continued`, and no lock comes with it. */
+  /** Obsolete: sent by clients of protocol version 1. The reply is `continued`, and restores no lock. */
   | {
       readonly kind: 'continue'
       readonly call: number
@@ -219,7 +236,7 @@ export type EngineCall =
       readonly ticket: string
       readonly locks?: readonly number[]
     }
-  /** Asks for the locks that the node knows; answered by `report` or `refused`. */
+  /** Queries locks. Answered by `report` or `refused`. */
   | {
       readonly kind: 'query'
       readonly call: number
@@ -232,7 +249,10 @@ export type EngineCall =
       readonly scope?: 'node' | 'cluster'
       /** With `cluster`: chooses locks. Default: all. */
       readonly filter?: LockFilter
-      /** The `next` of the report before, with the same scope and filter. Works once, and only in the same epoch. */
+      /**
+       * Pagination cursor: the `next` of the previous report, with the same scope and filter. Valid once, and
+       * only in the same epoch.
+       */
       readonly after?: string
       /** The most locks in one page, 1 to 1,000. Default 1,000. A page also ends at about 64 KiB. */
       readonly limit?: number
@@ -268,7 +288,7 @@ export interface LockFilter {
   readonly inTheWayOf?: SupposedRequest
 }
 
-/** The terms that decide which locks a request would wait for. */
+/** The parameters that determine which locks a request would wait for. */
 export interface SupposedRequest extends Pick<GrantTerms, 'range' | 'anyOrder'> {
   readonly mode: LockMode
   readonly owner?: string

@@ -12,7 +12,7 @@ export interface Claim {
   readonly range?: LockRange | undefined
 }
 
-/** True for a conversion that only gives up: its mode is lower, and its range is within the old one. */
+/** True for a down-conversion: a lower mode, and a range within the old one. */
 export function isDown(from: Claim, to: Claim): boolean {
   return isDownConversion(from.mode, to.mode) && covers(from.range, to.range)
 }
@@ -62,7 +62,7 @@ export function alternateOf({ mode, flags }: Terms): LockMode | undefined {
   return mode !== 'CW' && has(flags, flag.alternateCW) ? 'CW' : undefined
 }
 
-/** The least mode that a lock has when its call is granted, with or without the alternate. */
+/** The mode that the lock is guaranteed once its call is granted, with or without the alternate. */
 export function leastMode(terms: Terms): LockMode {
   return commonMode(terms.mode, alternateOf(terms) ?? terms.mode)
 }
@@ -73,7 +73,7 @@ export function commonMode(a: LockMode, b: LockMode): LockMode {
   return rankOf(a) < rankOf(b) ? a : b
 }
 
-/** The terms that a down-conversion must not have, because it never waits. */
+/** The wait options, which do not apply to a down-conversion because it never waits. */
 export const waitingTerms = [
   'tellHolders',
   'atHead',

@@ -16,11 +16,11 @@ export type Outcome =
   | 'deadlock'
   /** A `cancel` has ended the wait. Both calls have this outcome. */
   | 'cancelled'
-  /** The time limit (`timeoutMs`) is over. */
+  /** The timeout (`timeoutMs`) expired. */
   | 'timed-out'
   /** The lock is gone. An unlock and the pending call that it ends both have this outcome. */
   | 'unlocked'
-  /** The session or the node's authority ended while the call was pending or the lock was held. */
+  /** The session ended, or the node's lease expired, while the call was pending or the lock was held. */
   | 'lost'
   /** The session ended before the answer to a persistent request, so the lock may be an orphan now. No node sends this. */
   | 'unknown'
@@ -28,25 +28,25 @@ export type Outcome =
   | 'nothing-to-cancel'
   /** There is no orphan to adopt. */
   | 'not-found'
-  /** The call was wrong, and changed nothing. `reason` says why, and what to do. */
+  /** The call was invalid, and changed nothing. `reason` says why, and what to do. */
   | 'refused'
 
-/** Reasons of refusals, for programs. */
+/** Machine-readable reasons for a refusal. */
 export type RefusalCode =
-  /** The session, its user or the node has as many locks or queries as it may have. */
+  /** The session, its user or the node has reached its limit of locks or queries. */
   | 'quota'
   /** The lock has locks below it. */
   | 'children'
-  /** The node leaves the cluster: the call was right, and belongs to another node. */
+  /** The node is leaving the cluster. The call was valid: retry it on another node. */
   | 'leaving'
   /** The view has changed since the query began, or its list could not be completed. The same query may succeed now. */
   | 'changed'
-  /** The user of the session lacks the right to this call. */
+  /** The session's user lacks permission for this call. */
   | 'forbidden'
 
 type Refusal = Extract<EngineEvent, { readonly kind: 'completion' | 'refused' }>
 
-/** The answer to a call that cannot be carried out. `reason` is a sentence for people. */
+/** The reply to a call that cannot be executed. `reason` is a human-readable sentence. */
 export function refusalOf(
   call: EngineCall | { readonly call: number },
   reason: string,
@@ -57,11 +57,14 @@ export function refusalOf(
   return { kind: 'completion', lock: call.lock, outcome: 'refused', ...why }
 }
 
-/** One wait of a deadlock. A node uses it to cut the description short for a user who may not read that lockspace. */
+/**
+ * One edge of a deadlock cycle. Lets a node truncate the description for a user who may not read that
+ * lockspace.
+ */
 export interface CycleStep {
-  /** Absent when a node of an earlier release has told of the wait. */
+  /** Absent if a node of an earlier release reported the wait. */
   readonly space?: string
-  /** How much of the description comes before this wait. The name of its party counts to that. */
+  /** The offset of this wait in the description, just after the name of the waiting party. */
   readonly at: number
 }
 
@@ -77,14 +80,14 @@ export interface ValueBlock {
   readonly sequence: number
 }
 
-/** What a holder knows of a lock besides its grant. A client needs that to reclaim the lock. */
+/** Lock state beyond the grant, which a client needs to reclaim the lock after a failover. */
 export interface Noted extends Pick<ValueBlock, 'sequence' | 'valid'> {
-  /** After an adoption: the terms that came with the orphan. */
+  /** After an adoption: the parameters inherited from the orphan. */
   readonly owner?: string
   readonly priority?: number
 }
 
-/** What the engine tells a session. */
+/** An event from the engine to a session. */
 export type EngineEvent =
   | {
       readonly kind: 'completion'
@@ -94,33 +97,36 @@ export type EngineEvent =
       /** The mode held after the call; absent when the lock is gone or was never granted. */
       readonly mode?: LockMode
       /**
-       * The token that the lock has in CW, PW or EX after the call. It strictly rises from grant to grant of a resource.
-       * A conversion down from PW or EX to another of these modes keeps the token. A conversion that fails
-       * after a change of master may bring a new token, too.
+       * The lock's fencing token after the call, in CW, PW or EX. It strictly increases with each grant on a
+       * resource. A down-conversion from PW or EX to another of these modes keeps it. A conversion that fails
+       * after a change of master may also bring a new token.
        */
       readonly token?: bigint
       /** The part of the resource that the lock has after the call; absent: all of it. */
       readonly range?: LockRange
       /** Present when the call was granted and used the value block. */
       readonly value?: ValueBlock
-      /** The conversion has made the lock go down to NL, so that others could go on (`demote`). */
+      /** The conversion demoted the lock to NL, so that others could proceed (`demote`). */
       readonly demoted?: boolean
       /** The granted `mode` is an alternate (`alternatePR`, `alternateCW`). */
       readonly alternate?: boolean
       /** Other locks of the session that this unlock freed, or whose calls this cancel ended. */
       readonly also?: readonly number[]
-      /** For the ledger of a session with a route. */
+      /** State for a later reclaim. Only for a session that can fail over. */
       readonly noted?: Noted
-      /** Why the call failed, for people. */
+      /** A human-readable reason for the failure. */
       readonly reason?: string
       /** The waits that the `reason` of a deadlock describes; absent when it names only this resource. No client gets them. */
       readonly cycle?: readonly CycleStep[]
-      /** Why the call was refused, for programs. */
+      /** A machine-readable reason for the refusal. */
       readonly code?: RefusalCode
     }
   /** Another call waits for a mode that this lock blocks. */
   | { readonly kind: 'blocking'; readonly lock: number; readonly mode: LockMode }
-  /** This call waits in its queue. Only a session with a route hears that, for its ledger. */
+  /**
+   * The call is queued, at position `place`. Sent only to a session that can fail over, whose client needs it
+   * for a reclaim.
+   */
   | {
       readonly kind: 'queued'
       readonly call: number
@@ -134,7 +140,7 @@ export type EngineEvent =
    * them.
    */
   | { readonly kind: 'purged'; readonly call: number; readonly count: number }
-  /** Outdated: no engine sends this. */
+  /** Obsolete: no engine sends this. */
   | {
       readonly kind: 'inherited'
       readonly lock: number
@@ -144,7 +150,7 @@ export type EngineEvent =
       /** Present when the lock has used the value block. */
       readonly value?: ValueBlock
     }
-  /** Outdated: answers `continue`. `isKnown` is always false. */
+  /** Obsolete: the reply to `continue`. `isKnown` is always false. */
   | { readonly kind: 'continued'; readonly call: number; readonly isKnown: boolean }
   /** Answers `open-space` and `leave-space`. */
   | {
@@ -154,7 +160,7 @@ export type EngineEvent =
       readonly outcome: 'opened' | 'left'
       readonly attributes?: SpaceAttributes
     }
-  /** A call that names no lock was wrong, or is not possible now. Nothing has changed. */
+  /** A call that is not on a lock was invalid, or is currently impossible. Nothing has changed. */
   | {
       readonly kind: 'refused'
       readonly call: number
@@ -162,10 +168,10 @@ export type EngineEvent =
       readonly code?: RefusalCode
     }
   /**
-   * A change of the cluster, for sessions that opened a lockspace with `lifecycle`. `stopped`: a view is
-   * installed, and resources of lost nodes grant nothing. `lost`: the lost nodes have stopped for certain.
-   * `resumed`: all resources grant again. When a newer view comes before `resumed`, there is another `stopped`,
-   * and one `resumed` for both.
+   * A membership change, for sessions that opened a lockspace with `lifecycle`. `stopped`: a view is
+   * installed, and the resources of failed nodes grant nothing. `lost`: the failed nodes are guaranteed to
+   * have stopped. `resumed`: all resources grant again. A newer view before `resumed` causes another
+   * `stopped`, and one `resumed` for both.
    */
   | {
       readonly kind: 'recovery'
@@ -175,7 +181,7 @@ export type EngineEvent =
       readonly epoch: Epoch
       /** Ids of the members. */
       readonly members: readonly number[]
-      /** Ids of the members that were lost without leaving in an orderly way. */
+      /** Ids of the members that were removed without a graceful shutdown. */
       readonly lost: readonly number[]
     }
   /** Answers `query`. */
@@ -183,7 +189,7 @@ export type EngineEvent =
       readonly kind: 'report'
       readonly call: number
       readonly locks?: readonly LockReport[]
-      /** Present when there may be more locks. Give it as `after`. */
+      /** Pagination cursor, present if there may be more locks. Pass it as `after`. */
       readonly next?: string
       /**
        * Locks may be missing. Either a node still waits for transfers after a takeover, or this node may not act
@@ -217,7 +223,7 @@ export interface LockReport extends Partial<LockDetails> {
   readonly wantedRange?: LockRange
   /** The owner that the request named. */
   readonly owner?: string
-  /** What the lock is for, in the words of its request. */
+  /** What the lock is for, as given in its request. */
   readonly label?: string
   readonly priority?: number
   readonly persistent?: boolean
@@ -234,13 +240,13 @@ export interface LockDetails {
   /** The value block of the resource. */
   readonly value: ValueBlock
   readonly counts: LockCounts
-  /** The locks that block this one, up to 64: first by their granted mode, then by their earlier place. */
+  /** The locks that block this one, up to 64: first conflicting holders, then calls ahead in the queue. */
   readonly blockedBy: readonly LockName[]
-  /** True when `blockedBy` was cut off: after 64 locks, or earlier when their names are very long. */
+  /** True if `blockedBy` was truncated: at 64 locks, or earlier if their names are very long. */
   readonly moreBlockedBy?: boolean
   /** The queued calls that this lock blocks, up to 64. */
   readonly blocks: readonly LockName[]
-  /** True when `blocks` was cut off: after 64 locks, or earlier when their names are very long. */
+  /** True if `blocks` was truncated: at 64 locks, or earlier if their names are very long. */
   readonly moreBlocks?: boolean
 }
 

@@ -1,25 +1,32 @@
 import type { EngineView } from './view.ts'
 
 /**
- * Fencing tokens: `era * 2^28 + counter`, below 2^63 so that every SQL bigint can hold one. The era of a view
- * is `founded + epoch`.
+ * Fencing tokens: `era * 2^28 + counter`, below 2^63 so that they fit any SQL bigint. The era of a view is
+ * `founded + epoch`.
  *
- * Invariant: the tokens of a resource strictly rise.
- *   F1  Within a view the counter rises. A master counts on from its last token. A new master begins above the
- *       largest counter that the directory node knows. So does a master that a reclaim makes (E3 in `master-reclaims.ts`).
- *   F2  From one view to the next the counter may start anywhere, because the epoch rises. The voters store the
- *       epoch, so it rises over a restart of the whole cluster.
- *   F3  When the voters have lost their disks, epochs begin again. Then `founded` is higher: it is the time of
- *       day in eighths of a second, and a cluster makes fewer than eight views a second.
- *   F4  A counter does not reach its end, because the engine asks for a new view long before (`tokensPerView`).
- *       If no view comes, or no era is left, the master refuses the grant.
+ * Invariant: the tokens of a resource strictly increase. Suppose a master retired an idle name at counter 7,
+ * and the next master started from 0 in the same view. The database would reject the new holder's writes, and
+ * accept a delayed write of the old one.
+ *
+ * - F1: Within a view the counter increases. A master continues from its last token. A new master starts
+ *   above the highest counter that the directory node knows, as does one created by a reclaim (E3 in
+ *   `master-reclaims.ts`).
+ * - F2: In a new view the counter may start anywhere, because the epoch is higher. The voters persist the
+ *   epoch, so this holds across a restart of the whole cluster.
+ * - F3: If the voters lose their disks, epochs restart, but `founded` is higher. It is the wall-clock time of
+ *   the bootstrap in eighths of a second, and a cluster decides fewer than eight views per second.
+ * - F4: The counter never overflows, because the engine requests a new view long before (`tokensPerView`). If
+ *   none comes, or no era is left, the master refuses the grant.
  */
 const counterBits = 28n
-/** The last token number of a view. */
+/** The highest token counter within a view. */
 export const counterMax: number = 2 ** 28 - 1
 /** The last era ends in the year 2162. */
 export const eraMax: number = 2 ** 35 - 1
-/** With fewer eras left the log warns. At eight views a second, that is eight years before the end. */
+/**
+ * A warning is logged when fewer eras remain. At eight views per second, that is eight years before they run
+ * out.
+ */
 export const erasToWarnOf: number = 2 ** 31
 
 /** The token of a grant in a view of that era. */

@@ -1,4 +1,4 @@
-/** The yes-or-no terms of a call, as bits. Messages between nodes and the tables keep them as one number. */
+/** The boolean options of a call as a bit mask, as used in the tables and in messages between nodes. */
 import type { EngineCall } from './messages.ts'
 
 type FlagOf<Call> = Call extends unknown
@@ -32,8 +32,8 @@ const ofCalls: Readonly<Record<FlagName, number>> = {
 }
 
 /**
- * More flags. `adopt` stands for the call of that name, and `hashed` comes from the lockspace. `routed` marks the
- * request of a session with a route. Bit 20 had a meaning in version 1 of the protocol.
+ * All flags. `adopt` marks the call of that name, `hashed` comes from the lockspace, and `routed` marks the
+ * request of a session that can fail over. Bit 20 was used in protocol version 1.
  */
 export const flag: Readonly<Record<FlagName | 'adopt' | 'hashed' | 'routed', number>> = {
   ...ofCalls,
@@ -43,7 +43,7 @@ export const flag: Readonly<Record<FlagName | 'adopt' | 'hashed' | 'routed', num
   routed: 1 << 21,
 }
 
-/** The largest number that flags can make together. */
+/** The largest possible bit mask. */
 export const flagsMax: number = (1 << 22) - 1
 
 /** The flags that stay with a lock from call to call. */

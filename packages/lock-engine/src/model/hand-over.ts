@@ -1,4 +1,7 @@
-/** A hand-over is an orphan that only an adoption with its id takes, and that its holder frees after a time. */
+/**
+ * A hand-over passes a lock to another process. It is an orphan with an id and a TTL: only an adoption with
+ * that id can take it, and its holder node frees it on expiry.
+ */
 import type { Instant, Millis } from '@holdfast/primitives'
 import { type Check, hasShape, isText, isUint } from '@holdfast/primitives/internal'
 
@@ -6,7 +9,7 @@ import { type Check, hasShape, isText, isUint } from '@holdfast/primitives/inter
 export interface HandOverTerms {
   /** 1 to 64 characters that no other hand-over of the resource has. */
   readonly id: string
-  /** How long the orphan stays from now on. */
+  /** The orphan's remaining TTL. */
   readonly forMs: Millis
 }
 
@@ -16,11 +19,11 @@ export interface HandOver {
   readonly endsAt: Instant
 }
 
-/** The longest time of a hand-over. */
+/** The maximum TTL of a hand-over. */
 export const handOverMsMax: Millis = 30 * 24 * 3_600_000
 
 export const isHandOverId: Check<string> = isText(64)
-/** Checks the terms of a hand-over that come from outside. */
+/** Validates untrusted hand-over parameters. */
 export const isHandOverTerms: Check<HandOverTerms> = hasShape<HandOverTerms>(
   { id: isHandOverId, forMs: isUint(handOverMsMax) },
   {},
@@ -30,7 +33,7 @@ export function handOverFrom({ id, forMs }: HandOverTerms, now: Instant): HandOv
   return { id, endsAt: now + forMs }
 }
 
-/** The time that is left is rounded up, so a hand-over never ends early because it has moved. */
+/** Rounds the remaining TTL up, so that moving a hand-over never makes it expire early. */
 export function termsAt({ id, endsAt }: HandOver, now: Instant): HandOverTerms {
   return { id, forMs: Math.min(handOverMsMax, Math.max(0, Math.ceil(endsAt - now))) }
 }

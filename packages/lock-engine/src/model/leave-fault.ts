@@ -2,7 +2,10 @@ import type { EngineCall } from './messages.ts'
 
 type Force = Extract<EngineCall, { readonly kind: 'leave-space' }>['force']
 
-/** Why a session cannot leave a lockspace, or `undefined`. It has `all` locks there, and `used` of them above NL. */
+/**
+ * An error message if the session may not leave a lockspace in which it has `all` locks, `used` of them above
+ * NL.
+ */
 export function leaveFault(force: Force, all: number, used: number): string | undefined {
   switch (force) {
     case 'unused':

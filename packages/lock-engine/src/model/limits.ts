@@ -1,6 +1,6 @@
 import type { Millis } from '@holdfast/primitives'
 
-/** Limits of one engine. Reaching a limit is a refusal or an observation, never a crash. */
+/** The limits of one engine. Reaching one causes a refusal or an `observed` output, never a crash. */
 export interface EngineLimits {
   /** Locks of one session, in all states. Default 1,000,000. */
   readonly locksPerSessionMax: number
@@ -10,33 +10,33 @@ export interface EngineLimits {
   readonly knownMastersMax: number
   /** How long a resource without locks stays with its master, ms, unless they are too many for `locksMax`. Default 10,000. */
   readonly idleMs: Millis
-  /** Lookups without a pause for a name that keeps moving. Default 3. */
+  /** Consecutive lookups of a name whose master keeps changing, before backing off. Default 3. */
   readonly lookupsAtOnce: number
-  /** How long the pause after them is, ms. Default 50. */
+  /** The backoff after those lookups, ms. Default 50. */
   readonly lookupPauseMs: Millis
   /**
-   * When a call is queued, the master looks at this many holders for a lock of the same session. The deadlock
-   * search finds the rest later. Default 1,000.
+   * How many holders the master checks for a self-deadlock when it queues a call. The deadlock search covers
+   * the rest later. Default 1,000.
    */
   readonly selfWaitLookMax: number
   /**
-   * How many pieces of long work the engine does in one turn. A piece takes a few microseconds. For example, it
-   * frees one lock of a session that has ended. Default 1,000.
+   * Chunk size: how many steps of background work the engine does per event-loop turn. A step, such as
+   * freeing one lock of an ended session, takes a few microseconds. Default 1,000.
    */
   readonly portion: number
   /**
-   * Resources and locks that queries look at from one tick to the next; the rest waits. A lock in an answer counts
-   * by its size, forty times at least. Default 10,000.
+   * The query budget per tick, in resources and locks visited; the rest waits. A lock in a reply is charged
+   * by its size, at least forty visits. Default 10,000.
    */
   readonly queryLookMax: number
   /**
-   * Scans that this node keeps for queries that go on page by page. One more scan replaces the one that was
-   * unused for the longest time. Default 64.
+   * Open scans that this node keeps for paginated queries. Beyond that, the least recently used is evicted.
+   * Default 64.
    */
   readonly scansMax: number
-  /** Queries over the cluster by sessions of this node at a time. Default 64. */
+  /** Concurrent cluster-wide queries by this node's sessions. Default 64. */
   readonly queriesMax: number
-  /** Purges over the cluster by sessions of this node at a time. Default 64. */
+  /** Concurrent cluster-wide purges by this node's sessions. Default 64. */
   readonly purgesMax: number
   /**
    * When a tree has used this many fencing tokens in one view, the engine asks for a new view. There the counter

@@ -1,6 +1,6 @@
 import type { NodeId } from '@holdfast/primitives'
 
-/** Names a lock between nodes: the node that holds the lock, and that node's number of it. */
+/** Identifies a lock across nodes: the holder node, and its number for the lock. */
 export interface LockId {
   readonly holder: NodeId
   readonly lock: number

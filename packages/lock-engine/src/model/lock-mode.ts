@@ -35,9 +35,9 @@ export function conflictsWith(mode: LockMode): readonly LockMode[] {
   return conflicting[rankOf(mode)] ?? []
 }
 
-/** The place of a mode in the numeric order, 0 to 5. */
+/** The index of a mode in numeric order, 0 to 5. */
 export function rankOf(mode: LockMode): number {
-  // Each grant asks some twenty times, and V8 looks a table up by name much more slowly than it compares.
+  // Called about twenty times per grant, and in V8 comparisons are much faster than a keyed lookup.
   if (mode === 'EX') return 5
   if (mode === 'PW') return 4
   if (mode === 'PR') return 3

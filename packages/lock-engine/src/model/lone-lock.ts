@@ -6,10 +6,11 @@ import { keyOf, type ResourceKey } from './resource-key.ts'
 import type { EngineView } from './view.ts'
 
 /**
- * The only lock on a resource. This one object replaces the holder's lock, the master copy, the resource, and
- * its directory entry. With session 0 it stands for a name without a lock.
+ * An uncontended lock in compact form (lone lock): the only lock on its resource. This one object replaces
+ * the holder's lock, the master copy, the resource and the directory entry. Session 0 marks an idle name
+ * without a lock.
  *
- * Add no field lightly: each costs 8 bytes, and a node may have millions of these objects.
+ * Avoid adding fields: each costs 8 bytes, and a node may have millions of these objects.
  */
 export interface LoneLock {
   readonly name: string
@@ -27,12 +28,12 @@ export interface LoneLock {
 /** The fields that many lone locks have in common. They share one such object. */
 export interface SharedFields {
   readonly space: string
-  /** The era in which the newest token was drawn. */
+  /** The era in which the latest token was issued. */
   readonly era: number
   readonly takenOver: Epoch
   /** The directory node that knows the master of the name. */
   readonly entryAt: NodeId
-  /** The label of the present lock, or of the last one. */
+  /** The label of the current or last lock. */
   readonly label: string | undefined
 }
 
@@ -66,7 +67,7 @@ export function isAlone({ terms }: LoneLock): boolean {
   return has(terms, flag.alone)
 }
 
-/** The token of the present grant; `undefined` in a mode that cannot write. */
+/** The token of the current grant; `undefined` in a mode that cannot write. */
 export function tokenOfLone(lone: LoneLock): bigint | undefined {
   return canWrite(modeOf(lone)) ? tokenOf(lone.common.era, lone.counter) : undefined
 }

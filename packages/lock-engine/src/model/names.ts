@@ -5,8 +5,8 @@
 import { nameBytesMax } from './limits.ts'
 
 /**
- * The name that the text has in UTF-8. Throws `TypeError` when the name is empty or too long, or when the text
- * has half a surrogate pair.
+ * Encodes a string as a UTF-8 name. Throws `TypeError` if the name is empty or too long, or the string has an
+ * unpaired surrogate.
  */
 export function nameOfText(text: string): string {
   if (isPlain(text)) return sized(text)
@@ -14,14 +14,14 @@ export function nameOfText(text: string): string {
   return sized(utf8Of(text))
 }
 
-/** The bytes of a well-formed text, one character for each. */
+/** The UTF-8 bytes of a well-formed string, one character per byte. */
 export function utf8Of(text: string): string {
   return encodeURIComponent(text).replace(/%([0-9A-F]{2})/g, (_, hex: string) =>
     characterOf(Number.parseInt(hex, 16)),
   )
 }
 
-/** Undefined when the bytes are no UTF-8. */
+/** Returns `undefined` if the bytes are not valid UTF-8. */
 export function textOfUtf8(bytes: string): string | undefined {
   try {
     return decodeURIComponent(Array.from(bytes, (byte) => `%${hexOf(byte)}`).join(''))
@@ -36,15 +36,14 @@ export function nameOfBytes(bytes: Uint8Array): string {
 }
 
 /**
- * Characters that a terminal obeys instead of showing them: control characters, line separators, and marks that
- * turn the direction of text.
+ * Characters that a terminal interprets instead of printing: control characters, line separators and
+ * bidirectional marks.
  */
 const commands = /[\p{Cc}\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069]/gu
 
 /**
- * The name for people. Bytes that are UTF-8 become text; any other name shows bytes that are no visible ASCII
- * characters as `\xNN`. Control characters are always shown that way. Two names may look the same, so do not
- * look anything up by this text.
+ * Formats a name for display. Valid UTF-8 is decoded; otherwise bytes outside printable ASCII appear as
+ * `\xNN`, as control characters always do. Two names may look the same, so do not use the result as a key.
  */
 export function textOfName(name: string): string {
   if (isPlain(name)) return name

@@ -1,4 +1,7 @@
-/** Plain calls: a request for all of a resource, perhaps with a time limit and a label, and an unlock without options. */
+/**
+ * Recognizes *plain* calls, which qualify for the fast path: a whole-resource request with an optional
+ * timeout and label, and an unlock without options.
+ */
 import { isUint } from '@holdfast/primitives/internal'
 import { labelLengthMax } from './limits.ts'
 import { lockModes } from './lock-mode.ts'
@@ -30,7 +33,7 @@ export function isPlainRequest(call: PlainRequest): boolean {
   )
 }
 
-/** A request with any other field goes the ordinary way. */
+/** A request with any other field takes the slow path. */
 function isPlainField(field: keyof PlainRequest): boolean {
   switch (field) {
     case 'kind':
@@ -50,13 +53,13 @@ function isPlainField(field: keyof PlainRequest): boolean {
   }
 }
 
-/** True for no time limit, and for one that no check refuses. */
+/** True if the timeout is absent or valid. */
 export function isPlainLimit(timeoutMs: unknown): boolean {
   if (timeoutMs === undefined) return true
   return typeof timeoutMs === 'number' && timeoutMs > 0 && timeoutMs <= Number.MAX_SAFE_INTEGER
 }
 
-/** The same for a label. */
+/** True if the label is absent or valid. */
 export function isPlainLabel(label: unknown): boolean {
   if (typeof label !== 'string') return label === undefined
   const isSendable = label.isWellFormed() && !label.startsWith('\ufeff')

@@ -1,4 +1,4 @@
-/** Parts of a resource. `undefined` stands for all of it: 0 to 2^64 - 1. */
+/** Operations on lock ranges. `undefined` stands for the whole resource: 0 to 2^64 - 1. */
 import { type Check, isShape } from '@holdfast/primitives/internal'
 import type { LockRange } from './messages.ts'
 
@@ -6,12 +6,12 @@ type Part = LockRange | undefined
 
 const lastUnit = 0xffff_ffff_ffff_ffffn
 
-/** The first place of the range, or of the whole resource. */
+/** The first offset of the range, or of the whole resource. */
 export function startOf(range: Part): bigint {
   return range === undefined ? 0n : range.start
 }
 
-/** The last place of the range, or of the whole resource. */
+/** The last offset of the range, or of the whole resource. */
 export function endOf(range: Part): bigint {
   return range === undefined ? lastUnit : range.end
 }
@@ -42,7 +42,7 @@ export function intersection(a: Part, b: Part): Part | 'nothing' {
   return { start: startOf(second), end: endOf(first) }
 }
 
-/** The fault of a range from a caller, in words, or `undefined`. */
+/** Validates a caller's range. Returns an error message or `undefined`. */
 export function rangeFault(range: Part): string | undefined {
   if (range === undefined) return undefined
   const { start, end } = range ?? {}
@@ -63,7 +63,7 @@ const hasUnits = isShape<LockRange>({ start: isUnit, end: isUnit }, {})
 export const isRange: Check<LockRange> = (value) =>
   hasUnits(value) && (value as LockRange).start <= (value as LockRange).end
 
-/** A new object for a range that comes from a session or goes to one, because the session may change its own. */
+/** A defensive copy of a range passed to or from a session, which may mutate its own. */
 export function ownRange(range: LockRange): LockRange {
   return { start: range.start, end: range.end }
 }

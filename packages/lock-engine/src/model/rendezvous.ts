@@ -10,7 +10,7 @@ export interface Candidate {
   readonly weight: number
 }
 
-/** The members that may be masters. When all members are leaving, they go on until the end. */
+/** The members that may be masters. If all members are leaving, they all keep serving. */
 export function possibleMasters(view: Pick<EngineView, 'members'>): readonly EngineMember[] {
   const eligible = view.members.filter((member) => member.eligible)
   return eligible.length > 0 ? eligible : view.members
@@ -25,10 +25,10 @@ export function candidatesOf(view: Pick<EngineView, 'members'>): readonly Candid
 }
 
 /**
- * The directory node of a resource, by rendezvous hashing (Thaler and Ravishankar 1998). Each candidate draws as
- * many tickets as it has weight, and the highest ticket wins. So each candidate gets its exact share of the
- * names. When a candidate goes or comes, only its own names move. All numbers are whole, so every node computes
- * the same.
+ * The directory node of a resource, by rendezvous hashing (Thaler and Ravishankar 1998). Each candidate gets
+ * one hash score (`ticket`) per unit of weight, and the highest wins. So names are shared in proportion to
+ * weight, and when a candidate joins or leaves only its own names move. Integer arithmetic ensures that every
+ * node computes the same result.
  */
 export function directoryNode(key: ResourceKey, candidates: readonly Candidate[]): NodeId {
   const hash = fnv1a(key)

@@ -86,19 +86,21 @@ export function isKey(value: unknown): value is ResourceKey {
   return at === value.length && names >= 2 && names <= levelsMax + 1
 }
 
-/** Why a call's `resource` is no name at all, or `undefined`. The name may still be a bad one. */
+/**
+ * Checks only the shape of a call's `resource`, not the names in it. Returns an error message or `undefined`.
+ */
 export function resourceFault(resource: unknown): string | undefined {
   const { space, name } = (resource ?? {}) as Partial<ResourceName>
   if (typeof space === 'string' && typeof name === 'string') return undefined
   return 'resource: give the names of the lockspace and of the resource, as text'
 }
 
-/** The fault of a name, in words, or `undefined`. */
+/** Validates a name. Returns an error message or `undefined`. */
 export function nameFault(resource: ResourceName): string | undefined {
   return bytesFault('lockspace name', resource.space) ?? bytesFault('resource name', resource.name)
 }
 
-/** The fault of a name below that resource, in words, or `undefined`. */
+/** Validates the name of a child of `parent`. Returns an error message or `undefined`. */
 export function nameBelowFault(parent: ResourceKey, name: string): string | undefined {
   const fault = bytesFault('resource name', name)
   if (fault !== undefined) return fault
@@ -125,8 +127,8 @@ function isByteText(text: string): boolean {
 }
 
 /**
- * A key for people: `orders/a`, and `orders/a > b` below it. Bytes that do not print are escaped.
- * So are slashes in the lockspace, because a node reads its name from this text to decide who may see it.
+ * Formats a key for display: `orders/a`, or `orders/a > b` for a child. Escapes unprintable bytes, and also
+ * slashes in the lockspace name, because a node parses that name from the result for access control.
  */
 export function showKey(key: ResourceKey): string {
   const [space = '', ...names] = namesIn(key)

@@ -1,13 +1,19 @@
-/** What a session needs to go on at another node. `../reclaim/README.md` has the whole picture. */
+/**
+ * The types for session failover, including the client's list of its locks and queued calls (ledger). See
+ * `../reclaim/README.md` for an overview.
+ */
 import type { Millis } from '@holdfast/primitives'
 import type { LockCall } from './calls.ts'
 import type { Noted, ValueBlock } from './events.ts'
 
-/** One stay of a session at a node. The name of a lock is the `id` and the session's number of that lock. */
+/**
+ * A session's attachment to one node. Across routes, a lock is identified by `id` and the session's lock
+ * number.
+ */
 export interface Route {
-  /** The session keeps it for life. */
+  /** The session id, which never changes. */
   readonly id: string
-  /** Rises with each move of the session. */
+  /** Increases with each failover of the session. */
   readonly number: number
 }
 
@@ -15,7 +21,7 @@ type Request = Extract<LockCall, { readonly kind: 'request' }>
 type Place = 'lock' | 'resource' | 'parent' | 'mode' | 'range' | 'owner' | 'label' | 'priority'
 type Traits = 'notify' | 'noDeadlockBlock' | 'persistent' | 'alone' | 'keep'
 
-/** A granted lock, as its client last heard of it. */
+/** A granted lock, as last reported to its client. */
 export interface LedgerEntry extends Pick<Request, Place | Traits> {
   readonly token?: bigint
   /** How long the lock has had its mode. */
@@ -29,7 +35,7 @@ export interface LedgerEntry extends Pick<Request, Place | Traits> {
   readonly noted?: Pick<Noted, 'sequence' | 'valid'>
 }
 
-/** An unanswered call that a master has queued. */
+/** The queue position (`place`) of an unanswered call. */
 export interface LedgerPlace {
   readonly call: number
   readonly lock: number
@@ -37,5 +43,8 @@ export interface LedgerPlace {
   readonly waitedMs: Millis
 }
 
-/** Masters count on from the places and sequence numbers that a client names. So these stay far below 2^53. */
+/**
+ * Masters continue counting from the queue positions and sequence numbers that a client reports, so these
+ * must stay far below 2^53.
+ */
 export const ledgerNumberMax: number = 2 ** 48

@@ -2,7 +2,7 @@ import type { Millis } from '@holdfast/primitives'
 import type { LockRange } from './calls.ts'
 import type { LockMode } from './lock-mode.ts'
 
-/** The terms of a request or a conversion. */
+/** The parameters of a request or conversion. */
 export interface Terms {
   readonly mode: LockMode
   readonly flags: number
@@ -14,6 +14,6 @@ export interface Terms {
   readonly deadlockMs?: Millis
   /** The value for a conversion that writes the value block. */
   readonly value?: Uint8Array
-  /** The session's number of the call. By it a master knows a conversion that it has carried out already. */
+  /** The session's call number. Lets a master recognize a conversion that it has already executed. */
   readonly call?: number | undefined
 }

@@ -35,7 +35,7 @@ export function valueMove(before: LockMode | undefined, after: LockMode): ValueM
 /** Before the first write. */
 export const emptyValue: ValueBlock = { bytes: new Uint8Array(0), sequence: 0, valid: true }
 
-/** A new array for bytes that come from a session or go to one, because the session may change its own. */
+/** A defensive copy of bytes passed to or from a session, which may mutate its own. */
 export function ownBytes(bytes: Uint8Array): Uint8Array {
   return new Uint8Array(bytes)
 }

@@ -5,8 +5,8 @@ import type { Unchecked } from '@holdfast/primitives/internal'
 export interface EngineView {
   readonly epoch: Epoch
   /**
-   * Never falls from view to view, and is higher in a cluster that was founded later under the same name.
-   * Fencing tokens begin there. Default 0.
+   * The bootstrap timestamp, on which fencing tokens are based. Never decreases between views, and is higher
+   * in a cluster of the same name that was bootstrapped later. Default 0.
    */
   readonly founded?: number
   /** `epoch - 1` when that view was known to be active, otherwise the `lastActive` of that view. */
@@ -14,8 +14,8 @@ export interface EngineView {
   readonly self: NodeId
   readonly members: readonly EngineMember[]
   /**
-   * The notes of the views after `lastActive` up to this one, oldest first. So a member that skipped views misses
-   * no note. Some notes say which trees move.
+   * The notes (strings agreed along with a view) of all views after `lastActive`, oldest first, so that a
+   * member that skipped views misses none. Some notes remaster trees.
    */
   readonly notes: readonly string[]
   /**
@@ -41,8 +41,8 @@ export interface EngineMember {
   /** True when the node may master resources and have a share of the directory. False while it hands over. */
   readonly eligible: boolean
   /**
-   * How many names the node indexes, compared with others, and how strongly trees move to it; 0 to 10. A node
-   * without weight indexes nothing, and masters nothing new.
+   * The node's relative share of the directory, and how strongly it attracts trees; 0 to 10. With weight 0 it
+   * indexes nothing, and masters nothing new.
    */
   readonly weight: number
   /** The node's name in reports. Default: `node` and its id. */

@@ -2,7 +2,7 @@ import { type Claim, commonMode } from './conversion.ts'
 import type { EngineCall, LockMode } from './messages.ts'
 import { intersection } from './range.ts'
 
-/** The terms that decide which mode and range a conversion may give. */
+/** The parameters that determine which mode and range a conversion may result in. */
 export type Conversion = Pick<
   Extract<EngineCall, { readonly kind: 'convert' }>,
   'mode' | 'range' | 'alternatePR' | 'alternateCW' | 'demote'

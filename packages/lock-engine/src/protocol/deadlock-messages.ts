@@ -1,12 +1,13 @@
 /**
- * The messages of the deadlock search. `ask` numbers the questions of the searcher, and comes back with the answer.
+ * The messages of distributed deadlock detection, which one node (the searcher) runs. The field `ask` is its
+ * request id, echoed in the reply.
  *
- *   any node to searcher     due
- *   searcher to any node     looked, ask, check, victim
- *   any node to searcher     told (one or more, the last one marked), checked, ended
+ *     any node to searcher     due
+ *     searcher to any node     looked, ask, check, victim
+ *     any node to searcher     told (one or more, the last one marked), checked, ended
  *
- * All lists and texts have limits, so that each message fits into a frame between nodes: 64 KiB, lists of 1,024,
- * and strings of 512 bytes.
+ * All lists and strings are bounded, so that each message fits in a frame between nodes: 64 KiB, lists of
+ * 1,024, and strings of 512 bytes.
  */
 import {
   type Check,
@@ -26,7 +27,7 @@ import type { Blocker, LockVersion, Member, Party, QueuedCall, Wait } from './wa
 export const waitsPerMessageMax = 1_000
 export const partiesPerMessageMax = 200
 export const locksPerCheckMax = 512
-/** The most blockers of one queued call. More blockers are sent as a crowd. */
+/** Maximum blockers listed for one queued call. More are sent as a blocker group. */
 export const blockersPerWaitMax = 64
 /** The most blockers in one `told`, and the most calls of the parties that were asked for. */
 export const itemsPerToldMax = 1_000
@@ -45,7 +46,7 @@ export const stepsMax = 32
 /** Stands for the steps that a node of an earlier release leaves out. */
 export const unknownCycle: readonly CycleStep[] = [{ at: 0 }]
 
-/** A queued call. `by`: the places of its blockers in the `blockers` of the message. */
+/** A queued call. `by`: indexes into the message's `blockers`. */
 export interface ToldWait extends Wait {
   readonly by: readonly number[]
 }
@@ -58,8 +59,8 @@ export type DeadlockMessage =
       readonly fresh: readonly Party[]
     }
   /**
-   * The searcher has finished with the oldest `due` of the receiver. `cut`: not completely, so name the parties
-   * again.
+   * The searcher has finished with the receiver's oldest `due`. `cut`: the search was incomplete, so report
+   * the parties again.
    */
   | { readonly kind: 'deadlock-looked'; readonly cut: boolean }
   /**
@@ -79,7 +80,7 @@ export type DeadlockMessage =
       readonly waits: readonly ToldWait[]
       readonly blockers: readonly Blocker[]
       readonly calls: readonly QueuedCall[]
-      /** Places in `fresh` of the question: the parties that have another lock. */
+      /** Indexes into the request's `fresh`: the parties that have another lock. */
       readonly busy: readonly number[]
       /** A session of the sender, and the joint party that it is a member of. */
       readonly member?: Member

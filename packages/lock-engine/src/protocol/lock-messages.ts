@@ -38,7 +38,7 @@ import { isCycleSteps } from './deadlock-messages.ts'
 
 export interface RequestFields extends Terms {
   readonly lock: number
-  /** The takeover by which the receiver is the master: see `HolderMessage`. */
+  /** The epoch in which the receiver took over as master: see `HolderMessage`. */
   readonly takenOver: Epoch
   readonly ask: number
   readonly session: number
@@ -71,12 +71,12 @@ export type DirectoryMessage =
   | { readonly kind: 'taken'; readonly key: ResourceKey; readonly takenOver: Epoch }
 
 /**
- * Each message names the takeover by which the receiver is the master. A node can master a resource twice, by
- * two takeovers. Then a message for the first one counts for nothing, because its sender reports everything
- * again.
+ * `takenOver` is the epoch in which the receiver took over as master. A node can master the same resource
+ * twice, through two takeovers. Messages for the first are then ignored, because their sender reports
+ * everything again.
  *
- * `ask` numbers the attempts of a holder (the tables say `attempt`), and comes back with every answer. When a view changes, the holder may
- * give an attempt up and make a new one. So it never takes the answer to the old attempt for one to the new one.
+ * `ask` is the holder's attempt number (`attempt` in the tables), echoed in every reply. On a view change the
+ * holder may abandon an attempt and start another, and must not confuse their replies.
  */
 export type HolderMessage =
   | ({ readonly kind: 'request' } & RequestFields)
@@ -94,7 +94,7 @@ export type HolderMessage =
   | ({ readonly kind: 'cancel' } & HolderFields)
   /** The session has ended, and the lock stays. */
   | ({ readonly kind: 'orphan'; readonly handOver?: HandOverTerms } & HolderFields)
-  /** The holder knows of its adoption, so the former holder can let go of its lock. */
+  /** Acknowledges an adoption, so that the former holder can release its lock. */
   | ({ readonly kind: 'took' } & HolderFields)
 
 interface HolderFields {
@@ -117,13 +117,13 @@ export type MasterMessage =
       readonly value?: Uint8Array
       readonly valid: boolean
       readonly sequence: number
-      /** The conversion has made the lock go down to NL. */
+      /** The conversion has demoted the lock to NL. */
       readonly demoted?: boolean
       /** The granted mode is the alternate. */
       readonly alternate?: boolean
       /** The former lock that this lock has adopted, and what it keeps of it. */
       readonly adopted?: Adopted
-      /** The takeover by which the sender is the master. */
+      /** The epoch in which the sender took over as master. */
       readonly takenOver: Epoch
     }
   | {
@@ -131,7 +131,7 @@ export type MasterMessage =
       readonly lock: number
       readonly ask: number
       readonly order: number
-      /** The conversion has made the lock go down to NL. */
+      /** The conversion has demoted the lock to NL. */
       readonly demoted?: boolean
       readonly held?: Held
       readonly takenOver: Epoch
@@ -144,11 +144,14 @@ export type MasterMessage =
       readonly demoted?: boolean
       readonly held?: Held
       readonly words?: string
-      /** With `deadlock`: empty when the words name only this resource. Absent from a node of an earlier release. */
+      /**
+       * With `deadlock`: empty if the description (`words`) mentions only this resource. Nodes of earlier
+       * releases omit it.
+       */
       readonly cycle?: readonly CycleStep[]
-      /** The request was queued, so the master wants `heard`. */
+      /** The request was queued, so the master expects an acknowledgement (`heard`). */
       readonly wasQueued?: boolean
-      /** With `busy`: the memory of the master is short. */
+      /** With `busy`: the master is low on memory. */
       readonly isFull?: boolean
       readonly takenOver: Epoch
     }
@@ -163,7 +166,7 @@ export type MasterMessage =
     }
   | { readonly kind: 'not-master'; readonly lock: number; readonly ask: number }
   | { readonly kind: 'blocking'; readonly lock: number; readonly mode: LockMode }
-  /** Another lock has adopted this one, so this node must let go of it. */
+  /** Another lock has adopted this one, so this node must release it. */
   | { readonly kind: 'adopted'; readonly lock: number }
 
 /**
@@ -179,17 +182,19 @@ export interface Held {
 }
 
 export interface Adopted {
-  /** The name of the former lock. Absent when that name is not in use any more. */
+  /** The id of the former lock. Absent once that id is no longer in use. */
   readonly from?: LockId
   readonly owner?: string
   readonly priority?: number
 }
 
-/** Messages that let their receiver forget something. No call waits for them, and older releases send none. */
+/**
+ * Acknowledgements that let the receiver discard state. No call waits for them, and older releases send none.
+ */
 export type Receipt =
-  /** The holder has heard the denial of its queued request. */
+  /** The holder has received the denial of its queued request. */
   | { readonly kind: 'heard'; readonly lock: number; readonly ask: number }
-  /** The former holder of an adopted lock tells the adopter's node that it has let go of this lock. */
+  /** Former holder to the adopter's node: the adopted lock has been released. */
   | { readonly kind: 'let-go'; readonly lock: number }
 
 /** A message about one lock between its holder, its master and the directory node. */

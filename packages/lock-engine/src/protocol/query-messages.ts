@@ -1,11 +1,10 @@
 /**
- * The messages of queries and purges over the cluster. `ask` numbers the questions of a node, and comes back with
- * the answer.
+ * The messages of cluster-wide queries and purges. The field `ask` is the request id, echoed in the reply.
  *
- *   asker to master    query-ask        master to asker    query-told
- *   asker to holder    purge-ask        holder to asker    purge-told
+ *     requester to master    query-ask        master to requester    query-told
+ *     requester to holder    purge-ask        holder to requester    purge-told
  *
- * One `query-told` has as many locks as fit into a frame between nodes (64 KiB).
+ * One `query-told` carries as many locks as fit in a frame between nodes (64 KiB).
  */
 import type { Millis, NodeId } from '@holdfast/primitives'
 import {
@@ -98,7 +97,7 @@ export type QueryMessage =
       readonly kind: 'query-ask'
       readonly ask: number
       readonly filter: AskedFilter
-      /** The scan to go on with. Absent: begin at the first lock. */
+      /** The scan to continue. Absent: start at the first lock. */
       readonly scan?: number
       readonly limit: number
     }
@@ -107,8 +106,8 @@ export type QueryMessage =
       readonly ask: number
       readonly locks: readonly ToldLock[]
       /**
-       * The number under which the scan goes on, if there may be more locks. Each answer has a new number, so no
-       * scan goes on twice.
+       * The id with which to continue the scan, if there may be more locks. Each reply has a new id, valid
+       * once.
        */
       readonly scan?: number
       /** True when that scan does not exist any more. */

@@ -1,12 +1,13 @@
 /**
- * The messages that let a session move to another node. `lock` is the new holder's number of the lock. A reclaim and its
- * answers count only in the view in which they were sent, so the holder repeats the reclaim in each view.
+ * The messages of session failover. A route is a session's attachment to one node, and `lock` is the new
+ * holder's lock number. A reclaim and its replies are valid only in the view in which they were sent, so the
+ * holder resends it in each view.
  *
- *   holder to any node          route, route-end
- *   holder to directory         reclaim
- *   directory to holder         reclaim-at; a directory node that is the master answers like a master
- *   holder to master            reclaim, with `takenOver`
- *   master to holder            reclaimed, gone, not-here
+ *     holder to any node          route, route-end
+ *     holder to directory         reclaim
+ *     directory to holder         reclaim-at; a directory node that is the master replies like a master
+ *     holder to master            reclaim, with `takenOver`
+ *     master to holder            reclaimed, gone, not-here
  */
 import type { Epoch, NodeId } from '@holdfast/primitives'
 import { isFlag, isOpenUnion, isUint } from '@holdfast/primitives/internal'
@@ -23,11 +24,11 @@ export interface Reclaim {
   readonly converts?: number
   /** As in `LedgerEntry`. */
   readonly wasOrphan?: boolean
-  /** The takeover by which the directory node has named the receiver as the master. */
+  /** The epoch in which the receiver took over as master, according to the directory node. */
   readonly takenOver?: Epoch
-  /** The node that the directory has named does not know the name. */
+  /** The master that the directory pointed to does not know the resource. */
   readonly isRefuted?: boolean
-  /** The token counter in the answer that has sent the reclaim on. */
+  /** The token counter from the reply that redirected this reclaim. */
   readonly counter?: number
 }
 
@@ -36,11 +37,11 @@ export interface Reclaimed {
   readonly kind: 'reclaimed'
   readonly lock: number
   readonly takenOver: Epoch
-  /** The place of the unanswered call. Without it the holder sends that call again. */
+  /** The queue position of the unanswered call. If absent, the holder resends the call. */
   readonly order?: number
   /** What the lock has in an open tree. */
   readonly held?: Held
-  /** The orphan that the lock has adopted, while its holder has not let go. */
+  /** The orphan that the lock has adopted, until its former holder releases it. */
   readonly adopted?: LockId
 }
 
@@ -54,7 +55,7 @@ export type ReclaimAnswer =
       readonly counter?: number
     }
   | { readonly kind: 'reclaim-not-here'; readonly lock: number; readonly counter?: number }
-  /** No master has the lock, and none takes it back. */
+  /** No master has the lock, and none will restore it. */
   | { readonly kind: 'reclaim-gone'; readonly lock: number }
 
 export type RouteMessage =

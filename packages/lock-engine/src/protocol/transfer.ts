@@ -34,7 +34,7 @@ import {
   termShape,
 } from './lock-messages.ts'
 
-/** What one node tells another about its locks after a change of view. */
+/** A piece of lock state that one node sends to another after a view change. */
 export type TransferRecord =
   /** A holder to the new master: one lock, as the old master last confirmed it. */
   | {
@@ -59,20 +59,20 @@ export type TransferRecord =
       /** A request or conversion that the old master had queued. */
       readonly queued?: QueuedRecord
       readonly conversion?: ConversionInFlight
-      /** The pending conversion has made the lock go down to NL. */
+      /** The pending conversion has demoted the lock to NL. */
       readonly demoted?: boolean
       readonly unlock?: UnlockInFlight
       readonly orphan?: boolean
       readonly handOver?: HandOverTerms
       /** The former lock that this lock has adopted. Its holder may not know that, and report it too. */
       readonly adopted?: LockId
-      /** For an orphan that its master has taken: its adopter. */
+      /** For an orphan that its master has inherited: its adopter. */
       readonly partner?: LockId
       /** The newest sequence number of the value block that the holder knows. */
       readonly known: number
       /** The value block as the holder last read or wrote it. */
       readonly value?: ValueBlock
-      /** Absent for an orphan, and in a session that cannot move. */
+      /** Absent for an orphan, and for a session that cannot fail over. */
       readonly route?: Route
       /** The number of the last granted conversion. */
       readonly call?: number
@@ -91,7 +91,7 @@ export type TransferRecord =
       /** The former lock that this lock had adopted. Both end together. */
       readonly adopted?: LockId
     }
-  /** An old master that is alive to the new one: the value block. One record for each 64 writers. */
+  /** A surviving old master to the new one: the value block. One record per 64 writers. */
   | {
       readonly kind: 'value'
       readonly key: ResourceKey
@@ -129,7 +129,10 @@ export interface WriterRecord extends LockId {
   readonly name?: WriterName
 }
 
-/** The name of a lock in a session with a route, and the number of its last granted conversion. */
+/**
+ * Identifies a lock across failovers (session id and lock number), with the call number of its last granted
+ * conversion.
+ */
 export interface WriterName {
   readonly id: string
   readonly lock: number
@@ -145,9 +148,9 @@ export interface QueuedRecord extends Terms {
 }
 
 /**
- * A pending conversion that gives up a part of what the lock has, or that writes the value block as one of
- * several writers. The old master may have carried it out, and granted other locks since, while the answer
- * was lost. A living master reports that; otherwise the new master infers it from the other locks.
+ * A pending conversion that releases part of what the lock holds, or writes the value block as one of several
+ * writers. The old master may have executed it and granted other locks since, while its reply was lost. A
+ * surviving old master reports the outcome; otherwise the new master infers it from the other locks.
  */
 export interface ConversionInFlight {
   /** The number of its first attempt. */

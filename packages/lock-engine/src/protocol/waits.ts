@@ -3,8 +3,9 @@ import type { Millis, NodeId } from '@holdfast/primitives'
 import type { LockId } from '../model/lock-id.ts'
 
 /**
- * The party that a lock belongs to. `=<owner>` is an owner, `<node>/<session>` a session, and
- * `<node>/<session>/<lock>` a lock that is alone. `&<program>` is a joint party: several sessions of one program.
+ * A vertex of the wait-for graph: whoever a lock belongs to. `=<owner>` is an owner, `<node>/<session>` a
+ * session, and `<node>/<session>/<lock>` a lock with the flag `alone`. `&<program>` is a joint party: several
+ * sessions of one program.
  */
 export type Party = string
 
@@ -15,9 +16,9 @@ export interface Member {
 }
 
 /**
- * A lock at its master at one moment. The version covers everything that decides whether two locks block each
- * other: queue, modes, ranges, place, party and flags. It changes with each of these, but not when other locks
- * leave. Versions come from a counter that only rises, so no version stands for two states.
+ * A lock's state at its master at one moment. The version changes with anything that affects blocking (queue,
+ * modes, ranges, queue position, party, flags), but not when other locks leave. Versions come from a
+ * monotonic counter, so none is reused.
  */
 export interface LockVersion extends LockId {
   readonly version: number
@@ -26,7 +27,7 @@ export interface LockVersion extends LockId {
 /** A queued call, as its master knows it. */
 export interface Wait extends LockVersion {
   readonly party: Party
-  /** 0 to 255; the lowest loses. */
+  /** 0 to 255; the lowest is the victim. */
   readonly priority: number
   /** How long the call has been queued, on the clock of its master. */
   readonly waitedMs: Millis
@@ -34,18 +35,18 @@ export interface Wait extends LockVersion {
   readonly isDue: boolean
   /** The lockspace of the call. Absent from a node of an earlier release. */
   readonly space?: string
-  /** The words after "waits for": `EX on orders/a`. At most 160 characters. */
+  /** The description that follows "waits for": `EX on orders/a`. At most 160 characters. */
   readonly words: string
 }
 
 /** A lock that must go before some queued call can be granted. */
 export interface Blocker extends LockVersion {
   readonly party: Party
-  /** True when its granted mode blocks the call, false when only its place in the queue does. */
+  /** True if its granted mode blocks the call, false if only its queue position does. */
   readonly held: boolean
   /**
-   * The words after "which n2/5": `holds in PR`, `holds in PR and wants in EX`, `wants in EX before it`. At most
-   * 60 characters.
+   * The description that follows "which n2/5": `holds in PR`, `holds in PR and wants in EX`,
+   * `wants in EX before it`. At most 60 characters.
    */
   readonly words: string
 }

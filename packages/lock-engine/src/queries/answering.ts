@@ -15,10 +15,13 @@ import { sizeOf, tellLock } from './told-lock.ts'
 
 type Ask = Extract<QueryMessage, { readonly kind: 'query-ask' }>
 
-/** Questions that wait for their turn. A further one is answered as if its scan had been dropped. */
+/** Maximum queued requests. A further one is answered as if its scan had been dropped. */
 const asksMax = 1_024
 
-/** To find a lock is one look. To describe it, and to send that to the session, is one more for so many bytes. */
+/**
+ * Finding a lock costs one visit. Describing it and sending it to the session costs one more per this many
+ * bytes.
+ */
 const bytesPerLook = 8
 
 export class Answering {
@@ -35,13 +38,13 @@ export class Answering {
     this.#scans = new Scans(engine.limits.scansMax)
   }
 
-  /** All questions and scans end with the view. */
+  /** A view change drops all requests and scans. */
   install(): void {
     this.#asks = []
     this.#scans.clear()
   }
 
-  /** There is one tick in a turn of the event loop, which allows new looks. A long answer also uses those of later turns. */
+  /** Refills the visit budget, once per event-loop turn. A long reply borrows from later turns. */
   tick(): void {
     const { queryLookMax } = this.#engine.limits
     this.#left = Math.min(queryLookMax, this.#left + queryLookMax)
@@ -58,7 +61,7 @@ export class Answering {
     this.#goOn()
   }
 
-  /** Answers the waiting questions, as far as looks are left. */
+  /** Serves queued requests while budget remains. */
   #goOn(): void {
     while (this.#left > 0) {
       const next = this.#asks.shift()
@@ -79,7 +82,7 @@ export class Answering {
       return
     }
     const { locks, isOver } = this.#tell(scan, ask.limit)
-    // Counted only now, so that an answer which has begun is a whole one if it can be.
+    // Charged only now, so that a reply, once started, is as full as possible.
     for (const told of locks) this.#left -= sizeOf(told) / bytesPerLook
     this.#engine.send(to, {
       kind: 'query-told',
@@ -118,7 +121,7 @@ export class Answering {
     const { now } = this.#engine
     const position = places.of(copy)
     if (!details) return tellLock(copy, { now, position })
-    // The details of one lock cost up to one look for each lock of the resource.
+    // The details of a lock cost up to one visit per lock on its resource.
     this.#left -= copy.resource.size
     return tellLock(copy, { now, position, masters: this.#locks.masters })
   }

@@ -1,4 +1,4 @@
-/** Makes the queries of this node's sessions. Asks the members one after the other, or this node alone. */
+/** Runs the lock queries of this node's sessions, against each member in turn or against this node only. */
 
 import type { NodeId } from '@holdfast/primitives'
 import { type LockReport, refusalOf } from '../model/messages.ts'
@@ -28,13 +28,13 @@ interface Pending {
   bytes: number
   member: NodeId
   partial: boolean
-  /** How many answers in a row had no lock, and asked to go on. */
+  /** Consecutive replies that had no lock but offered to continue. */
   empty: number
 }
 
 /** A page ends when it has reached this size, because the node writes it in one step. */
 const pageBytes = 65_536
-/** After so many answers, an honest node has looked at all its locks. */
+/** A correct node has scanned all its locks within this many replies. */
 const emptyAnswersMax = 1_000
 const endless =
   'a node answers again and again that it has found nothing yet: query the others by name'

@@ -5,7 +5,7 @@ import type { MasterCopy, Resource } from '../master/resource.ts'
 import { hasInName, nameOf, type ResourceKey } from '../model/resource-key.ts'
 import type { AskedFilter } from '../protocol/query-messages.ts'
 
-/** All locks that one node masters, lone or not, for code that reads them one by one. */
+/** Iterates over all locks that this node masters, in full or in compact (lone) form. */
 export class LocksHere {
   /** The table that has the details of a lock. */
   readonly masters: MasterTable
@@ -23,8 +23,8 @@ export class LocksHere {
   }
 
   /**
-   * Finds locks while others come and go. A lock that is there all the time comes exactly once.
-   * `undefined` stands for a look that found no lock. Locks that have a new holder are left out.
+   * Finds locks, tolerating concurrent changes: one that exists throughout is yielded exactly once. Yields
+   * `undefined` for a step without a result. Omits adopted orphans.
    */
   *find(filter: AskedFilter): Generator<MasterCopy | undefined, void> {
     for (const copy of this.findWithUnlisted(filter)) {
@@ -72,7 +72,10 @@ export class LocksHere {
     }
   }
 
-  /** Reads lone locks first, because one may be unfolded meanwhile. Makes no list of them, so a scan that is left costs little. */
+  /**
+   * Reads lone locks first, because one may be unfolded meanwhile. Does not snapshot them, so an abandoned
+   * scan costs little.
+   */
   *#findChosen(filter: AskedFilter): Generator<MasterCopy | undefined, void> {
     const seen = new Set<string>()
     for (const copy of filter.contended === true ? [] : this.#lone.search(filter.search ?? '')) {

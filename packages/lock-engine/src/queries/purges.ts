@@ -1,6 +1,7 @@
 /**
- * Purges over the cluster: each member frees the orphans that it holds. A member answers only when the masters have freed
- * those orphans. After an earlier answer, the member could stop, and the masters or its next start would keep the orphans.
+ * Cluster-wide purges: each member frees the orphans that it holds. It replies only after their masters have
+ * freed them. If it replied earlier and then shut down, the masters or its next start would keep orphans that
+ * were reported as purged.
  */
 import type { NodeId } from '@holdfast/primitives'
 import type { HeldLock } from '../holder/lock.ts'

@@ -1,11 +1,11 @@
 /**
- * Queries and purges over the cluster.
+ * Cluster-wide queries and purges.
  *
- *   session ── query ──► asking ── query-ask ──► answering, at each member in turn
- *                           └◄──── query-told ────┘
- *   session ── purge ──► purges ── purge-ask ──► every member at once
+ *     session ── query ──► requester ── query-ask ──► responder, at each member in turn
+ *                              └◄────── query-told ─────┘
+ *     session ── purge ──► purges ───── purge-ask ──► every member at once
  *
- * Pending queries and purges end with the view: their sessions get a refusal with a reason.
+ * A view change aborts pending queries and purges: their sessions get a refusal with a reason.
  */
 import type { Instant, NodeId } from '@holdfast/primitives'
 import { unreachable } from '@holdfast/primitives/internal'

@@ -1,4 +1,4 @@
-/** Reads a query for locks, and finds its fault. */
+/** Parses and validates a lock query. */
 
 import type { Epoch, NodeId } from '@holdfast/primitives'
 import { defined } from '@holdfast/primitives/internal'
@@ -25,12 +25,12 @@ export interface Wanted {
   readonly limit: number
 }
 
-/** The text has the epoch, because a query goes on only in the epoch in which it began. */
+/** The cursor includes the epoch, because a query can continue only in the epoch in which it began. */
 export function writePlace(epoch: Epoch, { member, scan }: Place): string {
   return `${epoch}-${member}-${scan}`
 }
 
-/** Returns what the query asks for, or its fault in words. */
+/** Returns the parsed query, or an error message. */
 export function readQuery(call: QueryCall, epoch: Epoch, names: NodeNames): Wanted | string {
   const { scope, filter = {}, after, limit = pageLocksMax } = call
   const isHere = scope !== 'cluster'

@@ -6,7 +6,7 @@ import type { LocksHere } from './locks-here.ts'
 export class Scan {
   readonly filter: AskedFilter
   readonly #looks: Iterator<MasterCopy | undefined>
-  /** A lock that had no room in the last answer. */
+  /** A lock that did not fit in the last reply. */
   #held: MasterCopy | undefined
 
   constructor(locks: LocksHere, filter: AskedFilter) {
@@ -14,7 +14,7 @@ export class Scan {
     this.#looks = locks.find(filter)
   }
 
-  /** `undefined` stands for a look that found no lock. */
+  /** Yields `undefined` for a step that found no lock. */
   next(): IteratorResult<MasterCopy | undefined, void> {
     const value = this.#held
     if (value === undefined) return this.#looks.next()
@@ -28,10 +28,7 @@ export class Scan {
   }
 }
 
-/**
- * The scans that can go on, by number. When there are too many, the one that was unused for the longest time
- * goes.
- */
+/** The resumable scans, by id. When there are too many, the least recently used is evicted. */
 export class Scans {
   readonly #scans = new Map<number, Scan>()
   readonly #max: number

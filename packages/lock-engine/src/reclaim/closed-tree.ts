@@ -1,6 +1,13 @@
 /**
- * A reclaim in a closed tree counts as a holder's record, so `../takeover/rebuild.ts` treats it by the usual rules. The
- * master cannot check that record. It only refuses one that conflicts with a lock that it has already.
+ * Handles a reclaim on a tree that is still being recovered after a takeover (a closed tree). The old
+ * master's state is unavailable, so the client's claim cannot be verified. It is treated like a holder's
+ * transfer record, and `../takeover/rebuild.ts` applies the usual rules.
+ *
+ * Invariant: a reclaim never adds a grant that conflicts with one already in the tree, or a second copy of
+ * the same lock. Suppose a surviving node has reported EX, and a faulty client reclaims EX on the same
+ * resource. Accepting it would open the tree with two exclusive holders, so it gets `reclaim-gone`. The copy
+ * that the client's previous node reported is not a conflict: it is rebound or replaced. Neither is the
+ * orphan that the lock adopted.
  */
 import type { NodeId } from '@holdfast/primitives'
 import { haveSameOwner } from '../master/claims.ts'
@@ -27,7 +34,8 @@ export function reclaimInClosedTree(
     tables.masters.trees.resourceIn(tree, record.key),
   )
   const reported = copyOf(tables, record)
-  // The last route may have heard a grant or a place that the client has not.
+  // The client's previous node may have reported this lock as granted or queued. Keep that report: it is
+  // newer.
   const isKept =
     record.granted === undefined &&
     reported?.placed === true &&
@@ -43,7 +51,10 @@ export function reclaimInClosedTree(
   tables.send(from, reclaimed(copy, { adopted: copy.survival?.adopted?.from }))
 }
 
-/** Makes the copy. It replaces the one that the last route has reported. */
+/**
+ * Creates the copy, replacing any that the client's previous node reported. Returns `undefined` on a
+ * conflict, or if the lock was neither granted nor queued.
+ */
 function accept(
   tables: ReclaimTables,
   rebuilt: RebuiltResource,
@@ -55,7 +66,7 @@ function accept(
   const rivals = rivalsOf(rebuilt, newCopy(rebuilt.resource, from, record, 0), record).filter(
     (one) => one !== reported,
   )
-  // The former holder may not have heard of the adoption, so the orphan and the lock are one.
+  // The former holder may not know of the adoption, and still report the orphan. Both are the same lock.
   const former = wasOrphan === true ? rivals.find(isOrphan) : undefined
   if (rivals.some((one) => one !== former)) return undefined
   const adopted = former
@@ -71,7 +82,9 @@ function accept(
   return copy
 }
 
-/** The fewest locks that conflict with this one, however the conversions in flight have ended. */
+/**
+ * The locks that conflict with this one even under the most favourable outcome of the conversions in flight.
+ */
 function rivalsOf(
   { resource, locks }: RebuiltResource,
   copy: MasterCopy,
@@ -99,8 +112,8 @@ function claimsOf(
 }
 
 /**
- * A living old master has named its writers by their last holders, and a reclaim gives a lock a new holder. Without its
- * new name the writer would count as one that nobody reports, which spoils the value.
+ * A surviving old master identified each writer by its previous holder node. Updates that id to the new
+ * holder. Otherwise the writer would appear unreported, which invalidates the value block.
  */
 function renameWriter(
   { handedOver }: RebuiltResource,
@@ -114,7 +127,8 @@ function renameWriter(
   if (at === undefined) return
   const writer = writers[at]
   if (writer?.name === undefined) return
-  // The new holder numbers its attempts anew. So the client's call tells whether the old master has granted the conversion.
+  // Attempt numbers restart at the new holder, so use the client's call number to see whether the old master
+  // granted the conversion.
   const isConverted = unansweredConversion !== undefined && writer.name.call >= unansweredConversion
   const lastGrantedAttempt = isConverted ? record.ask : 0
   writers[at] = { ...writer, holder, lock, done: lastGrantedAttempt }

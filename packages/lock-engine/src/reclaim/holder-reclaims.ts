@@ -1,8 +1,14 @@
 /**
- * The new route's side of a move. The client names its granted locks, and then repeats its unanswered calls. The holder
- * carries these calls out as usual, but sends nothing. After the last one it reclaims each lock at its master.
+ * The new node's side of a session failover. The client lists its granted locks (its ledger), then replays
+ * its unanswered calls. The holder executes them as usual but sends nothing. After the last one it reclaims
+ * each lock at its master.
  *
- * A reclaim takes no part in the lookup of its name (H3), because that lookup may wait until this very reclaim has ended.
+ * Invariant: `reclaimed` is emitted only after a master has replied for every lock. If a lock that the client
+ * still holds is gone, the failover fails. Otherwise the client would keep using a lock that may have been
+ * granted to someone else.
+ *
+ * A reclaim bypasses the lookup of its name (H3), because that lookup may itself be waiting for the reclaim
+ * to finish.
  */
 import type { NodeId } from '@holdfast/primitives'
 import { defined, isToken } from '@holdfast/primitives/internal'
@@ -28,10 +34,10 @@ import { lockRecord } from '../takeover/lock-records.ts'
 import { overlaps } from './overlap.ts'
 import type { ReclaimTables } from './tables.ts'
 
-/** What the earlier answers to a reclaim have said. */
+/** State carried over from the replies that redirected a reclaim. */
 type Way = Pick<Reclaim, 'takenOver' | 'isRefuted' | 'counter'>
 
-/** The making of a holder's record costs about as much as this many looks at a queue. */
+/** Creating a holder's record costs about as much as visiting this many queue entries. */
 const looksPerEntry = 48
 
 export class HolderReclaims {
@@ -70,7 +76,9 @@ export class HolderReclaims {
     }
   }
 
-  /** Returns false for a repeated call that may have had another outcome at first. The route fails then. */
+  /**
+   * Returns false, and fails the failover, if a replayed call may originally have had a different outcome.
+   */
   mayRepeat(session: number, call: LockCall): boolean {
     const lock = this.#replaying(session)?.locks.get(call.lock)
     if (lock === undefined || !overlaps(lock, call)) return true
@@ -78,7 +86,10 @@ export class HolderReclaims {
     return false
   }
 
-  /** Takes back a lock that an earlier start of this node has saved. Call this while the node is alone, and has not opened. */
+  /**
+   * Restores a lock saved by an earlier incarnation of this node. Call this in a single-node cluster, before
+   * `open`.
+   */
   restore(session: number, entry: LedgerEntry): HeldLock | undefined {
     const locks = this.#tables.holders.registry.sessions.get(session)
     const lock = locks && this.#hold(session, locks, entry)
@@ -87,7 +98,7 @@ export class HolderReclaims {
     return lock
   }
 
-  /** Makes the holder's record of a granted lock. Returns the fault of the entry in words, if it has one. */
+  /** Creates the holder's record of a granted lock. Returns an error message if the entry is invalid. */
   #hold(session: number, locks: SessionLocks, entry: LedgerEntry): HeldLock | string {
     const { holders, lone, now } = this.#tables
     const {
@@ -139,13 +150,15 @@ export class HolderReclaims {
     this.#tables.begin(this.#askAll(session, unanswered))
   }
 
-  /** Masters drop the reclaims of the view before, and this node drops their answers. */
+  /**
+   * Resends unanswered reclaims: masters drop those of the previous view, and this node drops their replies.
+   */
   install(): void {
     for (const [session, locks] of this.#unanswered)
       this.#tables.later(this.#askAll(session, locks))
   }
 
-  /** The session has ended, or has moved on. */
+  /** The session has ended or migrated again. */
   stop(session: number): void {
     this.#unanswered.delete(session)
   }
@@ -216,7 +229,7 @@ export class HolderReclaims {
   }
 }
 
-/** Finds what no request could have wrong. */
+/** The checks on a ledger entry that request validation does not cover. */
 function entryFault(
   { lock, value, noted, token = 0n }: LedgerEntry,
   { locks, lone }: SessionLocks,

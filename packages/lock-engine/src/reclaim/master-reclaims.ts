@@ -1,13 +1,17 @@
 /**
- * Finds the tree for a reclaim, as the directory node and as the master. A reclaim passes a closed directory and enters a
- * closed tree, because both stay closed until the reclaims have ended.
+ * Locates or creates the tree for a reclaim, as directory node and as master. Unlike a request, a reclaim is
+ * served while the directory and the tree are closed for recovery, because both stay closed until the
+ * reclaims have finished.
  *
  * Invariants:
- *   E1  A reclaim waits until every member has sent its transfers. So the directory knows each living master, and no record
- *       of an earlier route comes behind the reclaim.
- *   E2  A reclaim creates a tree only by a takeover that has not opened. So it creates no lock that may have been given on.
- *   E3  A living master may have served such a name in this view, and given it up. So the tree begins above the token counters
- *       of all nodes that the reclaim has asked. Each answer that sends the reclaim on has the counter of its node.
+ * - E1: A reclaim waits until every member has sent its transfers. So the directory knows every surviving
+ *   master, and no record from the session's previous node arrives after the reclaim. Otherwise a reclaim
+ *   could overtake a directory entry, and create a second master.
+ * - E2: A reclaim creates a tree only within a takeover that has not opened. Otherwise a late reclaim could
+ *   resurrect a lock that has since been granted to someone else.
+ * - E3: Such a tree starts above the token counters of all nodes that the reclaim visited; each redirect
+ *   carries its sender's counter. A surviving master may have served and retired the name in this view, and
+ *   starting lower would reissue its fencing tokens.
  */
 import type { Epoch, NodeId } from '@holdfast/primitives'
 import type { Tree } from '../master/resource.ts'
@@ -64,7 +68,7 @@ export class MasterReclaims {
   #answer(from: NodeId, reclaim: Reclaim): void {
     const { masters, lone } = this.#tables
     const { key, lock, route, session } = reclaim.record
-    // The route has ended or moved on while its reclaim waited.
+    // The session ended or migrated again while its reclaim waited.
     if (route !== undefined && masters.copies.routes.of(from, session)?.isOutdated !== false) return
     const root = rootOf(key)
     lone.unfoldKey(root)
@@ -92,7 +96,8 @@ export class MasterReclaims {
     }
     if ((record.granted ?? record.queued) === undefined) return gone
     const own = entry?.master === view.self ? this.#takeOver(root, entry.takenOver) : undefined
-    // In a closed part a lost node may have been the master, and an entry may be an outdated report (D2).
+    // While the name is closed, a failed node may have been its master, and an entry may be a stale report
+    // (D2).
     return own ?? (directory.isOpen(root) ? undefined : this.#takeOver(root, view.epoch)) ?? gone
   }
 

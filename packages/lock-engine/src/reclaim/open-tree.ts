@@ -1,4 +1,10 @@
-/** A reclaim in an open tree. The master's copy is the truth, so the reclaim can only give that copy a new route, and lower it. */
+/**
+ * Handles a reclaim on a tree that is in service (an open tree), where the master's copy is authoritative.
+ *
+ * Invariant: a reclaim can only rebind an existing copy to the session's new node, and downgrade it. It never
+ * creates or upgrades a grant. Otherwise a client whose EX had been freed and granted to another could get it
+ * back just by claiming it. That client gets `reclaim-gone`.
+ */
 
 import type { NodeId } from '@holdfast/primitives'
 import { defined } from '@holdfast/primitives/internal'
@@ -30,7 +36,8 @@ export function reclaimInOpenTree(tables: ReclaimTables, from: NodeId, reclaim: 
     from,
     reclaimed(copy, isHeard ? { held: heldOf(copy), adopted: copy.survival?.adopted?.from } : {}),
   )
-  // The last route may have lost a notice, and the deadlock search knew the lock under another party.
+  // A blocking notification may have been lost with the previous node, and the deadlock search knew the lock
+  // under another party.
   forgetNotified(copy)
   if (copy.wanted === undefined) copy.resource.notices.noteGranted(copy)
   if (copy.wanted === undefined) watchHolder(tables, copy)
@@ -38,7 +45,7 @@ export function reclaimInOpenTree(tables: ReclaimTables, from: NodeId, reclaim: 
   pass(tables, copy.resource, [copy.wanted === undefined ? 'nothing' : copy.wanted.range])
 }
 
-/** The copy with the name of the reclaimed lock. */
+/** Finds the reclaimed lock's copy by session id and lock number. */
 export function copyOf(
   { masters }: ReclaimTables,
   { route, sessionLock, key }: LockRecord,
@@ -47,12 +54,15 @@ export function copyOf(
   return copy?.resource.key === key ? copy : undefined
 }
 
-/** Brings the copy up to what the client has heard. Returns false when the client claims more than its lock has. */
+/**
+ * Brings the copy up to date with the client's state. Returns false if the client claims more than the lock
+ * holds.
+ */
 function catchUp(tables: ReclaimTables, copy: MasterCopy, { record, converts }: Reclaim): boolean {
   const { granted: mode, range, call = 0 } = record
   if (copy.granted === undefined) return mode === undefined
   if (copy.wanted !== undefined && (converts === undefined || copy.wanted.call !== converts)) {
-    // The client has heard the end of this conversion, or does not repeat it.
+    // The client has seen this conversion complete, or is not replaying it.
     forgetPending(copy)
     withdraw(tables, copy)
   }
@@ -72,7 +82,10 @@ function catchUp(tables: ReclaimTables, copy: MasterCopy, { record, converts }: 
   return true
 }
 
-/** A holder ends a down-conversion at once, so the client may have heard of some whose messages were lost with that holder. */
+/**
+ * A holder completes down-conversions locally, so the client may know of some whose messages were lost with
+ * that node.
+ */
 function applyLostDownConversions(
   tables: ReclaimTables,
   copy: MasterCopy,
@@ -87,7 +100,7 @@ function applyLostDownConversions(
   convertDown(tables, copy, defined<Terms>({ mode, range, flags: flags & traits, priority, call }))
 }
 
-/** Gives the copy its new holder. The lock keeps its place, token and age. */
+/** Rebinds the copy to its new holder. The lock keeps its queue position, token and age. */
 export function rebind(
   { masters }: ReclaimTables,
   copy: MasterCopy,
@@ -95,7 +108,7 @@ export function rebind(
   record: LockRecord,
 ): void {
   const { resource } = copy
-  // A stranded lock does not listen for notices.
+  // A stranded lock is not indexed for blocking callbacks, so reinsert it.
   const isDeaf = isStranded(copy) && copy.placed && copy.queue === 'granted'
   if (isDeaf) resource.remove(copy)
   masters.copies.delete(copy)

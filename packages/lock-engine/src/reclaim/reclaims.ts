@@ -1,4 +1,11 @@
-/** Begins and ends the routes of this node's sessions, and gives each message about routes to the part that it is for. */
+/**
+ * The engine's entry point for session failover. Begins and ends each session's attachment to this node
+ * (route), and dispatches route and reclaim messages.
+ *
+ * Invariant: when a session migrates away, this node drops its lock records without unlocking them. An unlock
+ * could free a lock that the client is about to reclaim. A retained record could be reported to a new master
+ * after the client has released the lock.
+ */
 import type { Epoch, NodeId } from '@holdfast/primitives'
 import type { HeldLock } from '../holder/lock.ts'
 import type { Route } from '../model/route.ts'
@@ -9,7 +16,7 @@ import { MasterReclaims } from './master-reclaims.ts'
 import { sweep } from './sweep.ts'
 import type { ReclaimTables } from './tables.ts'
 
-/** Unfolding and forgetting a lock costs about as much as this many looks at a queue. */
+/** Unfolding and dropping a lock costs about as much as visiting this many queue entries. */
 const looksPerLock = 48
 
 export class Reclaims {
@@ -23,7 +30,7 @@ export class Reclaims {
     this.master = new MasterReclaims(tables)
   }
 
-  /** With `replays` the session's calls count as repeated ones until its `reclaims-end`. */
+  /** With `replays`, the session's calls are treated as replayed until its `reclaims-end`. */
   begin(session: number, route: Route, replays: boolean): void {
     const { holders, masters, view } = this.#tables
     const entry = holders.registry.sessions.get(session)
@@ -45,8 +52,8 @@ export class Reclaims {
   }
 
   /**
-   * Drops the holder's records of a session that goes on elsewhere, and unlocks nothing. Otherwise this node could report
-   * a lock that the client has given back since. The session's orphans stay.
+   * Drops the holder's records of a session that has migrated away, without unlocking anything. The session's
+   * orphans stay.
    */
   *forget(session: number): Job {
     const { holders, lone } = this.#tables
@@ -54,7 +61,7 @@ export class Reclaims {
     this.holder.stop(session)
     if (entry !== undefined) entry.phase = 'replaced'
     while (entry !== undefined && entry.lone.size + entry.locks.size > 0) {
-      // The newest lock goes first, so that none outlasts the lock above it.
+      // Newest first, so that no child outlives its parent.
       const full = Array.from(entry.locks.values(), (one) => one.sessionLock).reverse()
       for (const lock of [...entry.lone.keys(), ...full]) {
         lone.unfoldOne(session, lock)

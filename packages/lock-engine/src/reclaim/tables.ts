@@ -1,3 +1,4 @@
+/** What the reclaim code needs from the engine, and the progress events that it emits. */
 import type { LoneLocks } from '../lone/lone-locks.ts'
 import type { MasterServices } from '../master/master-services.ts'
 import type { CurrentTakeovers } from '../takeover/current-takeovers.ts'
@@ -5,7 +6,7 @@ import type { LeftOrphans } from '../takeover/left-orphans.ts'
 import type { LockTables } from '../takeover/lock-tables.ts'
 import type { MasterTakeover } from '../takeover/master-takeover.ts'
 
-/** A step of a route that the node waits for. */
+/** A progress event of a session failover, which the node waits for. */
 export type RouteStep = {
   readonly kind: 'route'
   readonly session: number
@@ -13,11 +14,11 @@ export type RouteStep = {
   | { readonly step: 'reclaimed' }
   /** This node has no record of the session's locks any more. */
   | { readonly step: 'forgotten' }
-  /** The client names a lock that it cannot have. The caller must end the session. */
+  /** The client claims a lock that it cannot hold. The caller must end the session. */
   | { readonly step: 'failed'; readonly reason: string }
 )
 
-/** The tables that a move changes. */
+/** The tables that a session failover modifies. */
 export interface ReclaimTables extends LockTables, MasterServices {
   readonly lone: LoneLocks
   readonly takeover: {
@@ -25,7 +26,7 @@ export interface ReclaimTables extends LockTables, MasterServices {
     readonly master: MasterTakeover
     readonly orphans: LeftOrphans
   }
-  /** Does long work in portions, from the next turn on. */
+  /** Runs a long job in chunks, starting in the next turn. */
   later(job: Iterator<unknown>): void
   emit(output: RouteStep): void
 }

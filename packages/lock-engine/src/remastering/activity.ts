@@ -1,26 +1,28 @@
 /**
- * Decides which trees of this node should have another master.
+ * Dynamic remastering: decides which of this node's resource trees should move to another master.
  *
- * Operations are counted by tree and node. At the end of each period of 8 s, 7/8 of the old count stay, and the
- * new operations are added. So n operations in every period make a count of 8 n. Then a tree moves to the
- * busiest other node, by count times weight, when one of these conditions holds:
+ * Operations are counted per tree and node, decaying by 7/8 every 8 s, so n operations per period converge to
+ * a count of 8 n. At the end of a period a tree moves to the busiest other node (count times weight) if one
+ * of these holds:
  *
- *   sole      that node has all locks of the tree, and its count is above twice this node's + 16
- *   busier    its count is above 1.13 times this node's, times (weight of this / weight of that), + 80
- *   weight    this node has weight 0, and that node has not
+ *     sole      that node has all locks of the tree, and its count is above twice this node's + 16
+ *     busier    its count is above 1.13 times this node's, times (weight of this / weight of that), + 80
+ *     weight    this node has weight 0, and that node does not
  *
- * So a node of twice the weight needs little more than half the activity. The added constants keep trees from
- * moving by chance. If two nodes use a tree alike, one of them would have to be ahead by six standard deviations.
+ * So a node of twice the weight needs little more than half the activity. The added constants prevent
+ * flapping: of two equally active nodes, one would have to lead by six standard deviations.
  *
- * These moves need a new view, so they are slow and few. A tree without locks has a quicker way. After 32 operations in
- * a row by one other node, the master retires the tree at once (`isUsedOnlyElsewhere`). That node then becomes the master
- * as the first user. The few more messages are small beside those 32, also when two nodes take turns.
+ * These moves need a new view, so they are slow and rare. A tree without locks has a faster path: after 32
+ * consecutive operations by one other node, the master retires it immediately (`isUsedOnlyElsewhere`), and
+ * that node becomes master as its first user. The extra messages are few compared with those 32, even if two
+ * nodes alternate.
  *
- * Busy programs send their calls to the directory node of a name. So that node gets an idle tree after 4 operations in a row.
- * After 64 it gets a tree that is never idle, without a wait for the end of the period.
+ * High-throughput clients send calls straight to a name's directory node. So that node gets an idle tree
+ * after 4 consecutive operations, and a tree that is never idle after 64, without waiting for the period to
+ * end.
  *
- * Counting costs O(1), and allocates nothing once a node is known to use a tree. A tree that only this node uses
- * has no counts at all, and an unused tree loses its counts.
+ * Counting is O(1), and allocates nothing once a node is known to use a tree. A tree that only this node uses
+ * has no counts, and an unused tree loses them.
  */
 import { earliestOf, type Instant, type Millis, type NodeId } from '@holdfast/primitives'
 import { type Candidate, candidatesOf, directoryNode } from '../model/rendezvous.ts'
@@ -38,11 +40,11 @@ export interface Interest {
 /** Returns nothing for a tree that this node does not master, or has not opened. */
 type InterestIn = (root: ResourceKey, locksMax: number) => Interest | undefined
 
-/** Decides when trees move. The defaults are those of VMS, where they are known. */
+/** Tuning for dynamic remastering. The defaults are those of VMS, where known. */
 export interface MasteryTuning {
   /** The length of a period, ms. Older operations count 7/8 as much in each period. Default 8,000. */
   readonly periodMs: Millis
-  /** How long a tree stays with its new master at least, ms. Default 30,000. */
+  /** Cooldown: the minimum time that a tree stays with its new master, ms. Default 30,000. */
   readonly restMs: Millis
   /** How many trees one node gives away in a period. Default 100. */
   readonly movesMax: number
@@ -96,7 +98,7 @@ export class Activity {
   readonly #trees = new Map<ResourceKey, Tree>()
   /** Trees that other nodes used in this period. */
   readonly #touched = new Set<Tree>()
-  /** Trees that have just moved, and until when they stay where they are. The earliest come first. */
+  /** Recently moved trees, and when their cooldown ends. Earliest first. */
   readonly #rests = new Map<ResourceKey, Instant>()
   #weights: ReadonlyMap<NodeId, number> = new Map()
   #candidates: readonly Candidate[] = []
@@ -163,7 +165,7 @@ export class Activity {
     return lastUser !== this.#self && directoryNode(key, this.#candidates) === lastUser
   }
 
-  /** Call this when the node has given a tree up. Otherwise names that are used once would fill the memory. */
+  /** Call when the node has retired a tree. Otherwise names that are used once would leak memory. */
   forget(root: ResourceKey): void {
     const tree = this.#trees.get(root)
     this.#trees.delete(root)
@@ -206,7 +208,10 @@ export class Activity {
     return earliestOf(this.#periodEnds, this.#early.size > 0 ? this.#earlyAt : undefined)
   }
 
-  /** The notes for the next view, in place of all earlier ones; `undefined` when nothing has changed. */
+  /**
+   * The remastering notes to propose for the next view, replacing all earlier ones; `undefined` if nothing
+   * has changed.
+   */
   notes(now: Instant, interest: InterestIn): readonly string[] | undefined {
     const isPeriodOver = now >= (this.#periodEnds ?? Number.POSITIVE_INFINITY)
     const moves = isPeriodOver ? this.propose(now, interest) : this.#earlyMoves(now, interest)

@@ -1,3 +1,4 @@
+/** Encodes a remastering decision as a note: a string that the cluster agrees on along with a view. */
 import type { NodeId } from '@holdfast/primitives'
 import type { ResourceKey } from '../model/resource-key.ts'
 

@@ -12,12 +12,12 @@ import { Fault } from './fault.ts'
 const COUNT_MAX = 2n ** 64n - 1n
 const prefixes = /^(text|hex|count):/
 
-/** The bytes that a typed word stands for. */
+/** Parses a token into bytes. */
 export function readBytes(text: string): Uint8Array {
   return Uint8Array.from(readName(text), (byte) => byte.charCodeAt(0))
 }
 
-/** The shortest form for people. */
+/** The shortest human-readable form. */
 export function writeBytes(bytes: Uint8Array): string {
   const text = asText(nameOf(bytes))
   if (text !== undefined) return prefixes.test(text) ? `text:${text}` : text
@@ -25,7 +25,7 @@ export function writeBytes(bytes: Uint8Array): string {
   return `count:${new DataView(bytes.buffer, bytes.byteOffset).getBigUint64(0)}`
 }
 
-/** Always `hex:`, for programs. */
+/** The machine-readable form: always `hex:`. */
 export function writeHex(bytes: Uint8Array): string {
   return `hex:${Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('')}`
 }

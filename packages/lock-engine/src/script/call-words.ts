@@ -1,4 +1,4 @@
-/** The words of the calls on locks and lockspaces: one for each field. */
+/** The shell syntax of lock and lockspace calls: one parameter (`Word`) per field. */
 import type { EngineCall, GrantTerms, SpaceAttributes } from '../model/messages.ts'
 import {
   type Kind,
@@ -16,26 +16,26 @@ import {
 } from './kind.ts'
 import { type Fields, type Group, named, type Word } from './word.ts'
 
-/** Calls that a line can say. */
+/** The calls that a script line can express. */
 export type CallKind = Exclude<EngineCall['kind'], 'query' | 'continue'>
 
-/** The fields of a call, without its number, and without what only a replay says. */
+/** The fields of a call, without its number and those used only by replays and hand-overs. */
 type FieldsOf<Name extends CallKind> = Omit<
   Extract<EngineCall, { kind: Name }>,
   'kind' | 'call' | 'again' | 'handOver' | 'redeem'
 >
 
-/** A switch that a call has only when it is given. */
+/** A boolean flag that is omitted from the call unless given. */
 export function flag(word: string, about: string): Word<boolean> {
   return { word, kind: switchKind, about }
 }
 
-/** A switch that every call of the kind has. It is off by default. */
+/** A boolean flag that is always in the call. Default false. */
 function flagOff(word: string, about: string): Word<boolean> {
   return { word, kind: switchKind, about, fallback: () => false }
 }
 
-/** The word for the lockspace. */
+/** The lockspace parameter. */
 export const spaceWord: Word<string> = {
   word: 'space',
   kind: nameKind('SPACE'),
@@ -242,7 +242,7 @@ const leaveSpace: Fields<FieldsOf<'leave-space'>> = {
 
 type CallWords = { readonly [Name in CallKind]: Fields<FieldsOf<Name>> }
 
-/** The words of each call. The compiler reports a new call or field without a word. */
+/** The parameters of each call. A new call or field without an entry fails to compile. */
 export const callWords: CallWords = {
   request,
   adopt,

@@ -21,16 +21,19 @@ export interface Command {
   readonly fields: AnyFields
   /** True when a session may come before the command, as in `a: close`. */
   readonly isOfSession: boolean
-  /** Returns the words that the command only has because of the words before. */
+  /** Returns additional parameters that depend on the arguments so far. */
   readonly wordsAfter?: (given: Given) => readonly Word<unknown>[]
 }
 
-/** Returns the words that can follow in a line. */
+/** Returns the parameters that may follow in a line. */
 export function wordsAfter(command: Command, given: Given): readonly Word<unknown>[] {
   return [...wordsOf(command.fields), ...(command.wordsAfter?.(given) ?? [])]
 }
 
-/** Turns a line into an object: the command is the `kind`, and the words are the fields. Throws a `Fault` for a wrong word. */
+/**
+ * Converts a line to an object: the command is the `kind`, and the arguments are the fields. Throws a `Fault`
+ * for an invalid argument.
+ */
 export function meaningOf({ word, fields }: Command, given: Given, names: Names): object {
   return { kind: word, ...assemble<object>(fields as Fields<object>, given, names) }
 }
@@ -112,7 +115,7 @@ export const closeCommand: Command = {
   isOfSession: true,
 }
 
-/** The word for a length of time. */
+/** The duration parameter. */
 export const forWord: Word<number> = { word: 'for', kind: timeKind, about: 'how long', place: 1 }
 
 /** The command that waits for a time. */
@@ -123,7 +126,7 @@ export const sleepCommand: Command = {
   isOfSession: false,
 }
 
-/** The word for the lock or the session that should hear an event. */
+/** The parameter for the lock or session that should receive an event. */
 export const ofWord: Word<Subject> = {
   word: 'of',
   kind: subjectKind,
@@ -131,7 +134,7 @@ export const ofWord: Word<Subject> = {
   place: 1,
 }
 
-/** The word for the longest wait. Default 10 s. */
+/** The timeout parameter. Default 10 s. */
 export const withinWord: Word<number> = {
   word: 'within',
   kind: timeKind,
@@ -163,14 +166,14 @@ export function expectCommand(table: EventTable): Command {
   }
 }
 
-/** The event that an `expect` is about. `undefined` when its first words are wrong. */
+/** The event type that an `expect` refers to; `undefined` if its first arguments are invalid. */
 function expectedCarrier(given: Given, table: EventTable): EventWords | undefined {
   const [outcome, of] = [given.get('outcome')?.value, given.get('of')?.value]
   if (outcome === undefined || of === undefined) return undefined
   return carrierOf(outcome, subjectKind.read(of, anyNames), table)
 }
 
-/** The words of an `expect` after the outcome, each in the form in which events are shown. */
+/** The arguments of an `expect` after the outcome, normalized to the form in which events are printed. */
 export function expectedWords(
   given: Given,
   names: Names,
@@ -192,7 +195,7 @@ export function expectedWords(
   )
 }
 
-/** The commands that a script of the lock engine alone can have. */
+/** The commands available to a script that runs against the bare lock engine. */
 export const engineCommands: readonly Command[] = [
   ...callCommands,
   sessionCommand,

@@ -1,27 +1,28 @@
+/** Compares a received event with a script's `expect` line. */
 import type { Heard } from './heard.ts'
 
-/** The expected event, in the words in which events are shown. */
+/** The expected event, in printed form. */
 export interface Wanted {
   /** The allowed outcomes; empty when any outcome is right. */
   readonly outcomes: readonly string[]
-  /** The expected values by their words. `any` and `none` have a meaning of their own. */
+  /** The expected values by field name. `any` and `none` match a present and an absent field. */
   readonly words: ReadonlyMap<string, string>
-  /** True when the event may have no other words, except those that differ from run to run. */
+  /** True if the event may have no other fields, except those that vary between runs. */
   readonly isAll?: boolean
 }
 
-/** A row of the comparison, for one word. */
+/** The result of comparing one field. */
 export interface Compared {
   readonly word: string
   /** Absent when any value is right. */
   readonly expected?: string
-  /** Absent when the event does not have the word. */
+  /** The actual value. Absent if the event lacks the field. */
   readonly heard?: string
   readonly isMet: boolean
 }
 
 /**
- * Compares the expected event with the real one, word by word. `heard` is `undefined` when none came in time.
+ * Compares the expected event with the received one, field by field. `heard` is `undefined` after a timeout.
  */
 export function compare(wanted: Wanted, heard: Heard | undefined): readonly Compared[] {
   const said = new Map(
@@ -53,21 +54,21 @@ function compareWord(word: string, expected: string, heard: string | undefined):
   return { word, expected, ...said, isMet: isWordMet(word, expected, heard) }
 }
 
-/** True when every expected value has come. */
+/** True if every field matched. */
 export function isAllMet(compared: readonly Compared[]): boolean {
   return compared.every(({ isMet }) => isMet)
 }
 
 /**
- * Whether a line for a complete event may leave this word out: because its value differs from run to run, or is
- * the usual one.
+ * Whether an exact expectation may omit this field, because its value varies between runs or is the usual
+ * one.
  */
 function isLeftOut(word: string, heard: string): boolean {
   const isUsual = (word === 'valid' && heard === 'yes') || (word === 'also' && heard === '')
   return isUsual || ['token', 'sequence', 'reason', 'detail'].includes(word)
 }
 
-/** For these words a piece of the text is enough, because they are sentences. */
+/** These fields are sentences, so a substring match suffices. */
 const PARTLY: readonly string[] = ['reason', 'detail']
 
 function isWordMet(word: string, expected: string, heard: string | undefined): boolean {

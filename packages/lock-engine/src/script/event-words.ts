@@ -1,4 +1,4 @@
-/** The words for the events of a session. The shell shows events in these words, and a script expects them. */
+/** The text syntax of session events, in which the shell prints them and scripts expect them. */
 import type { EngineEvent, Outcome } from '../model/messages.ts'
 import { attributeFields } from './call-words.ts'
 import {
@@ -26,16 +26,16 @@ type FieldsOf<Name extends EventKind> = Omit<
   Address | 'noted' | 'cycle'
 >
 
-/** A field of which only some sides are shown. */
+/** A field that is printed as selected projections of its value. */
 export interface Sides<Value> {
   readonly sides: readonly {
     readonly word: Word<unknown>
-    /** The side of a value that this word is for. */
+    /** Extracts the projection to print. */
     of(value: Value): unknown
   }[]
 }
 
-/** The words for all fields of an event. */
+/** The syntax of every field of an event. */
 export type EventFields<Shape> = {
   readonly [Field in keyof Shape]-?: Fields<Shape>[Field] | Sides<NonNullable<Shape[Field]>>
 }
@@ -45,7 +45,7 @@ interface AnyGroup {
   readonly fields: AnyEventFields
 }
 
-/** The words for one kind of event. */
+/** The syntax of one kind of event. */
 export interface EventWords {
   /** Whether the event is about a lock or about a session. */
   readonly of: 'lock' | 'session'
@@ -56,22 +56,22 @@ export interface EventWords {
   readonly isCallback?: true
 }
 
-/** The words for each kind of event, by the event's `kind`. */
+/** The syntax of each event, by `kind`. */
 export type EventTable = Readonly<Record<string, EventWords>>
 
-/** A word whose value is a text. */
+/** A string parameter. */
 export const textWord = (word: string, about: string): Word<string> => ({
   word,
   kind: textKind('TEXT', 'a text'),
   about,
 })
-/** A word whose value is a whole number. */
+/** An integer parameter. */
 export const numberWord = (word: string, about: string): Word<number> => ({
   word,
   kind: wholeKind('N'),
   about,
 })
-/** A word without a value. */
+/** A boolean flag. */
 export const switchWord = (word: string, about: string): Word<boolean> => ({
   word,
   kind: switchKind,
@@ -149,7 +149,7 @@ const outcomes: Readonly<Record<Outcome, true>> = {
   refused: true,
 }
 
-/** The compiler reports an event without words. */
+/** The syntax of the engine's events. An event without an entry fails to compile. */
 export const eventTable: Readonly<Record<EventKind, EventWords>> = {
   completion: { of: 'lock', outcomes: Object.keys(outcomes), fields: completion },
   blocking: {
@@ -173,7 +173,7 @@ export const eventTable: Readonly<Record<EventKind, EventWords>> = {
   recovery: { of: 'session', outcomes: ['recovery'], fields: recovery, isCallback: true },
 }
 
-/** The words that `expect` may use for an event. */
+/** The parameters that `expect` accepts for an event. */
 export function wordsOfEvent({ fields }: EventWords): readonly Word<unknown>[] {
   return Object.values(fields).flatMap((field) => {
     if ('sides' in field) return field.sides.map(({ word }) => word)
@@ -181,7 +181,7 @@ export function wordsOfEvent({ fields }: EventWords): readonly Word<unknown>[] {
   })
 }
 
-/** A field of an event, with the word and the text of its value. */
+/** A field of an event: its parameter definition and its value. */
 export interface Said {
   readonly word: Word<unknown>
   readonly value: unknown

@@ -1,9 +1,9 @@
 import { PlainError } from '@holdfast/primitives/internal'
 
-/** A line that cannot be carried out. The message says what is wrong and what would be right. */
+/** An error in a script line. The message says what is wrong, and what is expected. */
 export class Fault extends PlainError {
   override readonly name = 'Fault'
-  /** The wrong word of the line. `undefined` when the whole line is wrong. */
+  /** The offending token; `undefined` if the error concerns the whole line. */
   readonly word: FaultyWord | undefined
 
   constructor(sentence: string, options: FaultOptions = {}) {
@@ -17,18 +17,18 @@ export class Fault extends PlainError {
   }
 }
 
-/** The wrong word, and the error that caused this one. */
+/** The offending token, and the error's cause. */
 export interface FaultOptions extends ErrorOptions {
   readonly word?: FaultyWord | undefined
 }
 
 export interface FaultyWord {
   readonly text: string
-  /** The place of the word in the line, in characters from 0. Absent in JSON. */
+  /** The token's offset in the line, in characters from 0. Absent in JSON. */
   readonly at?: number
 }
 
-/** The line with a mark under the wrong word. */
+/** The line, with carets under the offending token. */
 export function pointAt(line: string, { text, at }: FaultyWord): string | undefined {
   if (at === undefined) return undefined
   return `  ${line}\n  ${' '.repeat(at)}${'^'.repeat(Math.max(1, text.length))}`

@@ -1,3 +1,4 @@
+/** Prepares the events that a script's sessions receive for printing and matching. */
 import { type EventTable, type EventWords, type Said, saidIn } from './event-words.ts'
 import { type Kind, oneOf } from './kind.ts'
 import type { Names } from './names.ts'
@@ -24,11 +25,11 @@ export function writeSubject(subject: Subject): string {
   return 'lock' in subject ? subject.lock : `${subject.session}:`
 }
 
-/** An event of a session. */
+/** An event that a session has received. */
 export interface Heard<Event = object> {
   readonly of: Subject
   readonly outcome: string
-  /** The order that the event belongs to. Answers have one order, and each kind of callback has its own. */
+  /** The stream within which the event is ordered: one for replies, and one per kind of callback. */
   readonly stream: string
   readonly event: Event
   readonly said: readonly Said[]
@@ -42,7 +43,8 @@ interface AnyEvent {
 }
 
 /**
- * Adds to an event the words that describe it. Throws `TypeError` for an event that the table does not have.
+ * Annotates a received event with its printable fields. Throws `TypeError` for an event that is not in the
+ * table.
  */
 export function hear<Event extends AnyEvent>(
   heard: Pick<Heard<Event>, 'of' | 'event' | 'names'>,
@@ -70,13 +72,13 @@ export function carrierOf(
   return Object.values(table).find((words) => words.of === of && words.outcomes.includes(outcome))
 }
 
-/** Returns the kind of value for the outcomes of these events. */
+/** The value type that accepts the outcomes of these events. */
 export function outcomeKind(table: EventTable): Kind<string> {
   const all = [...new Set(Object.values(table).flatMap(({ outcomes }) => outcomes))]
   return oneOf('OUTCOME', Object.fromEntries(all.map((word) => [word, true])))
 }
 
-/** `x granted mode=EX token=12`, in the words that a script can expect. */
+/** Formats an event in the syntax of `expect`: `x granted mode=EX token=12`. */
 export function writeHeard({ of, outcome, said, names }: Heard): string {
   const words = said.map(({ word, value }) => {
     const text = word.kind.write(value, names)

@@ -4,17 +4,17 @@ import { readBytes, readName, writeBytes, writeHex, writeName } from './bytes.ts
 import { Fault } from './fault.ts'
 import type { Names } from './names.ts'
 
-/** Reads and writes one kind of value. */
+/** A value type of the script language, with its parser and formatter. */
 export interface Kind<Value> {
-  /** The value's form in the table of flags: `MS`, `FROM-TO`. Empty for a switch. */
+  /** The value's placeholder in help: `MS`, `FROM-TO`. Empty for a boolean flag. */
   readonly form: string
-  /** The allowed values in words, for errors and help. */
+  /** Describes the allowed values, for errors and help. */
   readonly hint: string
   /** Reads a value. Throws a `Fault` that describes the allowed values. */
   read(text: string, names: Names): Value
-  /** The one form in which the value is shown and compared. */
+  /** The canonical form, for printing and comparison. */
   write(value: Value, names: Names): string
-  /** The form for programs. Default: the text. */
+  /** The JSON form. Default: the canonical string. */
   toJson?(value: Value): unknown
   /** The possible values, when they can be listed. */
   choices?(names: Names): readonly string[]
@@ -24,7 +24,7 @@ function wrong(text: string, hint: string): Fault {
   return new Fault(`"${text}" is not right here: ${hint}`)
 }
 
-/** A kind with the words of a type. The compiler reports a missing one. */
+/** An enum type for a string union. A missing member fails to compile. */
 export function oneOf<Word extends string>(
   form: string,
   words: Readonly<Record<Word, unknown>>,
@@ -45,7 +45,7 @@ export function oneOf<Word extends string>(
   }
 }
 
-/** The kind of lock modes. */
+/** The value type of lock modes. */
 export const modeKind: Kind<LockMode> = oneOf<LockMode>('MODE', {
   NL: true,
   CR: true,
@@ -68,7 +68,7 @@ export const switchKind: Kind<boolean> = {
   choices: () => ['yes', 'no'],
 }
 
-/** The kind of whole numbers from 0. */
+/** The value type of non-negative integers. */
 export function wholeKind(form: string, hint = 'a whole number'): Kind<number> {
   return {
     form,
@@ -83,7 +83,7 @@ export function wholeKind(form: string, hint = 'a whole number'): Kind<number> {
   }
 }
 
-/** A whole number that may be larger than those of JSON. */
+/** An integer that may be too large for a JSON number. */
 export const bigKind: Kind<bigint> = {
   form: 'N',
   hint: 'a whole number',
@@ -102,7 +102,7 @@ export function readDuration(
   return readMillis(text, unitOfNumbers)
 }
 
-/** A length of time. Without a unit it is in milliseconds, as in all calls. */
+/** A duration. Without a unit it is in milliseconds, as in all calls. */
 export const timeKind: Kind<number> = {
   form: 'TIME',
   hint: 'a length of time: 500 or 500ms, 2s, 1.5s, 3m, 12h, 30d',
@@ -126,7 +126,7 @@ export function readRange(text: string): LockRange {
   return range
 }
 
-/** The kind of ranges. */
+/** The value type of ranges. */
 export const rangeKind: Kind<LockRange> = {
   form: 'FROM-TO',
   hint: 'both ends, inclusive, each a decimal or hexadecimal number below 2^64: 0-9, 0x10-0x1f, 5-max',
@@ -134,7 +134,7 @@ export const rangeKind: Kind<LockRange> = {
   write: ({ start, end }) => `${start}-${end === END ? 'max' : end}`,
 }
 
-/** The kind of value blocks. */
+/** The value type of value blocks. */
 export const valueKind: Kind<Uint8Array> = {
   form: 'VALUE',
   hint: 'text, or hex:00ff, or count:42 (a 64-bit number), or text: and the text as it is',
@@ -153,7 +153,7 @@ export function nameKind(form: string): Kind<string> {
   }
 }
 
-/** Any text, passed on as it is. */
+/** Any string, unchanged. */
 export function textKind(form: string, hint: string): Kind<string> {
   return { form, hint, read: (text) => text, write: (value) => value }
 }
@@ -164,7 +164,7 @@ export function readLabel(text: string): string {
   throw wrong(text, 'a name of up to 32 letters, digits and . _ -, beginning with a letter')
 }
 
-/** The kind of locks that have a name already. */
+/** The value type of references to an existing lock, by name. */
 export const lockKind: Kind<number> = {
   form: 'LOCK',
   hint: 'the name of a lock',
@@ -180,7 +180,7 @@ export const newLockKind: Kind<number> = {
   write: (value, names) => names.lockName(value),
 }
 
-/** The kind of lists of such items. */
+/** The value type of comma-separated lists. */
 export function listKind<Item>(item: Kind<Item>): Kind<readonly Item[]> {
   return {
     form: `${item.form},...`,

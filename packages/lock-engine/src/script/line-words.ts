@@ -10,8 +10,8 @@ const fields: ReadonlyMap<string, string> = new Map(
 const fieldName = new RegExp(`\\b(${[...fields.keys()].join('|')})\\b`, 'g')
 
 /**
- * A node's reason in the words of the shell. Nodes name the fields of calls and the numbers of locks, and the
- * shell has other names for them.
+ * Rewrites a node's error message for the shell, replacing field names and lock numbers with the shell's
+ * names for them.
  */
 export function inLineWords(reason: string, names: Names): string {
   return reason

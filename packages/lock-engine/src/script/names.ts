@@ -1,6 +1,6 @@
 import type { LockName } from '../model/messages.ts'
 
-/** The meaning of names in a line, for the session that the line is about. */
+/** Resolves the names in a script line, in the context of that line's session. */
 export interface Names {
   /** The lockspace of a name that is given without one. */
   readonly space: string
@@ -16,7 +16,7 @@ export interface Names {
   lockOf(lock: Pick<LockName, 'node' | 'session' | 'lock'>): string
   /** The name of a session. Throws a `Fault` for an unknown one. */
   session(name: string): string
-  /** The node's name for a session of the shell. Other texts stay as they are. */
+  /** The node's id for a session of the shell. Other strings are returned unchanged. */
   sessionId(text: string): string
   /** The known names, for completion and errors. */
   readonly locks: readonly string[]

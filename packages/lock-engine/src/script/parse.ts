@@ -4,13 +4,13 @@ import { Fault, type FaultyWord } from './fault.ts'
 import { splitWords, type TypedWord } from './typed-words.ts'
 import { type Given, type GivenWord, isNeeded, type Word } from './word.ts'
 
-/** A line with known words. The meaning of its names is still open. */
+/** A parsed line whose names are not yet resolved. */
 export interface Line<Known extends Command = Command> {
   readonly command: Known
   /** The session in front of the command. */
   readonly session?: GivenWord
   readonly given: Given
-  /** True when the line begins with white space: then it is an expected event with all its words. */
+  /** True if the line is indented, which makes it an expected event with all its fields. */
   readonly isTold?: true
 }
 
@@ -44,7 +44,7 @@ export function isPrefix({ text, quotedFrom }: TypedWord): boolean {
   return text.length > 1 && text.endsWith(':') && quotedFrom === undefined
 }
 
-/** The command of that name. Throws a `Fault` at the word when there is none. */
+/** Looks up a command. Throws a `Fault` that points at the token if there is none. */
 export function commandNamed<Known extends Command>(
   name: string,
   commands: readonly Known[],
@@ -65,7 +65,7 @@ function parseCommand<Known extends Command>(
   return { command, given: readGiven(command, rest) }
 }
 
-/** Assigns the typed words to the words of the command. */
+/** Binds the tokens to the command's parameters. */
 export function readGiven(command: Command, typed: readonly TypedWord[]): Given {
   const given = new Map<string, GivenWord>()
   const queue = [...typed]
@@ -112,7 +112,7 @@ function readNamed(words: readonly Word<unknown>[], typed: TypedWord): WordAndVa
   return known ? { word: name, value: typed.text.slice(at + 1) } : undefined
 }
 
-/** Reads a switch, or a word with its value behind it. */
+/** Reads a boolean flag, or a parameter name followed by its value. */
 function readBare(
   { word, kind }: Word<unknown>,
   typed: TypedWord,
@@ -124,7 +124,7 @@ function readBare(
   return { word, value: value.text }
 }
 
-/** The fault of a word that the command does not have. It names the words that the command has. */
+/** The error for an unknown parameter. It lists the valid ones. */
 export function unknownWord(
   command: Command,
   words: readonly Word<unknown>[],

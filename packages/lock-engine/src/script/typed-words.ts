@@ -1,12 +1,12 @@
 import { Fault } from './fault.ts'
 
-/** A word of a typed line. */
+/** A token of an input line. */
 export interface TypedWord {
-  /** The word without its quotes. */
+  /** The token without its quotes. */
   readonly text: string
-  /** The word's place in the line, from 0. */
+  /** The token's offset in the line, from 0. */
   readonly at: number
-  /** The place in `text` where the first quoted text begins. Quoted text is never the name of a word. */
+  /** The offset in `text` of the first quoted part. Quoted text is never a parameter name. */
   readonly quotedFrom?: number
 }
 
@@ -51,7 +51,7 @@ function readTyped(line: string, at: number): { readonly word: TypedWord; readon
   return { word, end }
 }
 
-/** The text in a form that can be typed again. */
+/** Quotes a string if necessary, so that it parses as one token. */
 export function quoted(text: string): string {
   return /^[^\s"#\\]+$/.test(text) ? text : `"${text.replace(/(["\\])/g, '\\$1')}"`
 }

@@ -2,39 +2,37 @@ import { Fault, type FaultyWord } from './fault.ts'
 import type { Kind } from './kind.ts'
 import type { Names } from './names.ts'
 
-/** A word of a command: the name of a field, and the form of its value. */
+/** A parameter of a script command: its name and value type. */
 export interface Word<Value> {
   readonly word: string
   readonly kind: Kind<Value>
-  /** The word's meaning, for the help and for the table in the documentation. */
+  /** The description, for help and the table in the documentation. */
   readonly about: string
-  /** The place in the line, from 1, for a word that is written without its name. */
+  /** The position of a positional parameter, from 1. */
   readonly place?: number
-  /** The default value. A word with a place and without a default is required. */
+  /** The default value. A positional parameter without one is required. */
   readonly fallback?: (names: Names) => Value
-  /** True for a word with a place that may be left out. */
+  /** True for an optional positional parameter. */
   readonly isOptional?: boolean
-  /** True for a word without a place that is required when others of its group are given. */
+  /** True for a named parameter that is required when others of its group are given. */
   readonly isNeeded?: boolean
 }
 
-/** A word that is written with its name and may be left out. */
+/** An optional named parameter. */
 export function named<Value>(word: string, kind: Kind<Value>, about: string): Word<Value> {
   return { word, kind, about }
 }
 
-/** The words of a field that is an object. */
+/** The parameters of a field that is an object. */
 export interface Group<Value> {
   readonly fields: Fields<Value>
-  /**
-   * True when the field is absent as long as none of its words is given. Otherwise the field is always present.
-   */
+  /** True if the field is omitted when none of its parameters is given. Otherwise it is always present. */
   readonly isOptional: boolean
 }
 
 /**
- * The words for all fields of a type. The compiler reports a field without one. (A call does not give the path
- * of a resource, but names the parent lock. A filter may give a path.)
+ * A parameter for every field of a type; a missing one fails to compile. (`path` is exempt: a call names the
+ * parent lock instead. A filter may give a path.)
  */
 export type Fields<Shape> = {
   readonly [Field in keyof Shape]-?:
@@ -42,10 +40,10 @@ export type Fields<Shape> = {
     | Group<Omit<NonNullable<Shape[Field]>, 'path'>>
 }
 
-/** The words for the fields of an object. */
+/** The parameters for the fields of any object. */
 export type AnyFields = Readonly<Record<string, Word<unknown> | Group<unknown>>>
 
-/** All words of the fields. Those with a place come first, in order. */
+/** All parameters of the fields, the positional ones first and in order. */
 export function wordsOf(fields: AnyFields): readonly Word<unknown>[] {
   const words = Object.values(fields).flatMap((field) =>
     'fields' in field ? wordsOf(field.fields) : [field],
@@ -53,7 +51,7 @@ export function wordsOf(fields: AnyFields): readonly Word<unknown>[] {
   return words.toSorted((a, b) => placeOf(a) - placeOf(b))
 }
 
-/** Each field of the type with its word. */
+/** Pairs each field name with its parameter name. */
 export function namedFields(fields: AnyFields): readonly (readonly [string, string])[] {
   return Object.entries(fields).flatMap(([field, wanted]) =>
     'fields' in wanted ? namedFields(wanted.fields) : [[field, wanted.word] as const],
@@ -61,20 +59,20 @@ export function namedFields(fields: AnyFields): readonly (readonly [string, stri
 }
 
 function placeOf({ place = Number.POSITIVE_INFINITY }: Word<unknown>): number {
-  // A word without a place has the place infinity, which cannot be subtracted from itself.
+  // Named parameters have position Infinity, and Infinity - Infinity would break the sort.
   return Math.min(place, 99)
 }
 
-/** The values of a line by their words. The meaning of names is still open. */
+/** The arguments of a line by parameter name. Names in them are not yet resolved. */
 export type Given = ReadonlyMap<string, GivenWord>
 
-/** A word of a line, with its value. */
+/** An argument: its token and its value. */
 export interface GivenWord extends FaultyWord {
   /** The value as text. */
   readonly value: string
 }
 
-/** The object that the words describe. Throws a `Fault` at a wrong or missing word. */
+/** Builds the object that the arguments describe. Throws a `Fault` for an invalid or missing one. */
 export function assemble<Shape>(fields: Fields<Shape>, given: Given, names: Names): Shape {
   return assembleAny(fields, given, names) as Shape
 }
@@ -102,12 +100,12 @@ function readWord(wanted: Word<unknown>, given: Given, names: Names): unknown {
   throw new Fault(`${wanted.word} is missing: ${wanted.kind.hint}`)
 }
 
-/** True when a command needs this word. */
+/** True if the parameter is required. */
 export function isNeeded({ place, isOptional = false, isNeeded: needed }: Word<unknown>): boolean {
   return needed ?? (place !== undefined && !isOptional)
 }
 
-/** Reads one value. A fault names the word. */
+/** Parses one argument. An error names the parameter. */
 export function readAt<Value>(found: GivenWord, { word, kind }: Word<Value>, names: Names): Value {
   try {
     return kind.read(found.value, names)

@@ -1,6 +1,6 @@
 /**
- * For each mode, how long locks were waited for and how long they were held, for metrics. The master of a lock
- * measures them. That also happens on the fast path of lone locks, so `add` allocates nothing.
+ * Histograms of lock wait and hold times per mode, measured at the master. `add` is on the fast path, so it
+ * allocates nothing.
  */
 import type { Instant, Millis } from '@holdfast/primitives'
 import { type LockMode, lockModes, rankOf } from '../model/lock-mode.ts'
@@ -10,7 +10,7 @@ export function wholeMs(now: Instant, since: Instant): Millis {
   return Math.floor(Math.max(0, now - since))
 }
 
-/** The upper bounds of the classes, ms. Longer times are in one more class. */
+/** The upper bounds of the histogram buckets, ms. One more bucket takes longer times. */
 export const timeBoundsMs: readonly number[] = [
   1, 10, 100, 1_000, 10_000, 60_000, 600_000, 3_600_000,
 ]
@@ -18,12 +18,12 @@ export const timeBoundsMs: readonly number[] = [
 /** The times of the locks in one mode. */
 export interface TimesInMode {
   readonly mode: LockMode
-  /** The number of locks in each class. */
+  /** The number of locks in each bucket. */
   readonly counts: readonly number[]
   readonly sumMs: number
 }
 
-/** Counts times by mode and class, for a histogram. */
+/** A histogram of durations for each mode. */
 export class TimeCounts {
   readonly #counts = lockModes.map(() => [...timeBoundsMs, 0].map(() => 0))
   readonly #sums = lockModes.map(() => 0)

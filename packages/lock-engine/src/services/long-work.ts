@@ -1,16 +1,16 @@
-/** Work that yields after each piece. A piece takes a few microseconds. */
+/** A background job that yields after each step. A step takes a few microseconds. */
 export type Job<Result = void> = Generator<void, Result>
 
 /**
- * Long work, done in portions, because otherwise the event loop would stand still for too long. An example is
- * freeing the thousands of locks of a session that has ended. The engine serves other calls in between.
+ * A cooperative scheduler for long-running jobs, such as freeing the thousands of locks of an ended session.
+ * Jobs run in chunks so that they do not stall the event loop, and the engine serves other calls in between.
  *
- * The tables may change between two pieces, so each piece checks its objects before it changes anything.
+ * The tables may change between steps, so each step must revalidate its objects first.
  */
 export class LongWork {
   readonly #portion: number
   readonly #jobs: Iterator<unknown>[] = []
-  /** How many pieces may still be done in this turn. */
+  /** The steps left in this turn's budget. */
   #left: number
 
   constructor(portion: number) {
@@ -22,22 +22,22 @@ export class LongWork {
     return this.#jobs.length === 0
   }
 
-  /** Begins a job at once. A short job is over when this returns. Other jobs wait for `goOn`. */
+  /** Starts a job immediately. A short one finishes before this returns; others continue in `proceed`. */
   begin(job: Iterator<unknown>): void {
     if (!this.#advance(job, piecesAtATime)) this.#jobs.push(job)
   }
 
-  /** Leaves all of a job to `goOn`. */
+  /** Queues a job for `proceed` without starting it. */
   add(job: Iterator<unknown>): void {
     this.#jobs.push(job)
   }
 
-  /** True when the portion of this turn is used up. */
+  /** True when this turn's budget is used up. */
   get isSpent(): boolean {
     return this.#left <= 0
   }
 
-  /** Charges the portion for a walk through a long queue, which takes as long as many pieces. */
+  /** Charges the budget for scanning a long queue, which costs as much as many steps. */
   spend(looks: number): void {
     this.#left -= Math.floor(looks / looksPerPiece)
   }
@@ -47,8 +47,8 @@ export class LongWork {
   }
 
   /**
-   * Gives each job its turn, so that a short one does not wait for the end of a long one. `afterPiece` handles the
-   * effects of a piece, so that their cost counts before the next piece.
+   * Runs the jobs round-robin, so that a short one does not wait for a long one. `afterStep` handles a step's
+   * effects, so that their cost is charged before the next step.
    */
   goOn(afterPiece: () => void): void {
     while (this.#left > 0) {
@@ -58,7 +58,7 @@ export class LongWork {
     }
   }
 
-  /** Does some pieces of a job. True when the job is over. */
+  /** Runs some steps of a job. Returns true when it has finished. */
   #advance(job: Iterator<unknown>, piecesMax: number, afterPiece?: () => void): boolean {
     for (let pieces = 0; pieces < piecesMax && this.#left > 0; pieces += 1) {
       this.#left -= 1

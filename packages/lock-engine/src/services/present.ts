@@ -1,6 +1,6 @@
 /**
- * Walks a map that may grow meanwhile, and ends however fast it grows. An entry that is there all the time comes exactly
- * once. Some of the later ones may come, too.
+ * Iterates over a map that may grow meanwhile, and terminates however fast it grows. An entry that exists
+ * throughout is yielded exactly once. Entries added later may be yielded too.
  */
 export function* presentIn<Entry>(entries: Iterable<Entry>, size: number): Generator<Entry, void> {
   let left = size

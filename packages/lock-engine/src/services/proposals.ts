@@ -1,4 +1,7 @@
-/** Collects the notes that this node proposes for the next view: moves of trees, and a request for new fencing tokens. */
+/**
+ * Collects this node's proposals (notes) for the next view: trees to remaster, and a request for a fresh
+ * range of fencing tokens.
+ */
 import type { Instant } from '@holdfast/primitives'
 
 /** A note that only asks for a new view. */
@@ -29,7 +32,7 @@ export class Proposals {
     this.#proposeAll()
   }
 
-  /** A new view is installed. The membership goes on asking for what the view did not bring. */
+  /** A new view is installed. The membership layer keeps proposing the notes that it did not include. */
   install(now: Instant): void {
     this.#moves = []
     this.#wantsTokens = false

@@ -1,6 +1,6 @@
 /**
- * Limits the number of locks on this node. When a check finds the memory short, the limit falls a little below the present
- * number of locks. So programs have to unlock some locks before the node grants new ones.
+ * Admission control: limits the number of locks on this node. Under memory pressure the limit drops slightly
+ * below the current count, so programs must release some locks before new ones are granted.
  */
 export class Room {
   readonly #limit: number
@@ -22,7 +22,7 @@ export class Room {
     return this.#isShort
   }
 
-  /** True when the node keeps more names without locks than it should. Then they go at once, and not after `idleMs`. */
+  /** True if the node caches too many idle names. They are then retired immediately, not after `idleMs`. */
   isCrowdedBy(idleNames: number): boolean {
     return this.#isShort || idleNames > this.#limit
   }
@@ -37,12 +37,12 @@ export class Room {
       : this.#limit
   }
 
-  /** False when the node, as a master, has no room for one more lock of another node. */
+  /** False if this master has no capacity for another remote lock. */
   takesCopy(copies: number): boolean {
     return copies < this.#copiesMax
   }
 
-  /** Why there is no room for one more lock, and what to do about it. */
+  /** An actionable error message if there is no capacity for another lock. */
   fault(locks: number): string | undefined {
     if (locks < this.#locksMax) return undefined
     const why = this.#isShort
@@ -52,7 +52,10 @@ export class Room {
   }
 }
 
-/** When memory is short, the limit falls to this part of the present locks. */
+/** Under memory pressure, the limit drops to this fraction of the current lock count. */
 const SHARE_WHEN_SHORT = 0.95
-/** When memory is short, a master still takes this part of the limit as new copies, so other nodes can lock. */
+/**
+ * Under memory pressure, a master still accepts this fraction of the limit as new copies, so that other nodes
+ * can lock.
+ */
 const SPARE_COPIES = 1 / 32

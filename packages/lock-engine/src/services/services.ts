@@ -15,14 +15,14 @@ import type { Room } from './room.ts'
 /** A message from the engine of one node to that of another. */
 export type EngineMessage = LockMessage | DeadlockMessage | QueryMessage | RouteMessage
 
-/** Facts for logs, metrics and traces. */
+/** Events for logs, metrics and traces. */
 export type EngineFact =
   | { readonly kind: 'rejected'; readonly from: NodeId; readonly reason: string }
   | { readonly kind: 'appointed'; readonly key: ResourceKey }
   | { readonly kind: 'taken-over'; readonly key: ResourceKey }
-  /** A call lost a deadlock; `words` describe the cycle. */
+  /** A call was failed as a deadlock victim; `words` describes the cycle. */
   | { readonly kind: 'deadlock'; readonly key: ResourceKey; readonly words: string }
-  /** After so many more views no lock that can write is granted any more. */
+  /** Fencing tokens run out after this many more views. No write mode is granted after that. */
   | { readonly kind: 'tokens-end'; readonly viewsLeft: number }
 
 /** Time, limits, and the functions by which a table sends messages and events. */
@@ -31,12 +31,15 @@ export interface Services {
   readonly room: Room
   readonly times: LockTimes
   readonly now: Instant
-  /** Does long work in portions. The first pieces are done at once. */
+  /** Runs a long job in chunks, starting immediately. */
   begin(job: Iterator<unknown>): void
-  /** Sends to a node. A message to this node itself is handled after the present one. */
+  /** Sends to a node. A message to this node itself is handled after the current one. */
   send(to: NodeId, message: EngineMessage): void
   event(session: number, event: EngineEvent): void
-  /** False for a session without a route. With `to`, names the route to that node unless it knows it already. */
+  /**
+   * False for a session that cannot fail over. With `to`, also announces the session's route to that node,
+   * once.
+   */
   hasRoute(session: number, to?: NodeId): boolean
   observe(fact: EngineFact): void
 }
@@ -44,7 +47,10 @@ export interface Services {
 /** What the tables read from the installed view and from the open lockspaces. */
 export interface ClusterView {
   readonly view: EngineView
-  /** True when this node has opened all that it took over. No transfer of the installed view is in flight. */
+  /**
+   * True when this node has finished recovering everything it took over. No transfer of the installed view is
+   * in flight.
+   */
   readonly isOpen: boolean
   directoryOf(root: ResourceKey): NodeId
   /** True when the node may become a master and has a share of the directory. That needs weight, too. */

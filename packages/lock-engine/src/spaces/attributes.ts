@@ -7,7 +7,7 @@ const deadlockMsMax = 0xffff_ffff
 const masterings: readonly SpaceAttributes['mastering'][] = ['directory', 'hash']
 const names = ['valueBytes', 'deadlockMs', 'mastering'] as const
 
-/** The fault of requested attributes, in words, or `undefined`. */
+/** Validates requested attributes. Returns an error message or `undefined`. */
 export function attributesFault(asked: Partial<SpaceAttributes>): string | undefined {
   const { valueBytes = 0, deadlockMs = 0, mastering = 'directory' } = asked
   if (!isWhole(valueBytes, valueBytesMax)) {
@@ -68,7 +68,7 @@ export function encodeAttributes(attributes: SpaceAttributes): Uint8Array {
   return bytes
 }
 
-/** Returns the attributes, or in words why the bytes have none. */
+/** Returns the attributes, or an error message if the bytes are malformed. */
 export function decodeAttributes(bytes: Uint8Array): SpaceAttributes | string {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
   if (bytes.length > 0 && view.getUint8(0) !== version) {

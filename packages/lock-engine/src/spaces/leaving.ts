@@ -1,3 +1,4 @@
+/** Checks whether a session may leave a lockspace, and frees its locks there. */
 import type { HolderTable } from '../holder/holder-table.ts'
 import type { SessionLocks } from '../holder/registry.ts'
 import type { LoneLocks } from '../lone/lone-locks.ts'
@@ -22,7 +23,7 @@ interface SpaceLock {
   readonly level: number
 }
 
-/** Discards the locks of a session that leaves a lockspace. Returns why it cannot leave, in words, or `undefined`. */
+/** Discards the locks of a session that leaves a lockspace. Returns an error message if it may not leave. */
 export function* discardLocks(
   tables: SessionTables,
   session: number,
@@ -44,7 +45,7 @@ export function* discardLocks(
     if (found.isPending === true) pending.push(found.lock)
     else if (isUsed(entry, found.lock)) used += 1
   }
-  // A pending call may be granted at any time. So these locks are judged and doomed in one step.
+  // A pending call may be granted at any time, so check these locks and mark them lost without yielding.
   const unused = pending.filter((lock) => !isUsed(entry, lock))
   const fault = leaveFault(force, all, used + pending.length - unused.length)
   if (fault !== undefined) return fault
@@ -56,9 +57,9 @@ export function* discardLocks(
   return undefined
 }
 
-/** Leaves out locks that are being unlocked. `undefined` stands for a look at another lock. */
+/** Skips locks that are being unlocked. Yields `undefined` for each lock that does not match. */
 function* locksIn({ locks, lone }: SessionLocks, space: string): Iterable<SpaceLock | undefined> {
-  // Both lists are of one moment, because a lock may change from one form to the other.
+  // Snapshot both lists together, because a lock may switch between lone and full form.
   const full = [...locks.values()]
   for (const { common, lock } of lone.each()) {
     yield common.space === space ? { lock, level: 0 } : undefined
@@ -81,10 +82,10 @@ function isUsed({ locks, lone }: SessionLocks, lock: number): boolean {
 function* discard(tables: SessionTables, session: number, numbers: readonly number[] = []): Job {
   const { holders, lone } = tables
   for (const lock of numbers) {
-    // The locks of a session that has moved on belong to its next route.
+    // The locks of a session that has migrated belong to its new node.
     if (holders.getsEvents(session)) {
       const held = holders.registry.lockOf(session, lock)
-      // The session hears of the loss before the end of a pending call.
+      // The session gets `lost` before the completion of a pending call.
       if (held !== undefined || lone.free(session, lock))
         tables.event(session, { kind: 'lost', lock })
       if (held !== undefined) holders.calls.discard(held)

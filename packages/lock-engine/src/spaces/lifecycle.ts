@@ -7,9 +7,9 @@ export type LifecycleNews = Pick<RecoveryEvent, 'phase' | 'epoch' | 'members' | 
 export type SpaceView = Omit<LifecycleNews, 'phase'>
 
 /**
- * The `recovery` events of one node. They tell file systems and similar programs of each change of view, until
- * all resources grant again. When a newer view comes before that, both changes are reported as one. Each lost
- * node is then in one `stopped`, in one `lost`, and all of them are in one `resumed`.
+ * Generates one node's `recovery` events, which let file systems and similar programs follow each view change
+ * until all resources grant again. Overlapping changes are merged: each failed node appears in one `stopped`
+ * and one `lost`, and all of them in a single `resumed`.
  */
 export class Lifecycle {
   #view: Pick<SpaceView, 'epoch' | 'members'> = { epoch: 0, members: [] }

@@ -1,34 +1,35 @@
 /**
- * One lockspace on one node.
+ * The state machine of one lockspace on one node.
  *
- * While a session has the lockspace open, its node holds one lock for it, in PR, on a resource of the reserved
- * lockspace ''. The value block of that resource has the attributes. So the master of the resource decides which
- * node comes first, and the PR holders carry the attributes over the loss of any node.
+ * While a session has the lockspace open, its node holds a PR lock on a resource in the reserved lockspace
+ * '', whose value block stores the attributes. So that resource's master decides which node creates the
+ * lockspace, and the PR holders preserve the attributes across any node failure.
  *
- *           EX, noQueue              written
- *   closed ──► creating ──► writing ─────────► open ──► releasing ──► closed
- *                 │ denied   ▲          valid │            ▲
- *                 ▼          │ EX             │            │
- *              joining ──────┼────────────────┘            │
- *                 │ no value │                             │
- *                 └──► repairing ──────────────────────────┘ and again
- *                                  deadlock
+ *             EX, noQueue              written
+ *     closed ──► creating ──► writing ─────────► open ──► releasing ──► closed
+ *                   │ denied   ▲          valid │            ▲
+ *                   ▼          │ EX             │            │
+ *                joining ──────┼────────────────┘            │
+ *                   │ no value │                             │
+ *                   └──► repairing ──────────────────────────┘ and again
+ *                                    deadlock
  *
- * There is no value when the creator was lost before it wrote, or did not want to write. Then all nodes that
- * waited for the value hold PR together, and each asks for EX. One of them waits. The conversion deadlock tells
- * the others at once that they must release their locks. Without that, a node near the master could release its
- * lock and be back before the others, for ever.
+ * There is no value if the creator failed before writing, or chose not to write. All waiting nodes then hold
+ * PR, and each converts to EX. One waits; the others get an immediate conversion deadlock, and release their
+ * locks. Without that, a node close to the master could keep releasing and reacquiring ahead of the others: a
+ * livelock.
  *
  * Invariants:
- *   O1  A node that has the lockspace open holds PR, and the value has been valid ever since.
- *   O2  A node that had EX and wrote nothing leaves no value. A creator finds none, because a value ends with the last
- *       lock on its resource. A repairing node converts only after it has found none. When the node dies in EX, the
- *       master marks the value not valid.
- *   O3  In every state but `closed` and `open`, exactly one internal call is pending.
- *   O4  During a recovery only a session that has moved here begins to create the lockspace. All nodes that had it open may
- *       be lost, and other attributes would cost their sessions all locks.
+ * - O1: A node that has the lockspace open holds PR, and the value has been valid ever since.
+ * - O2: A node that held EX and wrote nothing leaves no value. A creator finds none, because a value ends
+ *   with the last lock on its resource. A repairing node converts only after finding none. If the node
+ *   crashes in EX, the master invalidates the value.
+ * - O3: In every state but `closed` and `open`, exactly one internal call is pending.
+ * - O4: During recovery, only a session that has failed over to this node may start creating the lockspace.
+ *   All nodes that had it open may have failed, and different attributes would cost their sessions all their
+ *   locks.
  *
- * So if a joining node reads a value, the lockspace was open while the node waited. If it reads none, no node had
+ * So if a joining node reads a value, the lockspace was open while it waited. If it reads none, no node had
  * the lockspace open.
  */
 import {
@@ -96,7 +97,10 @@ export class Space {
     return again === undefined ? defaultAttributes : withDefaults(again.call.attributes ?? {})
   }
 
-  /** The sessions that have moved here with the lockspace open. Their reclaims cannot wait for the lock of this node. */
+  /**
+   * Sessions that failed over to this node with the lockspace open. Their reclaims cannot wait for this
+   * node's lockspace lock.
+   */
   #returning(): readonly Opener[] {
     return [...(this.#creator ? [this.#creator] : []), ...this.#openers].filter(
       ({ call }) => call.again === true,
@@ -176,7 +180,7 @@ export class Space {
     this.#request('PR')
   }
 
-  /** Each lock is a party of its own, so that waiting in one lockspace never makes a deadlock with another one. */
+  /** Uses `alone`, so that waits for different lockspaces never look like a deadlock. */
   #request(mode: 'EX' | 'PR'): void {
     this.#lock = this.#host.nextNumber()
     this.#host.call(this, {
@@ -267,7 +271,7 @@ export class Space {
     this.goOn()
   }
 
-  // --- who may come in ----------------------------------------------------------------------------
+  // --- admission -------------------------------------------------------------------------------
 
   #admitAll(): void {
     const openers = this.#openers

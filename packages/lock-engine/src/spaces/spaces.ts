@@ -56,7 +56,7 @@ export class Spaces {
     }
   }
 
-  /** The completion comes to `onInternalEvent` after the present step, because it leads to further calls. */
+  /** The completion reaches `onInternalEvent` after the current step, because it triggers further calls. */
   #callFor(space: Space, call: LockCall): void {
     this.#byLock.set(call.lock, space)
     this.#tables.holders.calls.call(internalSession, call)
@@ -131,7 +131,7 @@ export class Spaces {
     this.#tellAll(this.#lifecycle.installed(view))
   }
 
-  /** The installed view is active, so lost nodes have stopped for certain. */
+  /** The installed view is active, so failed nodes are guaranteed to have stopped. */
   onActivated(): void {
     this.#tellAll(this.#lifecycle.activated())
   }
@@ -154,7 +154,7 @@ export class Spaces {
   }
 }
 
-/** The fault of a call to open a lockspace, in words, or `undefined`. */
+/** Validates an `open-space` call. Returns an error message or `undefined`. */
 function openFault({ space, create, attributes = {} }: OpenCall): string | undefined {
   if (!isName(space))
     return `a lockspace is named by 1 to ${nameBytesMax} bytes, each as one character`

@@ -1,15 +1,20 @@
 /**
- * The new master decides which mode and range a lock has, when the answer to its conversion was lost with the old master.
+ * Determines a lock's mode and range at the new master when the reply to its conversion was lost with the old
+ * master.
  *
- * A conversion upwards needs no decision: the lock has its old mode, and the conversion is queued or asked again. But a
- * conversion may also give something up, for example from PR to CW. The old master may have carried it out and granted the
- * old mode to others. A living old master reports the outcome for locks in PW or EX. For all other locks the new master
- * infers the outcome from conflicts between the granted locks (`fitting-claims.ts`), as Linux dlm does. The inference is safe,
- * because the holder stopped relying on the old mode when it asked.
+ * Invariant: the rebuilt grants do not conflict. An up-conversion is harmless: the lock keeps its old mode,
+ * and the conversion is queued or resent. But suppose A converts from PR to CW, and the old master grants
+ * that, grants CW to B, and fails before A gets its reply. A reports PR and B reports CW, so A's conversion
+ * must be treated as done.
  *
- * A conversion with `demote` always counts as demoted. A writer may have come and gone since, and the program must hear of that.
+ * A surviving old master reports the outcome for locks in PW or EX. For all others it is inferred from
+ * conflicts between the grants (`infer-conversions.ts`), as in Linux dlm. That is safe, because the holder
+ * stopped relying on the old mode when it requested the conversion.
  *
- * The new master also renews the token of each such lock. `restoreOrder` puts the queues of a resource into their old order.
+ * A conversion with `demote` always counts as demoted: a writer may have come and gone since, and the program
+ * must learn of that.
+ *
+ * Each such lock also gets a new fencing token. `restoreOrder` restores the original order of the queues.
  */
 
 import { lacksToken, nextToken } from '../master/granting.ts'
@@ -31,7 +36,7 @@ interface InFlight {
   readonly conversion: ConversionInFlight
 }
 
-/** Gives each lock with such a conversion the mode and range that it has. */
+/** Resolves the mode and range of each lock with a conversion in flight. */
 export function resolveConversions(master: MasterServices, rebuilt: RebuiltResource): void {
   const { resource, locks, handedOver } = rebuilt
   const all = [...resource.copies()].flatMap((copy): InFlight[] => {
@@ -53,7 +58,7 @@ export function resolveConversions(master: MasterServices, rebuilt: RebuiltResou
   for (const { copy, lock } of all) {
     // Any earlier master may have carried the conversion out, and granted the old claim to others with higher tokens.
     renewToken(master, copy)
-    // The holder may not know what its lock has, so the answer to the conversion has to tell it.
+    // The holder may not know its lock's state, so the reply to the conversion must carry it.
     noteInDoubt(copy, lock.write)
   }
 }
@@ -106,7 +111,7 @@ function renewToken(master: MasterServices, copy: MasterCopy): void {
   else if (!lacksToken(master, granted, resource)) copy.token = nextToken(master, resource, traits)
 }
 
-/** Calls keep the order in which the old master queued them. Each record has the place of its call. */
+/** Restores the old master's queue order, from the queue position in each record. */
 export function restoreOrder(resource: Resource): void {
   for (const queue of [resource.converting, resource.waiting]) {
     const inOrder = [...queue].sort(byPlace)

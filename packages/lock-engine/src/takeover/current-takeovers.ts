@@ -2,7 +2,13 @@ import type { Epoch } from '@holdfast/primitives'
 import { type ResourceKey, rootOf } from '../model/resource-key.ts'
 import type { ViewChange } from './rule.ts'
 
-/** Tells which takeovers a newer view has superseded, and for which ones this node still accepts transfers. */
+/**
+ * Tracks which takeovers a newer view has superseded, and for which this node still accepts transfers.
+ *
+ * Invariant: transfers are accepted only for a takeover that is neither superseded nor already open.
+ * Otherwise a delayed record could recreate a tree here after its holders have reported to another node,
+ * giving it two masters.
+ */
 export class CurrentTakeovers {
   #change: ViewChange | undefined
   /** The view in which this node last opened what it took over. */

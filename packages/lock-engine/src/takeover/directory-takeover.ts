@@ -1,7 +1,10 @@
 /**
- * The directory node's steps in a change of view. A new view may hash names to this node whose entries it lacks. The node
- * collects these entries from the transfers, and appoints no master for such a name until `open` (D2). The node also applies
- * the takeover rule to the entries that it has (D3, D4). `../directory/directory.ts` states the invariants.
+ * The directory node's steps in a view change. `../directory/directory.ts` states the invariants.
+ *
+ * A new view may hash names to this node for which it has no entries. It collects them from the transfers,
+ * and appoints no master for such a name until `open` (D2). Otherwise a lookup that overtakes the existing
+ * master's entry would create a second master. The node also applies the takeover rule to the entries that it
+ * already has (D3, D4).
  */
 import type { Epoch } from '@holdfast/primitives'
 import type { Directory, Entry, WaitingLookup } from '../directory/directory.ts'
@@ -48,7 +51,7 @@ export class DirectoryTakeover {
     if (table.openThrough.length > unopenedViewsMax) table.openThrough = []
   }
 
-  /** Updates the entries, piece by piece. Yields records for the new masters that notes have named (D3). */
+  /** Updates the entries incrementally. Yields records for the new masters named in view notes (D3). */
   *entries(): Generator<Transfer | undefined, void> {
     if (this.#updating !== undefined) yield* this.#updating
     this.#updating = undefined
@@ -66,7 +69,7 @@ export class DirectoryTakeover {
     const { epoch } = change.view
     const { entries } = this.#table
     for (const [key, entry] of presentIn(entries, entries.size)) {
-      // Update after the yield, because another entry may have replaced this one meanwhile.
+      // Do not yield between reading an entry and updating it, because it may be replaced during the pause.
       yield entry.toldIn === epoch ? undefined : this.#update(key, entry, change)
     }
   }
@@ -98,7 +101,7 @@ export class DirectoryTakeover {
     const { view } = this.#engine
     if (this.#engine.directoryOf(key) !== view.self || this.#table.isOpen(key)) return
     const known = this.#table.entries.get(key)
-    // Reports tell of the beginning of their view, so an appointment in the same view is newer.
+    // A report describes the start of its view, so an appointment in the same view is newer.
     if (known !== undefined && known.toldIn >= toldIn) return
     const entry = { master, takenOver, toldIn }
     const stands = takenOver === view.epoch || this.#change?.apply(key, entry) === entry

@@ -1,9 +1,11 @@
 /**
- * Keeps a former holder from reviving a lock that its adopter has unlocked (`../master/adoptions.ts`).
+ * Prevents a former holder from resurrecting an orphan that its adopter has unlocked
+ * (`../master/adoptions.ts`).
  *
- * In a change of view, this node may end the unlock of an adopter without the answer of a master. The former holder may not
- * know of the adoption, and may report its lock to each new master. Only this node knows for certain that the lock is over. So
- * this node reports the unlock in each view, until the former holder answers `let-go`, or is lost.
+ * In a view change this node may complete an adopter's unlock without a reply from any master. The former
+ * holder may not know of the adoption, and would report the orphan to each new master, where it would block
+ * others again. Only this node knows that the lock has ended. So it reports the unlock in every view, until
+ * the former holder acknowledges (`let-go`) or fails.
  */
 import type { NodeId } from '@holdfast/primitives'
 import type { HeldLock, KnownTree } from '../holder/lock.ts'
@@ -18,7 +20,7 @@ interface EndedAdopter extends Pick<HeldLock, 'key' | 'number'> {
 export class EndedAdopters {
   readonly #byFormer = new Map<string, EndedAdopter>()
 
-  /** Call this for a tree without a certain master (see `moveTree`). */
+  /** Call this for a tree without a confirmed master (see `moveTree`). */
   note({ unsent }: KnownTree): void {
     for (const { key, number, unlock, survival } of unsent) {
       const adopted = survival?.adopted

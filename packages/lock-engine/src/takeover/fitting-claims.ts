@@ -1,8 +1,8 @@
 /**
- * The new master infers which conversions the old master has carried out. A *claim* is a mode with a range. A lock with a
- * conversion in flight has either its old claim, or has *moved on* to its new one. The true claims do not conflict. When the
- * old claims of two such locks conflict, either lock may have moved on. So the new master tries a claim, and follows all that
- * this claim forces on other locks (2-SAT).
+ * Infers which conversions in flight the old master executed. A *claim* is a mode with a range. A converting
+ * lock has either its old claim or its new one, and the true claims do not conflict. If the old claims of two
+ * such locks conflict, either may have converted. So the new master tries one claim, and propagates what it
+ * forces on the other locks (2-SAT).
  */
 
 import { haveSameOwner } from '../master/claims.ts'
@@ -55,7 +55,10 @@ class Options {
     return this.#byCopy.get(copy) ?? []
   }
 
-  /** Decides for a claim that fits, and for all that it forces. If both claims fit, the one that moves fewer locks wins. */
+  /**
+   * Commits to a consistent claim and all that it implies. If both claims are consistent, prefers the one
+   * that converts fewer locks.
+   */
   decide(first: MasterCopy): Claims {
     const own = this.#of(first)
     if (own.length < 2) return new Map()
@@ -67,7 +70,7 @@ class Options {
     return best
   }
 
-  /** Returns nothing when the claim leaves some lock without a claim that fits. */
+  /** Returns `undefined` if the claim leaves some lock without a compatible claim. */
   #forcedBy(first: MasterCopy, claim: Claim): Claims | undefined {
     const forced = new Map([[first, claim]])
     for (const [copy, own] of forced) {

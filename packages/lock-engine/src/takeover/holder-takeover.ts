@@ -1,6 +1,9 @@
 /**
- * The holder's steps in a change of view. It reports its locks to new masters, and repeats requests without an
- * answer. The README of this folder has the order of the steps.
+ * The holder's steps in a view change: it reports its locks to their new masters, then resends unanswered
+ * calls. The README in this directory gives the order of the steps.
+ *
+ * Invariant: every confirmed lock on a tree that changes master is reported. The new master rebuilds the
+ * queues from these reports, so if a granted EX were omitted, it would grant the resource to a second holder.
  */
 
 import type { NodeId } from '@holdfast/primitives'
@@ -84,7 +87,7 @@ export class HolderTakeover {
     for (const tree of this.#table.registry.trees.values()) yield this.#askAgain(tree)
   }
 
-  /** Sends the requests of a tree that `install` has taken back. */
+  /** Resends the requests that `install` marked as unsent. */
   #askAgain(tree: KnownTree): void {
     if (tree.unsent.size === 0) return
     for (const lock of [...tree.unsent]) this.#endIfAnswered(lock)

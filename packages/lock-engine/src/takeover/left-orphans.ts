@@ -1,11 +1,11 @@
 /**
- * Keeps the orphans of a node that has left the cluster by an orderly stop. Each master becomes the holder of that node's
- * orphans on its own resources. So a rolling upgrade of the nodes frees no orphan. The master needs no message for that, and a
- * program can adopt such an orphan at any moment.
+ * Preserves the orphans of a node that has shut down gracefully, so that a rolling upgrade frees none. Each
+ * master becomes the holder of that node's orphans on its own resources. This needs no message, and the
+ * orphans remain adoptable throughout.
  *
- * All sessions of the node that has left have ended. So each lock with the flag `persistent` is an orphan, also when its
- * holder has not said so. The last write of such an unannounced orphan may be missing too, so the master marks its value block
- * not valid.
+ * All sessions on the departed node have ended, so each `persistent` lock is an orphan even if its holder
+ * never reported that. The last write of such an unannounced orphan may be missing too, so the master
+ * invalidates its value block.
  */
 import type { NodeId } from '@holdfast/primitives'
 import type { HeldLock } from '../holder/lock.ts'
@@ -49,7 +49,8 @@ export class LeftOrphans {
 
   /** Call this first in `install`. The other steps then treat these orphans like all locks of this node. */
   *take(from: NodeId): Job {
-    // The client of a route that has not ended may still reclaim its persistent locks.
+    // If the session's attachment to that node (route) has not ended, its client may still reclaim its
+    // persistent locks.
     const isLeft = (copy: MasterCopy): boolean =>
       copy.route?.isOver !== false && this.#isLeftOrphan(copy)
     yield* this.hold(this.#tables.masters.copies.ofHolder(from), isLeft)
@@ -72,8 +73,8 @@ export class LeftOrphans {
   }
 
   /**
-   * A lock lives on in its adopter.
-   * An adopter that has not heard its grant reports nothing to a new master, so its former lock has to stay (W1).
+   * An adopted lock normally survives through its adopter. But an adopter that has not received its grant
+   * reports nothing to a new master, so its former lock must stay (W1).
    */
   #isLeftOrphan(copy: MasterCopy): boolean {
     const { resource, placed, granted, traits } = copy
@@ -129,7 +130,7 @@ export class LeftOrphans {
       cancel: undefined,
       unlock: undefined,
       survival: { orphan: 'sent', adopted: adopted?.from, handOver },
-      // An adopter does not know the new name of the orphan. So the orphan names that lock to a new master.
+      // The adopter does not know the orphan's new id, so the orphan identifies its adopter to a new master.
       partner: other && { holder: other.holder, lock: other.lock },
       value: { block: value, sequence: value.sequence, valid: value.valid, isUnconfirmed: false },
     }

@@ -1,7 +1,7 @@
 /**
- * Makes the transfers of a holder: records of its locks, entries of trees that were taken over, and *final writes*. A final
- * write reports an unanswered unlock, and what that unlock writes to the value block. The holder sends a final write instead
- * of a lock's record when the tree has no certain master (`moved-locks.ts`).
+ * Builds a holder's transfer records after a view change: its locks, directory entries for trees that were
+ * taken over, and *final writes*. A final write reports an unacknowledged unlock and its effect on the value
+ * block. It replaces the lock's record when the tree has no confirmed master (`moved-locks.ts`).
  */
 
 import type { Instant } from '@holdfast/primitives'
@@ -37,7 +37,10 @@ export function entryOf(tree: KnownTree, change: ViewChange): readonly Transfer[
   return [entryFor(to, key, mastery, change.view.epoch)]
 }
 
-/** The final writes of locks without a certain master (see `moveTree`). The holder ends these locks in `resume`. */
+/**
+ * The final writes of locks without a confirmed master (see `moveTree`). The holder ends these locks in
+ * `resume`.
+ */
 export function finalWritesOf(tree: KnownTree, change: ViewChange): readonly Transfer[] {
   const transfers: Transfer[] = []
   for (const lock of tree.unsent) {
@@ -139,8 +142,9 @@ function unlockInFlight({ granted, unlock }: HeldLock): UnlockInFlight | undefin
 }
 
 /**
- * What an unanswered unlock leaves in the value block. Each such unlock is reported, also that of a reader, which
- * writes nothing. An orphan may name the lock as its adopter, and the new master frees it only when it hears of the end.
+ * The effect of an unacknowledged unlock on the value block. Even a reader's unlock, which writes nothing, is
+ * reported: an orphan may name the lock as its adopter, and the new master frees that orphan only on learning
+ * that the adopter has ended.
  */
 function finalWriteOf(lock: HeldLock): UnlockInFlight | undefined {
   const { granted, unlock, value } = lock

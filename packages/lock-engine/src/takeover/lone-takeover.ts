@@ -1,7 +1,8 @@
 /**
- * The steps for lone locks in a change of view. The node *unfolds* each lone lock whose name moves to another master: the lock
- * becomes an ordinary `HeldLock` with a copy. The ordinary steps of master and holder then hand that lock over (L2 in
- * `../lone/lone-locks.ts`). For the names that stay, the node sends entries to their new directory nodes.
+ * The view-change steps for uncontended locks in compact form (lone locks). Each one whose name moves to
+ * another master is *unfolded* into an ordinary `HeldLock` and master copy, which the normal steps then hand
+ * over (L2 in `../lone/lone-locks.ts`). Otherwise nobody would report it, and the new master could grant a
+ * conflicting lock. For names that stay, the node sends entries to their new directory nodes.
  */
 
 import type { LoneLocks } from '../lone/lone-locks.ts'
@@ -14,7 +15,7 @@ export class LoneTakeover {
   readonly #table: LoneLocks
   /** True when the entries for the view before were not all sent. */
   #isBehind = false
-  /** Entries of locks that were unfolded before their turn. */
+  /** Entries of locks that were unfolded before the scan reached them. */
   #early: Transfer[] = []
 
   constructor(table: LoneLocks) {
@@ -55,7 +56,7 @@ export class LoneTakeover {
     }
   }
 
-  /** Yields the entries of all names for the directory nodes of the installed view, piece by piece. */
+  /** Incrementally yields the entries of all names, for the directory nodes of the installed view. */
   *entries(change: ViewChange): Generator<Transfer | undefined, void> {
     // When nothing moves, the directory nodes know all names from the view before.
     const names = change.movesNothing && !this.#isBehind ? [] : this.#table.names

@@ -1,7 +1,17 @@
 /**
- * The master's steps in a change of view. The master keeps or hands over each of its trees, and strands the locks of lost
- * nodes. The master also collects the transfers for the trees that it takes over, and rebuilds these trees at `open`. The
- * README of this folder has the order of the steps.
+ * The master's steps in a view change. It keeps or hands over each of its trees, collects the transfers for
+ * those it takes over, and rebuilds them at `open`. The README in this directory gives the order of the
+ * steps.
+ *
+ * These invariants preserve mutual exclusion across the change:
+ * - A tree that moves away is dropped in `install`, before this node's transfers are sent. Otherwise the old
+ *   and the new master could both grant.
+ * - A tree that is taken over stays closed, granting nothing, until `open`. Otherwise it could grant EX while
+ *   a survivor's record of its own EX is still in flight. Records are accepted only into a closed tree of the
+ *   same takeover.
+ * - A removed node's locks are *stranded*: they keep blocking others until `activate`. That node may only be
+ *   partitioned, with its lease still valid, so freeing them in `install` would let two programs hold the
+ *   same lock.
  */
 
 import type { Epoch, NodeId } from '@holdfast/primitives'
@@ -25,11 +35,14 @@ export class MasterTakeover {
   readonly #master: MasterServices
   readonly #table: MasterTable
   readonly movedTrees: MovedTrees = new MovedTrees()
-  /** What the transfers say of the resources that are not open yet. */
+  /** The transferred state of resources that are not open yet. */
   readonly #rebuilt = new Map<Resource, RebuiltResource>()
   /** Writes of unlocks in flight, for resources that are not open yet. */
   #finalWrites: FinalWrite[] = []
-  /** The view in which this node gets all value blocks of its last start. A later view may have dropped some. */
+  /**
+   * The view in which this node restores all value blocks of its previous incarnation. A later view may have
+   * dropped some.
+   */
   #allValuesIn: Epoch | undefined
 
   constructor(master: MasterServices, table: MasterTable) {
@@ -77,17 +90,20 @@ export class MasterTakeover {
     return stranded
   }
 
-  /** Returns true for a lock that is stranded. An adopted lock goes at once, because its adopter has the lock. */
+  /**
+   * Handles a lock of a removed node, and returns true if it is stranded. An adopted orphan is removed
+   * immediately, because its adopter holds the lock.
+   */
   #lose(copy: MasterCopy): boolean {
     const { passes, adoptions, released } = this.#table
     const { resource, range } = copy
     if (!adoptions.isAdopted(copy)) {
-      // A granted lock stays where it is, so it lets no other call through.
+      // A granted lock stays in place, so it unblocks nothing and needs no grant pass.
       if (!copy.placed || copy.queue !== 'granted') passes.add(resource, [])
       return strand(copy)
     }
     resource.end(copy)
-    // The lock may be an adopter, too. Its own former lock must go, and its waiting messages must not count.
+    // The lock may itself be an adopter. Release its own former lock, and discard its deferred messages.
     noteSurvival(copy, { stranded: true })
     adoptions.onTook(copy)
     for (const message of adoptions.end(copy)) released.push(message)
@@ -169,7 +185,7 @@ export class MasterTakeover {
     this.#allValuesIn = this.#master.view.epoch
   }
 
-  /** What the transfers and reclaims have said of a resource in a closed tree. */
+  /** The state collected from transfers and reclaims for a resource in a closed tree. */
   rebuiltOf(resource: Resource): RebuiltResource {
     const rebuilt = this.#rebuilt.get(resource) ?? newRebuilt(resource)
     this.#rebuilt.set(resource, rebuilt)
@@ -191,7 +207,7 @@ export class MasterTakeover {
     }
   }
 
-  /** All transfers have come: opens what this node took over. */
+  /** All transfers have arrived: rebuilds the trees that this node took over, and resumes granting. */
   *open(): Job {
     const writes = Map.groupBy(this.#finalWrites, ({ key }) => key)
     for (const tree of this.#table.trees) {

@@ -1,10 +1,15 @@
 /**
- * The holder decides where its locks on one tree go in a new view: to the same master, to a new one, or back to the directory.
+ * Decides where a holder's locks on one tree go in a new view: to the same master, to a new one, or back to a
+ * directory lookup.
  *
- * The takeover rule needs a *certain* master: a master that has confirmed a lock which this node is not giving up. Such a
- * master cannot have retired the tree. Without a certain master, the holder asks the directory again, and repeats its
- * requests. A master that has such a request already repeats its answer. The holder forgets a lookup in flight, because it
- * drops the directory's answers from an older view.
+ * Invariant: the takeover rule is applied only to a *confirmed* master, one that has acknowledged a lock
+ * which this node is not releasing, and so cannot have retired the tree. Any other master may have retired
+ * it, and another node may have been appointed since. Reporting to the first one's successor would then
+ * create a second master.
+ *
+ * Without a confirmed master the holder repeats the lookup and its requests; a master that already has a
+ * request repeats its reply. A lookup in flight is abandoned, because directory replies from an older view
+ * are dropped.
  */
 import {
   forgetLostHolders,
@@ -40,8 +45,8 @@ export function moveTree(tree: KnownTree, change: ViewChange): boolean {
 }
 
 /**
- * True when the holder must ask anew for a lock without a certain master. A granted lock lacks a certain master only
- * during its unlock. Such a lock waits for the master that was asked, unless the takeover rule moves the tree.
+ * True if a lock without a confirmed master must be resent. A granted lock lacks one only during its unlock;
+ * it keeps waiting for the same master unless the takeover rule moves the tree.
  */
 function mustAskAgain({ granted, tree, sentTo, sentFor }: HeldLock, change: ViewChange): boolean {
   if (granted === undefined || sentTo === undefined) return true

@@ -1,10 +1,11 @@
 /**
- * Remembers where a tree went, until its new master answers `taken`. `valueRecordsOf` makes the records of a handover.
+ * Tracks where a tree went until its new master acknowledges (`taken`). `valueRecordsOf` builds the records
+ * of a handover.
  *
- * This node remembers a tree that it has handed over. This node also remembers a tree on which it has reported a lock, and has
- * given that lock up since. The records may still be in flight, and will create the tree when they come. Perhaps no other node
- * knows of the tree. So this node repeats the entry in each further view. Otherwise a new directory node could open without
- * the name, and appoint a second master. A newer entry from any master replaces the repeated one.
+ * This covers trees that this node handed over, and trees on which it reported a lock that it has since
+ * dropped. Those records may still be in flight, and will create the tree on arrival, possibly unknown to any
+ * other node. So this node resends the directory entry in every view. Otherwise a new directory node could
+ * open without the name, and appoint a second master. A newer entry from any master replaces the resent one.
  */
 import type { Epoch, NodeId } from '@holdfast/primitives'
 import type { MasterCopy, Resource } from '../master/resource.ts'
@@ -37,7 +38,7 @@ export class MovedTrees {
   *install(change: ViewChange): Job<Transfer[]> {
     const transfers: Transfer[] = []
     for (const [key, mastery] of this.#trees) {
-      // A tree that moves on leaves the master to which this node handed it over.
+      // If the tree moves again, the recorded master is obsolete.
       if (change.apply(key, mastery) !== mastery) this.#trees.delete(key)
       else {
         for (const to of new Set([change.directory(key), mastery.master])) {

@@ -1,6 +1,6 @@
 /**
- * Two holders may report one lock : an adopter and its former lock. The new
- * master joins these pairs again, before it looks for conflicts between the locks.
+ * During an adoption two holders may report the same lock: the adopter and the former orphan. The new master
+ * pairs them up again before it looks for conflicts between locks.
  */
 
 import type { MasterTable } from '../master/master-table.ts'
@@ -59,8 +59,8 @@ function formersOfEnded(
 }
 
 /**
- * An orphan gets a new `LockId` when its master takes it, and its adopter does not know that one. So the orphan names
- * the adopter instead. Returns such orphans, by the keys of the locks that they name.
+ * An orphan gets a new `LockId` when its master inherits it, which its adopter does not know. So the orphan
+ * refers to the adopter instead. Returns such orphans, keyed by the locks that they refer to.
  */
 function pairByNames(
   { copies }: MasterTable,
@@ -85,7 +85,10 @@ function pairByNames(
   return leftOrphans
 }
 
-/** The former holder had not heard of the adoption. Its value block no longer counts, nor what its unlock writes. */
+/**
+ * Resumes an adoption that the former holder did not know of. Its value block and the write of its unlock are
+ * ignored.
+ */
 function adoptAgain(
   { adoptions }: MasterTable,
   { locks }: RebuiltResource,

@@ -1,6 +1,6 @@
 /**
- * What a new master knows of a closed resource, and needs only to rebuild it. No copy and no resource points to these
- * objects. `MasterTakeover` keeps them, and drops them when it opens the tree.
+ * Temporary state from which a new master rebuilds a resource after a takeover. No copy or resource points to
+ * it: `MasterTakeover` owns it, and drops it when the tree opens.
  */
 
 import type { DueWrite } from '../master/copy-fields.ts'
@@ -25,7 +25,7 @@ interface Handover {
   readonly writers: WriterRecord[]
   /** These locks have adopters, so they write nothing. */
   readonly adopted: WriterRecord[]
-  /** The index of each writer that has a name. The first reclaim makes it. */
+  /** Indexes into `writers`, by session id and lock number. Built by the first reclaim. */
   byName?: ReadonlyMap<string, number>
 }
 

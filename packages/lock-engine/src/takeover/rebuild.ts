@@ -1,4 +1,10 @@
-/** Rebuilds a resource that was taken over, from what its holders and a living old master report. */
+/**
+ * Rebuilds a resource after a takeover, from the reports of its holders and, if it survived, its old master.
+ *
+ * Invariant: nothing is granted until adoptions, queue order, conversions in flight and the value block have
+ * been resolved. Otherwise a waiter could be granted against a mode that its holder has already converted, or
+ * read a stale value.
+ */
 
 import type { Epoch, NodeId } from '@holdfast/primitives'
 import { grant, pass } from '../master/granting.ts'
@@ -69,7 +75,7 @@ function queueOf({ granted, queued }: LockRecord): MasterCopy['queue'] {
   return granted === undefined ? 'waiting' : 'converting'
 }
 
-/** All transfers have come: restores the pairs, the queues and the value block, and grants what can be granted. */
+/** All transfers have arrived: restores adoptions, queues and the value block, then grants what it can. */
 export function finishRebuild(
   master: MasterServices,
   table: MasterTable,

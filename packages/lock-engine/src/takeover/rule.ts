@@ -1,18 +1,20 @@
 /**
- * The takeover rule: who masters a resource after a change of view. Holders, masters and directory nodes apply
- * it alike, to agreed data only.
+ * The takeover rule: who masters a resource after a view change.
  *
- * A resource moves in view v when one of these conditions holds:
- *   - Its master is no eligible member of v, or has restarted (`joined`).
- *   - Its master took it over in a view that is not known to have been active (`takenOver > v.lastActive`).
- *   - A note of v moves its tree away from that master.
+ * Invariant: holders, masters and directory nodes all compute the same master, because they apply this rule
+ * to agreed data only. If two holders reported to different nodes, each of those would grant without knowing
+ * the other's locks.
  *
- * It moves to the node that the newest note of v names for its tree, if that node may take it over. Otherwise it
- * moves to its directory node in v.
+ * A resource moves in view v if any of these holds:
+ * - Its master is not an eligible member of v, or has restarted (`joined`).
+ * - Its master took it over in a view that is not known to have been active (`takenOver > v.lastActive`).
+ * - A remastering note of v moves its tree away from that master.
  *
- * The new master follows from v alone, so all nodes choose the same one. The second condition is needed because a node
- * may have skipped the view of a takeover. That node still believes in the master before the takeover. The
- * documentation of the recovery package has the proof.
+ * It moves to the node named by v's newest note for its tree, if that node may take it over, and otherwise to
+ * its directory node in v. So the new master depends on v alone.
+ *
+ * The second condition covers a node that skipped the view of a takeover, and still assumes the previous
+ * master. The documentation of the recovery package has the proof.
  */
 import type { NodeId } from '@holdfast/primitives'
 import {
@@ -25,7 +27,7 @@ import { type ResourceKey, rootOf } from '../model/resource-key.ts'
 import type { EngineView, Mastery } from '../model/view.ts'
 import { type Move, moveIn } from '../remastering/move.ts'
 
-/** A new view and the one installed before it, prepared for many questions. */
+/** The difference between a new view and the previously installed one, precomputed for many lookups. */
 export interface ViewChange {
   readonly view: EngineView
   /** Members of the old view whose processes are not in the new one. The node may be back as another process. */
@@ -109,8 +111,8 @@ function lostMembers(view: EngineView, before: EngineView | undefined): Readonly
 }
 
 /**
- * The members that were lost, without those that left in an orderly way. A node that has left had no locks but
- * orphans, and nobody waited for it.
+ * The removed members, except those that shut down gracefully. Such a node had no locks but orphans, and
+ * nobody waited for it.
  */
 export function lostWithoutLeaving(
   lost: ReadonlySet<NodeId>,

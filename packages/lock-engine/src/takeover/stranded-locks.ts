@@ -1,6 +1,9 @@
 /**
- * Stranded locks: the locks of lost nodes. A lost node may not have noticed that it is out of the view, so its locks
- * block others until the view is active. Then the master frees all of them at once.
+ * Stranded locks: the locks of nodes that a view has removed.
+ *
+ * Invariant: they keep blocking others until the view is active, when the master frees them all. A
+ * partitioned node may not know that it was evicted, and its programs keep using their locks until their
+ * leases expire. Freeing a lock earlier would give it two holders.
  */
 
 import type { MasterCopy, Resource } from '../master/resource.ts'
@@ -10,8 +13,8 @@ import { invalidated } from '../model/value-block.ts'
 import type { Job } from '../services/long-work.ts'
 
 /**
- * Grants a lost node nothing more. The queued call of a route keeps its place for a reclaim, and any other call ends.
- * Returns true when the lock stays: then the lock is stranded.
+ * Stops granting to a removed node. A queued call of a session that can fail over keeps its position for a
+ * reclaim; any other call ends. Returns true if the lock stays, stranded.
  */
 export function strand(copy: MasterCopy): boolean {
   if (copy.route !== undefined && copy.placed && copy.queue !== 'granted') {

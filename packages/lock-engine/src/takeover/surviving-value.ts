@@ -1,13 +1,17 @@
 /**
- * The new master chooses the value block of a resource that it has taken over.
+ * Chooses the value block of a resource after a takeover.
  *
- * A living old master hands the value block over. A holder's value counts instead if its sequence number is higher: the
- * holder wrote it in a down-conversion that the old master did not get.
+ * Invariant: a value is valid only if no newer write can have been lost. For example, a CR holder reads a
+ * value, a PW holder overwrites it, and the writer fails along with the master. The surviving copy is stale,
+ * and must not be reported as valid.
  *
- * After the loss of the master, the holders' values decide. A lock in CW, PR, PW or EX without a range and without an owner
- * excludes all other writers. So the value of that lock is current, unless a holder knows a higher number. Other values may be
- * older than the last write of a lost writer. Without a current value, the master keeps the newest one and marks it not valid.
- * If no survivor used the value block, the value is empty and not valid.
+ * A surviving old master hands its value over. A holder's value wins if its sequence number is higher: it was
+ * written in a down-conversion that the old master never received.
+ *
+ * If the master failed, the holders' values decide. A lock in CW, PR, PW or EX with no range and no owner
+ * excludes all other writers, so its value is current unless a holder knows a higher sequence number. Without
+ * a current value, the newest is kept and marked invalid. If no survivor used the value block, it is empty
+ * and invalid.
  */
 
 import type { MasterCopy } from '../master/resource.ts'

@@ -1,4 +1,7 @@
-/** Handles the answers of the store. Writes are truth, and reads are hints: a read may be old, or may be undone. */
+/**
+ * Handles the store's responses. Only acknowledged writes are authoritative: a read may be stale, or may be
+ * rolled back.
+ */
 import type { RegisterAnswer } from '../model/inputs.ts'
 import { type SharedRecord, serialOf, sharedRecordRefusal } from '../model/shared-record.ts'
 import { beatMs, requestMs } from '../model/store-timing.ts'
@@ -43,7 +46,7 @@ export function onAnswer(state: StoreState, answer: RegisterAnswer): void {
   else if (open.next !== undefined) onSwapped(state, open.next, open)
 }
 
-/** Gives up a request that has no answer in time. If the store carries it out later, a read will show that. */
+/** Times out the pending request. If the store executes it later, a read will show that. */
 export function giveUpRequest(state: StoreState): void {
   const { open } = state.register
   if (open === undefined || state.now < open.until) return
@@ -106,7 +109,7 @@ function onFound(
   noteTimeline(state, answer)
   const record = answer.record as SharedRecord | undefined
   const before = register.found?.record
-  // A swap that fails and finds nothing new has read an old copy. The next attempt waits for a fresh one.
+  // A compare-and-swap that fails yet finds the same record got a stale read. Back off before retrying.
   const isSame = register.found !== undefined && before?.stamp === record?.stamp
   if (isSame) {
     register.notBefore = state.now + state.timing.retryMs
@@ -155,11 +158,14 @@ function setBehind(state: StoreState, missed: Known | undefined): void {
   state.out.observe(missed ? { kind: 'store-away', reason: BEHIND } : { kind: 'store-answers' })
 }
 
-/** To stop is always safe, so a member does that without a write. */
+/**
+ * Stops this member if the record evicts it or its store stays behind. Stopping is always safe, so it needs
+ * no write.
+ */
 function checkSeat(state: StoreState, own: View, record: SharedRecord | undefined): void {
   const { behind } = state.sight
   if (behind !== undefined) {
-    // A newcomer on the same store takes over after the whole outage time.
+    // Stop early: a joining node on the same store takes over after the full outage time.
     const isLate = state.now - behind.since >= outageOf(own) / 2
     if (isLate && !mayPutBack(state, own)) loseSeat(state, BEHIND)
   } else if (record !== undefined && !isOlder(record, own) && !isMember(record.view, state.self)) {
@@ -167,7 +173,10 @@ function checkSeat(state: StoreState, own: View, record: SharedRecord | undefine
   }
 }
 
-/** Learns whom to ask for admission. A process that does not fit the cluster halts before it writes anything. */
+/**
+ * Learns where to send join requests. A process that is incompatible with the cluster halts before it writes
+ * anything.
+ */
 function approach(state: StoreState, view: View, isNews: boolean): void {
   if (isVacant(view)) return
   compareProtocol(state, view)

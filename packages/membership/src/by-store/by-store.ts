@@ -1,17 +1,18 @@
 /**
- * Agreement by a store. The store holds one record with the newest view. A process decides the next view with a
- * *swap*: it replaces the record, if that has not changed. One member also writes when nothing changes (a *beat*).
+ * Agreement through an external store, which holds one record with the latest view. A process decides the
+ * next view by a compare-and-swap on that record. While nothing changes, one member makes periodic keepalive
+ * writes.
  *
- * A member acts while more than half of its view supports it, and while the last write is recent enough.
+ * A member may act while a majority of its view grants it a lease and the last write is recent enough.
  *
- *   `line.ts`, `plan.ts`          who leads, and which view it writes
- *   `requests.ts`, `answers.ts`   the reads and swaps
- *   `sight.ts`                    how a process shows that its store is the members' store
- *   `outage.ts`                   how long members go on without the store
- *   `timeline.ts`, `failover.ts`  what happens when the store has lost writes
- *   `rival-record.ts`             what a member does with the record of another cluster
- *   `ghosts.ts`, `deaths.ts`      when evicted members have stopped
- *   `entry.ts`                    how a process gets in when no member answers
+ *     `leader-choice.ts`, `plan.ts`      who leads, and which view it writes
+ *     `requests.ts`, `responses.ts`      reads and compare-and-swaps
+ *     `write-visibility.ts`              how a process proves that it shares the members' store
+ *     `outage.ts`                        how long members continue without the store
+ *     `timeline.ts`, `failover.ts`       what happens when the store has lost writes
+ *     `rival-record.ts`                  what a member does with another cluster's record
+ *     `ghosts.ts`, `dead-processes.ts`   when evicted members have stopped acting
+ *     `bootstrap.ts`                     how a process becomes a member when no member responds
  */
 import type { Instant, NodeName } from '@holdfast/primitives'
 import type { MembershipMessage } from '../model/messages.ts'
@@ -144,7 +145,7 @@ function adopt(state: StoreState, before: View | undefined, view: View): void {
   line.rollCallAt = undefined
   for (const names of [line.withoutStore, state.sight.lackedBy])
     for (const node of names.keys()) if (memberOf(view, node) === undefined) names.delete(node)
-  // Names come and go without end here, and would fill the address book.
+  // With a store, new node names keep appearing and would fill the address table.
   for (const node of state.peers.addresses.keys()) {
     if ((memberOf(view, node) ?? memberOf(before, node)) === undefined)
       state.peers.addresses.delete(node)

@@ -1,8 +1,10 @@
 /**
- * Processes that have provably died. Nobody waits for the outage time of these, because they act no more.
+ * Tracks processes that are provably dead, so that nobody needs to wait out their outage time. The proof
+ * comes from the host on which the process ran (attached to each store response), or from an exclusive name.
  *
- * The proof comes from the machine on which the process ran, with each answer of the store. Or it is an exclusive name.
- * A dead process's clients go on trusting its promises, so those are waited for. No time of day shortens a wait.
+ * Invariant: a proof of death never shortens the wait for session leases. If a node is killed while its
+ * client holds a lock, the client keeps using the lock until its lease expires; an immediate takeover would
+ * grant it twice. The wall clock never shortens a wait.
  */
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { Nearby } from '../model/inputs.ts'
@@ -26,30 +28,38 @@ export function noteDeaths(state: StoreState, nearby: Nearby): void {
   )
 }
 
-/** How long this clock must wait until a promise that begins now is over. */
+/** How long to wait, on the local clock, until a lease granted now has expired. */
 export function promiseWaitMs(view: View): Millis {
   return waitOutMs(view, longestPromiseMs(view))
 }
 
-/** From when no program relies on that process any more. Infinity without a proof of its death. */
+/** When the last client stops relying on that process. Infinity without proof of its death. */
 export function harmlessAt(state: StoreState, view: View, process: ProcessId): Instant {
   const death = state.deaths.seen.get(processKey(process))
   if (death === undefined) return Number.POSITIVE_INFINITY
   return death.hadClients ? death.at + promiseWaitMs(view) : death.at
 }
 
-/** From when nobody relies on the earlier processes with the exclusive name of this one. Infinity for other names. */
+/**
+ * When nobody relies on earlier incarnations of this exclusive name any more. Infinity if the name is not
+ * exclusive.
+ */
 export function predecessorsOverAt(state: StoreState, view: View): Instant {
   const isExclusive = state.options.store?.exclusiveName === true
   return isExclusive ? state.life.startedAt + promiseWaitMs(view) : Number.POSITIVE_INFINITY
 }
 
-/** True when a process on this machine has been in a later view, or runs in another cluster. The record then says nothing about today's members. */
+/**
+ * True when a process on this host has been in a later view, or runs in another cluster. The record then says
+ * nothing about the current members.
+ */
 export function isOutdated({ deaths }: StoreState, { view }: SharedRecord): boolean {
   return view.founded + view.epoch < deaths.era || deaths.hasOtherCluster
 }
 
-/** From when each process that could act by this record is harmless. Infinity while one of them may live. */
+/**
+ * When all processes that could act under this record are harmless. Infinity while one of them may be alive.
+ */
 export function allHarmlessAt(state: StoreState, record: SharedRecord, found: Found): Instant {
   const { view, active } = record
   if (isOutdated(state, record)) return Number.POSITIVE_INFINITY

@@ -1,18 +1,21 @@
 /**
- * How a process gets in when no member can admit it.
+ * Bootstrap and takeover: how a process becomes a member when no member can admit it.
  *
- *     the store has                                      the process
- *     no record                                          founds the cluster
- *     a view without members                             goes on with it
- *     members that have all provably died                evicts them as soon as no program relies on them
- *     members, and one stamp for the whole outage time   evicts them all: the swap proves that none of them has written
- *     a member with its own exclusive name               takes that seat
+ *     the store has                            the process
+ *     no record                                bootstraps the cluster
+ *     a view without members                   continues from that view
+ *     members that are all provably dead       evicts them once no client relies on them
+ *     members, unchanged for the outage time   evicts them all; its compare-and-swap proves that none wrote
+ *     a member with its own exclusive name     takes over that member slot
  *
- * The record may be from a backup. So the process first watches it for two beats, in which members would put theirs back.
- * If the store shows that it may have lost writes, the process waits for the outage time in every case (`failover.ts`).
+ * Invariant: a process becomes the sole member only when no earlier member can still act. If it trusted an
+ * empty record restored from a backup, it would grant locks alongside the running members. So it first
+ * watches the record for two keepalive intervals, in which members would write theirs back. If the store
+ * shows that it may have lost writes, the process always waits for the outage time (`failover.ts`).
  *
- * The store may be a copy, whose members go on elsewhere. So the view gets a new cluster id, and with it a new secret.
- * Only a process that sees the members' writes, and takes a seat among them, keeps the id.
+ * The store may also be a copy whose members keep running on the original. So the view gets a new cluster id,
+ * and with it a new secret. Only a process that sees the members' writes and takes a slot among them keeps
+ * the id.
  */
 
 import type { Epoch, Instant, Millis, NodeId } from '@holdfast/primitives'
@@ -40,7 +43,7 @@ import { keepsAway } from './sight.ts'
 import { type Found, type StoreState, termsOf } from './store-state.ts'
 import { onTimeline } from './timeline.ts'
 
-/** When this process may write a view with itself over the record. */
+/** The earliest instant at which this process may overwrite the record with a view that contains itself. */
 export function entryAt(state: StoreState, found: Found): Instant {
   return Math.max(entryByRecordAt(state, found), lostWritesOverAt(state, found))
 }
@@ -54,19 +57,24 @@ function entryByRecordAt(state: StoreState, found: Found): Instant {
   return Math.max(watchedAt, freeAt)
 }
 
-/** True when no cluster can have gone on from the record. On another machine it would still be watching that record. */
+/**
+ * True when no cluster can have advanced past this record: a process on another host would still be watching
+ * it.
+ */
 function isPresent(state: StoreState, record: SharedRecord): boolean {
   if (isOutdated(state, record) || keepsAway(state)) return false
   const { writtenAt = Number.NEGATIVE_INFINITY } = state.deaths
   return state.sight.isProven || state.now < writtenAt + watchMs(state)
 }
 
-/** A cluster that runs puts a lost record back within a beat. */
+/** How long to watch the record. A running cluster rewrites a lost one within one keepalive interval. */
 function watchMs({ given, options }: StoreState): Millis {
   return options.listenMs ?? 2 * beatMs(given)
 }
 
-/** The clients of a dead cluster whose record is lost stop within a promise and the grace. */
+/**
+ * The clients of a dead cluster whose record is lost stop within one lease duration plus the grace period.
+ */
 function putBackMs(state: StoreState): Millis {
   const { timing, options } = state
   const trustMs = waitMs(timing, timing.promiseMs + (timing.graceMs ?? 0))
@@ -82,7 +90,10 @@ function aloneAt(state: StoreState, record: SharedRecord, found: Found): Instant
   return Math.min(outwaited, allHarmlessAt(state, record, found))
 }
 
-/** A new cluster id would cost living members their locks. So without its proof the process leaves them time to write. */
+/**
+ * A new cluster id would cost live members their locks. So until write visibility is proven, give them time
+ * to write.
+ */
 function seatAt(state: StoreState, view: View, since: Instant): Instant {
   const { isProven, awaited, heardAt = since } = state.sight
   if (ownSeat(state, view) === undefined) return Number.POSITIVE_INFINITY
@@ -92,7 +103,7 @@ function seatAt(state: StoreState, view: View, since: Instant): Instant {
   return Math.max(quietAt, predecessorsOverAt(state, view))
 }
 
-/** True for the view that the last member leaves behind when it stops in order. */
+/** True for the view that the last member leaves behind after a graceful shutdown. */
 export function isVacant({ members, ghosts }: View): boolean {
   return members.length + ghosts.length === 0
 }
@@ -114,7 +125,10 @@ export function entryView(state: StoreState, found: Found): View {
   return state.sight.isProven ? seated : apart(state, seated)
 }
 
-/** The view in a cluster of its own. It has no address at which the members of another store may run. */
+/**
+ * Moves the view to a new cluster, and drops the addresses at which members that use another store may be
+ * running.
+ */
 function apart({ random, self }: StoreState, view: View): View {
   return {
     ...view,
@@ -142,7 +156,7 @@ function alone(state: StoreState, base: View, next: View): View {
     members: [self],
     protocol: self.speaks,
     timing: (isVacant(base) ? state.options.timing : undefined) ?? base.timing,
-    // The ghosts have stopped. The view lists them for the fence, and for the layer above.
+    // The ghosts have stopped. They are listed for the external fence and for the layer above.
     ghosts: [...evicted, ...carried].slice(0, GHOSTS_MAX / 2).sort(byNode),
     names: known === undefined ? [...base.names, { node, id }].sort(byNode) : base.names,
     lastId: Math.max(base.lastId, id),
@@ -152,7 +166,10 @@ function alone(state: StoreState, base: View, next: View): View {
   return onTimeline({ ...view, store: { ...termsOf(view), longestMs: 0 } }, state.timeline.seen)
 }
 
-/** Evicts nobody, and the seat keeps its age. The wait for the predecessor covers those before it. */
+/**
+ * Replaces only the previous incarnation; the slot keeps its `since`. Waiting for that incarnation covers all
+ * earlier ones.
+ */
 function onSeat(state: StoreState, base: View, next: View, seat: ViewMember): View {
   const { node, incarnation, id, since = seat.joined } = seat
   const self = { ...asMember(state, id, next.epoch), since }
@@ -200,7 +217,7 @@ function viewBeforeFirst({ timing, given }: StoreState): View {
   }
 }
 
-/** Drops the view of a process that has never been a member. The store tells it again which cluster to ask. */
+/** Drops the view of a process that has never been a member. It rediscovers the cluster from the store. */
 export function forgetCluster(state: StoreState): void {
   state.memory.view = undefined
   state.activeEpoch = 0

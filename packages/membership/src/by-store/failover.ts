@@ -1,30 +1,36 @@
 /**
- * Safety on a store that loses acknowledged writes, as in a failover to an asynchronous standby, or a swap with a copy.
+ * Safety on a store that loses acknowledged writes, as after a failover to an asynchronous standby or
+ * replacement by a copy.
  *
- * The rule: a record from another history proves nothing about who may act. Each process that could still act on the lost
- * writes either confirms that it does not, or is waited out for the outage time. Then the era leaps to the wall clock.
+ * Invariant: every process that could still act on lost writes either confirms that it does not, or is waited
+ * out for the outage time. A record from another history proves nothing about who may act. Afterwards the era
+ * jumps to the wall clock.
  *
- * Without it: a partition separates `a` and the primary from `b` and the standby. `a` evicts `b`, and the primary dies.
- * `b` finds the old view on the promoted standby, and evicts `a` under the same epoch. Both grant locks, with the same tokens.
+ * Violation: a partition separates `a` and the primary from `b` and the standby. `a` evicts `b`, and the
+ * primary dies. `b` finds the old view on the promoted standby, and evicts `a` under the same epoch. Split
+ * brain: both grant locks, with the same fencing tokens.
  *
- * Assumptions: the old timeline takes no write once the new one does. No lost view had a longer outage time or grace than
- * the process that waits knows of. So all who act on lost writes stop within one outage time after the new timeline was seen.
+ * Assumptions: the old timeline accepts no write once the new one does, and no lost view had a longer outage
+ * time or grace period than the waiting process knows of. So all who act on lost writes stop within one
+ * outage time after the new timeline was seen.
  *
- * A process without a seat waits that long (`lostWritesOverAt`), and founds a cluster with a new id. Its swap proves that
- * nobody has written on the new timeline meanwhile.
+ * A non-member waits that long (`lostWritesOverAt`), then bootstraps a cluster with a new id. Its
+ * compare-and-swap proves that nobody has written on the new timeline meanwhile.
  *
- * The members of a view V need not wait. When most of them see the new timeline, each *confirms* it: from then on that member
- * installs no view of another timeline. Once most have confirmed, any of them writes the next view. Why that is safe, if a view
- * L after V was lost:
+ * The members of a view V need not wait. When a majority sees the new timeline, each *confirms* it: from then
+ * on it installs no view of another timeline. Once a majority has confirmed, any of them writes the next
+ * view. This is safe even if a view L after V was lost:
  *
- * 1. L never becomes active, so nobody takes over in it. The writer is not at L, so L either lacks its barrier or has the writer
- *    as a ghost. The quick wait for ghosts needs half of V's members in L, but more than half have confirmed. The slow wait, like
- *    a newcomer's takeover, ends with a write after the ghost's outage time (`ghosts.ts`). But the writer's outage time still runs,
- *    and the old timeline has stopped.
- * 2. So only members of V that have not confirmed can have work in L. They become ghosts. Their leases may rest on supporters
- *    in L, so the quick wait does not apply to them.
- * 3. The new epoch is above L's, so L's members learn of their eviction from any message, and the tokens rise above theirs.
- * 4. A member confirms one timeline in each view. So a second failover cannot give V a second successor.
+ * 1. L never becomes active, so nobody takes over in it. The writer has not installed L, so L either fails
+ *    its install barrier or lists the writer as an evicted member whose lease may still run (ghost). The
+ *    quick wait for ghosts needs half of V's members in L, but more than half have confirmed. The slow wait,
+ *    like a joining node's takeover, ends with a write after the ghost's outage time (`ghosts.ts`). But the
+ *    writer's outage time is still running, and the old timeline has stopped.
+ * 2. So only unconfirmed members of V can have work in L. They become ghosts. Their leases may have been
+ *    granted in L, so the quick wait does not apply to them.
+ * 3. The new epoch is above L's, so L's members learn of their eviction from any message, and new tokens
+ *    exceed theirs.
+ * 4. A member confirms one timeline per view, so a second failover cannot give V a second successor.
  */
 import type { Instant } from '@holdfast/primitives'
 import { invariant } from '@holdfast/primitives/internal'
@@ -41,7 +47,7 @@ import { keepsAway } from './sight.ts'
 import { type Found, hasLease, type StoreState, termsOf } from './store-state.ts'
 import { isFailingOver, isOffTimeline, onTimeline } from './timeline.ts'
 
-/** For a process without a seat: from when nobody acts on writes that the store may have lost. */
+/** For a non-member: the instant from which nobody acts on writes that the store may have lost. */
 export function lostWritesOverAt(state: StoreState, found: Found): Instant {
   const { given, timing } = state
   const view = found.record?.view
@@ -54,17 +60,21 @@ export function lostWritesOverAt(state: StoreState, found: Found): Instant {
   return lostBefore(state, found) + outwaitMs(view ?? { timing }, longestMs)
 }
 
-/** An instant after each write that the store may have lost. -Infinity without a sign of a loss. */
+/**
+ * An upper bound on the time of any write that the store may have lost. -Infinity if there is no sign of a
+ * loss.
+ */
 function lostBefore(state: StoreState, { record, since }: Found): Instant {
   if (state.sight.isRival) return since
   // Even the write that first named a timeline may be lost.
   if (record?.view.store?.timeline === undefined) return state.timeline.failoverAt
-  // A cluster that ran on a copy has named the copy's timeline. Only the address tells that the copy was swapped in.
+  // A cluster that ran on a copy has recorded the copy's timeline. Only the address reveals that the copy
+  // replaced the original.
   const isOtherHistory = isOffTimeline(state, record.view) || keepsAway(state)
   return isOtherHistory ? since : Number.NEGATIVE_INFINITY
 }
 
-/** Confirms a new timeline, or ends a member that cannot go on with it. Call this after each input. */
+/** Confirms a new timeline, or stops a member that cannot continue on it. Call this after each input. */
 export function watchFailover(state: StoreState, view: View): void {
   const { timeline, now } = state
   const id = timeline.confirmed === undefined ? timelineOfMost(state, view) : undefined
@@ -73,7 +83,7 @@ export function watchFailover(state: StoreState, view: View): void {
     state.timers.set('heartbeat', now)
   }
   if (!isFailingOver(state) || hasLease(state)) return
-  // The clients have given up their locks by then, and the next start of this node can begin its wait.
+  // The clients have given up their locks by then, and this node's next incarnation can begin its wait.
   const since = timeline.confirmed?.at ?? timeline.since
   if (now >= since + promiseWaitMs(view) + (view.timing.graceMs ?? 0))
     loseSeat(state, 'the store has failed over, and may have lost a later view')
@@ -86,7 +96,7 @@ function timelineOfMost({ timeline }: StoreState, view: View): string | undefine
   return others.find((id) => 2 * others.filter((one) => one === id).length > view.members.length)
 }
 
-/** False for a view that this member has promised not to install. */
+/** False for a view that is not on the timeline that this member has confirmed. */
 export function fitsConfirmation({ timeline: { confirmed } }: StoreState, view: View): boolean {
   return confirmed === undefined || termsOf(view).timeline === confirmed.id
 }
@@ -99,10 +109,10 @@ export function mayFailOver(state: StoreState, view: View): boolean {
   if (now >= outage.ceiling || !mayOverwrite(state, view)) return false
   const missing = unconfirmed(state, view)
   if (missing.length === 0) return true
-  // Nobody waits for a member that has said goodbye, so a lost view may be active without it.
+  // Nobody waits for a member that has sent its final leave message, so a lost view may be active without it.
   if (state.life.saidGoodbye || missing.some(({ node }) => node === state.self.node)) return false
   if (2 * missing.length >= view.members.length) return false
-  // Each ghost costs the outage time. So a member that is heard gets time to confirm.
+  // Each ghost delays activation by the outage time, so give reachable members time to confirm.
   const isLate = now >= confirmed.at + promiseWaitMs(view)
   return isLate || missing.every(({ node }) => members.isSuspect(node))
 }

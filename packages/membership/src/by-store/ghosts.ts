@@ -1,14 +1,20 @@
 /**
- * When the ghosts of a view have stopped. Each member works that out for itself, in one of two ways.
+ * Computes when the evicted members whose leases may still run (ghosts) have stopped acting.
  *
- * - Quick, if at least half of the members of each earlier view are still there. A ghost's lease rests on more than half
- *   of such a view, so one of its supporters has installed this view. That one reports its last promise.
+ * Invariant: a view does not become active while one of its ghosts has a lease. Suppose `a` is partitioned
+ * from `b` and `c`, and evicts both through the store. They keep renewing each other's leases, so if `a`
+ * waited only for its own grants, both sides would grant locks.
+ *
+ * Each member computes the wait itself, in one of two ways:
+ *
+ * - Quick, if at least half of the members of each earlier view remain. A ghost's lease needs a majority of
+ *   such a view, so one of its grantors has installed this view, and reports its last grant.
  * - Slow, in any case: the ghost's outage time has passed since this process saw its eviction (`outage.ts`).
  *
- * A ghost that has provably died needs neither (`deaths.ts`).
+ * A provably dead ghost needs neither (`dead-processes.ts`).
  *
- * "Earlier views" are those from `lastActive` on. A lease from before them ends within one promise after `lastActive`
- * became active (the "full wait").
+ * "Earlier views" are those from `lastActive` on. An older lease expires within one lease duration after
+ * `lastActive` became active (the "full wait").
  */
 import type { Instant } from '@holdfast/primitives'
 import type { Outstanding } from '../model/messages.ts'
@@ -42,7 +48,7 @@ function evictionKey(ghost: Ghost): string {
   return `${processKey(ghost)} ${ghost.epoch}`
 }
 
-/** The promises of this process to the ghosts of its view. */
+/** This process's unexpired lease grants to the ghosts of its view. */
 export function promisesToGhosts(state: StoreState, view: View): Outstanding {
   const { everyoneMs, members } = state.supporter.outstanding(state.now)
   const isGhost = (process: ProcessId): boolean =>
@@ -50,7 +56,10 @@ export function promisesToGhosts(state: StoreState, view: View): Outstanding {
   return { everyoneMs, members: members.filter(isGhost) }
 }
 
-/** The first heartbeat of a member in this view shows that it has installed the view, and has its last promises. */
+/**
+ * A member's first heartbeat in this view proves that it has installed the view, and reports its last lease
+ * grants.
+ */
 export function noteInstalled(
   state: StoreState,
   view: View,
@@ -68,7 +77,7 @@ export function noteInstalled(
   }
 }
 
-/** Activates the view when its time has come. Call this after each input. */
+/** Activates the view once its ghosts have stopped. Call this after each input. */
 export function awaitGhosts(state: StoreState, view: View): void {
   const epoch = Math.max(state.activeEpoch, view.lastActive)
   if (epoch > state.ghosts.active.epoch) state.ghosts.active = { epoch, since: state.now }
@@ -86,7 +95,7 @@ function stopsAt(state: StoreState, view: View, ghost: Ghost): Instant {
   const { seenAt, promisedUntil, active } = state.ghosts
   const seen = seenAt.get(evictionKey(ghost)) ?? state.now
   const promiseMs = promiseWaitMs(view)
-  // The process has ended. Its clients, and the members that it supported, may still rely on it.
+  // The process has exited, but its clients and other members may still rely on leases that it granted.
   if (ghost.isReplaced === true) return ghost.isOver === true ? seen : seen + promiseMs
   const outwaited = seen + outwaitMs(view, termsOf(view).longestMs)
   const slow = Math.min(untilWritten(state, view, outwaited), harmlessAt(state, view, ghost))
@@ -97,8 +106,8 @@ function stopsAt(state: StoreState, view: View, ghost: Ghost): Instant {
 }
 
 /**
- * Extends the slow wait until a write has begun after it. Otherwise the store may have failed over meanwhile and lost the
- * eviction, so that the ghost goes on with the new primary (`failover.ts`).
+ * Extends the slow wait until a write that began after it is acknowledged. Otherwise a failover may have lost
+ * the eviction meanwhile, letting the ghost continue on the new primary (`failover.ts`).
  */
 function untilWritten(state: StoreState, view: View, outwaited: Instant): Instant {
   const { ghosts, outage } = state
@@ -109,7 +118,7 @@ function untilWritten(state: StoreState, view: View, outwaited: Instant): Instan
   return Number.POSITIVE_INFINITY
 }
 
-/** True when the view has at least half of the seats of each earlier view. */
+/** True when the view retains at least half of the member slots of each earlier view. */
 export function keepsHalf(view: View): boolean {
   const old = view.members.filter(({ since, joined }) => (since ?? joined) <= view.lastActive)
   return 2 * old.length >= termsOf(view).widest

@@ -1,4 +1,7 @@
-/** Who leads: the first member in line that can. A wrong choice costs time, never safety, because each write is a swap. */
+/**
+ * Chooses the leader: the oldest reachable member that can use the store. A wrong choice costs time but never
+ * safety, because every write is a compare-and-swap.
+ */
 import type { Instant } from '@holdfast/primitives'
 import type { MessageOf } from '../model/messages.ts'
 import { beatMs } from '../model/store-timing.ts'
@@ -7,7 +10,7 @@ import { isLeader } from '../rules/state.ts'
 import { type StoreState, termsOf } from './store-state.ts'
 import { isFailingOver } from './timeline.ts'
 
-/** The members that this process hears, the oldest first. */
+/** The members that this process does not suspect, oldest first. */
 export function lineOf(state: StoreState, view: View): readonly ViewMember[] {
   return view.members
     .filter(({ node }) => !state.members.isSuspect(node))
@@ -29,7 +32,10 @@ export function hasStore(state: StoreState, member: ViewMember): boolean {
     : !state.line.withoutStore.has(member.node)
 }
 
-/** A member reports that it has no store only when none of its writes is under way. So the next writer comes after it. */
+/**
+ * True while this member can use the store. It defers to a majority that is behind only when it has no write
+ * in flight, so the next writer is ordered after it.
+ */
 export function hasOwnStore(state: StoreState): boolean {
   const { register, sight } = state
   if (register.failure !== undefined || sight.behind !== undefined || isFailingOver(state))
@@ -49,7 +55,7 @@ export function areMostBehind({ memory, sight, self, members }: StoreState): boo
 }
 
 /**
- * True for another member that suspects more than half of the view, although this process hears those. That member is
+ * True for another member that suspects a majority of the view that this process can reach. That member is
  * about to evict them, and would be left alone.
  */
 export function isDeaf(state: StoreState, view: View, member: ViewMember): boolean {
@@ -67,7 +73,9 @@ export function noteStoreOf(
   else state.line.withoutStore.delete(from.node)
 }
 
-/** When this member writes although nothing has changed. The others try it too when they hear of no write. */
+/**
+ * When this member's next keepalive write is due. Followers write too if they learn of no write for a while.
+ */
 export function beatAt(state: StoreState, view: View): Instant {
   const { register, outage, timing } = state
   const beat = beatMs(termsOf(view))
@@ -78,6 +86,6 @@ export function beatAt(state: StoreState, view: View): Instant {
     usualAt,
     (isLeader(state) ? state.ghosts.writeDueAt : undefined) ?? usualAt,
   )
-  // Only a write of its own shows this process that it has the store again.
+  // Only a write of its own shows this process that the store is available again.
   return register.failure === undefined ? dueAt : Math.min(dueAt, register.failure.askedAt + beat)
 }

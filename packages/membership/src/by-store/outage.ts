@@ -1,10 +1,15 @@
 /**
- * The outage time: no member acts for longer than that after the start of the newest acknowledged write that it knows of.
+ * Bounds how long members continue while the store is unavailable.
  *
- * Each such write had a view with that member, so it came before the write that evicts the member. A process that has
- * seen the eviction therefore knows when the member stops, without any message. So does a process that sees no write at all.
+ * Invariant: no member acts for longer than the outage time after the start of the latest acknowledged write
+ * that it knows of.
  *
- * Only writes count, because a server that has lost its place in a failover may go on to answer reads.
+ * Each such write had a view with that member, so it preceded the write that evicts the member. A process
+ * that has seen the eviction therefore knows when the member stops, without any message. So does a process
+ * that sees no write at all.
+ *
+ * Only writes count. A deposed primary may keep serving reads; if those counted, a member connected to it
+ * would keep granting locks after its eviction on the new primary.
  */
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { MessageOf } from '../model/messages.ts'
@@ -14,7 +19,7 @@ import { longestPromiseMs, waitOutMs } from '../rules/agreed-timing.ts'
 import { promiseSupport } from '../rules/heartbeat.ts'
 import { isSelfMember, send } from '../rules/state.ts'
 import { type StoreState, termsOf } from './store-state.ts'
-/** The outage time of a view. It always outlasts a lease, which the member's clients may still trust. */
+/** The outage time of a view. It always outlasts a lease, on which the member's clients may still rely. */
 export function outageOf(view: View): Millis {
   const { outageMs, aloneMs } = termsOf(view)
   return Math.max(view.members.length === 1 ? aloneMs : outageMs, 2 * longestPromiseMs(view))
@@ -40,14 +45,17 @@ export function shortenOutage(state: StoreState, view: View): void {
   setCeiling(state, Math.min(state.outage.ceiling, state.now + outageOf(view)))
 }
 
-/** Call this at the start, and when the clock has stood still. Each known write may be older than it seems then. */
+/**
+ * Call this at startup and after a clock jump of unknown length, when known writes may be older than they
+ * seem.
+ */
 export function forgetWrites(state: StoreState): void {
   state.outage.writtenAt = undefined
   setCeiling(state, Number.NEGATIVE_INFINITY)
   if (state.register.open !== undefined) state.register.open.sentAt = undefined
 }
 
-/** Counts time that the clock has missed against each known write. `undefined`: nobody knows how much. */
+/** Ages all known writes by the length of a clock jump. `undefined`: the length is unknown. */
 export function ageWrites(state: StoreState, lostMs: Millis | undefined): void {
   if (lostMs === undefined) {
     forgetWrites(state)
@@ -65,7 +73,10 @@ function setCeiling({ outage, lease }: StoreState, ceiling: Instant): void {
   lease.limit(ceiling)
 }
 
-/** Answers a heartbeat with support, and with the age of the newest write. So one member that writes keeps all going. */
+/**
+ * Answers a heartbeat with a lease grant and the age of the latest write, so one writer keeps all members
+ * running.
+ */
 export function supportWithAge(
   state: StoreState,
   from: ProcessId,
@@ -79,8 +90,8 @@ export function supportWithAge(
 }
 
 /**
- * True for the support of a member in the same view. The support of an earlier view must not add up with it, because
- * only two majorities of one view are sure to share a member.
+ * True for a lease grant from a member of the same view. Grants from different views must not be combined:
+ * only majorities of one view are sure to intersect.
  */
 export function isSupporter(
   state: StoreState,
@@ -91,7 +102,10 @@ export function isSupporter(
   return view !== undefined && message.epoch === view.epoch && isMember(view, from)
 }
 
-/** The supporter measured the age after this process had sent its heartbeat, so the age counts back from then. */
+/**
+ * The grantor measured the age after this process sent its heartbeat, so counting back from the send time is
+ * safe.
+ */
 export function learnWriteAge(
   state: StoreState,
   from: ProcessId,

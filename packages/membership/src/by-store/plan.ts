@@ -40,7 +40,10 @@ function reasonOfStore(state: StoreState, base: View): string | undefined {
   return isPlaced ? undefined : 'an address became known'
 }
 
-/** A view in a new cluster has only its writer's address (`entry.ts`). Another member of it may live all the same. */
+/**
+ * The first view of a new cluster has only its writer's address (`bootstrap.ts`), yet other members may be
+ * alive.
+ */
 function placed({ self, options, peers }: StoreState, member: ViewMember): ViewMember {
   const { node } = member
   const address = node === self.node ? options.self.address : peers.addresses.get(node)
@@ -48,7 +51,7 @@ function placed({ self, options, peers }: StoreState, member: ViewMember): ViewM
   return isNews ? { ...member, address } : member
 }
 
-/** Adds the store's part to the view after `base`. The view forgets departed names, so that the record stays small. */
+/** Adds the store parameters to the view after `base`. Drops departed names to keep the record small. */
 export function withTerms(state: StoreState, base: View, next: View): View {
   const carried = next.lastActive < base.epoch ? termsOf(base) : { widest: 0, longestMs: 0 }
   const widest = Math.max(carried.widest, base.members.length)
@@ -60,8 +63,9 @@ export function withTerms(state: StoreState, base: View, next: View): View {
 }
 
 /**
- * The members that said goodbye and may go now. Each one that goes is a supporter less that can report its promises.
- * So they stay until all others have answered since, and until the ghosts are over.
+ * The members that sent their final leave message and may be removed now. A removed member can no longer
+ * report its lease grants. So they stay until all others have responded since, and the ghosts' leases have
+ * expired.
  */
 function mayGo(state: StoreState, view: View, evicts: boolean): readonly NodeName[] {
   const { line, members, now } = state
@@ -85,8 +89,8 @@ export function propose(state: StoreState, base: View, next: View): void {
 }
 
 /**
- * True while the smaller side of a split lets the larger one write first. With a lease it waits only a moment, to keep
- * its locks. Without one it also gives the others time to notice that the store is back.
+ * True while the minority side of a partition lets the majority write first. With a lease it waits only
+ * briefly, to keep its locks. Without one it also gives the others time to notice that the store is back.
  */
 function mustYield(state: StoreState): boolean {
   const { line, register, timing, now } = state

@@ -1,4 +1,6 @@
-/** Decides what this process asks of the store next: a read, a beat, or the swap that decides a view. */
+/**
+ * Schedules the next store request: a read, a keepalive write, or the compare-and-swap that decides a view.
+ */
 import type { Instant } from '@holdfast/primitives'
 import { SHARED_FORMAT, type SharedRecord, serialOf } from '../model/shared-record.ts'
 import { beatMs, requestMs } from '../model/store-timing.ts'
@@ -39,8 +41,8 @@ function nextStep(state: StoreState): Step {
   if (found === undefined) return { at: now }
   const read = { at: sight.readAt ?? register.askedAt + timing.heartbeatMs }
   const { record } = found
-  // The writer of a view that was only read may have got no acknowledgement, and then a failover may undo that view.
-  // A write on top of it settles the matter.
+  // A view that was only read may never have been acknowledged, so a failover could undo it. Writing it again
+  // makes it durable.
   const isOnOwnStore = isFailingOver(state) || !areMostBehind(state)
   if (record !== undefined && isNewSeat(state, record.view) && isOnOwnStore)
     return { at: now, view: () => record.view }
@@ -59,7 +61,7 @@ function stepWithSeat(state: StoreState, known: Known, read: Step): Step {
       ? { at: now, view: () => failoverView(state, known.view) }
       : read
   if (sight.behind === undefined) return areMostBehind(state) ? read : stepOfMember(state, known)
-  // If the read was only an old one, the swap fails.
+  // If the read was merely stale, the compare-and-swap fails.
   return mayPutBack(state, known.view)
     ? { at: now, view: () => viewToPutBack(state, known.view) }
     : read
@@ -70,13 +72,14 @@ function stepOfMember(state: StoreState, known: Known): Step {
   const { found, proposal } = register
   const isWanted = proposal !== undefined || sight.knockers.size > 0
   const writeAt = isWanted ? now : beatAt(state, known.view)
-  // The member that writes each beat needs no read.
+  // The member that makes the keepalive writes needs no reads.
   const lookMs = Math.max(
     outageOf(known.view) / LOOKS_PER_OUTAGE,
     1.25 * beatMs(storeTiming(state)),
   )
   const readAt = sight.readAt ?? register.askedAt + lookMs
-  // A swap on an outdated record would succeed in a copy, and begin a second line of writes.
+  // A compare-and-swap on an outdated record would succeed in a copy of the store, and fork the write
+  // history.
   if (readAt < writeAt || lacks(found?.record, known)) return { at: Math.min(readAt, writeAt) }
   return { at: writeAt, view: () => proposal ?? known.view }
 }

@@ -1,10 +1,12 @@
 /**
- * What a member does with a *rival* record: that of a younger cluster with the same name.
+ * What a member does on finding a *rival* record: that of a younger cluster with the same name.
  *
- * Either a successor has taken over, or somebody has swapped in a copy on which another cluster has run. A successor waits for
- * this member's lease to end. So a member with a lease knows a record that does not wait for it to be from another history,
- * and treats it like a restored backup. If the members stepped down one by one instead, the first to start again could found
- * a cluster on that record while the others still had leases.
+ * Either a successor has taken over, or the store was replaced by a copy on which another cluster has run.
+ * Invariant: a successor waits for this member's lease to expire. So if the lease is valid and the record is
+ * not waiting for it, the record is from another history, and the member treats it like a restored backup.
+ *
+ * If the members stepped down one by one instead, the first to restart could bootstrap a cluster on that
+ * record while the others still had leases.
  */
 import type { Epoch } from '@holdfast/primitives'
 import { FOUNDED_MAX } from '../model/limits.ts'
@@ -40,7 +42,10 @@ export function mayOverwrite({ register: { found }, now }: StoreState, own: View
   return view.members.length === 0 || now >= found.since + 1.5 * beatMs(termsOf(view))
 }
 
-/** A successor of `own`. The data in a copy has seen a rival's fencing tokens, so the era passes those, whatever this clock says. */
+/**
+ * A successor of `own`. The data in a copy has seen the rival's fencing tokens, so the era must exceed the
+ * rival's, regardless of the local clock.
+ */
 export function leapOverRecord(state: StoreState, own: View, epoch: Epoch): View {
   const next = leapAfter(state, own, epoch, state.activeEpoch >= own.epoch)
   const found = state.register.found?.record?.view ?? own
@@ -48,7 +53,7 @@ export function leapOverRecord(state: StoreState, own: View, epoch: Epoch): View
   return { ...next, founded: Math.max(next.founded, above) }
 }
 
-/** The view that a member puts back. */
+/** The view that a member writes back over a lost, stale or rival record. */
 export function viewToPutBack(state: StoreState, own: View): View {
   if (!isRival(state.register.found?.record, own)) return own
   const next = leapOverRecord(state, own, own.epoch + 1)

@@ -1,18 +1,24 @@
 /**
- * One record: a process is a member only while it sees the members' writes in its own store.
+ * Detects copies of the store.
  *
- * A database gets copied, and a copy has the addresses and the secret of the members. So the writes have rising *serials*,
- * and the members tell the newest one. A read that begins afterwards must return that write, or a later one.
+ * Invariant: a process is a member only while the members' writes are visible in its own store. A copied
+ * database has the members' addresses and secret. If a node on the copy could join, two members could each
+ * win a compare-and-swap in their own database, and decide different views for one epoch.
  *
- * - A newcomer *knocks*. The leader writes, and answers with the serial. No copy from before the knock has that write.
- *   Until the newcomer has read it, it says nothing else to the members, and hears nothing else from them.
- *   If the record was written under another address, the newcomer does not even knock until it has seen a write.
- * - A member reads from time to time, and before it writes on top of another member's write. If its store lacks the newest
- *   write, the member is *behind*. It writes nothing then, and ends before a newcomer could take over in its store.
- * - The store of most members counts. When those are behind, as after a restore, the others stop writing and say so.
- *   Only then does a member that is behind put its view back.
+ * So writes carry increasing sequence numbers (`serial`), and members announce the latest. A read that starts
+ * afterwards must return that write or a later one.
  *
- * So the acknowledged writes of a cluster form one line, and a newcomer on a copy adds none to it.
+ * - A joining node sends a probe (`knock`). The leader writes, and replies with the sequence number. No copy
+ *   made before the probe has that write. Until the node has read it, it exchanges no other messages with the
+ *   members. If the record was written under another store address, the node does not even probe until it has
+ *   seen a write.
+ * - A member reads periodically, and before it writes on top of another member's write. If its store lacks
+ *   the latest write, it is *behind*: it writes nothing, and stops before a joining node could take over in
+ *   its store.
+ * - The majority's store wins. When a majority is behind, as after a restore, the others stop writing and
+ *   announce that. Only then does a member that is behind write its view back.
+ *
+ * So a cluster's acknowledged writes form a single history, to which a joining node on a copy adds nothing.
  */
 import type { NodeName } from '@holdfast/primitives'
 import { PENDING_JOINS_MAX } from '../model/limits.ts'
@@ -30,15 +36,18 @@ export function isOlder(record: SharedRecord | undefined, view: View): boolean {
   return record?.view.clusterId !== view.clusterId || record.view.epoch < view.epoch
 }
 
-/** True when the record is from before a known write. A write of 290adb28 has no serial, so only its view counts. */
+/**
+ * True when the record predates a known write. A write from before 0.2.0 may have no sequence number; then
+ * only its view counts.
+ */
 export function lacks(record: SharedRecord | undefined, { view, serial }: Known): boolean {
   const isSameView = record?.view.clusterId === view.clusterId && record.view.epoch === view.epoch
   return isSameView ? (serialOf(record) ?? serial) < serial : isOlder(record, view)
 }
 
-// --- a newcomer ------------------------------------------------------------------------------------
+// --- joining node ---
 
-/** Call this with each record that a process without a seat finds, and with the one that it found before. */
+/** Call this with each record that a non-member reads, and with the previous one. */
 export function noteSight(
   state: StoreState,
   record: SharedRecord,
@@ -48,7 +57,8 @@ export function noteSight(
   const serial = serialOf(record)
   sight.seesWrites ||=
     before?.view.clusterId === record.view.clusterId && before.stamp !== record.stamp
-  // A writer of 290adb28 answers no knock. Its next write has to do as the proof.
+  // A writer without sequence numbers (before 0.2.0) answers no probes. Its next write must serve as the
+  // proof.
   const isFresh =
     serial === undefined
       ? sight.seesWrites
@@ -61,7 +71,10 @@ export function keepsAway({ sight }: StoreState): boolean {
   return sight.isForeign && !sight.seesWrites
 }
 
-/** True when the store of this process shows no write of the members, who have answered or have another address for it. */
+/**
+ * True when this process sees none of the members' writes, although they answered its probe or know the store
+ * by another address.
+ */
 export function isOnCopy(state: StoreState): boolean {
   const { sight, register, timing, now } = state
   if (sight.isProven) return false
@@ -69,7 +82,10 @@ export function isOnCopy(state: StoreState): boolean {
   return now - (sight.awaited?.at ?? now) > 2 * timing.heartbeatMs
 }
 
-/** Stands in for a request for admission, until this process has its proof. Returns true when it did. */
+/**
+ * Probes instead of requesting to join, until write visibility is proven. Returns true if the join request
+ * must wait.
+ */
 export function knockFirst(state: StoreState, node: NodeName): boolean {
   const { sight, register, options, self } = state
   if (sight.isProven) return false
@@ -78,7 +94,7 @@ export function knockFirst(state: StoreState, node: NodeName): boolean {
   if (keepsAway(state)) return true
   // A member with this name may live at another address. A second connection in its name would disturb its messages.
   const { address = options.self.address } = memberOf(record.view, self.node) ?? {}
-  // A process with an exclusive name must knock all the same: it takes its seat when no member answers.
+  // A process with an exclusive name must probe anyway: it takes over its member slot if no member responds.
   const isExclusive = options.store?.exclusiveName === true
   const mayDisturb = !sight.seesWrites && !isExclusive && address !== options.self.address
   if (serialOf(record) !== undefined && !mayDisturb)
@@ -86,7 +102,10 @@ export function knockFirst(state: StoreState, node: NodeName): boolean {
   return true
 }
 
-/** Takes the messages about knocks, and all messages for a process without its proof. Returns true when it did. */
+/**
+ * Consumes probes and their replies, and all other messages until write visibility is proven. Returns true if
+ * it consumed the message.
+ */
 export function screen(state: StoreState, from: ProcessId, message: MembershipMessage): boolean {
   const { sight } = state
   if (message.kind === 'knock') onKnock(state, from, message)
@@ -101,24 +120,26 @@ function onKnock(state: StoreState, from: ProcessId, knock: MessageOf<'knock'>):
   const { knockers } = state.sight
   const { view } = state.memory
   if (!isSelfMember(state) || knock.wants !== view?.clusterId) return
-  // The leader may have died with the knocker's predecessor, so each member answers a process with a member's name.
+  // The prober's previous incarnation may have been the leader, so every member answers a process with a
+  // member's name.
   const isNamesake = memberOf(view, from.node) !== undefined
   const knocker = { ...from, address: knock.address }
-  // A member without its store must still keep that process from taking the seat in a cluster of its own.
+  // Even a member without store access must keep that process from taking over the slot under a new cluster
+  // id.
   if (isNamesake) tell(state, knocker, { kind: 'heard' })
   if ((isNamesake || isLeader(state)) && knockers.size < PENDING_JOINS_MAX)
     knockers.set(from.node, knocker)
-  // The leader gathers changes from now on, so that the proof adds no time to the admission.
+  // Start batching changes now, so that the probe adds no latency to the join.
   if (isLeader(state) && timers.get('batch') === undefined)
     timers.set('batch', now + timing.batchMs)
 }
 
-/** The address of a knocker stays out of the address book, because a member may have its name. */
+/** Bypasses the address table, because a member may have the prober's name. */
 function tell(state: StoreState, { node, address }: Knocker, body: MessageBody): void {
   state.out.send({ node, address }, toMessage(state, body))
 }
 
-/** Call this when a write is acknowledged, with the processes that had knocked before it began. */
+/** Call this when a write is acknowledged, with the processes that probed before it began. */
 export function answerKnocks(state: StoreState, knockers: readonly Knocker[]): void {
   const { serial } = state.sight
   for (const one of knockers)
@@ -133,7 +154,7 @@ function onWritten(state: StoreState, { knocker, serial }: MessageOf<'written'>)
   register.notBefore = now
 }
 
-// --- a member --------------------------------------------------------------------------------------
+// --- member ---
 
 /** What this member knows to be written. */
 export function knownOf(state: StoreState): Known | undefined {
@@ -141,7 +162,7 @@ export function knownOf(state: StoreState): Known | undefined {
   return view && isSelfMember(state) ? { view, serial: state.sight.serial } : undefined
 }
 
-/** Takes what the heartbeat of a member in the same view says about the store. */
+/** Records the store state reported in a heartbeat from a member of the same view. */
 export function noteSightOf(
   state: StoreState,
   from: ProcessId,
@@ -157,7 +178,7 @@ export function noteSightOf(
   if (hadStore !== hasOwnStore(state)) timers.set('heartbeat', now)
 }
 
-/** True when the store of most members has gone back, and this member may write its view over the record. */
+/** True when the majority's store was rolled back, and this member may overwrite the record with its view. */
 export function mayPutBack(state: StoreState, view: View): boolean {
   const { register } = state
   if (!areMostBehind(state)) return false

@@ -6,7 +6,7 @@ import type { StoreTiming } from '../model/store-timing.ts'
 import type { ProcessId, StoreTerms, View } from '../model/view.ts'
 import type { State } from '../rules/state.ts'
 export interface StoreState extends State {
-  /** The lengths in the options of this process. */
+  /** The durations configured for this process. */
   readonly given: StoreTiming
   readonly register: Register
   readonly outage: Outage
@@ -24,7 +24,7 @@ interface Timeline {
   since: Instant
   /** The store's last failover was before this instant. */
   failoverAt: Instant
-  /** Present once this member has promised to take its next view only from that timeline. */
+  /** Set once this member has committed to taking its next view only from that timeline. */
   confirmed: { readonly id: string; readonly at: Instant } | undefined
   /** What each member has last reported in this view. */
   readonly reports: Map<NodeName, Readonly<Record<'seen' | 'confirmed', string | undefined>>>
@@ -32,16 +32,16 @@ interface Timeline {
   warning: string | undefined
 }
 
-/** What this process knows of the record in the store, and what it has asked. */
+/** What this process knows of the stored record, and the state of its requests. */
 interface Register {
   requests: number
-  /** The request that waits for its answer. There is at most one. */
+  /** The request in flight. There is at most one. */
   open: OpenRequest | undefined
   askedAt: Instant
-  /** The end of the pause after a request that has failed. */
+  /** The end of the backoff after a failed request. */
   notBefore: Instant
   found: Found | undefined
-  /** `askedAt`: when the request was sent that has failed last. */
+  /** `askedAt`: when the last failed request was sent. */
   failure:
     | { readonly reason: string; readonly isOfWrite: boolean; readonly askedAt: Instant }
     | undefined
@@ -56,13 +56,13 @@ export interface OpenRequest {
   readonly until: Instant
   /** `undefined` for a read. */
   readonly next: SharedRecord | undefined
-  /** What this member knew to be written when it sent the request. `undefined` without a seat. */
+  /** What this member knew to be written when it sent the request. `undefined` for a non-member. */
   readonly known: Known | undefined
   /** The processes that wait for this write. */
   readonly knockers: readonly Knocker[]
 }
 
-/** A view of this member, and the serial of a write. */
+/** A view of this member, and the sequence number of a write. */
 export interface Known {
   readonly view: View
   readonly serial: number
@@ -70,27 +70,31 @@ export interface Known {
 
 export type Knocker = ProcessId & { readonly address: string }
 
-/** See `sight.ts`. All of it is about one cluster. */
+/** See `write-visibility.ts`. All fields refer to one cluster. */
 interface Sight {
   /** True once this process has read a fresh write of the members, or has written a view with itself. */
   isProven: boolean
-  /** The serial with which the leader has answered the knock of this process. */
+  /** The sequence number in the leader's reply to this process's probe. */
   awaited: { readonly serial: number; readonly at: Instant } | undefined
-  /** When a member has last spoken to this process, before its proof. */
+  /** When the last message from a member arrived, while visibility is unproven. */
   heardAt: Instant | undefined
-  /** The serial of the newest acknowledged write that this process knows of. */
+  /** The sequence number of the latest acknowledged write known to this process. */
   serial: number
   /** True when the writer of the last record knew the store by another address. */
   isForeign: boolean
-  /** True when the last record has displaced the cluster of which an earlier start of this process was a member. */
+  /**
+   * True when the last record displaced the cluster to which an earlier incarnation of this node belonged.
+   */
   isRival: boolean
   /** True once this process has seen one record of the cluster follow another. */
   seesWrites: boolean
-  /** Set when a read is due out of turn. */
+  /** Set when an extra read is due. */
   readAt: Instant | undefined
   /** Present while the store of this member lacks a write. */
   behind: Behind | undefined
-  /** The members that are behind, each with the serial of the newest write that it has looked for in vain. */
+  /**
+   * The members that are behind, each with the sequence number of the latest write that it failed to find.
+   */
   readonly lackedBy: Map<NodeName, number>
   /** The processes that wait for the next write of this leader. */
   readonly knockers: Map<NodeName, Knocker>
@@ -98,13 +102,13 @@ interface Sight {
 
 interface Behind {
   readonly since: Instant
-  /** The first write that the store lacked. A store that only answers late brings that write, and a copy never does. */
+  /** The first write that the store lacked. A lagging store eventually returns it; a copy never does. */
   readonly owed: Known
-  /** The serial of the newest write that this member has looked for in vain. */
+  /** The sequence number of the latest write that this member failed to find. */
   readonly lacked: number
 }
 
-/** Why a member that is behind cannot use its store, in words for people. */
+/** The human-readable reason why a member that is behind cannot use its store. */
 export const BEHIND =
   "the store lacks the members' newest write, as a copy or a restored backup does"
 
@@ -124,7 +128,7 @@ export function noSight(): Sight {
   }
 }
 
-/** See `deaths.ts`. */
+/** See `dead-processes.ts`. */
 interface Deaths {
   /** The dead processes of this machine, and when this process first knew of each death. */
   seen: ReadonlyMap<string, { readonly at: Instant; readonly hadClients: boolean }>
@@ -152,13 +156,13 @@ interface Outage {
   ceiling: Instant
 }
 
-/** See `line.ts` and `plan.ts`. */
+/** See `leader-choice.ts` and `plan.ts`. */
 interface Line {
   /** The members that have reported that their requests fail. */
   readonly withoutStore: Set<NodeName>
   /** Since when this leader would evict more than half of the members. */
   outnumberedSince: Instant | undefined
-  /** When this leader first heard a goodbye in this view. */
+  /** When this leader saw the first final leave message in this view, and polled the members. */
   rollCallAt: Instant | undefined
 }
 
@@ -166,7 +170,7 @@ interface Line {
 interface GhostWatch {
   /** When this process first saw each eviction. */
   seenAt: ReadonlyMap<string, Instant>
-  /** The instant at which the reported promises to each ghost are over. */
+  /** When the reported lease grants to each ghost expire. */
   readonly promisedUntil: Map<string, Instant>
   /** The newest epoch known to have been active, and when this process learned that. */
   active: { readonly epoch: Epoch; readonly since: Instant }
@@ -176,13 +180,13 @@ interface GhostWatch {
   toldAt: Instant
 }
 
-/** The store's part of a view. The checks of records and messages let no view without it through. */
+/** A view's store parameters. Validation of records and messages rejects views without them. */
 export function termsOf({ store }: View): StoreTerms {
   invariant(store !== undefined, 'a view that a store has decided has its terms')
   return store
 }
 
-/** The lengths that hold now: those of the newest view, or the given ones. */
+/** The durations in effect: those of the latest view, or else the configured ones. */
 export function storeTiming({ memory, given }: StoreState): StoreTiming {
   return memory.view?.store ?? given
 }

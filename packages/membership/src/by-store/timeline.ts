@@ -1,7 +1,11 @@
 /**
- * Tracks the store's *timeline*: the name of one history of its writes. A failover, a restore or a copy begins a new one,
- * which may lack acknowledged writes. Each view names the timeline on which it was decided, and the store refuses a swap
- * for another timeline. So no process writes after a failover without knowing of it. `failover.ts` has what it does then.
+ * Tracks the store's *timeline*: the id of one history of its writes. A failover, restore or copy starts a
+ * new one, which may lack acknowledged writes.
+ *
+ * Invariant: no process writes after a failover without knowing of it. Otherwise a member could find its old
+ * view on a promoted standby, and decide a lost epoch a second time. So each view names the timeline on which
+ * it was decided, and the store refuses a compare-and-swap meant for another. See `failover.ts` for the
+ * recovery.
  */
 import type { RegisterAnswer } from '../model/inputs.ts'
 import type { MessageOf } from '../model/messages.ts'

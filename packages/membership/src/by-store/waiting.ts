@@ -1,4 +1,4 @@
-/** Tells operators how the store is doing, and whom this process waits for. */
+/** Reports the store's health to operators, and which nodes this process is waiting for. */
 import type { Instant, Millis, NodeName } from '@holdfast/primitives'
 import { beatMs } from '../model/store-timing.ts'
 import type { ProcessId } from '../model/view.ts'

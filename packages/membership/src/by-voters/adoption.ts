@@ -1,4 +1,4 @@
-/** What a decided view means for a voter. */
+/** Updates a voter's state when it learns a decided view. */
 
 import { givesWay } from '../model/cluster-order.ts'
 import { isMember, isPeer, isSameElectorate, type View } from '../model/view.ts'
@@ -16,9 +16,9 @@ export function isForeignFounding(state: VoterState, view: View): boolean {
 }
 
 /**
- * Starts the "full wait" after a change of the voters: the new voters do not know the promises of the old
- * ones. No quorum of the old voters has supported a process since the decision. So all leases that they
- * backed are over when the longest promise is over on any clock.
+ * Starts the "full wait" after a change of voters, because the new voters do not know the old ones' lease
+ * grants. No quorum of old voters has granted a lease since the decision, so all their leases expire within
+ * the longest lease duration, on any clock.
  */
 export function startFullWait(state: VoterState, view: View): void {
   state.waits.electorateChangedUntil = state.now + waitOutMs(view, longestPromiseMs(view))

@@ -1,10 +1,11 @@
 /**
- * Agreement by voters with disks. One instance of Paxos decides each view, among the voters of the view before it:
+ * Agreement among voters with durable storage. One Paxos instance decides each view, among the voters of the
+ * previous view:
  *
- *   `paxos/leadership.ts`                      the voters elect a leader
- *   `plan.ts`, `electorate.ts`                 the leader plans the next view and its voters
- *   `paxos/proposer.ts`, `paxos/acceptor.ts`   a quorum of the voters accepts that view
- *   `commit.ts`                                the leader spreads the view, and waits for the promises to its ghosts
+ *     `paxos/leadership.ts`                      the voters elect a leader
+ *     `plan.ts`, `electorate.ts`                 the leader plans the next view and its voters
+ *     `paxos/proposer.ts`, `paxos/acceptor.ts`   a quorum of the voters accepts that view
+ *     `commit.ts`                                the leader broadcasts it, and waits out evicted members' leases
  */
 
 import type { MembershipInput } from '../model/inputs.ts'
@@ -52,8 +53,8 @@ export const byVoters: Agreement<VoterState> = {
   adopt,
   settle,
   heartbeatPart,
-  // The voter checked that both were in one view when it promised. A newer view since then does not end the
-  // promise, which the voter remembers across epochs.
+  // The voter checked that both were in the same view when it granted the lease. A newer view does not cancel
+  // the grant: the voter remembers it across epochs.
   isSupporter: (state, from, message) => isVoterMessage(state, from.node, message),
   clusterId: (state) => state.memory.view?.clusterId,
   onNamesake(state, from, message) {

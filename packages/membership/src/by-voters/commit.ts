@@ -1,3 +1,11 @@
+/**
+ * Takes a decided view to activation: collects install acknowledgements, and computes the wait for each
+ * evicted member whose lease may still run (ghost).
+ *
+ * Invariant: the wait covers the longest grant that any voter of a quorum reported, and the "full wait" after
+ * a change of voters. A leader that counted only its own grants would activate too early for a ghost that had
+ * lost its link to the leader but kept renewing with the other voters.
+ */
 import type { Ballot } from '../model/ballot.ts'
 import type { MessageOf } from '../model/messages.ts'
 import { type ProcessId, processKey, type View } from '../model/view.ts'
@@ -7,7 +15,10 @@ import { fenceGhosts } from '../rules/fencing.ts'
 import { outstandingFor } from '../rules/lease/supporter.ts'
 import { send } from '../rules/state.ts'
 import type { Reply, VoterState } from './voter-state.ts'
-/** Starts the leader's wait for the activation of a decided view. A ghost's lease ends with the voters' promises to it. */
+/**
+ * Starts the leader's wait for the activation of a decided view. A ghost's lease expires with the voters'
+ * grants to it.
+ */
 export function startActivation(
   state: VoterState,
   view: View,
@@ -43,8 +54,8 @@ export function onInstalled(
 }
 
 /**
- * Sends the view again to each member that has not confirmed its installation. Returns false when no view
- * is on its way to activation.
+ * Resends the view to each member that has not acknowledged installing it. Returns false when no activation
+ * is pending.
  */
 export function repeatCommit(state: VoterState): boolean {
   const { activation } = state.waits

@@ -3,12 +3,12 @@ import { forgetLeader, stepDown } from './leader-contact.ts'
 import type { VoterState } from './voter-state.ts'
 
 /**
- * Watches for a disk that hangs: a write that neither succeeds nor fails.
+ * Detects a hung disk: a write that neither succeeds nor fails.
  *
- * A voter must store its answers before it sends them, so a voter with a hung disk cannot install a view in
- * time. The leader evicts such a voter. A leader with a hung disk would have no leader that evicts it. So a
- * process gives up the lead, and does not ask for it, while a write takes longer than `installMs`. The
- * process stays a member while the voters support it, and may lead again when the disk answers.
+ * A voter must persist its replies before sending them, so with a hung disk it cannot install a view in time,
+ * and the leader evicts it. But nobody would evict a leader with a hung disk. So a process steps down, and
+ * does not campaign, while a write takes longer than `installMs`. It stays a member while the voters renew
+ * its lease, and may lead again when the disk recovers.
  */
 export function watchDisk(state: VoterState): void {
   const { writingSince } = state.out
@@ -20,7 +20,7 @@ export function watchDisk(state: VoterState): void {
     state.condition.isDiskHung = isHung
     state.out.observe({ kind: isHung ? 'disk-hangs' : 'disk-answers' })
   }
-  // Only the founder may propose the first view, so it stays a candidate until the disk answers.
+  // Only the bootstrap proposer may propose the first view, so it stays a candidate until the disk recovers.
   const isReplaceable = epochOf(state) > 0
   if (isHung && isReplaceable && state.role.current.kind !== 'follower') resign(state)
 }

@@ -7,27 +7,26 @@ import { isSelfMember, isVoter } from '../rules/state.ts'
 import type { VoterState } from './voter-state.ts'
 
 /**
- * The voters of the next view, who decide the view after it. The cluster chooses its voters by itself:
+ * Chooses the voters of the next view, who decide the view after it. Reconfiguration is automatic:
  *
- * - Keep: a voter that is present keeps its vote, so a running cluster seldom changes its voters.
- * - Replace: the vote of a voter that is gone or leaving passes to a member without a vote.
- * - Grow: members with a disk get votes up to `votersMax`, the longest in the cluster first. Each must have
- *   been a member for a while (`probationMs`).
- * - Shrink: when a member leaves and no other can take its vote, the cluster may give up votes. It does so
- *   if the members that stay can then bear more crashes. So two of five may leave, then two more. When all
- *   leave at once, all keep their votes.
- * - Even out: a vote that only makes the total even is left out: see `withoutIdleVote`.
+ * - Keep: a reachable voter keeps its vote, so a running cluster seldom changes its voters.
+ * - Replace: the vote of an absent or leaving voter passes to a non-voting member.
+ * - Grow: members with a disk are promoted up to `votersMax`, oldest first, each after `probationMs`.
+ * - Shrink: when a member leaves and nobody can take its vote, the cluster drops votes if the remaining
+ *   members then tolerate more crashes. So two of five may leave, then two more. When all leave at once, all
+ *   keep their votes.
+ * - Stay odd: a vote that only makes the total even is dropped: see `withoutIdleVote`.
  *
- * A crash alone never reduces the number of votes. So after a power cut any majority of the disks can start
- * the cluster again.
+ * A crash alone never reduces the number of votes, so after a power failure any majority of the disks can
+ * restart the cluster.
  *
- * No choice here can harm a lock. A quorum of the present voters decides each change, and the next view
- * needs a quorum of the new voters. A bad choice only costs availability, so the leader must hear a quorum
- * of the voters that it chooses (`roll-call.ts`).
+ * No choice here affects safety: a quorum of the current voters decides each change, and the view after it
+ * needs a quorum of the new ones. A bad choice only costs availability, so the leader must reach a quorum of
+ * the voters that it chooses (`voter-poll.ts`).
  *
- * Windows failover clusters ("dynamic quorum") also shrink after crashes, and then need the right disk
- * after a power cut. Consul's autopilot removes a dead server when the rest has a quorum without it. As
- * with a learner of etcd, a member votes here only after a view with that member was active.
+ * Windows failover clusters ("dynamic quorum") also shrink after crashes, and then need the right disk after
+ * a power failure. Consul's autopilot removes a dead server when the rest has a quorum without it. Like an
+ * etcd learner, a member votes here only after a view with that member was active.
  */
 export function electorate(
   state: VoterState,
@@ -40,7 +39,7 @@ export function electorate(
   return isQuorum(next, live) ? [...next.voters].sort(byNode) : base.voters
 }
 
-/** The voters, and the one that wins an even split. */
+/** The voters and the tie breaker. */
 type VotingPart = Pick<View, 'voters' | 'tieBreaker'>
 
 /** A disk that has a vote, or could get one. */
@@ -53,7 +52,7 @@ interface Candidate {
   readonly since: number
 }
 
-/** The first of all candidates, as many as let the cluster bear the most crashes. */
+/** The prefix of the ranked candidates that tolerates the most crashes. */
 function bestVoters(state: VoterState, base: View): readonly ViewVoter[] {
   const spare = (chosen: readonly ViewVoter[]): number =>
     spareVoters({ ...base, voters: chosen }, staying)
@@ -107,7 +106,8 @@ function askingWitnesses(state: VoterState, base: View): readonly Candidate[] {
       const { node } = process
       const isWitness = role === 'witness' && votes > 0 && memberOf(base, node) === undefined
       const hasVote = votesOf(base, node) > 0
-      // The vote stays with a disk that answers. Two witnesses of one name would take it from each other for ever.
+      // The vote stays with a disk that responds. Otherwise two witnesses with the same name would keep
+      // taking it from each other.
       const mayVote = hasVote
         ? !isLive(state, base, node)
         : state.now - since >= probationMs(state, node)
@@ -118,9 +118,9 @@ function askingWitnesses(state: VoterState, base: View): readonly Candidate[] {
 }
 
 /**
- * The order in which candidates get votes. Candidates that stay come first. Among them the tie breaker
- * comes first, because it has no effect without a vote. Then come the present voters, led by the leader.
- * Seniority decides the rest.
+ * The order in which candidates get votes. Those that stay come first. Among them the tie breaker is first,
+ * because it has no effect without a vote. Then come the current voters, starting with the leader. Seniority
+ * decides the rest.
  */
 function comparePlaces(state: VoterState, base: View, a: Candidate, b: Candidate): number {
   const isLeader = ({ voter }: Candidate): boolean => voter.node === state.self.node
@@ -166,11 +166,11 @@ function spareVoters(voting: VotingPart, names: readonly NodeName[]): number {
 }
 
 /**
- * Leaves out a single vote that makes the total even. An even total needs one vote more than half. Without
- * that vote, half of the old total is enough, so each quorum stays a quorum without that voter. Four voters
- * bear one crash, and so do three. Two voters bear none, and one voter alone bears the crash of all others.
- * The member without a vote stands by, and takes over the vote of a voter that is gone. With a tie breaker
- * the two halves are not equal, so all voters keep their votes.
+ * Drops a single vote that makes the total even. An even total needs half plus one; without that vote, half
+ * of the old total is enough, so every quorum remains one without that voter. Four voters tolerate one crash,
+ * and so do three. Two tolerate none, while a sole voter survives the crash of all other members. The demoted
+ * member stands by to replace a lost voter. With a tie breaker the halves are not equal, so all voters keep
+ * their votes.
  */
 function withoutIdleVote(voting: VotingPart): VotingPart {
   const { voters, tieBreaker } = voting
@@ -189,7 +189,10 @@ function isProven(state: VoterState, node: NodeName): boolean {
   return isSelf || state.members.heardForMs(node) >= probationMs(state, node)
 }
 
-/** True when the voter would answer now. A new voter was heard as a member, or has asked for admission. */
+/**
+ * True when the voter is expected to respond now. A new voter is a reachable member, or has requested to
+ * join.
+ */
 function isLive(state: VoterState, base: View, node: NodeName): boolean {
   if (node === state.self.node) return isVoter(state) || isSelfMember(state)
   if (memberOf(base, node) !== undefined) return !state.members.isSuspect(node)

@@ -1,3 +1,4 @@
+/** Disaster recovery after the permanent loss of quorum, like etcd's `--force-new-cluster`. */
 import type { Millis, NodeName } from '@holdfast/primitives'
 import { type DurableRecord, loadRecord } from '../model/durable-record.ts'
 import { ORDERED_PROMISE_MAX } from '../model/timing.ts'
@@ -5,22 +6,22 @@ import type { View } from '../model/view.ts'
 import { longestPromiseMs, worstRho } from '../rules/agreed-timing.ts'
 import { successorOf } from './substitutes.ts'
 
-/** The stopped node that founds the cluster anew, and the new identity. */
+/** Options for re-bootstrapping a cluster: the record of a stopped node, and the new identity. */
 export interface FoundAnewOptions {
   /** The record of a stopped node, as its disk returns it. */
   readonly record: unknown
   /** The identity of the new cluster: 1 to 64 characters, different from that of every other cluster. */
   readonly clusterId: string
-  /** The time of day, in the unit of `founded` of the membership options. */
+  /** The wall clock, in the unit of the membership option `founded`. */
   readonly founded: number
   /**
-   * The longest promise that the old cluster may have agreed on after the last view on this disk, ms. The new cluster
-   * waits that long before it grants. Default 10,000, the most that an order can set.
+   * The longest lease duration that the old cluster may have adopted after the last view on this disk, in ms.
+   * The new cluster waits that long before it grants. Default 10,000, the most that an admin command can set.
    */
   readonly promiseMsMax?: Millis
 }
 
-/** The facts for the operator's decision, and the record that carries it out. */
+/** The result of a re-bootstrap: the record to write, and the old view for the operator to review. */
 export interface FoundedAnew {
   readonly kind: 'ok'
   readonly record: DurableRecord
@@ -29,12 +30,12 @@ export interface FoundedAnew {
 }
 
 /**
- * Founds a cluster anew from the record of one surviving node, after the loss of a majority of the disks.
- * The new record makes that node the only voter of a new cluster, which replaces the old one.
+ * Re-bootstraps a cluster from one surviving node's record, after a majority of the disks is lost. The new
+ * record makes that node the only voter of a new cluster, which replaces the old one.
  *
- * Only an operator can know that the other disks are lost for good. If their nodes are alive but cannot
- * reach this one, two clusters grant locks. When they reach this one again, they join the new cluster.
- * Never throws.
+ * Only an operator can know that the other disks are permanently lost. If their nodes are merely partitioned,
+ * the result is split brain: two clusters grant locks. When the partition heals, those nodes join the new
+ * cluster. Never throws.
  */
 export function foundAnew(
   options: FoundAnewOptions,

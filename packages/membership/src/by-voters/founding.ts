@@ -1,3 +1,10 @@
+/**
+ * Builds a cluster's first view.
+ *
+ * Invariant: all initial voters must promise and accept it, so no node starts alone just because nobody
+ * responded. If a majority were enough, a voter that lost its disk could bootstrap a second cluster with a
+ * node that missed the first bootstrap.
+ */
 import type { NodeName } from '@holdfast/primitives'
 import { REPLACED_MAX } from '../model/limits.ts'
 import {
@@ -14,10 +21,8 @@ import { successorOf } from './substitutes.ts'
 import type { Reply, VoterState } from './voter-state.ts'
 
 /**
- * True for the node that proposes the first view: the one with the smallest name. All nodes of the explicit
- * list of first voters must promise and accept that view. So two halves of a list cannot found two
- * clusters, and no node starts alone because it heard no answer. As all nodes are needed, a second proposer
- * would bring nothing.
+ * True for the initial voter with the smallest name, which proposes the first view. All initial voters are
+ * needed anyway, so a second proposer would gain nothing.
  */
 export function isFounder(state: VoterState): boolean {
   const names = state.options.genesis.map(({ node }) => node).sort()
@@ -25,9 +30,9 @@ export function isFounder(state: VoterState): boolean {
 }
 
 /**
- * The first view to propose, after all founders have promised. A first view that some of them accepted
- * before may be decided already. So it is proposed again if every disk that it lists is still there. If one
- * of these disks is lost, no present node can have learned that view, and a new view replaces it.
+ * The first view to propose, once all initial voters have promised. A previously accepted one may already be
+ * decided, so it is proposed again if every disk that it lists still exists. If one is lost, no current node
+ * can have learned that view, and a new view replaces it.
  */
 export function firstView(state: VoterState, promises: readonly Reply[]): View {
   const latest = new Map<NodeName, Reply>()
@@ -75,7 +80,7 @@ function newClusterId({ random }: VoterState): string {
   return random.hex16() + random.hex16()
 }
 
-/** The view of all first voters, with the properties that each of them sent last. */
+/** The view of all initial voters, with the properties that each last reported. */
 function foundingView(state: VoterState, latest: ReadonlyMap<NodeName, Reply>): View {
   const listed = [...state.options.genesis].sort(byNode)
   const members: ViewMember[] = []

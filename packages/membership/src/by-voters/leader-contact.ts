@@ -1,11 +1,9 @@
+/** Tracks the current leader, and runs a voter's election and retry timers. */
 import type { Millis, NodeName } from '@holdfast/primitives'
 import { type Ballot, compareBallots } from '../model/ballot.ts'
 import { hasVotingName, type VoterState } from './voter-state.ts'
 
-/**
- * How long a voter waits for a leader: between one and two `electionMs`, and longer when this process runs
- * late.
- */
+/** The randomized election timeout: one to two `electionMs`, and longer when this process runs late. */
 export function electionWaitMs(state: VoterState): Millis {
   const spread = 1 + state.random.below(1000) / 1000
   return state.timing.electionMs * spread * (1 + state.condition.lateness / 4)
@@ -17,14 +15,18 @@ export function restartElectionTimer(state: VoterState): void {
 }
 
 /**
- * True when this voter has accepted the next view, and has not heard of its decision. Such a voter supports no member
- * (`heartbeat.ts`). If the leader dies now, all leases could end during an ordinary wait for an election.
+ * True when this voter has accepted the next view but not learned of its decision. It grants no leases
+ * meanwhile (`lease-grants.ts`), so if the leader dies now, all leases could expire during a normal election
+ * timeout.
  */
 export function isElectionUrgent({ memory: { view, accepted } }: VoterState): boolean {
   return accepted !== undefined && accepted.view.clusterId === view?.clusterId
 }
 
-/** A leader that is silent for so long counts as gone. It repeats an open proposal each `retryMs`, so its death shows sooner then. */
+/**
+ * The silence after which the leader is presumed dead. Shorter during a proposal, which it retransmits every
+ * `retryMs`.
+ */
 export function leaderSilenceMs({ timing }: VoterState, isUrgent: boolean): Millis {
   return isUrgent ? Math.min(timing.electionMs, 2 * timing.retryMs) : timing.electionMs
 }
@@ -34,7 +36,7 @@ export function retryLater(state: VoterState): void {
   state.timers.set('retry', state.now + state.timing.retryMs)
 }
 
-/** Stops leading, or asking for votes, and waits for a leader. */
+/** Becomes a follower and restarts the election timer. */
 export function stepDown(state: VoterState): void {
   state.role.current = { kind: 'follower' }
   state.timers.clear('batch')
@@ -55,7 +57,8 @@ export function noteLeader(state: VoterState, node: NodeName, ballot: Ballot): v
   // A leader or candidate has promised its own ballot, so that of the other leader is higher.
   stepDown(state)
   if (!isElectionUrgent(state)) return
-  // Only the first attempt comes so soon. Otherwise candidates with slow disks could interrupt each other for ever.
+  // Only the first attempt comes this soon. Otherwise candidates with slow disks could preempt each other
+  // forever.
   const spread = 2 + state.random.below(1000) / 1000
   state.timers.set('election', state.now + spread * leaderSilenceMs(state, true))
 }

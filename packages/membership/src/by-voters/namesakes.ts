@@ -8,9 +8,9 @@ import { newStorageId } from './substitutes.ts'
 import { save, type VoterState } from './voter-state.ts'
 
 /**
- * Handles a view of another cluster with the same name, a namesake. Nodes that lost their disks may found a
- * namesake while they cannot hear the old cluster. A namesake also comes about when nodes run alone first. The
- * nodes of both clusters send each other their views, and one of the clusters gives way.
+ * Resolves a split brain between two clusters with the same name. It arises when nodes that lost their disks
+ * bootstrap while partitioned from the old cluster, or when nodes first ran as single-node clusters. The
+ * nodes exchange their views, and one cluster yields.
  */
 export function onNamesake(
   state: VoterState,
@@ -21,7 +21,8 @@ export function onNamesake(
   const other = message.view
   // Only a member or voter of a cluster may send its view.
   if (own === undefined || !isPeer(other, from.node)) return
-  // A process that has no place in its own view may have read it from the folder of a cluster that ended long ago.
+  // A sender that is not a member of its own view may have loaded it from the data directory of a long-dead
+  // cluster.
   const isAlive = isMember(other, from)
   if (givesWay(own, other)) {
     if (isAlive || isReplaced(own, other)) moveTo(state, other)
@@ -39,8 +40,8 @@ export function onNamesake(
 }
 
 /**
- * A process that starts must not bring its cluster to life beside one that runs. A witness leaves that to members.
- * And a record is not old when this node has just moved to its cluster.
+ * A starting process must not revive its old cluster alongside a running one. Exempt are witnesses, which
+ * leave this to members, and nodes that have just switched clusters, whose record is not stale.
  */
 function onOldRecord(state: VoterState, own: View, other: View): void {
   if (isWitness(state) || state.memory.formerEra !== undefined) return
@@ -75,12 +76,11 @@ function strangersText(state: VoterState, own: View, { node }: ProcessId): strin
 }
 
 /**
- * Replaces the own cluster's view with the other one's, and ends this start of the process. The next start
- * joins the other cluster with nothing but its disk. It must begin after the view is on the disk, or it
- * would go on in the old cluster.
+ * Adopts the other cluster's view and stops this incarnation. The next one joins that cluster with only its
+ * disk. It must start after the view is persisted, or it would continue in the old cluster.
  *
- * The disk forgets what it has accepted, so it must never vote in its previous cluster again. It gets a new identity,
- * unless that cluster was replaced: no node returns to such a cluster.
+ * The disk forgets what it has accepted, so it must never vote in its previous cluster again. It gets a new
+ * storage id, unless that cluster was replaced: no node returns to such a cluster.
  */
 export function moveTo(state: VoterState, view: View): void {
   const { memory, options } = state
@@ -96,7 +96,7 @@ export function moveTo(state: VoterState, view: View): void {
   finishMove(state)
 }
 
-/** Reports the end of this start once the view is on the disk, or the disk has failed. */
+/** Reports the end of this incarnation once the view is persisted, or the disk has failed. */
 export function finishMove(state: VoterState, input?: MembershipInput): void {
   if (state.life.moving === undefined) return
   if (input?.kind === 'stored') state.out.stored(input.write, state.now)

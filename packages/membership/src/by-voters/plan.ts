@@ -1,3 +1,4 @@
+/** Decides which view the Paxos leader proposes next, and when it must wait or step down. */
 import type { NodeName } from '@holdfast/primitives'
 import { isSameElectorate, isVoterOf, memberOf, type View } from '../model/view.ts'
 import { membersToEvict } from '../rules/evidence.ts'
@@ -16,16 +17,16 @@ export function plan(state: VoterState, view: View): View | undefined {
   const evict = membersToEvict(state, view)
   const goodbye = new Set(goodbyes(state, view).filter((node) => !mustWait(state, view, node)))
   const next = nextView(state, view, { evict, goodbye })
-  // A proposal stops the voters' support. Without a quorum in reach, the members would lose their leases
-  // for nothing.
+  // Voters that accept a proposal stop granting leases. Without a reachable quorum, the members would lose
+  // theirs for nothing.
   return hearsQuorum(state) ? next : undefined
 }
 
 /**
- * True when a member that said goodbye must stay in the view for now.
+ * True when a member that sent its final leave message must stay in the view for now.
  *
- * - The voters are to change first, and the present quorum may need its vote for that change.
- * - A leader first asks another voter to lead, so that a leader is left to activate the view without it.
+ * - The voters must change first, and the current quorum may need its vote for that.
+ * - A leader first transfers leadership, so that a leader remains to activate the view without it.
  */
 function mustWait(state: VoterState, view: View, node: NodeName): boolean {
   const member = memberOf(view, node)
@@ -44,7 +45,7 @@ export function proposeAfterRollCall(state: VoterState, base: View, next: View):
     propose(state, next)
 }
 
-/** A leader that hears no quorum cannot know whether the others hear it, so it stops leading. */
+/** Steps down when no quorum is reachable, since the others may not be receiving from this leader either. */
 export function resignWithoutQuorum(state: VoterState): void {
   if (!isLeader(state) || hearsQuorum(state) || isFounding(state)) return
   stepDown(state)

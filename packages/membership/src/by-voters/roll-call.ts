@@ -3,10 +3,11 @@ import type { View } from '../model/view.ts'
 import type { Leadership, VoterState } from './voter-state.ts'
 
 /**
- * True when a quorum of the voters of `next` has spoken since the leader began to plan a change of the voters.
+ * True when a quorum of the voters of `next` has sent a message since the leader began to plan the
+ * reconfiguration.
  *
- * The failure detector takes a node for alive until `suspectMs` after its death. If the next quorum needed
- * such a node, and its disk is lost, no view could ever follow. So the leader calls the roll first.
+ * The failure detector considers a node alive until `suspectMs` after its death. If the next quorum needed
+ * such a node and its disk were lost, no view could ever follow. So the leader polls the new voters first.
  */
 export function hasAnsweredRollCall(
   state: VoterState,
@@ -16,7 +17,7 @@ export function hasAnsweredRollCall(
   if (leadership.rollCall === undefined || state.now >= leadership.rollCall.until) {
     const disks = new Set([state.memory.storageId])
     leadership.rollCall = { disks, until: state.now + state.timing.suspectMs }
-    // Voters answer a heartbeat at once. Other members are heard with their own next heartbeat.
+    // Voters answer a heartbeat at once. Other members are counted at their own next heartbeat.
     state.timers.set('heartbeat', state.now)
   }
   const { disks } = leadership.rollCall
@@ -25,7 +26,7 @@ export function hasAnsweredRollCall(
   return isQuorum(next, names)
 }
 
-/** Counts any message as the answer of its sender's disk. */
+/** Counts any message as a poll response for the sender's storage id. */
 export function noteDisk({ role: { current } }: VoterState, storageId: string | undefined): void {
   if (current.kind === 'leader') current.rollCall?.disks.add(storageId)
 }

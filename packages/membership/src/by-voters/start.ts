@@ -1,4 +1,4 @@
-/** The start of a process among voters: loads the record, and sets the timer of the first election. */
+/** Startup in a cluster with voters: loads the record, and sets the first election timer. */
 
 import type { Instant } from '@holdfast/primitives'
 import { namesOf } from '../model/cluster-order.ts'
@@ -18,8 +18,8 @@ import { newStorageId } from './substitutes.ts'
 import { foundingOf, save, type VoterState } from './voter-state.ts'
 
 /**
- * How long an only voter waits before it leads. Its restart makes three views, whose eras must not pass the time of day
- * (`era.ts`).
+ * How long a sole voter waits before it leads. Its restart produces three views, whose eras must not overtake
+ * the wall clock (`era.ts`).
  */
 const RESTART_MS = 4 * ERA_MS
 
@@ -47,8 +47,8 @@ function begin(state: VoterState, loaded: LoadedRecord): void {
   const { timers, now } = state
   if (loaded.kind === 'none') {
     save(state)
-    // A founder that lost its disk must not use a ballot of its earlier start again, so it begins with a
-    // random round.
+    // A bootstrap proposer that lost its disk must not reuse a ballot of an earlier incarnation, so it starts
+    // at a random round.
     state.election.roundSeen = state.random.below(FIRST_ROUNDS)
   }
   const { view } = state.memory
@@ -57,7 +57,7 @@ function begin(state: VoterState, loaded: LoadedRecord): void {
     startFullWait(state, view)
     state.waits.formerTimingUntil = formerTimingOverAt(state, undefined, view)
     watchView(state)
-    // No other voter could lead, so the only one waits for none.
+    // A sole voter need not wait for another leader.
     const isOnlyVoter = view.voters.every(({ node }) => node === state.self.node)
     if (isOnlyVoter) timers.set('election', now + RESTART_MS)
     else restartElectionTimer(state)
@@ -69,9 +69,8 @@ function begin(state: VoterState, loaded: LoadedRecord): void {
 }
 
 /**
- * A fault when the view in the record knows none of the peers in the options. That happens when nodes run
- * alone first and get peers later. Each node would go on with its own cluster and grant the same locks as
- * the others.
+ * Returns an error when the stored view knows none of the configured peers, as when single-node clusters are
+ * later given peers. Each node would continue its own cluster, and grant the same locks as the others.
  */
 function checkPeers(options: MembershipOptions, view: View | undefined): string[] {
   const listed = [...options.seeds, ...options.genesis].map(({ node }) => node)

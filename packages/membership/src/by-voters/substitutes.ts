@@ -1,34 +1,33 @@
+/**
+ * Automatic re-bootstrap after so many disks are permanently lost that no quorum can decide the next view. A
+ * *substitute* is a process with a voter's name but another disk; the substitutes bootstrap a replacement
+ * cluster.
+ *
+ * Invariant: all voters of the view must respond, and their surviving records must be too few for a quorum.
+ * Otherwise silent voters could be merely partitioned, and keep deciding views of the old cluster. Leases
+ * that the lost disks backed expire while the new first view waits for the old members. If an operator later
+ * restores an old disk, its node meets the new cluster, which names the cluster that it replaces.
+ *
+ * The substitutes cannot know whether their view is the latest. If the votes have moved to nodes that they
+ * cannot reach, there is a split brain until the clusters meet. So a node with a disk takes part only as an
+ * initial voter (`canSubstitute`).
+ */
 import type { NodeName } from '@holdfast/primitives'
 import { GHOSTS_MAX, REPLACED_MAX } from '../model/limits.ts'
 import type { MembershipOptions } from '../model/options.ts'
 import { type Electorate, isQuorum } from '../model/quorum.ts'
 import { isVoterOf, type View, type ViewVoter } from '../model/view.ts'
 
-/**
- * What the nodes that answered can do together: go on with the cluster, or found one in its place.
- *
- * When too many disks of a cluster are lost, no quorum can decide its next view. If none of the lost disks
- * can come back, the substitutes found another cluster in its place. A substitute is a process that has the name of a
- * voter, with another disk.
- *
- * All voters of the view must answer, and the records that they still have must be too few for a quorum. So no
- * node can decide the next view of the old cluster any more. A lease that the lost disks backed ends while the first
- * view of the substitutes waits for its ghosts. If an operator brings an old disk back later, its node meets the new
- * cluster, which names the cluster that it replaces.
- *
- * The substitutes cannot know whether their view is the newest one. The votes may have passed to nodes that they do not
- * reach, and then two clusters serve until they meet. So a node with a disk takes part only as a first voter
- * (`canSubstitute`).
- */
+/** What the responding nodes can do together: continue the cluster (`go on`), or bootstrap one (`found`). */
 export type Power = 'go on' | 'found'
 
-/** An answer to a question about the next view. */
+/** A node that responded to a pre-vote or a `prepare`. */
 export interface Voice {
   readonly node: NodeName
   readonly storageId: string
 }
 
-/** What the nodes behind `voices` can do together; `undefined` when they are too few for either. */
+/** What `responders` can do together; `undefined` when they are too few for either. */
 export function powerOf(
   view: View | undefined,
   firstVoters: Electorate['voters'],
@@ -67,13 +66,10 @@ export function isSubstitute(view: View, voter: ViewVoter, storageId: string | u
   return storageId !== voter.storageId || isInMemory(storageId) || !isQuorum(view, onDisks)
 }
 
-/**
- * The prefix of the identity of a record that is only in memory. It dies with its process and cannot come
- * back.
- */
+/** The storage id prefix of an in-memory record, which dies with its process and cannot come back. */
 const IN_MEMORY = 'memory-'
 
-/** The identity of a record that begins anew. A node without votes needs none. */
+/** The storage id for a fresh record. A node without votes needs none. */
 export function newStorageId({ self, inMemory, random }: MembershipOptions): string | undefined {
   const id = `${inMemory === true ? IN_MEMORY : ''}${random.hex16()}`
   return self.votes > 0 ? id : undefined
@@ -89,20 +85,20 @@ const UNSEEN_VIEWS = 1000
 export interface Successor {
   readonly clusterId: string
   readonly voters: readonly ViewVoter[]
-  /** The time of day, in the unit of `founded` of the membership options. */
+  /** The wall clock, in the unit of the membership option `founded`. */
   readonly founded: number
 }
 
 /**
- * The first view of a cluster that replaces one that cannot go on. The view has no members, because every
- * process of the old cluster must end first. The next start of each node joins with nothing but its disk.
- * All old members are ghosts, so the new cluster takes nothing over while one of them may still act.
+ * The first view of a cluster that replaces one that cannot continue. It has no members, because every
+ * process of the old cluster must stop first; each node's next incarnation joins with only its disk. All old
+ * members count as evicted (ghosts), so the new cluster takes nothing over while one of them may still act.
  */
 export function successorOf(view: View, { clusterId, voters, founded }: Successor): View {
   const epoch = view.epoch + UNSEEN_VIEWS
-  // Fencing tokens begin at `founded + epoch`, which must be above all tokens of the old cluster. It must
-  // not run far ahead of the time of day. Otherwise nodes without any disk, which begin at the time of day,
-  // could soon found a cluster with lower tokens.
+  // Fencing tokens start at `founded + epoch`, which must exceed all tokens of the old cluster. It must not
+  // run far ahead of the wall clock, or diskless nodes, which start from the wall clock, could soon bootstrap
+  // a cluster with lower tokens.
   const era = Math.max(view.founded + view.epoch + 1, founded)
   const members = view.members.map(({ node, incarnation }) => ({ node, incarnation }))
   return {

@@ -4,7 +4,7 @@ import { memberOf, type View } from '../model/view.ts'
 import { isSelfMember, mayTell, send } from '../rules/state.ts'
 import type { VoterState } from './voter-state.ts'
 
-/** The voter that should lead after this node: one that this node hears and that is not leaving. */
+/** The target of a leadership transfer: a reachable voter that is not leaving. */
 export function successor(state: VoterState, view: View): NodeName | undefined {
   const candidates = view.voters
     .filter(({ node }) => node !== state.self.node && !state.voters.isSuspect(node))

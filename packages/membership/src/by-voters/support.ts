@@ -1,4 +1,11 @@
-/** The voters' part in heartbeats: the leader shows its ballot, and voters answer with their support. */
+/**
+ * The voters' part in heartbeats: the leader announces its ballot, and voters reply with lease grants
+ * (`support`).
+ *
+ * Invariant: a voter grants no lease between accepting the next view and learning a decided one. Otherwise a
+ * member that is being evicted could renew after the voters had reported their grants, and still hold a lease
+ * when the new view becomes active.
+ */
 import type { NodeName } from '@holdfast/primitives'
 import type { MessageOf } from '../model/messages.ts'
 import { FOUNDER_ID, type ProcessId, type View } from '../model/view.ts'
@@ -15,9 +22,9 @@ export function heartbeatPart(state: VoterState, view: View): HeartbeatPart {
 }
 
 /**
- * The nodes that could found another cluster of this name: the founder of this one, and the peers that the operator
- * has listed. The leader sends them heartbeats while they are absent. So they join this cluster if they come back
- * without their disks.
+ * The nodes that could bootstrap another cluster of this name: this one's bootstrap node, and the configured
+ * seeds. The leader sends them heartbeats while they are absent, so that they join this cluster if they
+ * return without their disks.
  */
 function mayFound({ options }: VoterState, { names }: View): readonly NodeName[] {
   const founders = names.filter(({ id }) => id === FOUNDER_ID)
@@ -32,14 +39,13 @@ export function answerHeartbeat(
   const { view, accepted } = state.memory
   const isOfView = message.epoch === view?.epoch
   if (isOfView && message.leading !== undefined) noteLeader(state, from.node, message.leading)
-  // A voter that has accepted a next view supports no member any more. So the promises that it reports with its
-  // acceptance are the last ones of this epoch.
+  // The grants that a voter reports with its acceptance must be its last ones in this epoch.
   const mayBeReplaced = accepted !== undefined
   if (!isVoter(state) || mayBeReplaced) return
   const support = promiseSupport(state, from, message)
   if (support === undefined) return
-  // After a restart this voter waits for as long as the longest promise in the view on its disk. So a
-  // longer promise must wait until the new view is on the disk.
+  // After a restart this voter assumes grants of the longest lease duration in its persisted view. So a
+  // longer grant must wait until the new view is persisted.
   const onDisk = state.out.onDisk?.view
   const isOnDisk = onDisk !== undefined && longestPromiseMs(onDisk) >= state.timing.promiseMs
   if (isOnDisk) send(state, from.node, support)

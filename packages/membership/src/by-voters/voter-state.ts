@@ -34,7 +34,7 @@ export interface Proposal {
   readonly accepts: Reply[]
 }
 
-/** The roles of an election, as in Raft. The ballot is for the epoch after the present view. */
+/** The election roles, as in Raft. The ballot is for the epoch after the current view. */
 export type Role =
   | { readonly kind: 'follower' }
   | { readonly kind: 'pre-candidate'; readonly ballot: Ballot; readonly granted: Voice[] }
@@ -45,7 +45,7 @@ export interface Leadership {
   readonly kind: 'leader'
   readonly ballot: Ballot
   proposal: Proposal | undefined
-  /** The disks that have answered, and until when their answers count: see `roll-call.ts`. */
+  /** The disks that have responded, and until when their responses count: see `voter-poll.ts`. */
   rollCall?: { readonly disks: Set<string | undefined>; readonly until: Instant }
 }
 
@@ -53,7 +53,7 @@ export interface Leadership {
 interface Election {
   leaderHeardAt: Instant | undefined
   roundSeen: number
-  /** The ballot with which this process spreads a view that is on its way to activation. */
+  /** The ballot with which this process broadcasts a view that awaits activation. */
   committed?: Ballot
 }
 
@@ -63,17 +63,17 @@ export interface VoterState extends State {
   readonly founding: string
 }
 
-/** A fingerprint of the options that all first voters must have in common. */
+/** A fingerprint of the options that all initial voters must share. */
 export function foundingOf(options: MembershipOptions): string {
   const voters = options.genesis.map(({ node, votes }) => `${node}:${votes}`).sort()
   const { cluster, tieBreaker, votersMax = VOTERS_DEFAULT } = options
-  // A first voter may run 0.2.0. All take the timing of the founder's view.
+  // An initial voter may run 0.2.0. All adopt the timing of the proposed first view.
   const timing = timingText(withLegacyRho(options.timing ?? TIMING_DEFAULT))
   const text = String([cluster, tieBreaker, votersMax, timing, ...voters])
   return `${fnv1a(text).toString(16)}-${fnv1a(`2 ${text}`).toString(16)}`
 }
 
-/** True when this node's name has a vote, be it for its present disk or for a lost one. */
+/** True when this node's name has a vote, whether for its current disk or a lost one. */
 export function hasVotingName(state: VoterState): boolean {
   const { view, storageId } = state.memory
   if (view === undefined) return isVoter(state)

@@ -2,8 +2,8 @@ import type { Incarnation, NodeName } from '@holdfast/primitives'
 import { byNode } from './view.ts'
 
 /**
- * The number of one attempt to lead, as in Paxos. Ballots are ordered by round, then by name, then by process. A node
- * never uses a round twice.
+ * A Paxos ballot. Ballots are ordered by round, then node name, then incarnation. A node never uses a round
+ * twice.
  */
 export interface Ballot {
   readonly round: number

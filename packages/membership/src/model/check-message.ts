@@ -1,4 +1,4 @@
-/** The checks of the messages of a peer. They let fields through that this release does not know. */
+/** Validates peer messages. Unknown fields are allowed. */
 import {
   hasShape,
   isFlag,

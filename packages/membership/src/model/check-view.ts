@@ -1,6 +1,6 @@
 /**
- * The checks of a view from a peer or a disk. They let fields through that this release does not know, because nodes
- * pass views on, and all must have the same view.
+ * Validates a view from a peer or a disk. Unknown fields are preserved, because nodes forward views and all
+ * must have the same one.
  */
 import {
   type Check,
@@ -42,7 +42,7 @@ import type {
   ViewVoter,
 } from './view.ts'
 
-/** Accepts what `check` accepts, if it also keeps the rule. */
+/** Accepts what `check` accepts, if it also satisfies `rule`. */
 function keeping<Value>(check: Check<Value>, rule: (value: Value) => boolean): Check<Value> {
   return (value) => check(value) && rule(value as Value)
 }
@@ -55,7 +55,7 @@ const isNumber: Check<number> = (value) => Number.isFinite(value)
 export const isUpTo = (max: number): Check<number> =>
   keeping(isNumber, (value: number) => value >= 0 && value <= max)
 
-/** A text of 1 to `lengthMax` characters. */
+/** A string of 1 to `lengthMax` characters. */
 export const isFilled = (lengthMax: number): Check<string> =>
   keeping(isText(lengthMax), (text: string) => text !== '')
 

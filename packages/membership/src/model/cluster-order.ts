@@ -1,17 +1,17 @@
 import { type View, voterNames } from './view.ts'
 
 /**
- * True when the cluster of `own` must give way to the cluster of `other`. Two clusters of one name would
- * both grant every lock, so one of them gives way when they meet. The answer follows from the two views
- * alone, so all nodes of both clusters agree on it.
+ * True when the cluster of `own` must yield to that of `other`. Two clusters with the same name would both
+ * grant every lock, so one yields when they meet. The result depends only on the two views, so all nodes of
+ * both clusters agree on it.
  */
 export function givesWay(own: View, other: View): boolean {
   return isKin(own, other) && isOutranked(own, other)
 }
 
 /**
- * True when the two clusters have a node name in common. Then a node that one of them still counts in has
- * founded the other one. A cluster without a common name has no claim on the nodes of this one.
+ * True when the two clusters have a node name in common: a node that one still lists has bootstrapped the
+ * other. A cluster without a common name has no claim on this one's nodes.
  */
 export function isKin(a: View, b: View): boolean {
   const known = namesOf(b)
@@ -24,9 +24,9 @@ export function namesOf(view: View): ReadonlySet<string> {
 }
 
 /**
- * True when the cluster of `other` has known more nodes. A namesake is founded by some of the first
- * voters, and the older cluster has known these and more. So the lost first node of a grown cluster never
- * ends that cluster. Between equals the cluster id decides.
+ * True when the cluster of `other` replaced this one, or else has known more nodes. A duplicate cluster is
+ * bootstrapped by some of the initial voters, and the older cluster has known these and more. So a first node
+ * that lost its disk never displaces a grown cluster. The cluster id breaks ties.
  */
 export function isOutranked(own: View, other: View): boolean {
   if (isReplaced(own, other)) return true
@@ -35,7 +35,7 @@ export function isOutranked(own: View, other: View): boolean {
   return own.clusterId > other.clusterId
 }
 
-/** True when the cluster of `by` was founded in place of the cluster of `view`. */
+/** True when the cluster of `by` was bootstrapped to replace the cluster of `view`. */
 export function isReplaced(view: View, by: View): boolean {
   return by.replaces.includes(view.clusterId)
 }

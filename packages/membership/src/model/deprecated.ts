@@ -2,19 +2,22 @@
 import type { Epoch } from '@holdfast/primitives'
 import type { Unchecked } from '@holdfast/primitives/internal'
 
-/** The outdated members of `View`. */
+/** The deprecated properties of `View`. */
 export interface DeprecatedView {
-  /** @deprecated Use `lastActive`. Only the views that a machine hands out have this name, and their copies do not. */
+  /**
+   * @deprecated Use `lastActive`. Only views returned by the state machine have this property; their copies
+   * do not.
+   */
   readonly settled?: Unchecked<Epoch>
 }
 
-/** The outdated members of `MembershipStatus`. */
+/** The deprecated properties of `MembershipStatus`. */
 export interface DeprecatedStatus {
   /** @deprecated Use `lateness`. */
   readonly health: number
 }
 
-/** The outdated members of `Membership`. */
+/** The deprecated methods of `Membership`. */
 export interface DeprecatedMembership {
   /**
    * One line on this process, and one on each member.
@@ -23,7 +26,7 @@ export interface DeprecatedMembership {
   describe(now: number): string
 }
 
-/** Gives a view its `settled`. The member is not enumerable, so it is neither sent nor stored. */
+/** Adds `settled` to a view. The property is not enumerable, so it is neither sent nor stored. */
 export function withSettled<View extends DeprecatedView & { readonly lastActive: Epoch }>(
   view: View,
 ): View {

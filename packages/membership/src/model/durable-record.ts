@@ -8,9 +8,9 @@ import { checkTiming, type MembershipTiming, TIMING_DEFAULT } from './timing.ts'
 import type { View } from './view.ts'
 
 /**
- * What a voter must remember over a restart. The disk replaces the previous record atomically. A message
- * that reveals a record leaves only when that record is on the disk. Otherwise a restarted voter could
- * contradict itself, and two views could be decided for one epoch.
+ * A voter's persistent state, replaced atomically on each write. A message that depends on a record is sent
+ * only once that record is on disk. Otherwise a restarted voter could contradict itself, and two views could
+ * be decided for one epoch.
  */
 export interface DurableRecord {
   /** `record-formats.ts` lists the formats. */
@@ -26,7 +26,10 @@ export interface DurableRecord {
   readonly accepted?: AcceptedView
   /** The newest decided view. */
   readonly view?: View
-  /** The highest `founded + epoch` of the clusters that this node has given up for a namesake, until that one admits it. */
+  /**
+   * The highest `founded + epoch` of the clusters that this node abandoned for another with the same name.
+   * Kept until that one admits it.
+   */
   readonly formerEra?: number
 }
 
@@ -55,7 +58,7 @@ export function loadRecord(
   if (stored === undefined) return { kind: 'none' }
   const reason = formatRefusal(stored)
   if (reason !== undefined) return { kind: 'refused', reason }
-  // A wrong timing is a fault of the options, and must not make the record look damaged.
+  // An invalid timing is a configuration error, and must not make the record look corrupt.
   const value = migrate(stored, checkTiming(timing).length === 0 ? timing : TIMING_DEFAULT)
   if (!isRecord(value)) {
     return { kind: 'refused', reason: 'the record is damaged, so this node must not vote with it' }

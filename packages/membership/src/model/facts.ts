@@ -1,28 +1,28 @@
 import type { Epoch, Incarnation, Millis, NodeName } from '@holdfast/primitives'
 
-/** An event for logs and metrics. No part of the protocol depends on a reader of facts. */
+/** An event for logs and metrics. The protocol does not depend on anyone consuming it. */
 export type MembershipFact =
   | { readonly kind: 'suspect'; readonly node: NodeName; readonly silentMs: Millis }
   | { readonly kind: 'reachable'; readonly node: NodeName }
   | { readonly kind: 'leader-changed'; readonly leader: NodeName | undefined }
-  /** The lease has ended. It may begin again in the same view when a quorum supports this process again. */
+  /** The lease has expired. A quorum may grant it again in the same view. */
   | { readonly kind: 'lease-lost' }
   /** Less than a third of the lease is left. */
   | { readonly kind: 'jeopardy'; readonly remainingMs: Millis }
   /** The lease is long enough again after `jeopardy` or `lease-lost`. */
   | { readonly kind: 'safe' }
-  /** This process did not run for `forMs`. It suspects no peer during the next heartbeat interval. */
+  /** This process stalled for `forMs`. It suspects no peer during the next heartbeat interval. */
   | { readonly kind: 'away'; readonly forMs: Millis }
   | { readonly kind: 'clock-jumped' }
   /** A write takes so long that this process does not lead. `disk-answers` reports the end of that. */
   | { readonly kind: 'disk-hangs' }
   | { readonly kind: 'disk-answers' }
-  /** A request to the store has failed. `store-answers` reports the end of that. */
+  /** The store is unavailable: a request has failed. `store-answers` reports the recovery. */
   | { readonly kind: 'store-away'; readonly reason: string }
   | { readonly kind: 'store-answers' }
   /** The store violates an assumption on which the safety of locks rests. */
   | { readonly kind: 'store-unsafe'; readonly reason: string }
-  /** The store had lost the record, or had an old one. This process has put the present view back. */
+  /** The store's record was lost or stale, and this process has written the current view back. */
   | { readonly kind: 'record-put-back' }
   /**
    * These nodes may still act for `remainingMs`. Repeated while the wait lasts. They do not answer, or with `isCopy`
@@ -36,7 +36,10 @@ export type MembershipFact =
       /** True when the store may have lost writes, so that nodes outside the record may act, too. */
       readonly mayLackWrites?: boolean
     }
-  /** This process has founded a cluster over the record of these members. `isCopy`: they seem to use another store. */
+  /**
+   * This process has bootstrapped a cluster over the record of these members. `isCopy`: they seem to use
+   * another store.
+   */
   | { readonly kind: 'founded-over'; readonly nodes: readonly NodeName[]; readonly isCopy: boolean }
   | { readonly kind: 'quorum-lost'; readonly votes: number; readonly total: number }
   | { readonly kind: 'quorum-regained'; readonly votes: number; readonly total: number }
@@ -50,6 +53,6 @@ export type MembershipFact =
     }
   | { readonly kind: 'rejected'; readonly from: NodeName; readonly reason: string }
   | { readonly kind: 'refused'; readonly by: NodeName; readonly reason: string }
-  /** The leader hears both members, but they do not hear each other. */
+  /** The leader can reach both members, but they cannot reach each other. */
   | { readonly kind: 'partial-partition'; readonly nodes: readonly NodeName[] }
   | { readonly kind: 'proposed'; readonly epoch: Epoch; readonly reason: string }

@@ -3,7 +3,9 @@ import type { ProcessId } from './view.ts'
 
 /** What the caller knows for certain about other processes of the cluster on its own machine. */
 export interface Nearby {
-  /** The processes that have died. `hadClients`: a program outside that process may still trust one of its promises. */
+  /**
+   * The dead processes. `hadClients`: an external client may still hold a session lease from that process.
+   */
   readonly dead: readonly (ProcessId & { readonly hadClients: boolean })[]
   /** The highest `founded + epoch` of a view in which a process on this machine has been a member; 0 without one. */
   readonly era: number
@@ -16,7 +18,7 @@ export interface Nearby {
   readonly hasOtherCluster?: boolean
 }
 
-/** The answer to a `RegisterRequest`. A request may also stay without an answer. */
+/** The response to a `RegisterRequest`. A request may also go unanswered. */
 export type RegisterAnswer = {
   readonly kind: 'register-answer'
   readonly request: number
@@ -24,30 +26,39 @@ export type RegisterAnswer = {
 } & (
   | /** The store has replaced the record, and only a change of its timeline can undo that. */
   { readonly outcome: 'swapped' }
-  /** The result of a read, or of the read after a swap that met another stamp. It may be old. `undefined`: no record. */
+  /**
+   * The result of a read, or of the read after a failed compare-and-swap. It may be stale. `undefined`: no
+   * record.
+   */
   | {
       readonly outcome: 'found'
       readonly record: unknown
       /** True when the writer of the record knew the store by another address, as after a copy. */
       readonly isForeign?: boolean
-      /** True when an earlier start of this process found this record while it was a member of another cluster. */
+      /**
+       * True when an earlier incarnation in this process found this record while it was a member of another
+       * cluster.
+       */
       readonly isRival?: boolean
-      /** The store's timeline, asked after the read: up to 64 characters that change whenever it may have lost writes. */
+      /**
+       * The store's timeline, queried after the read: up to 64 characters that change whenever it may have
+       * lost writes.
+       */
       readonly timeline?: string | undefined
       /** A lower bound of the time since the store's last failover. Absent when it has had none. */
       readonly failoverAgeMs?: Millis | undefined
       /** Why the store may lose writes without a change of its timeline. */
       readonly warning?: string | undefined
     }
-  /** The request has failed. A swap may have happened, or may still happen. */
+  /** The request has failed. A compare-and-swap may have taken effect, or may still do so. */
   | { readonly outcome: 'unknown'; readonly reason: string }
 )
 
-/** What the caller tells the machine. */
+/** An input to the state machine. */
 export type MembershipInput =
   | RegisterAnswer
   | { readonly kind: 'tick' }
-  /** A message of an authenticated peer. The machine checks the message itself. */
+  /** A message from an authenticated peer. The state machine validates it. */
   | { readonly kind: 'received'; readonly from: ProcessId; readonly message: unknown }
   /** A connection from that node to this one has come up. */
   | { readonly kind: 'reached'; readonly node: NodeName }
@@ -60,16 +71,16 @@ export type MembershipInput =
    * up its votes, if the others have a quorum without them.
    */
   | { readonly kind: 'leave'; readonly permanent?: boolean }
-  /** All work is handed over. This process stops acting now, and then says goodbye. */
+  /** All work is handed over. This process stops acting now, and then sends its final leave message. */
   | { readonly kind: 'handed-over' }
   /**
-   * Texts of the layer above for the next view. They replace earlier proposals that no view has brought
-   * yet. Ignored when this process is no member, or when the texts exceed the limits.
+   * Opaque strings from the layer above, for the next view. They replace earlier proposals that no view
+   * includes yet. Ignored when this process is not a member, or when they exceed the limits.
    */
   | { readonly kind: 'propose'; readonly notes: readonly string[] }
   /**
-   * An operator's order in words, such as `remove n3`. One `ordered` output with the same number answers
-   * it, unless this process ends before.
+   * An admin command, such as `remove n3`. One `ordered` output with the same number answers it, unless this
+   * process stops first.
    */
   | { readonly kind: 'order'; readonly number: number; readonly order: string }
   /**
@@ -89,7 +100,7 @@ export type MembershipInput =
       readonly incarnation: Incarnation
       readonly withClients?: boolean
     }
-  /** The external fence could not confirm it. The machine asks again after a pause. */
+  /** The external fence could not confirm it. The state machine retries with backoff. */
   | {
       readonly kind: 'fence-failed'
       readonly node: NodeName

@@ -7,7 +7,7 @@ export const VOTERS_MAX = 32
 export const VOTERS_DEFAULT = 5
 /** Ghosts and members together. At this limit the leader admits no node before a view is active. */
 export const GHOSTS_MAX = 512
-/** How many names keep their small number after their nodes have departed. */
+/** How many names keep their node id after their nodes have departed. */
 export const NAMES_MAX = 512
 export const VOTES_MAX = 1000
 /** The largest share of the work of the layer above that a member may ask for. */
@@ -17,7 +17,7 @@ export const NOTES_MAX = 128
 export const NOTE_LENGTH_MAX = 640
 /** All notes of one proposal together, and of one view, in UTF-16 units. */
 export const NOTES_LENGTH_MAX = 16_384
-/** Orders that wait at one node, and the length of an order in UTF-16 units. */
+/** Pending admin commands per node, and the length of one in UTF-16 units. */
 export const ORDERS_MAX = 16
 export const ORDER_LENGTH_MAX = 512
 export const ADDRESS_LENGTH_MAX = 256
@@ -28,7 +28,7 @@ export const REPLACED_MAX = 16
 export const PENDING_JOINS_MAX = 128
 /** How many sent heartbeats are remembered, so that their echoes count. */
 export const SENDS_MAX = 64
-/** How many promises a voter remembers. At this limit it supports no further process. */
+/** How many lease grants a voter tracks. At this limit it grants none to further processes. */
 export const PROMISES_MAX = 1024
 /** Messages that wait until a record is on the disk. */
 export const HELD_BACK_MAX = 1024
@@ -37,5 +37,5 @@ export const ADDRESS_BOOK_MAX = 512
 /** The highest lateness score. 0 is a process that runs on time (Lifeguard has the same range). */
 export const LATENESS_MAX = 8
 export const ROUND_MAX: number = 2 ** 48
-/** The largest `founded`. With eight units a second from 2026 on, it is reached in 2094. */
+/** The largest `founded`. At eight units per second from 2026 on, it is reached in 2094. */
 export const FOUNDED_MAX: number = 2 ** 34

@@ -3,8 +3,8 @@ import type { Ballot } from './ballot.ts'
 import type { View } from './view.ts'
 
 /**
- * The messages between membership machines. Each may be lost, repeated, reordered or late, so a handler may
- * meet the same message twice. The transport tells the sender's name and incarnation.
+ * The header of all membership messages. Messages may be lost, duplicated, reordered or delayed, so a handler
+ * may see one twice. The transport supplies the sender's name and incarnation.
  */
 export interface Envelope {
   readonly cluster: string
@@ -29,8 +29,8 @@ export interface AcceptedView {
 }
 
 /**
- * How long this voter's promises of support still run, by its own clock. `everyoneMs` holds for every
- * process ("restart quarantine"): a restarted voter has forgotten which processes it supported.
+ * The remaining time of this voter's lease grants, on its own clock. `everyoneMs` applies to every process
+ * ("restart quarantine"): a restarted voter has forgotten to whom it granted leases.
  */
 export interface Outstanding {
   readonly everyoneMs: Millis
@@ -57,27 +57,33 @@ export type MessageBody =
       readonly active: Epoch
       /** The sender's ballot. Present while the sender leads. */
       readonly leading?: Ballot
-      /** Members that the sender does not hear. */
+      /** Members that the sender suspects. */
       readonly suspects: readonly NodeName[]
       /** The sender's lateness score: 0 when it runs on time, up to 8 when it often runs late. */
       readonly lateness: number
-      /** With a store, while the sender's view is not active: its promises to the ghosts of that view. */
+      /**
+       * With a store, while the sender's view is not active: its lease grants to that view's evicted members
+       * (ghosts).
+       */
       readonly outstanding?: Outstanding
-      /** True while the sender's requests to the store fail, or while it is behind. */
+      /** True while the sender's store requests fail, or its store lacks the latest write. */
       readonly hasNoStore?: boolean
-      /** Present while the sender is behind: the serial of the newest write that it has looked for in vain. */
+      /**
+       * Present while the sender's store is behind: the sequence number of the latest write that it failed to
+       * find.
+       */
       readonly lacked?: number
-      /** With a store: the serial of the newest acknowledged write that the sender knows of. */
+      /** With a store: the sequence number of the latest acknowledged write known to the sender. */
       readonly serial?: number
       /** The timeline on which the sender has last seen its store. */
       readonly timeline?: string
       /** After a failover of the store: the only timeline from which the sender will install its next view. */
       readonly confirmed?: string
     }
-  /** The voter supports the sender of that heartbeat for `promiseMs` from now. */
+  /** A lease grant to the sender of that heartbeat, for `promiseMs` from now. */
   | {
       readonly kind: 'support'
-      /** The start of the process that the voter supports. A later start numbers its own heartbeats. */
+      /** The incarnation that gets the grant. Each incarnation numbers its own heartbeats. */
       readonly supported: Incarnation
       readonly echo: number
       readonly active: Epoch
@@ -87,17 +93,14 @@ export type MessageBody =
   | {
       readonly kind: 'pre-vote'
       readonly ballot: Ballot
-      /** True when the leader has left the sender with an open proposal. */
+      /** True when the sender has accepted a proposal and not learned its outcome. */
       readonly isUrgent?: boolean
     }
   | { readonly kind: 'pre-vote-granted'; readonly ballot: Ballot }
   | {
       readonly kind: 'prepare'
       readonly ballot: Ballot
-      /**
-       * A fingerprint of the options that all first voters must have in common. Present only before the
-       * first view.
-       */
+      /** A fingerprint of the options that all initial voters must share. Present only during bootstrap. */
       readonly founding?: string
     }
   | {
@@ -126,7 +129,7 @@ export type MessageBody =
       readonly weight: number
       /** The newest version of the protocol that the sender speaks. */
       readonly speaks: number
-      /** Members that the sender has not heard since it began to ask. */
+      /** Members from which the sender has received nothing since it began to join. */
       readonly unheard: readonly NodeName[]
       /** As in the sender's record. The view that admits the sender has a higher `founded + epoch`. */
       readonly formerEra?: number
@@ -137,23 +140,26 @@ export type MessageBody =
       readonly leader?: { readonly node: NodeName; readonly address: string }
       readonly reason: string
     }
-  /** With a store: asks the leader of the cluster with the id `wants` for a write. */
+  /**
+   * With a store: a write visibility probe. Requests a write from the leader of the cluster with the id
+   * `wants`.
+   */
   | { readonly kind: 'knock'; readonly wants: string }
-  /** The store has acknowledged this write, which began after that process had knocked. */
+  /** The reply to a probe: the store has acknowledged this write, which began after that process's probe. */
   | { readonly kind: 'written'; readonly knocker: Incarnation; readonly serial: number }
-  /** Tells a process outside the view that its heartbeat or its knock was heard. */
+  /** Acknowledges a heartbeat or probe from a process outside the view. */
   | { readonly kind: 'heard' }
   | { readonly kind: 'leave'; readonly stage: 'leaving' | 'goodbye'; readonly permanent: boolean }
   /**
    * The notes that the sender wants in the next view. A higher number replaces the sender's earlier notes.
    */
   | { readonly kind: 'notes'; readonly number: number; readonly notes: readonly string[] }
-  /** The orders that operators gave the sender, in their words. */
+  /** The admin commands pending at the sender, unparsed. */
   | { readonly kind: 'orders'; readonly orders: readonly string[] }
-  /** A leader that leaves asks this voter to lead at once. */
+  /** Leadership transfer: a leaving leader asks this voter to campaign at once. */
   | { readonly kind: 'nominate' }
 
-/** A message between the membership machines of two nodes. */
+/** A message between the membership state machines of two nodes. */
 export type MembershipMessage = Envelope & MessageBody
 
 /** The message of one kind. */

@@ -8,16 +8,16 @@ export interface Protocols {
   readonly newest: number
 }
 
-/** The options of agreement by a store. The lengths of the oldest member hold for the whole cluster. */
+/** Options for agreement through a store. The oldest member's durations apply to the whole cluster. */
 export interface StoreOptions extends Partial<StoreTiming> {
   /**
-   * True when a process starts only after the last one with its name has ended. The process then takes that one's seat
-   * at once. Two live processes with one exclusive name may both act. Default false.
+   * True when a process starts only after the previous one with its name has exited. It then takes over that
+   * member slot at once. Two live processes with the same exclusive name may both act. Default false.
    */
   readonly exclusiveName?: boolean
 }
 
-/** What a node knows of the cluster at its start. */
+/** A node's membership configuration at startup. */
 export interface MembershipOptions {
   /** The operator's name for the cluster. Messages of a cluster with another name are ignored. */
   readonly cluster: string
@@ -34,40 +34,46 @@ export interface MembershipOptions {
     readonly weight?: number
   }
   /**
-   * Present when a store decides the views instead of voters. The machine then puts out `register-request`, and stores
-   * nothing on a disk. Give no `genesis`, `seeds` or votes. `listenMs` is then the wait for a lost record, by default 4 s.
+   * Present when a store decides the views instead of voters. The state machine then emits
+   * `register-request`, and writes nothing to disk. Give no `genesis`, `seeds` or votes. `listenMs` is then
+   * the wait for a lost record, by default 4 s.
    */
   readonly store?: StoreOptions
   /**
-   * The first voters, the same list on each of them. All of them decide epoch 1, so two halves of the list
-   * cannot found two clusters. A node outside the list only joins.
+   * The initial voters, the same list on each of them. They decide epoch 1 unanimously, so two halves of the
+   * list cannot bootstrap two clusters. A node outside the list only joins.
    */
   readonly genesis: readonly { readonly node: NodeName; readonly votes: number }[]
   /**
-   * How long this node listens for an existing cluster before it helps to found one. If it hears a cluster that
-   * counts this node in, it joins that one. The time should also outlast the promises of an earlier start that left
-   * no record. Default 0, for a node that no other node can reach.
+   * How long this node listens for an existing cluster before it takes part in a bootstrap. If it finds a
+   * cluster that lists it, it joins that one. The time should also outlast the leases granted by an earlier
+   * incarnation that left no record. Default 0, for a node that no other node can reach.
    */
   readonly listenMs?: Millis
   /**
-   * The time of day at the start, in eighths of a second from any fixed day, 0 to 2^34. With it, `founded + epoch` of
-   * the views rises even when all disks are lost or restored from a backup. Default: `founded` begins at 0.
+   * The wall clock at startup, in eighths of a second since any fixed date, 0 to 2^34. It keeps
+   * `founded + epoch` increasing even when all disks are lost or restored from a backup. Default: `founded`
+   * starts at 0.
    */
   readonly founded?: number
-  /** The nodes that this one asks for admission. Until it hears a peer, it also tries the address in its record. */
+  /**
+   * The nodes to which this one sends join requests. Until a peer responds, the peer's address in the record
+   * is tried too.
+   */
   readonly seeds: readonly { readonly node: NodeName; readonly address: string }[]
   /**
-   * The voter that wins an even split of the votes. Agreed in the first view; an order changes it later.
+   * The voter whose side wins an even split of the votes. Agreed in the first view; an admin command changes
+   * it later.
    */
   readonly tieBreaker?: NodeName
   /**
-   * How many voters the cluster chooses at most, 1 to 32. Agreed in the first view; an order changes it
-   * later. Default 5.
+   * The maximum number of voters, 1 to 32. Agreed in the first view; an admin command changes it later.
+   * Default 5.
    */
   readonly votersMax?: number
   /**
-   * The timing of a new cluster, the same on all first voters. Default `TIMING_DEFAULT`. An existing
-   * cluster has agreed on a timing: a node that was given another one halts.
+   * The timing of a new cluster, the same on all initial voters. Default `TIMING_DEFAULT`. A node halts if it
+   * is given a timing that differs from its existing cluster's.
    */
   readonly timing?: MembershipTiming
   /** The versions of the protocol that this process speaks. Default: those of this release. */
@@ -78,16 +84,13 @@ export interface MembershipOptions {
    */
   readonly record?: unknown
   /**
-   * True when the record lives only as long as the process, so that no later start can find an old one.
-   * Default false.
+   * True when the record is kept only in memory, so that no later incarnation can find an old one. Default
+   * false.
    */
   readonly inMemory?: boolean
   readonly random: Random
   /** A `witness` votes but has no locks. Default `member`. */
   readonly joinAs?: 'member' | 'witness'
-  /**
-   * True when the operator has an external fence, which must confirm that each ghost is harmless. Default
-   * false.
-   */
+  /** True when an external fence must confirm that each evicted member is harmless. Default false. */
   readonly fencing?: boolean
 }

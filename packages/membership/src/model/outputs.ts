@@ -5,23 +5,29 @@ import type { MembershipMessage } from './messages.ts'
 import type { SharedRecord } from './shared-record.ts'
 import type { ProcessId, View } from './view.ts'
 
-/** A request to the *register*: the place of the cluster's record in a store. Answer it with a `RegisterAnswer`. */
+/**
+ * A read or compare-and-swap of the *register*, which holds the cluster's record in a store. Respond with a
+ * `RegisterAnswer`.
+ */
 export interface RegisterRequest {
   readonly kind: 'register-request'
   readonly request: number
-  /** After this time the machine ignores the answer. */
+  /** The timeout. The state machine ignores a later response. */
   readonly withinMs: Millis
-  /** Write `next` if the record has the stamp `expected`, or is absent for `undefined`. Without `swap`, only read. */
+  /**
+   * Compare-and-swap: write `next` if the record has the stamp `expected`, or is absent for `undefined`.
+   * Without `swap`, only read.
+   */
   readonly swap?: { readonly expected: string | undefined; readonly next: SharedRecord }
-  /** Swap only if the store is still on this timeline, which its last answer has named. */
+  /** Write only if the store is still on this timeline, taken from its last response. */
   readonly timeline?: string | undefined
-  /** The process that asks. */
+  /** The requesting process. */
   readonly by?: ProcessId
-  /** Present while that process is a member: its cluster, and `founded + epoch` of its view. */
+  /** That process's membership, while it has one: its cluster, and `founded + epoch` of its view. */
   readonly seat?: { readonly clusterId: string; readonly era: number }
 }
 
-/** What the caller has to do for the machine, or may log. */
+/** An output of the state machine: an effect for the caller to execute, or an event to log. */
 export type MembershipOutput =
   | RegisterRequest
   | {
@@ -32,7 +38,7 @@ export type MembershipOutput =
     }
   /** Write this record in place of the last one. At most one write runs at a time. */
   | { readonly kind: 'store'; readonly write: number; readonly record: DurableRecord }
-  /** A newer view holds. Views come in rising epoch order, and some may be skipped. */
+  /** A newer view is installed. Views come in increasing epoch order, and some may be skipped. */
   | { readonly kind: 'installed'; readonly view: View }
   /**
    * The installed view is active: this process may take over the work of departed members. At most once per
@@ -46,8 +52,7 @@ export type MembershipOutput =
   /** The process has left as its caller asked. This incarnation has ended. */
   | { readonly kind: 'left' }
   /**
-   * The process cannot go on: a bad record, a failed disk or impossible options. This incarnation has
-   * ended.
+   * The process cannot continue: a bad record, a failed disk or invalid options. This incarnation has ended.
    */
   | { readonly kind: 'halted'; readonly reason: string }
   /**
@@ -55,6 +60,6 @@ export type MembershipOutput =
    * for the fence.
    */
   | { readonly kind: 'fence'; readonly node: NodeName; readonly incarnation: Incarnation }
-  /** The answer to an order. `fault` says why the cluster did not carry it out; absent when it did. */
+  /** The result of an admin command. `fault` is the error message; absent on success. */
   | { readonly kind: 'ordered'; readonly number: number; readonly fault?: string }
   | { readonly kind: 'observed'; readonly fact: MembershipFact }

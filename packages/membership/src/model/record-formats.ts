@@ -1,16 +1,18 @@
 /**
  * The formats of the record on a node's disk. Each release reads all earlier ones.
  *
- *     number  written by         what it has
- *     1       320cae5            views with `settled`, without a timing; tokens are `epoch * 2^40 + counter`
- *     1       57f3d7ca and on    views with `lastActive`; tokens are `(founded + epoch) * 2^28 + counter`;
- *                                a node that is alone may add the field `saved`
+ *     number  variant   contents
+ *     1       legacy    views with `settled`, without a timing; tokens are `epoch * 2^40 + counter`
+ *     1       current   views with `lastActive`; tokens are `(founded + epoch) * 2^28 + counter`;
+ *                       a single-node cluster may add the field `saved`
  *
- * The two share a number, so their views tell them apart. A new optional field keeps the number. Any other change
- * takes the next one, which older releases refuse. The driver's files around the record have a number of their
- * own (`record-slot.ts`), which is 1 in all releases.
+ * The legacy variant predates 0.2.0. The two share a number, and are distinguished by their views. A new
+ * optional field keeps the number. Any other change increments it, and older releases then refuse the record.
+ * The driver's file format around the record has its own number (`record-slot.ts`), which is 1 in all
+ * releases.
  *
- * A migration happens in memory, and the next ordinary write stores its result. So a crash finds the old record or the new one.
+ * Migration happens in memory, and the next ordinary write persists it. So a crash leaves either the old
+ * record or the new one.
  */
 import { FOUNDED_MAX, VOTERS_DEFAULT } from './limits.ts'
 import type { MembershipTiming } from './timing.ts'
@@ -18,14 +20,14 @@ import type { MembershipTiming } from './timing.ts'
 /** The format that this release writes. */
 export const RECORD_FORMAT = 1
 
-/** An epoch of 320cae5 has as many fencing tokens as this many eras. */
+/** One epoch of the legacy format spans the fencing tokens of this many eras. */
 const ERAS_PER_EPOCH = 2 ** 12
 
 type Fields = Readonly<Record<string, unknown>>
 
 /**
- * Why this release cannot read a record of that format, in words for the operator. `undefined` when it can, and for a
- * damaged record. Ask before you change anything in the folder of the record.
+ * An error message for the operator if this release cannot read the record's format. `undefined` if it can,
+ * and for a corrupt record. Call this before changing anything in the data directory.
  */
 export function formatRefusal(record: unknown): string | undefined {
   if (!isObject(record)) return undefined
@@ -43,7 +45,9 @@ export function formatRefusal(record: unknown): string | undefined {
   return undefined
 }
 
-/** The record in today's format, still unchecked. `timing` is the node's own, for views that have none. */
+/**
+ * The record in the current format, not yet validated. `timing` is the node's own, for views that have none.
+ */
 export function migrate(record: unknown, timing: MembershipTiming): unknown {
   if (!isObject(record)) return record
   const withView = (owner: Fields): Fields =>
@@ -52,7 +56,7 @@ export function migrate(record: unknown, timing: MembershipTiming): unknown {
   return withView(isObject(accepted) ? { ...record, accepted: withView(accepted) } : record)
 }
 
-/** The parts of a view of 320cae5 that the migration reads. */
+/** The parts of a legacy view that the migration reads. */
 interface FirstView {
   readonly epoch: number
   readonly settled: unknown
@@ -82,7 +86,9 @@ function migrateView(view: FirstView, timing: MembershipTiming): Fields {
   }
 }
 
-/** Begins the view's tokens above all that 320cae5 could give in it, whatever the time of day is. */
+/**
+ * Starts the view's tokens above all that the legacy format could issue in it, regardless of the wall clock.
+ */
 function foundedOf({ epoch }: FirstView): number {
   return (epoch + 1) * ERAS_PER_EPOCH - epoch
 }

@@ -8,14 +8,17 @@ export const SHARED_FORMAT = 1
 /** The one record that a cluster keeps in a store. It is plain JSON. */
 export interface SharedRecord {
   readonly format: 1
-  /** New with each write: 32 random characters, and then the serial of the write. A swap compares it. */
+  /**
+   * The version that a compare-and-swap compares, new with each write: 32 random characters, then the write's
+   * sequence number.
+   */
   readonly stamp: string
   /** The newest epoch that the writer knew to be active. */
   readonly active: Epoch
   readonly view: View
 }
 
-/** The number of the write in its cluster. `undefined` for a write of 290adb28. */
+/** The write's sequence number in its cluster. `undefined` for a stamp without one, from before 0.2.0. */
 export function serialOf({ stamp }: SharedRecord): number | undefined {
   return /^\w{32}\d{1,15}$/.test(stamp) ? Number(stamp.slice(32)) : undefined
 }
@@ -25,7 +28,10 @@ const isShared = hasShape<SharedRecord>(
   {},
 )
 
-/** Why this release cannot use what a store has returned, in words for the operator. `undefined` when it can. */
+/**
+ * An error message for the operator if this release cannot use what the store returned; otherwise
+ * `undefined`.
+ */
 export function sharedRecordRefusal(value: unknown): string | undefined {
   if (value === undefined) return undefined
   if (isShared(value) && (value as SharedRecord).view.store !== undefined) return undefined

@@ -1,33 +1,33 @@
 import type { Millis } from '@holdfast/primitives'
 import { LENGTH_MAX } from './timing.ts'
-/** The lengths of agreement by a store, in milliseconds. */
+/** The durations for agreement through a store, in milliseconds. */
 export interface StoreTiming {
   /**
-   * How long the members go on without a write to the store. It is also the wait after a crash of more than half of
-   * them. Default 60,000.
+   * How long members continue without a successful write to the store. It is also the wait after a majority
+   * of them has crashed. Default 60,000.
    */
   readonly outageMs: Millis
-  /** The same for a view with one member. Default 10,000, or `outageMs` if that is shorter. */
+  /** The outage time of a single-node cluster. Default 10,000, or `outageMs` if that is shorter. */
   readonly aloneMs: Millis
 }
 
-/** The given lengths, and the defaults for the others. */
+/** Fills in the default durations. */
 export function storeTimingOf(given: Partial<StoreTiming>): StoreTiming {
   const { outageMs = 60_000, aloneMs = Math.min(10_000, outageMs) } = given
   return { outageMs, aloneMs }
 }
 
-/** The time between two writes of a cluster in which nothing changes. */
+/** The interval between keepalive writes. */
 export function beatMs({ aloneMs }: StoreTiming): Millis {
   return Math.min(2_000, aloneMs / 5)
 }
 
-/** After this time without an answer, the outcome of a request to the store is unknown. */
+/** The timeout of a store request, after which its outcome is unknown. */
 export function requestMs(timing: StoreTiming): Millis {
   return 1.5 * beatMs(timing)
 }
 
-/** Sentences on the mistakes in these lengths; empty when they may be used. */
+/** Validation errors for these durations; empty when they are valid. */
 export function checkStoreTiming({ outageMs, aloneMs }: StoreTiming): string[] {
   if (!(outageMs > 0 && outageMs <= LENGTH_MAX)) {
     return [`outageMs must be above 0 and at most ${LENGTH_MAX}, not ${outageMs}`]

@@ -9,7 +9,7 @@ import {
   timingText,
 } from './timing.ts'
 
-/** The timings with a name. */
+/** The named timing profiles. */
 export const TIMINGS: Readonly<Record<'default' | 'fast' | 'wan', MembershipTiming>> = {
   default: TIMING_DEFAULT,
   fast: TIMING_FAST,
@@ -18,10 +18,7 @@ export const TIMINGS: Readonly<Record<'default' | 'fast' | 'wan', MembershipTimi
 
 const FIELDS: readonly string[] = [...LENGTHS, 'rho', 'graceMs']
 
-/**
- * A timing in an operator's words: the nearest name, and each field that differs, as in `wan
- * promiseMs=15000`.
- */
+/** Formats a timing as the closest profile plus the fields that differ, as in `wan promiseMs=15000`. */
 export function nameTiming(timing: MembershipTiming): string {
   const names = Object.entries(TIMINGS).map(([name, known]) => [
     name,
@@ -32,8 +29,8 @@ export function nameTiming(timing: MembershipTiming): string {
 }
 
 /**
- * The order that gives a cluster of 0.2.0 today's bound on clock drift; `undefined` for other clusters. It names
- * `rho`, so that a leader of 0.2.0 reads it in the same way.
+ * The admin command that gives a 0.2.0 cluster the current bound on clock drift; `undefined` for other
+ * clusters. It spells out `rho`, so that a 0.2.0 leader interprets it the same way.
  */
 export function driftUpgradeOrder(timing: MembershipTiming): string | undefined {
   if (timing.rho !== RHO_LEGACY) return undefined
@@ -46,8 +43,8 @@ function differences(timing: MembershipTiming, from: MembershipTiming): readonly
 }
 
 /**
- * The timing that these words describe; `undefined` when the words are wrong. `checkTiming` tells whether
- * it may be used.
+ * Parses a profile name and `field=value` overrides; `undefined` on a syntax error. `checkTiming` validates
+ * the values.
  */
 export function readTiming([name = '', ...changes]: readonly string[]):
   | MembershipTiming

@@ -1,7 +1,8 @@
 import type { Millis } from '@holdfast/primitives'
 
 /**
- * The lengths of the protocol, in milliseconds. They are a part of the agreed view: see `agreed-timing.ts`.
+ * The protocol's intervals and timeouts, in milliseconds. They are part of the agreed view: see
+ * `agreed-timing.ts`.
  */
 export interface MembershipTiming {
   /** The time between two heartbeats of one sender. Default 500. */
@@ -11,7 +12,7 @@ export interface MembershipTiming {
    * shorter. Default 1500.
    */
   readonly suspectMs: Millis
-  /** D: how long a voter's support for a member lasts, by the voter's clock. Default 3000. */
+  /** The lease duration D: how long a voter's grant to a member lasts, on the voter's clock. Default 3000. */
   readonly promiseMs: Millis
   /**
    * The bound on clock drift, 0 to 0.1: no clock runs more than (1 + rho) / (1 - rho) times as fast as another one.
@@ -24,8 +25,8 @@ export interface MembershipTiming {
    */
   readonly guardMs: Millis
   /**
-   * How long a voter waits for a leader before it asks for votes: once to twice this time. Default 1500.
-   * In the middle of a change of view, a voter waits only four to six times `retryMs`.
+   * The election timeout: a voter without a leader campaigns after one to two times this. Default 1500.
+   * During a view change it waits only four to six times `retryMs`.
    */
   readonly electionMs: Millis
   /** How long a leader gathers evidence before it proposes a view. Default 100. */
@@ -40,8 +41,9 @@ export interface MembershipTiming {
   /** The shortest time between two views that only bring notes. Default 5000. */
   readonly notesMs: Millis
   /**
-   * How much longer than a node's lease programs trust their locks, 0 to 10,000. So locks can survive the crash of all nodes.
-   * The price: what a dead node or a dead program on another machine had stays blocked that much longer. Default 0.
+   * The grace period: how much longer session leases last than the node's lease, 0 to 10,000. It lets locks
+   * survive the crash of all nodes. In return, the locks of a dead node, or of a dead client on another host,
+   * stay blocked that much longer. Default 0.
    */
   readonly graceMs?: Millis
 }
@@ -52,10 +54,10 @@ export interface MembershipTiming {
  */
 export const RHO_DEFAULT = 0.05
 
-/** The default until 0.2.0. A cluster keeps it in its view until an order changes it. */
+/** The default until 0.2.0. A cluster keeps it in its view until an admin command changes it. */
 export const RHO_LEGACY = 0.01
 
-/** What the same options meant until 0.2.0, be they a name or a copy of a named timing. */
+/** What the same options meant until 0.2.0, whether they name a profile or copy one. */
 export function withLegacyRho(timing: MembershipTiming): MembershipTiming {
   return timing.rho === RHO_DEFAULT ? { ...timing, rho: RHO_LEGACY } : timing
 }
@@ -103,12 +105,12 @@ export const TIMING_WAN: MembershipTiming = {
 }
 
 /**
- * An order cannot raise the promise above this. A node may have lost its record, or missed the order. It still knows
- * how long it must wait for the promises of the old cluster.
+ * The longest lease duration that an admin command can set. So a node that lost its record or missed the
+ * command still knows how long to wait for the old cluster's leases.
  */
 export const ORDERED_PROMISE_MAX: Millis = TIMING_WAN.promiseMs
 
-/** How much longer a length may be by one clock than by another: (1 + rho) / (1 - rho). */
+/** The largest ratio between two clocks' rates: (1 + rho) / (1 - rho). */
 function rateRatio(rho: number): number {
   return (1 + rho) / (1 - rho)
 }
@@ -123,8 +125,8 @@ export function leaseMs(timing: MembershipTiming): Millis {
 }
 
 /**
- * W(r): how long another clock must wait, from the receipt of the message, until a remaining promise `r` is
- * over.
+ * W(r): how long another clock must wait, from receipt of the message, until a lease grant with `r` remaining
+ * has expired.
  */
 export function waitMs(
   { rho }: MembershipTiming | Pick<MembershipTiming, 'rho'>,
@@ -133,7 +135,7 @@ export function waitMs(
   return remaining * rateRatio(rho)
 }
 
-/** The longest length that a timing may have: one hour. */
+/** The longest duration allowed in a timing: one hour. */
 export const LENGTH_MAX: Millis = 3_600_000
 export const RHO_MAX = 0.1
 
@@ -149,7 +151,7 @@ export const LENGTHS = [
   'notesMs',
 ] as const
 
-/** Sentences on the mistakes in a timing; empty when the timing may be used. */
+/** Validation errors for a timing; empty when it is valid. */
 export function checkTiming(timing: MembershipTiming): string[] {
   const faults: string[] = []
   for (const field of LENGTHS) {
@@ -176,7 +178,7 @@ export function leaseFaults(timing: MembershipTiming): readonly string[] {
   return leaseMs(timing) > 2 * timing.heartbeatMs ? [] : ['the lease must exceed 2 heartbeatMs']
 }
 
-/** The timing as one text. Equal timings have equal texts. */
+/** The canonical string form of a timing. Equal timings give equal strings. */
 export function timingText(timing: MembershipTiming): string {
   const words = [...LENGTHS, 'rho' as const].map((field) => `${field}=${timing[field]}`)
   return [...words, ...(timing.graceMs ? [`graceMs=${timing.graceMs}`] : [])].join(' ')

@@ -1,4 +1,4 @@
-/** The agreed view: its members, voters, ghosts and notes. */
+/** The agreed view: its members, voters, notes, and evicted members whose leases may still run (ghosts). */
 
 import type { Epoch, Incarnation, Millis, NodeId, NodeName } from '@holdfast/primitives'
 import type { DeprecatedView } from './deprecated.ts'
@@ -8,10 +8,10 @@ import type { MembershipTiming } from './timing.ts'
 /** A node in an agreed view. */
 export interface ViewMember {
   readonly node: NodeName
-  /** A small number for the name. It stays the same for as long as the cluster remembers the name. */
+  /** The numeric node id. It is stable for as long as the cluster remembers the name. */
   readonly id: NodeId
   readonly incarnation: Incarnation
-  /** The epoch of the view that admitted this start of the process. */
+  /** The epoch of the view that admitted this incarnation. */
   readonly joined: Epoch
   readonly address: string
   /**
@@ -29,7 +29,10 @@ export interface ViewMember {
   readonly leaving: boolean
   /** True while an operator keeps new work from the member. */
   readonly drained?: boolean
-  /** With a store, when the member took over the seat of its name: the epoch since which that seat is filled. */
+  /**
+   * With a store, if the member took over the slot of its previous incarnation: the epoch since which that
+   * slot has been filled.
+   */
   readonly since?: Epoch
 }
 
@@ -49,15 +52,15 @@ export interface Ghost {
   readonly incarnation: Incarnation
   /** With a store: the epoch of the view that evicted it. One process may be evicted twice. */
   readonly epoch?: Epoch
-  /** With a store: true when the next process with its exclusive name has taken its seat. */
+  /** With a store: true when the next incarnation of its exclusive name has taken over its member slot. */
   readonly isReplaced?: boolean
-  /** True when that next process had outwaited the promises of this one before it took the seat. */
+  /** True when that incarnation waited out this one's lease grants before taking the slot. */
   readonly isOver?: boolean
   /** True when the process has not confirmed a failover of the store. It may act in a view that the store has lost. */
   readonly isUnconfirmed?: boolean
 }
 
-/** The part of a view that only agreement by a store has. "Earlier views" are those from `lastActive` on. */
+/** The parameters of a view that a store has decided. "Earlier views" are those from `lastActive` on. */
 export interface StoreTerms extends StoreTiming {
   /** The number of members of the largest earlier view. */
   readonly widest: number
@@ -67,16 +70,14 @@ export interface StoreTerms extends StoreTiming {
   readonly timeline?: string
 }
 
-/**
- * A short text of the layer above, agreed with the view that brought it. Membership never reads the text.
- */
+/** A short string from the layer above, agreed together with a view. It is opaque to membership. */
 export interface ViewNote {
-  /** The epoch of the view that brought it. */
+  /** The epoch of the view that introduced it. */
   readonly epoch: Epoch
   readonly text: string
 }
 
-/** The timing before the last change, on which leases may still rest. */
+/** The timing before the last change, under which leases may still be running. */
 export interface FormerTiming {
   /** The epoch of the view that brought the change. */
   readonly epoch: Epoch
@@ -93,14 +94,14 @@ export interface View extends DeprecatedView {
   readonly clusterId: string
   readonly epoch: Epoch
   /**
-   * The `founded` of the node that proposed the first view. It may rise later: see `era.ts`.
-   * `founded + epoch` rises even over the loss of every disk.
+   * The era's base: the wall clock (option `founded`) of the node that bootstrapped the cluster. It may
+   * increase later: see `era.ts`. `founded + epoch` increases even after the loss of every disk.
    */
   readonly founded: number
   /**
-   * The epoch of an earlier view that was active. It is `epoch - 1` when the proposer knew that view to be
-   * active, and that view's own `lastActive` otherwise. So all views in a row of inactive ones have the same
-   * value. A layer above may rely on that, because a member may have skipped a part of such a row.
+   * The epoch of an earlier view that was active: `epoch - 1` if the proposer knew that view to be active,
+   * and otherwise that view's own `lastActive`. So consecutive inactive views share the same value. A layer
+   * above may rely on that, because a member may have skipped some of them.
    */
   readonly lastActive: Epoch
   readonly members: readonly ViewMember[]
@@ -122,14 +123,14 @@ export interface View extends DeprecatedView {
   /** The timing before the last change. Absent when no lease can rest on it any more. */
   readonly former?: FormerTiming
   readonly ghosts: readonly Ghost[]
-  /** The small numbers of names, those of departed nodes included (up to a limit). */
+  /** The node id of each name, including departed nodes (up to a limit). */
   readonly names: readonly {
     readonly node: NodeName
     readonly id: NodeId
-    /** The last address of the founder. Other names have none. */
+    /** The last address of the bootstrap node. Other names have none. */
     readonly address?: string
   }[]
-  /** The largest small number ever given. No number is used twice. */
+  /** The highest node id ever assigned. Ids are never reused. */
   readonly lastId: NodeId
   /**
    * The notes of all views after `lastActive` up to this one, in that order. A process can have skipped only
@@ -139,11 +140,11 @@ export interface View extends DeprecatedView {
   readonly notes: readonly ViewNote[]
   /** The ids of the clusters that this one has replaced. The newest comes first. */
   readonly replaces: readonly string[]
-  /** Why this view was proposed, in words for people. */
+  /** The human-readable reason for this view. */
   readonly reason: string
 }
 
-/** One start of a process. */
+/** One incarnation of a node. */
 export interface ProcessId {
   readonly node: NodeName
   readonly incarnation: Incarnation
@@ -161,15 +162,14 @@ export function memberOf(view: View | undefined, node: NodeName): ViewMember | u
   return view?.members.find((member) => member.node === node)
 }
 
-/** True when this start of the process is a member of the view. */
+/** True when this incarnation is a member of the view. */
 export function isMember(view: View, process: ProcessId): boolean {
   return memberOf(view, process.node)?.incarnation === process.incarnation
 }
 
 /**
- * True for a member that no active view is known to have had. False when that holds for all members. The
- * layer above gives a newcomer no work that others would miss, because a process may die again and again
- * right after its start.
+ * True for a newly joined member: one that is not known to have been in an active view. False when that holds
+ * for all members. The layer above gives it no work that others depend on, because it may be in a crash loop.
  */
 export function isNewcomer({ members, lastActive }: View, member: ViewMember): boolean {
   return member.joined > lastActive && members.some(({ joined }) => joined <= lastActive)
@@ -189,7 +189,10 @@ function electorateText(view: View): string {
   return String([view.tieBreaker, ...voters.sort()])
 }
 
-/** The number of the first member of the first view. The leader sends that node heartbeats even while it is absent. */
+/**
+ * The id of the first member of the first view. The leader sends that node heartbeats even while it is
+ * absent.
+ */
 export const FOUNDER_ID = 1
 
 export function byNode(a: { readonly node: NodeName }, b: { readonly node: NodeName }): number {

@@ -1,11 +1,16 @@
 /**
- * In an active view the members may take over the work of departed members. A view becomes active when two conditions
- * hold:
+ * Activates a decided view. Only in an active view may members take over the work of departed members.
  *
- * 1. Barrier: every member has installed the view, so no member acts in an older view.
- * 2. Ghosts: no ghost of the view has a lease left, on any clock.
+ * Invariant: a view becomes active only when both conditions hold:
  *
- * The way to agree gathers the facts for both in `waits.activation`. An external fence adds a condition: see `fencing.ts`.
+ * 1. Barrier: every member has installed it, so no member acts in an older view.
+ * 2. Leases: no evicted member (ghost) has a lease left, on any clock.
+ *
+ * Without 1, a slow member could keep mastering a resource that the view assigns to another. Without 2, a
+ * partitioned member that never learned of its eviction could grant a lock that the new master grants too.
+ *
+ * The agreement backend collects the evidence for both in `waits.activation`. An external fence adds a
+ * condition: see `fencing.ts`.
  */
 
 import { isSameProcess, type ProcessId, processKey, type View } from '../model/view.ts'
@@ -14,7 +19,7 @@ import { harmlessFrom, noteFenced } from './fencing.ts'
 import { peersOf, type State, send } from './state.ts'
 import type { Activation } from './state-parts.ts'
 
-/** Members that have not installed the view that is on its way to activation. */
+/** Members that have not installed the view that awaits activation. */
 export function missingMembers(state: State, activation: Activation): readonly ProcessId[] {
   const members = state.memory.view?.members ?? []
   return members.filter((member) => !activation.installed.has(processKey(member)))
@@ -33,7 +38,7 @@ export function tryActivate(state: State): void {
   const harmless = [...activation.ghostsUntil].map(([key, until]) =>
     harmlessFrom(state, key, until),
   )
-  // A cluster that was founded anew may not know all members of the old one. No fence covers those.
+  // A re-bootstrapped cluster may not know all members of the old one. No fence covers those.
   const unknownUntil = view.lastActive === 0 ? state.waits.formerTimingUntil : state.now
   const ghostsOverAt = Math.max(state.now, unknownUntil, ...harmless)
   if (ghostsOverAt > state.now) {
@@ -64,6 +69,6 @@ export function lateMembers(state: State): readonly ProcessId[] {
   const { activation } = state.waits
   if (activation === undefined) return []
   if (state.now - activation.since < state.timing.installMs) return []
-  // A leader whose own disk is slow gives up the lead: see `by-voters/disk-watch.ts`.
+  // A leader whose own disk is slow steps down instead: see `by-voters/disk-watch.ts`.
   return missingMembers(state, activation).filter((member) => !isSameProcess(member, state.self))
 }

@@ -2,8 +2,8 @@ import type { Epoch } from '@holdfast/primitives'
 import { epochOf, isSelfMember, isWitness, type State } from './state.ts'
 
 /**
- * Notes that an epoch is active. A decided view that is active stays active, so any process may repeat
- * the news, and repeated or late news changes nothing.
+ * Records that an epoch is active. An active view stays active, so any process may relay this, and duplicate
+ * or late reports change nothing.
  */
 export function noteActive(state: State, epoch: Epoch): void {
   if (epoch <= state.activeEpoch) return
@@ -13,7 +13,7 @@ export function noteActive(state: State, epoch: Epoch): void {
   if (epoch === epochOf(state)) tellActivated(state)
 }
 
-/** Reports the activation to the caller, and sends heartbeats at once to get support in the new epoch. */
+/** Reports the activation to the caller, and sends heartbeats at once to renew the lease in the new epoch. */
 export function tellActivated(state: State): void {
   if (!isSelfMember(state) && !isWitness(state)) return
   state.out.emit({ kind: 'activated', epoch: epochOf(state) })

@@ -1,4 +1,4 @@
-/** Admission: a process asks for a place in the view, and the members answer it. */
+/** The join protocol: a process requests admission to the view, and the members respond. */
 import type { NodeName } from '@holdfast/primitives'
 import { PENDING_JOINS_MAX } from '../model/limits.ts'
 import type { MessageOf } from '../model/messages.ts'
@@ -21,7 +21,7 @@ import {
 } from './state.ts'
 import type { PendingJoin } from './state-parts.ts'
 
-/** Notes that a member was heard while this process asks for admission. */
+/** Records that a message from a member arrived while this process is joining. */
 export function noteHeard(state: State, from: ProcessId): void {
   const { view } = state.memory
   const { joining } = state.life
@@ -31,7 +31,7 @@ export function noteHeard(state: State, from: ProcessId): void {
   if (unheard(state).length === 0) state.timers.set('join', state.now)
 }
 
-/** Asks for admission, again and again, until this process has a place in the newest view. */
+/** Sends join requests until the latest view admits this process. */
 export function askToJoin(state: State): void {
   if (hasPlace(state)) {
     state.timers.clear('join')
@@ -71,7 +71,7 @@ function whomToAsk(state: State): readonly NodeName[] {
   const { view } = state.memory
   const hint = state.life.joining?.hint
   if (state.life.joining !== undefined) state.life.joining.hint = undefined
-  // A hint counts for one question only, because the named leader may have given up the lead.
+  // A hint is used for one request only, because that leader may have stepped down.
   if (hint !== undefined) return [hint]
   const known = view === undefined ? [] : peersOf(view, state.self.node)
   const listed = state.agreement.contacts(state)
@@ -80,8 +80,8 @@ function whomToAsk(state: State): readonly NodeName[] {
 }
 
 /**
- * Members that this process has not heard since it began to ask. The leader admits only a process that
- * hears all members: a process with a bad link would soon be evicted again.
+ * Members from which this process has received nothing since it began to join. The leader admits it only when
+ * there are none: a process with a bad link would soon be evicted again.
  */
 export function unheard({ life: { joining }, memory, self }: State): readonly NodeName[] {
   if (joining === undefined) return []
@@ -142,7 +142,7 @@ function isSecondNewWitness(
   return first.storageId !== message.storageId && votesOf(view, first.process.node) === 0
 }
 
-/** Why this process is not admitted now, in words for its operator. */
+/** Why this process is not admitted now, as a message for its operator. */
 function refusal(state: State, { node }: ProcessId): string | undefined {
   const seconds = Math.ceil(pauseMs(state, node) / 1000)
   if (seconds === 0) return undefined
@@ -150,20 +150,23 @@ function refusal(state: State, { node }: ProcessId): string | undefined {
 }
 
 /**
- * True when the member or witness of that name was heard well after another process had asked for the name. Until
- * then it may have died a moment ago.
+ * True when the member or witness of that name sent a message well after another process claimed the name.
+ * Until then it may just have died.
  */
 function isNameInUse(state: State, node: NodeName, since: number): boolean {
   if (node === state.self.node) return false
   const hasMember = memberOf(state.memory.view, node) !== undefined
-  // Only the disk tells a witness from the process that has just asked.
+  // Only the storage id distinguishes a witness from the requesting process.
   if (!hasMember && !state.peers.otherDisks.has(node)) return false
   const detector = hasMember ? state.members : state.voters
   const spokeAt = state.now - detector.silentMs(node, state.now)
   return !detector.isSuspect(node) && spokeAt > since + state.timing.suspectMs
 }
 
-/** A process sends nothing to another one of its own name. So the followers judge a process with the leader's name. */
+/**
+ * A process sends nothing to another with its own name, so the followers detect duplicates of the leader's
+ * name.
+ */
 function isRivalOfLeader(state: State, { node, incarnation }: ProcessId): boolean {
   const { peers, leader, now } = state
   if (node !== leader?.node) return false

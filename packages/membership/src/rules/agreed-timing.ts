@@ -1,32 +1,35 @@
+/**
+ * Keeps leases safe across timing changes.
+ *
+ * Invariant: a lease's holder and its grantors use the same durations, whatever options they were started
+ * with. So the timing is part of the agreed view. Otherwise a member configured for 10 s leases could keep
+ * acting after its voters' 3 s grants had expired and its work was taken over.
+ *
+ * Why a change is safe ("former" is the timing before it):
+ *
+ * - A lease uses the timing of the view in which its heartbeat was sent. A voter replies only in that same
+ *   view, so its grant has the duration from which the lease was computed.
+ * - No lease of the former timing starts after the decision, because a quorum had stopped granting by then.
+ * - From when it learns of the change, a process waits for the former lease duration, on any clock. Then all
+ *   former leases have expired. Until then every view carries the former duration and drift bound, and no
+ *   second change may follow.
+ * - So no grant lasts longer than `longestLeaseMs` of the latest view. Grants that a restarted voter has
+ *   forgotten, and those of an earlier voter set, are assumed to last that long.
+ * - A voter grants no longer a lease than its persisted view allows (`answerHeartbeat`), so it knows that
+ *   bound after a restart.
+ */
 import type { Instant, Millis } from '@holdfast/primitives'
 import { isSameTiming, type MembershipTiming, waitMs, withLegacyRho } from '../model/timing.ts'
 import { nameTiming } from '../model/timing-words.ts'
 import type { View } from '../model/view.ts'
 import { halt, type State } from './state.ts'
 
-/**
- * The timing is a part of the agreed view, because the lease inequality compares the clocks of two nodes. A
- * member and a voter of one view use the same lengths, whatever options they were started with.
- *
- * Why a change of the timing is safe ("former" is the timing before the change):
- *
- * - A lease uses the timing of the view in which its heartbeat was sent. A voter answers only in that same
- *   view, so its promise has the length from which the lease was computed.
- * - No lease of the former timing begins after the decision, since a quorum had stopped its support by
- *   then.
- * - A process waits for the former promise, on any clock, from the moment when it learns of the change.
- *   Then all leases of the former timing are over. Until then every view names the former promise and clock
- *   rate, and no second change may follow.
- * - So every lease rests on a promise of at most `longestPromiseMs` of the newest view. A voter that forgot
- *   its promises in a restart answers for that long. So do the voters of an earlier electorate.
- * - A voter promises no longer than the view on its disk says (`onHeartbeat`). So it knows after a restart
- *   for how long it has to answer.
- */
+/** The longest duration of any lease grant that may be running in this view. */
 export function longestPromiseMs({ timing, former }: View): Millis {
   return Math.max(timing.promiseMs, former?.promiseMs ?? 0)
 }
 
-/** How long this clock must wait until a remaining promise is over on any clock. */
+/** How long to wait locally until a grant's remaining time has passed on any clock. */
 export function waitOutMs(view: Pick<View, 'timing' | 'former'>, remaining: Millis): Millis {
   return waitMs({ rho: worstRho(view) }, remaining)
 }
@@ -53,9 +56,9 @@ export function nextTiming(
 }
 
 /**
- * Halts a process that was started with another timing than its cluster has. The comparison happens once,
- * when the process first hears a leader, because only then is its view the newest. Later changes are orders
- * of an operator, and the process follows them.
+ * Halts a process whose configured timing differs from its cluster's. The check runs once, at first contact
+ * with a leader, because only then is its view current. Later changes come from admin commands, and the
+ * process follows them.
  */
 export function compareGivenTiming(state: State): void {
   if (state.life.hasMetLeader || state.leader === undefined) return

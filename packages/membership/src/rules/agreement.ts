@@ -1,3 +1,7 @@
+/**
+ * The interface that both agreement backends implement: Paxos (`by-voters/`) and an external store
+ * (`by-store/`).
+ */
 import type { Instant, Millis, NodeName } from '@holdfast/primitives'
 import type { MembershipInput } from '../model/inputs.ts'
 import type { MembershipMessage, MessageOf } from '../model/messages.ts'
@@ -26,8 +30,8 @@ export interface StoreStatus {
   /** Why the last request of this process has failed. */
   readonly failure: string | undefined
   /**
-   * The nodes that may still act, and for how long. They are silent, or with `isCopy` they write to another store. Without
-   * nodes: the wait before a cluster is founded.
+   * The nodes that may still act, and for how long. They are silent, or with `isCopy` they write to another
+   * store. Without nodes: the wait before bootstrap.
    */
   readonly wait:
     | {
@@ -40,7 +44,7 @@ export interface StoreStatus {
     | undefined
 }
 
-/** What one way to agree adds to a heartbeat. */
+/** What an agreement backend adds to a heartbeat. */
 export interface HeartbeatPart {
   readonly fields: Pick<
     MessageOf<'heartbeat'>,
@@ -51,24 +55,24 @@ export interface HeartbeatPart {
 }
 
 /**
- * The seam between the common rules and a way to agree on views. The common rules call these functions. The way to
- * agree calls `learn` for each decided view, and starts its activation.
+ * An agreement backend. The common rules call these functions. The backend calls `learn` for each decided
+ * view, and starts its activation.
  */
 export interface Agreement<Own> {
-  /** The nodes that support leases in the newest view, with their votes. */
+  /** The nodes that grant leases in the latest view, with their votes. */
   electorate(state: Own): Electorate
-  /** True when this process hears that node of the electorate. */
+  /** True when that node of the electorate is reachable. */
   hears(state: Own, node: NodeName): boolean
   /** Only a `leader` plans views, and admits other processes. */
   role(state: Own): 'follower' | 'pre-candidate' | 'candidate' | 'leader'
 
   /** The nodes that this process asks for admission, beside those of its newest view. */
   contacts(state: Own): readonly NodeName[]
-  /** Returns true when this process must show something first, and may not ask that node for admission yet. */
+  /** Returns true when the join request to that node must wait, as for a write visibility probe. */
   holdsJoin?(state: Own, node: NodeName): boolean
   /** Returns true for a message that the common rules must not get. */
   screen?(state: Own, from: ProcessId, message: MembershipMessage): boolean
-  /** What only a store has to tell. */
+  /** The store's status, if there is a store. */
   status?(state: Own, now: Instant): StoreStatus
 
   /** The view that this process would propose now; `undefined` when there is nothing to change, or another process leads. */
@@ -84,7 +88,7 @@ export interface Agreement<Own> {
   settle(state: Own, view: View): void
 
   heartbeatPart(state: Own, view: View): HeartbeatPart
-  /** True when this support counts for the lease. */
+  /** True when this grant counts toward the lease. */
   isSupporter(state: Own, from: ProcessId, message: MessageOf<'support'>): boolean
 
   /** The cluster that this process belongs to, or wants to join. */

@@ -3,19 +3,19 @@ import { ADDRESS_BOOK_MAX } from '../model/limits.ts'
 import { isMember, isSameProcess, type View } from '../model/view.ts'
 import type { State } from './state.ts'
 
-/** The number of recent evictions that cost a name no pause. */
+/** The number of recent evictions allowed without backoff. */
 const FREE = 2
 /**
- * The longest pause, and the time without an eviction after which a name's count starts anew. Both are in
- * promises (`promiseMs`).
+ * The longest backoff, and the time without an eviction after which a name's count resets. Both are in lease
+ * durations (`promiseMs`).
  */
 const PAUSE_MAX = 8
 const CALM = 20
 
 /**
- * Counts the evictions of each name. A process that dies again and again soon after its admission costs the
- * others a change of view each time. So its name has to wait longer each time. Each process counts what it
- * sees in the views, so the next leader has a count, too. A wrong count only delays an admission.
+ * Counts evictions per node name. A crash-looping process forces a view change each time, so its admission
+ * backs off exponentially. Every process counts from the views that it sees, so the next leader has a count
+ * too. A wrong count only delays an admission.
  */
 export function countEvictions(state: State, before: View, view: View): void {
   for (const member of before.members) {

@@ -1,3 +1,4 @@
+/** Chooses the fewest nodes to evict in order to resolve a partial partition. */
 import type { NodeName } from '@holdfast/primitives'
 
 /** A pair of nodes that cannot talk to each other, in at least one direction. */

@@ -3,12 +3,11 @@ import { isMember, memberOf, type ProcessId } from '../model/view.ts'
 import { electorateOf, end, isSelfMember, type State, send } from './state.ts'
 
 /**
- * Begins the departure of this process, which has two steps. First the next view marks this member as
- * leaving, and the member hands over its work. Then the member says goodbye, and a later view is without
- * it.
+ * Starts a graceful leave, which has two steps. First a view marks this member as leaving, and it hands over
+ * its work. Then it sends its final leave message (`goodbye`), and a later view removes it.
  *
- * `electorate.ts` decides what happens to its vote. With `permanent` the node gives up its vote in any
- * case, if the others have a quorum without it.
+ * `electorate.ts` decides what happens to its vote. With `permanent` it always gives up its vote, provided
+ * that the others have a quorum without it.
  */
 export function onLeave(state: State, permanent: boolean): void {
   if (state.life.leaving !== undefined) return

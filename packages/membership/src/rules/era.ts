@@ -1,7 +1,10 @@
 /**
- * The era of a view is `founded + epoch`. It is the high part of each fencing token, so it must rise whatever the disks
- * forget. A new cluster takes the time of day, in units of `ERA_MS`, as its `founded`. That is above all earlier eras,
- * because a cluster makes fewer than eight views a second.
+ * The era of a view is `founded + epoch`, the high part of every fencing token.
+ *
+ * Invariant: the era increases even when disks are lost or restored. If a cluster restored from a backup just
+ * continued from its old epoch, it would reissue tokens that databases have already seen. So a new or fully
+ * restarted cluster takes its era from the wall clock, in units of `ERA_MS`. That exceeds all earlier eras,
+ * because a cluster decides fewer than eight views per second.
  */
 import type { Epoch } from '@holdfast/primitives'
 import { FOUNDED_MAX } from '../model/limits.ts'
@@ -10,16 +13,17 @@ import type { State } from './state.ts'
 
 export const ERA_MS = 125
 
-/** The time of day as an era; 0 when the options do not tell it. */
+/** The wall clock as an era; 0 when the options do not supply it. */
 export function eraNow({ options: { founded }, now, life }: State): number {
   if (founded === undefined) return 0
   return Math.min(FOUNDED_MAX, founded + Math.floor((now - life.startedAt) / ERA_MS))
 }
 
 /**
- * The `founded` of the next view. It leaps when stores may have seen higher tokens than this cluster knows of:
+ * The `founded` of the next view. It jumps when databases may have seen higher fencing tokens than this
+ * cluster knows of:
  *
- * - A node of a younger namesake joins.
+ * - A node joins from a younger cluster with the same name.
  * - No member stays. All nodes were down, so all disks may be from a backup.
  */
 export function foundedAfter(state: State, { founded, epoch }: View, staying: number): number {

@@ -6,8 +6,8 @@ import { type BadLink, smallestCut } from './cut.ts'
 import { electorateOf, mayTell, type State } from './state.ts'
 
 /**
- * The members that the leader should evict, each with the reason. The leader judges by what it hears itself
- * and by the reports of the others. A wrong conclusion costs an eviction, never safety.
+ * The members that the leader should evict, each with the reason, based on its own failure detector and the
+ * others' reports. A wrong conclusion costs an eviction, never safety.
  */
 export function membersToEvict(state: State, view: View): ReadonlyMap<NodeName, string> {
   const evict = new Map<NodeName, string>()
@@ -22,7 +22,7 @@ export function membersToEvict(state: State, view: View): ReadonlyMap<NodeName, 
   return evict
 }
 
-/** True when neither the leader nor any other member that still speaks hears the node. */
+/** True when the leader suspects the node, and no reachable member reports otherwise. */
 function isDead(state: State, view: View, node: NodeName): boolean {
   if (!state.members.isSuspect(node)) return false
   const others = view.members.filter((member) => isHeard(state, member))
@@ -91,8 +91,8 @@ function isRipe(state: State, link: BadLink): boolean {
 }
 
 /**
- * How much the cluster needs a node: the leader most, then voters by their votes, then nodes with a smaller
- * number.
+ * The cost of evicting a node: highest for the leader, then voters by their votes, then nodes with a lower
+ * id.
  */
 function worth(state: State, view: View, node: NodeName): number {
   if (node === state.self.node) return 1_000_000
@@ -101,7 +101,7 @@ function worth(state: State, view: View, node: NodeName): number {
   return (member?.votes ?? 0) * 10 + seniority
 }
 
-/** The voters that this node hears, without `removed`. */
+/** The reachable voters, excluding `removed`. */
 export function liveVoters(state: State, removed: readonly NodeName[]): readonly NodeName[] {
   return electorateOf(state)
     .voters.map(({ node }) => node)

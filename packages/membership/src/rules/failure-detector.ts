@@ -19,8 +19,8 @@ export interface FailureDetector {
   /** Suspects this process of the node for as long as it is watched. */
   condemn(node: NodeName): void
   /**
-   * Takes `pauseMs` off every silence, because this process did not run in that time and could hear no
-   * peer.
+   * Subtracts a local stall of `pauseMs` from every peer's silence, because nothing could be received
+   * meanwhile.
    */
   forgive(pauseMs: Millis, now: Instant): void
   /**
@@ -31,7 +31,7 @@ export interface FailureDetector {
   isSuspect(node: NodeName): boolean
   suspects(): readonly NodeName[]
   silentMs(node: NodeName, now: Instant): Millis
-  /** The time from the first watch of this process to its last message. */
+  /** The time from when monitoring of that peer began to its last message. */
   heardForMs(node: NodeName): Millis
   /** The earliest instant at which a peer could become suspect. */
   next(lateness: number): Instant | undefined
@@ -39,7 +39,7 @@ export interface FailureDetector {
 
 export interface WatchedPeer {
   readonly node: NodeName
-  /** The start of the process that is watched. Absent for a voter, which is watched by its disk. */
+  /** The monitored incarnation. Absent for a voter, which is identified by its disk. */
   readonly incarnation?: Incarnation
   /** The disk of a voter. A new disk does not inherit the silence of the one before it. */
   readonly storageId?: string
@@ -51,7 +51,7 @@ export interface Verdict {
 }
 
 interface Peer {
-  /** The process of a member, or the disk of a voter. */
+  /** A member's incarnation, or a voter's storage id. */
   readonly identity: string | undefined
   readonly since: Instant
   heardAt: Instant

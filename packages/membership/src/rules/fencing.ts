@@ -1,19 +1,21 @@
+/**
+ * Optional external fencing (STONITH) of evicted members whose leases may still run (ghosts).
+ *
+ * Invariant: with a fence, a view becomes active only after the fence has confirmed that each ghost is
+ * stopped. That replaces the wait for its lease only if the fence covers its clients too. Otherwise a client
+ * on another host, whose session lease is still valid, would keep using a lock that the cluster grants again.
+ */
 import type { Instant, Millis } from '@holdfast/primitives'
 import { type Ghost, type ProcessId, processKey } from '../model/view.ts'
 import type { State } from './state.ts'
 
 const PAUSE_MAX_MS: Millis = 30_000
 
-/**
- * Asks the operator's external fence about each ghost, if there is a fence.
- *
- * With a fence, the view becomes active only when the fence has confirmed that the ghost is
- * stopped. The confirmation replaces the wait for the voters' promises only if it covers the clients of the
- * ghost, too. Clients are other processes, and trust their locks for as long as those promises last.
- */
+/** Requests fencing of each ghost, if a fence is configured. */
 export function fenceGhosts(state: State, ghosts: readonly Ghost[]): void {
   if (state.options.fencing !== true) return
-  // No view waits for the other processes any more. A late fence could stop a later start of their nodes.
+  // No view waits for the other processes any more. A late fence could kill a later incarnation of their
+  // nodes.
   const keys = new Set(ghosts.map(processKey))
   for (const key of state.waits.fencings.keys())
     if (!keys.has(key)) state.waits.fencings.delete(key)
@@ -31,7 +33,7 @@ export function noteFenced(state: State, process: ProcessId, withClients: boolea
   if (fencing !== undefined) fencing.state = withClients ? 'fenced-with-clients' : 'fenced'
 }
 
-/** Asks the fence again after a pause, which doubles each time up to 30 seconds. */
+/** Retries the fence with exponential backoff, up to 30 seconds. */
 export function onFenceFailed(state: State, process: ProcessId): void {
   const fencing = state.waits.fencings.get(processKey(process))
   if (fencing?.state !== 'asked') return
@@ -58,8 +60,8 @@ export function askFenceAgain(state: State): void {
 }
 
 /**
- * The instant from which neither the ghost nor a client of it can rely on its locks. `promisedUntil` is the
- * instant at which the voters' promises to the ghost have run out on any clock.
+ * The instant from which neither the ghost nor its clients can rely on its locks. `grantedUntil` is when the
+ * voters' lease grants to it have expired on any clock.
  */
 export function harmlessFrom(state: State, key: string, promisedUntil: Instant): Instant {
   if (state.options.fencing !== true) return promisedUntil

@@ -1,8 +1,8 @@
 /**
  * Heartbeats, which show that a process is alive and renew its lease.
  *
- *   member ── heartbeat ──► voter     the voter promises its support        `lease/supporter.ts`
- *   member ◄── support ──── voter     the support of a quorum is a lease    `lease/holder.ts`
+ *     member ── heartbeat ──► voter     the voter records a lease grant     `lease/supporter.ts`
+ *     member ◄── support ──── voter     grants from a quorum make a lease   `lease/holder.ts`
  */
 
 import type { MessageBody, MessageOf } from '../model/messages.ts'
@@ -13,7 +13,7 @@ import { electorateOf, isSelfMember, peersOf, type State, send } from './state.t
 /** The lateness score rises when a process runs late. Above this score the process reports no suspects. */
 const LATENESS_TO_REPORT_MAX = 3
 
-/** Shows all peers that this process is alive, and asks the voters for their support. */
+/** Shows all peers that this process is alive, and requests lease grants from the voters. */
 export function sendHeartbeats(state: State): void {
   const { view } = state.memory
   state.timers.set('heartbeat', state.now + state.timing.heartbeatMs)
@@ -47,10 +47,10 @@ export function onHeartbeat(state: State, from: ProcessId, message: MessageOf<'h
 }
 
 /**
- * Promises support to the sender of a heartbeat, and returns the answer. `undefined` when this process does not promise.
+ * Grants a lease to the sender of a heartbeat, and returns the reply; `undefined` if it is refused.
  *
- * Both must be in the same view, and the sender must be a member. Otherwise processes that missed an eviction would go
- * on to support the evicted member.
+ * Both must be in the same view, and the sender must be a member. Otherwise processes that missed an eviction
+ * would keep renewing the evicted member's lease.
  */
 export function promiseSupport(
   state: State,
@@ -68,7 +68,7 @@ export function promiseSupport(
 
 export function onSupport(state: State, from: ProcessId, message: MessageOf<'support'>): void {
   if (message.active <= message.epoch) noteActive(state, message.active)
-  // A late voter may still answer an earlier start of this node.
+  // A delayed grant may be meant for an earlier incarnation of this node.
   if (message.supported !== state.self.incarnation) return
   if (!isSelfMember(state) || !state.agreement.isSupporter(state, from, message)) return
   state.lease.echoed(from.node, message.echo, state.now)

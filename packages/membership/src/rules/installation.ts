@@ -57,7 +57,7 @@ function forgetServed(state: State, view: View): void {
   }
 }
 
-/** Watches the members by their processes, and the voters by their disks. */
+/** Monitors members by incarnation, and voters by storage id. */
 export function watchView(state: State): void {
   const { view } = state.memory
   if (view === undefined) return
@@ -74,8 +74,8 @@ export function watchView(state: State): void {
 }
 
 /**
- * Takes the place that the view gives this process. When `joined` has changed, the cluster has evicted this process,
- * and admitted it again for a late request. The others have taken over its work meanwhile, so the process must end.
+ * Applies the view to this process's own membership. If `joined` has changed, the cluster evicted it and
+ * readmitted it on a delayed join request. The others have taken over its work meanwhile, so it must stop.
  * (Linux dlm_controld calls that a "stateful merge".)
  */
 function takeSeat(state: State, view: View): void {
@@ -95,7 +95,7 @@ function takeSeat(state: State, view: View): void {
   if (state.activeEpoch === view.epoch) tellActivated(state)
 }
 
-/** Ends this process, because the cluster goes on without it. */
+/** Stops this incarnation, because the cluster continues without it. */
 export function loseSeat(state: State, reason: string): void {
   state.out.emit(state.life.saidGoodbye ? { kind: 'left' } : { kind: 'evicted', reason })
   end(state)

@@ -1,3 +1,4 @@
+/** Builds the next view from pending evictions, joins, leaves, admin commands and notes. */
 import type { NodeName } from '@holdfast/primitives'
 import { GHOSTS_MAX, MEMBERS_MAX, NAMES_MAX, REASON_LENGTH_MAX } from '../model/limits.ts'
 import {
@@ -21,11 +22,11 @@ import type { PendingJoin } from './state-parts.ts'
 
 /** The members that the next view loses, and why. */
 export interface Change {
-  /** Members to evict, each with the reason. They become ghosts. */
+  /** Members to evict, each with the reason. Their leases may still run, so the view lists them as ghosts. */
   readonly evict: ReadonlyMap<NodeName, string>
-  /** Members that said goodbye. They do not act any more, so no view waits for them. */
+  /** Members that sent their final leave message. They no longer act, so no view waits for them. */
   readonly goodbye: ReadonlySet<NodeName>
-  /** A further reason for a view, which only the way to agree knows. */
+  /** An additional reason for a view, from the agreement backend. */
   readonly reason?: string | undefined
 }
 
@@ -42,7 +43,7 @@ export function nextView(state: State, base: View, change: Change): View | undef
   if (!isActive && !hasRemovals) return undefined
   const reasons = change.reason === undefined ? [] : [change.reason]
   const stay = remaining(state, base, change, reasons)
-  // All views in a row of inactive ones have the same value. The lock layer relies on that.
+  // Consecutive inactive views share the same value. The lock layer relies on that.
   const lastActive = isActive ? base.epoch : base.lastActive
   const mayChangeVoters = isActive && change.evict.size === 0
   const plain: View = {
@@ -74,7 +75,7 @@ export function nextView(state: State, base: View, change: Change): View | undef
 }
 
 /**
- * Adds the newcomers to the reasons for a next view. Only in that view do they get their part of the work:
+ * Newly joined members are a reason for another view, because only there do they get their share of the work:
  * see `isNewcomer`.
  */
 function addNewcomers(base: View, reasons: string[]): void {
@@ -104,7 +105,7 @@ function remaining(state: State, base: View, change: Change, reasons: string[]):
   return stay
 }
 
-/** The members of the next view with those that are admitted now, and the small numbers of all names. */
+/** The next view's members, including those admitted now, and the node ids of all names. */
 function withNewcomers(
   state: State,
   base: View,
@@ -145,7 +146,7 @@ function admissible(state: State, base: View, stay: readonly ViewMember[]): read
 /** True for another disk with the name of a live witness. As a member, its process would take the witness's vote. */
 function isRivalOfWitness(state: State, base: View, { process, storageId }: PendingJoin): boolean {
   const hasName = ({ node }: { readonly node: NodeName }): boolean => node === process.node
-  // A member that has left a moment ago is not suspected yet, and its next start must not wait.
+  // A member that has just left is not suspected yet, and its next incarnation must not have to wait.
   if (hasName(state.self) || base.names.some(hasName)) return false
   const isOtherDisk = base.voters.some((voter) => hasName(voter) && voter.storageId !== storageId)
   return isOtherDisk && !state.voters.isSuspect(process.node)
@@ -167,7 +168,7 @@ function toMember(join: PendingJoin, id: number, epoch: number): ViewMember {
   }
 }
 
-/** Forgets departed names beyond the limit. The oldest number goes first, but never that of the founder. */
+/** Forgets departed names beyond the limit, lowest id first, but never the bootstrap node. */
 function forgetOldest(names: View['names'], members: readonly ViewMember[]): View['names'] {
   const excess = Math.max(0, names.length - NAMES_MAX)
   const departed = names

@@ -6,11 +6,11 @@ import { isHalfSure } from './evidence.ts'
 import { epochOf, isSelfMember, type State, send } from './state.ts'
 
 /**
- * Notes: short texts of the layer above that become a part of the agreed view.
+ * Notes: short opaque strings that the layer above adds to the agreed view.
  *
- * A proposal counts only for the view after the proposer's own. When that view is installed, each text is
- * either in it or void. A proposer that misses a text proposes it again, for the next view. So a late copy
- * of a proposal is never served twice.
+ * A proposal is valid only for the view after the proposer's own. Once that view is installed, each note is
+ * either in it or void, and the proposer re-proposes the missing ones. So a delayed duplicate of a proposal
+ * is never applied twice.
  */
 export function onProposeNotes(state: State, texts: readonly string[]): void {
   if (!isSelfMember(state)) return
@@ -22,12 +22,12 @@ export function onProposeNotes(state: State, texts: readonly string[]): void {
   state.notes.number += 1
   state.notes.own = { number: state.notes.number, since: epochOf(state), texts }
   sendNotes(state)
-  // An empty proposal is sent only once. If it is lost, the view gets notes without a reader, which do no
-  // harm.
+  // An empty proposal is sent only once. If it is lost, the view gets notes that nobody needs, which is
+  // harmless.
   if (texts.length === 0) state.notes.own = undefined
 }
 
-/** Sends the own notes to the leader, again and again until a view brings them. */
+/** Sends this process's notes to the leader. Repeated until a view includes them. */
 export function sendNotes(state: State): void {
   const { leader } = state
   const ownNotes = state.notes.own
@@ -45,10 +45,7 @@ export function onNotes(state: State, from: ProcessId, message: MessageOf<'notes
   state.pending.notes.set(from.node, { number: message.number, texts: message.notes })
 }
 
-/**
- * Drops the proposals for this view, and proposes those of its own texts again that the view does not
- * bring.
- */
+/** Drops the proposals for this view, and keeps proposing those of this process's notes that it lacks. */
 export function reviewNotes(state: State, view: View): void {
   state.pending.notes.clear()
   if (bringsNotes(view)) state.notes.learnedAt = state.now
@@ -64,8 +61,8 @@ export function bringsNotes({ epoch, notes }: View): boolean {
 }
 
 /**
- * The notes of the view after `base`: those of views that a member may have skipped, and new ones. New
- * notes that find no room wait for a later view.
+ * The notes of the view after `base`: those of views that a member may have skipped, plus new ones. New notes
+ * that do not fit wait for a later view.
  */
 export function notesAfter(state: State, base: View, lastActive: number): readonly ViewNote[] {
   const notes = base.notes.filter(({ epoch }) => epoch > lastActive)
@@ -78,7 +75,7 @@ export function notesAfter(state: State, base: View, lastActive: number): readon
   return notes
 }
 
-/** All proposed texts, one of each member in turn, so that no member takes all the room. */
+/** All proposed notes, round-robin by member, so that no member uses up the capacity. */
 function inTurn(state: State): readonly string[] {
   const lists = [...state.pending.notes.values()].map(({ texts }) => texts)
   const longest = Math.max(0, ...lists.map((texts) => texts.length))
@@ -90,8 +87,8 @@ function inTurn(state: State): readonly string[] {
 }
 
 /**
- * True when a view may come for notes alone. Such views keep an interval. The notes also wait while a member is
- * silent. Their work could not go on before that member is back or evicted.
+ * True when notes alone justify a view. Such views are rate-limited. Notes also wait while a member is
+ * silent, because the work that they trigger could not proceed until it is back or evicted.
  */
 export function isTimeForNotes(state: State, base: View): boolean {
   const notesAt = state.notes.learnedAt

@@ -7,8 +7,8 @@ import type { MembershipOutput } from '../model/outputs.ts'
 import { createRecordWriter } from './record-writer.ts'
 
 /**
- * Collects the outputs of the machine. A message that reveals a record waits until that record is on the
- * disk.
+ * Collects the state machine's outputs. A message that depends on a record is held back until that record is
+ * on disk.
  */
 export interface Outbox {
   emit(output: MembershipOutput): void
@@ -20,7 +20,7 @@ export interface Outbox {
   stored(write: number, now: Instant): void
   /** True while a saved record is not on the disk. */
   readonly isWriting: boolean
-  /** When the present write began. */
+  /** When the write in flight began. */
   readonly writingSince: Instant | undefined
   /** The newest record that is certainly on the disk. */
   readonly onDisk: DurableRecord | undefined

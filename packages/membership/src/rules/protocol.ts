@@ -16,7 +16,9 @@ import { halt, type State } from './state.ts'
  */
 const PROTOCOLS: Protocols = { oldest: 2, newest: 2 }
 
-/** The release that speaks the oldest of these versions, and the one before it. */
+/**
+ * The intermediate release for a rolling upgrade: it speaks the oldest of these versions and the one before.
+ */
 const BRIDGE = 'the release 530baf7b'
 
 export function protocolsOf(state: State): Protocols {
@@ -39,7 +41,7 @@ export function inSharedProtocol(view: View, reasons: string[]): View {
   return { ...view, protocol: shared }
 }
 
-/** Lets a cluster that was stopped as a whole go on with a release that does not speak its version. */
+/** Lets a fully stopped cluster restart on a release that no longer speaks its protocol version. */
 export function inSpokenProtocol(state: State, view: View): View {
   const { oldest } = protocolsOf(state)
   const rises = view.protocol < oldest && view.members.every(({ speaks }) => speaks >= oldest)

@@ -5,7 +5,7 @@ import { memberOf } from '../model/view.ts'
 import { liveVoters } from './evidence.ts'
 import { destination, electorateOf, type State } from './state.ts'
 
-/** The votes of the cluster: which voters this node hears, and how many votes are missing. */
+/** The quorum status: which voters this node can reach, and how many votes are missing. */
 export interface QuorumReport {
   readonly voters: readonly VoterStatus[]
   /**
@@ -20,18 +20,18 @@ export interface QuorumReport {
   /** How many votes make a quorum without the tie breaker. */
   readonly votesNeeded: number
   readonly isQuorate: boolean
-  /** The state of the quorum in one sentence for people. */
+  /** A human-readable summary in one sentence. */
   readonly sentence: string
 }
 
-/** One voter, as this node hears it. */
+/** One voter, as seen from this node. */
 export interface VoterStatus {
   readonly node: NodeName
   readonly votes: number
   /** The address at which others reach it; its name when no address is known. */
   readonly address: string
   readonly isHeard: boolean
-  /** True when the node was last heard with another disk than the one that has the vote. */
+  /** True when the node's last message named another disk than the one that has the vote. */
   readonly hasOtherDisk: boolean
   /** True for a voter that never was a member. */
   readonly isWitness: boolean
@@ -88,8 +88,7 @@ function addressOf(state: State, node: NodeName): string {
 }
 
 /**
- * The voters that this node hears. Before the first view, that is each node whose address it has learned
- * since its start.
+ * The reachable voters. Before the first view: each node whose address this one has learned since startup.
  */
 function heardVoters(state: State): readonly NodeName[] {
   if (state.memory.view !== undefined) return liveVoters(state, [])

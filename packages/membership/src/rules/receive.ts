@@ -1,4 +1,4 @@
-/** Checks each message of a peer, notes that its sender is alive, and gives the message to its handler. */
+/** Validates each peer message, records that its sender is alive, and dispatches it. */
 
 import { MESSAGE_KINDS, parseMessage } from '../model/check-message.ts'
 import type { MembershipMessage } from '../model/messages.ts'
@@ -63,7 +63,7 @@ function reject(state: State, from: ProcessId, reason: string): void {
 
 function faultOf(state: State, from: ProcessId, message: MembershipMessage): string | undefined {
   if (message.cluster !== state.options.cluster) return 'of another cluster'
-  // Ignores earlier starts of this node, and other processes that use its name.
+  // Ignores earlier incarnations of this node, and other processes that use its name.
   const isOwnName = from.node === state.self.node
   if (isOwnName && from.incarnation !== state.self.incarnation) return 'has the name of this node'
   const isFounded = message.clusterId !== undefined
@@ -126,7 +126,8 @@ function dispatch(state: State, from: ProcessId, message: MembershipMessage): vo
       onOrders(state, from, message)
       break
     default:
-      // `noteAlive` and `catchUp` have done all that `heard` and `behind` ask for. The rest is for the way to agree.
+      // `noteAlive` and `catchUp` have already handled `heard` and `behind`. The rest is for the agreement
+      // backend.
       return
   }
 }

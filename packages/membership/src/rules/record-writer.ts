@@ -12,7 +12,7 @@ export interface RecordWriter {
   readonly stored: number
   /** The newest record that is certainly on the disk. */
   readonly onDisk: DurableRecord | undefined
-  /** When the present write began. */
+  /** When the write in flight began. */
   readonly writingSince: Instant | undefined
   save(record: DurableRecord, now: Instant): void
   /** Notes that the disk has finished a write. */

@@ -29,7 +29,7 @@ export function onBatch(state: State): void {
   state.agreement.propose(state, view, next)
 }
 
-/** The members that have said goodbye. */
+/** The members that have sent their final leave message. */
 export function goodbyes(state: State, view: View): readonly NodeName[] {
   return [...state.pending.leaves]
     .filter(
@@ -43,7 +43,7 @@ export function hearsQuorum(state: State): boolean {
   return isQuorum(electorateOf(state), liveVoters(state, []))
 }
 
-/** Reports when this process has lost its quorum, or hears one again. */
+/** Reports when this process loses or regains contact with a quorum. */
 export function checkQuorum(state: State): void {
   const isQuorate = hearsQuorum(state)
   if (state.memory.view === undefined || isQuorate === state.condition.isQuorate) return

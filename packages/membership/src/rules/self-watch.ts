@@ -1,6 +1,6 @@
 /**
- * A process watches its own clock and its own lease. A process that ran late has not read its sockets, so it must not
- * suspect its peers yet.
+ * Monitors this process's own stalls, clock jumps and lease. A stalled process has not read its sockets, so
+ * it must not suspect its peers yet.
  */
 import type { Instant, Millis } from '@holdfast/primitives'
 import { LATENESS_MAX } from '../model/limits.ts'
@@ -9,16 +9,15 @@ import type { State } from './state.ts'
 import { isSelfMember } from './state.ts'
 
 /**
- * Notices when this process has not run for a while.
+ * Detects a stall: a tick that is more than one heartbeat interval late.
  *
- * The sign is a tick that comes more than a heartbeat interval late. The process then reports its absence,
- * and does not count that time as silence of its peers. It suspects no peer during the next heartbeat
- * interval. By the end of that interval it has read the messages that wait in its sockets.
+ * The process reports the stall, and does not count it as silence of its peers. It suspects nobody for the
+ * next heartbeat interval, by the end of which it has read the messages queued in its sockets.
  */
 export function noteLateness(state: State, ranAt: Instant): void {
   const due = state.timers.next()
   if (due === undefined) return
-  // Several inputs may come before the late tick. The lost time must count only once.
+  // Several inputs may arrive before the late tick. The stall must count only once.
   const lateMs = state.now - Math.max(due, ranAt)
   const { heartbeatMs } = state.timing
   if (lateMs > heartbeatMs / 4)
@@ -38,8 +37,9 @@ function judgeNobodyYet(state: State): void {
 }
 
 /**
- * The monotonic clock may have missed `lostMs`, so the own lease ends that much earlier. Promises to others and waits for
- * them stay as they are: after a step of the wall clock, no time has passed for those others.
+ * The monotonic clock may have missed `lostMs`, so this process's lease expires that much earlier. Grants to
+ * others, and waits for their leases, are not shortened: if it was only a wall clock step, no time has passed
+ * for them.
  */
 export function onClockJumped(state: State, lostMs: Millis | undefined): void {
   state.out.observe({ kind: 'clock-jumped' })
@@ -49,7 +49,7 @@ export function onClockJumped(state: State, lostMs: Millis | undefined): void {
   state.timers.set('heartbeat', state.now)
 }
 
-/** Judges the peers and reports changes, unless it is too early for that. */
+/** Runs the failure detectors and reports changes, unless suspicion is deferred. */
 export function judgePeers(state: State): void {
   if (state.now < state.evidence.judgeFrom) {
     state.timers.set('suspect', state.evidence.judgeFrom)
@@ -83,7 +83,7 @@ export function tellLease(state: State): void {
   state.condition.leaseMood = moodOf(leftMs, third)
   if (until !== undefined && leftMs > 0) {
     const next = leftMs > third ? until - third : until
-    // The timer must be in the future: a rounded instant could wake the machine again and again.
+    // The timer must be in the future: rounding could otherwise cause a busy loop.
     state.timers.set('lease', Math.max(next, state.now + 1))
   }
   if (before === state.condition.leaseMood) return

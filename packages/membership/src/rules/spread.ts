@@ -4,7 +4,7 @@ import { noteActive } from './active-epoch.ts'
 import { learnWithActive } from './installation.ts'
 import { epochOf, mayTell, type State, send } from './state.ts'
 
-/** Brings two nodes with different views together: the node with the older view gets the newer one. */
+/** When two nodes have different epochs, gets the newer view to the one that lags. */
 export function catchUp(state: State, from: NodeName, message: MembershipMessage): void {
   const epoch = epochOf(state)
   if (from === state.self.node) return

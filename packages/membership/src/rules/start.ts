@@ -1,4 +1,4 @@
-/** The start of a process: checks the options, and makes the state that every way to agree has. */
+/** Startup: validates the options, and creates the state common to both agreement backends. */
 import { createTimerTable, type Instant } from '@holdfast/primitives'
 import type { DurableRecord } from '../model/durable-record.ts'
 import { FOUNDED_MAX, VOTERS_DEFAULT, VOTERS_MAX, WEIGHT_MAX } from '../model/limits.ts'
@@ -12,7 +12,9 @@ import { createSupporter } from './lease/supporter.ts'
 import { createOutbox } from './outbox.ts'
 import { halt, type Memory, type State, timingOf, weightOf } from './state.ts'
 
-/** Halts the process when its options or its record have faults. Otherwise sets the first timers, and returns true. */
+/**
+ * Halts the process if its options or record are invalid. Otherwise sets the first timers, and returns true.
+ */
 export function beginUnless(state: State, ownFaults: readonly string[]): boolean {
   const { options, self, timers, now } = state
   const ofTiming = options.timing === undefined ? [] : checkTiming(options.timing)
@@ -56,7 +58,10 @@ class Timed {
   }
 }
 
-/** `found` is the record on the disk. The machine knows no instant before its first input, so the state is made then. */
+/**
+ * `found` is the record on disk. The state is created at the first input, because the time is unknown before
+ * then.
+ */
 export function commonState(
   options: MembershipOptions,
   memory: Memory,
@@ -65,7 +70,7 @@ export function commonState(
 ): Omit<State, 'agreement'> {
   const { self } = options
   const timing = (): MembershipTiming => timingOf(options, memory)
-  // A process that never had a view has made no promise.
+  // A process that never had a view has granted no lease.
   const promisedMs = found?.view === undefined ? undefined : longestPromiseMs(found.view)
   const quarantineUntil = promisedMs === undefined ? undefined : now + promisedMs
   return Object.assign(new Timed(options, memory), {

@@ -1,18 +1,18 @@
-/** The parts of `State`. Each part has the fields that begin and end together. */
+/** The parts of `State`. Each groups fields with the same lifetime. */
 import type { Epoch, Incarnation, Instant, NodeName } from '@holdfast/primitives'
 import type { ProcessId } from '../model/view.ts'
 
-/** This start of the process, in the order of its stages. */
+/** The lifecycle of this incarnation, in the order of its stages. */
 export interface Life {
   readonly startedAt: Instant
   joining: Joining | undefined
-  /** True once this process has heard a leader of an agreed view. */
+  /** True once this process has had contact with the leader of an agreed view. */
   hasMetLeader: boolean
   /** The epoch that admitted this process. */
   joined: Epoch | undefined
   /** The number of the last heartbeat that this process sent. */
   heartbeats: number
-  /** Orders that operators gave this node and no view has answered, by their numbers. */
+  /** Admin commands issued at this node and not yet answered, by number. */
   readonly orders: Map<number, string>
   leaving: { readonly permanent: boolean } | undefined
   saidGoodbye: boolean
@@ -27,13 +27,13 @@ export interface Life {
 /** The state of this process while it asks for admission. */
 interface Joining {
   readonly since: Instant
-  /** Members heard since the first request for admission. */
+  /** Members from which a message has arrived since the first join request. */
   readonly heard: Set<NodeName>
   /** The node that another one named as the leader. */
   hint: NodeName | undefined
 }
 
-/** What this process has found out about itself: see `self-watch.ts` and `disk-watch.ts`. */
+/** This process's own health: see `local-health.ts` and `disk-watch.ts`. */
 export interface Condition {
   lateness: number
   /** The state of the lease, as last reported. */
@@ -47,7 +47,7 @@ export interface Condition {
 export interface Peers {
   readonly addresses: Map<NodeName, string>
   readonly evictions: Map<NodeName, Evictions>
-  /** The instant of the last message of each sort to each node: see `mayTell`. */
+  /** When each kind of message was last sent to each node: see `passesRateLimit`. */
   readonly told: Map<string, Instant>
   /** Voters whose last message came with another disk than the one in the view. */
   readonly otherDisks: Set<NodeName>
@@ -80,7 +80,7 @@ export interface Pending {
   readonly joins: Map<NodeName, PendingJoin>
   readonly leaves: Map<NodeName, PendingLeave>
   readonly notes: Map<NodeName, PendingNotes>
-  /** Orders of operators, in words. */
+  /** Admin commands, unparsed. */
   readonly orders: Map<NodeName, readonly string[]>
 }
 
@@ -119,7 +119,7 @@ export interface Notes {
   learnedAt: Instant | undefined
 }
 
-/** The notes that this process proposed and no view has brought yet. */
+/** The notes that this process proposed and no view includes yet. */
 export interface OwnNotes {
   readonly number: number
   /** The epoch at the proposal. Notes of earlier views with the same text do not count. */
@@ -131,14 +131,14 @@ export interface OwnNotes {
 export interface Waits {
   activation: Activation | undefined
   readonly fencings: Map<string, Fencing>
-  /** Until this instant a ghost may have a lease that the present voters know nothing of. */
+  /** Until this instant an evicted member (ghost) may hold a lease unknown to the current voters. */
   electorateChangedUntil: Instant
   /** Until this instant a lease may rest on the timing before the last change. */
   formerTimingUntil: Instant
 }
 
 /**
- * The newest view on its way to activation. The process that decided the view has this state, and so has a
+ * The pending activation of the latest view. The process that decided the view has this state, and so has a
  * later leader.
  */
 export interface Activation {

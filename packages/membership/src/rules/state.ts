@@ -1,4 +1,7 @@
-/** The state of one membership machine, which all handlers share, and small functions that read it or send messages. */
+/**
+ * The state shared by all handlers of one membership state machine, and helpers that read it or send
+ * messages.
+ */
 import type { Epoch, Instant, NodeName, Random, TimerTable } from '@holdfast/primitives'
 import type { Ballot } from '../model/ballot.ts'
 import { ADDRESS_BOOK_MAX } from '../model/limits.ts'
@@ -20,7 +23,7 @@ import type { Supporter } from './lease/supporter.ts'
 import type { Outbox } from './outbox.ts'
 import type { Condition, Evidence, Life, Notes, Peers, Pending, Waits } from './state-parts.ts'
 
-/** The part of the state that a restarted voter must find again. A node without a disk has a view only. */
+/** The state that a voter persists across restarts. A node without a disk has only a view. */
 export interface Memory {
   storageId: string | undefined
   promised: Ballot | undefined
@@ -41,9 +44,9 @@ export interface State {
   readonly memory: Memory
   readonly supporter: Supporter
   readonly lease: LeaseHolder
-  /** Watches the members, each by its process. */
+  /** Monitors the members, by incarnation. */
   readonly members: FailureDetector
-  /** Watches the voters, each by its disk: any process may serve that disk. */
+  /** Monitors the voters, by storage id: any incarnation may serve that disk. */
   readonly voters: FailureDetector
   readonly life: Life
   readonly condition: Condition
@@ -61,7 +64,7 @@ export function epochOf(state: State): Epoch {
   return state.memory.view?.epoch ?? 0
 }
 
-/** The timing of the newest view. Before the first view, the timing that the founders were started with. */
+/** The timing of the latest view. Before the first view, the configured timing. */
 export function timingOf({ timing }: MembershipOptions, { view }: Memory): MembershipTiming {
   return view?.timing ?? timing ?? TIMING_DEFAULT
 }
@@ -70,7 +73,7 @@ export function weightOf({ self }: MembershipOptions): number {
   return self.weight ?? 1
 }
 
-/** The nodes that support leases, with their votes. */
+/** The nodes that grant leases, with their votes. */
 export function electorateOf(state: State): Electorate {
   return state.agreement.electorate(state)
 }
@@ -86,13 +89,13 @@ export function isVoter(state: State): boolean {
   return state.options.genesis.some(({ node }) => node === state.self.node)
 }
 
-/** True while this start of the process is a member of the newest view. */
+/** True while this incarnation is a member of the latest view. */
 export function isSelfMember(state: State): boolean {
   const { view } = state.memory
   return view !== undefined && state.life.joined !== undefined && isMember(view, state.self)
 }
 
-/** True while the newest view gives this process the place that it asked for: a membership, or a vote. */
+/** True while the latest view gives this process the role that it requested: member, or voting witness. */
 export function hasPlace(state: State): boolean {
   return isWitness(state) ? isVoter(state) && state.memory.view !== undefined : isSelfMember(state)
 }
@@ -120,8 +123,8 @@ function envelopeOf(state: State): Envelope {
 }
 
 /**
- * The address of a node. While this process does not hear the node, the view, the operator's list and the last message
- * may all be out of date. So they take turns, each for one heartbeat.
+ * The address of a node. While the node is unreachable, the view, the seeds and its last message may all be
+ * out of date, so their addresses are tried in rotation, one per heartbeat.
  */
 export function destination(state: State, node: NodeName): Destination {
   const heard = state.peers.addresses.get(node)
@@ -159,7 +162,7 @@ export function mayTell(state: State, what: string): boolean {
   return true
 }
 
-/** Ends this process because it cannot go on. `reason` tells the operator why, and what to do. */
+/** Stops this incarnation on a fatal error. `reason` tells the operator why, and what to do. */
 export function halt(state: State, reason: string): void {
   state.out.emit({ kind: 'halted', reason })
   end(state)

@@ -6,7 +6,10 @@ import { unheard } from './admission.ts'
 import type { StoreStatus } from './agreement.ts'
 import { electorateOf, isSelfMember, type State } from './state.ts'
 
-/** Whether this node belongs to the view. `ended`: it never will again, and has to start anew. */
+/**
+ * This node's membership state. `ended`: this incarnation will never be a member again, and the node must
+ * restart.
+ */
 export type Seat = 'outside' | 'joining' | 'member' | 'leaving' | 'ended'
 
 /** A member of the view, as this node sees it. */
@@ -41,15 +44,15 @@ export interface MembershipStatus extends DeprecatedStatus {
   readonly isDiskHung: boolean
   readonly members: readonly MemberStatus[]
   readonly ghosts: readonly { readonly node: NodeName; readonly incarnation: Incarnation }[]
-  /** Members that this process must hear before it is admitted. */
+  /** Members from which this process must receive a message before it is admitted. */
   readonly unheard: readonly NodeName[]
-  /** The processes that have asked this one for admission. */
+  /** The processes with a join request pending at this one. */
   readonly asking: readonly Place[]
   /** Present when a store decides the views. */
   readonly store?: StoreStatus
 }
 
-/** One start of a process, and the address at which others reach it. */
+/** One incarnation of a node, and its advertised address. */
 export interface Place {
   readonly node: NodeName
   readonly incarnation: Incarnation

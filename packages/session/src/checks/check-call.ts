@@ -32,15 +32,14 @@ import {
   spaceAttributes,
 } from './check-words.ts'
 
-/** The words that a field of a call may be. */
+/** The string literals allowed in a field of a call. */
 type Word<Kind extends SessionCall['kind'], Field extends string> =
   Extract<SessionCall, { readonly kind: Kind }> extends { readonly [Key in Field]?: infer Words }
     ? Extract<Words, string>
     : never
 
 /**
- * The lock engine refuses a wrong priority or time limit, with a reason. So any number that can be sent is
- * right here.
+ * The lock engine refuses an invalid priority or timeout with a reason, so any encodable number passes here.
  */
 const isPriority = worded('a whole number from 0 to 255', Number.isFinite)
 const isTimeLimit = worded('a number of ms above 0; leave it out for none', Number.isFinite)

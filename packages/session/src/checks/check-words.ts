@@ -1,9 +1,9 @@
 /**
- * Checks of the fields that calls and events have in common.
+ * Validators for the fields that calls and events have in common.
  *
- * The checks allow a little more than the rules of the lock engine, which refuses a wrong name or value
- * with a reason. A client does not send a call that fails here, because the node would end the channel. It
- * tells the caller what is wrong, with the words of the failed check.
+ * They are slightly more lenient than the lock engine, which refuses an invalid name or value with a reason.
+ * A client never sends a call that fails here, because the node would close the channel. It reports the
+ * failed check's description to the caller instead.
  */
 
 import * as plain from '@holdfast/primitives/internal'
@@ -57,7 +57,7 @@ const isPlace: Check<bigint> = worded(
 
 export const isRange: Check<LockRange> = isShape<LockRange>({ start: isPlace, end: isPlace }, {})
 
-/** A length of time in ms, 0 or more. Fractions are allowed. */
+/** A duration in ms, 0 or more. Fractions are allowed. */
 export const isMillis: Check<number> = worded(
   'a number of ms, 0 or more',
   (value) => Number.isFinite(value) && (value as number) >= 0,

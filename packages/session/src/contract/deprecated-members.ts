@@ -86,7 +86,7 @@ export interface DeprecatedOptions {
 
 const nothing = (): undefined => undefined
 
-/** The members of a session machine that served backups and their heirs. */
+/** Deprecated members of the session state machine, from when locks had backups in a second session. */
 export class DeprecatedMembers {
   /** @deprecated Always false. */
   readonly canSave: boolean = false

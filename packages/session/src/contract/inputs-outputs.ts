@@ -1,4 +1,4 @@
-/** The inputs and outputs of a session machine. */
+/** The inputs and outputs of the session state machine. */
 import type { Millis } from '@holdfast/primitives'
 import type { LockEnd, SessionEnd } from '../model/ends.ts'
 import type { LockMode, SessionCall, SessionEvent } from '../model/messages.ts'
@@ -14,34 +14,37 @@ import type {
   StandInNews,
 } from './session-words.ts'
 
-/** What the program of a session tells the machine. */
+/** An input to the session state machine. */
 export type SessionInput =
   | { readonly kind: 'tick' }
   | AskedOfLock
   | AskedOfNode
   | { readonly kind: 'event'; readonly event: SessionEvent }
-  /** `isOwn`: the program's side has ended the connection, so the node may live on. */
+  /** `isOwn`: the client closed the connection, so the node may still be alive. */
   | { readonly kind: 'disconnected'; readonly reason: string; readonly isOwn?: boolean }
   /** After a suspend or a forward step of the wall clock, leases end `lostMs` earlier. Default: at once. */
   | { readonly kind: 'clock-jumped'; readonly lostMs?: Millis }
   | { readonly kind: 'close' }
-  /** What the port has heard. Comes before all else, because the program may have stood still. */
+  /** A lease update from the port. Must precede all other inputs, because the program may have stalled. */
   | { readonly kind: 'heard'; readonly news: StandInNews }
   | DeprecatedInput
 
-/** What the program has to do for the machine, or what it hears. */
+/** An action for the caller to perform, or an event for the program. */
 export type SessionOutput =
   | { readonly kind: 'send'; readonly call: SessionCall }
   /** The node has answered the first ping, so the program may make calls. */
   | { readonly kind: 'ready'; readonly opened: Opened }
-  /** The node may act and does not leave, so it grants locks from now on. Comes again after each move. */
+  /**
+   * The node holds its lease and is not leaving, so it grants locks from now on. Repeated after each
+   * failover.
+   */
   | { readonly kind: 'authority' }
-  /** The session goes on at this node, under this name. */
+  /** The session has resumed on this node, under this name. */
   | { readonly kind: 'rerouted'; readonly opened: Opened }
   | DeprecatedOutput
   /** The node leaves the cluster. It grants no new locks, and may end the session after `forMs`. */
   | { readonly kind: 'leaving'; readonly forMs: Millis }
-  /** The node has read enough calls, so the program may ask for new locks. */
+  /** Backpressure has cleared: the node has read enough calls, so the program may request new locks. */
   | { readonly kind: 'room' }
   | {
       readonly kind: 'completed'

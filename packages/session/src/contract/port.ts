@@ -3,23 +3,24 @@ import type { OrOneByOne } from '../model/deprecated-types.ts'
 import type { SessionCall, SessionEvent } from '../model/messages.ts'
 import type { StandInNews } from './session-words.ts'
 
-/** The fields of a request that a node can grant within the call. */
+/** The fields of a request that a node can grant synchronously. */
 export type PlainRequest = Pick<
   Extract<SessionCall, { readonly kind: 'request' }>,
   'lock' | 'resource' | 'mode' | 'notify' | 'label'
 >
 
 /**
- * Grants and frees locks within the call, for a program in the node's own process. It works for a name that no
- * other session has or wants. The result is that of an ordinary call, only earlier, because
+ * Fast path that grants and frees locks synchronously, for a program in the node's own process. It works for
+ * a name that no other session holds or wants. The result equals that of an ordinary call, only earlier,
+ * because
  *
- * 1. the session is trusted at this moment, and the clock has not jumped (the client checks that first);
- * 2. the node has its lease at this moment, and is not leaving;
- * 3. no input waits at the node, so no other session has asked before;
- * 4. the event loop had its turn a moment ago, so the node sends and hears heartbeats;
- * 5. the lock engine finds no other session that has or wants the name, and no state of it.
+ * 1. the session lease is valid now, and the clock has not jumped (the client checks that first);
+ * 2. the node holds its own lease now, and is not leaving;
+ * 3. no input is queued at the node, so no other session has asked first;
+ * 4. the event loop has run very recently, so the node is sending and receiving heartbeats;
+ * 5. the lock engine has no other holder or waiter for the name, and no state for it.
  *
- * When one of these does not hold, nothing happens, and the client makes an ordinary call.
+ * If any of these fails, nothing happens, and the client makes an ordinary call.
  */
 export interface Shortcut {
   /**
@@ -39,21 +40,21 @@ export interface SessionPort {
   /** Present only in the node's own process. */
   readonly shortcut?: Shortcut
   /**
-   * Returns what the stand-in of the program did since the last call, by the clock that shows `now`. Present only
-   * when the connection has a thread of its own: see `mayBlockMs` of `connect`.
+   * Returns the keepalive thread's lease updates since the last call, converted to the clock of `now`.
+   * Present only when the connection has its own thread: see `mayBlockMs` of `connect`.
    */
   readNews?(now: Instant): Iterable<StandInNews>
   /**
-   * How long the node keeps the session's locks when this port ends without a `close`, in ms. Default 0: the
-   * port ends only with the program.
+   * Session timeout after a disconnect, in ms: how long the node keeps the locks when this port ends without
+   * a `close`. Default 0: the port ends only with the program.
    */
   readonly outliveMs?: Millis
   /**
-   * False when the connection ends only with the program or the node. Otherwise, with `outliveMs` 0, the locks end with
-   * the connection, because its node may live and have freed them. Default true.
+   * False if the connection closes only when the program or the node dies. Otherwise, with `outliveMs` 0, the
+   * locks are lost with the connection, because the node may be alive and have freed them. Default true.
    */
   readonly mayBreak?: boolean
-  /** True for a port that runs a lasting session, and so moves from connection to connection by itself. */
+  /** True for a port that performs session failover itself, and so outlasts any one connection. */
   readonly lasts?: boolean
   /** For such a port in another thread: further addresses, with their tokens. */
   setOthers?(tokens: ReadonlyMap<string, string>): void
@@ -67,13 +68,13 @@ export interface SessionPort {
   close(reason: string): void
 }
 
-/** What a port tells its session. */
+/** The callbacks through which a port notifies its session. */
 export type SessionPortEvents = OrOneByOne<PortReceiver, SessionEvent>
 
 interface PortReceiver {
   /** The node has sent events, in their order. */
   onEvents(events: readonly SessionEvent[]): void
-  /** A port that lasts has got a promise. A port with `readNews` does not call this. */
+  /** A lease update from a port with `lasts`. A port with `readNews` does not call this. */
   onNews?(news: StandInNews): void
   /** The port has ended. Called at most once, and never after `close`. `isOwn`: the port has ended the connection itself. */
   onClose(reason: string, isOwn?: boolean): void

@@ -1,4 +1,4 @@
-/** The calls, events and news of a session machine. */
+/** The types of calls, events and lease updates of the session state machine. */
 
 import type { Claim } from '@holdfast/lock-engine/internal'
 import type { Instant, Millis } from '@holdfast/primitives'
@@ -13,18 +13,18 @@ export type Event<Kind extends SessionEvent['kind']> = Extract<
 export type CompletionEvent = Event<'completion'>
 /** The first event of a session. */
 export type Opened = Event<'opened'>
-/** The event that tells of a change of the cluster. */
+/** The event that reports a membership change. */
 export type RecoveryEvent = Event<'recovery'>
 /** The events that can answer a call that names no lock. */
 export type Answer = Event<
   'report' | 'purged' | 'space' | 'ordered' | 'revoked' | 'saved' | 'refused'
 >
 
-/** Gets the news of a lock that are no answers to its calls, from its grant on. */
+/** Receives a lock's unsolicited events, from its grant on. */
 export interface LockListener {
-  /** With it, the listener hears of the loss as soon as the program discards the lockspace. */
+  /** If set, the listener is notified of the loss as soon as the program discards the lockspace. */
   readonly resource?: { readonly space: string; readonly name: string }
-  /** The lock above this one. Counts for a lock that is added by `hold`. */
+  /** The id of the parent lock. Used for a lock that is added by `hold`. */
   readonly parentNumber?: number | undefined
   /** @deprecated The machine does not read it. */
   readonly claim?: Claim
@@ -32,7 +32,7 @@ export interface LockListener {
   heardBlocking(wanted: LockMode): void
   /** The program has unlocked the lock, or a lock above it. */
   heardUnlocked(): void
-  /** The lock may no longer be trusted. */
+  /** The lock is lost, and must no longer be relied on. */
   heardLost(end: LockEnd): void
 }
 
@@ -55,14 +55,19 @@ export interface AskedOfNode {
 
 export type Asked = AskedOfLock | AskedOfNode
 
-/** What the port of a session has done and heard for its program, by the clock of the program. */
+/**
+ * A lease update: what a session's port has sent or received on its program's behalf. Times are on the
+ * program's clock.
+ */
 export type StandInNews =
   | { readonly kind: 'asked'; readonly at: Instant }
-  /** `at`: when the node was asked. */
+  /** `at`: when the ping was sent. */
   | { readonly kind: 'answered'; readonly at: Instant; readonly authorityMs: Millis }
-  /** The session has a new route. Only this promise counts from now on, even if an earlier one is longer. */
+  /** The session has failed over. Only this lease counts from now on, even if an earlier one is longer. */
   | { readonly kind: 'moved'; readonly at: Instant; readonly authorityMs: Millis }
-  /** The connection has ended. That is the reason for a loss, unless the session moves in time. */
+  /**
+   * The connection has closed. This becomes the reason for the loss, unless the session fails over in time.
+   */
   | { readonly kind: 'ended'; readonly end: SessionEnd & { readonly keptMs?: Millis } }
 
 /** The kind of event that answers each call, unless the node refuses the call. */

@@ -1,4 +1,4 @@
-/** The fixed forms of the most frequent calls. `docs/wire.md` has the layout. */
+/** Compact binary encodings (fixed forms) of the most frequent calls. See `docs/wire.md` for the layout. */
 
 import {
   type ByteReader,
@@ -70,7 +70,7 @@ export const hotCalls: FixedForms<SessionCall> = {
   },
 }
 
-/** Returns false for a request that no form holds. */
+/** Returns false for a request that fits no fixed form. */
 export function writeRequest(to: ByteWriter, request: Request, head: number): boolean {
   const { resource, alone } = request
   if (ifOnly(resource, RESOURCE_FIELDS) === 0 || (alone ?? true) !== true) return false

@@ -1,4 +1,4 @@
-/** The fixed forms of the most frequent events. `docs/wire.md` has the layout. */
+/** Compact binary encodings (fixed forms) of the most frequent events. See `docs/wire.md` for the layout. */
 
 import {
   type ByteReader,

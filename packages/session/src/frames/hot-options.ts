@@ -1,4 +1,7 @@
-/** The fixed form that version 3 adds: a request with a time limit, a label or both. `docs/wire.md` has the layout. */
+/**
+ * The compact encoding that protocol version 3 adds: a request with a timeout, a label or both. See
+ * `docs/wire.md` for the layout.
+ */
 import { isPlainLabel, isPlainLimit, textOfUtf8, utf8Of } from '@holdfast/lock-engine/internal'
 import type { Draft } from '@holdfast/primitives/internal'
 import { type ByteReader, type FixedForms, ifOnly } from '@holdfast/transport/internal'

@@ -1,4 +1,7 @@
-/** The fixed forms that version 2 adds: the request and the grant of a file lock. `docs/wire.md` has the layout. */
+/**
+ * The compact encodings that protocol version 2 adds: the request and the grant of a file lock. See
+ * `docs/wire.md` for the layout.
+ */
 import {
   type ByteReader,
   type ByteWriter,

@@ -1,16 +1,16 @@
 /**
- * Splits long events. Two lists may be longer than a frame: the locks of a report, and `also` of a completion. The node
- * sends such an event in pieces. Each piece is an event with some items of the list, and the receiver joins the pieces
- * before anyone sees them.
+ * Fragmentation of long events. Two lists may exceed a frame: the locks of a report, and `also` of a
+ * completion. The node sends such an event in fragments, each an event with part of the list, and the
+ * receiver reassembles them before delivery.
  */
 import type { SessionEvent } from '../model/messages.ts'
 
-/** The largest number of list entries in one piece. */
+/** The most list entries in one fragment. */
 const PIECE_MAX = { report: 64, completion: 1_024 } as const
 /** The largest number of list entries in a whole event. An unlock may end all locks of a session. */
 const WHOLE_MAX = { report: 65_536, completion: 1_000_000 } as const
 
-/** The event in pieces that fit, in order. An event that fits is returned as it is. */
+/** Splits the event into fragments that fit, in order. An event that fits is returned as it is. */
 export function piecesOf(
   event: SessionEvent,
   fits: (event: SessionEvent) => boolean,
@@ -27,8 +27,9 @@ export function piecesOf(
 }
 
 /**
- * An event that does not fit would end the connection, and each next one when the client repeats its call. So the report of
- * one lock names fewer of the locks around it. Any other report that is too long becomes a refusal.
+ * An oversized event would close the connection, and every later one on which the client retries its call. So
+ * a single lock's report has its `blockedBy` and `blocks` truncated. Any other oversized report becomes a
+ * refusal.
  */
 function shortened(event: SessionEvent, fits: (event: SessionEvent) => boolean): SessionEvent {
   if (event.kind !== 'report' || fits(event)) return event
@@ -43,12 +44,12 @@ function shortened(event: SessionEvent, fits: (event: SessionEvent) => boolean):
   return shortened(withList(event, [{ ...lock, ...shorter }]), fits)
 }
 
-/** Joins the pieces of one event after the other. */
+/** Reassembles fragmented events, one at a time. */
 export class Joiner {
   #first: SessionEvent | undefined
   #list: unknown[] = []
 
-  /** Takes a piece that is not the last one. Returns false when it belongs to no event. */
+  /** Adds a fragment other than the last. Returns false when it belongs to no event. */
   add(piece: SessionEvent): boolean {
     const list = listOf(piece)
     if (list === undefined || !this.#continues(piece)) return false
@@ -58,8 +59,7 @@ export class Joiner {
   }
 
   /**
-   * The whole event that ends with this piece. `undefined` when the piece does not belong to the earlier
-   * ones.
+   * The whole event that ends with this fragment. `undefined` when it does not belong to the earlier ones.
    */
   end(piece: SessionEvent): SessionEvent | undefined {
     const first = this.#first

@@ -1,7 +1,7 @@
 /**
- * The two ends of a connection learn each other's version: the node from the client's ticket, and the client from the next
- * pong. A client answers version 3 or higher in its next ping or query. Each end closes the connection at a field that it does not know.
- * So an older one gets no field that only informs.
+ * Protocol version negotiation. The node learns the client's version from its `ticket` call, and the client
+ * learns the node's from the next pong. A client answers version 3 or higher in its next ping or query. Each
+ * end closes the connection on an unknown field, so informational fields are stripped for an older peer.
  */
 import type { SessionCall, SessionEvent } from '../model/messages.ts'
 import { offerIn } from '../model/ticket.ts'
@@ -16,7 +16,7 @@ export class PeerVersion {
   #owesVersion = false
   /** True once the other end has named version 3. */
   #isThird = false
-  /** True once the client has named version 4, which adds the news of tokens. */
+  /** True once the client has announced version 4, which adds the fields for access token rotation. */
   #isFourth = false
 
   /** The highest version of the fixed forms that both ends are known to have. */

@@ -1,4 +1,4 @@
-/** How calls end: which event answers a call, and how calls end without the node. */
+/** Matches answers to calls, and builds the completions of calls that end without the node. */
 
 import { callFault } from '../checks/check-call.ts'
 import type { SessionOutput } from '../contract/inputs-outputs.ts'
@@ -18,7 +18,9 @@ export function toEnd({ reason, detail }: Event<'closed'>): SessionEnd {
   return detail === undefined ? { reason } : { reason, detail }
 }
 
-/** Why the session refuses a call itself, while so many others wait. `undefined` for a call that it sends. */
+/**
+ * Why the session refuses a call locally, given the number of pending calls. `undefined` if it can be sent.
+ */
 export function whyRefused(
   call: LockCall | PlainCall,
   pending: number,
@@ -66,7 +68,10 @@ export function endedRefused(asked: AskedOfLock | AskedOfNode, reason: string): 
     : { kind: 'answered', asked, answer: event as Answer }
 }
 
-/** A node may have granted a persistent request unheard, and that lock is an orphan now. */
+/**
+ * A persistent request is in doubt: the node may have granted it without the client knowing, leaving an
+ * orphan.
+ */
 export function endedWithSession(asked: AskedOfLock | AskedOfNode): SessionOutput {
   const lost = endedLost(asked)
   const isInDoubt = asked.call.kind === 'request' && asked.call.persistent === true

@@ -1,4 +1,7 @@
-/** Answers the questions that a program with several sessions must ask each of them, because no node knows them all. */
+/**
+ * Read-only queries on a session's ledger. A program with several sessions combines the answers, because no
+ * node knows them all.
+ */
 import type { Claim } from '@holdfast/lock-engine/internal'
 import type { AskedOfLock } from '../contract/session-words.ts'
 import type { ResourceName } from '../model/messages.ts'
@@ -14,7 +17,10 @@ export interface SpaceUse {
   readonly used: number
 }
 
-/** A granted lock of the session's own party: it has no owner, and is not alone. */
+/**
+ * A granted lock that deadlock detection attributes to the session (its party): it has neither `owner` nor
+ * `alone`.
+ */
 export interface PartyLock extends Claim {
   /** False when the lock does not count as a blocker, or may have been demoted. */
   readonly isSeen: boolean

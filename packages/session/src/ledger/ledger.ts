@@ -1,6 +1,6 @@
 /**
- * The one table of a session: its locks, its open lockspaces, and its calls without an answer. The program hears from it
- * how calls and locks end, and the next node gets from it all that the session needs to go on.
+ * The client's state of one session: its locks, open lockspaces and unanswered calls. It produces the
+ * program's completions and lock events, and is replayed to the next node after a failover.
  */
 import type { Instant } from '@holdfast/primitives'
 import { NumberMap } from '@holdfast/primitives/internal'
@@ -35,12 +35,12 @@ export interface OpenCall {
   readonly asked: Asked
   /** Absent when the call names no lock of the session, or asks for a number that is taken. */
   readonly lock: SessionLock | undefined
-  /** `queued`: the call has a place in a queue of its master. */
+  /** `queued`: the call is waiting in a queue at its master. */
   state: 'unsent' | 'sent' | 'queued' | 'ended'
   place: { readonly place: number; readonly since: Instant } | undefined
 }
 
-/** The call has got a place in a queue of its master. */
+/** The call has been queued at its master. */
 export interface Queued {
   readonly kind: 'queued'
   readonly asked: Asked
@@ -49,7 +49,7 @@ export interface Queued {
 export interface LedgerContext {
   put(output: SessionOutput): void
   onQueued?: ((queued: Queued) => void) | undefined
-  /** A call on this lock has got an answer or a place, so the next one may have its turn. */
+  /** A call on this lock has been answered or queued, so the next one may be sent. */
   onSettled(lock: SessionLock): void
 }
 
@@ -208,7 +208,7 @@ export class Ledger {
     this.#setLockState(number, lock, 'held')
   }
 
-  /** Removes a lock, and does not tell the program. */
+  /** Removes a lock without notifying the program. */
   letGo(number: number): void {
     const lock = this.locks.get(number)
     if (lock !== undefined) this.#setLockState(number, lock, 'gone')
@@ -238,7 +238,9 @@ export class Ledger {
     this.#setLockState(number, lock, 'gone')
   }
 
-  /** An operator takes these locks. Their calls end at once, so their later events find nothing here. */
+  /**
+   * Removes locks that an operator revokes. Their calls complete at once, so their later events are ignored.
+   */
   strike(numbers: ReadonlySet<number>, detail: string): void {
     for (const number of numbers) this.#lose(number, { reason: 'revoked', detail })
     for (const open of this.calls.values()) {
@@ -249,7 +251,7 @@ export class Ledger {
     for (const number of numbers) this.letGo(number)
   }
 
-  /** The session has ended. The program hears of each lost lock before anything else. */
+  /** The session has ended. Every lost lock is reported before anything else. */
   endAll(end: SessionEnd): void {
     for (const number of this.locks.keys()) this.#lose(number, end)
     for (const open of this.calls.values()) this.#abandon(open, endedWithSession(open.asked))

@@ -1,11 +1,12 @@
 /**
- * The calls that have not been sent. All wait in order while the session moves, or while the node has much to read.
+ * The queue of unsent calls. All wait in order during a failover, or under backpressure from the node.
  *
- * A call that waits for its turn (`turns.ts`) steps aside, with all later calls on the same tree. So the calls on one name
- * keep their order, and a master that does not answer holds up no other name.
+ * A call that may not be sent yet (`send-rules.ts`) is set aside, with all later calls on the same tree. So
+ * calls on one name keep their order, and an unresponsive master causes no head-of-line blocking for other
+ * names.
  *
- * A request also steps aside until a `leave-space` of its lockspace has an answer. After a move the next node would get that
- * call again, and would free the later lock (C5).
+ * A request is also set aside until a `leave-space` of its lockspace is answered. Otherwise a failover would
+ * replay that call to the next node, which would free the later lock (C5).
  */
 import type { Instant } from '@holdfast/primitives'
 import { Fifo } from '@holdfast/primitives/internal'
@@ -15,7 +16,7 @@ import type { OpenCall } from './ledger.ts'
 import { isFirstCall, parentOf, type SessionLock } from './session-lock.ts'
 import { turnOf } from './turns.ts'
 
-/** The way of calls to the node. */
+/** Carries calls to the node. */
 export interface Way {
   readonly isOpen: boolean
   readonly canMove: boolean
@@ -86,7 +87,7 @@ export class Outgoing {
     this.#due.delete(tree)
   }
 
-  /** Returns false for a call that has to wait for all of its lockspace that are aside. */
+  /** Returns false for a `leave-space` that must wait for the set-aside calls of its lockspace. */
   #take(open: OpenCall, now: Instant): boolean {
     const { lock, asked } = open
     if (asked.call.kind === 'leave-space' && this.#hasAsideIn(asked.call.space)) return false
@@ -102,7 +103,7 @@ export class Outgoing {
     return [...this.#aside.values()].some(({ first }) => first?.lock?.resource.space === space)
   }
 
-  /** Returns false when the turn of the call has not come. */
+  /** Returns false when the call may not be sent yet. */
   #takeInTurn(open: OpenCall, now: Instant): boolean {
     const { lock, asked, state } = open
     if (state !== 'unsent') return true
@@ -115,7 +116,10 @@ export class Outgoing {
     return true
   }
 
-  /** Returns all calls, whatever their turn. Call this when the session ends, and so will repeat none of them. */
+  /**
+   * Returns all unsent calls, ignoring the send rules. Call this when the session ends, and so will replay
+   * none of them.
+   */
   takeAll(): readonly OpenCall[] {
     const all = [...this.#aside.values(), this.#waiting].flatMap((one) => one.slice(0, one.length))
     return all.filter(({ state }) => state === 'unsent')

@@ -18,8 +18,8 @@ export interface SessionLock {
   readonly resource: ResourceName
   readonly listener: LockListener | undefined
   /**
-   * `unlocking`: the program has heard that the lock is unlocked, because its conversion has ended so. The unlock itself
-   * has no answer yet, so a replay still needs the lock.
+   * `unlocking`: the lock has been reported as unlocked, because its conversion completed with that outcome.
+   * The unlock itself is still unanswered, so a replay still needs the lock.
    */
   state: 'asked' | 'held' | 'unlocking' | 'gone'
   /** The rank of the mode, `NOTIFY` and `ALONE`. */
@@ -28,7 +28,7 @@ export interface SessionLock {
   /** In whole ms. */
   since: Instant
   rare: Rare | undefined
-  /** How many calls on this lock and below it have been sent, and have neither an answer nor a place in a queue. */
+  /** How many calls on this lock and its descendants have been sent, but neither answered nor queued. */
   inFlight: number
   around: Around | undefined
 }
@@ -36,9 +36,9 @@ export interface SessionLock {
 /** What only a lock in a tree needs, or one that has had to wait. */
 interface Around {
   readonly parent: SessionLock | undefined
-  /** The request or conversion of this lock that has a place in a queue. */
+  /** This lock's request or conversion that is queued at the master. */
   queued: LockCall | undefined
-  /** How many calls below it have such a place. */
+  /** How many calls on its descendants are queued. */
   queuedBelow: number
   /** How many unlocks of its subtree have no answer. */
   treeUnlocks: number
@@ -126,7 +126,7 @@ export function isOfParty({ bits, rare }: SessionLock): boolean {
   return (bits & ALONE) === 0 && rare?.owner === undefined
 }
 
-/** A conversion changes these terms when it is queued or granted. */
+/** A conversion changes these parameters when it is queued or granted. */
 export function takeTerms(
   lock: SessionLock,
   { persistent, noDeadlockBlock, priority }: Convert,

@@ -1,14 +1,19 @@
 /**
- * When a call on a lock may go to the node.
+ * Decides when a call on a lock may be sent to the node.
  *
- * After a move the next node judges each unanswered call again, by the ledger. The last node may have judged it by what an
- * earlier call had made of the lock meanwhile. So a call is sent only when no unanswered call can change its verdict (C5):
+ * Invariant (C5): a call is sent only when no unanswered call can change its outcome. After a failover the
+ * new node evaluates each unanswered call again, against the ledger. Suppose a conversion to NL were
+ * pipelined behind one to EX, and both answers were lost. The old node would have given the lock up, while
+ * the new one could refuse the conversion to NL.
  *
- * - It waits until each earlier call on its lock, and below it, has an answer or a place in a queue.
- * - A request waits for the grant of its parent in the same way. Each call waits for the unlock of a subtree above it.
- * - A queued call may end at any moment. So the session itself refuses what that call forbids while it is queued.
- * - A cancel, and the unlock of a lock that is not granted yet, are right however the earlier call ends. They overtake it.
- *   But an unlock that writes the value depends on the mode, so the session judges that itself.
+ * - A call waits until each earlier call on its lock, and on its descendants, is answered or queued.
+ * - A request waits for its parent's grant in the same way. Every call waits for the unlock of a subtree
+ *   above it.
+ * - A queued call may complete at any moment. So the session itself refuses whatever that call forbids while
+ *   it is queued.
+ * - A cancel, and the unlock of a lock that is not yet granted, are correct however the earlier call ends, so
+ *   they do not wait. But an unlock that writes the value depends on the mode, so the session checks that
+ *   itself.
  */
 import { valueMove, whileConverting } from '@holdfast/lock-engine/internal'
 import { defined } from '@holdfast/primitives/internal'
@@ -25,10 +30,13 @@ import {
 } from './session-lock.ts'
 
 type Unlock = Extract<LockCall, { readonly kind: 'unlock' }>
-/** A completion: the call ends so, and is never sent. */
+/** When to send a call. A completion means that it completes locally, and is never sent. */
 export type Turn = 'now' | 'later' | CompletionEvent
 
-/** A session that cannot move hears of no places, and repeats no call. Its calls wait only for the unlock of a subtree. */
+/**
+ * A session without failover receives no queue positions, and replays nothing. Its calls wait only for a
+ * subtree unlock.
+ */
 export function turnOf(call: LockCall, lock: SessionLock, canMove: boolean): Turn {
   if (call.kind === 'cancel') return 'now'
   if (isBelowUnlock(lock)) return 'later'
@@ -94,7 +102,7 @@ function turnOfWrite(call: Unlock, lock: SessionLock, canMove: boolean): Turn {
   return refusal(call, lock, reason)
 }
 
-/** Like the refusal of a node, it tells what the lock has. */
+/** Like a node's refusal, it includes the lock's current mode, range and token. */
 function refusal(
   { call, lock: number }: LockCall,
   lock: SessionLock,

@@ -1,6 +1,8 @@
 /**
- * A `leave-space` with `discard` makes the node free locks before the program can hear of that. So the session reports these
- * locks as lost as soon as the program makes that call. The locks stay in the ledger until the node reports their loss.
+ * Invariant: a lock is reported as lost before the node frees it. A `leave-space` with `discard` frees locks
+ * at once, so another program could be granted one before this program received the node's `lost`. The
+ * session therefore reports the losses as soon as that call is made. The locks stay in the ledger until the
+ * node confirms.
  */
 
 import type { SessionOutput } from '../contract/inputs-outputs.ts'
@@ -25,7 +27,7 @@ export class Discards {
     for (const lock of this.#ledger.locks.keys()) this.#tell(lock, call)
   }
 
-  /** The grant of a lock may cross the call that discards it. */
+  /** A grant may race with the call that discards its lock. */
   onCompleted(lock: number): void {
     if (this.#calls.length === 0) return
     this.#calls = this.#pending

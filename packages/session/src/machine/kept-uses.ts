@@ -1,9 +1,10 @@
 /**
- * A *kept* lock stays granted after the program has finished with it, so that the next *use* costs no message to the node.
- * This file tracks whether a kept lock is in use, and gives each use its own fencing token.
+ * A *kept* lock stays granted after the program has finished with it, so that the next *use* costs no
+ * message. This file tracks whether a kept lock is in use, and gives each use its own fencing token.
  *
- * The uses of one grant never overlap, and their tokens rise. No use begins once another session wants the lock, or the lock
- * is lost.
+ * Invariant: the uses of one grant never overlap, and their tokens rise within the block reserved for that
+ * grant (`usesFrom`). A use beyond it could repeat the next holder's token, and the database would accept a
+ * stale write. No use begins once another session wants the lock, or the lock is lost.
  */
 import { usesFrom } from '@holdfast/lock-engine/internal'
 
@@ -25,7 +26,7 @@ export class KeptUses {
     return this.#stays && !this.#isInUse
   }
 
-  /** True when the next use may begin, as long as the session is trusted. */
+  /** True when the next use may begin, provided that the session lease is valid. */
   get isReady(): boolean {
     return this.isIdle && this.#usesLeft > 0
   }
@@ -39,7 +40,7 @@ export class KeptUses {
     return this.#token
   }
 
-  /** Ends the present use. Returns false when the lock does not stay, so the caller has to unlock it. */
+  /** Ends the current use. Returns false if the lock is no longer kept, so the caller has to unlock it. */
   endUse(): boolean {
     if (this.#stays) this.#isInUse = false
     return this.#stays

@@ -1,4 +1,4 @@
-/** The interface of a session machine. */
+/** The interface of the session state machine. */
 
 import type { Instant, Machine } from '@holdfast/primitives'
 import type { DeprecatedMembers, DeprecatedOptions } from '../contract/deprecated-members.ts'
@@ -14,18 +14,23 @@ import type { LineInput, LineOutput, MoverOptions } from '../route/words.ts'
 export interface SessionMachine extends Machine<SessionInput, SessionOutput>, DeprecatedMembers {
   /** A number for the next call or lock. Numbers rise and are never used again. */
   nextNumber(): number
-  /** The instant until which the program may trust the locks of this session, by its own clock. */
+  /**
+   * The expiry of the session lease, on the program's clock. The program may rely on its locks until then.
+   */
   readonly trustedUntil: Instant
   readonly ended: SessionEnd | undefined
   /** True when the node may grant new locks to this session. The node's last message counts. */
   readonly canGrant: boolean
-  /** True while a session that lasts looks for another node, or moves there. `authority` or `ended` follows. */
+  /**
+   * True during a failover, while the session looks for another node or resumes there. `authority` or `ended`
+   * follows.
+   */
   readonly isMoving?: boolean
   /** True when the session holds no lock, and no call waits. */
   readonly isIdle?: boolean
   /**
-   * True while the node has many calls to read. The program should then wait for the output `room` before
-   * it asks for new locks.
+   * Backpressure: true while the node has many unread calls. The program should then wait for the output
+   * `room` before it requests new locks.
    */
   readonly isCrowded: boolean
   /** Adds a lock that the node granted without a call of the session. */
@@ -36,7 +41,7 @@ export interface SessionMachine extends Machine<SessionInput, SessionOutput>, De
 
 /** The options of a session machine. */
 export interface SessionMachineOptions extends DeprecatedOptions {
-  /** Lets several sessions share the count of their calls and locks. */
+  /** Lets several sessions share one counter for call and lock ids. */
   readonly numbers?: { last: number }
 }
 
@@ -45,10 +50,10 @@ export type RoutedInput =
   | SessionInput
   | LineInput
   | { readonly kind: 'end'; readonly end: SessionEnd }
-/** A `send` has its connection. */
+/** Here a `send` names its connection. */
 export type RoutedOutput = SessionOutput | LineOutput | Queued
 
-/** A session machine that has its connections, too. */
+/** A session state machine that also manages its connections. */
 export interface RoutedSession
   extends Omit<SessionMachine, 'handle' | 'drain'>,
     Machine<RoutedInput, RoutedOutput> {
@@ -57,7 +62,10 @@ export interface RoutedSession
   readonly hasSpare: boolean
   /** The part of `isMoving` in which the session has left its node. A node that only leaves still answers. */
   readonly isBetweenNodes: boolean
-  /** Makes the session a member of its program's joint party. Each ping says so, and thus reaches each later node. */
+  /**
+   * Makes deadlock detection merge this session with its program's others. Every ping carries the flag, so
+   * later nodes learn it too.
+   */
   join(now: Instant): void
 }
 

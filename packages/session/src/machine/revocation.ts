@@ -1,9 +1,10 @@
 /**
- * An operator takes locks away from a session, and the node sends `revoking`. The session tells the program that the
- * locks are lost, and then answers `give-up`. Only then does the node free them.
+ * The client side of revocation. When an operator revokes locks, the node sends `revoking`. The session
+ * reports them as lost, and then answers `give-up`. Only then does the node free them.
  *
- * Invariant: after `give-up` the program gets none of these locks, and none below them. The node may still grant such a
- * lock before it reads `give-up`. So their calls end at once, and the session drops their later events.
+ * Invariant: after `give-up` the program gets none of these locks, and none of their descendants. The node
+ * may still grant one before it reads `give-up`, and would then free it while the program believes it holds
+ * it. So their calls complete at once, and their later events are dropped.
  */
 
 import type { Event } from '../contract/session-words.ts'

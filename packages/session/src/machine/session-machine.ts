@@ -1,18 +1,21 @@
 /**
- * A session as its program sees it: its calls, its locks, and until when they may be trusted. A pure machine. Its ledger has
- * the locks and calls, and its mover the connections.
+ * The client side of a session, as a pure state machine: its calls, its locks and its lease. `Ledger` holds
+ * the locks and calls, and `FailoverManager` the connections.
  *
- *     call ──> send                      the node answers each call on a lock with one completion,
+ *     call ──> send                      the node answers each lock call with one completion,
  *                                        and each other call with one answer
- *     tick ──> ping ... pong ──> trust   locks may be trusted until `trustedUntil`, no longer
- *     closed | disconnected | own deadline ──> lost, completed `lost`, ended
+ *     tick ──> ping ... pong ──> lease   locks are valid until `trustedUntil`, no longer
+ *     closed | disconnected | lease expiry ──> lost, completed `lost`, ended
  *
  * Invariants:
- * 1. Each call ends exactly once.
- * 2. When a session ends, its program hears of each lost lock before anything else.
- * 3. The session refuses a call that the node could not read: a bad frame would cost it all locks.
- * 4. The program hears of no grant while the session is not trusted: the grant waits for a pong. Otherwise a
- *    process that stood still could find an old grant in its socket and believe it.
+ *
+ * 1. Each call completes exactly once.
+ * 2. When a session ends, every lost lock is reported before anything else. If `close` went out first, the
+ *    node could grant a lock that the program still uses.
+ * 3. The session refuses a call that the node could not decode: a bad frame would cost it all its locks.
+ * 4. No grant is delivered without a valid lease: it waits for a pong. Otherwise a process that has stalled
+ *    could read an old grant from its socket, after the node has expired the session and granted the lock
+ *    again.
  */
 
 import { earliestOf, type Instant, type Millis } from '@holdfast/primitives'
@@ -37,7 +40,7 @@ import type {
 } from './machine-face.ts'
 import { giveUp } from './revocation.ts'
 
-/** Events that keep their order behind a grant that waits for trust. */
+/** Events that stay in order behind a grant that waits for a valid lease. */
 type Parked = Event<'completion' | 'blocking' | 'lost'>
 
 /** The connection of a caller that has only one, and closes it by itself. */
@@ -49,11 +52,11 @@ export function createSessionMachine(
   limits: ClientLimits = CLIENT_LIMITS,
   options: SessionMachineOptions = {},
 ): SessionMachine {
-  // Without an offer the session never dials, and on `ONLY` it hangs nothing up.
+  // Without an offer the session never dials, and with `ONLY` it closes no connection.
   return new Session({ ...options, limits, first: ONLY }) as SessionMachine
 }
 
-/** Creates a session that opens and closes its connections, and moves between them. */
+/** Creates a session that opens and closes its own connections, and fails over between them. */
 export function createRoutedSession(options: RoutedOptions): RoutedSession {
   return new Session(options)
 }
@@ -68,7 +71,10 @@ class Session extends DeprecatedMembers implements RoutedSession {
   #outputs: RoutedOutput[] = []
   #parked: Parked[] = []
   #isReady = false
-  /** True when the node had the right to act as it read a ping. It ends the session when it loses that. */
+  /**
+   * True once the node has answered a ping while holding its own lease. It ends the session if it loses that
+   * lease.
+   */
   #hasAuthority = false
   #ended: SessionEnd | undefined
   #lasts = false
@@ -104,7 +110,8 @@ class Session extends DeprecatedMembers implements RoutedSession {
       this.#mover.line.trust.heard(input.news)
       return
     }
-    // The own deadline comes first: an input after the deadline is too late, even if it was sent in time.
+    // Check for expiry first: an input that arrives after the deadline is too late, even if it was sent in
+    // time.
     this.#judge(now)
     if (input.kind === 'call') this.#onCall(input, now)
     else this.#take(input, now)
@@ -245,7 +252,9 @@ class Session extends DeprecatedMembers implements RoutedSession {
     else this.#onNews(event, now)
   }
 
-  /** `moving` and `moved` come from the own mover, or from a port that moves the session by itself. */
+  /**
+   * `moving` and `moved` come from this session's failover manager, or from a port that fails over by itself.
+   */
   #onNews(event: SessionEvent, now: Instant): void {
     if (event.kind === 'opened') this.#onOpened(now)
     else if (event.kind === 'attached') this.#lasts = true
@@ -336,7 +345,7 @@ class Session extends DeprecatedMembers implements RoutedSession {
     this.#ended = end
     this.#parked = []
     this.#ledger.endAll(end)
-    // The nodes free the locks at `close`, so it follows the news of their loss.
+    // The nodes free the locks on `close`, so it must follow the reports of their loss.
     this.#mover.end({ close: this.#options.first !== ONLY })
     this.#put({ kind: 'ended', end })
   }

@@ -1,39 +1,42 @@
 /**
- * A *stand-in* pings for a program that *stands still* (blocks its event loop), so that the session stays alive. The
- * client runs the stand-in in the thread that has the connection. The stand-in has no clock and no I/O of its own.
+ * Keepalives for a program that blocks its event loop. `StandIn` runs in the connection thread, and pings on
+ * the program's behalf so that the session stays alive. It has no clock or I/O of its own.
  *
- *     program pings                ──> it runs
- *     program is silent for long   ──> ping ... pong ──> the program reads the promise as news, when it wakes up
- *     ... for `mayBlockMs`         ──> it hangs: no more pings, and the node soon ends the session
+ *     program pings            ──> it is running
+ *     program falls silent     ──> ping ... pong ──> it reads the lease update when it resumes
+ *     ... for `mayBlockMs`     ──> it is hung: pings stop, and the node soon expires the session
  */
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { StandInNews } from '../contract/session-words.ts'
 import { type ClientLimits, pauseWithin, pingPause } from '../model/limits.ts'
 import type { SessionCall, SessionEvent } from '../model/messages.ts'
 
-/** How often a stand-in pings, and for how long. */
+/** How often keepalive pings are sent, and for how long. */
 export interface StandInLimits extends Pick<ClientLimits, 'pingMsMax'> {
-  /** How long the program may stand still, ms. */
+  /** How long the program may block its event loop, in ms. */
   readonly mayBlockMs: Millis
 }
 
-/** The number of a stand-in's pings, which tells the node that the program stands still. A program numbers its calls from 1. */
+/**
+ * The call id of keepalive pings, which shows the node that the program is stalled. A program numbers its
+ * calls from 1.
+ */
 export const STAND_IN_CALL = 0
 
-/** True for the answer to a stand-in's own ping. */
+/** True for the answer to a keepalive ping. */
 export function isForStandIn(event: SessionEvent): boolean {
   return event.kind === 'pong' && event.call === STAND_IN_CALL
 }
 
-/** Pings for a program that stands still. */
+/** Sends keepalive pings for a stalled program. */
 export class StandIn {
   readonly #limits: StandInLimits
   #heardAt: Instant
-  /** When each ping was sent that has no answer yet: the stand-in's own, and the last one of the program. */
+  /** The send times of unanswered pings: the keepalive ping, and the program's last one. */
   readonly #askedAt = new Map<number, Instant>()
   #programCall: number | undefined
   #leaseMs: Millis = Number.POSITIVE_INFINITY
-  /** How often `ping` wants to be asked, ms. */
+  /** The interval at which to call `ping`, in ms. */
   pauseMs: Millis
 
   constructor(limits: StandInLimits, now: Instant) {
@@ -50,7 +53,7 @@ export class StandIn {
     this.#askedAt.set(call, now)
   }
 
-  /** Takes the news of a lasting session. After a short promise the stand-in pings sooner, as the program does. */
+  /** Takes a lease update. A short lease shortens the ping interval, as it does for the program. */
   heardNews(news: StandInNews): void {
     if (!('authorityMs' in news) || news.authorityMs === 0) return
     this.pauseMs = Math.min(pingPause(this.#leaseMs, this.#limits), pauseWithin(news.authorityMs))
@@ -70,13 +73,16 @@ export class StandIn {
     return { kind: 'ping', call: STAND_IN_CALL, sent: 0 }
   }
 
-  /** The trust that the event gives, if any. The program also gets the event itself, unless `isForStandIn` is true for it. */
+  /**
+   * The lease update that the event yields, if any. The program also gets the event itself, unless
+   * `isForStandIn` is true for it.
+   */
   answer(event: SessionEvent): StandInNews | undefined {
     if (event.kind === 'opened') {
       this.#leaseMs = event.leaseMs
       this.pauseMs = pingPause(event.leaseMs, this.#limits)
     }
-    // The answer to a ping on the last route will not come.
+    // Pings sent to the previous node will not be answered.
     if (event.kind === 'moving') this.#askedAt.clear()
     if (event.kind !== 'pong') return undefined
     const at = this.#askedAt.get(event.call)

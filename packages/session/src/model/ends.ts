@@ -8,12 +8,12 @@ export type EndReason =
   | 'refused'
   /** The session has moved to another connection. No program sees this reason. */
   | 'continued'
-  /** The connection to the node broke, or no word of the node arrived in time. */
+  /** The connection to the node broke, or the node did not answer in time. */
   | 'connection-lost'
-  /** This program stood still, so it sent no sign of life in time. */
+  /** This program stalled, and sent no ping in time. */
   | 'stalled'
 
-/** Why a session has ended. `detail` is a sentence for people. */
+/** Why a session has ended. `detail` is human-readable. */
 export interface SessionEnd {
   readonly reason: EndReason
   readonly detail?: string

@@ -8,18 +8,19 @@ export const REVOKED_MAX = 1_024
 export interface ClientLimits {
   /** How many calls may wait for their completion. The session refuses one more. Default 1,000,000. */
   readonly pendingCallsMax: number
-  /**
-   * The longest pause between two pings, ms. A sixth of the lease counts if that is shorter. Default 400.
-   */
+  /** The maximum ping interval, in ms. A sixth of the lease is used if that is shorter. Default 400. */
   readonly pingMsMax: Millis
   /**
-   * By how much the client shortens its trust in its locks, ms, because its clock may lose time unnoticed.
-   * Default 50, the most that the driver may miss.
+   * The safety margin subtracted from the session lease for undetected clock jumps, in ms. Default 50, the
+   * most that the driver may miss.
    */
   readonly guardMs: Millis
   /** How long a node may take to open a session, ms. Default 5,000. */
   readonly openMs: Millis
-  /** A session that has had locks or requests at each ping for so long keeps a spare connection to another node, ms. Default 20. */
+  /**
+   * When to open a standby connection to another node: after the session has had locks or requests at every
+   * ping for this many ms. Default 20.
+   */
   readonly backUpAfterMs: Millis
   /** @deprecated Limits nothing. */
   readonly backupsMax: number
@@ -53,20 +54,23 @@ export const isClientLimits: Check<Partial<ClientLimits>> = isShape<Partial<Clie
   },
 )
 
-/** How long the program of a session waits between two pings, ms. */
+/** The normal interval between a session's pings, in ms. */
 export function pingPause(leaseMs: Millis, { pingMsMax }: Pick<ClientLimits, 'pingMsMax'>): Millis {
   return Math.min(leaseMs / 6, pingMsMax)
 }
 
 /**
- * The pause after a pong that gives no trust, in a session that has been open for so long. A node that starts can
- * grant within moments. So the session asks again after 10 ms at first, and then ever less often.
+ * The ping interval after a pong that grants no lease, for a session that has been open for `openMs`. A
+ * starting node can grant within moments, so the session retries after 10 ms at first, and then backs off.
  */
 export function pauseWithoutTrust(openMs: Millis): Millis {
   return Math.max(10, openMs / 4)
 }
 
-/** The longest pause after a promise of this length. The session must notice a silent node while there is time to move. */
+/**
+ * The longest ping interval for a lease of this duration. The session must detect a silent node while there
+ * is still time to fail over.
+ */
 export function pauseWithin(authorityMs: Millis): Millis {
   return Math.max(50, authorityMs / 5)
 }

@@ -71,8 +71,9 @@ export type SessionCall =
   /** Names the program that has the session. Sent once, before any other call. Has no answer. */
   | ({ readonly kind: 'introduce'; readonly call: number } & Pick<Program, 'name' | 'host' | 'pid'>)
   /**
-   * Asks for the node's knowledge. The answer is `report` or `refused`. `after` returns the next page of
-   * `sessions` or `locks`. A `status` with the `scope` cluster has the counts of all members. The other fields are for `locks`.
+   * Queries the node. The answer is `report` or `refused`. `after` returns the next page of `sessions` or
+   * `locks`. A `status` with `scope` cluster includes the counts of all members. The other fields are for
+   * `locks`.
    */
   | ({
       readonly kind: 'query'
@@ -81,8 +82,8 @@ export type SessionCall =
       readonly version?: number
     } & EngineQuery)
   /**
-   * Takes a session, or one of its locks, from its program. The program is notified at once. The locks are free
-   * as soon as the program no longer trusts them. The answer is `revoked` or `refused`.
+   * Revokes a session, or one of its locks. The program is notified at once, and the locks are freed as soon
+   * as it can no longer rely on them. The answer is `revoked` or `refused`.
    */
   | {
       readonly kind: 'revoke'
@@ -101,16 +102,17 @@ export type SessionCall =
       readonly lost?: readonly number[]
     }
   /**
-   * Asks for a change of the cluster in an operator's words, such as `remove n3`. The answer is `ordered`
-   * when an agreed view has the change, or `refused`.
+   * An admin command that changes the cluster, such as `remove n3`. The answer is `ordered` once an agreed
+   * view contains the change, or `refused`.
    */
   | { readonly kind: 'order'; readonly call: number; readonly order: string }
   /**
-   * Names the version of the client, and the secret of its session: see `ticket.ts`. A session that lasts hears `attached`.
+   * Announces the client's protocol version and its session secret: see `ticket.ts`. A session that supports
+   * failover receives `attached`.
    *
-   * `outliveMs` is how long the node keeps the locks after the connection has broken. The node never keeps them for longer
-   * than the program may trust them. With 0 the end of the connection ends that trust. The node then frees them as soon as it
-   * knows that the session has not moved.
+   * `outliveMs` is how long the node keeps the locks after the connection has broken, capped by the session
+   * lease. With 0 the lease ends with the connection, and the node frees the locks as soon as it knows that
+   * the session has not failed over.
    */
   | {
       readonly kind: 'ticket'
@@ -119,7 +121,10 @@ export type SessionCall =
       readonly outliveMs: Millis
     }
   | RouteCall
-  /** Asks for what lets the locks survive a crash of the node: see `lock.backUp()`. The answer is `saved` or `refused`. */
+  /**
+   * Asks to make the locks survive a crash of the node: see `lock.backUp()`. The answer is `saved` or
+   * `refused`.
+   */
   | { readonly kind: 'save'; readonly call: number }
   /** Keeps the session alive. The answer returns `sent` unchanged. */
   /** `version`: that of the client, once for each node of version 3. */
@@ -128,12 +133,17 @@ export type SessionCall =
       readonly call: number
       readonly sent: number
       readonly version?: number
-      /** The deadlock search takes all sessions of the program that say so as one party. Only for a node of version 3. */
+      /**
+       * Deadlock detection treats all of the program's sessions with this flag as one party. Only for a node
+       * of version 3.
+       */
       readonly isJoint?: boolean
       /** Answers `wantsToken`: the SHA-256 of the token that the program has now, in hexadecimal digits. */
       readonly tokenDigest?: string
     }
-  /** Ends the session and frees its locks. After `closed`, it confirms that the program has heard of the end. */
+  /**
+   * Ends the session and frees its locks. After `closed`, it acknowledges that the program has been notified.
+   */
   | { readonly kind: 'close'; readonly call: number }
 
 /** Calls that the session makes by itself. */
@@ -164,10 +174,10 @@ export type LossReason =
   | 'node-evicted'
   /** The node has shut down. */
   | 'node-stopped'
-  /** An operator has taken the session, or the lock, from its program. Or the move of the session took too long. */
+  /** An operator has revoked the session or the lock, or the session's failover took too long. */
   | 'revoked'
 
-/** What a node tells a client. */
+/** An event from a node to a client. */
 export type SessionEvent =
   /** The first event of a session. */
   | {
@@ -185,8 +195,8 @@ export type SessionEvent =
       readonly kind: 'report'
       readonly status?: NodeStatus
       /**
-       * With the status: the nodes among which a hash divides the names. Empty when the program may open no branches.
-       * Absent while a member is of a release without them.
+       * With the status: the directory nodes over which names are hashed. Empty when the program may not open
+       * direct sessions (branches). Absent while any member runs a release without them.
        */
       readonly directory?: readonly DirectoryShare[]
       readonly sessions?: readonly SessionReport[]
@@ -197,7 +207,10 @@ export type SessionEvent =
   /** An operator takes these locks away. The node frees them when the program answers with `give-up`. */
   | { readonly kind: 'revoking'; readonly locks: readonly number[]; readonly detail: string }
   | RouteEvent
-  /** The locks survive a crash of the node. With a node that is alone, this is a promise of `keptMs` from the sending of `save`. */
+  /**
+   * The locks survive a crash of the node. On a single-node cluster this is a lease of `keptMs`, counted from
+   * when `save` was sent.
+   */
   | {
       readonly kind: 'saved'
       readonly call: number
@@ -205,15 +218,17 @@ export type SessionEvent =
       /** @deprecated Only nodes of version 1 send it. */
       readonly outlives?: boolean
     }
-  /** The newest view has the ordered change. */
+  /** The newest view contains the change of the admin command. */
   | { readonly kind: 'ordered'; readonly call: number }
   | {
       readonly kind: 'pong'
       readonly call: number
       readonly sent: number
-      /** How long the node may still act, by its own clock, from when it read the ping. */
+      /**
+       * The lease duration: how long the node may still act, on its own clock, from when it read the ping.
+       */
       readonly authorityMs: Millis
-      /** Why the lease of the node is about to end, in words for people. */
+      /** A human-readable reason why the node's lease is about to expire. */
       readonly threat?: string
       /** The user has a newer token than this connection has shown. Only for a client of version 4. */
       readonly wantsToken?: boolean
@@ -221,23 +236,24 @@ export type SessionEvent =
       readonly version?: number
     }
   /**
-   * The node leaves the cluster, and soon grants this session no new locks, except below the session's own locks. It keeps
-   * the locks for `forMs` at most: move the session to another node, or finish and unlock. Only nodes of version 1 send `saves`.
+   * The node is shutting down gracefully, and will soon grant this session no new locks, except children of
+   * its own. It keeps the locks for `forMs` at most: migrate the session, or finish and unlock. Only nodes of
+   * version 1 send `saves`.
    */
   | { readonly kind: 'leaving'; readonly forMs: Millis; readonly saves?: boolean }
   /**
-   * The last event of a session. All its pending calls end as `lost`, and its locks may no longer be
-   * trusted. The event comes before the cluster can grant any of these locks again.
+   * The last event of a session. All its pending calls complete as `lost`, and its locks must no longer be
+   * relied on. The event comes before the cluster can grant any of them again.
    */
   | {
       readonly kind: 'closed'
       /** `continued`: the session has moved to another connection. */
       readonly reason: LossReason | 'asked' | 'refused' | 'continued'
-      /** More about the reason, for people. */
+      /** Human-readable details of the reason. */
       readonly detail?: string
       /**
-       * The next start of the node waits so long for this session. So the program may go on trusting its locks, and
-       * reclaim them there.
+       * After its restart the node waits this long for the session. So the program may keep relying on its
+       * locks, and reclaim them then.
        */
       readonly keptMs?: Millis
     }

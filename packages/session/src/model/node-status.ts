@@ -17,12 +17,12 @@ export interface NodeStatus {
   /** The node that proposes views. Absent when this node knows none. */
   readonly leader?: NodeName
   readonly members: readonly MemberReport[]
-  /** The witnesses that this node hears. Absent when there is none. */
+  /** The witnesses that this node is in contact with. Absent when there are none. */
   readonly witnesses?: readonly WitnessReport[]
   readonly votes?: VoteCount
   /**
-   * The nodes that this one misses: voters that it does not hear or that are no members. A joining node
-   * also lists others whose answer it waits for.
+   * Voters that are unreachable from this node, or are not members. A joining node also lists others whose
+   * answer it is waiting for.
    */
   readonly missing?: readonly MissingReport[]
   /**
@@ -32,7 +32,10 @@ export interface NodeStatus {
   readonly unfenced?: readonly NodeName[]
   /** The members whose access files differ from that of this node. Absent when there is none. */
   readonly accessDiffers?: readonly NodeName[]
-  /** The agreed timing in the words of `holdfast timing`: `default graceMs=5000`. Absent without a view, and for older nodes. */
+  /**
+   * The agreed timing, in the syntax of `holdfast timing`: `default graceMs=5000`. Absent without a view, and
+   * for older nodes.
+   */
   readonly timing?: string
   /** The user who has asked, if that user may not read all lockspaces. Lists of locks and sessions then leave some out. */
   readonly limitedUser?: string
@@ -44,7 +47,7 @@ export interface NodeStatus {
 
 /** The store of a cluster, as the node sees it. */
 export interface StoreReport {
-  /** The store in words, without a password. */
+  /** A description of the store, without its password. */
   readonly name: string
   /** The age of the newest write that this node knows of. Absent when it knows of none. */
   readonly writeAgeMs?: number
@@ -60,18 +63,18 @@ export interface StoreReport {
 /** A member of the view, as the node sees it. */
 export interface MemberReport {
   readonly node: NodeName
-  /** The small number that the cluster has given the node. The node keeps it over restarts. */
+  /** The numeric id that the cluster has assigned to the node. It is stable across restarts. */
   readonly id: number
-  /** The epoch of the view that admitted this start of the node. */
+  /** The epoch of the view that admitted this incarnation of the node. */
   readonly joined: Epoch
   readonly address: string
   readonly votes: number
   /**
-   * `suspect`: this node has not heard the member for too long. `drained`: an operator keeps new work from
-   * the member.
+   * `suspect`: the member has been silent for too long. `drained`: an operator has stopped it from taking new
+   * work.
    */
   readonly state: 'member' | 'suspect' | 'leaving' | 'drained'
-  /** The member's `release`. Absent until the member has told it, and for older nodes. */
+  /** The member's `release`. Absent until the member has reported it, and for older nodes. */
   readonly release?: string
   /** The time since the last message of a suspect. */
   readonly silentMs?: Millis
@@ -100,7 +103,7 @@ export interface VoteCount {
   /** How many votes make a quorum. With fewer, no node grants a lock. */
   readonly needed: number
   readonly total: number
-  /** True when the cluster goes on after the loss of any one voter. */
+  /** Fault tolerance: true when the cluster survives the loss of any one voter. */
   readonly spare: boolean
   /** How many nodes may vote. The others stand by. Older nodes do not send this. */
   readonly votersMax?: number
@@ -117,7 +120,7 @@ export interface MissingReport {
   readonly answer: string
 }
 
-/** Why a node grants nothing, in sentences for people. */
+/** A human-readable explanation of why a node grants nothing. */
 export interface Trouble {
   readonly why: string
   /** The steps that an operator can take. */

@@ -1,18 +1,19 @@
 /**
- * The calls and events with which a session moves from one connection to another. None of the calls has an answer of its own.
+ * The calls and events of session failover. A *route* is the session's attachment to one node. None of the
+ * calls has an answer of its own.
  *
- *   attach, ping ──► attached, pong     the new node promises at once, from its own lease
- *   confirm      ──► replay             each member has given up the earlier routes
- *   reclaim, the unanswered calls, reclaim, reclaims-end ──► resumed
+ *     attach, ping ──► attached, pong   the new node grants a lease at once, backed by its own
+ *     confirm      ──► replay           every member has dropped the earlier routes
+ *     reclaim, the unanswered calls, reclaim, reclaims-end ──► resumed
  */
 import type { LedgerEntry, LedgerPlace } from '@holdfast/lock-engine/messages'
 import type { Millis, NodeName } from '@holdfast/primitives'
 
-/** The most entries, and the most places, in one `reclaim`. */
+/** The most entries, and the most queue positions, in one `reclaim`. */
 export const RECLAIMS_MAX = 256
 
 export type RouteCall =
-  /** The connection only waits for a later `attach`. The node lists no session for it. */
+  /** Marks a standby connection, which only waits for a later `attach`. The node lists no session for it. */
   | { readonly kind: 'spare'; readonly call: number }
   /** Replaces `ticket` on each connection after the first. The node ends the connection when it cannot take the session. */
   | {
@@ -25,7 +26,10 @@ export type RouteCall =
       readonly locks: number
       readonly outliveMs: Millis
     }
-  /** From now on the client trusts only this route. Without `entries` it has no lock and no unanswered call on one. */
+  /**
+   * From now on the client relies only on this route's lease. Without `entries` it has no lock and no
+   * unanswered lock call.
+   */
   | { readonly kind: 'confirm'; readonly call: number; readonly entries?: number }
   | {
       readonly kind: 'reclaim'
@@ -49,7 +53,7 @@ export type RouteEvent =
   | { readonly kind: 'resumed' }
   /** For the session machine: its calls wait until `moved`. The calls in `doubts` will get no answer. */
   | { readonly kind: 'moving'; readonly doubts?: readonly number[] }
-  /** For the session machine: the session goes on at this node. */
+  /** For the session state machine: the session has resumed on this node. */
   | {
       readonly kind: 'moved'
       readonly session: string

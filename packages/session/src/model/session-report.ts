@@ -1,4 +1,4 @@
-/** The reports of a node about its sessions and their programs, for people. */
+/** A node's reports about its sessions and their programs, for operators. */
 import type { Millis, NodeName } from '@holdfast/primitives'
 
 /** The program behind a session, as it describes itself. No decision depends on it. */
@@ -20,14 +20,14 @@ export interface Program {
 export interface SessionReport {
   /** The session keeps it for life, whatever node it uses. Absent for clients and nodes of version 1. */
   readonly id?: string
-  /** The present node of the session. */
+  /** The session's current node. */
   readonly node: NodeName
   /** The number of the session on that node: `3` of `n1/3`. */
   readonly session: string
   readonly program: Program
   /** How long the session has been open. */
   readonly forMs: Millis
-  /** The time since the node last heard the session. */
+  /** The time since the node last received anything from the session. */
   readonly silentMs: Millis
   /** How many locks the session has. */
   readonly held: number
@@ -35,13 +35,16 @@ export interface SessionReport {
   readonly waiting: number
   /** The further connections of a busy program, each as `n2/7`. `held` and `waiting` include their locks. */
   readonly branches?: readonly string[]
-  /** The access file of its node has lost the token that the program showed last. So the program may be unable to connect again. */
+  /**
+   * The access token that the program last presented has been removed from its node's access file, so it may
+   * be unable to reconnect.
+   */
   readonly isTokenRemoved?: boolean
 }
 
-/** A node among which a hash divides the names. */
+/** A directory node's share of the hashed names. */
 export interface DirectoryShare {
-  /** The small number of the member. */
+  /** The member's numeric id. */
   readonly id: number
   /** How large its share is. */
   readonly weight: number

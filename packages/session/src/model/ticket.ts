@@ -7,7 +7,7 @@
 export interface Offer {
   /** 16 to 48 random letters and digits. The id of the session is its hash. */
   readonly secret: string
-  /** True when the client can move its session to another connection. */
+  /** True when the client supports session failover. */
   readonly lasts: boolean
 }
 
@@ -22,12 +22,15 @@ export function offerIn(ticket = ''): Offer | undefined {
   return secret === undefined ? undefined : { secret, lasts: kind === 'lasting' }
 }
 
-/** The secret of a branch. It has the secret of the program's first session, so each node can tell whose branch it is. */
+/**
+ * The secret of a direct session (branch). It embeds the primary session's secret, so any node can tell whose
+ * branch it is.
+ */
 export function secretOfBranch(first: string, number: number): string {
   return `b${number}_${first}`
 }
 
-/** The secret of the program's first session. `undefined` for a session that is no branch. */
+/** The secret of the program's primary session. `undefined` if this session is not a branch. */
 export function firstSecretIn(secret: string): string | undefined {
   return /^b\d+_([\da-f]{32})$/.exec(secret)?.[1]
 }

@@ -2,7 +2,7 @@ import type { Instant, Millis } from '@holdfast/primitives'
 
 const JUMPS_MAX = 16
 
-/** The time that the monotonic clock may have missed, and when each loss was noticed. */
+/** Recent clock jumps: how much time the monotonic clock may have missed, and when each was detected. */
 export class ClockJumps {
   readonly #jumps: { readonly at: Instant; lostMs: Millis }[] = []
 
@@ -10,7 +10,7 @@ export class ClockJumps {
     this.#jumps.push({ at: now, lostMs })
     const [oldest, next] = this.#jumps
     if (this.#jumps.length <= JUMPS_MAX || oldest === undefined || next === undefined) return
-    // A loss that is dated later counts against more leases, which is safe.
+    // Dating a jump later subtracts it from more leases, which is safe.
     next.lostMs += oldest.lostMs
     this.#jumps.shift()
   }

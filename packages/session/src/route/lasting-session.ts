@@ -1,6 +1,7 @@
 /**
- * The moves of a session for a program in another thread. That program has a session machine of its own, because only it
- * can tell when it has stopped using a lock. To that machine this one is a port that does not break.
+ * Performs session failover for a program in another thread. That program keeps its own session state
+ * machine, because only it can tell when it has stopped using a lock. To it, this proxy looks like a port
+ * that never breaks.
  */
 import type { Instant } from '@holdfast/primitives'
 import type { Asked } from '../contract/session-words.ts'
@@ -24,7 +25,10 @@ class Lasting implements LastingSession {
   readonly #put = (output: LastingOutput): void => void this.#outputs.push(output)
   readonly #mover: Mover
   readonly #outputs: LastingOutput[] = []
-  /** A replay has to name each lock that its `confirm` has counted, so these wait for the end of the move. */
+  /**
+   * A replay must name every lock that its `confirm` has counted, so these wait until the failover is
+   * complete.
+   */
   readonly #givenUp: Extract<SessionCall, { readonly kind: 'give-up' }>[] = []
   #isOver = false
 
@@ -62,14 +66,17 @@ class Lasting implements LastingSession {
       this.#mover.ping(call.call, now)
       this.#mover.take({ kind: 'tick' }, now)
     } else if ('lock' in call && this.#givenUp.some(({ locks }) => locks.includes(call.lock))) {
-      // The `give-up` would end this later call without a word, but the program waits for its answer.
+      // The `give-up` would silently drop this later call, but the program is waiting for its answer.
       const { call: number, lock } = call
       const event = { kind: 'completion', call: number, lock, outcome: 'lost' } as const
       this.#put({ kind: 'event', event })
     } else if (call.kind !== 'introduce') this.#mover.call({ kind: 'call', call } as Asked, now)
   }
 
-  /** The promise travels as news, so that a pong of an earlier route cannot undo C2 in a program that has blocked. */
+  /**
+   * Leases travel as updates and are stripped from pongs, so that a blocked program cannot violate C2 by
+   * reading an earlier node's pong.
+   */
   #hear(event: SessionEvent, now: Instant): void {
     this.#mover.ledger.onEvent(event, now)
     if (event.kind === 'completion') this.#put({ kind: 'event', event: withoutNoted(event) })
@@ -78,7 +85,10 @@ class Lasting implements LastingSession {
       this.#put({ kind: 'event', event: { ...event, authorityMs: 0 } })
   }
 
-  /** `reason` is absent when the program has ended the session. Only then do the nodes hear that it has let go. */
+  /**
+   * `reason` is absent when the program has ended the session. Only then is `close` sent, which lets the
+   * nodes free its locks.
+   */
   #end(reason: string | undefined): void {
     if (this.#isOver) return
     this.#isOver = true

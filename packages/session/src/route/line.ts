@@ -1,9 +1,9 @@
 /**
- * One connection of a session.
+ * One connection of a session to a node, with its lease and flow control.
  *
- * A program may make very many calls at once. The answers to its pings would then be late, and the client would take the
- * node for dead. So at most `AHEAD_MAX` calls are sent that the node may not have read. The node answers pings in order, so
- * each answer tells which calls it has read. A call that waits for its lock has been read, and delays no other call.
+ * A burst of calls would delay the pongs, and the client would suspect the node. So at most `AHEAD_MAX` calls
+ * may be sent but unread. The node answers pings in order, so each pong acknowledges the calls before its
+ * ping. A call that is waiting for its lock has been read, and delays no other.
  */
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { Event, Opened } from '../contract/session-words.ts'
@@ -20,7 +20,7 @@ export class Line {
   readonly terms: Connection
   readonly trust: Trust
   opened: Opened | undefined
-  /** Absent when the session cannot move from here. */
+  /** Absent when the session cannot fail over from this connection. */
   attached: Event<'attached'> | undefined
   isLeaving = false
   /** Why the connection has ended. */
@@ -58,7 +58,7 @@ export class Line {
 
   ping(now: Instant, call: number = OWN_CALL, isJoint = false): void {
     if (this.end !== undefined) return
-    // The instant is rounded down, because a later one would extend the trust.
+    // Round down, because a later send time would extend the lease.
     const sent = Math.floor(now)
     this.#pinged = this.#sent
     this.trust.asked({ call, at: sent, after: this.#sent })
@@ -72,7 +72,10 @@ export class Line {
     return ping?.at
   }
 
-  /** A node whose own lease is about to end must not cost the session the time to find a better one. */
+  /**
+   * Whether to fail over to this node. One whose own lease is about to expire must not cost the session the
+   * time to find a better one.
+   */
   isBetterThan(last: Line, now: Instant): boolean {
     const { until } = this.trust
     const leftMs = Math.min(last.trust.until - now, last.trust.promise?.authorityMs ?? 0)
@@ -85,7 +88,7 @@ export class Line {
     return (this.trust.promise?.authorityMs ?? 0) < (last.trust.promise?.authorityMs ?? 0) / 2
   }
 
-  /** With `close` the node need not wait for the end of its promise. */
+  /** With `close` the node need not wait for the session lease to expire. */
   hangUp({ close }: { readonly close: boolean }): void {
     if (close) this.send({ kind: 'close', call: OWN_CALL })
     if (this.end === undefined) this.#put({ kind: 'hang-up', connection: this.terms.connection })

@@ -1,14 +1,19 @@
 /**
- * Carries the calls and events of a session, and moves it when its connection or its node fails. A node is only the present
- * *route* of the session. `../../docs/moves.md` has the rules and the proof.
+ * Carries a session's calls and events, and fails it over when its connection or node fails. A *route* is the
+ * session's attachment to one node. See `../../docs/moves.md` for the rules and the proof.
  *
- *   serving ── the connection ends, the node leaves or stalls ──► attach elsewhere ──► confirm ──► replay ──► serving
+ *     serving ── disconnect, node leaves or stalls ──► attach ──► confirm ──► replay ──► serving
  *
  * Invariants:
- *   C1  The promises follow each other without a gap. After a gap, only a session without locks and calls on them moves.
- *   C2  The session confirms only its newest attach. From then on it trusts only that node, and ignores the earlier ones.
- *   C3  The client closes no connection on whose promise it relies, and says `close` only when the session has ended.
- *   C4  Calls keep their order: those of the ledger first, and then those that came during the move.
+ *
+ * - C1: Successive leases leave no gap. After a gap, only a session without locks or lock calls may fail
+ *   over. Otherwise it could reclaim a lock that was freed and granted to another program in between.
+ * - C2: The session confirms only its newest attach. From then on it relies only on that node's lease, and
+ *   ignores earlier nodes. Otherwise, if the new node died, its locks could be freed while the client still
+ *   relied on the old node's longer lease.
+ * - C3: The client closes no connection whose lease it relies on, and sends `close` only when the session has
+ *   ended. Either could make a node free locks that are still in use.
+ * - C4: Calls keep their order: those in the ledger first, then those made during the failover.
  */
 
 import { earliestOf, type Instant } from '@holdfast/primitives'
@@ -25,13 +30,13 @@ import { replay, settle, weightOf } from './replay.ts'
 import { Saves } from './saves.ts'
 import { type LineInput, type MoverOptions, OWN_CALL, type Owner } from './words.ts'
 
-/** A session that only waits gives its node up after so many pings in vain. */
+/** A session that only waits for locks gives up on its node after this many pings without a renewal. */
 const PINGS_IN_VAIN_MAX = 3
 const MOVES_ON: readonly string[] = ['authority-lost', 'node-evicted', 'node-stopped']
 
 export class Mover implements Way {
   readonly ledger: Ledger
-  /** The connection of the present route. */
+  /** The connection of the current route. */
   line: Line
   readonly #options: MoverOptions
   readonly #owner: Owner
@@ -48,7 +53,7 @@ export class Mover implements Way {
   #replay: Iterator<SessionCall> | undefined
   /** Since when the ledger has not been empty at any ping. */
   #busySince: Instant | undefined
-  /** The event with which the present node has ended the session. */
+  /** The event with which the current node has closed the session. */
   #lastEvent: Event<'closed'> | undefined
   #wantsSpare: boolean
   #watchedAt: Instant = 0
@@ -103,7 +108,7 @@ export class Mover implements Way {
       this.#saves.ask(call.call, this.line, this.#next, now)
       this.#watch(now)
     }
-    // A program asks for the status when its calls wait.
+    // Status queries bypass the queue: a program makes them precisely when its calls are stuck.
     else if (call.kind === 'query' && call.what === 'status' && this.line.end === undefined)
       this.send(open, now)
     else this.#outgoing.put(open, now) // C4
@@ -134,7 +139,10 @@ export class Mover implements Way {
     return this.#next.hasSpare
   }
 
-  /** True when the program should ask for no new locks. Half of the room is reserved for calls on its present locks. */
+  /**
+   * Backpressure: the program should request no new locks. Half of the window is reserved for calls on its
+   * existing locks.
+   */
   get isCrowded(): boolean {
     return this.line.unread + this.#outgoing.length >= AHEAD_MAX / 2
   }
@@ -231,7 +239,7 @@ export class Mover implements Way {
     const { line } = this
     const { trust } = line
     if (line.attached === undefined || !MOVES_ON.includes(event.reason)) {
-      // The program must stop using its locks before the node hears `close`.
+      // The program must stop using its locks before the node receives `close`.
       this.#owner.onNews?.({ kind: 'ended', end: toEnd(event) })
       line.attached = undefined
       this.#owner.hear(event, now)
@@ -239,7 +247,8 @@ export class Mover implements Way {
     }
     const { keptMs } = event
     if (keptMs !== undefined && trust.heardAt < trust.until) {
-      // The next start begins after each ping that this one has answered.
+      // Safe to count from this ping: the node's next incarnation starts after every ping that this one has
+      // answered.
       trust.prolong(trust.heardAt, keptMs)
       this.#owner.onNews?.({ kind: 'answered', at: trust.heardAt, authorityMs: keptMs })
     }
@@ -258,7 +267,8 @@ export class Mover implements Way {
     line.end = reason
     const isOld = now >= (this.#earlier.get(line) ?? Number.POSITIVE_INFINITY)
     this.#earlier.delete(line)
-    // With `outliveMs` 0 a living node may have freed the locks. So the end of the connection must prove the node's death.
+    // With `outliveMs` 0 a live node may have freed the locks. So they survive only if the disconnect proves
+    // that the node has died.
     const mayBeFreed = line.terms.outliveMs === 0 && (isOwn || line.terms.mayBreak) && !isOld
     if (line === this.#next.line) this.#next.drop(now)
     else if (!this.canMove || (mayBeFreed && !this.ledger.isEmpty)) this.#giveUp(reason, now)
@@ -284,7 +294,8 @@ export class Mover implements Way {
     const { end, trust } = this.line
     const isStalled = now >= (trust.stalledAt ?? Number.POSITIVE_INFINITY)
     const mayMove = this.#mayMove(now)
-    // The next start of a node that is alone would wait for a session that is on its disk.
+    // A saved session keeps trying even without locks, because a restarted single-node cluster would wait for
+    // it.
     const isNeeded = now < trust.until && (!this.ledger.isEmpty || this.#saves.isWanted)
     if (end !== undefined && (!mayMove || (!isNeeded && this.#isInVain))) this.#giveUp(end, now)
     else if (!mayMove && this.canMove && isStalled && trust.pingsInVain > PINGS_IN_VAIN_MAX)
@@ -346,7 +357,10 @@ export class Mover implements Way {
     next.send({ kind: 'confirm', call: OWN_CALL, ...(!isEmpty && { entries: grantedCount }) })
   }
 
-  /** With `outliveMs` 0 a node of 290adb28 frees the locks at the end of the connection. So that one stays until `closed`. */
+  /**
+   * With `outliveMs` 0 a node before 0.2.0 frees the locks on disconnect. So the old connection stays open
+   * until `closed`.
+   */
   #leave(line: Line, now: Instant): void {
     if (line.terms.outliveMs > 0) line.hangUp({ close: false })
     else if (line.end === undefined) this.#earlier.set(line, now + 2 * (line.opened?.leaseMs ?? 0))
@@ -378,7 +392,7 @@ export class Mover implements Way {
     for (const { asked } of this.#outgoing.takeAll()) this.line.send(asked.call)
   }
 
-  /** `close`: the program has heard of the end, so the nodes may free its locks (C3). */
+  /** `close`: the program has been notified of the end, so the nodes may free its locks (C3). */
   end(how: { readonly close: boolean }): void {
     this.#phase = 'over'
     for (const line of [this.line, this.#next.line, ...this.#earlier.keys()]) line?.hangUp(how)

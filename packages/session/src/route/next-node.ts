@@ -1,9 +1,9 @@
 /**
- * Finds the node for the next route. A *spare* is a connection to another node that waits without a session, because the
- * time to move is too short for thousands of handshakes.
+ * Finds the node to fail over to. A standby connection (`spare` on the wire) waits at another node without a
+ * session, because a failover leaves too little time for thousands of handshakes.
  *
- *   dial ──► spare ──► attach, ping ──► pong: the session may confirm
- *     └─────────────────────┘
+ *     dial ──► standby ──► attach, ping ──► pong: the session may confirm
+ *       └───────────────────────┘
  */
 import { earliestOf, type Instant, type Millis } from '@holdfast/primitives'
 import type { ClientLimits } from '../model/limits.ts'
@@ -11,7 +11,9 @@ import type { SessionEvent } from '../model/messages.ts'
 import { Line } from './line.ts'
 import { type Connection, OWN_CALL, type Put } from './words.ts'
 
-/** `move`: the present route is in trouble. */
+/**
+ * `move`: fail over now, because the current node is failing or leaving. `spare`: keep a standby connection.
+ */
 export type Wish = 'move' | 'spare' | undefined
 
 export interface NextNodeContext {
@@ -28,21 +30,24 @@ const MOVE_PAUSE_MS = { first: 10, most: 100 }
 /** A drained node may keep its sessions for days. */
 const LEAVE_PAUSE_MS = { first: 10, most: 2_000 }
 const SPARE_PAUSE_MS = { first: 500, most: 30_000 }
-/** A shorter route was a failure: a repeated call may end the next one, too. */
+/** An attachment that ends sooner counts as a failure: a replayed call may end the next one, too. */
 const SHORT_ROUTE_MS: Millis = 1_000
-/** The first node gets this part of a promise for its answer. Each further one gets longer, because the program may be slow. */
+/**
+ * The first candidate's timeout, as a fraction of the lease. Each further one gets longer, because the
+ * program itself may be slow.
+ */
 const ANSWER_PART = 1 / 10
 
 export class NextNode {
   line: Line | undefined
-  /** How many attempts in a row have failed for the present wish. */
+  /** Consecutive failed attempts for the current goal. */
   failures = 0
   readonly #context: NextNodeContext
   #wish: Wish
   #state: 'new' | 'spare' | 'attaching' = 'new'
   #isDialing = false
   #dialAt: Instant = Number.NEGATIVE_INFINITY
-  /** When the line must have answered. */
+  /** The deadline for the candidate's answer. */
   #answerAt: Instant | undefined
   #timeOuts = 0
   #takenAt: Instant = Number.NEGATIVE_INFINITY
@@ -101,7 +106,7 @@ export class NextNode {
       (promise?.authorityMs ?? 0) * ANSWER_PART,
       3 * Math.max(roundTripMs, line.trust.roundTripMs),
     )
-    // Only a spare can have died unnoticed. A node that has just been dialled gets longer.
+    // Only a standby connection can have died unnoticed. A node that has just been dialed gets longer.
     const factor = 2 ** this.#timeOuts * (this.#state === 'spare' ? 1 : 3)
     this.#state = 'attaching'
     this.#answerAt = now + Math.min(this.#context.limits.openMs, 1 + answerMs * factor)
@@ -119,7 +124,9 @@ export class NextNode {
     line.ping(now)
   }
 
-  /** Call this with each ping of the program. The node of a spare must hear from it within the lease. */
+  /**
+   * Call this with each ping of the program. The standby connection must be pinged within its `leaseMs`, too.
+   */
   onPing(now: Instant): void {
     const { line } = this
     if (line === undefined || !this.hasSpare || this.#answerAt !== undefined) return
@@ -139,7 +146,7 @@ export class NextNode {
     this.#pause(now)
   }
 
-  /** Returns true when the node has promised for the newest `attach`. */
+  /** Returns true when the node has granted a lease for the newest `attach`. */
   onEvent(line: Line, event: SessionEvent, now: Instant): boolean {
     if (event.kind === 'opened') line.open(event, now)
     else if (event.kind === 'attached') {
@@ -159,7 +166,7 @@ export class NextNode {
     return this.line?.attached !== undefined
   }
 
-  /** Gives the line to the session. */
+  /** Hands the connection over to the session. */
   take(now: Instant): void {
     this.#shortRoutes = now - this.#takenAt < SHORT_ROUTE_MS ? this.#shortRoutes + 1 : 0
     this.#takenAt = now

@@ -1,4 +1,11 @@
-/** Turns a ledger into the calls for a new route. Each call has a weight, by which the sender paces them. */
+/**
+ * Turns a ledger into the calls that reclaim a session on its new node. Each call has a weight, for flow
+ * control.
+ *
+ * Invariant: a call that is unsafe to repeat is never replayed. The old node may have executed it without
+ * answering, and a second `purge`, for example, could free orphans created since. `settle` completes such
+ * calls locally.
+ */
 import type { LedgerEntry, LedgerPlace } from '@holdfast/lock-engine/messages'
 import type { Instant } from '@holdfast/primitives'
 import type { Ledger, OpenCall } from '../ledger/ledger.ts'
@@ -14,7 +21,7 @@ const ENTRY_BYTES = 90
 /** These may have had their effect, and a second attempt could hit something else. */
 const NOT_REPEATED: readonly string[] = ['purge', 'revoke', 'order']
 
-/** The events with which the calls end that no node can repeat. The ledger must get them before `replay`. */
+/** The events that complete the calls which cannot be replayed. The ledger must get them before `replay`. */
 export function settle(ledger: Ledger): readonly SessionEvent[] {
   const calls = ledger.sentCalls()
   const doubts = calls.flatMap(({ asked: { call } }) =>
@@ -31,8 +38,8 @@ export function settle(ledger: Ledger): readonly SessionEvent[] {
 }
 
 /**
- * The locks whose unlock has ended for certain, because their request has. A lock that was to become an orphan goes, too,
- * because the last node may hold that orphan already.
+ * The locks whose unlock has certainly completed, because their request has. A lock that was to become an
+ * orphan is dropped too, because the previous node may already hold that orphan.
  */
 function locksThatGo({ locks }: Ledger, calls: readonly OpenCall[]): ReadonlySet<SessionLock> {
   const going = new Set<SessionLock>()
@@ -46,7 +53,10 @@ function locksThatGo({ locks }: Ledger, calls: readonly OpenCall[]): ReadonlySet
   return going
 }
 
-/** `calls`: those that earlier routes have got. Meanwhile the granted locks may change only by the answers to these. */
+/**
+ * `calls`: those sent to earlier nodes. During the replay, granted locks may change only through the answers
+ * to these.
+ */
 export function* replay(
   ledger: Ledger,
   calls: readonly OpenCall[],

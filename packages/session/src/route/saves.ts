@@ -1,6 +1,6 @@
 /**
- * Answers the call `save`, for `lock.backUp()`. Locks survive the crash of their node when the session has a spare
- * connection. A node that is alone must have the session on its disk instead.
+ * Handles the call `save`, for `lock.backUp()`. Locks survive the crash of their node when the session has a
+ * standby connection. A single-node cluster must save the session to disk instead.
  */
 import type { Instant } from '@holdfast/primitives'
 import type { Event } from '../contract/session-words.ts'
@@ -38,7 +38,7 @@ export class Saves {
     }
   }
 
-  /** The next start of a node that is alone promises more only to a session that asks again. */
+  /** A restarted single-node cluster grants the longer lease only to a session that asks again. */
   onAttach(line: Line, last: Line): void {
     if (this.isWanted && last.attached?.saves === true) line.send({ kind: 'save', call: OWN_SAVE })
   }

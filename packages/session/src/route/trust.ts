@@ -1,6 +1,10 @@
 /**
- * Until when a program may trust its locks by the word of one node. Each pong extends that time. The session counts from the
- * sending of the ping, so a late pong cannot make the program trust longer than the node keeps the locks.
+ * The session lease granted by one node: until when the program may rely on its locks. Each pong renews it.
+ *
+ * Invariant: the lease expires on the client before the cluster can free the locks. So it is counted from
+ * when the ping was sent, and shortened for clock drift, detected clock jumps and `guardMs`. If it were
+ * counted from the pong's arrival, a pong delayed in the network or by a stall would let the program use a
+ * lock already granted to another.
  */
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { Event, StandInNews } from '../contract/session-words.ts'
@@ -9,15 +13,22 @@ import { pauseWithin } from '../model/limits.ts'
 import { ClockJumps } from './clock-jumps.ts'
 
 /**
- * The clock drift that each client allows for, which is a part of the wire protocol. The node subtracts the rest of the
- * cluster's `rho` from each length that it sends. That covers a slewing time daemon, also for older clients.
+ * The clock drift that every client allows for, fixed by the wire protocol. The node subtracts the rest of
+ * the cluster's `rho` from each duration that it sends. That covers a slewing time daemon, for older clients
+ * too.
  */
 const RHO = 0.01
-/** A promise that has not grown for this part of its length belongs to a node in trouble. The rest is the time to move. */
+/**
+ * A node is suspected when the lease has not been renewed for this fraction of its duration. The rest is the
+ * time left for failover.
+ */
 const PATIENCE_PART = 1 / 3
-/** Two pongs that rest on the same lease differ by less than this part of their length. */
+/** Two pongs backed by the same node lease differ by less than this fraction of their duration. */
 const GROWTH_PART = 1 / 20
-/** A node takes less off a shorter promise for drift. So its end creeps on, but by less than this part of the time that passes. */
+/**
+ * A node subtracts less for drift from a shorter lease. So even an unrenewed expiry creeps forward, but by
+ * less than this fraction of the elapsed time.
+ */
 const CREEP_PART = 1 / 3
 const NEVER: Instant = Number.NEGATIVE_INFINITY
 
@@ -26,19 +37,19 @@ interface Ping {
   readonly call: number
   /** When it was sent. */
   readonly at: Instant
-  /** What the clock has missed since. `at` is too coarse to tell a ping before a jump from one right after it. */
+  /** The clock jumps since then. `at` is too coarse to tell a ping before a jump from one right after it. */
   lostMs?: Millis
   /** How many calls were sent before it. */
   readonly after: number
 }
 
 /**
- * The instant until which a client may trust its locks after a pong, by its own clock.
+ * When the lease granted by a pong expires, on the client's clock.
  *
- * The node read the ping no earlier than the client sent it. From then on it held the session open for
- * `leaseMs`, and had the right to act for `authorityMs`, both by its own clock. The node's clock may be the
- * fastest allowed and the client's the slowest. So the client trusts only that part of the shorter length which ends in
- * time even then (the lease inequality).
+ * The node read the ping no earlier than the client sent it. From then on it keeps the session open for
+ * `leaseMs`, and may act for `authorityMs`, both on its own clock. That clock may be the fastest allowed and
+ * the client's the slowest. So the client scales the shorter duration down to expire in time even then (the
+ * lease inequality).
  */
 export function trustUntil(sent: Instant, authorityMs: Millis, leaseMs: Millis): Instant {
   return sent + (Math.min(authorityMs, leaseMs) * (1 - RHO)) / (1 + RHO)
@@ -46,28 +57,28 @@ export function trustUntil(sent: Instant, authorityMs: Millis, leaseMs: Millis):
 
 export class Trust {
   until: Instant = NEVER
-  /** The last promise that was clearly longer than all before it, and when the node was asked for it. */
+  /** The last lease grant that clearly extended all earlier ones, and when it was requested. */
   promise: { readonly at: Instant; readonly authorityMs: Millis } | undefined
   /** When the ping was sent that the node has answered last. */
   heardAt: Instant = NEVER
   roundTripMs: Millis = 0
-  /** Why the promise grows no more. */
+  /** Why the lease is no longer renewed. */
   end: SessionEnd | undefined
-  /** How many pings were sent since the promise has last grown. */
+  /** How many pings were sent since the last renewal. */
   pingsInVain = 0
   readonly #guardMs: Millis
   #leaseMs: Millis = 0
-  /** One ping may pass another while the connection is full. */
+  /** One ping may overtake another while the connection is full. */
   #pings: Ping[] = []
-  /** What the last pong said against the node's lease. */
+  /** Why the node's own lease is at risk, according to the last pong. */
   #threat: string | undefined
   #inVainSince: Instant = 0
   #grownTo: Instant = NEVER
   /** When the node last showed that it knows this session. */
   #knownAt: Instant = 0
-  /** When the last ping was sent, by the program or its stand-in. */
+  /** When the last ping was sent, by the program or its keepalive thread. */
   #askedAt: Instant = 0
-  /** When the ping was sent whose answer gave the present trust, and the longest pause between two pings since. */
+  /** The send time of the ping behind the current lease, and the longest gap between two pings since. */
   #confirmed = { at: 0, pauseMs: 0 }
   readonly #jumps = new ClockJumps()
 
@@ -83,7 +94,7 @@ export class Trust {
     this.#askedAt = now
   }
 
-  /** When the session ends, unless the node says something before. */
+  /** When the session times out, even without locks, unless the node answers before. */
   get leaseUntil(): Instant {
     return this.#knownAt + this.#leaseMs
   }
@@ -105,7 +116,10 @@ export class Trust {
     this.#askedAt = at
   }
 
-  /** Returns the ping that the node has answered. The session uses its own note of the time, and not the node's `sent`. */
+  /**
+   * Applies a pong, and returns its ping. Uses the locally recorded send time, not the `sent` that the node
+   * echoes.
+   */
   answered({ call, authorityMs, threat }: Event<'pong'>, now: Instant): Ping | undefined {
     const index = this.#pings.findIndex((one) => one.call === call)
     const [ping] = index < 0 ? [] : this.#pings.splice(index, 1)
@@ -118,7 +132,7 @@ export class Trust {
     return ping
   }
 
-  /** Returns true when the trust has grown. */
+  /** Returns true when the lease was extended. */
   prolong(
     askedAt: Instant,
     forMs: Millis,
@@ -131,7 +145,7 @@ export class Trust {
     return true
   }
 
-  /** Takes the promise of a pong, which also shows how much a healthy node promises. */
+  /** Applies a pong's lease grant, and records it as a renewal if it clearly extends the lease. */
   extend(askedAt: Instant, authorityMs: Millis, lostMs?: Millis): void {
     if (!this.prolong(askedAt, authorityMs, lostMs)) return
     const { until } = this
@@ -142,7 +156,7 @@ export class Trust {
     this.pingsInVain = 0
   }
 
-  /** Takes the news of a port that moves the session by itself. */
+  /** Applies a lease update from a port that fails over by itself. */
   heard(news: StandInNews): void {
     if (news.kind === 'moved') this.withdraw()
     if (news.kind === 'ended') this.end ??= news.end
@@ -153,7 +167,7 @@ export class Trust {
     }
   }
 
-  /** The promises so far count no more: they were those of another node, or were made to a spare. */
+  /** Discards all lease grants so far: they came from another node, or were made to a standby connection. */
   withdraw(): void {
     this.until = NEVER
     this.#grownTo = NEVER
@@ -166,7 +180,7 @@ export class Trust {
     this.#pings = []
   }
 
-  /** Counts time that the clock may have missed as elapsed: for the present promise, and for each that is on its way. */
+  /** Treats a clock jump as elapsed time: for the current lease, and for every grant in flight. */
   age(lostMs: Millis, now: Instant): void {
     this.until -= lostMs
     this.#grownTo -= lostMs
@@ -174,18 +188,24 @@ export class Trust {
     for (const ping of this.#pings) ping.lostMs = (ping.lostMs ?? 0) + lostMs
   }
 
-  /** True when this node promises clearly more than that one. */
+  /** True when this lease clearly expires later than the other. */
   outlasts(other: Trust): boolean {
     return this.until > other.until + (this.promise?.authorityMs ?? 0) * GROWTH_PART
   }
 
-  /** From then on the node counts as hung or cut off. A program that sends no pings never gets there. */
+  /**
+   * From this time on the node is suspected to be hung or partitioned. Never reached while the program sends
+   * no pings.
+   */
   get stalledAt(): Instant | undefined {
     if (this.promise === undefined || this.pingsInVain === 0) return undefined
     return this.#inVainSince + this.promise.authorityMs * PATIENCE_PART
   }
 
-  /** Why the trust is over. The program is to blame if it sent no ping for most of the time since the last good one. */
+  /**
+   * Why the lease expired. The program is blamed if it sent no ping for most of the time since the last
+   * successful one.
+   */
   whyOver(now: Instant, usualPauseMs: Millis): SessionEnd {
     // A session expires because its program sends nothing, so the program is to blame.
     if (this.end !== undefined && this.end.reason !== 'session-expired') return this.end

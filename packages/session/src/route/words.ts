@@ -1,4 +1,4 @@
-/** The inputs and outputs of the connections of a session, and of a lasting session. */
+/** The inputs and outputs of a session's connections, and of the failover proxy (`LastingSession`). */
 import type { Instant, Machine, Millis } from '@holdfast/primitives'
 import type { SessionOutput } from '../contract/inputs-outputs.ts'
 import type { StandInNews } from '../contract/session-words.ts'
@@ -23,13 +23,13 @@ export interface LastingOptions {
   readonly lasts?: boolean
 }
 
-/** What the session machine and the connections tell a lasting session. */
+/** An input to the failover proxy, from the session state machine or a connection. */
 export type LastingInput =
   | { readonly kind: 'tick' }
   /** From the session machine. */
   | { readonly kind: 'call'; readonly call: SessionCall }
   | { readonly kind: 'event'; readonly connection: number; readonly event: SessionEvent }
-  /** `isOwn`: the program's side has ended the connection, so the node may live on. */
+  /** `isOwn`: the client closed the connection, so the node may still be alive. */
   | {
       readonly kind: 'disconnected'
       readonly connection: number
@@ -44,7 +44,7 @@ export type LastingInput =
   /** The session machine has ended. */
   | { readonly kind: 'close' }
 
-/** What the caller has to do for a lasting session. */
+/** An action that the caller has to perform for the failover proxy. */
 export type LastingOutput =
   | { readonly kind: 'send'; readonly connection: number; readonly call: SessionCall }
   /** Close this connection, after the calls that were sent. */
@@ -53,22 +53,28 @@ export type LastingOutput =
   | { readonly kind: 'dial' }
   /** For the session machine. */
   | { readonly kind: 'event'; readonly event: SessionEvent }
-  /** For the session machine, before any later event. All its trust comes from these. */
+  /**
+   * A lease update for the session state machine, to be delivered before any later event. These are its only
+   * source of leases.
+   */
   | { readonly kind: 'news'; readonly news: StandInNews }
-  /** The session machine must hear `disconnected`. No output follows. */
+  /** The session state machine must be given `disconnected`. No output follows. */
   | { readonly kind: 'ended'; readonly reason: string }
 
-/** Moves one session from connection to connection. To its session machine it is a port that does not break. */
+/**
+ * A proxy that fails one session over from connection to connection. To the session state machine it is a
+ * port that never breaks.
+ */
 export type LastingSession = Machine<LastingInput, LastingOutput>
 
-/** What the connections and the clock tell a session. */
+/** A session's inputs from its connections and its clock. */
 export type LineInput = Exclude<LastingInput, { readonly kind: 'call' | 'close' }>
-/** What a session wants of its connections. */
+/** A session's commands to its connections. */
 export type LineOutput = Extract<LastingOutput, { readonly kind: 'send' | 'hang-up' | 'dial' }>
 export type Put = (output: LineOutput) => void
 
 export interface MoverOptions extends Pick<LastingOptions, 'limits' | 'first'> {
-  /** Absent when the port makes the offer, and moves the session by itself. */
+  /** Absent when the port makes the offer, and performs the failover itself. */
   readonly offer?: Offer | undefined
   /** True while the locks of other sessions would end with this one. It then looks for a node even without locks. */
   readonly isRelied?: (() => boolean) | undefined
@@ -76,21 +82,21 @@ export interface MoverOptions extends Pick<LastingOptions, 'limits' | 'first'> {
   readonly keepsSpare?: boolean
 }
 
-/** The machine that has a mover. */
+/** The state machine that owns a `FailoverManager`. */
 export interface Owner {
   readonly put: Put
-  /** Takes what the ledger has for the program. */
+  /** Receives the ledger's outputs for the program. */
   readonly tell: (output: SessionOutput) => void
   readonly onQueued?: LedgerContext['onQueued']
-  /** Takes an event of the session. Gives it to the ledger as soon as the program may hear it. */
+  /** Receives a session event, and passes it to the ledger as soon as it may be delivered to the program. */
   hear(event: SessionEvent, now: Instant): void
   /** Many calls have been sent, so a ping is due. */
   ping(now: Instant): void
   onNews?(news: StandInNews): void
-  /** The session can go on at no node. The owner ends the mover. */
+  /** No node can resume the session. The owner must end the failover manager. */
   onBroken(reason: string): void
 }
 
-/** The numbers of the calls that a mover makes by itself. No session machine counts so far. */
+/** Reserved ids for the failover manager's own calls, too high for a program's counter to reach. */
 export const OWN_CALL: number = Number.MAX_SAFE_INTEGER
 export const OWN_SAVE: number = OWN_CALL - 1

@@ -1,17 +1,23 @@
 /**
- * Keeps a store to two connections at the server. A backend that waits does not notice a dropped socket. So a
- * connection whose call gave up stays open, and counts, until the server answers.
+ * Limits a store to two server connections. A blocked backend does not notice a closed socket, so a
+ * connection whose call was aborted stays open, and counts toward the limit, until the server responds.
  */
 import { EventEmitter, once } from 'node:events'
 import type { Settings } from '../settings.ts'
 import { greet, type Link, logIn, newLink } from './login.ts'
 import { type Statement, transact } from './transaction.ts'
 
-/** Only the member that writes keeps a connection. The others would find theirs broken when they need it. */
+/**
+ * The idle timeout. Only the writing member keeps a connection; the others would find theirs broken when they
+ * need it.
+ */
 const IDLE_MS = 5_000
 /** A new connection follows a changed DNS name or proxy. */
 const AGE_MS = 10_000
-/** After this silence the second connection counts as lost in the network. The server limits a statement, but no login. */
+/**
+ * After this silence the second connection is presumed lost. The server times out a statement, but not a
+ * login.
+ */
 const LOST_MS = { login: 60_000, read: 10_000, write: 10_000, end: 5_000 }
 
 interface Connection extends Link {
@@ -36,7 +42,10 @@ export class Connections {
     this.#settings = settings
   }
 
-  /** Runs one transaction after those of earlier calls, and gives its rows. A row with `isWritten` tells of a change. */
+  /**
+   * Runs one transaction after those of earlier calls, and returns its rows. A row with `isWritten` indicates
+   * a change.
+   */
   run<Row>(
     task: 'read' | 'write',
     statements: readonly Statement[],
@@ -97,7 +106,7 @@ export class Connections {
   }
 
   async #connect(signal: AbortSignal): Promise<Connection> {
-    // The last place goes to no login that a black hole would swallow.
+    // Probe first, so that the last connection slot is not spent on a login that gets blackholed.
     if (this.#open.size > 0) {
       const { socket } = await newLink(this.#settings)
       await until(greet(socket, this.#settings), signal).finally(() => socket.destroy())
@@ -179,7 +188,10 @@ export class Connections {
   }
 }
 
-/** Whether a backend may still wait, although the server answers others. A write may wait for a standby without end. */
+/**
+ * Whether a backend may still be blocked although the server responds to others. A write may wait for a
+ * standby indefinitely.
+ */
 function mayWait({ task, askedMs }: Connection): boolean {
   return task === 'write' || (task === 'read' && nowMs() < askedMs + LOST_MS.read)
 }
@@ -188,7 +200,10 @@ function nowMs(): number {
   return Math.round(process.uptime() * 1_000)
 }
 
-/** Sets the one timer of a connection that no call uses. Neither keeps the process alive, and no test can fake the timer. */
+/**
+ * Sets the single timer of an unused connection. Neither keeps the process alive, and fake timers do not
+ * affect it.
+ */
 function rest(connection: Connection, ms: number, then: () => void): void {
   const timer = AbortSignal.timeout(ms)
   timer.addEventListener('abort', then)
@@ -197,7 +212,7 @@ function rest(connection: Connection, ms: number, then: () => void): void {
   connection.socket.unref()
 }
 
-/** Rejects at the signal, while the work goes on. */
+/** Rejects when the signal aborts, without cancelling the work. */
 function until<Result>(
   work: Promise<Result>,
   signal: AbortSignal,

@@ -37,7 +37,7 @@ export async function newLink(settings: Settings): Promise<Link> {
   )
 }
 
-/** Gives `undefined` for a class that takes no socket, such as that of pg-native. */
+/** Returns `undefined` for a class that accepts no socket, such as that of pg-native. */
 function construct(Class: typeof Client, { pool, config }: Settings): Link | undefined {
   let socket: Socket | undefined
   const stream = (given: object = {}): Socket => {
@@ -54,7 +54,7 @@ function construct(Class: typeof Client, { pool, config }: Settings): Link | und
   }
 }
 
-/** Resolves when the server answers or refuses an unused socket. It starts no session for that. */
+/** Connects a fresh socket, and resolves when the server responds or refuses. Starts no session. */
 export function greet(socket: Socket, { endpoint }: Settings): Promise<unknown> {
   return new Promise((resolve) => {
     socket.on('error', resolve).on('data', resolve).on('close', resolve)
@@ -77,7 +77,7 @@ export async function logIn({ client, socket }: Link, settings: Settings): Promi
     client.connect().then(resolve, reject)
   })
   await runHooks(client, settings).catch((cause: unknown) => {
-    // Errors of these classes tell of an outage.
+    // These SQLSTATE classes indicate an outage.
     if (socket.destroyed || /^(08|5)/.test(Object(cause).code)) throw cause
     const sentence = `onConnect, verify or a connect listener of the pool fails (${cause}): mend it`
     throw new StoreSetupError(sentence, { cause })

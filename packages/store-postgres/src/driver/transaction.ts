@@ -1,21 +1,27 @@
 /** Sends all statements of a transaction together with its COMMIT, so that no lock ever waits for this process. */
 import type { Client } from 'pg'
 
-/** SQL without parameters, which a query of several statements cannot have. A query gives one column of JSON. */
+/** SQL without parameters, which multi-statement queries do not support. A query returns one JSON column. */
 export type Statement = string
 
 /** In a statement, the `secret` of its transaction. */
 export const SECRET = "current_setting('holdfast.secret')"
 
-/** The server ends every wait by itself. These come first, because even parsing a statement waits for a locked table. */
+/**
+ * Server-side timeouts bound every wait. They come first, because even parsing a statement blocks on a locked
+ * table.
+ */
 const OPENING = `BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL lock_timeout = '2s'; SET LOCAL statement_timeout = '5s';
   SET LOCAL idle_in_transaction_session_timeout = '5s'; SET LOCAL client_min_messages = warning`
 
-/** An operator may weaken the commit after the check. This comes last, so that no statement undoes it. */
+/**
+ * An operator may weaken `synchronous_commit` after the check. This comes last, so that no statement undoes
+ * it.
+ */
 const DURABLE = `SELECT FROM set_config('synchronous_commit',
   regexp_replace(current_setting('synchronous_commit'), '^(off|local|remote_write)$', 'on'), true)`
 
-/** A pool's type parsers have no say. */
+/** Bypasses the pool's type parsers. */
 const AS_TEXT = { rowMode: 'array', types: { getTypeParser: () => String } } as const
 
 /** Quotes a value, whatever `standard_conforming_strings` and the client's encoding are. */
@@ -26,8 +32,8 @@ export function literal(value: string | undefined): string {
 }
 
 /**
- * Gives the rows of all statements. A write rejects at a warning. A server that waits for its standby answers a cancel
- * with success and a warning, although a failover would lose the write.
+ * Returns the rows of all statements. A write rejects on a warning: if cancelled while waiting for its
+ * standby, the server reports success with a warning, although a failover would lose the write.
  */
 export async function transact(
   client: Client,

@@ -11,7 +11,7 @@ export interface StoreFixture {
   readonly password?: string
   /** Kills the store, and resolves when it serves again. Without it the kit skips that test. */
   crash?(): Promise<void>
-  /** Makes the store answer no write, until the kit calls the returned function. Without it the kit skips that test. */
+  /** Makes writes hang until the kit calls the returned function. Without it the kit skips that test. */
   freeze?(): Promise<() => unknown>
 }
 
@@ -49,7 +49,7 @@ interface Place {
     next: StoredRecord,
     signal?: AbortSignal,
   ): Promise<boolean>
-  /** Reads may be old, so this waits. */
+  /** Polls, because reads may be stale. */
   expectRecord(record: StoredRecord | undefined): Promise<void>
 }
 

@@ -1,6 +1,6 @@
-/** Connects a membership machine with a store. `createNode` and `joinCluster` use it. */
+/** Connects a membership state machine to a store. `createNode` and `joinCluster` use it. */
 
-// Only for programs of earlier releases.
+// Kept for backward compatibility.
 export {
   /** @deprecated Internal to Holdfast. */ defaultName,
   /** @deprecated Internal to Holdfast. */ isWildcard,

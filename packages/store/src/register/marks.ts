@@ -1,8 +1,11 @@
 /**
- * Proves that a process of this machine has died. Each process leaves a *mark*: a small file, named by its incarnation.
+ * Proves that a process on this host has died. Each process leaves a small marker file, named after its
+ * incarnation.
  *
- * A process is dead when its mark is here, is of this boot and this set of process ids, and no process has its id.
- * In any doubt there is no proof, and the cluster waits as it does for a process on another machine.
+ * Invariant: a live process is never reported dead. Its marker must exist and be from this boot and PID
+ * namespace, and no process may have its PID. Without the namespace check, a live member in another container
+ * that shares the directory would look dead, and its work would be taken over during its lease. In any doubt,
+ * the cluster waits as it does for a process on another host.
  */
 import { createHash } from 'node:crypto'
 import {
@@ -22,7 +25,7 @@ import type { Nearby, ProcessId } from '@holdfast/membership'
 import { readSmallFile } from '../internal.ts'
 
 interface Mark extends ProcessId {
-  /** Where `pid` has its meaning. */
+  /** The boot and PID namespace in which `pid` is valid. */
   readonly space: string
   readonly pid: number
   /** The highest era in which the process has been a member. */
@@ -36,13 +39,16 @@ interface Mark extends ProcessId {
 /** A write that the store has acknowledged. */
 export interface Write {
   readonly stamp: string
-  /** The machine's uptime when the write began, in seconds. Unlike the time of day, nobody sets it. */
+  /** The host's uptime when the write began, in seconds. Unlike the wall clock, it cannot be set. */
   readonly uptime: number
 }
 
 const GROUP_AND_OTHERS = 0o077
 
-/** The marks of one cluster in one store. The calls are synchronous, so that a mark is there before what it allows. */
+/**
+ * The marker files of one cluster in one store. Calls are synchronous, so a marker is written before the
+ * action that depends on it.
+ */
 export class Marks {
   readonly #top = join(tmpdir(), process.geteuid ? `holdfast-${process.geteuid()}` : 'holdfast')
   readonly #folder: string
@@ -57,7 +63,7 @@ export class Marks {
     this.#hadClients = hadClients
   }
 
-  /** Leaves the mark of this process. Never throws. */
+  /** Writes this process's marker. Never throws. */
   note(
     { node, incarnation }: ProcessId,
     { era, clusterId }: Pick<Mark, 'era' | 'clusterId'>,
@@ -83,17 +89,20 @@ export class Marks {
     }
   }
 
-  /** Call this before a program outside this process gets a promise. Returns false while the mark says that none has. */
+  /**
+   * Call this before granting a session lease to an external client. Returns false while the marker still
+   * claims that there were no clients.
+   */
   noteClient(): boolean {
     this.#hadClients = true
     const own = this.#own
     if (own?.hadClients === false) quietly(() => this.#write({ ...own, hadClients: true }))
-    // A full disk takes no write, but lets the mark go.
+    // On a full disk the write fails, but the marker can still be deleted.
     if (this.#own?.hadClients === false) quietly(() => this.#withdraw())
     return this.#own?.hadClients !== false
   }
 
-  /** Reads the marks, and removes those that have no use any more. The arguments are of the record. Never throws. */
+  /** Reads the markers, and removes obsolete ones. The arguments come from the record. Never throws. */
   read(named: readonly ProcessId[], stamp?: string, clusterId?: string): Nearby {
     const marks = this.#all()
     const isNamed = (mark: Mark): boolean =>
@@ -105,10 +114,11 @@ export class Marks {
       if (isOld && (mark.space !== this.#space || isDead(mark)))
         quietly(() => rmSync(join(this.#folder, mark.incarnation)))
     }
-    // The system empties its temporary folder from time to time.
+    // The system cleans its temporary directory from time to time.
     if (!marks.some(({ incarnation }) => incarnation === this.#own?.incarnation))
       quietly(() => this.#own && this.#write(this.#own))
-    // The process may have had its first client between the first look at its mark and its death.
+    // Read again: the process may have got its first client between the first read of its marker and its
+    // death.
     const dead = marks
       .filter((mark) => isNamed(mark) && isDead(mark))
       .flatMap(({ incarnation }) => this.#markOf(incarnation) ?? [])
@@ -128,7 +138,7 @@ export class Marks {
     }
   }
 
-  /** A mark with a write stays, and spares the next process a wait. That process removes it. */
+  /** A marker that records a write is kept, to save the next process a wait. That process removes it. */
   close(): void {
     const own = this.#own
     if (own?.wrote !== undefined) {
@@ -165,7 +175,7 @@ export class Marks {
     this.#own = undefined
   }
 
-  /** Another user may have made the folder first, and could declare a living process dead. */
+  /** Another user may have created the directory first, and could declare a live process dead. */
   #isPrivate(): boolean {
     const found = lstatSync(this.#top)
     const uid = process.geteuid?.()
@@ -180,7 +190,10 @@ function isMark(value: unknown): value is Mark {
   return areTexts && [pid, era].every(Number.isSafeInteger) && typeof hadClients === 'boolean'
 }
 
-/** Containers share a kernel and may share a folder, but each numbers its own processes. macOS and Windows have one numbering. */
+/**
+ * Containers share a kernel and may share a directory, but each has its own PIDs. macOS and Windows have a
+ * single namespace.
+ */
 function spaceOfIds(): string | undefined {
   return quietly(() => {
     if (process.platform === 'darwin' || process.platform === 'win32') return hostname()
@@ -189,7 +202,7 @@ function spaceOfIds(): string | undefined {
   })
 }
 
-/** A new process with the same id only costs the proof. */
+/** PID reuse is safe: it only loses the proof. */
 function hasEnded(pid: number): boolean {
   try {
     process.kill(pid, 0)

@@ -1,4 +1,4 @@
-/** The name and the address of a process that was given none. */
+/** The default node name and advertised address of a process. */
 import { randomBytes } from 'node:crypto'
 import { createSocket } from 'node:dgram'
 import { lookup } from 'node:dns/promises'
@@ -8,7 +8,7 @@ import type { Store } from '../store.ts'
 
 const LOOPBACK = '127.0.0.1'
 
-/** The name of the machine and a random ending, because a machine may run many processes. */
+/** The host name with a random suffix, because a host may run many processes. */
 export function defaultName(): string {
   const [machine = ''] = hostname().split('.')
   return `${machine.replace(/[^\w-]/g, '-').slice(0, 57) || 'node'}-${randomBytes(3).toString('hex')}`

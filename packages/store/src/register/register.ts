@@ -9,42 +9,42 @@ import { TimelineGuard } from './timeline-guard.ts'
 /** The record of one cluster in a store. */
 export interface Register {
   /**
-   * The secret by which the nodes know each other. The founder draws it, and the record carries it. So it may change
-   * while this process is no member.
+   * The secret with which nodes authenticate each other. The bootstrapping node generates it and the record
+   * carries it, so it may change while this process is not a member.
    */
   secret(): string
-  /** Carries out a request of the machine. Never rejects. */
+  /** Executes a request of the state machine. Never rejects. */
   answer(request: RegisterRequest): Promise<RegisterAnswer>
-  /** Gives up the open requests, and the connections. */
+  /** Aborts pending requests, and closes the connections. */
   close(): Promise<void>
 }
 
-/** A register for a process that tells what it knows of its machine. */
+/** A register to which the process also reports facts about its host. */
 export interface HostRegister extends Register {
-  /** Call this before a program outside this process gets a promise. Give none when it returns false. */
+  /** Call this before granting a session lease to an external client. Grant none if it returns false. */
   noteClient(): boolean
   /** Call this when peers reach this process only on loopback. Its cluster then has no other machine. */
   noteLoopback(): void
 }
 
-/** What a host may tell the register, and hear from it. */
+/** The options and callbacks of `openRegister`. */
 export interface RegisterOptions {
   /**
-   * True when nothing outside this process relies on its lease before `noteClient`. The next process on this machine then
-   * need not wait for a promise. Default false.
+   * True when nothing outside this process relies on its lease before `noteClient`. The next process on this
+   * host then need not wait for session leases to expire. Default false.
    */
   readonly startsWithoutClients?: boolean
-  /** Gets the exact place of the record, when the store has first passed its check. */
+  /** Called with the record's exact location, when the store first passes its check. */
   readonly onPlace?: (place: string) => void
 }
 
-/** How long the first look at the store may take, ms. */
+/** The timeout for the first check and read of the store, in ms. */
 const FIRST_LOOK_MS = 5_000
 const REASON_LENGTH_MAX = 400
 
 /**
- * Rejects with `StoreSetupError` when the store or its record is not fit. A store that does not answer is no such
- * case: the machine goes on asking it.
+ * Rejects with `StoreSetupError` when the store or its record is unusable. An unavailable store is not an
+ * error: the state machine keeps retrying.
  */
 export async function openRegister(
   store: Store,
@@ -81,7 +81,7 @@ class StoreRegister implements HostRegister {
   /** The stamp of another cluster's record that this process has found as a member. It outlasts a restart of the node. */
   #rival: string | undefined
   #onPlace: RegisterOptions['onPlace']
-  /** The incarnation that the store has heard of. */
+  /** The incarnation last reported to the store. */
   #noted: string | undefined
   #isChecked = false
   #isOnLoopback = false
@@ -145,7 +145,7 @@ class StoreRegister implements HostRegister {
     timeline,
     withinMs,
   }: Omit<RegisterRequest, 'kind' | 'request'>): Promise<Outcome> {
-    // The machine gives up first, and has the better words for it.
+    // Let the state machine time out first: its error message is better.
     const late = AbortSignal.timeout(Math.ceil(withinMs) + 20)
     const signal = AbortSignal.any([late, this.#closed.signal])
     if (!this.#isChecked) await this.#check(signal)
@@ -156,9 +156,10 @@ class StoreRegister implements HostRegister {
     if (swap !== undefined && (await this.#swap(swap, timeline, signal)))
       return { outcome: 'swapped' }
     const stored = await this.#store.read(this.#cluster, signal)
-    // In this order a record of the new timeline never comes with the name of the old one.
+    // Query the timeline after the read, so that a record of the new timeline is never labelled with the old
+    // one.
     const present = await this.#store.timeline?.(signal)
-    // Besides its time, this keeps `late` from the garbage collector.
+    // Besides checking the timeout, this keeps `late` from being garbage-collected.
     late.throwIfAborted()
     const found = this.#found(stored, seat)
     return { ...found, ...this.#guard.note(present, validRecord(recordIn(found))) }
@@ -202,7 +203,7 @@ class StoreRegister implements HostRegister {
       { stamp, text, ...condition },
       signal,
     )
-    // The machine ignores a late answer, and must then read the record.
+    // The state machine ignores a late response, and must then read the record.
     signal.throwIfAborted()
     if (isSwapped) this.#secrets.choose(next.view.clusterId)
     return isSwapped
@@ -219,7 +220,10 @@ function validRecord(value: unknown): SharedRecord | undefined {
   return sharedRecordRefusal(value) === undefined ? (value as SharedRecord | undefined) : undefined
 }
 
-/** The machine refuses a record without fields. The parser's own message could show the secret. */
+/**
+ * Invalid JSON yields an empty record, which the state machine refuses. The parser's own message could leak
+ * the secret.
+ */
 function parse(text: string): { readonly secret?: unknown; readonly place?: unknown } {
   try {
     return { ...JSON.parse(text) }

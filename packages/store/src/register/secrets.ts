@@ -1,19 +1,22 @@
 import { randomBytes } from 'node:crypto'
 
-/** How many secrets a process remembers. An old read may bring the record of an earlier cluster id at any time. */
+/**
+ * How many secrets a process remembers. A stale read may return the record of an earlier cluster id at any
+ * time.
+ */
 const SECRETS_MAX = 8
 
 /**
- * The secret of each cluster id. The founder of an id draws it, and the record carries it. A member keeps the secret of
- * its cluster whatever it reads, because a restored record may have a retired one.
+ * The secret of each cluster id. The bootstrapping node generates it, and the record carries it. A member
+ * keeps its cluster's secret whatever it reads, because a restored record may have a retired one.
  */
 export class Secrets {
   /** The secret of this member's cluster, or else that of the last record. */
   present: string = draw()
-  /** The secret that was used last comes last. */
+  /** Ordered from least to most recently used. */
   readonly #byCluster = new Map<string, string>()
 
-  /** The secret for a record of that cluster. Only its founder meets an id without one. */
+  /** The secret for a record of that cluster. Generates one for a new id, which happens only at bootstrap. */
   of(clusterId: string): string {
     return this.#keep(clusterId, this.#byCluster.get(clusterId) ?? draw())
   }
@@ -23,7 +26,7 @@ export class Secrets {
     if (this.#byCluster.has(clusterId)) this.present = this.of(clusterId)
   }
 
-  /** Call this with each record that a process without a seat has read. */
+  /** Call this with each record that a non-member reads. */
   adopt(clusterId: string, secret: unknown): void {
     if (typeof secret === 'string' && /^[\w-]{43}$/.test(secret))
       this.present = this.#keep(clusterId, secret)

@@ -2,10 +2,13 @@ import { createHash } from 'node:crypto'
 import type { SharedRecord } from '@holdfast/membership'
 import type { StoredRecord, StoreTimeline } from '../store.ts'
 
-/** What the membership machine hears of a timeline. */
+/** The timeline as reported to the membership state machine. */
 type Report = Omit<StoreTimeline, 'id'> & { readonly timeline?: string | undefined }
 
-/** Ties each swap to the timeline that the machine knew when it decided on that swap. */
+/**
+ * Makes each compare-and-swap conditional on the timeline that the state machine knew when it requested it.
+ * Otherwise a write planned before a failover could succeed on a promoted standby that has lost later views.
+ */
 export class TimelineGuard {
   /** Absent for a store that tracks no timeline. Without an id: a standby, whose next timeline has not begun. */
   #present: StoreTimeline | undefined
@@ -21,7 +24,7 @@ export class TimelineGuard {
     return { ...rest, timeline: this.#lastPrimary ?? record?.view.store?.timeline }
   }
 
-  /** The condition for a swap. `undefined` when the machine has to read again first. */
+  /** The condition for a compare-and-swap. `undefined` when the state machine must read again first. */
   conditionFor(known: string | undefined): Pick<StoredRecord, 'timeline'> | undefined {
     if (this.#present === undefined) return {}
     const { id } = this.#present
@@ -29,7 +32,7 @@ export class TimelineGuard {
   }
 }
 
-/** Each heartbeat carries the timeline. */
+/** Keeps the id short, because every heartbeat carries it. */
 function shorten(id: string): string {
   return createHash('sha256').update(id).digest('hex').slice(0, 16)
 }

@@ -1,12 +1,12 @@
 /**
- * The first frame in each direction, in which two processes tell each other who they are. For adapters.
+ * The first frame in each direction, in which two processes identify themselves. For adapters.
  *
  *     dialer                                   acceptor
  *       hello (who I am, whom I expect)  ---->
  *                                        <----  hello (who I am), or refusal (why not)
  *
  * The acceptor opens the channel when it has sent its answer, and the dialer when it has read it. Both check
- * the cluster, because a stranger might accept every dialer.
+ * the cluster name, because an unrelated listener might accept every dialer.
  */
 import type { NodeName } from '@holdfast/primitives'
 import {

@@ -14,7 +14,7 @@ export interface Mailbox extends DeprecatedMailbox {
    * channel.
    */
   frame(frame: Uint8Array): boolean
-  /** The channel has room again. */
+  /** Reports that backpressure has cleared. */
   writable(): void
   /** Notes the end of the channel. Further calls do nothing. */
   close(reason: string): void
@@ -36,7 +36,7 @@ type Queued =
 /** The memory that a queued frame needs besides its bytes. It limits the number of very short frames. */
 const FRAME_OVERHEAD_BYTES = 64
 
-/** Creates a mailbox that keeps at most so many bytes until somebody receives. */
+/** Creates a mailbox that buffers at most this many bytes before `receive` is called. */
 export function createMailbox(keptBytesMax: number): Mailbox {
   let receiver: ChannelEvents | undefined
   let queued: Queued[] = []

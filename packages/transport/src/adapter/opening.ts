@@ -14,7 +14,7 @@ export interface Opening<Opened> {
   fail(error: unknown): void
 }
 
-/** What ends the attempt, and what is to be done then. */
+/** The timeout, signal and cleanup of an attempt to open a channel. */
 export interface OpeningOptions {
   readonly address: string
   readonly handshakeMs: Millis

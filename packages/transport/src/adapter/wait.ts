@@ -7,7 +7,7 @@ export type Wait = (ms: Millis, task: () => void) => () => void
 /** The longest time of a timer in Node.js. A longer one would fire after a millisecond. */
 const TIMER_MS_MAX = 2 ** 31 - 1
 
-/** Waits with the timers of this process, for any time. It waits for a long time in parts. */
+/** Waits with this process's timers. Chains several for a delay beyond their maximum. */
 export const waitByTimer: Wait = (ms, task) => {
   // The time is rounded up, because a timer that fires early would find nothing due.
   let leftMs = Math.ceil(Math.max(0, ms))

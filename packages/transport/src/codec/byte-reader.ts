@@ -18,14 +18,14 @@ const shortTexts = Array.from({ length: 25 }, (_, length) => Array.from({ length
  * It has to check `fault` once before it uses any value.
  */
 export class ByteReader {
-  /** The first fault of the bytes. Values that are read after a fault are meaningless. */
+  /** The first decoding error. Values read after an error are meaningless. */
   fault: RefusedReason | undefined
   #bytes: Uint8Array = new Uint8Array()
   /** The same bytes as a `Buffer`, created for the first text. */
   #text: Buffer | undefined
   #at = 0
 
-  /** Begins to read other bytes, and forgets the fault. */
+  /** Starts reading new bytes, and clears the error. */
   open(bytes: Uint8Array): void {
     this.fault = undefined
     this.#bytes = bytes
@@ -33,12 +33,12 @@ export class ByteReader {
     this.#at = 0
   }
 
-  /** How many bytes are left; 0 after a fault. */
+  /** How many bytes are left; 0 after an error. */
   get left(): number {
     return this.#bytes.length - this.#at
   }
 
-  /** Notes a fault, and skips the remaining bytes. The first fault counts. */
+  /** Records a decoding error, and skips the remaining bytes. The first error wins. */
   refuse(reason: RefusedReason): void {
     this.fault ??= reason
     this.#at = this.#bytes.length
@@ -55,7 +55,7 @@ export class ByteReader {
     return value
   }
 
-  /** Reads a whole number from 0 to `max`. Small numbers take one byte. */
+  /** Reads a varint from 0 to `max`. */
   uint(max: number = Number.MAX_SAFE_INTEGER): number {
     const first = this.byte()
     const value = first < 0x80 ? first : this.#longUint(first)
@@ -77,7 +77,7 @@ export class ByteReader {
     return 0
   }
 
-  /** Reads one of these words, which was written as its index. */
+  /** Reads an enum value, encoded as its index in the list. */
   oneOf<Word>(words: readonly Word[]): Word {
     return words[this.uint(words.length - 1)] as Word
   }
@@ -106,10 +106,7 @@ export class ByteReader {
     return value
   }
 
-  /**
-   * Reads a text. `guess` is the text that will probably come. If it does, the reader returns that string and
-   * creates no new one.
-   */
+  /** Reads a string. If it equals `guess`, returns that one and allocates nothing. */
   latin1(lengthMax: number, guess = ''): string {
     const length = this.uint()
     if (length > lengthMax) this.refuse('string-too-long')
@@ -133,7 +130,7 @@ export class ByteReader {
     return this.#bytes.subarray(start, this.#at)
   }
 
-  /** Skips `length` bytes and returns the place where they begin. */
+  /** Skips `length` bytes, and returns their start offset. */
   #skip(length: number): number {
     const start = this.#at
     if (length > this.left) this.refuse('cut-short')

@@ -58,8 +58,8 @@ export class ByteWriter {
   }
 
   /**
-   * Writes a whole number from 0 to `max`, seven bits in each byte, the lowest first. Each byte but the last
-   * has its top bit set.
+   * Writes an integer from 0 to `max` as a varint: seven bits per byte, least significant first, with the top
+   * bit set on all but the last.
    */
   uint(value: number, max: number = Number.MAX_SAFE_INTEGER): void {
     if (value < 0 || value > max || !Number.isSafeInteger(value)) {
@@ -79,10 +79,7 @@ export class ByteWriter {
     this.#at = at + 1
   }
 
-  /**
-   * Writes a word as its place in the list, a `uint`. Both sides must have the list
-   * in the same order.
-   */
+  /** Writes an enum value as its index in the list, a `uint`. Both sides must use the same list order. */
   oneOf<Word>(words: readonly Word[], word: Word): void {
     this.uint(words.indexOf(word))
   }
@@ -92,24 +89,21 @@ export class ByteWriter {
     this.byte((a ? 1 : 0) | (b ? 2 : 0) | (c ? 4 : 0) | (d ? 8 : 0))
   }
 
-  /** Writes a bigint from 0 to 2^63 - 1 (`isToken`) in eight bytes, the highest first. */
+  /** Writes a bigint from 0 to 2^63 - 1 (`isToken`) as eight big-endian bytes. */
   uint63(value: bigint): void {
     if (!isToken(value)) this.refused = true
     else eight.setBigUint64(0, value)
     this.#eight()
   }
 
-  /**
-   * Writes a length of time, 0 or more, fractions allowed: an IEEE 754 double,
-   * the highest byte first.
-   */
+  /** Writes a duration, 0 or more, as a big-endian IEEE 754 double. */
   millis(value: Millis): void {
     if (!isMillis(value)) this.refused = true
     eight.setFloat64(0, value)
     this.#eight()
   }
 
-  /** Writes a text of characters U+0000 to U+00FF: its length, and a byte for each. */
+  /** Writes a Latin-1 string (U+0000 to U+00FF): its length, then one byte per character. */
   latin1(text: string, lengthMax: number): void {
     if (typeof text !== 'string' || text.length > lengthMax) {
       this.refused = true

@@ -2,12 +2,12 @@ import { invariant } from '@holdfast/primitives/internal'
 import { ByteWriter } from './byte-writer.ts'
 import { SHARED_FRAME_BYTES } from './limits.ts'
 
-/** The layout of one kind of frames: a beginning, and items. */
+/** The layout of one kind of frame: a header, then items. */
 export interface FrameLayout<Item> {
   readonly frameBytesMax: number
   /** The most items in one frame. */
   readonly itemsMax: number
-  /** Writes the beginning of a frame. */
+  /** Writes the frame header. */
   begin(to: ByteWriter): void
   /** Writes an item. Called again for an item that did not fit, which goes into the next frame. */
   write(to: ByteWriter, item: Item, isOther: boolean): void
@@ -49,8 +49,8 @@ export class FrameCutter<Item> {
   }
 
   /**
-   * Returns the frames, in order. With `atLeastOne` there is a frame even without items, because its beginning
-   * has a meaning.
+   * Returns the frames, in order. With `atLeastOne` there is a frame even without items, because its header
+   * carries information.
    */
   end(atLeastOne = false): readonly Uint8Array[] {
     if (this.#items > 0) this.#cut()

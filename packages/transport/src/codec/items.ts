@@ -1,9 +1,9 @@
 /**
- * The layout of an item in a frame of any kind: a byte, its *head*, and the part that the head announces.
+ * The layout of an item in any kind of frame: a tag byte, its *head*, followed by a body.
  *
- *   0       a length and MessagePack
- *   1       the same; between nodes the item is a datagram, and in a session a piece of a long event
- *   2-255   the fields of the fixed form with this number
+ *     0       a length and MessagePack
+ *     1       the same; between nodes a datagram, in a session a fragment of a long event
+ *     2-255   the fields of the compact encoding (fixed form) with this number
  */
 import type { Check } from '@holdfast/primitives/internal'
 import type { ByteReader } from './byte-reader.ts'

@@ -1,11 +1,14 @@
-/** The library writes some values that the scan refuses, or that arrive as other values. One would end a channel. */
+/**
+ * Sanitizes values before encoding. The MessagePack library writes some that the receiver's scan would
+ * refuse, closing the channel, or that would decode differently.
+ */
 
 const BYTE_ORDER_MARK = 0xfeff
 const [BIGINT_MIN, BIGINT_MAX] = [-(2n ** 63n), 2n ** 64n - 1n]
 
 /**
- * The value itself, or a copy in which U+FFFD stands for each lone surrogate and leading byte order mark. A sentence
- * gets those when it quotes a name or is cut. Throws `RangeError` for a bigint beyond 64 bits.
+ * The value itself, or a copy with U+FFFD in place of each lone surrogate and leading byte order mark. A
+ * message gets those by quoting a name or being truncated. Throws `RangeError` for a bigint beyond 64 bits.
  */
 export function readable(value: unknown, depthLeft: number): unknown {
   if (typeof value === 'string') return readableText(value)

@@ -3,7 +3,7 @@ import { codeOf } from './failure.ts'
 import { deliver, probe, testFrame } from './probe.ts'
 import type { World } from './world.ts'
 
-/** Tests that a caller can give up a dial or a `listen`. */
+/** Tests that a caller can abort a dial or a `listen`. */
 export function describeCancellation(world: () => World): void {
   it('gives up a dial with the reason of its signal', async () => {
     const [a, b] = [await world().site('a'), await world().site('b')]

@@ -4,7 +4,7 @@ import { bounded, deliver, testFrame } from './probe.ts'
 import { bothEnd, roundTrip } from './settle.ts'
 import type { World } from './world.ts'
 
-/** Tests how channels and transports end. */
+/** Tests how channels and transports close. */
 export function describeEnds(world: () => World): void {
   const reliable = (): boolean => world().fixture.capabilities.reliable
 

@@ -3,7 +3,7 @@ import { bounded, deliver, numberOf, probe, testFrame } from './probe.ts'
 import { roundTrip } from './settle.ts'
 import type { World } from './world.ts'
 
-/** Tests that events wait for their receiver, and that none follows the end. */
+/** Tests that events are buffered until there is a receiver, and that none follows the close. */
 export function describeKeeping(world: () => World): void {
   const reliable = (): boolean => world().fixture.capabilities.reliable
 

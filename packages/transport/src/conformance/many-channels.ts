@@ -36,7 +36,8 @@ export function describeManyChannels(world: () => World): void {
       acceptor.until('the frame of its channel', () => acceptor.frames.length > 0),
     )
     await Promise.all(waits).finally(() => clearInterval(repeating))
-    // The contract does not say which accepted end belongs to which dial. But each end hears one dialer only.
+    // The contract does not say which accepted end belongs to which dial. But each end receives from one
+    // dialer only.
     const heard = ends.map(({ acceptor }) => [...new Set(acceptor.frames.map(numberOf))])
     expect(heard.flat().toSorted((one, other) => one - other)).toEqual([...ends.keys()])
   })

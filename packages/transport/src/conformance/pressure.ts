@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { numberOf, testFrame } from './probe.ts'
 import type { World } from './world.ts'
 
-/** Tests that the queue of a channel is limited. */
+/** Tests backpressure: a channel's send queue is bounded. */
 export function describePressure(world: () => World): void {
   it('says full, then refused, takes twice the limit at most, and tells when it has room', async () => {
     const limits = { frameBytesMax: 8_192, queuedBytesMax: 128 * 1_024 }
@@ -21,7 +21,7 @@ export function describePressure(world: () => World): void {
     const sent = results.filter((result) => result === 'sent').length
     const full = results.filter((result) => result === 'full').length
     expect(results.indexOf('full')).toBe(sent)
-    // Between the limit and twice the limit, `queuedBytesMax` bytes of frames have room.
+    // `queuedBytesMax` bytes of frames fit between the limit and twice the limit.
     const room = a.transport.limits.queuedBytesMax / length
     expect(full).toBeGreaterThanOrEqual(Math.floor(room) - 1)
     expect(full).toBeLessThanOrEqual(Math.ceil(room) + 1)

@@ -4,7 +4,7 @@ import type { Channel, SendResult } from '../transport.ts'
 /** The longest wait for one event. The tests use no other time. */
 const WAIT_MS = 5_000
 
-/** The time between two repeats of a frame on a path that may lose it. */
+/** The retransmission interval on a lossy path. */
 const REPEAT_MS = 20
 
 /** Watches one end of a channel. */

@@ -1,7 +1,7 @@
 import { deliver, type Probe, testFrame } from './probe.ts'
 import type { World } from './world.ts'
 
-/** Resolves when both ends have heard of the end of their channel. */
+/** Resolves when both ends have seen their channel close. */
 export async function bothEnd(one: Probe, other: Probe): Promise<void> {
   await one.until('the end of one side', () => one.closes.length > 0)
   await other.until('the end of the other side', () => other.closes.length > 0)

@@ -9,7 +9,7 @@ export const LINK_LIMITS: LinkLimits = {
   ackDelayMs: 20,
 }
 
-/** The pause between two repeats doubles, up to this many times the first one. */
+/** The retransmission timeout doubles, up to this multiple of its initial value. */
 export const RESEND_FACTOR_MAX = 8
 
 export function linkLimits(given: Partial<LinkLimits>): LinkLimits {

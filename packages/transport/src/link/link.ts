@@ -18,7 +18,7 @@ export interface LinkSegment {
   readonly messages: readonly Sequenced[]
 }
 
-/** How much a link keeps, and how often it repeats. */
+/** A link's buffer limits and retransmission timing. */
 export interface LinkLimits {
   /** The most messages that are sent and not acknowledged. Further ones wait in the outbox. Default 1,024. */
   readonly windowMax: number
@@ -29,17 +29,16 @@ export interface LinkLimits {
    * 1,600.
    */
   readonly resendMs: Millis
-  /** How long an acknowledgement waits for a message to travel with, in ms. Default 20. */
+  /** How long an acknowledgement waits for a message to piggyback on, in ms. Default 20. */
   readonly ackDelayMs: Millis
 }
 
 /**
- * Joins two incarnations in both directions: ordered and exactly once, over a path that loses, repeats and
- * reorders. The link is pure: it gets the time, and returns what to send. Its owner calls `flush` at the end of
- * each turn in which it used the link, and when `deadline()` has passed.
+ * A reliable, bidirectional message stream between two incarnations: ordered and exactly once, over a path
+ * that may lose, duplicate and reorder. The link is pure: it is given the time, and returns what to send. Its
+ * owner calls `flush` at the end of each turn in which it used the link, and when `deadline()` has passed.
  *
- * A link joins exactly two incarnations. A peer that started again is another incarnation, and needs a new
- * link. Do not give the segments of one link to another.
+ * A restarted peer is a new incarnation, and needs a new link. Never pass one link's segments to another.
  */
 export interface Link {
   /**
@@ -57,15 +56,15 @@ export interface Link {
   /** Removes the next message, which will be acknowledged. Does nothing when there is none. */
   consume(): void
   /**
-   * The segment to send now: new messages within the window, due repeats, and due acknowledgements. `undefined`
-   * when there is nothing to send.
+   * The segment to send now: new messages within the window, and due retransmissions and acknowledgements.
+   * `undefined` when there is nothing to send.
    */
   flush(now: Instant): LinkSegment | undefined
-  /** Tells the link of a new connection. The next flush repeats all unacknowledged messages. */
+  /** Reports a new connection. The next flush retransmits all unacknowledged messages. */
   reconnected(): void
   /**
-   * The instant at which the next repeat or acknowledgement is due. New messages leave with the next flush in
-   * any case.
+   * When the next retransmission or acknowledgement is due. New messages go out with the next flush in any
+   * case.
    */
   deadline(): Instant | undefined
   /** How many messages wait or are not acknowledged. */

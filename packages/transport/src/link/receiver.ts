@@ -2,7 +2,7 @@ import type { Instant, Millis } from '@holdfast/primitives'
 import { Fifo } from '@holdfast/primitives/internal'
 import type { LinkLimits, LinkSegment, Sequenced } from './link.ts'
 
-/** So many consumed messages are acknowledged at once. */
+/** After this many consumed messages, the acknowledgement is sent without delay. */
 const OWED_MAX = 64
 
 /**
@@ -36,7 +36,7 @@ export class Receiver {
     }
     for (let item = this.#early.get(this.#next); item; item = this.#early.get(this.#next))
       this.#append(item)
-    // The sender repeats a consumed message only when an acknowledgement was lost.
+    // The sender retransmits a consumed message only when an acknowledgement was lost.
     if (messages.length > 0 && first <= this.#consumed) this.#owe(this.#limits.ackDelayMs)
   }
 
@@ -63,7 +63,7 @@ export class Receiver {
     if (this.#ready.length === 0) return
     this.#ready.drop(1)
     this.#consumed += 1
-    // An acknowledgement may wait for a message to travel with. It must not hold up a sender of many messages.
+    // An acknowledgement may wait to be piggybacked, but must not hold up a busy sender.
     const owedMax = Math.min(OWED_MAX, Math.floor(this.#limits.windowMax / 2))
     const isUrgent = this.#consumed - this.#acknowledgedUpTo >= owedMax
     this.#owe(isUrgent ? 0 : this.#limits.ackDelayMs)

@@ -3,7 +3,7 @@ import { Fifo } from '@holdfast/primitives/internal'
 import { RESEND_FACTOR_MAX } from './limits.ts'
 import type { LinkLimits, Sequenced } from './link.ts'
 
-/** How many messages a further repeat has. */
+/** How many messages the second and later retransmissions carry. */
 const PROBE_MAX = 16
 
 /** Messages to send. `messages[0]` has the sequence number `first`. */
@@ -13,14 +13,14 @@ export interface Batch {
 }
 
 /**
- * The sending half of a link. Three numbers are always in this order:
+ * The sending half of a link. Invariant:
  *
  *     acked  <=  sent  <=  acked + min(window, messages in the outbox)
  *
- * The outbox has the messages from `acked + 1` on. One timer serves all of them. A repeat sends the whole
- * window again, oldest first: the receiver keeps messages that come out of order, and drops those that it has.
- * When that brings no acknowledgement, further repeats have only the oldest messages. The receiver is then mostly
- * busy, and would have to decode a full window each time.
+ * The outbox holds the messages from `acked + 1` on, with one timer for all. The first retransmission resends
+ * the whole window, oldest first: the receiver buffers out-of-order messages, and drops duplicates. If that
+ * is not acknowledged, later ones carry only the oldest messages. The receiver is then usually busy, and
+ * would have to decode a full window each time.
  */
 export class Sender {
   readonly #limits: LinkLimits

@@ -1,4 +1,4 @@
-/** Transports that reach one another inside one process, on a network with faults by rule. */
+/** In-process transports, on a simulated network with rule-based fault injection. */
 export type { MemoryNetwork, MemoryNetworkOptions } from './memory-network.ts'
 export { createMemoryNetwork } from './memory-network.ts'
 export type { MemoryFaults, MemoryFrame, MemoryRule } from './memory-wires.ts'

@@ -14,7 +14,7 @@ export interface MemoryNetworkOptions {
   readonly rule?: MemoryRule
   /** Runs a task later, never during the call. Default: `setImmediate`. */
   readonly defer?: (task: () => void) => void
-  /** Ends handshakes without an answer. Default: the timer of the process. */
+  /** The timer for handshake timeouts. Default: that of the process. */
   readonly wait?: Wait
 }
 

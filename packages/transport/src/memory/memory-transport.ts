@@ -31,7 +31,7 @@ export interface MemoryWorld {
 export interface MemoryDialer {
   readonly local: PeerIdentity
   readonly end: () => MemoryEnd | undefined
-  /** Tells the dialer's end of the acceptor's. */
+  /** Connects the dialer's end to the acceptor's. */
   join(end: MemoryEnd): void
   reply(frame: Uint8Array): void
 }

@@ -25,7 +25,7 @@ export interface MemoryWires {
   carry(frame: MemoryFrame, arrive: () => void): void
 }
 
-/** How often frames are lost or repeated, in percent, and by how many turns they are late. */
+/** The rates of frame loss and duplication, in percent, and the maximum delay in turns. */
 export interface MemoryFaults {
   readonly loss: number
   readonly repeat: number

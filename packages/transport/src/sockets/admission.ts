@@ -1,28 +1,27 @@
 import type { DeprecatedLimits } from '../deprecated.ts'
 import { openFilesMax } from './open-files.ts'
 
-/**
- * How many connections may be open at a time. Connections of other nodes do not count, so they always find a
- * place.
- */
+/** Limits on concurrent connections. Those of other nodes do not count, so they are always admitted. */
 export interface AdmissionLimits extends DeprecatedLimits {
   /**
-   * Connections that have not shown a token yet. When there is one more, the listener picks the address with
-   * the most of them, and ends the connection that has waited longest. Default 1,024.
+   * The limit on unauthenticated connections. Beyond it, the listener closes the oldest one of the address
+   * that has the most. Default 1,024.
    */
   readonly strangersMax: number
-  /** Connections of clients. The listener asks a further client to come again later. Default 10,000. */
+  /** The limit on client connections. Further clients are asked to retry later. Default 10,000. */
   readonly clientsMax: number
 }
 
 const WISHED: AdmissionLimits = { strangersMax: 1_024, clientsMax: 10_000 }
 
-/** How many files the process keeps for itself: its saved state, its log, its connections to other nodes. */
+/**
+ * File descriptors reserved for the process itself: its saved state, its log, its connections to other nodes.
+ */
 const FILES_KEPT = 128
 
 /**
- * The limits for a process that may open `filesMax` files. Default: the number that the system tells. When the
- * usual limits do not fit, clients get seven eighths of the files.
+ * The limits for a process with `filesMax` file descriptors, by default the system's limit. When the usual
+ * limits do not fit, clients get seven eighths of the available descriptors.
  */
 export function admissionLimits(
   given: Partial<AdmissionLimits> = {},

@@ -6,7 +6,7 @@ import { nextTick } from '../timers.ts'
 /** How long the other side may take to confirm a close, in ms. */
 export const CLOSE_MS = 500
 
-/** The value for `Channel.from`. */
+/** The remote endpoint, for `Channel.from`. */
 export function placeOf({ remoteAddress, remotePort = 0 }: Socket): string {
   if (remoteAddress === undefined) return 'this machine'
   return `${remoteAddress.includes(':') ? `[${remoteAddress}]` : remoteAddress}:${remotePort}`

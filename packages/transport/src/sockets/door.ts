@@ -17,18 +17,21 @@ export interface Admitted {
   readonly tokenName: string | undefined
 }
 
-/** Whether a dialer gets in. A refusal has a status of HTTP. */
+/** Whether a dialer is admitted. A refusal carries an HTTP status. */
 export type Verdict =
   | Admitted
   | { readonly ok: false; readonly status: number; readonly reason: string }
 
-/** Decides who gets in at a listener. Its limits count for all protocols and sockets together. */
+/**
+ * A listener's acceptor: authenticates connections, and enforces the admission limits across all protocols
+ * and sockets.
+ */
 export class Door {
   readonly strangers: Strangers
   readonly challenges: Challenges
   readonly #options: SocketTransportOptions
   readonly #clientsMax: number
-  /** How many connections have shown the token of clients. */
+  /** How many connections have authenticated as clients. */
   #clients = 0
 
   constructor(
@@ -47,7 +50,7 @@ export class Door {
     })
   }
 
-  /** When the node is full, a client with the right token is asked to come again. A node always finds a place. */
+  /** At capacity, a client with a valid token is asked to retry. The limit does not apply to peers. */
   admit(socket: Socket, role: PeerRole, authorization: string): Verdict {
     const verdict = this.#judge(socket, role, authorization)
     if (!verdict.ok) return verdict
@@ -83,7 +86,7 @@ export class Door {
     return { reply: answer.reply }
   }
 
-  /** Tells the owner of the transport of a refusal. */
+  /** Reports a refusal to the transport's owner. */
   report(socket: Socket, reason: string): void {
     this.#options.onRefusal?.({ from: addressOf(socket), reason })
   }

@@ -3,12 +3,12 @@ import { TransportError } from '../errors.ts'
 
 /** Besides 5xx: a proxy has waited too long for the request, or limits the rate of requests. */
 const PASSING_STATUSES = [408, 429]
-/** How many characters of a stranger's text an error shows. */
+/** How many characters of untrusted remote text an error shows. */
 export const SHOWN_MAX = 200
 
 /**
- * The error for a refusal with a status of HTTP, which `answer` puts in words. The code is `unreachable` when waiting
- * may help: the listener is full, or a proxy cannot reach it.
+ * The error for a refusal with an HTTP status, which `answer` describes. The code is `unreachable` when a
+ * retry may help: the listener is full, or a proxy cannot reach it.
  */
 export function failureOfStatus(
   address: string,

@@ -66,7 +66,7 @@ export class Listener {
     const scheme = this.#schemes[this.#port instanceof SecureServer ? 'encrypted' : 'readable']
     let address = `unix:${path}`
     try {
-      // Without `exclusive` the workers of `node:cluster` would share the place, each as a node of its own.
+      // Without `exclusive` the workers of `node:cluster` would share the endpoint, each as a separate node.
       if (path !== undefined) {
         await freeSocketPath(path)
         // Every user may dial, as on loopback. The token decides who gets in.
@@ -88,8 +88,8 @@ export class Listener {
   }
 
   /**
-   * Stops accepting connections, and closes those that have not said whose they are. Resolves when every socket
-   * is closed.
+   * Stops accepting connections, and closes those still in their handshake. Resolves when every socket is
+   * closed.
    */
   async close(): Promise<void> {
     const closed = [this.#port, this.#local].map(

@@ -1,4 +1,7 @@
-/** A name with several records may stand for many nodes, and a resolver may always name the same one first. */
+/**
+ * Client-side round-robin DNS. A name with several records may stand for many nodes, and a resolver may
+ * always list the same one first.
+ */
 import type { LookupAddress } from 'node:dns'
 import type { LookupFunction } from 'node:net'
 
@@ -17,7 +20,7 @@ export function lookupInTurn(address: string): LookupFunction {
     })
 }
 
-/** The records are sorted, because a resolver that rotates them itself could undo the turn. */
+/** The records are sorted, because a resolver that rotates them itself could cancel out this rotation. */
 function inTurn(records: LookupAddress[], last: string | undefined): LookupAddress[] {
   if (last === undefined) return records
   const preferred = records.filter(({ family }) => family === records[0]?.family)

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs'
 
 /**
- * How many files this process may have open at a time, connections included. Only Linux tells the limit. On
- * other systems, and without a limit, the result is infinite.
+ * This process's file descriptor limit. Only Linux reports it. On other systems, and without a limit, the
+ * result is infinite.
  */
 export function openFilesMax(): number {
   try {

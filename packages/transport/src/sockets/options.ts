@@ -8,7 +8,7 @@ export interface Tokens {
   readonly peer?: string
   /** The secret of clients. It must differ from that of the peers. Without it the listener refuses clients. */
   readonly client?: string
-  /** While an operator changes a token: the listener accepts this one, too. The dialer never uses it. */
+  /** A second token that the listener accepts during a token rotation. The dialer never uses it. */
   readonly sparePeer?: string | undefined
   readonly spareClient?: string | undefined
   /**
@@ -30,8 +30,8 @@ export interface TlsSettings {
   readonly cert?: string | Uint8Array
   readonly key?: string | Uint8Array
   /**
-   * The authority that signs certificates. With it both peers of a connection need a certificate of this
-   * authority, besides the token.
+   * The certificate authority. With it, peers use mutual TLS: both need a certificate from this CA, besides
+   * the token.
    */
   readonly ca?: string | Uint8Array
 }
@@ -43,10 +43,10 @@ export interface Refusal {
   readonly reason: string
 }
 
-/** Who this process is, and whom it lets in. */
+/** This process's identity, and whom it admits. */
 export interface SocketTransportOptions {
   readonly identity: PeerIdentity
-  /** Where to listen. Port 0 means any free port. `listen` fails without a place to listen. */
+  /** Where to listen. Port 0 means any free port. `listen` fails without this or `socketPath`. */
   readonly listen?: { readonly host: string; readonly port: number }
   /** The absolute path of a Unix socket to listen on, besides or instead of a port. That socket has no TLS. */
   readonly socketPath?: string | undefined
@@ -63,8 +63,8 @@ export interface SocketTransportOptions {
    */
   readonly advertise?: string
   /**
-   * Allows connections to other machines without TLS. Anyone on the way can then read the tokens and frames.
-   * Only for networks that are encrypted by other means. Default false.
+   * Allows connections to other machines without TLS. Anyone on the network path can then read the tokens and
+   * frames. Only for networks that are encrypted by other means. Default false.
    */
   readonly allowInsecure?: boolean
   readonly limits?: Partial<TransportLimits>

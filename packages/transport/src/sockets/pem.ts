@@ -12,7 +12,7 @@ export function pemOf({ cert, key, ca }: TlsSettings): Pem {
   }
 }
 
-/** A program may pass the bytes of a file in UTF-16. Node.js would take such an authority for none. */
+/** A program may pass the bytes of a UTF-16 file. Node.js would silently ignore such a CA. */
 function inUtf8(pem: string | Uint8Array): Buffer {
   const bytes = Buffer.from(pem)
   return Buffer.from(new TextDecoder(encodingOf(bytes)).decode(bytes))

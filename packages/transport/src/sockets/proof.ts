@@ -1,13 +1,15 @@
 /**
- * Lets two processes prove that they know the token without showing it. That is needed on readable connections:
- * any program may listen on a port of this machine while the node is away.
+ * Mutual challenge-response authentication: two processes prove that they know the token without revealing
+ * it. That is needed on plaintext connections, because any program may listen on a local port while the node
+ * is down.
  *
  *     listener  Holdfast CHALLENGE
  *     dialer    Holdfast NONCE PROOF CHALLENGE
  *     listener  PROOF
  *
- * A proof is an HMAC with the token as its key. It covers the side that made it, the challenge and the nonce. A
- * challenge lets one dialer in, for a short time. The answer may come on another connection, as it does through a proxy.
+ * A proof is an HMAC keyed with the token. It covers the side that made it, the challenge and the nonce. A
+ * challenge admits one dialer, for a short time. The answer may come on another connection, as it does
+ * through a proxy.
  */
 import { createHash, createHmac, randomBytes, timingSafeEqual } from 'node:crypto'
 import type { Socket } from 'node:net'
@@ -21,15 +23,16 @@ export const SCHEME = 'Holdfast'
 type Judged = 'wrong' | 'stale' | { readonly proof: string; readonly token: string }
 
 /**
- * The challenges of a listener. Each carries its own end and a seal, so the listener keeps nothing for a stranger
- * beyond its connection. Only a dialer that knows a token adds to the used challenges.
+ * A listener's challenges. Each carries its own expiry and a MAC, so the listener keeps no state for an
+ * unauthenticated dialer beyond its connection. Only a dialer that knows a token adds to the set of used
+ * challenges.
  */
 export class Challenges {
   readonly #lifeMs: Millis
   readonly #key = newNonce()
   /** A dialer of an earlier release does not repeat the challenge, and answers on the same connection. */
   readonly #lastOn = new WeakMap<Socket, string>()
-  /** The challenges that have let a dialer in, each with its end. */
+  /** The used challenges with their expiry, to prevent replay. */
   readonly #used = new Map<string, Instant>()
 
   constructor(lifeMs: Millis) {
@@ -43,7 +46,7 @@ export class Challenges {
     return `${SCHEME} ${challenge}`
   }
 
-  /** Judges the dialer's answer. For a right one, returns the listener's own proof, and the token. */
+  /** Verifies the dialer's answer. If it is correct, returns the listener's own proof, and the token. */
   answer(socket: Socket, authorization: string, tokens: readonly string[]): Judged {
     const words = authorization.split(' ')
     const [scheme, nonce = '', proof = '', challenge = this.#lastOn.get(socket)] = words
@@ -58,7 +61,7 @@ export class Challenges {
     return `${end}.${nonce}.${proofOf(this.#key, [String(end), nonce])}`
   }
 
-  /** False for a challenge that has ended, or that this listener has not issued. */
+  /** False for a challenge that has expired, or that this listener has not issued. */
   #use(challenge: string): boolean {
     const now = performance.now()
     const [end, nonce = ''] = challenge.split('.')

@@ -1,4 +1,4 @@
-/** What an adapter adds to `socketTransport`: the first words on a socket, and the form of its frames. */
+/** What an adapter adds to `socketTransport`: its handshake and its framing. */
 import type { EventEmitter } from 'node:events'
 import type { Socket } from 'node:net'
 import type { Channel, DialTarget, TransportLimits } from '../transport.ts'
@@ -7,7 +7,7 @@ import type { SocketTransportOptions } from './options.ts'
 
 /** One way to carry frames over a socket. Several protocols can share a port. */
 export interface SocketProtocol {
-  /** The schemes of its addresses, such as `ws`. `local` is for Unix sockets. */
+  /** Its URL schemes, such as `ws`. `readable` is the plaintext one, and `local` is for Unix sockets. */
   readonly schemes: {
     readonly readable: string
     readonly encrypted: string
@@ -19,7 +19,7 @@ export interface SocketProtocol {
   readonly firstByte?: number
   /** False for an address of its schemes that it cannot dial. */
   isAddress(url: URL): boolean
-  /** Decides the opening. An exception fails it. */
+  /** Performs the dial, and settles it with `open` or `fail`. An exception fails it. */
   dial(dial: Dial): void | Promise<void>
   /** Returns the function that takes each new connection. */
   serve(door: Door, side: Side): (socket: Socket) => void

@@ -19,7 +19,7 @@ export function socketPathOf(address: string): string | undefined {
   return isSocketPath(path) ? path : undefined
 }
 
-/** Some systems cut off a longer path without a word. */
+/** Some systems silently truncate a longer path. */
 function isSocketPath(path: string): boolean {
   return path.startsWith('/') && !path.includes('\0') && Buffer.byteLength(path) <= PATH_BYTES_MAX
 }
@@ -39,7 +39,7 @@ export async function freeSocketPath(path: string): Promise<void> {
   await rm(path, { force: true })
 }
 
-/** For a missing folder, `listen` of Node.js reports "permission denied". */
+/** For a missing directory, Node.js's `listen` reports "permission denied". */
 async function assertFolder(folder: string): Promise<void> {
   const isFolder = await stat(folder).then(
     (found) => found.isDirectory(),

@@ -31,18 +31,18 @@ function keyOf(socket: Socket): string | Socket {
 }
 
 /**
- * The connections that have not yet said whose they are. Their number and their time are limited. The time
- * counts from the moment when the system accepted the connection. So one deadline covers a silent connection, a
- * slow TLS handshake, a slow header and a missing hello.
+ * Limits the number and the lifetime of connections that have not completed their handshake. The timeout runs
+ * from `accept`, so one deadline covers a silent connection, a slow TLS handshake, a slow header and a
+ * missing hello.
  *
- * A new connection always gets in. When there are too many, the listener picks the network with the most of
- * them, and ends the connection that has waited longest. So a client that speaks at once gets through, however
- * many silent connections come again and again. And many connections of one network take no place from others.
+ * A new connection is always accepted. When there are too many, the listener closes the oldest one of the
+ * network that has the most. So a client that authenticates promptly gets through any flood of silent
+ * connections, and one network cannot displace the others.
  */
 export class Strangers {
   readonly #options: StrangersOptions
   readonly #strangers = new Map<string | Socket, Stranger>()
-  /** Connections without a token, by network, oldest first. */
+  /** Unauthenticated connections by network, oldest first. */
   readonly #crowds = new Map<string, Queue<Stranger>>()
   #crowded = 0
 
@@ -79,18 +79,18 @@ export class Strangers {
     if (this.#crowded > strangersMax) this.#makeRoom()
   }
 
-  /** Notes that a connection has shown a token. It need not make room any more, but its deadline stays. */
+  /** Marks a connection as authenticated. It can no longer be evicted, but its deadline still applies. */
   trust(socket: Socket): void {
     const stranger = this.#strangers.get(keyOf(socket))
     if (stranger !== undefined) this.#leave(stranger)
   }
 
-  /** Notes that the handshake has ended, so the socket is no stranger any more. */
+  /** Stops tracking a connection whose handshake is complete. */
   settle(socket: Socket): void {
     this.#forget(keyOf(socket))
   }
 
-  /** Closes all remaining strangers. */
+  /** Closes all connections that are still in their handshake. */
   close(): void {
     for (const { socket } of this.#strangers.values()) socket.destroy()
   }

@@ -1,4 +1,4 @@
-/** The settings of TLS for both sides of a connection. Certificates come before a shared key. */
+/** TLS settings for both sides of a connection. Certificates take precedence over a pre-shared key. */
 import type { ConnectionOptions, TlsOptions } from 'node:tls'
 import type { SocketTransportOptions } from './options.ts'
 import { pemOf } from './pem.ts'
@@ -10,7 +10,7 @@ export function listenerTls({ tls, sharedKey }: SocketTransportOptions): TlsOpti
   return {
     ...pemOf(tls),
     minVersion: 'TLSv1.3',
-    // Clients need no certificate. The door checks those of peers.
+    // Clients need no certificate. The acceptor checks those of peers.
     ...(tls.ca === undefined ? {} : { requestCert: true, rejectUnauthorized: false }),
   }
 }

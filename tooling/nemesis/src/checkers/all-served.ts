@@ -2,7 +2,7 @@ import type { Event } from '../history/event.ts'
 import { readUses, type Use } from '../history/uses.ts'
 import type { Checker, Violation } from './checker.ts'
 
-/** Every call ends, unless its client was killed. */
+/** Liveness: every call completes, unless its client was killed. */
 export const allServed: Checker = {
   name: 'all-served',
   check(history) {

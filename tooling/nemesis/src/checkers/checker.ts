@@ -6,7 +6,7 @@ export interface Violation {
   readonly what: string
 }
 
-/** Checks one property of a run, only by what its processes wrote down. */
+/** Checks one property of a run, using only the recorded history. */
 export interface Checker {
   readonly name: string
   check(history: readonly Event[]): readonly Violation[]

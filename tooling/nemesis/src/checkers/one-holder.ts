@@ -2,8 +2,8 @@ import { type HeldUse, heldUsesByName, isConflict, readUses } from '../history/u
 import type { Checker, Violation } from './checker.ts'
 
 /**
- * Two clients never believe at the same moment that they hold conflicting locks. A lost lock never comes back.
- * So a client that believed in its lock at two moments also believed in it at each moment between them.
+ * Mutual exclusion: two clients never believe at the same time that they hold conflicting locks. A lost lock
+ * never comes back, so a lock reported held at two instants counts as held throughout the interval.
  */
 export const oneHolder: Checker = {
   name: 'one-holder',

@@ -2,9 +2,9 @@ import { type HeldUse, heldUsesByName, isConflict, readUses } from '../history/u
 import type { Checker, Violation } from './checker.ts'
 
 /**
- * A client that loses a lock hears of it before another client has the lock. A client whose process stood still
- * can only hear of it later. So this checker reports a client when its event loop took two turns after the next
- * grant and no notice had come.
+ * A client is notified of a lost lock before another client is granted it. A stalled process can only be
+ * notified later, so this is a violation only if the client's polling timer ran twice after the next grant
+ * without the notification.
  */
 export const toldInTime: Checker = {
   name: 'told-in-time',

@@ -10,11 +10,11 @@ interface Belief {
   readonly lock: Lock
 }
 
-/** Writes down which locks a client believes that it holds, and which losses it hears of. */
+/** Records in the history which locks a client believes that it holds, and which losses it is notified of. */
 export class Beliefs {
   readonly #client: string
   readonly #pen: Pen
-  /** The planted fault: the client believes in a lock until it unlocks it. */
+  /** Planted bug: the client considers a lock held until it unlocks it. */
   readonly #isDeaf: boolean
   readonly #open = new Set<Belief>()
   #turns: readonly number[] = []
@@ -26,7 +26,7 @@ export class Beliefs {
     setInterval(() => this.#turn(), TURN_MS)
   }
 
-  /** Begins a belief when a lock is granted. Call the returned function at the unlock. */
+  /** Starts tracking a granted lock. Call the returned function on unlock. */
   begin(belief: Belief): () => void {
     const { lock, call } = belief
     const onAbort = (): void => {
@@ -41,7 +41,7 @@ export class Beliefs {
     }
   }
 
-  /** Returns whether the client believes in the lock at this moment, and writes it down if so. */
+  /** Returns whether the client considers the lock held right now, and records that if so. */
   confirm({ lock, call }: Belief): boolean {
     // The time is read first: a lock that is still held afterwards was held at this time, too.
     const head = this.#head(call)

@@ -14,8 +14,8 @@ export interface ClientOrders extends Contact {
 }
 
 /**
- * After `rest` the client finishes its open calls and ends. After `go-home` it makes its next calls at the node on
- * its own machine, and answers. After `stepMs` it steps its wall clock, and answers with its time of day.
+ * `rest`: finish the open calls and exit. `go-home`: make further calls at the node on the client's own host,
+ * and reply. `stepMs`: step the wall clock, and reply with its new reading.
  */
 export type ClientOrder = 'rest' | 'go-home' | { readonly stepMs: number }
 

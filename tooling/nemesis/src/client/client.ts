@@ -1,4 +1,4 @@
-/** A client program of a run. It uses locks as real programs do, and writes down what it sees. */
+/** The workload client. It uses locks as real programs do, and records what it observes in the history. */
 import { createRandom } from '@holdfast/primitives'
 import { now } from '../history/event.ts'
 import { openPen } from '../history/pen.ts'

@@ -11,12 +11,12 @@ type CommonOrders = Omit<ClientOrders, 'name' | 'addresses' | 'home' | 'token' |
 export interface ClientsOptions {
   readonly crew: Crew
   readonly folder: string
-  /** Writes down what the run does to the clients. */
+  /** Records what the harness does to the clients. */
   readonly pen: Pen
   readonly orders: CommonOrders
 }
 
-/** The client programs of a run: one for each seat. */
+/** The client processes of a run, one per placement. */
 export class Clients {
   readonly #options: ClientsOptions
   readonly #running: ClientProcess[] = []
@@ -39,8 +39,8 @@ export class Clients {
   }
 
   /**
-   * Brings the local clients back to their nodes. When the addresses of the nodes have changed, restarts all programs
-   * instead. Until then, a client whose node has left its machine goes on there, with the other nodes.
+   * Returns local clients to their own nodes or, if node addresses have changed, restarts all clients. Until
+   * then, a client whose node has left its host keeps running there, using the other nodes.
    */
   async keepUpToDate(): Promise<void> {
     if (this.#options.crew.addresses.join() === this.#addresses) return this.#goHome()
@@ -69,7 +69,7 @@ export class Clients {
   async #startAll(): Promise<void> {
     this.#addresses = this.#options.crew.addresses.join()
     for (const seat of seats) this.#running.push(await this.#startOne(seat))
-    // The next fault could take away the first address of a program that is still trying it out.
+    // The next fault could take away the first address of a client that is still probing it.
     await this.#goHome()
   }
 

@@ -9,7 +9,7 @@ export interface Contact {
   readonly certificate: string
 }
 
-/** Connects with the default settings, and with the patience that a cluster under faults needs. */
+/** Connects with default settings, apart from a connect timeout long enough for a cluster under faults. */
 export function connectBy(contact: Contact, more: ConnectOptions = {}): Promise<Cluster> {
   return connect(contact.addresses, { ...optionsOf(contact), ...more })
 }

@@ -6,7 +6,7 @@ import { onHost } from '../network/hosts.ts'
 
 const wallClock = new URL('../processes/wall-clock.ts', import.meta.url).href
 
-/** A program that runs on a host, and takes orders from the run. */
+/** A process on a simulated host that takes commands from the harness. */
 export interface Program<Order, Answer> {
   readonly name: string
   readonly pid: number
@@ -44,7 +44,7 @@ export async function startProgram<Order extends object | string, Answer>(
   closeSync(output)
   await once(child, 'spawn')
   const gone = once(child, 'exit')
-  // An order to a program that has ended fails, which `gone` reports.
+  // Sending to a process that has exited fails; `gone` reports that.
   const tell = (order: Order): void => void child.send(order, () => undefined)
   return {
     name: settings.name,

@@ -1,4 +1,7 @@
-/** One of the two programs of the trial `local-holder`. It wants one lock in each round, and answers each order. */
+/**
+ * The holder or the waiter of the trial `local-holder`. It requests one lock per round, and replies to every
+ * command.
+ */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Cluster, Lock } from '@holdfast/client'
 import { now } from '../history/event.ts'
@@ -7,7 +10,7 @@ import { type Contact, connectBy, findOutliveMs } from './contact.ts'
 export type RivalOrder =
   /** Opens a new session and asks for the lock in EX. Does not wait for the grant. */
   | { readonly kind: 'want'; readonly lock: string }
-  /** With `queue` the program also asks its node. */
+  /** With `queue` the program also queries its node. */
   | { readonly kind: 'look' | 'queue' | 'unlock' | 'close' }
 
 /** What the program has seen in this round. Times are by the shared clock. */
@@ -17,15 +20,15 @@ export interface Seen {
   /** The answer to `queue`: how many locks and requests the node of the session masters. */
   readonly mastered?: number
   readonly grantedAt?: number
-  /** The last moment at which `held` was true or the signal was silent. */
+  /** The last time at which `held` was true or the signal had not aborted. */
   readonly trustedUntil?: number
-  /** True when the lock had been lost before the order to unlock. */
+  /** True if the lock was lost before the `unlock` command. */
   readonly isLost: boolean
   /** The calls that have failed. The program asks for its lock again after each. */
   readonly failures: readonly string[]
 }
 
-/** How often the program looks at its lock, ms. */
+/** How often the program checks its lock, in ms. */
 const LOOK_MS = 2
 const RETRY_MS = 100
 
@@ -60,11 +63,11 @@ class Attempt {
     return { ...this.#seen, ...queue, node: this.#cluster.node, failures: this.#failures }
   }
 
-  /** Returns whether the program trusts its lock, and notes the time if so. */
+  /** Returns whether the program considers its lock valid, and records the time if so. */
   #look(): boolean {
     const lock = this.#lock
     if (lock === undefined) return false
-    // The time is read first: a lock that is still trusted afterwards was trusted at this time, too.
+    // Read the time first: a lock that is still valid afterwards was valid at that time too.
     const at = now()
     const isTrusted = lock.held || !lock.signal.aborted
     this.#seen = { ...this.#seen, ...(isTrusted ? { trustedUntil: at } : { isLost: true }) }

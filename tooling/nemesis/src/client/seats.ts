@@ -2,9 +2,9 @@ import type { Port } from '../network/switch.ts'
 import { hostOf, LOOPBACK_URL, type Member, peerUrlOf, urlOf } from '../processes/crew.ts'
 
 /**
- * Where a client runs. A local client runs on the machine of a node, given by its index among the members. A remote
- * client has a host of its own, and dials that node first. A negative index counts from the last member. A direct client
- * has the addresses that the nodes announce, so it opens branches.
+ * Where a client runs. `node` is an index among the members; a negative one counts from the end. A local
+ * client runs on that node's host. A remote client has its own host, and dials that node first. A direct
+ * client uses the nodes' advertised addresses, so it opens direct sessions (branches).
  */
 export type Seat =
   | { readonly kind: 'local'; readonly node: number }

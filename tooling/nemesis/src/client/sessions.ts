@@ -7,8 +7,9 @@ interface Session {
 }
 
 /**
- * The sessions of a client program. A session that has moved never moves back, so after a few faults no client would
- * be on loopback any more. That is why a client opens a new session at home, while its open uses end in the old one.
+ * The sessions of a client. A session never fails back, so after a few faults no client would be on loopback.
+ * The client therefore opens a new session at its local node, while operations in flight finish in the old
+ * one.
  */
 export class Sessions {
   readonly #contact: Contact

@@ -15,7 +15,7 @@ export interface Use {
   readonly cluster: Cluster
   /** The node on the client's own machine, if there is one. */
   readonly home: string | undefined
-  /** Aborts when the client is told to rest. A long use then goes on to its write at once. */
+  /** Aborts when the client is told to stop. A long hold then proceeds to its write immediately. */
   readonly over: AbortSignal
   readonly store: AskStore
   readonly beliefs: Beliefs
@@ -23,7 +23,7 @@ export interface Use {
   readonly random: Random
 }
 
-/** Acquires a lock, adds one to a number in the store, releases the lock, and rests. */
+/** Acquires a lock, increments a counter in the store, unlocks, and pauses. */
 export async function use(given: Use): Promise<void> {
   const { client, call, name, task, cluster, home, pen, random } = given
   const mode = task === 'short' && random.chance(1, 4) ? 'PR' : 'EX'

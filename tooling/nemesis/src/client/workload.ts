@@ -10,7 +10,7 @@ export const names: Readonly<Record<Task, readonly string[]>> = {
   long: ['bench-1', 'bench-2', 'bench-3', 'bench-4', 'bench-5'],
 }
 
-/** How long a client uses a lock, ms: the shortest time, and the most that is added to it. */
+/** How long a client holds a lock, in ms: the minimum, and the maximum jitter added. */
 export const usesMs = { short: [2, 15], long: [1_000, 5_000] } as const
-/** How long a task rests after a use, ms: the shortest time, and the most that is added to it. */
+/** How long a task pauses between locks, in ms: the minimum, and the maximum jitter added. */
 export const restsMs = { short: [40, 80], long: [20, 50] } as const

@@ -15,13 +15,13 @@ export interface ReplicaSettings {
   readonly folder: string
   readonly url: string
   readonly outageMs: number
-  /** The planted fault: the store has no `timeline`. */
+  /** Planted bug: the store has no `timeline`. */
   readonly hidesTimeline: boolean
 }
 
 const settings: ReplicaSettings = JSON.parse(String(process.env['NEMESIS_CLIENT']))
 const { name: client, folder, url, outageMs, hidesTimeline } = settings
-// With a shared temporary folder, nodes could prove each other's death as on one machine.
+// With a shared temporary directory, nodes could prove each other dead as if they were on one host.
 const own = join(folder, client)
 mkdirSync(own, { mode: 0o700 })
 Object.assign(process.env, { TMPDIR: own, XDG_RUNTIME_DIR: own })
@@ -69,7 +69,7 @@ async function useForEver(name: string, work: (lock: Lock) => unknown): Promise<
 
 for (const name of [client, 'leader']) void useForEver(name, ({ signal }) => once(signal, 'abort'))
 for (const name of TURNS) void useForEver(name, () => delay(100))
-// The answer is the time since which this replica has had each short lock.
+// Replies with the oldest of the short locks' latest grant times: each has been granted since then.
 process.on('message', () =>
   process.send?.(Math.min(...TURNS.map((name) => grantedAt.get(name) ?? 0))),
 )

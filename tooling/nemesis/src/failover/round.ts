@@ -1,4 +1,4 @@
-/** Plays one failover, on new servers and new replicas. */
+/** Runs one database failover, with fresh servers and replicas. */
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { type Program, startProgram } from '../client/program.ts'
@@ -23,12 +23,12 @@ export interface Setting {
   readonly hidesTimeline: boolean
 }
 
-/** What a round has done, as far as it came. */
+/** The results of a round, as far as it got. */
 export interface Played {
   lagMs?: number
   /** The changes of membership that the standby never got. */
   lostViews?: number
-  /** Why the round proves nothing, or did not reach its end. */
+  /** Why the round is inconclusive or did not finish. */
   error?: string
 }
 

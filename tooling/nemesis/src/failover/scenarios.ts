@@ -5,7 +5,7 @@ export interface Scenario {
   /** The replicas in each zone at the start. Those of zone 1 start first, unless `isZone2Older`. */
   readonly replicas: readonly [number, number]
   readonly isZone2Older?: boolean
-  /** What the standby lags behind: a partition of the zones, or only of the two servers. */
+  /** What makes the standby lag: a partition between the zones, or only between the two servers. */
   readonly partition: 'zones' | 'servers'
   /** The least time from the partition to the primary's death. */
   readonly lagMs: number
@@ -17,7 +17,7 @@ export interface Scenario {
   readonly killsZone1?: boolean
   /** A new replica starts in zone 2 right after the promotion. */
   readonly addsFresh?: boolean
-  /** All members witness the failover, so it must cost no lock. */
+  /** All members observe the failover, so no lock may be lost. */
   readonly isWitnessed?: boolean
 }
 

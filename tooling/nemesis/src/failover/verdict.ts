@@ -1,4 +1,4 @@
-/** Judges a failover by what its replicas wrote down, and reports it. */
+/** Checks a failover against its replicas' history, and formats the result. */
 import { oneHolder } from '../checkers/one-holder.ts'
 import { tokensRise } from '../checkers/tokens-rise.ts'
 import type { Event } from '../history/event.ts'

@@ -3,10 +3,10 @@ import type { Fault } from './fault.ts'
 import { prove, running } from './stage.ts'
 
 const HOUR_MS = 3_600_000
-/** Steps within a lease, and far beyond it. They end at the right time. */
+/** Clock steps, both shorter than a lease and far longer. They sum to zero. */
 const STEPS_MS = [500, -500, HOUR_MS, -2 * HOUR_MS, HOUR_MS]
 
-/** `step` resolves with the time of day that the process reads afterwards. */
+/** `step` resolves with the wall-clock time that the process reads afterwards. */
 async function stepAll(name: string, step: (stepMs: number) => Promise<number>): Promise<string> {
   let aheadMs = 0
   for (const stepMs of STEPS_MS) {

@@ -52,7 +52,7 @@ const folderLost: Fault = {
   },
 }
 
-/** Ends a node for a while. The other nodes then have to write the view without it to their disks. */
+/** Kills a node and restarts it later, which forces the others to persist a view without it. */
 async function loseForAWhile(crew: Crew, member: Member): Promise<void> {
   await crew.end(member, 'SIGKILL')
   await delay(LASTING_MS)

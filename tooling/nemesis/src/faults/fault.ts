@@ -6,7 +6,7 @@ export interface Fault {
   /** Returns false when the cluster would have too few or too many nodes. The run then skips the fault. */
   readonly isPossible?: (stage: Stage) => boolean
   /**
-   * Makes the fault happen and ends it. Resolves with a few words that prove that it happened. Rejects with
+   * Injects the fault and heals it. Resolves with brief evidence that it took effect, or rejects with
    * `NotProvenError`.
    */
   readonly play: (stage: Stage) => Promise<string>

@@ -4,7 +4,7 @@ import type { Member } from '../processes/crew.ts'
 import type { Fault } from './fault.ts'
 import { LASTING_MS, prove, type Stage, weatherFor } from './stage.ts'
 
-/** Cuts nodes off from each other. The clients on their machines still reach all nodes. */
+/** Partitions nodes from each other. The clients on their hosts still reach all nodes. */
 const PEERS_LOST = { net: 'peers', lossPercent: 100 } as const
 
 const isolate: Fault = {

@@ -9,10 +9,10 @@ import type { Store } from '../store/store.ts'
 
 /** Longer than a cluster with the default timing needs to grant the locks of a lost node again, ms. */
 export const LASTING_MS = 5_000
-/** A limit for a cluster that never recovers, ms. Even a busy machine is done long before. */
+/** Timeout for a cluster that never recovers, in ms. Ample even on a loaded host. */
 const WELL_WITHIN_MS = 600_000
 
-/** The pause between two questions about the state of the cluster, ms. */
+/** The interval between polls of the cluster's state, in ms. */
 const POLL_MS = 500
 
 /** The parts of a run that faults act on. */
@@ -40,7 +40,7 @@ export function running({ name, daemon }: Member): Daemon {
   return daemon
 }
 
-/** Keeps up a disturbance of the network for this time. */
+/** Impairs the network for `ms`. */
 export async function weatherFor(ms: number, stage: Stage, weather: Weather): Promise<Spell> {
   const spell = stage.network.begin(weather)
   await delay(ms)
@@ -71,8 +71,8 @@ export async function becomeWell(stage: Stage): Promise<readonly string[]> {
 export async function isWhole({ members, ask }: Crew): Promise<boolean> {
   const names = members.map(({ name }) => name)
   const epochs = new Set<number>()
-  // The nodes are asked one after the other, until one says no. Each question opens a connection, which costs
-  // the nodes time.
+  // Query the nodes one at a time and stop at the first mismatch, because each query costs a node a new
+  // connection.
   for (const member of members) {
     const view = await ask(member)
     const found = new Set(view?.members.map(({ node }) => node))

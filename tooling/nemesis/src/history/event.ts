@@ -1,9 +1,12 @@
-/** The events of a run. Each process writes down what it sees, one event a line. */
+/** The events of a run's history. Each process records what it observes, one event per line. */
 
 /** An event of a client. `call` is the number of one use of a lock by this client. */
 type ClientEvent =
   | (Line<'asked'> & { readonly name: string; readonly mode: 'EX' | 'PR' })
-  /** `isAtHome`: the session was at the node on the client's own machine. `isOnBranch`: it was a branch. */
+  /**
+   * `isAtHome`: the session was at the node on the client's own host. `isOnBranch`: it was a direct session
+   * (branch).
+   */
   | (Line<'granted'> & {
       readonly token?: string
       readonly isAtHome?: boolean
@@ -12,8 +15,8 @@ type ClientEvent =
   /** The client asked its lock handle whether the lock is held, and the answer was yes. */
   | Line<'held'>
   /**
-   * The client heard that the lock is lost. `turns` has the times of the last two turns of its event loop
-   * before.
+   * The client was notified that the lock is lost. `turns` has the times of the last two runs of its polling
+   * timer before that.
    */
   | (Line<'told-lost'> & { readonly turns: readonly number[] })
   /** The use has ended: the client unlocked the lock, or the call failed with this error code. */
@@ -27,7 +30,7 @@ interface Line<Kind extends string> {
   readonly call: number
 }
 
-/** A client program has begun, and has tried out its first address. */
+/** A client has started and has probed its first address. */
 interface StartEvent {
   readonly kind: 'started'
   readonly at: number

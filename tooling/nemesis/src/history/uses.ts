@@ -17,7 +17,7 @@ export interface Use {
   failure?: string
 }
 
-/** A use whose client believed in its lock at one moment or more. */
+/** A use whose client considered the lock held at least once. */
 export type HeldUse = Use & { readonly heldFrom: number; readonly heldUntil: number }
 
 /** Groups the events by the use that they belong to. */
@@ -51,10 +51,7 @@ function learned(use: Use, event: Later): Partial<Use> {
     : { grantedAt: at, token: BigInt(event.token) }
 }
 
-/**
- * Returns the uses in which a client believed in its lock, by the name of the lock, in the order in which they
- * began.
- */
+/** The uses in which a client considered its lock held, grouped by lock name and ordered by start. */
 export function heldUsesByName(uses: readonly Use[]): ReadonlyMap<string, readonly HeldUse[]> {
   const held = uses.filter((use): use is HeldUse => use.heldFrom !== undefined)
   return Map.groupBy(

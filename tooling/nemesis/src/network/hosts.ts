@@ -7,12 +7,12 @@ export const addressOf = (port: Port, net: Net): string => `10.${NETS[net]}.0.${
 /** The address at which a program reaches its own host. These frames never pass the switch. */
 export const LOOPBACK = '127.0.0.1'
 
-/** The address of the switch, and the address from which the interfaces of all hosts send. */
+/** The VXLAN underlay addresses: that of the switch, and the source address of all hosts' interfaces. */
 export const cabling = { own: '10.99.0.1', cables: '10.99.0.2' } as const
 
 /** The namespace in which all interfaces are created. Their frames always travel through it. */
 const CABLES = 'cables'
-/** Room for a frame of 1,500 bytes with its outer headers. */
+/** Fits a 1,500-byte frame plus its outer headers. */
 const CABLE_MTU = '1600'
 
 /** Creates the namespaces of a run. Only the run's own mounts and networks change. */

@@ -11,7 +11,7 @@ export type Port = number
 export const NETS = { peers: 77, clients: 78 } as const
 export type Net = keyof typeof NETS
 
-/** A disturbance of the frames between some hosts. */
+/** Loss or delay applied to the frames between some hosts. */
 export interface Weather {
   readonly isHit: (from: Port, to: Port) => boolean
   /** Only the frames of this net are hit. Default: all frames. */
@@ -22,7 +22,7 @@ export interface Weather {
   readonly delayMs?: number
 }
 
-/** A disturbance that lasts until `end` is called, with the frames that it has counted. */
+/** An impairment in effect until `end` is called, with its frame counters. */
 export interface Spell {
   readonly lost: number
   readonly late: number
@@ -32,8 +32,8 @@ export interface Spell {
 }
 
 /**
- * The network of a run: a switch in this process. Each host has a VXLAN interface, which sends each frame here
- * in one datagram. So the disturbances need no other part of the kernel.
+ * The network of a run: a userspace switch in this process. Each host's VXLAN interface sends every frame
+ * here as one datagram, so impairments need no other kernel feature.
  */
 export interface Switch {
   begin(weather: Weather): Spell
@@ -41,7 +41,7 @@ export interface Switch {
 
 /** The standard port of VXLAN. */
 const UDP_PORT = 4789
-/** A header of 8 bytes comes before the frame. Its bytes 4 to 6 are the number of the network. */
+/** An 8-byte VXLAN header precedes the frame. Bytes 4 to 6 are the network identifier (VNI). */
 const NETWORK_AT = 4
 const TARGET_AT = 8
 const TYPE_AT = TARGET_AT + 12
@@ -99,7 +99,7 @@ function targetsOf(datagram: Buffer, ports: ReadonlySet<Port>): Iterable<Port> {
   return isForMany ? ports : [datagram[TARGET_AT + 5] ?? 0]
 }
 
-/** Returns the second number of the sender's IP address, if the frame has one. */
+/** The second octet of the sender's IP address, if the frame has one. */
 function netOf(datagram: Buffer): number | undefined {
   const at = SENDER_AT.get(datagram.readUInt16BE(TYPE_AT))
   return at === undefined ? undefined : datagram[at + 1]

@@ -13,7 +13,7 @@ export interface Member {
   readonly name: string
   /** The host of the node on the network. A move changes it. */
   port: Port
-  /** True for a node that joins later; false for the first voters. */
+  /** True for a node that joins later; false for the initial voters. */
   readonly joins: boolean
   readonly dataDir: string
   daemon?: Daemon
@@ -80,7 +80,7 @@ export class Crew {
     })
   }
 
-  /** Sends the signal to the process. Resolves with the way in which the process ended. */
+  /** Signals the process. Resolves with how it exited. */
   async end(member: Member, signal: 'SIGKILL' | 'SIGTERM'): Promise<string> {
     if (member.daemon === undefined) return 'not started'
     member.daemon.signal(signal)

@@ -21,11 +21,11 @@ export interface DaemonOptions {
 /** A process of `holdfast node`. */
 export interface Daemon {
   readonly pid: number
-  /** Resolves when the process has ended: with its signal, or with its exit code in words. */
+  /** Resolves when the process exits, with the signal's name or `exit code N`. */
   readonly gone: Promise<string>
   readonly isGone: () => boolean
   signal(signal: NodeJS.Signals): void
-  /** Breaks or repairs a part of the system for this process only. */
+  /** Injects or heals a clock or disk fault in this process only. */
   tamper(order: Order): Promise<Answer>
 }
 

@@ -1,7 +1,6 @@
 /**
- * This module is loaded into a node before the node's own program. It breaks those parts of the system that a
- * user without special rights cannot break from outside. Orders come as lines on descriptor 3, and each order
- * gets one line as its answer.
+ * Preloaded into a node to inject the faults that an unprivileged user cannot cause from outside: clock steps
+ * and hung disk writes. Commands arrive as lines on descriptor 3, and each gets a one-line reply.
  */
 import { open } from 'node:fs/promises'
 import { Socket } from 'node:net'
@@ -9,14 +8,14 @@ import { createInterface } from 'node:readline'
 import { stepWallClock } from './wall-clock.ts'
 
 export interface Order {
-  /** Moves the time of day by this many ms; a negative number moves it back. */
+  /** Steps the wall clock by this many ms; a negative number steps it back. */
   readonly stepMs?: number
   /** True: writes to files begin, but never end. */
   readonly isDiskHung?: boolean
 }
 
 export interface Answer {
-  /** The time of day that the node sees, ms. */
+  /** The node's wall-clock time, in ms. */
   readonly timeOfDay: number
   /** The number of writes that have hung so far. */
   readonly hungWrites: number

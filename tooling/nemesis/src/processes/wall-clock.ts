@@ -1,4 +1,7 @@
-/** Imitates steps of the wall clock within one process. Load it before any package, because those keep `Date.now`. */
+/**
+ * Simulates wall-clock steps within one process. Load it before any package, because packages capture
+ * `Date.now`.
+ */
 let steppedMs = 0
 const realTime = Date.now
 Date.now = () => realTime() + steppedMs

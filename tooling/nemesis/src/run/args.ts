@@ -2,7 +2,7 @@ import { Command, InvalidArgumentError, Option } from 'commander'
 import { menu } from '../faults/menu.ts'
 
 export interface Arguments {
-  /** For how long the run plays faults, ms; `undefined`: each fault once. */
+  /** How long to inject faults, in ms. `undefined`: each fault once. */
   readonly forMs: number | undefined
   /** The names of the faults to choose from. */
   readonly faults: readonly string[]
@@ -20,7 +20,7 @@ export interface Arguments {
 const unitsMs = { s: 1_000, m: 60_000, h: 3_600_000 } as const
 const known = menu.map(({ name }) => name)
 
-/** Ends the process after `--help`, and with 64 after a mistake. */
+/** Exits after `--help`, and with 64 on a usage error. */
 export function readArguments(argv: readonly string[]): Arguments {
   const plant = new Option('--plant <name>', 'a planted fault: the run must be red')
   const trial = new Option('--trial <name>', 'a directed trial in place of the faults')

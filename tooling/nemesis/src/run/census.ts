@@ -8,7 +8,7 @@ export interface Census {
   readonly remote: number
   /** The grants that local programs got from their own node, over loopback. */
   readonly loopbackGrants: number
-  /** The grants that programs got at another node than that of their first session. */
+  /** Grants through a direct session (branch), at a node other than that of the program's main session. */
   readonly branchGrants: number
 }
 

@@ -5,7 +5,7 @@ import { type Census, findMissingKind, takeCensus } from './census.ts'
 import { countFailures, longestStandstill } from './measures.ts'
 import type { Played } from './run.ts'
 
-/** A run with fewer grants proves nothing, even without a violation. */
+/** A run with fewer grants is inconclusive, even without a violation. */
 const GRANTS_MIN = 100
 
 export interface FaultReport {
@@ -30,11 +30,11 @@ export interface Outcome {
   readonly grants: number
   readonly failedCalls: number
   readonly violations: readonly NamedViolation[]
-  /** Why the run proves nothing, or did not reach its end. */
+  /** Why the run is inconclusive or did not finish. */
   readonly error?: string
 }
 
-/** Checks what the processes of a run wrote down. */
+/** Checks the recorded history of a run. */
 export function judgeRun(
   history: readonly Event[],
   played: readonly Played[],

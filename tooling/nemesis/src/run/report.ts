@@ -1,7 +1,7 @@
 import { markdownTable } from 'markdown-table'
 import type { FaultReport, Outcome } from './outcome.ts'
 
-/** The most violations that are printed in words. */
+/** The maximum number of violations to print. */
 const SHOWN_MAX = 20
 
 /** Formats the result for people: a table of the faults, and the totals. */

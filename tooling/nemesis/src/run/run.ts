@@ -11,10 +11,10 @@ import { openStore } from '../store/store.ts'
 import type { Arguments } from './args.ts'
 import { startCluster } from './start-cluster.ts'
 
-/** A limit for a call that never ends, ms. Even a busy machine is done long before. */
+/** Timeout for a call that never completes, in ms. Ample even on a loaded host. */
 const REST_WITHIN_MS = 600_000
 
-/** A fault that was played, and its times. */
+/** An injected fault, with its timestamps. */
 export interface Played {
   readonly fault: string
   readonly proof: string
@@ -28,14 +28,14 @@ export interface Played {
 }
 
 export interface RunOptions extends Arguments {
-  /** The folder for histories and logs. */
+  /** The directory for histories and logs. */
   readonly folder: string
   /** Takes the progress of the run, line by line. */
   readonly say: (line: string) => void
   readonly onPlayed: (played: Played) => void
 }
 
-/** Starts a cluster with its clients, plays the faults, and then lets all calls end. */
+/** Starts a cluster and its clients, injects the faults, and then lets all calls finish. */
 export async function run(options: RunOptions): Promise<void> {
   const random = createRandom(options.seed)
   const stage = await build(options, random)

@@ -16,7 +16,7 @@ export interface StartedCluster {
   readonly certificate: string
 }
 
-/** Builds the network and starts the first voters. Does not wait for their first view. */
+/** Builds the network and starts the initial voters. Does not wait for their first view. */
 export async function startCluster(
   folder: string,
   nodes: number,

@@ -1,18 +1,21 @@
-/** The moments, the verdict and the report of the trial `local-holder`. */
+/** Partition timing, verdict and report of the trial `local-holder`. */
 import type { Seen } from '../client/rival.ts'
 
-/** So many rounds have different moments. */
+/** The number of rounds with distinct phases. */
 export const ROUNDS = 20
 /** The time between two heartbeats of a node, and between two pings of a client, with the default settings. */
 export const PERIODS_MS = { beat: 500, ping: 400 } as const
 
-/** How far into each period the cut comes, ms. The periods of heartbeats count from the zero of the shared clock. */
+/**
+ * The offset of the partition within the heartbeat and ping periods, in ms. Heartbeat periods count from zero
+ * on the shared clock.
+ */
 export interface Moment {
   readonly beatMs: number
   readonly pingMs: number
 }
 
-/** Both strides are prime to `ROUNDS`. So each phase has its turn, and the first few rounds are far apart. */
+/** Both strides are coprime to `ROUNDS`, so every phase occurs, and the first few rounds are far apart. */
 export function momentOf(index: number): Moment {
   const phase = (stride: number, periodMs: number): number =>
     (((index * stride) % ROUNDS) * periodMs) / ROUNDS
@@ -32,7 +35,7 @@ export interface Round {
 export interface TrialOutcome {
   readonly isGreen: boolean
   readonly rounds: readonly Round[]
-  /** Why the trial proves nothing, or did not reach its end. */
+  /** Why the trial is inconclusive or did not finish. */
   readonly error?: string
 }
 
@@ -41,7 +44,7 @@ function findViolation({ holder, waiter }: Round): string | undefined {
   if (waiter.grantedAt === undefined) return 'WAITER NOT SERVED'
   const { trustedUntil = Number.POSITIVE_INFINITY } = holder
   if (waiter.grantedAt > trustedUntil) return undefined
-  // A grant counts even when the waiter has lost it before its first look.
+  // A grant counts even if the waiter lost it before its first check.
   const bothUntil = Math.min(trustedUntil, waiter.trustedUntil ?? waiter.grantedAt)
   return `TWO HOLDERS, ${Math.ceil(bothUntil - waiter.grantedAt)} ms`
 }

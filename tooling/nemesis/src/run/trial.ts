@@ -1,6 +1,7 @@
 /**
- * The trial `local-holder`. A holder and a waiter run on the machine of n1, which loses its peers. The holder moves to
- * n2 while n1 still has its lease. So n1 must not take the end of the old connection for the end of the program.
+ * The trial `local-holder`. A holder and a waiter run on the host of n1, which is partitioned from its peers.
+ * The holder fails over to n2 while n1's lease is still valid. If n1 took the closed loopback connection as
+ * proof that the holder had exited, it would grant the lock to the waiter, and both would hold it.
  */
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
@@ -14,9 +15,12 @@ import { hostOf, LOOPBACK_URL, type Member, urlOf } from '../processes/crew.ts'
 import { type StartedCluster, startCluster } from './start-cluster.ts'
 import { momentOf, PERIODS_MS, type Round } from './trial-rounds.ts'
 
-/** The time from the holder's first ping to the earliest cut, ms. Each program has its spare connection by then. */
+/**
+ * The time from the holder's first ping to the earliest partition, in ms. By then each program has its
+ * standby connection.
+ */
 const SETTLE_MS = 3 * PERIODS_MS.ping
-/** A limit for each step of a round, ms. Even a busy machine is done long before. */
+/** Timeout for each step of a round, in ms. Ample even on a loaded host. */
 const WITHIN_MS = 60_000
 const POLL_MS = { program: 10, cluster: 250 } as const
 
@@ -52,7 +56,7 @@ async function build(folder: string): Promise<Scene> {
   }
   const holder = await start('holder', [LOOPBACK_URL, urlOf(n2)])
   const waiter = await start('waiter', [LOOPBACK_URL])
-  // The first round must not lose its moment to the start of the programs.
+  // Wait for both programs to start, so that the first round does not miss its phase.
   await Promise.all([holder, waiter].map((rival) => ask(rival, { kind: 'look' })))
   return { ...cluster, n1, n2, holder, waiter }
 }
@@ -60,8 +64,8 @@ async function build(folder: string): Promise<Scene> {
 async function play(scene: Scene, index: number): Promise<Round> {
   const { holder, waiter } = scene
   const moment = momentOf(index)
-  // Heartbeats keep their own time, and the pings of a session begin with it. So the cut is set by the clock, and
-  // the holder connects at the right time before.
+  // Heartbeats follow the clock, whereas pings start with the session. So the partition is scheduled by the
+  // clock, and the holder connects at the right offset before it.
   const leadMs = SETTLE_MS + moment.pingMs
   const beats = Math.ceil((now() + leadMs - moment.beatMs) / PERIODS_MS.beat)
   const planned = beats * PERIODS_MS.beat + moment.beatMs
@@ -95,7 +99,9 @@ async function lineUp({ n1, holder, waiter }: Scene, lock: string): Promise<void
   }
 }
 
-/** Cuts n1 off from its peers for 5 s, and until they go on without it. Returns the number of lost frames. */
+/**
+ * Partitions n1 from its peers for at least 5 s, until they evict it. Returns the number of dropped frames.
+ */
 async function cutOff({ crew, network, n1, n2 }: Scene): Promise<number> {
   const isHit = (from: Port, to: Port): boolean => from === n1.port || to === n1.port
   const cut = network.begin({ net: 'peers', isHit, lossPercent: 100 })
@@ -126,7 +132,7 @@ async function isGranted(rival: Rival): Promise<boolean> {
   return (await ask(rival, { kind: 'look' })).grantedAt !== undefined
 }
 
-/** A call of the library that never ends must end the trial. */
+/** Sends a command with a timeout, so that a hung library call fails the trial. */
 async function ask(rival: Rival, order: RivalOrder): Promise<Seen> {
   const answered = new AbortController()
   const limit = delay(WITHIN_MS, undefined, { signal: answered.signal })

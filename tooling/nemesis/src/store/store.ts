@@ -27,8 +27,9 @@ export interface StoreAnswer {
 }
 
 /**
- * A store outside of the cluster. For each name it has a number and the highest token of all calls so far. It
- * refuses every call with a lower token, also a read: so a reader gets the value that the next writer finds.
+ * The external resource that the locks protect. For each name it keeps a counter and the highest fencing
+ * token seen. It rejects any call with a lower token, even a read, so a reader gets the value that the next
+ * writer finds.
  */
 export interface Store {
   /** Returns when the store last accepted a write of the client; 0 for never. */
@@ -69,6 +70,6 @@ function serve(socket: Socket, answer: (call: StoreCall) => StoreAnswer): void {
   lines.on('line', (line) => {
     socket.write(`${JSON.stringify(answer(JSON.parse(line) as StoreCall))}\n`)
   })
-  // A killed client breaks its connection. The reader of its lines hears of that, too.
+  // A killed client resets its connection. The line reader emits that error too.
   for (const end of [socket, lines]) end.on('error', () => undefined)
 }

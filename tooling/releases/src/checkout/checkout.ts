@@ -6,7 +6,7 @@ import { pathToFileURL } from 'node:url'
 /** The checkout that this tool is in. */
 export const HERE: string = join(import.meta.dirname, '../../../..')
 
-/** Has a folder for each release. */
+/** Holds the API snapshot (record) of each release, one directory each. */
 export const RECORDS: string = join(import.meta.dirname, '../../records')
 
 /** What a user can import. */
@@ -27,7 +27,7 @@ interface Manifest {
 export function entriesOf(root: string): readonly Entry[] {
   return publishedIn(root).flatMap(([folder, { name, exports = {} }]) =>
     Object.entries(exports).flatMap(([subpath, target]) => {
-      // What only sibling packages need is not promised.
+      // Internal entry points have no compatibility guarantee.
       if (typeof target === 'string' || subpath.startsWith('./internal')) return []
       const [types, code] = [built(folder, target.types), built(folder, target.default)]
       return [{ specifier: name + subpath.slice(1), types, code }]

@@ -1,14 +1,14 @@
-/** Finds what today's exports break of the exports of a release. */
+/** Finds breaking changes between a release's exports and the current ones. */
 import { join } from 'node:path'
 import ts from 'typescript'
 import { type Entry, HERE } from '../checkout/checkout.ts'
 import { compile, isValue, moduleOf, targetOf } from './compiler.ts'
 import { type Exemptions, TypeWalk } from './type-walk.ts'
 
-/** The compiler reads a record as if it stood here, where the libraries that it names are found. */
+/** The virtual path of an API snapshot, chosen so that the libraries that it imports resolve. */
 const RECORD = join(HERE, 'apps/cli/release.d.ts')
 
-/** One sentence for each break. */
+/** One message per breaking change. */
 export function findTypeBreaks(
   record: string,
   entries: readonly Pick<Entry, 'specifier' | 'types'>[],
@@ -57,7 +57,7 @@ function compareExport(
   return breaks
 }
 
-/** A name that the compiler cannot find stands for every type, and would hide a break. */
+/** An unresolved name acts as `any`, and would hide a breaking change. */
 function faultsOfRecord(program: ts.Program): readonly string[] {
   const source = program.getSourceFile(RECORD)
   return [

@@ -1,4 +1,4 @@
-/** What the writer and the reader of a record need from the TypeScript compiler. */
+/** TypeScript compiler helpers for writing and reading API snapshots (records). */
 import { join } from 'node:path'
 import ts from 'typescript'
 import { HERE } from '../checkout/checkout.ts'

@@ -18,7 +18,9 @@ export const exemptions: Exemptions = {
   handedOut: ['Cluster', 'Lock', 'LockHandle', 'Lockspace', 'Node', 'OpenLockspace', 'PeerVersion'],
 }
 
-/** Breaks that stay, by release. The other release relies on the opposite, so no type can serve both. */
+/**
+ * Accepted breaking changes, by release. Another release relies on the opposite, so no type can satisfy both.
+ */
 export const accepted: Readonly<Record<string, readonly string[]>> = {
   '320cae5': [
     // The type of the engine's outputs had events that only a node makes.

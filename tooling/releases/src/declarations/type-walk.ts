@@ -1,8 +1,11 @@
-/** Walks through a type of a release and today's type side by side. The compiler judges the leaves. */
+/**
+ * Structurally compares a released type with the current one. Leaves are checked by the compiler's
+ * assignability.
+ */
 import ts from 'typescript'
 import { isForeign } from './compiler.ts'
 
-/** What a program does with a type at one place: it reads a value, supplies one, or only names the type. */
+/** The variance of a position: a program reads a value there, supplies one, or only names the type. */
 type Use = 'reads' | 'supplies' | 'names'
 
 interface Place {
@@ -14,7 +17,9 @@ interface Place {
 export interface Exemptions {
   /** The walk does not look into these. */
   readonly skipped: readonly string[]
-  /** Programs pass these on as they got them from Holdfast, so a new member costs them nothing. */
+  /**
+   * Programs only receive these from Holdfast and pass them back, so a new member is not a breaking change.
+   */
   readonly handedOut: readonly string[]
 }
 
@@ -36,7 +41,7 @@ export class TypeWalk {
     this.#exemptions = exemptions
   }
 
-  /** One sentence for each break. */
+  /** One message per breaking change. */
   compare(old: ts.Type, now: ts.Type, outer: Place): readonly string[] {
     const name = ownNameOf(old)
     if (old === now || (old.flags | now.flags) & OPEN) return []
@@ -48,7 +53,7 @@ export class TypeWalk {
     const ofOld = this.#seen.get(old) ?? new Map()
     const known = ofOld.get(now) ?? {}
     if (known[use] !== undefined) return known[use]
-    // A type that holds itself meets this empty result.
+    // A recursive type hits this empty result, which ends the recursion.
     known[use] = []
     const isOurs = name !== undefined || isObject(old)
     if (isOurs) this.#seen.set(old, ofOld.set(now, known))
@@ -56,7 +61,7 @@ export class TypeWalk {
     return known[use]
   }
 
-  /** Takes each type as a union, of one choice or more. */
+  /** Treats each type as a union of one or more members. */
   #compareChoices(old: ts.Type, now: ts.Type, place: Place): readonly string[] {
     const [olds, nows] = [this.#choicesOf(old), this.#choicesOf(now)]
     const breaks = olds.flatMap((was) => {
@@ -69,7 +74,8 @@ export class TypeWalk {
     })
     if (place.use !== 'reads' || old.flags & (ts.TypeFlags.Void | ts.TypeFlags.Unknown))
       return breaks
-    // A new word or a new kind of object is no break. A new sort of value, such as `undefined`, is.
+    // A new string literal or object variant is not breaking. A new category of value, such as `undefined`,
+    // is.
     const sorts = olds.map((was) => this.#sortOf(was))
     const strange = nows.filter((is) => !sorts.includes(this.#sortOf(is)))
     return [...breaks, ...strange.map((is) => `${place.name} may now be ${this.#describe(is)}`)]
@@ -89,7 +95,7 @@ export class TypeWalk {
     ]
   }
 
-  /** A list, a promise or a map of our types is compared by what it holds. */
+  /** An array, promise or map of our types is compared by its type arguments. */
   #compareForeign(old: ts.Type, whole: ts.Type, place: Place): readonly string[] {
     const checker = this.#checker
     const parts = whole.isIntersection() ? whole.types : []
@@ -122,7 +128,7 @@ export class TypeWalk {
     return [...breaks, ...added.map(([key]) => `${name}.${key} must now be supplied`)]
   }
 
-  /** Each overload of the release needs one of today. */
+  /** Every released overload needs a compatible current one. */
   #compareCalls(
     olds: readonly ts.Signature[],
     nows: readonly ts.Signature[],
@@ -153,7 +159,7 @@ export class TypeWalk {
     return [...breaks, ...this.compare(result, now.getReturnType(), { name: `${name}()`, use })]
   }
 
-  /** True when today's choice can stand for the choice of the release. */
+  /** True if the current union member corresponds to the released one. */
   #isHeir(old: ts.Type, now: ts.Type, use: Use): boolean {
     if ((old.flags | now.flags) & OPEN) return (now.flags & OPEN) !== 0
     if (isObject(old) && isObject(now)) {
@@ -168,7 +174,7 @@ export class TypeWalk {
     return isRead || (use !== 'reads' && this.#checker.isTypeAssignableTo(old, now))
   }
 
-  /** The choices of a union. A branded number or text counts as a plain one. */
+  /** The members of a union. A branded number or string counts as a plain one. */
   #choicesOf(type: ts.Type): readonly ts.Type[] {
     return (type.isUnion() ? type.types : [type]).map((choice) =>
       choice.isIntersection() ? (choice.types.find((part) => !isObject(part)) ?? choice) : choice,
@@ -182,7 +188,7 @@ export class TypeWalk {
     return this.#checker.typeToString(this.#checker.getBaseTypeOfLiteralType(type))
   }
 
-  /** The values of the member `kind`, which tells the objects of a union apart. */
+  /** The values of the discriminant `kind`. */
   #wordsOf(type: ts.Type): readonly string[] {
     const kind = type.getProperty('kind')
     const choices = kind === undefined ? [] : this.#choicesOf(this.#checker.getTypeOfSymbol(kind))

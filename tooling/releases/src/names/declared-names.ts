@@ -66,7 +66,7 @@ function namesOf(command: Command, path: string): Names {
   return Object.assign(own, ...below.map((one) => namesOf(one, `${path} ${one.name()}`)))
 }
 
-/** What the built code has of this pattern, outside its comments. */
+/** The matches of `pattern` in the built code, outside comments. */
 export function wordsIn(root: string, pattern: RegExp): readonly string[] {
   const words = globSync('{packages,apps}/*/dist/**/*.js', { cwd: root }).flatMap((file) => {
     const code = readFileSync(join(root, file), 'utf8').replaceAll(/^\s*(\/?\*|\/\/).*$/gm, '')

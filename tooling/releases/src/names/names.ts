@@ -1,6 +1,6 @@
 /**
- * The names that are no types: commands, flags, settings, variables, routes, metrics and fields of `--json`.
- * A record has a line for each group: `flags of holdfast run: --mode --space`.
+ * The public names other than types: commands, flags, settings, variables, HTTP routes, metrics and `--json`
+ * fields. A snapshot has one line per group: `words of holdfast run: --mode= --space=`.
  */
 export type Names = Record<string, readonly string[]>
 
@@ -21,7 +21,7 @@ function readNames(text: string): Names {
   return Object.fromEntries(lines)
 }
 
-/** One sentence for each break. Takes two records. */
+/** Compares two snapshots. Returns one message per breaking change. */
 export function findNameBreaks(released: string, today: string): readonly string[] {
   const now = readNames(today)
   return Object.entries(readNames(released)).flatMap(([group, was]) => {

@@ -73,7 +73,7 @@ async function addressesIn(log: Readable): Promise<{ ws: string; http: string | 
   throw new Error('the node has ended before it could grant a lock')
 }
 
-/** Each text of the code that looks like a path is tried as a route. */
+/** Tries every string literal that looks like a path as an HTTP route. */
 async function namesOverHttp(root: string, address: string): Promise<Names> {
   const routes: string[] = []
   for (const path of wordsIn(root, /(?<=['"])(\/[a-z][\w.-]*)+(?=['"])/g)) {

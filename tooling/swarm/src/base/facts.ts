@@ -1,19 +1,19 @@
 /**
- * The facts that the checkers hear: facts about nodes and about clients, all in virtual time. A fact has only
- * plain values, so a test can write a history by hand.
+ * The observations (facts) about nodes and clients that are fed to the checkers, all in virtual time. A fact
+ * has only plain values, so a test can write a history by hand.
  */
 
 import type { Epoch, Incarnation, Instant, NodeId, NodeName } from '@holdfast/primitives'
 import type { LockMode, LockRange, SessionCall, SessionEvent, ValueBlock } from '@holdfast/session'
 
-/** One start of a node. */
+/** One incarnation of a node. */
 export interface Process {
   readonly node: NodeName
   readonly incarnation: Incarnation
 }
 
 export interface MemberFact extends Process {
-  /** The small number of the node in the cluster. */
+  /** The node's numeric id in the cluster. */
   readonly id: NodeId
   readonly joined: Epoch
 }
@@ -23,19 +23,22 @@ export interface InstalledFact {
   readonly process: Process
   readonly epoch: Epoch
   readonly members: readonly MemberFact[]
-  /** The part of the view that all nodes must agree on, as text. */
+  /** The part of the view that all nodes must agree on, serialized. */
   readonly content: string
   /** The timeline of the store on which the view was decided. */
   readonly timeline?: string | undefined
 }
 
-/** What a process may do after a turn. Its own clock decides; the times are converted to virtual time. */
+/**
+ * What a process's lease permits after a turn (one batch of inputs). Its own clock decides; the times are
+ * converted to virtual time.
+ */
 export interface PowerFact {
   readonly at: Instant
   readonly process: Process
   readonly epoch: Epoch
   readonly members: readonly MemberFact[]
-  /** A time that is not above `at` means that the process may not. */
+  /** A time at or before `at` means that the process lacks that right. */
   readonly mayContinueUntil: Instant
   readonly mayTakeOverUntil: Instant
 }
@@ -61,7 +64,7 @@ export interface EventFact {
   readonly event: SessionEvent
 }
 
-/** For how long a client trusts the locks of one session. The time moves while the session lives. */
+/** A session's lease as its client sees it. The expiry advances while the session lives. */
 export interface Trust {
   /** In virtual time. When this time has passed, the client has declared its locks lost. */
   until: Instant
@@ -71,7 +74,7 @@ export interface Trust {
 export interface Belief {
   readonly client: string
   readonly lock: number
-  /** The whole path: the lockspace, the names above, and the name. */
+  /** The full path: lockspace, ancestors and name. */
   readonly resource: string
   /** The explicit owner. Locks of one owner do not conflict with each other. */
   readonly owner: string | undefined
@@ -100,7 +103,7 @@ export interface GrantFact {
   readonly adopted: boolean
 }
 
-/** A client requests a new lock that may wait in the order of the queue. */
+/** A client requests a new lock that may wait in FIFO order. */
 export interface AskFact {
   readonly at: Instant
   readonly belief: Belief
@@ -108,7 +111,7 @@ export interface AskFact {
   readonly range: LockRange | undefined
 }
 
-/** The client goes on with a lock, after a failed call or a move. */
+/** The client continues to use a lock after a failed call or a session failover. */
 export interface KeptFact {
   readonly at: Instant
   readonly belief: Belief
@@ -124,7 +127,8 @@ export interface OrphanFact {
   /** The belief of the client whose session has ended. */
   readonly former: Belief
   /**
-   * False when a call was open: then nobody outside knows the mode of the lock, or whether it became an orphan.
+   * False when a call was in flight: then an observer cannot know the lock's mode, or whether it became an
+   * orphan.
    */
   readonly certain: boolean
   readonly incarnation: Incarnation
@@ -141,9 +145,9 @@ export interface WriteFact {
 /** The orphans that a purge drops: those that match all given fields. Each purge has an object of its own. */
 export interface PurgeScope {
   readonly space?: string | undefined
-  /** For the revocation of one orphan: its resource. Those below it match, too. */
+  /** For the revocation of one orphan: its resource. Descendants match, too. */
   readonly resource?: string
-  /** The small number of the node whose sessions left the orphans. */
+  /** The id of the node whose sessions left the orphans. */
   readonly node?: NodeId | undefined
 }
 
@@ -151,14 +155,14 @@ export interface PurgeScope {
 export interface LossFact {
   readonly at: Instant
   readonly belief: Belief
-  /** The mode that the client could use until now; `undefined` after its call for an unlock. */
+  /** The mode that the client could use until now; `undefined` once it has sent an unlock. */
   readonly mode: LockMode | undefined
 }
 
-/** A lock in the tables of its own node. */
+/** A lock in the tables of its holder's node. */
 export interface CopyFact {
   readonly resource: string
-  /** The resource above this one; `undefined` for a root. */
+  /** The parent resource; `undefined` for a root. */
   readonly above: string | undefined
   readonly session: number
   readonly lock: number
@@ -183,19 +187,19 @@ export interface TablesFact {
   readonly tables: readonly { readonly process: Process; readonly copies: readonly CopyFact[] }[]
 }
 
-/** A lock that blocks a call, as read by the onlooker. */
+/** A lock that blocks a call, as read by the observer. */
 export interface BlockerFact {
   readonly key: string
   readonly party: string
   /** The queue and the modes of the lock. */
   readonly state: string
-  /** True when the lock blocks by its granted mode; false when it only waits before the call. */
+  /** True when the lock blocks by its granted mode; false when it is only queued ahead of the call. */
   readonly held: boolean
   /** True when the deadlock search sees this lock as a blocker, too. */
   readonly certain: boolean
 }
 
-/** A queued call, as read by the onlooker. */
+/** A queued call, as read by the observer. */
 export interface WaitFact {
   /** The key of the lock. */
   readonly key: string
@@ -219,13 +223,16 @@ export interface DenialFact {
   readonly words: string
 }
 
-/** From now on the trust of a client rests on this session of a node: its first one, or one that it has confirmed. */
+/**
+ * From now on a client's lease depends on this node-side session (route): its first one, or one confirmed in
+ * a failover.
+ */
 export interface RouteFact {
   readonly trust: Trust
   readonly session: number
 }
 
-/** A living node has no trace of a session any more. So it has freed the locks that were still there. */
+/** A live node has no state left for a session, so it has freed the session's remaining locks. */
 export interface ForgottenFact {
   readonly at: Instant
   readonly process: Process

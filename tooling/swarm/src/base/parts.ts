@@ -10,7 +10,7 @@ export function overlap(a: Part, b: Part): boolean {
   return max(a.start, b.start) <= min(a.end, b.end)
 }
 
-/** Returns the range that both have, or `nothing`. */
+/** Returns the intersection of the ranges, or `nothing`. */
 export function common(a: Part, b: Part): Part | 'nothing' {
   if (a === undefined || b === undefined) return a ?? b
   if (!overlap(a, b)) return 'nothing'

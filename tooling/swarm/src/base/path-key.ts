@@ -5,7 +5,7 @@ export function pathKey({ space, path = [], name }: ResourceName): string {
   return [space, ...path, name].join('/')
 }
 
-/** Returns the path of the resource above this one. */
+/** Returns the path of the parent resource. */
 export function keyAbove({ space, path = [] }: ResourceName): string | undefined {
   return path.length === 0 ? undefined : [space, ...path].join('/')
 }

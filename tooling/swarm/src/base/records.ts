@@ -1,4 +1,4 @@
-/** A map that creates a record when it is first asked for one. */
+/** A map that creates a missing value on first access through `of`. */
 export class Records<Key, Record> extends Map<Key, Record> {
   readonly #create: () => Record
 

@@ -26,9 +26,9 @@ import { createValueBlock } from './value-block.ts'
 import { createViewsRise } from './views-rise.ts'
 
 /**
- * Creates one new checker of each kind, in the order in which they hear of a fact. The order of grants is
- * checked only in calm worlds. Elsewhere packets are lost or late, and nobody outside can tell when a request
- * reached its master.
+ * Creates one new checker of each kind, in the order in which they receive a fact. The order of grants is
+ * checked only in fault-free (`calm`) worlds. Elsewhere packets are lost or late, so an observer cannot tell
+ * when a request reached its master.
  */
 export function createCheckers(
   world: { readonly calm: boolean; readonly nodes: readonly { readonly clockRate: number }[] },

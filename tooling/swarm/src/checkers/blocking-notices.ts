@@ -24,7 +24,7 @@ interface LockRecord {
  */
 export function createBlockingNotices(): Checker {
   const processes = new Records<Incarnation, Map<string, LockRecord>>(() => new Map())
-  /** Unlocks of the locks below a lock: the lock itself stays. */
+  /** Pending unlocks of a lock's descendants only: the lock itself stays. */
   const below = new Set<string>()
   return {
     name: NAME,

@@ -33,14 +33,14 @@ export interface Checker {
   onEvent?(fact: EventFact): void
   onAsk?(fact: AskFact): void
   onGrant?(fact: GrantFact): void
-  /** A request waits no longer: it was cancelled or refused, or its client is gone. */
+  /** A request is no longer waiting: it was cancelled or refused, or its client is gone. */
   onNoMore?(belief: Belief): void
   /** A conversion or an unlock failed, and the client uses the lock as before the call. */
   onKept?(fact: KeptFact): void
-  /** The client trusts the lock by another route from now on. */
+  /** The lock's session has failed over, so its lease now depends on a new route. */
   onMoved?(fact: KeptFact): void
   onRoute?(fact: RouteFact): void
-  /** A session has moved while its program blocks. */
+  /** A session has failed over while its program's event loop was blocked. */
   onBlockedMove?(): void
   onForgotten?(fact: ForgottenFact): void
   onSettled?(fact: SettledFact): void
@@ -51,11 +51,13 @@ export interface Checker {
   onWritten?(belief: Belief): void
   onLoss?(fact: LossFact): void
   onOrphan?(fact: OrphanFact): void
-  /** A node has made an orphan that was doubtful before. Both facts have the same `former`. */
+  /** A node has confirmed an orphan that was uncertain before. Both facts have the same `former`. */
   onOrphanConfirmed?(fact: OrphanFact): void
-  /** A client has called for an adoption, the adoption has failed, or its result will never be heard. */
+  /**
+   * A client has requested an adoption, the adoption has failed, or the client will never receive its result.
+   */
   onAdopting?(belief: Belief, step: 'asked' | 'failed' | 'unheard'): void
-  /** A client has called for a purge, the purge has dropped its orphans, or the purge was refused. */
+  /** A client has requested a purge, the purge has dropped its orphans, or the purge was refused. */
   onPurging?(scope: PurgeScope, step: 'asked' | 'purged' | 'refused'): void
   onWaits?(fact: WaitsFact): void
   onDenial?(fact: DenialFact): void

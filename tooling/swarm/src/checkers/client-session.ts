@@ -3,18 +3,18 @@ import { Violation } from './checker.ts'
 
 const NAME = 'client-session'
 
-/** The state of a session when its client hears an event. */
+/** The state of a session when its client receives an event. */
 export interface Standing {
   readonly hasEnded: boolean
   readonly isTrusted: boolean
 }
 
 /**
- * Checks what a client hears of one session. Each call ends once. The client is granted no lock that it may not
- * trust. When the session ends, the client hears of its lost locks before it hears that the session has ended.
+ * Checks the events that a client receives for one session. Each call completes once. No grant is delivered
+ * without a valid lease. When the session ends, its lost locks are reported before the end itself.
  */
 export class HeardOfSession {
-  /** The locks that the client has, by the events it got. */
+  /** The locks that the client holds, according to the events it has received. */
   readonly held = new Set<number>()
   readonly #client: string
   readonly #settled = new Set<number>()

@@ -6,15 +6,14 @@ import { claimText, conflict } from './conflict.ts'
 const NAME = 'compatible-grants'
 
 /**
- * Two clients never believe at the same instant that they hold conflicting locks on one resource. Two locks
- * conflict when their modes conflict, their ranges overlap, and their owners differ.
+ * Mutual exclusion: two clients never believe at the same instant that they hold conflicting locks on one
+ * resource. Two locks conflict when their modes conflict, their ranges overlap, and their owners differ.
  *
- * A belief begins when the client reads `granted`. A belief ends when the client calls for an unlock or a
- * weaker mode, or reads that the lock is lost. A belief counts until the deadline of its session.
+ * A belief begins when the client reads `granted`. It ends when the client sends an unlock or a conversion to
+ * a weaker mode, or reads that the lock is lost. It counts until its session lease expires.
  *
- * Beliefs grow only at a grant, in a move, or when a call that had given something up fails. So this checker
- * compares the locks only then. The belief of an orphan ends when the process that keeps the orphan may no longer
- * act.
+ * Beliefs grow only at a grant, in a session failover, or when a call that had given something up fails, so
+ * locks are compared only then. An orphan's belief ends with the lease of the process that keeps the orphan.
  */
 export function createCompatibleGrants(): Checker {
   const beliefs = new Records<string, Set<Belief>>(() => new Set())

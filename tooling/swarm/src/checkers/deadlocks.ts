@@ -12,19 +12,19 @@ const MOMENTS_MAX = 6_000
 
 type Waits = readonly WaitFact[]
 
-/** The queued calls and their blockers from one moment to the next. */
+/** A snapshot of the queued calls and their blockers, valid until the next one. */
 interface Moment {
   readonly at: Instant
   readonly waits: ReadonlyMap<string, readonly WaitFact[]>
 }
 
 /**
- * Every call that is denied for a deadlock was on a cycle that really existed at one moment before the denial.
- * The cycle would still exist without the victims before it: there are no phantom deadlocks, and each cycle has
- * one victim.
+ * Every call that is denied for a deadlock was on a cycle that really existed at some instant before the
+ * denial, and that would still exist without the earlier victims: there are no phantom deadlocks, and each
+ * cycle has one victim.
  *
- * A party that blocks others only by its place in the queue is spared when another party of the cycle holds a
- * lock. In calm worlds every lasting cycle is broken.
+ * A party that blocks others only by its queue position is spared when another party of the cycle holds a
+ * lock. In fault-free worlds every persistent cycle is broken.
  *
  * The master itself denies conversion deadlocks and sessions that wait for themselves. The checker
  * `own-deadlocks` covers these.
@@ -105,7 +105,7 @@ export function isOfParties(reason: string | undefined): boolean {
 }
 
 function isOnCycle(waits: Waits, victim: string, before: readonly string[]): boolean {
-  // A master that is cut off still has the call, too.
+  // A partitioned master may still have the call, too.
   const copies = waits.filter(({ key, call }) => `${key} ${call}` === victim)
   const [lost] = copies
   if (lost === undefined || !lost.searched) return false
@@ -119,8 +119,8 @@ function isOnCycle(waits: Waits, victim: string, before: readonly string[]): boo
 }
 
 /**
- * Whether the victim blocks others only by its place in the queue, although another party of the cycle blocks
- * by a lock that it holds.
+ * Whether the victim blocks others only by its queue position, although another party of the cycle blocks by
+ * a lock that it holds.
  */
 function isBystander(waits: Waits, victim: string): boolean {
   const lost = waits.find(({ key, call }) => `${key} ${call}` === victim)
@@ -137,7 +137,7 @@ function isBystander(waits: Waits, victim: string): boolean {
   return holding.length > 0 && !holding.includes(party)
 }
 
-/** The longest default of a lockspace, plus the time that one search may take without faults. */
+/** The longest `deadlockMs` of a lockspace, plus the time that one search may take without faults. */
 const LASTS_MS = 1_000 + 3_000
 
 interface Lasting {

@@ -1,6 +1,6 @@
 /**
- * All cases in which the swarm accepts what it otherwise reports as a violation. Each quotes the limit of the manual that allows
- * it, and a test looks the quote up. The summary of a run counts the uses.
+ * All cases in which the swarm accepts what it otherwise reports as a violation. Each quotes the documented
+ * limitation that allows it, and a test verifies the quote. The summary of a run counts the uses.
  */
 import type { Millis, Random } from '@holdfast/primitives'
 import type { CallFact, EventFact } from '../base/facts.ts'
@@ -13,7 +13,7 @@ interface Exemption<Facts> {
   applies(facts: Facts): boolean
 }
 
-/** What the faults of the world may cost, as in its options. */
+/** Which losses the world's faults may cause, as in its options. */
 interface Faults {
   readonly mayLose: 'nothing' | 'no lock' | 'unsaved locks' | undefined
 }
@@ -23,7 +23,7 @@ function when<Facts>(limit: string, applies: (facts: Facts) => boolean): Exempti
 }
 
 export const EXEMPTIONS = {
-  // --- a holder has not heard of its loss when a rival is granted ---
+  // --- a conflicting lock is granted before the holder learns of its loss ---
   'suspended-holder': when<{ hostState: string | undefined }>(
     'its program finds the lock lost when it wakes',
     ({ hostState }) => hostState === 'suspended',
@@ -75,7 +75,7 @@ export const EXEMPTIONS = {
     'moves while its `purge`',
     ({ isInDoubt, message }) => isInDoubt || message.includes('the cluster has changed'),
   ),
-  /** The next node has had no room for a repeated request, so the repeated unlock finds no lock. */
+  /** The new node had no capacity for a replayed request, so the replayed unlock finds no lock. */
   'repeated-unlock-refused': when<{ reason: string }>(
     'The request rejects with `LockQuotaError`',
     ({ reason }) => reason.startsWith('there is no lock'),
@@ -86,7 +86,7 @@ export const EXEMPTIONS = {
     (facts) => facts.sessions > 1,
   ),
 
-  // --- a request loses its place in the queue ---
+  // --- a request loses its queue position ---
   'place-lost-in-faults': when<Faults>(
     'before the client has heard of its place in the queue',
     ({ mayLose }) => mayLose !== 'nothing',
@@ -143,7 +143,9 @@ export type ExemptionName = keyof typeof EXEMPTIONS
 export type ExemptionCounts = Partial<Record<ExemptionName, number>>
 type FactsOf<Name extends ExemptionName> = Parameters<(typeof EXEMPTIONS)[Name]['applies']>[0]
 
-/** True when the exemption applies. That counts as a use, so ask only after the check itself has failed. */
+/**
+ * True when the exemption applies. That counts as a use, so call it only after the check itself has failed.
+ */
 export type IsExempt = <Name extends ExemptionName>(
   name: Name,
   facts: Omit<FactsOf<Name>, keyof WorldFacts>,
@@ -165,10 +167,10 @@ export function createExemptions(
   }
 }
 
-/** For `other-attributes`: watches the lockspaces that sessions open again after a move. */
+/** For `other-attributes`: tracks the lockspaces that sessions reopen after a failover. */
 export class Reopenings implements Checker {
   readonly name = 'reopenings'
-  /** By session, the lockspaces without an answer. */
+  /** Per session, the lockspaces whose reopening is unanswered. */
   readonly #pending = new Records<number, Set<string>>(() => new Set())
   readonly #abandoned = new Set<string>()
   readonly #refused = new Set<string>()

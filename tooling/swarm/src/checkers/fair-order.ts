@@ -6,18 +6,18 @@ import { conflict } from './conflict.ts'
 
 const NAME = 'fair-order'
 
-/** For this long after a view change nobody outside can tell which request came first. */
+/** For this long after a view change, an observer cannot tell which request came first. */
 const TROUBLE_LASTS_MS = 1_500
 /** A request that leaves its client this much later also reaches the master later. */
 const LATER_MS = 500
 
 /**
- * In calm worlds, requests for new locks are granted in the order in which they came. When a client asks
- * clearly later than another one that still waits, it is not granted first. Otherwise a writer could starve.
- * Requests with `anyOrder` are left out.
+ * In fault-free worlds, requests for new locks are granted in FIFO order. A request made clearly later than
+ * one that still waits is not granted first. Otherwise a writer could starve. Requests with `anyOrder` are
+ * excluded.
  *
- * The end of a wait may still be on its way when the next client hears of its grant. So the checker reports a
- * fault only when the earlier request is granted after all.
+ * The event that ends a wait may still be in flight when the next client receives its grant. So a violation
+ * is reported only when the earlier request is eventually granted.
  */
 export function createFairOrder(): Checker {
   const waiting = new Records<string, Map<Belief, AskFact>>(() => new Map())
@@ -47,7 +47,7 @@ export function createFairOrder(): Checker {
       if (fault !== undefined) throw new Violation(NAME, fault)
       if (before !== undefined || !kept || at - troubleAt < TROUBLE_LASTS_MS) return
       for (const other of waiting.get(belief.resource)?.values() ?? []) {
-        // Compatible locks are granted at once, and their clients may hear of it in any order.
+        // Compatible locks are granted together, and their clients may be notified in any order.
         const { mode, range } = other
         if (!conflict(belief, { mode, range, owner: other.belief.owner })) continue
         if (other.at < Math.max(troubleAt, recoveredAt) || calledAt - other.at < LATER_MS) continue

@@ -7,12 +7,13 @@ import { KnownRoutes } from './known-routes.ts'
 const NAME = 'first-outcome'
 
 /**
- * A call has one outcome, wherever its session moves. No node refuses a repeated conversion or unlock that an earlier route
- * has carried out. No client repeats calls whose first outcome the next node cannot tell.
+ * A call has one outcome across session failovers. No node refuses a replayed conversion or unlock that was
+ * already executed through the session's previous node. No client replays calls whose original outcome the
+ * new node cannot determine.
  */
 export function createFirstOutcome(isExempt: IsExempt = createExemptions()): Checker {
   const routes = new KnownRoutes()
-  /** By the secret of the session: its conversions and unlocks, and whether a node has carried each out. */
+  /** Per session secret: the session's conversions and unlocks, and whether a node has executed each. */
   const changes = new Records<string, Map<number, boolean>>(() => new Map())
   const changesOf = (session: number): Map<number, boolean> | undefined => {
     const route = routes.get(session)

@@ -7,18 +7,23 @@ import { KnownRoutes } from './known-routes.ts'
 
 const NAME = 'kept-places'
 
-/** A request, by the number of its lock. */
+/** A request, keyed by its lock id. */
 interface Request {
   readonly call: number
-  /** How many calls had lost a deadlock before it was first made. */
+  /** The number of deadlock victims before the request was first sent. */
   readonly denials: number
-  /** True when the request may have ended unheard, so that its next route makes it anew. */
+  /**
+   * True when the request may have ended without the client's knowledge, so that a failover queues it anew.
+   */
   mayHaveEnded: boolean
-  /** The place that the client has named in a reclaim, and the session that has got that. */
+  /** The queue position that the client sent in a reclaim, and the node-side session that received it. */
   named?: { readonly session: number; readonly place: number }
 }
 
-/** A waiting request keeps the place that its client has heard, when its session moves and when its master dies. */
+/**
+ * A waiting request keeps the queue position reported to its client, across session failovers and the death
+ * of its master.
+ */
 export function createKeptPlaces(isExempt: IsExempt = createExemptions()): Checker {
   const routes = new KnownRoutes()
   const bySecret = new Records<string, Map<number, Request>>(() => new Map())

@@ -1,4 +1,4 @@
-/** Collects what an observer outside knows of each lock: the calls of its session, and the events for them. */
+/** Collects what an external observer knows of each lock: its session's calls, and the events for them. */
 
 import type { LedgerEntry } from '@holdfast/lock-engine/messages'
 import type { Incarnation } from '@holdfast/primitives'
@@ -34,7 +34,7 @@ export class KnownLocks {
   /** Calls without a completion, oldest first. */
   readonly #open = new Map<string, number>()
 
-  /** When the last session ended with such calls. A late link keeps them at their masters for a while. */
+  /** When a session last ended with such calls. A slow link keeps them at their masters for a while. */
   abandonedAt = Number.NEGATIVE_INFINITY
 
   /** The time of the oldest call without a completion. */
@@ -47,7 +47,7 @@ export class KnownLocks {
     return this.#processes.get(incarnation)?.get(`${session}/${lock}`)
   }
 
-  /** Returns the locks of one session, or of all sessions of a process. */
+  /** Returns the locks of all sessions of a process. */
   *of(incarnation: Incarnation): Iterable<KnownLock> {
     yield* this.#processes.get(incarnation)?.values() ?? []
   }

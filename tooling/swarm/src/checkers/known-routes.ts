@@ -1,4 +1,8 @@
-/** Knows which sessions of nodes are routes of one client session, by the calls that reach the nodes. */
+/**
+ * A client session has one attachment (route) for each node that it has used, and a node sees each route as a
+ * session of its own. This file infers from the calls that reach the nodes which of these belong to one
+ * client session.
+ */
 import { offerIn } from '@holdfast/session/internal'
 import type { CallFact } from '../base/facts.ts'
 import { Records } from '../base/records.ts'
@@ -6,12 +10,12 @@ import { Records } from '../base/records.ts'
 export interface KnownRoute {
   readonly secret: string
   readonly number: number
-  /** True once a `confirm` has announced a ledger. */
+  /** True once a `confirm` has announced a list of locks to reclaim (ledger). */
   hasLedger: boolean
 }
 
 export class KnownRoutes {
-  /** No two sessions of a world have one number. */
+  /** Session ids are unique within a world. */
   readonly #bySession = new Map<number, KnownRoute>()
   readonly #confirmed = new Records<string, { highest: number }>(() => ({ highest: 1 }))
 
@@ -31,7 +35,7 @@ export class KnownRoutes {
     return this.#bySession.get(session)
   }
 
-  /** True when some node has got the `confirm` of a higher route. */
+  /** True when some node has received the `confirm` of a later route. */
   isReplaced(session: number): boolean {
     const route = this.#bySession.get(session)
     return route !== undefined && route.number < this.#confirmed.of(route.secret).highest

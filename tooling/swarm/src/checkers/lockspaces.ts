@@ -30,8 +30,8 @@ interface Heard {
 }
 
 /**
- * All nodes that have a lockspace open agree on its attributes, and each has the attributes that it asked for.
- * A lockspace that was opened as new was open nowhere before. The events about recovery come in their order.
+ * All nodes that have a lockspace open agree on its attributes, and each has the attributes that it
+ * requested. A lockspace that was opened as new was open nowhere before. Recovery events arrive in order.
  */
 export function createLockspaces(): Checker {
   const open = new Map<string, Opening>()

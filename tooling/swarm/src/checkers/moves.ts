@@ -6,13 +6,16 @@ const NAME = 'moves'
 const NEVER: Instant = Number.NEGATIVE_INFINITY
 
 /**
- * Checks one session by what passes through its connections, on the clock of its client. The client trusts no longer than
- * the node of its newest route has promised. The client reclaims nothing after a gap in the promises. No master lacks a
- * lock that the client reclaims in time.
+ * Checks one session's failovers from the traffic on its connections, on the client's clock. The client's
+ * lease never outlasts the one granted by its current node. The client reclaims nothing after a gap between
+ * leases. No master lacks a lock that the client reclaims in time.
  */
 export class Moves {
   readonly #client: string
-  /** By connection. A node may have read a ping as soon as it was sent, so its promise may count from then. */
+  /**
+   * Lease expiry per connection. A node may have read a ping as soon as it was sent, so the lease may count
+   * from then.
+   */
   readonly #promises = new Map<number, Instant>()
   #connection = 1
 
@@ -48,7 +51,7 @@ export class Moves {
     throw new Violation(NAME, `${this.#client} trusts for longer than its node has promised`)
   }
 
-  /** Call this for an end of the session that its client has heard in time. */
+  /** Call this when the client receives the end of its session while its lease is still valid. */
   assertKept(detail = ''): void {
     if (!/^(no master has|lock \d+ of the ledger|the ledger has)|out of turn/.test(detail)) return
     throw new Violation(NAME, `${this.#client} lost its session in a move: ${detail}`)

@@ -6,11 +6,12 @@ import { createExemptions, type IsExempt } from './exemptions.ts'
 const NAME = 'no-act-after-eviction'
 
 /**
- * An eviction is final. An admission is one start of a process together with the epoch that admitted it. When a
- * view lacks an admission, no later view has it. A failover of the store may undo a view, but then nobody ever takes over in it.
+ * An eviction is final. An admission is an incarnation together with the epoch that admitted it. Once a view
+ * drops an admission, no later view has it. A failover of the store may undo a view, but then nobody ever
+ * takes over in it.
  *
  * A process installs only views that list it under its first admission. So a process that was evicted and
- * admitted again without its knowledge does not continue with its old state.
+ * readmitted without its knowledge does not continue with its old state.
  */
 export function createNoActAfterEviction(isExempt: IsExempt = createExemptions()): Checker {
   const views = new Map<Epoch, readonly MemberFact[]>()

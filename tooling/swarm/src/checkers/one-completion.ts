@@ -42,12 +42,12 @@ export function createOneCompletion(): Checker {
     onCall({ process, session, call }) {
       // The cancels that a node makes for a lost right share one number, and no client gets their answers.
       if (call.call === OWN_CANCEL) return
-      // A lasting session gives all its own calls one number.
+      // The session failover layer uses one reserved id for all its own calls.
       if (call.kind === 'ping' || call.kind === 'close' || call.call === Number.MAX_SAFE_INTEGER)
         return
       const record = sessions.of(process.incarnation).of(session)
       record.open.set(call.call, call)
-      // A call behind the unlock of its lock may also end behind it.
+      // A call sent after the unlock of its lock may also complete after it.
       if (isWanting(call) && !isUnlocking(record, call.lock)) record.pending.add(call.lock)
     },
     onEvent({ process, session, event }) {

@@ -5,11 +5,12 @@ import { type Checker, Violation } from './checker.ts'
 const NAME = 'one-power'
 
 /**
- * At no instant may two processes take over in different epochs. While one process may take over in an epoch,
- * only members of that view may continue to act.
+ * No split brain: at no instant may two processes take over in different epochs. While one process may take
+ * over in an epoch, only members of that view may continue to act. A violation would be a view that becomes
+ * active while a partitioned, evicted node still has a valid lease.
  *
- * What a process may do changes only in one of its turns or when its lease ends. The fact of its last turn has
- * both instants. So a comparison at each turn covers every instant, also those of paused processes.
+ * A process's authority changes only in one of its turns or when its lease expires. The fact of its last turn
+ * has both instants. So a comparison at each turn covers every instant, even for paused processes.
  */
 export function createOnePower(): Checker {
   const powers = new Map<Incarnation, PowerFact>()

@@ -10,13 +10,13 @@ const NAME = 'orphans'
 
 /** The orphans on one resource. */
 interface Left {
-  /** Orphans that certainly exist: no client has asked since to drop or to adopt them. */
+  /** Orphans that certainly exist: no client has since tried to purge or adopt them. */
   readonly certain: Map<Belief, Incarnation>
   /** The number of orphans that may also exist, in an unknown mode. */
   doubtful: number
   /** The former beliefs of doubtful orphans that no known adoption or purge can have taken. */
   readonly untouched: Set<Belief>
-  /** True when an adoption was sent and its result was not heard. The master may still carry it out. */
+  /** True when an adoption was sent and its result never arrived. The master may still execute it. */
   contested: boolean
   /** The beliefs of the clients that adopted an orphan here. */
   readonly adopted: Set<Belief>
@@ -38,7 +38,7 @@ export function createOrphans(isExempt: IsExempt = createExemptions()): Checker 
       if (certain) left.certain.set(belief, incarnation)
       else left.doubtful += 1
       if (left.contested || purges.mayTake(belief.resource, incarnation)) doubt(left, belief)
-      // A move may take the lock to any node before it becomes an orphan.
+      // A session failover may take the lock to any node before it becomes an orphan.
       if (!certain && !purges.mayTake(belief.resource)) left.untouched.add(former)
     },
     onOrphanConfirmed: (fact) => confirm(resources.of(fact.belief.resource), fact),
@@ -56,7 +56,7 @@ export function createOrphans(isExempt: IsExempt = createExemptions()): Checker 
       if (isExempt('orphan-may-return', { isAdopterLost: mode !== undefined })) left.doubtful += 1
     },
     /**
-     * The result of this adoption will not be heard. It may have taken any of the orphans, and may still take
+     * The result of this adoption will never arrive. It may have taken any of the orphans, and may still take
      * one that is left later.
      */
     onAdopting(belief, step) {
@@ -84,7 +84,7 @@ export function createOrphans(isExempt: IsExempt = createExemptions()): Checker 
       for (const { incarnation, id } of members) purges.admitted(incarnation, id)
     },
     onEnd({ process }) {
-      // A client may hear late of an adoption that the master carried out earlier.
+      // A client may learn late of an adoption that the master executed earlier.
       for (const left of resources.values()) {
         for (const [orphan, incarnation] of [...left.certain]) {
           if (incarnation === process.incarnation) doubt(left, orphan)
@@ -104,7 +104,7 @@ function nothingLeft(): Left {
   }
 }
 
-/** Makes a doubtful orphan certain, unless it may have gone before its client heard of it. */
+/** Makes a doubtful orphan certain, unless it may have gone before its client received the confirmation. */
 function confirm(left: Left, { at, belief, former, incarnation }: OrphanFact): void {
   if (left.untouched.delete(former) && !left.contested && belief.trust.until > at) {
     left.doubtful -= 1
@@ -149,14 +149,14 @@ function doubt(left: Left, belief: Belief): void {
 }
 
 /**
- * Doubts the orphans whose node has lost its authority: most likely they are gone, although the process still
- * runs.
+ * Marks as doubtful the orphans whose node's lease has expired: they are most likely gone, although the
+ * process still runs.
  */
 function doubtPowerless(left: Left, at: Instant): void {
   for (const orphan of [...left.certain.keys()]) if (orphan.trust.until <= at) doubt(left, orphan)
 }
 
-/** Purges that may still be going on. A purge whose result is never heard stays here. */
+/** Purges that may still be in progress. A purge whose result never arrives stays here. */
 class Purges {
   readonly #scopes = new Set<PurgeScope>()
   readonly #ids = new Map<Incarnation, NodeId>()
@@ -173,7 +173,10 @@ class Purges {
     this.#scopes.delete(scope)
   }
 
-  /** Whether a purge may drop an orphan, also one that was left after the call for the purge. Without `left`: on any node. */
+  /**
+   * Whether a purge may drop an orphan, even one that was left after the purge was requested. Without `left`:
+   * on any node.
+   */
   mayTake(resource: string, left: Incarnation = ''): boolean {
     for (const { space, resource: top = space, node } of this.#scopes) {
       const isBelow = top === undefined || `${resource}/`.startsWith(`${top}/`)

@@ -14,7 +14,10 @@ const NAME = 'own-deadlocks'
 export function createOwnDeadlocks(locks: KnownLocks): Checker {
   /** For each resource, the conversions that were open a moment ago. */
   const conversions = new Map<string, Set<string>>()
-  /** An unlock with `orphan` ends at once, but the master judges the earlier calls first. These calls waited for their own session then. */
+  /**
+   * An unlock with `orphan` completes at once, but the master evaluates the earlier calls first. These calls
+   * were waiting for their own session at that time.
+   */
   const waitedForItself = new WeakSet<object>()
   const noteWaitersBeside = (left: KnownLock | undefined): void => {
     for (const one of locks.all()) {

@@ -6,16 +6,17 @@ import { KnownRoutes } from './known-routes.ts'
 const NAME = 'route-steps'
 
 /**
- * No node takes a step of a move too early.
+ * No node takes a step of a session failover too early. A route is the session's attachment to one node.
  *
- * - Each node that may free locks has the node of a new route as a member. Otherwise its roll calls would miss that route.
- * - A node ends a route as `continued` only after the `confirm` of a higher one.
- * - A revoked session replays nowhere, while the node that has revoked it is a member.
+ * - Every node that may free locks has the new route's node in its view. Otherwise its poll of all members
+ *   would miss that route.
+ * - A node ends a route as `continued` only after the `confirm` of a later one.
+ * - A revoked session replays nowhere while the node that revoked it is a member.
  */
 export function createRouteSteps(): Checker {
   const routes = new KnownRoutes()
   const powers = new Map<Incarnation, PowerFact>()
-  /** By the secret of the session. */
+  /** Keyed by session secret. */
   const revokers = new Map<string, Process>()
   /** The routes that were confirmed after the revocation of their session. */
   const banned = new Map<number, Process>()

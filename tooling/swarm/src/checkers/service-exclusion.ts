@@ -6,9 +6,9 @@ import { KnownRoutes } from './known-routes.ts'
 const NAME = 'service-exclusion'
 
 /**
- * All granted locks in the tables of the nodes with authority are compatible. Orphans are left out: a node may
- * not yet have heard that its orphan was adopted. A route whose client has confirmed a later one is left
- * out, too: its node may be cut off, and never hear that.
+ * All granted locks in the tables of the nodes with a valid lease are compatible. Orphans are excluded: a
+ * node may not know yet that its orphan was adopted. So is a session whose client has confirmed a failover:
+ * its old node may be partitioned and never learn of that.
  */
 export function createServiceExclusion(): Checker {
   const routes = new KnownRoutes()

@@ -6,7 +6,7 @@ const NAME = 'time-limits'
 /** Rounding errors of the clocks' arithmetic stay below this, ms. */
 const ROUNDING_MS = 0.001
 
-/** A call ends by its time limit only after it has waited that long by the fastest clock that is allowed. */
+/** A call times out only after its full timeout has elapsed, as measured by the fastest permitted clock. */
 export function createTimeLimits({ rho }: { readonly rho: number }): Checker {
   const limits = new Map<string, { readonly at: Instant; readonly limitMs: Millis }>()
   return {

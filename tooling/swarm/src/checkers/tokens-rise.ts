@@ -28,12 +28,12 @@ interface TokensOfResource {
 
 /**
  * On each resource, a grant that can write has a higher fencing token than every earlier grant that conflicts
- * with it. No two grants share a token. Both hold across conversions, new masters, view changes, full restarts,
- * and resources that are deleted and created again.
+ * with it. No two grants share a token. Both hold across conversions, new masters, view changes, full
+ * restarts, and resources that are deleted and created again.
  *
  * Each use of a kept lock has a token of its own, so the next grant has a higher token than the last use. A
- * conversion to a weaker mode may keep the token of its lock. Clients may hear of two compatible grants in
- * either order.
+ * conversion to a weaker mode may keep the token of its lock. Two compatible grants may reach their clients
+ * in either order.
  */
 export function createTokensRise(): Checker {
   const resources = new Records<string, TokensOfResource>(() => ({
@@ -73,7 +73,7 @@ function judgePresence(mode: LockMode, resource: string, token: bigint | undefin
   throw new Violation(NAME, `${mode} on ${resource} was granted ${how}`)
 }
 
-/** Notes a token. Returns what is wrong with it, or `undefined`. */
+/** Records a token. Returns what is wrong with it, or `undefined`. */
 function take(known: TokensOfResource, carrier: Carrier): string | undefined {
   const { claim, token } = carrier
   if (known.seen.has(token)) return `${token}, which was given out before`

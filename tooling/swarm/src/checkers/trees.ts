@@ -21,8 +21,8 @@ interface SessionRecord {
 }
 
 /**
- * No lock has a parent that is gone. An unlock of a lock with locks below it is refused. An unlock of a subtree
- * names all its locks in `also`. The tables have no lock below a resource on which its session has no lock.
+ * No lock outlives its parent. Unlocking a lock that has children is refused. An unlock of a subtree lists
+ * all its locks in `also`. The tables have no lock whose session lacks a lock on the parent resource.
  */
 export function createTrees(): Checker {
   const sessions = new Records<Incarnation, Records<number, SessionRecord>>(
@@ -61,7 +61,7 @@ export function createTrees(): Checker {
       for (const { process, copies } of tables) {
         const known = new Set(copies.map(({ session, resource }) => `${session} ${resource}`))
         for (const { session, resource, above, lock, orphan, unlocking } of copies) {
-          // The lock above an orphan may already be adopted.
+          // An orphan's parent lock may already have been adopted.
           if (orphan || unlocking || above === undefined) continue
           if (known.has(`${session} ${above}`)) continue
           throw new Violation(

@@ -8,25 +8,27 @@ import { weakerOf } from './lock-modes.ts'
 
 const NAME = 'trusted-locks'
 
-/** One session of a client, for its whole life. */
+/** One client session, across all its failovers. */
 interface Life {
-  /** The sessions of its routes, from the last one that has served. */
+  /** The node-side session ids of its routes, starting with the last one that has served it. */
   routes: readonly number[]
   readonly beliefs: Set<Belief>
 }
 
 /**
- * The cluster keeps each lock that a client trusts, whether or not another client wants it.
+ * The cluster keeps every lock whose session lease is valid, whether or not another client wants it. A route
+ * is the session's attachment to one node.
  *
- * - No node forgets a route before the trust has ended, or a higher route has served.
- * - When all members have recovered, the masters have the lock exactly once. No route below a serving one has it.
+ * - No node forgets a route before the lease has expired or a later route has resumed service.
+ * - When all members have recovered, the masters have the lock exactly once, and not under a route older than
+ *   the serving one.
  * - When a replay begins, no member has records of the earlier routes.
  */
 export function createTrustedLocks(): Checker {
   const known = new KnownRoutes()
   const lives = new Records<Trust, Life>(() => ({ routes: [], beliefs: new Set() }))
   const trusts = new Map<number, Trust>()
-  /** The sessions of the routes before a replay. */
+  /** The node-side session ids of the routes that preceded a replay. */
   const emptied = new Set<number>()
   const note = ({ belief }: KeptFact): void => void lives.of(belief.trust).beliefs.add(belief)
   const trusted = (trust: Trust | undefined, at: Instant): readonly Belief[] => {

@@ -38,9 +38,9 @@ interface ValueOfResource {
   /** Values whose writes are complete. */
   readonly done: Set<string>
   readonly deaths: Death[]
-  /** Locks that were lost before a later grant. A client that stands still reports such a loss too late to matter. */
+  /** Locks that were lost before a later grant. A stalled client reports such a loss too late to matter. */
   readonly outdated: WeakSet<Belief>
-  /** The value that was read under each number, and the highest number, since the last failure. */
+  /** The value read under each sequence number, and the highest such number, since the last failure. */
   numbers: Numbers
 }
 
@@ -69,18 +69,18 @@ interface Numbers {
 const DEATHS_MAX = 4
 
 /**
- * A reader that excludes writers gets the last written value, or hears that the value is not valid. It never
- * gets an older value as valid. "Not valid" is correct only after an invalidation, or shortly after the end of
- * a session or node. The reason: the queued request of a dead session may still be granted and then lost.
+ * A reader that excludes writers gets the last written value, or "not valid". It never gets a stale value as
+ * valid. "Not valid" is correct only after an invalidation, or shortly after the end of a session or node,
+ * because the queued request of a dead session may still be granted and then lost.
  *
- * The beliefs of exclusive writers do not overlap, so their writes have an order. The checker folds that order
- * into the set of values that a reader may now get. A writer may overtake a weak reader, which must only get
- * some value that was written.
+ * Exclusive writers do not overlap, so their writes are ordered. The checker folds that order into the set of
+ * values that a reader may now get. A writer may overtake a weak reader, which only has to get some value
+ * that was written.
  *
  * Where several locks may write at once, with ranges or as one owner, there is no such order. Two rules hold
  * there and everywhere. After a writer was lost, a client that conflicts with its lock does not get an older
- * value as valid. And as long as no node fails and the resource has a lock, each number stands for one value
- * and never falls.
+ * value as valid. And as long as no node fails and the resource has a lock, each sequence number identifies
+ * one value and never decreases.
  */
 export function createValueBlock(isExempt: IsExempt = createExemptions()): Checker {
   const values = new Values(isExempt)
@@ -102,7 +102,7 @@ export function createValueBlock(isExempt: IsExempt = createExemptions()): Check
     onLoss({ at, belief, mode }) {
       values.trouble(at)
       const value = values.of(belief.resource)
-      // The lock's open write may have arrived. Without a write, the end of the lock makes the value not valid.
+      // The lock's in-flight write may have arrived. Without a write, losing the lock invalidates the value.
       const writing = value.writing === belief
       const isNews = !writing && !value.outdated.has(belief)
       if (mode !== undefined && mayWriteValue(mode) && isNews) noteDeath(value, belief, mode)
@@ -188,7 +188,7 @@ class Values {
     const text = write === 'invalidate' ? write : textOf(write.bytes)
     if (depends !== 'on nothing') value.choice = { text, possible, doubt }
     if (write === 'invalidate') return
-    // A conversion whose lock was demoted writes nothing, and other clients go on meanwhile.
+    // A conversion whose lock was demoted writes nothing, and other clients proceed meanwhile.
     if (depends === 'on the mode and a demotion') eitherWay(value)
     value.possible.add(text)
     value.open.set(text, belief)
@@ -196,7 +196,7 @@ class Values {
     this.#written.set(belief.resource, known.add(text))
   }
 
-  /** Notes that the lock's open write has reached the block. */
+  /** Records that the lock's in-flight write has reached the block. */
   arrived(belief: Belief): void {
     const { open, done } = this.of(belief.resource)
     for (const [text, by] of open) {
@@ -234,7 +234,7 @@ class Values {
   }
 }
 
-/** A client that stands still reports a loss late. Its lock may be gone as soon as its trust has ended. */
+/** A stalled client reports a loss late. Its lock may be gone as soon as its lease has expired. */
 function hasOnlyLostLocks({ locks }: ValueOfResource, { at, belief }: GrantFact): boolean {
   return locks.size > 0 && [...locks].every((other) => other !== belief && other.trust.until <= at)
 }
@@ -281,7 +281,7 @@ function notWritten(value: ValueOfResource): void {
   value.choice = undefined
 }
 
-/** Notes that nobody will ever hear whether the write happened. */
+/** Records that the outcome of the write will never be known. */
 function eitherWay(value: ValueOfResource): void {
   const { choice } = value
   for (const text of choice?.possible ?? []) value.possible.add(text)

@@ -2,20 +2,20 @@ import { Command, InvalidArgumentError } from 'commander'
 import type { ForcedOptions } from '../draw/draw-options.ts'
 
 export interface Arguments {
-  /** The number of seeds to play; with a planted bug, the most that are tried. */
+  /** The number of seeds to run; with a planted bug, the maximum to try. */
   readonly seeds: number
   readonly from: number
-  /** The only seed to play. */
+  /** The only seed to run. */
   readonly seed: number | undefined
   readonly trace: boolean
   readonly shrink: boolean
   readonly plant: string | undefined
   readonly schedule: string | undefined
-  /** Plays worlds of over a minute, with the timing of production. */
+  /** Runs worlds of over a minute, with production timing. */
   readonly long: boolean
-  /** Plays worlds whose clients are programs with the real client library. */
+  /** Runs worlds whose clients are programs with the real client library. */
   readonly programs: boolean
-  /** Plays the worlds of CI. */
+  /** Runs the same worlds as CI. */
   readonly gate: boolean
   /** The number of worker processes. */
   readonly jobs: number
@@ -33,7 +33,7 @@ export function forcedText({ schedule, long, programs }: Arguments): string {
   return `${script}${long ? ' --long' : ''}${programs ? ' --programs' : ''}`
 }
 
-/** Ends the process after `--help`, and with 64 after a mistake. */
+/** Exits the process after `--help`, and with code 64 on a usage error. */
 export function readArguments(argv: readonly string[]): Arguments {
   const given = new Command('pnpm swarm')
     .description('Plays simulated worlds of whole nodes, one from each seed.')

@@ -1,6 +1,6 @@
 /**
- * The gate of fresh worlds. Its seeds follow from the sources that the swarm runs. So each change of these meets new worlds,
- * and a run before a commit is the run of CI.
+ * The CI gate. Its seeds derive from a hash of the simulated sources, so every change to them is tested on
+ * new worlds, and a local run before a commit is identical to the CI run.
  */
 import { createHash } from 'node:crypto'
 import { globSync, readFileSync } from 'node:fs'
@@ -17,7 +17,7 @@ const SIMULATED = [
 ]
 const WORLDS = 1_000
 const WORLDS_WITH_PROGRAMS = 500
-/** So two different hashes share no seed. */
+/** Large enough that two different hashes share no seed. */
 const SEEDS_PER_HASH = 10_000
 
 export function firstSeedOf(root: string): number {

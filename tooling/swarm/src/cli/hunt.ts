@@ -13,7 +13,7 @@ interface Catch {
   readonly sentence: string
 }
 
-/** The most characters of a sentence in the table. */
+/** The maximum length of a message in the table. */
 const SENTENCE_MAX = 120
 
 /** Plants one bug, or all bugs one after the other. Returns 0 when each bug was found. */
@@ -69,7 +69,7 @@ async function search(options: Arguments, plant: Plant): Promise<Find | undefine
   return find
 }
 
-/** Returns the smallest failing seed of those that were played at the same time. */
+/** Returns the smallest failing seed among those that ran concurrently. */
 async function firstFailure(
   options: Arguments,
   plant: Plant,

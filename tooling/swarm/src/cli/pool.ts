@@ -9,13 +9,13 @@ export interface PoolOptions {
   readonly seeds: number
   readonly plant: string | undefined
   readonly forced: ForcedOptions
-  /** Returns `false` to end the run: then no more seeds are played. */
+  /** Returns `false` to stop: no further seeds are started. */
   readonly onResult: (result: Extract<FromWorker, { kind: 'played' }>) => boolean
 }
 
 const workerPath = fileURLToPath(new URL('./worker.ts', import.meta.url))
 
-/** Plays seeds in worker processes, each of which plays one seed at a time. Rejects when a worker dies. */
+/** Runs seeds in worker processes, one seed at a time in each. Rejects when a worker dies. */
 export async function playSeeds(options: PoolOptions): Promise<void> {
   let next = options.from
   let stopped = false

@@ -7,7 +7,7 @@ import { showOptions } from './shown-options.ts'
 
 const TRACE_ENTRIES_MAX = 400
 
-/** Plays one seed and prints what happens. Returns 0 when no property was violated. */
+/** Runs one seed and prints what happens. Returns 0 when no property was violated. */
 export async function replay(options: Arguments, seed: number): Promise<number> {
   replaceSystem()
   if (options.plant !== undefined) plantBug(findPlant(options.plant))

@@ -15,7 +15,7 @@ const floors: Floors = {
 }
 /** When every world runs one script, only the script decides about faults. */
 const floorsOfScript: Floors = { grants: 100, rounds: 1 }
-/** The results that calls must also have had, in runs of at least `ALL_KINDS_FROM` seeds. */
+/** Minimum averages per kind of call outcome, in runs of at least `ALL_KINDS_FROM` seeds. */
 const floorsOfCalls: Floors = {
   rangeGrants: 10,
   childGrants: 10,
@@ -44,7 +44,7 @@ const floorsOfPrograms: Floors = { forbiddenCalls: 0.1, repeatedTickets: 0.1 }
 /** In runs of at least this many seeds with programs, most worlds must have used branches. */
 const BRANCHES_FROM = 100
 
-/** Returns one sentence for each number that was too low. */
+/** Returns one message for each count that is below its minimum. */
 export function findIdleness(
   counts: WorkCounts,
   seeds: number,

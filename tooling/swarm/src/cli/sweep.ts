@@ -12,7 +12,7 @@ type Played = Extract<FromWorker, { kind: 'played' }>
 /** The run stops after this many failures. */
 const FAILURES_MAX = 10
 
-/** Plays many seeds. Returns 0 when none failed and the worlds did enough work. */
+/** Runs many seeds. Returns 0 when none failed and the worlds did enough work. */
 export async function sweep(options: Arguments): Promise<number> {
   const counts = createCounts()
   const failures: Played[] = []

@@ -13,7 +13,7 @@ export type FromWorker =
       readonly seed: number
       readonly counts: WorkCounts
       readonly digest: string
-      /** Processor time, not the time on the clock. */
+      /** CPU time, not wall-clock time. */
       readonly cpuMs: number
       readonly failure: { readonly checker: string; readonly sentence: string } | undefined
     }

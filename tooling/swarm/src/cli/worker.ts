@@ -1,4 +1,4 @@
-/** A worker process. It plays the seeds that it gets, with a planted bug when it was started with one. */
+/** A worker process. It runs the seeds that it receives, with a planted bug when it was started with one. */
 import { plantBug } from '../plants/plant-bug.ts'
 import { findPlant } from '../plants/plants.ts'
 import { replaceSystem } from '../programs/replace-system.ts'

@@ -1,4 +1,4 @@
-/** Enters the answers of a node into the book of a virtual client, and tells its behaviour. */
+/** Applies a node's responses to a virtual client's lock table, and notifies the client's behaviour. */
 import type { Answer } from '@holdfast/session'
 import type { Completion } from '../base/completion.ts'
 import type { Client, ClientLock, ClientSetup, OpenCall, PendingCall } from './contract.ts'
@@ -50,12 +50,12 @@ export class Answers {
     if (pending?.call === event.call) this.#onEndOfPending(lock, pending, event)
     else if (event.outcome === 'unlocked') {
       this.#setup.tell.onWritten(lock.belief)
-      // An unlock of the locks below a lock keeps the lock itself.
+      // Unlocking only a lock's descendants keeps the lock itself.
       if (open?.subtree !== 'below') this.#book.drop(lock)
       for (const number of event.also ?? []) this.#book.dropNumber(number)
     } else if (event.outcome === 'refused') {
       this.#setup.tell.onRefused()
-      // The unlock was refused, because there are locks below. The client has the lock again.
+      // The unlock was refused because the lock has children, so the client still holds it.
       if (open?.kind !== 'unlock' || event.code !== 'children' || lock.goesWithTree) return
       lock.unlocking = false
       if (lock.pending === undefined) this.#book.usesAgain(lock)

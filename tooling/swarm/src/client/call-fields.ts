@@ -12,7 +12,7 @@ export function numberOf(parent: ClientLock | undefined): { readonly parent?: nu
   return parent === undefined ? {} : { parent: parent.lock }
 }
 
-/** Whether the call waits in the order of the queue, so that no later request is granted before it. */
+/** Whether the call waits in FIFO order, so that no later request is granted before it. */
 export function keepsOrder({
   anyOrder,
   atHead,

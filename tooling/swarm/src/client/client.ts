@@ -1,6 +1,6 @@
 /**
- * A virtual client: a process that has one session at a time and uses locks in it. The real session machine
- * says until when the client may trust its locks. `lock-book.ts` keeps what the client believes of each lock.
+ * A virtual client: a process that has one session at a time and uses locks in it. The real session state
+ * machine determines when its lease expires. `lock-table.ts` tracks what the client believes about each lock.
  */
 
 import type { Millis } from '@holdfast/primitives'
@@ -42,7 +42,7 @@ class VirtualClient implements Client {
   #life = 0
   /** True when the session is open and its node can grant locks. */
   #isOpen = false
-  /** True when new locks belong into another session, because the node leaves. */
+  /** True when new locks belong in another session, because the node is shutting down. */
   retired = false
 
   constructor(setup: ClientSetup) {
@@ -148,7 +148,10 @@ class VirtualClient implements Client {
     this.#send({ kind: 'unlock', call, lock: lock.lock, ...options }, lock)
   }
 
-  /** False when the lock was lost while the client slept. Then a planned action on the lock comes too late. */
+  /**
+   * False when the lock was lost while the client was stalled. A scheduled action on the lock then comes too
+   * late.
+   */
   #has(lock: ClientLock): boolean {
     return this.locks.get(lock.lock) === lock
   }
@@ -240,7 +243,7 @@ class VirtualClient implements Client {
     this.#doubtIfAdrift()
     const session = this.#session
     if (session === undefined || !session.holdsLocks) return
-    // While the process does not run, nothing can extend the time for which the client trusts its locks.
+    // While the process is stalled, nothing can renew its session lease.
 
     this.#setup.at(Math.max(session.trust.until + ROUNDING_MS, this.#setup.now()), () => {
       const isOver = !this.#process.runs && !session.isTrusted
@@ -303,7 +306,7 @@ class VirtualClient implements Client {
         if (this.#setup.outliveMs === undefined) behaviour.onLeaving?.(this)
         break
       case 'ended':
-        // The node may hear that the client knows of the end, or never hear it.
+        // The node may or may not learn that the client knows of the end.
         this.#end(this.#setup.random.chance(3, 4) ? 0 : undefined)
         break
     }
@@ -324,7 +327,8 @@ class VirtualClient implements Client {
       this.#answers.onCompletion(completion)
       this.#closeWhenIdle()
     } else if (outcome === 'granted' && !this.locks.has(lock)) {
-      // The book ended when the node let the session expire, but the session had nothing, and has moved.
+      // The lock table was cleared when the node expired the session, but the session held nothing and has
+      // failed over.
       session.put({ kind: 'call', call: { kind: 'unlock', call: session.nextNumber(), lock } })
     }
   }
@@ -352,8 +356,8 @@ class VirtualClient implements Client {
   }
 
   /**
-   * Behind a cut connection the node may end the session without a word, while the client stands still. The client may
-   * still move its session when it runs again, so its book stays.
+   * When the connection is broken and the client is stalled, the node may end the session unnoticed. The
+   * client may still fail over when it resumes, so its lock table is kept.
    */
   #doubtIfAdrift(): void {
     const isCut = this.#session?.wires.connection?.isOpen === false

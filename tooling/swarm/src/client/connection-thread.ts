@@ -1,6 +1,7 @@
 /**
- * The thread of a virtual client's connections. The lasting session and the stand-in that ship run here, also while the
- * program blocks. This file does what `connection-thread.ts` and `lasting-driver.ts` do in the client library.
+ * A virtual client's connection thread. It runs the production state machines for session failover and
+ * keepalive, even while the program blocks its event loop. It mirrors the client library's connection thread
+ * and its driver.
  */
 import type { Instant } from '@holdfast/primitives'
 import type { SessionCall, SessionEvent, SessionInput, StandInNews } from '@holdfast/session'
@@ -18,13 +19,13 @@ import type { Wires } from './wires.ts'
 export interface ConnectionThreadSetup extends ClientSetup {
   readonly process: ClientProcess
   readonly wires: Wires
-  /** Gives the session machine an input, as soon as the program runs. */
+  /** Passes an input to the session state machine as soon as the program runs. */
   readonly tellProgram: (input: SessionInput) => void
   /** As in `ConnectionEvents`. */
   readonly onExpired: () => void
 }
 
-/** A program may block for so many of its longest pauses between two pings. */
+/** How long a program may block, in multiples of the maximum ping interval. */
 const MAY_BLOCK_FOR = 5
 
 export class ConnectionThread {
@@ -64,7 +65,8 @@ export class ConnectionThread {
     this.#lostMs = process.lostMs
     this.#machine.handle(input, process.now())
     const outputs = this.#machine.drain()
-    // The program may make calls as soon as it hears an event, and these must not pass earlier outputs.
+    // The program may make calls as soon as it receives an event, and these must not overtake earlier
+    // outputs.
     for (const output of outputs) {
       if (output.kind === 'news') this.#onNews(output.news)
       else if (output.kind !== 'event' && output.kind !== 'ended') wires.carryOut(output)
@@ -76,7 +78,9 @@ export class ConnectionThread {
     }
   }
 
-  /** A request that was granted unheard may be an orphan long before the program runs again. */
+  /**
+   * A request whose grant the program has not seen may become an orphan long before the program runs again.
+   */
   #onEnded(reason: string): void {
     if (this.#setup.process.isBlocked) this.#setup.onExpired()
     this.#tellLater({ kind: 'disconnected', reason })
@@ -100,7 +104,7 @@ export class ConnectionThread {
     at(now(), () => process.whenRunning(() => tellProgram(input)))
   }
 
-  /** Pings as long as the program blocks. Before and after that the stand-in has nothing to do. */
+  /** Sends keepalive pings for as long as the program blocks. At other times none are needed. */
   standIn(): void {
     if (this.#isAwake) return
     this.#isAwake = true

@@ -3,36 +3,36 @@ import type { SessionCall, SessionEvent } from '@holdfast/session'
 import { drawLatency, type Latency } from '@holdfast/simulator'
 import type { WorldNode } from '../base/world-node.ts'
 
-/** What the client hears from its end of a connection. */
+/** The events at the client's end of a connection. */
 export interface ConnectionEvents {
   onEvent(event: SessionEvent): void
-  /** The node has closed the session and made its persistent locks orphans. The client hears of this later. */
+  /** The node has closed the session and orphaned its persistent locks. The client learns of this later. */
   onExpired(): void
   /** The other end is gone, and the network reported it. */
   onCut(): void
 }
 
 /**
- * The client's end of a connection: one session with one start of a node. Messages arrive in order in both
- * directions until the connection is cut.
+ * The client's end of a connection: one session with one incarnation of a node. Messages arrive in order in
+ * both directions until the connection breaks.
  */
 export interface Connection {
   readonly node: string
   readonly incarnation: string
   readonly session: number
-  /** False once the client hears nothing more from the node. */
+  /** False once the client receives nothing more from the node. */
   readonly isOpen: boolean
   call(call: SessionCall): void
-  /** Ends the connection from the client's side. The node hears of it after `tellAfterMs`, or never. */
+  /** Closes the connection from the client's side. The node notices after `notifyAfterMs`, or never. */
   cut(tellAfterMs: number | undefined): void
   /** Takes an event that the node sent. */
   deliver(event: SessionEvent): void
   /**
-   * Ends the connection because the node's process is gone. The client hears of it after `tellAfterMs`, or
+   * Breaks the connection because the node's process is gone. The client notices after `notifyAfterMs`, or
    * never.
    */
   lose(tellAfterMs: number | undefined): void
-  /** The node's further events get lost. After this time the node ends the connection, unless it has died. */
+  /** Drops the node's further events. After this time the node closes the connection, unless it has died. */
   jam(forMs: number): void
 }
 

@@ -28,7 +28,7 @@ export interface PendingCall {
   cancelling: boolean
 }
 
-/** A call without an answer. */
+/** A call in flight. */
 export interface OpenCall {
   readonly kind: string
   readonly since: Instant
@@ -46,7 +46,7 @@ export interface ClientLock {
 
   readonly parent: ClientLock | undefined
   readonly useValue: boolean
-  /** Whether the lock stays when its session ends; `undefined` when nobody outside can tell. */
+  /** Whether the lock outlives its session; `undefined` when an observer cannot tell. */
   persistent: boolean | undefined
   /** The granted mode, by the last event; `undefined` before the first grant. */
   granted: LockMode | undefined
@@ -55,7 +55,10 @@ export interface ClientLock {
   /** The uses of a lock that the client may keep; `undefined` after a conversion. */
   uses: KeptUses | undefined
   unlocking: boolean
-  /** True once the client has called for the unlock of a subtree with this lock. No earlier refusal gives it back then. */
+  /**
+   * True once the client has sent the unlock of a subtree that includes this lock. The refusal of an earlier
+   * unlock then does not restore it.
+   */
   goesWithTree?: true
 }
 
@@ -65,24 +68,24 @@ export interface ClientSetup {
   readonly clockRate: number
   readonly clockOffsetMs: Millis
   readonly limits: ClientLimits
-  /** For how long the locks outlive a broken connection. `undefined`: the sessions of the client cannot move. */
+  /** How long the locks survive a broken connection. `undefined`: the client's sessions cannot fail over. */
   readonly outliveMs?: Millis | undefined
-  /** True when a thread has the connections, so that the program may block. */
+  /** True when a separate thread owns the connections, so that the program may block. */
   readonly hasThread: boolean
-  /** The average life of a connection that is cut at random, ms. Default 4,000. */
+  /** The mean lifetime of a connection that is broken at random, ms. Default 4,000. */
   readonly connectionMs?: Millis | undefined
-  /** True when no fault of the world may cost the locks of a session that can move. */
+  /** True when a session that can fail over must keep its locks through all faults of the world. */
   readonly keepsLocks: boolean
   readonly isExempt: IsExempt
-  /** With tunnels: how late each side may hear that its connection has ended. */
+  /** With tunnels: how late each side may notice that its connection has ended. */
   readonly tunnelMs?: Millis | undefined
   /** The longest delay in one direction between the client and a node. */
   readonly latencyMs: Millis
-  /** True at the end of the world. No connection is cut then, because its session would stay for a while. */
+  /** True in the world's final phase. No connection is broken then, because its session would linger. */
   readonly isClosing: () => boolean
   readonly now: () => Instant
   readonly at: (time: Instant, action: () => void) => void
-  /** The checkers hear what the client believes. */
+  /** Reports the client's beliefs to the checkers. */
   readonly tell: Hooks
   /** Returns `undefined` when no node accepts the connection. */
   readonly connect: (label: string, events: ConnectionEvents) => Connection | undefined
@@ -125,16 +128,16 @@ export type PurgeOptions = Omit<Call<'purge'>, 'kind' | 'call'>
 
 export interface Client {
   readonly name: string
-  /** True while the client may trust its locks. */
+  /** True while the client's session lease is valid. */
   readonly trusted: boolean
   readonly connected: boolean
   /** True when the client requests no new locks here, because the node leaves. */
   readonly retired: boolean
   readonly node: string | undefined
-  /** True from a `confirm` until the session goes on. */
+  /** True during a failover, from the `confirm` until the session resumes. */
   readonly isMoving: boolean
   readonly locks: ReadonlyMap<number, ClientLock>
-  /** By their numbers. */
+  /** Keyed by call id. */
   readonly openCalls: ReadonlyMap<number, OpenCall>
   open(): boolean
   /** Requests a lock, and returns it at once. */
@@ -156,17 +159,23 @@ export interface Client {
   retire(): void
   /** Closes the session with a call. */
   close(): void
-  /** Breaks the connection of the present route. Call this only for a session that outlives its connection. */
+  /**
+   * Breaks the connection to the session's current node. Call this only for a session that survives a broken
+   * connection.
+   */
   cut(): void
-  /** Like `cut`. With true a proxy also ends each further connection of this session, as soon as a move needs it. */
+  /**
+   * Like `cut`. With true, a proxy also breaks each further connection of this session as soon as a failover
+   * needs it.
+   */
   breakMoves(isOn: boolean): void
-  /** The process dies. The node hears of it after this time, or never. */
+  /** The process dies. The node notices after this time, or never. */
   crash(tellAfterMs: number | undefined): void
-  /** The main thread of the program stands still for this long, while the thread of its connection runs, if it has one. */
+  /** The program's main thread stalls for this long, while its connection thread, if any, keeps running. */
   block(lengthMs: Millis): void
-  /** The process stands still for this long, while its clock goes on. */
+  /** The whole process stalls for this long, while its clock keeps running. */
   hang(lengthMs: Millis): void
-  /** The machine sleeps for this long, and its clock stands still. */
+  /** The machine is suspended for this long, and its monotonic clock stops. */
   suspend(lengthMs: Millis): void
   /** Sets the wall clock forward, or back. */
   stepClock(byMs: Millis): void

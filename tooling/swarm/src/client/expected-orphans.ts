@@ -18,7 +18,7 @@ export class ExpectedOrphans {
       this.#locks.set(lock, { belief: { ...belief }, former: belief })
   }
 
-  /** An unlock that meets a move or a revocation may leave no orphan. */
+  /** An unlock that races with a session failover or a revocation may leave no orphan. */
   doubt(): void {
     if (this.#setup.isExempt('orphaning-unanswered', { unanswered: this.#locks.size }))
       this.#locks.clear()

@@ -1,9 +1,9 @@
 /**
- * The locks of one session, as its client believes in them.
+ * The locks that a client believes it holds in one session.
  *
- * A client believes in less than its node has told it. After the call for a conversion, the client uses only
- * what the old and the new mode and range have in common. After the call for an unlock, the client does not use
- * the lock at all.
+ * The belief is more conservative than what the node has reported. Once it has sent a conversion, the client
+ * uses only what the old and the new mode and range have in common. Once it has sent an unlock, it does not
+ * use the lock at all.
  */
 
 import { usesFrom } from '@holdfast/lock-engine/internal'
@@ -37,7 +37,7 @@ import { ExpectedOrphans } from './expected-orphans.ts'
 export interface BookSetup {
   readonly isExempt: IsExempt
   readonly client: string
-  /** The checkers hear what the client believes. */
+  /** Reports the client's beliefs to the checkers. */
   readonly tell: Hooks
   readonly now: () => Instant
 }
@@ -46,7 +46,7 @@ export class LockBook {
   readonly locks = new Map<number, ClientLock>()
   readonly orphans: ExpectedOrphans
   readonly #setup: BookSetup
-  /** As in the client library, locks and calls take their numbers from one counter. */
+  /** As in the client library, lock ids and call ids come from one counter. */
   readonly numbers = { last: 0 }
 
   constructor(setup: BookSetup) {
@@ -92,7 +92,7 @@ export class LockBook {
     lock.pending = { ...call, calledAt: this.#setup.now(), cancelling: false }
   }
 
-  /** Returns all locks below this lock, each after its parent. */
+  /** Returns all descendants of this lock, each after its parent. */
   below(lock: ClientLock): readonly ClientLock[] {
     const found = [...this.locks.values()].filter(({ parent }) => parent === lock)
     return found.flatMap((child) => [child, ...this.below(child)])
@@ -101,8 +101,8 @@ export class LockBook {
   // --- calls of the client ------------------------------------------------------------------------
 
   /**
-   * Notes the call for a conversion: the client stops using what the conversion may take away. Returns true
-   * when the conversion writes the value block.
+   * Records that a conversion was sent: the client stops using what the conversion may take away. Returns
+   * true when the conversion writes the value block.
    */
   leaves(lock: ClientLock, before: LockMode, options: ConvertOptions): boolean {
     const { mode, range = lock.range, demote, value, invalidate } = options
@@ -179,7 +179,7 @@ export class LockBook {
     return locks
   }
 
-  /** Notes the call for a cancel. Returns false when no call is left to cancel. */
+  /** Records that a cancel was sent. Returns false when no call is left to cancel. */
   cancels(lock: ClientLock, { subtree }: CancelOptions): boolean {
     const locks = subtree === true ? [lock, ...this.below(lock)] : [lock]
     const waiting = locks.filter(({ pending }) => pending !== undefined && !pending.cancelling)
@@ -190,7 +190,10 @@ export class LockBook {
     return waiting.length > 0
   }
 
-  /** Notes that the client uses all that the lock has: after a failed call, or in a new use of a kept lock. */
+  /**
+   * Records that the client uses the lock's full mode and range again: after a failed call, or in a new use
+   * of a kept lock.
+   */
   usesAgain(lock: ClientLock, token?: bigint): void {
     lock.belief.mode = lock.granted
     lock.belief.range = lock.range
@@ -239,7 +242,7 @@ export class LockBook {
     if (pending.kind === 'adopt') this.#setup.tell.onAdopting(lock.belief, 'failed')
     const isRefused = event.outcome === 'refused'
     const mode = event.mode ?? (isRefused ? lock.granted : undefined)
-    // Nobody outside can tell whether the call was queued, which would have changed `persistent`.
+    // An observer cannot tell whether the call was queued, which would have changed `persistent`.
     const named = pending.persistent !== undefined && pending.persistent !== lock.persistent
     if (named && !isRefused) lock.persistent = undefined
     if (mode === undefined && !lock.unlocking) this.drop(lock)
@@ -267,7 +270,10 @@ export class LockBook {
     this.locks.delete(lock.lock)
   }
 
-  /** The session has a new route. A call may reach its queue late, and the last route may have adopted an orphan unheard. */
+  /**
+   * The session has failed over. A call may reach its queue late, and an adoption through the previous node
+   * may have succeeded without the client's knowledge.
+   */
   moved(): void {
     const { tell, now } = this.#setup
     this.orphans.doubt()
@@ -289,8 +295,8 @@ export class LockBook {
   }
 
   /**
-   * Notes the end of the session or of the client itself. Persistent locks become orphans, and so do all locks
-   * above them. During a move nobody outside knows which node keeps the orphans.
+   * Records the end of the session or of the client itself. Persistent locks become orphans, and so do their
+   * ancestors. During a failover an observer cannot know which node keeps the orphans.
    */
   end(incarnation: Incarnation, isMoving: boolean): void {
     const { tell, now } = this.#setup
@@ -314,7 +320,10 @@ export class LockBook {
     this.locks.clear()
   }
 
-  /** The session may expire while its client stands still. A request that was granted unheard is an orphan then. */
+  /**
+   * The session may expire while its client is stalled. A request whose grant the client has not seen is then
+   * an orphan.
+   */
   mayHaveLeft(incarnation: Incarnation): void {
     const { tell, now } = this.#setup
     for (const { belief } of this.#staying().keys()) {

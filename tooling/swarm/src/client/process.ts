@@ -1,7 +1,7 @@
 /**
- * The process of a virtual client: its clock, and whether it runs. While the process hangs, its clock goes on.
- * While its machine is suspended, the clock stands still. The driver notices lost time at the next input,
- * unless the lost time is within the guard.
+ * The process of a virtual client: its clock, and whether it runs. While the process hangs, its clock keeps
+ * running. While its machine is suspended, the clock stops. The driver detects such a clock jump at the next
+ * input, unless it is within `guardMs`.
  */
 import { type ClockGuard, createClockGuard } from '@holdfast/driver'
 import type { Instant, Millis } from '@holdfast/primitives'
@@ -11,7 +11,7 @@ import { MachineClocks } from '../base/machine-clocks.ts'
 export interface ProcessSetup {
   readonly clockRate: number
   readonly clockOffsetMs: Millis
-  /** Lost time up to this length stays unnoticed. */
+  /** Clock jumps up to this length go undetected. */
   readonly guardMs: Millis
   readonly now: () => Instant
   readonly at: (time: Instant, action: () => void) => void
@@ -21,15 +21,15 @@ export class ClientProcess {
   readonly #setup: ProcessSetup
   readonly #clock: SimClock
   #stopsUntil: Instant = 0
-  /** Until when the other threads of the process stand still, too. */
+  /** Until when the other threads of the process are stalled, too. */
   #allStopUntil: Instant = 0
   /** Actions that came while the process did not run, in order. */
   #waiting: (() => void)[] = []
-  /** The same for the thread of the connections. */
+  /** The same for the connection thread. */
   #waitingInThread: (() => void)[] = []
   readonly #clocks = new MachineClocks(() => this.now())
   readonly #guard: ClockGuard
-  /** All the time that the clock guard has reported as lost. */
+  /** The sum of all clock jumps that the clock guard has reported. */
   lostMs: Millis = 0
 
   constructor(setup: ProcessSetup) {
@@ -57,7 +57,7 @@ export class ClientProcess {
     return this.#stopsUntil <= this.#setup.now() && this.#waiting.length === 0
   }
 
-  /** True when only the main thread of the program stands still. */
+  /** True when only the program's main thread is stalled. */
   get isBlocked(): boolean {
     const now = this.#setup.now()
     return this.#allStopUntil <= now && now < this.#stopsUntil
@@ -130,10 +130,13 @@ export class ClientProcess {
   }
 }
 
-/** An alarm rings this much after its time, because a clock is rounded when it is read. */
+/** A timer fires this much after its deadline, because clock readings are rounded. */
 export const ROUNDING_MS = 1e-6
 
-/** Returns the function that sets the alarm, by the clock of the process. Most deadlines move on, so it may ring too early. */
+/**
+ * Returns a function that arms a timer on the process's clock. A later deadline does not re-arm it, so it may
+ * fire early.
+ */
 export function createAlarm(
   { process, at }: Pick<ProcessSetup, 'at'> & { readonly process: ClientProcess },
   ring: () => void,

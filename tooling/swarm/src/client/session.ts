@@ -1,6 +1,7 @@
 /**
- * One session of a virtual client. It runs the real session machine with the clock of the client's process. In the
- * client library, `SessionDriver` has this role. The machine has the connections itself, or a thread has them.
+ * One session of a virtual client. It runs the real session state machine on the clock of the client's
+ * process, as `SessionDriver` does in the client library. The connections belong either to that state machine
+ * or to a separate thread.
  */
 import type { Instant } from '@holdfast/primitives'
 import { createSessionMachine, type LockEnd, type SessionOutput } from '@holdfast/session'
@@ -20,11 +21,11 @@ import { Wires, type WiresSetup } from './wires.ts'
 
 export interface SessionSetup extends Omit<WiresSetup, 'whenRunning' | 'put' | 'onRoute'> {
   readonly numbers: { last: number }
-  /** Takes the outputs of the machine, in order. The session itself sends the messages for the node. */
+  /** Receives the state machine's outputs, in order. The session itself sends the messages for the node. */
   readonly hear: (output: SessionOutput) => void
 }
 
-/** While the program runs, it hears within this time that it may no longer trust its locks. */
+/** A running program must be notified within this time that its lease has expired. */
 const TOLD_WITHIN_MS = 1
 
 export class VirtualSession {
@@ -35,7 +36,7 @@ export class VirtualSession {
   readonly #machine: RoutedSession
   readonly #heard: HeardOfSession
   readonly #setAlarm: (deadline: Instant | undefined) => void
-  /** The lost time that the machine has heard of. */
+  /** The sum of the clock jumps reported to the state machine so far. */
   #lostMs: number
   #mustEnd = false
   #executing = false
@@ -86,7 +87,10 @@ export class VirtualSession {
     return this.#setup.process.now() < this.#machine.trustedUntil
   }
 
-  /** The program blocks its main thread. It asks for its locks at the moment at which it may have lost them. */
+  /**
+   * The program blocks its main thread. It checks its locks at the instant at which its lease may have
+   * expired.
+   */
   block(): void {
     this.#thread?.standIn()
     const { at, now, process } = this.#setup
@@ -99,7 +103,7 @@ export class VirtualSession {
     look()
   }
 
-  /** The program may ask at any moment whether it has its locks, also while it blocks its main thread. */
+  /** The program may check at any moment whether it holds its locks, even while it blocks its main thread. */
   #catchUp(): void {
     for (const news of this.#thread?.readNews() ?? [])
       this.#machine.handle({ kind: 'heard', news }, this.#setup.process.now())
@@ -134,7 +138,7 @@ export class VirtualSession {
     return this.#machine.nextNumber()
   }
 
-  /** The process slept for too long, so the session must end as soon as the process runs again. */
+  /** The process has stalled beyond its lease, so the session must end as soon as the process resumes. */
   expectEnd(): void {
     this.#mustEnd = true
     this.wires.isFrozen = true
@@ -167,7 +171,7 @@ export class VirtualSession {
     if (this.#executing) return
     this.#executing = true
     for (let outputs = this.#machine.drain(); outputs.length > 0; outputs = this.#machine.drain()) {
-      // The checkers must know the new route before the program hears anything of the move.
+      // The checkers must know the new route before the program sees any event of the failover.
       for (const output of outputs) if (isForWires(output)) this.wires.carryOut(output)
       for (const output of outputs)
         if (!isForWires(output) && output.kind !== 'queued') this.#execute(output)
@@ -176,7 +180,7 @@ export class VirtualSession {
     this.#setAlarm(this.#machine.deadline())
   }
 
-  /** Ends the connections. The nodes hear of it after this time, or never. */
+  /** Closes the connections. The nodes notice after this time, or never. */
   cut(tellAfterMs: number | undefined): void {
     this.#isOver = true
     this.wires.end(tellAfterMs)

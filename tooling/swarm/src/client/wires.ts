@@ -11,28 +11,28 @@ export interface WiresSetup extends ClientSetup {
   readonly process: ClientProcess
   /** The number of the session among those of its client. */
   readonly life: number
-  /** Runs the action as soon as the thread of the connections runs. */
+  /** Runs the action as soon as the connection thread runs. */
   readonly whenRunning: (action: () => void) => void
-  /** Gives the machine an input. */
+  /** Passes an input to the state machine. */
   readonly put: (input: LineInput) => void
   /** As in `ConnectionEvents`. */
   readonly onExpired: () => void
-  /** The connection of the route has been cut. */
+  /** The connection of the route (the session's attachment to its current node) has broken. */
   readonly onRouteCut: () => void
   /** The session has confirmed a new route. */
   readonly onMoved: () => void
-  /** The trust of the session rests on this connection from now on. */
+  /** The session lease depends on this connection from now on. */
   readonly onRoute: (connection: Connection) => void
 }
 
 export class Wires {
-  /** The connection of the present route. Absent when no node has accepted the first one. */
+  /** The connection of the current route. Absent when no node has accepted the first one. */
   connection: Connection | undefined
-  /** True from a `confirm` until the session goes on. */
+  /** True during a failover, from the `confirm` until the session resumes. */
   isMoving = false
-  /** True behind a proxy that lets no move end. */
+  /** True behind a proxy that lets no failover complete. */
   breaksMoves = false
-  /** From then on the wires only send the last calls of their program. */
+  /** Once true, the transport neither receives nor dials; it only sends the program's last calls. */
   isFrozen = false
   readonly moves: Moves
   readonly secret: string
@@ -92,7 +92,7 @@ export class Wires {
     this.#cut(this.#route)
   }
 
-  /** The node may hear of the cut, or not. Behind a tunnel both sides hear late. */
+  /** The node may or may not notice the break. Behind a tunnel both sides notice late. */
   #cut(number: number): void {
     const { random, now, at, tunnelMs, isClosing } = this.#setup
     const connection = this.#connections.get(number)
@@ -118,7 +118,7 @@ export class Wires {
     )
   }
 
-  /** Ends all connections. Their nodes hear of it after this time, or never. */
+  /** Closes all connections. Their nodes notice after this time, or never. */
   end(tellAfterMs: number | undefined): void {
     this.isFrozen = true
     for (const connection of this.#connections.values()) connection.cut(tellAfterMs)
@@ -152,7 +152,8 @@ export class Wires {
     this.#connections.get(connection)?.call(call)
     if (call.kind !== 'confirm') return
     this.moves.onConfirm(connection, call, process.now())
-    // A client of 290adb28 closes its last connection, whether or not that node has heard of the move.
+    // A client before 0.2.0 may close its previous connection, whether or not that node knows of the
+    // failover.
     if (random.chance(1, 2)) this.#hangUp(this.#route)
     this.#takeRoute(connection)
     this.isMoving = true

@@ -12,7 +12,7 @@ import { drawPath, drawTiming } from './draw-timing.ts'
 
 /** One of this many worlds runs a hand-written script. */
 const SCHEDULED_ONE_IN = 5
-/** Seeds with this last digit play a world with a store. */
+/** Seeds with this last digit run a world with a store. */
 const ON_STORE = 8
 
 export interface ForcedOptions {
@@ -67,20 +67,22 @@ export function drawOptions(seed: number, forced: ForcedOptions = {}): SwarmOpti
   return withGrace(options, drawGrace(random.fork('grace'), options))
 }
 
-/** Scripts that found a cluster anew do not wait as long as real nodes do, so they get no grace. */
+/**
+ * Scripts that bootstrap a cluster again do not wait as long as real nodes do, so they get no grace period.
+ */
 function drawGrace(random: Random, { schedule, timing }: SwarmOptions): Millis {
   const script = schedule === undefined ? undefined : findSchedule(schedule)
   if (script !== undefined && (script.takesGrace ?? script.hasDrawnFaults) !== true) return 0
   return Math.round(timing.promiseMs * random.pick([0, 0, 0, 0.3, 1, 2]))
 }
 
-/** Draws first fencing tokens that soon need one more bit. */
+/** Draws initial fencing tokens that soon cross a power of two. */
 function drawTokens(random: Random): Pick<SwarmOptions, 'tokensPerView' | 'founded'> {
   const founded = 2 ** random.pick([0, 23, 31, 32, 33]) - random.pick([1, 3, 9])
   return { tokensPerView: random.pick([20, 2_000, 2 ** 27]), founded: Math.max(0, founded) }
 }
 
-/** The scripts take turns, so that a short run plays each of them. */
+/** The scripts are chosen round-robin, so that a short run covers each of them. */
 function scheduleOf(seed: number): string | undefined {
   if (seed % 10 === ON_STORE) return 'store-faults'
   if (seed % SCHEDULED_ONE_IN !== 0) return undefined

@@ -6,8 +6,8 @@ import type { SwarmOptions } from '../world/options.ts'
 export const SLEW: number = 1 / 12
 
 /**
- * In a fifth of the worlds one machine slews at chrony's limit, under the shipped `rho`. It runs a node, or clients. All
- * other clocks are 1 % off in the other direction.
+ * In a fifth of the worlds, one machine's clock slews at chrony's limit, with the default drift bound `rho`.
+ * That machine runs a node, or clients. All other clocks are 1 % off in the other direction.
  */
 export function withSlew(options: SwarmOptions, hasPrograms: boolean): SwarmOptions {
   const random = createRandom(`${options.seed}/slew`)

@@ -8,10 +8,11 @@ import type { Random } from '@holdfast/primitives'
 import type { Latency, Path } from '@holdfast/simulator'
 
 /**
- * Draws a timing profile, made faster by a factor so that a short world has many views.
+ * Draws a timing profile, sped up by a factor so that a short world has many views.
  *
- * The guard is nearly zero, because a simulated machine acts at the moment of its check, and any slack would
- * hide bugs. For the same reason rho can be so small that a missing factor is always noticed.
+ * The safety margin `guardMs` is nearly zero, because a simulated machine acts at the instant of its check,
+ * and any slack would hide bugs. For the same reason the drift bound `rho` can be so small that a missing
+ * factor is always noticed.
  */
 export function drawTiming(random: Random, long: boolean): MembershipTiming {
   const { profile, divisor } = random.pick(long ? longProfiles : shortProfiles)
@@ -21,7 +22,7 @@ export function drawTiming(random: Random, long: boolean): MembershipTiming {
     suspectMs: profile.suspectMs / divisor,
     promiseMs: profile.promiseMs / divisor,
     rho,
-    // Only a node that loses time unnoticed needs a longer guard: see the fault `lost-time`.
+    // Only a node with undetected clock jumps needs a larger margin: see the fault `lost-time`.
     guardMs: random.pick([0.01, 0.01, profile.guardMs / divisor]),
     electionMs: profile.electionMs / divisor,
     batchMs: profile.batchMs / divisor,

@@ -5,12 +5,12 @@ import type { Fault } from './fault.ts'
 export const clientCrash: Fault = (world, random) => {
   const { client } = random.pick(world.workingClients)
   if (!client.connected) return undefined
-  // When the whole host dies, the node hears nothing.
+  // When the whole host dies, the node is not notified.
   client.crash(random.chance(2, 3) ? random.below(50) : undefined)
   return () => undefined
 }
 
-/** The machine sleeps. Its clock stands still, so the client does not notice a short sleep. */
+/** The machine is suspended. Its monotonic clock stops, so the client does not notice a short suspend. */
 export const clientSuspend: Fault = (world, random) => {
   const { client } = random.pick(world.workingClients)
   const { timing, nodeLimits } = world.options
@@ -25,7 +25,7 @@ export const clientClockStep: Fault = (world, random) => {
   return () => undefined
 }
 
-/** The process hangs and sends no pings. Its clock goes on. */
+/** The process hangs and sends no pings. Its clock keeps running. */
 export const clientHang: Fault = (world, random) => {
   const { client } = random.pick(world.workingClients)
   const { sessionLeaseMs } = world.options.nodeLimits
@@ -34,7 +34,7 @@ export const clientHang: Fault = (world, random) => {
   return () => undefined
 }
 
-/** The client's program computes, and lets nothing else run; the thread of its connection goes on. */
+/** The client's program blocks its event loop; its connection thread keeps running. */
 export const clientBlock: Fault = (world, random) => {
   const { client } = random.pick(world.workingClients)
   client.block(world.options.nodeLimits.sessionLeaseMs * random.pick([0.5, 1.5, 3]))

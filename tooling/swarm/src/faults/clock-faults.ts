@@ -1,4 +1,4 @@
-/** Faults of the nodes' clocks. The shipped clock guard decides what a node hears of them. */
+/** Faults of the nodes' clocks. The production clock guard decides what a node detects of them. */
 import { type ClockGuard, createClockGuard } from '@holdfast/driver'
 import { drawStepMs, MachineClocks } from '../base/machine-clocks.ts'
 import type { WorldNode } from '../base/world-node.ts'
@@ -21,7 +21,10 @@ export function clocksOf(world: World, node: WorldNode): GuardedClocks {
   return made
 }
 
-/** Ends a pause or a suspend. As under a driver, the node hears of lost time before any other input. */
+/**
+ * Ends a pause or a suspend. As with the real driver, the node is notified of a clock jump before any other
+ * input.
+ */
 export function wakeUp(world: World, node: WorldNode, tick: 'before' | 'behind' = 'before'): void {
   const { clocks, guard } = clocksOf(world, node)
   if (node.state === 'suspended')
@@ -30,7 +33,7 @@ export function wakeUp(world: World, node: WorldNode, tick: 'before' | 'behind' 
   node.resume(lostMs === undefined ? { tick } : { tick, first: { kind: 'clock-jumped', lostMs } })
 }
 
-/** The monotonic clock stands still for a moment, as when a hypervisor moves the machine. The guard may miss that. */
+/** The monotonic clock stops briefly, as in the live migration of a VM. The clock guard may miss that. */
 export const lostTime: Fault = (world, random) => {
   const { guardMs } = world.options.timing
   const running = world.nodes.filter((node) => node.state === 'running')

@@ -1,4 +1,7 @@
-/** The core is the part of a world that must grant locks while the rest is broken. */
+/**
+ * Liveness under partial failure: the core is the set of healthy nodes that must grant locks while the rest
+ * is broken.
+ */
 import type { NodeName } from '@holdfast/primitives'
 import { cutBetween } from '@holdfast/simulator'
 import type { FaultName } from '../base/fault-names.ts'
@@ -15,10 +18,10 @@ export interface Core {
 }
 
 /**
- * Takes nodes away at random, as long as the others have a quorum. They need it among the first voters and in
- * each view that may count, because the cluster chooses new voters when nodes leave. When disks, late voters or
- * orders may have changed the voters otherwise, the core is all nodes. A spare node that never ran is not
- * needed.
+ * Removes nodes at random, as long as the others have a quorum. They need it among the initial voters and in
+ * every view that may be in effect, because the cluster chooses new voters when nodes leave. When lost disks,
+ * late voters or admin commands may have changed the voters otherwise, the core is all nodes. A spare node
+ * that never ran is not needed.
  */
 export function chooseCore(world: World): Core {
   const { options } = world
@@ -73,8 +76,8 @@ function mayChangeElectorate(world: World): boolean {
 }
 
 /**
- * Starts and connects the core, and leaves the other nodes dead or cut off. Returns a function that repairs
- * them.
+ * Starts and connects the core, and leaves the other nodes dead or partitioned. Returns a function that
+ * repairs them.
  */
 export function breakTheRest(world: World, core: Core): () => void {
   const random = world.simulation.random('the rest')

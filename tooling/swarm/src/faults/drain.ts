@@ -3,13 +3,13 @@ import type { World } from '../world/world.ts'
 import type { Fault } from './fault.ts'
 import { orderAll } from './orders.ts'
 
-/** How often the operator checks that the node grants new locks again. */
+/** How many times the operator checks that the node grants new locks again. */
 const LOOKS = 20
 
 /**
  * An operator drains a node for a while. The node may restart in that time. Nodes without a quorum refuse the
- * order that ends the drain, and a node that was cut off may deliver the first order late. So the operator
- * checks the node for a while.
+ * `resume` command, and a node that was partitioned may deliver the `drain` command late. So the operator
+ * keeps checking the node for a while.
  */
 export const drain: Fault = (world, random) => {
   const running = world.nodes.filter((node) => node.state === 'running')

@@ -24,19 +24,24 @@ export function mayLoseDisk(world: World, victim: WorldNode): boolean {
   return views.length > 0 && views.every((view) => hasQuorumWithout(world, view, victim))
 }
 
-/** True from the order to leave, which a view shows only later. */
+/** True from the request to leave, which a view reflects only later. */
 export function isLeaving(node: WorldNode): boolean {
   return node.machine?.status(node.localNow()).state === 'leaving'
 }
 
-/** The leader may have heard the other voters already, and be about to drop the votes of those that leave. */
+/**
+ * The leader may already have the other voters' answers, and be about to drop the votes of the leaving nodes.
+ */
 function withoutLeavers({ nodes }: World, view: View): View {
   const leavers = nodes.filter(isLeaving)
   const voters = view.voters.filter(({ node }) => leavers.every(({ name }) => name !== node))
   return { ...view, voters }
 }
 
-/** True when the founders without a view could found a second cluster, once the others are out of reach. `limits.md` rules that out. */
+/**
+ * True when the initial voters that have no view could bootstrap a second cluster once the others are
+ * unreachable. `limits.md` rules that out.
+ */
 export function couldFoundAnew({ nodes, options }: World, victim: WorldNode): boolean {
   const isBlank = (node: WorldNode): boolean =>
     node === victim || (node.disk.record as RecordShape | undefined)?.view === undefined

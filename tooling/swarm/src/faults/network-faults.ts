@@ -120,8 +120,8 @@ export const latePackets: Fault = (world, random) => {
 }
 
 /**
- * Datagrams arrive a second time, much later. Some arrive at a node that they were not meant for: in another
- * epoch, for another ballot, or at a later start of the process.
+ * Datagrams arrive a second time, much later. Some reach a recipient that they were not meant for: in another
+ * epoch, for another ballot, or at a later incarnation.
  */
 export const strayDatagrams: Fault = (world, random) => {
   const spanMs = world.options.timing.promiseMs * random.pick([0.1, 1, 5])
@@ -133,7 +133,7 @@ export const strayDatagrams: Fault = (world, random) => {
   })
 }
 
-/** Repeats the datagrams of a packet at a random node other than the sender. */
+/** Delivers a packet's datagrams again to `to` after `lateMs`, unless that node is the sender. */
 export function repeatAstray(
   { simulation }: World,
   { from, packet }: Flight<Carried>,

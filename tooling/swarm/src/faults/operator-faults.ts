@@ -48,8 +48,8 @@ export const replace: Fault = (world, random) => {
 }
 
 /**
- * One node comes back at another address, or all nodes do, as after a power failure. No member calls a node that still
- * waits to join. So the operator restarts such a node with the new addresses.
+ * One node comes back at another address, or all nodes do, as after a power failure. No member dials a node
+ * that is still waiting to join, so the operator restarts such a node with the new addresses.
  */
 export const move: Fault = (world, random) => {
   const nodes = random.chance(1, 3) ? world.nodes : [random.pick(world.nodes)]

@@ -1,4 +1,4 @@
-/** Orders that operators give to a running cluster. The nodes carry them out through agreed views. */
+/** Admin commands that operators send to a running cluster. The nodes apply them through agreed views. */
 import type { MembershipTiming } from '@holdfast/membership'
 import type { Random } from '@holdfast/primitives'
 import type { SessionCall } from '@holdfast/session'
@@ -6,10 +6,10 @@ import type { WorldNode } from '../base/world-node.ts'
 import type { World } from '../world/world.ts'
 import type { Fault } from './fault.ts'
 
-/** Each order has a session of its own. No client of the world ever gets these numbers. */
+/** Each command has its own session. No client of the world ever gets these ids. */
 const FIRST_SESSION = 1_000_000_000
 
-/** Gives the order to every node that runs, because a single node may know no leader. */
+/** Sends the command to every running node, because a single node may know no leader. */
 export function orderAll(world: World, random: Random, order: string): void {
   const session = drawSession(random)
   for (const node of world.nodes) callAsOperator(node, session, { kind: 'order', call: 1, order })
@@ -32,7 +32,7 @@ export function orderTiming(world: World, random: Random, timing: MembershipTimi
   orderAll(world, random, `timing fast ${lengths.join(' ')}`)
 }
 
-/** The whole cluster gets longer or shorter promises and graces, and later the old ones again. */
+/** The whole cluster gets longer or shorter leases and grace periods, and later the old ones again. */
 export const retime: Fault = (world, random) => {
   const { timing } = world.options
   const promiseMs = Math.round(timing.promiseMs * random.pick([0.7, 1.5, 2]))
@@ -47,7 +47,7 @@ export function votersShrink(world: World): void {
   world.votersShrinkUntil = world.simulation.now + 4 * world.options.timing.promiseMs
 }
 
-/** An operator removes the vote of a node that is away. Later the node comes back. */
+/** An operator removes the vote of a node that is down. Later the node comes back. */
 export const remove: Fault = (world, random) => {
   const running = world.nodes.filter((node) => node.state === 'running')
   if (running.length < 2) return undefined
@@ -56,9 +56,10 @@ export const remove: Fault = (world, random) => {
   let isOver = false
   const orderAgain = (): void => {
     if (isOver) return
-    // The cluster refuses the order until it has evicted the node.
+    // The cluster refuses the command until it has evicted the node.
     orderAll(world, random, `remove ${node.name}`)
-    // Single votes go down to an odd number at once. Two heavy votes may be left that need each other.
+    // Voters with one vote each are reduced to an odd number at once. With weighted votes, two voters may
+    // remain that need each other.
     if (world.options.nodes.some(({ votes }) => votes > 1)) votersShrink(world)
     world.simulation.after(world.options.timing.promiseMs / 2, orderAgain)
   }

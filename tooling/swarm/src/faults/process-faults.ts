@@ -57,7 +57,10 @@ export const pause: Fault = (world, random) => {
   return () => wakeUp(world, node, tick)
 }
 
-/** The monotonic clock stands still. The driver's guard reports this to the machine before any other input. */
+/**
+ * The monotonic clock stops. The driver's clock guard reports this to the state machine before any other
+ * input.
+ */
 export const suspend: Fault = (world, random) => {
   const node = pickRunning(world, random)
   if (node === undefined) return undefined

@@ -1,4 +1,4 @@
-/** Faults of the store, and of the ways to it. All of them keep the contract of a store. */
+/** Faults of the store and of the network paths to it. All of them stay within the store's contract. */
 import type { Millis, NodeName, Random } from '@holdfast/primitives'
 import { cutBetween, drawWithin } from '@holdfast/simulator'
 import type { storeFaultNames } from '../base/fault-names.ts'
@@ -14,7 +14,7 @@ function some(world: World, random: Random): readonly NodeName[] {
   return everybody(world).filter(() => random.chance(thirds, 3))
 }
 
-/** From a part of the time that a request may take to several outage times. */
+/** From a fraction of the request timeout to several outage times. */
 function drawSpan({ options }: World, random: Random): Millis {
   return (options.store?.aloneMs ?? 0) * random.pick([0.1, 0.3, 1, 4])
 }

@@ -1,6 +1,6 @@
 /**
- * Reads the tables of all masters at one moment, which no node of a cluster can do. Reading is slow. So the
- * onlooker reads only when a call has waited long enough for the deadlock search.
+ * Takes a global snapshot of the waits at all masters, which no real node can do. That is slow, so the
+ * observer reads only when a call has waited long enough for the deadlock search.
  */
 import type { NodeInput, NodeOutput, Packet } from '@holdfast/node/internal/machine'
 import type { Instant } from '@holdfast/primitives'
@@ -11,9 +11,9 @@ import { readWaits } from './read-waits.ts'
 
 /** Shorter than the shortest wait after which the search looks at a call, by any clock. */
 const QUIET_MS = 40
-/** How long the onlooker expects masters to keep the calls of a session that has ended. */
+/** How long the observer expects masters to keep the calls of a session that has ended. */
 const ABANDONED_MS = 500
-/** A search that is under way goes on after the old calls have ended, and may find a cycle of young ones. */
+/** A running search continues after the old calls have ended, and may find a cycle of newer ones. */
 const SEARCH_MS = 100
 
 export class Onlooker {
@@ -22,7 +22,10 @@ export class Onlooker {
   readonly #now: () => Instant
   /** Nodes whose tables may have changed since the last reading. */
   readonly #changed = new Set<WorldNode>()
-  /** The search reads a joint party as soon as it gets a session. Then it may deny a call that has hardly waited. */
+  /**
+   * The search examines a joint party (the sessions of one program) as soon as a session joins it. It may
+   * then deny a call that has hardly waited.
+   */
   #jointCallAt: Instant | undefined
   /** When a call was last old enough for the search. */
   #dueAt: Instant = Number.NEGATIVE_INFINITY

@@ -54,8 +54,9 @@ export function readWaits(node: WorldNode, locks: KnownLocks): readonly WaitFact
 }
 
 /**
- * A master gives the orphans of a node that has left new sessions, which no call has named. Such an orphan still counts
- * for its owner. Its report does not tell whether the search may skip it, so it is no certain blocker.
+ * A master assigns the orphans of a departed node to new sessions, which appear in no call. Such an orphan
+ * still counts for its owner. Its report does not show whether the search may skip it, so it is not a certain
+ * blocker.
  */
 function ownedOrphan(report: EngineLockReport): Known | undefined {
   const { orphan, owner, range, holder, session, lock } = report

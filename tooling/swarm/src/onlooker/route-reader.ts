@@ -1,4 +1,7 @@
-/** Reads what the nodes keep of sessions, after each step of a move. A fault of a move may show only until the next step. */
+/**
+ * Reads the nodes' session state after each step of a session failover. A failover bug may be visible only
+ * until the next step.
+ */
 import type { NodeMachine, NodeOutput, Packet } from '@holdfast/node/internal/machine'
 import type { Incarnation, Instant } from '@holdfast/primitives'
 import type { MasteredFact } from '../base/facts.ts'
@@ -10,7 +13,7 @@ import { LOCKS_MAX } from './read-waits.ts'
 export interface RouteReaderSetup {
   readonly tell: Pick<Hooks, 'onForgotten' | 'onSettled'>
   readonly now: () => Instant
-  /** Runs the action when the present turn has ended, and its outputs are known. */
+  /** Runs the action when the current turn has ended and its outputs are known. */
   readonly afterTurn: (action: () => void) => void
   readonly nodes: () => readonly WorldNode[]
 }
@@ -19,9 +22,12 @@ export class RouteReader {
   readonly #setup: RouteReaderSetup
   /** The sessions that have ended, and that their node still knows. */
   readonly #ended = new Records<Incarnation | undefined, Set<number>>(() => new Set())
-  /** The starts that have left their locks to the next start. */
+  /** The incarnations that have saved their locks for the next one. */
   readonly #saved = new Set<Incarnation | undefined>()
-  /** The starts that have died. Their last turn may lack outputs, such as the `resumed` that lets them forget a route. */
+  /**
+   * The incarnations that have crashed. Their last turn may lack outputs, such as the `resumed` that lets
+   * them forget a route.
+   */
   readonly #crashed = new Set<Incarnation | undefined>()
   #isDue = false
 

@@ -61,5 +61,5 @@ const bugs: readonly Bug[] = [
   },
 ]
 
-/** The mutations of the rules by which an agent lends its trust to a program. */
+/** Mutations of the rules by which an agent delegates its session lease to a program. */
 export const agentPlants: readonly Bug[] = bugs.map((bug) => ({ ...bug, programs: true }))

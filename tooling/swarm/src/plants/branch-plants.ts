@@ -112,5 +112,8 @@ const bugs: readonly Bug[] = [
   },
 ]
 
-/** The mutations of the rules by which a busy program goes straight to the masters. */
+/**
+ * Mutations of the rules for direct sessions (branches), by which a busy program connects straight to the
+ * masters.
+ */
 export const branchPlants: readonly Bug[] = bugs.map((bug) => ({ ...bug, programs: true }))

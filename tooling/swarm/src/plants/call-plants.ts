@@ -1,6 +1,6 @@
 import type { Bug } from './plant.ts'
 
-/** Bugs of ranges, owners, trees, orphans and the rarer terms of calls. */
+/** Bugs in ranges, owners, trees, orphans and the rarer call options. */
 export const callPlants: readonly Bug[] = [
   {
     name: 'one-row-for-all',

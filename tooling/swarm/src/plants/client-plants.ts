@@ -4,7 +4,7 @@ const machine = 'packages/session/src/machine/session-machine.ts'
 const ledger = 'packages/session/src/ledger/ledger.ts'
 const trust = 'packages/session/src/route/trust.ts'
 
-/** Bugs of the session machine, with which a client keeps its locks. */
+/** Bugs in the client's session state machine. */
 export const clientPlants: readonly Bug[] = [
   {
     name: 'trust-beyond-the-authority',

@@ -2,7 +2,7 @@ import type { Bug } from './plant.ts'
 
 const folder = 'packages/membership/src'
 
-/** The mutations of the rules for copies of a store, and for deaths that a machine proves. */
+/** Mutations of the rules for copies of a store, and for process deaths that the host can prove. */
 export const copyPlants: readonly Bug[] = [
   {
     name: 'admitted-without-proof',

@@ -199,7 +199,7 @@ export const membershipPlants: readonly Bug[] = [
     file: 'packages/membership/src/by-voters/substitutes.ts',
     find: 'ghosts: [...members, ...view.ghosts]',
     replace: 'ghosts: [...view.ghosts]',
-    // After `found-anew` a second rule waits for the same promises.
+    // After `found-anew` a second rule waits for the same leases.
     also: [
       {
         file: 'packages/membership/src/rules/activation.ts',

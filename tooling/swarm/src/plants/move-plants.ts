@@ -6,7 +6,7 @@ const holder = 'packages/lock-engine/src/reclaim/holder-reclaims.ts'
 const openTree = 'packages/lock-engine/src/reclaim/open-tree.ts'
 const masterRoutes = 'packages/lock-engine/src/master/routes.ts'
 
-/** Bugs in the move of a session, from its attach to the last reclaim. */
+/** Bugs in session failover, from the attach to the last reclaim. */
 export const movePlants: readonly Bug[] = [
   {
     name: 'reclaim-after-a-gap',

@@ -4,12 +4,12 @@ import type { Edit, Plant } from './plant.ts'
 
 const root = new URL('../../../../', import.meta.url)
 
-/** All places that a bug changes. */
+/** All edits that make up a bug. */
 export function editsOf(plant: Plant): readonly Edit[] {
   return [plant, ...(plant.also ?? [])]
 }
 
-/** The source with the bug in it; throws when the place is not there exactly once. */
+/** The source with the bug in it; throws unless `find` occurs exactly once. */
 export function mutate(source: string, edit: Edit): string {
   const found = source.split(edit.find).length - 1
   if (found !== 1) {

@@ -9,12 +9,12 @@ export interface Edit {
 /** A bug as a textual change of one source file. */
 export interface Bug extends Edit {
   readonly name: string
-  /** The same rule where it is kept a second time: the bug is to forget it in all places. */
+  /** Edits of other code that enforces the same rule: the bug has to remove it everywhere. */
   readonly also?: readonly Edit[]
   readonly note: string
-  /** The hand-written script that hits it, where chance alone takes too long. */
+  /** The scripted schedule that triggers the bug, where random faults take too long. */
   readonly schedule?: string
-  /** A seed that finds a rare bug. The hunt tries it first, and then searches as for every other bug. */
+  /** A seed that finds a rare bug. It is tried first, before the usual search. */
   readonly seed?: number
   /** True for a bug in the client library, which only worlds with programs run. */
   readonly programs?: true

@@ -1,6 +1,6 @@
 import type { Bug } from './plant.ts'
 
-/** Bugs of recovery and of the composition. */
+/** Bugs in recovery and in the way a node wires its parts together. */
 export const recoveryPlants: readonly Bug[] = [
   {
     name: 'open-before-all-told',

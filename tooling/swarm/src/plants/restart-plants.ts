@@ -5,7 +5,7 @@ const node = 'apps/node/src/machine/node-parts.ts'
 const list = 'apps/node/src/machine/restart/session-list.ts'
 const schedule = 'restarts-alone'
 
-/** Bugs of a node that is alone, and lists sessions for its next start. */
+/** Bugs in how a single-node cluster saves sessions across a restart. */
 export const restartPlants: readonly Bug[] = [
   {
     name: 'listed-sessions-awaited-briefly',

@@ -2,7 +2,7 @@ import type { Bug } from './plant.ts'
 
 const folder = 'packages/membership/src'
 
-/** The mutations of agreement by a store, one for each rule that it cannot do without. */
+/** Mutations of store-based membership, one for each essential rule. */
 export const storePlants: readonly Bug[] = [
   {
     name: 'outage-from-answer',

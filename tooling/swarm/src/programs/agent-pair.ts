@@ -1,9 +1,9 @@
 /**
- * A thin program and its agent, which runs as it is shipped. Each is a process that may stand still or be killed. The pair checks
- * what the ledger would seldom see:
+ * A thin client program and its agent, which runs the production code. Each is a process that may stall or be
+ * killed. The pair checks what `ProgramChecker` would seldom catch:
  *
- * - When the agent confirms a move, the next node has promised all that the program still trusts.
- * - The agent lets go of a dead program at once, and of a frozen one soon after its deadline.
+ * - When the agent confirms a session failover, the new node's lease covers the program's current deadline.
+ * - The agent releases a dead program's locks at once, and a frozen one's soon after its deadline.
  */
 import { type AgentLine, readLine, ServedProgram, SpaceCounts } from '@holdfast/agent/internal'
 import type { Instant, Millis } from '@holdfast/primitives'
@@ -20,12 +20,12 @@ export interface PairSetup {
   readonly neighbours: readonly string[]
   readonly clock: Clock
   readonly sockets: Sockets
-  /** How long a line takes, because a busy machine runs its reader late. */
+  /** The delivery delay of a protocol line, because a busy machine schedules its reader late. */
   readonly latencyMs: Millis
   note(what: string, detail?: unknown): void
 }
 
-/** Longer than any promise of a node, with the silence that the agent allows. */
+/** Longer than any session lease plus the silence that the agent tolerates. */
 const FROZEN_MS = 40_000
 
 export class AgentPair {
@@ -85,7 +85,7 @@ export class AgentPair {
     this.over.resolve()
   }
 
-  /** The program hears of the end of its connection only when it runs. */
+  /** The program notices the closed connection only when it runs. */
   killAgent(): void {
     this.#setup.sockets.kill(this.agent)
     const close = (): void => this.client.close({ reason: 'connection-lost' })
@@ -93,7 +93,9 @@ export class AgentPair {
     this.#end()
   }
 
-  /** The session moves, at a moment when the next node may promise less than the last one. */
+  /**
+   * Forces a session failover, at a moment when the new node may grant a shorter lease than the previous one.
+   */
   cutAgent(): void {
     for (const socket of this.#setup.sockets.open)
       if (socket.process === this.agent && socket.secret !== undefined) socket.cut(0)

@@ -1,4 +1,7 @@
-/** The jobs of a program that locks so much that it opens branches. They check that it notices nothing of these. */
+/**
+ * The jobs of a program that locks so often that it opens direct sessions to the masters (branches). They
+ * check that branches are transparent to the program.
+ */
 import { type Completion, type Lock, type LockHandle, LockLostError } from '@holdfast/client'
 import { Violation } from '../checkers/checker.ts'
 import { type Desk, drawHoldMs, holding, type Job, take } from './jobs.ts'
@@ -140,7 +143,10 @@ async function holdBelow(
   }
 }
 
-/** Takes the children of two roots in any order. The roots may be in two sessions, so only a joint party shows the cycle. */
+/**
+ * Takes the children of two roots in any order. The roots may be in two sessions, so the cycle shows only if
+ * these count as one (joint) party.
+ */
 const crossing: Job = async (desk) => {
   const { cluster, random } = desk
   const space = cluster.lockspace('crossing')
@@ -172,7 +178,10 @@ async function withTwinRoots(
   }
 }
 
-/** Asks on a branch for a child that it holds on its first connection. That call must end without a search. */
+/**
+ * Requests on a branch a child that it holds on its first connection. That call must end without a deadlock
+ * search.
+ */
 const belowItself: Job = (desk) =>
   withTwinRoots(desk, (routed, relayed) =>
     holdBelow(desk, relayed, async () => {
@@ -197,7 +206,10 @@ const twiceInLine: Job = (desk) =>
     await Promise.all(calls.map((lock) => lock.unlock()))
   })
 
-/** Leaves a lockspace in which it has locks in several sessions, just behind a conversion. It keeps all locks, or none. */
+/**
+ * Leaves a lockspace in which it has locks in several sessions, right after sending a conversion. It must
+ * keep all locks, or none.
+ */
 const leaving: Job = async ({ cluster, process, ledger, random }) => {
   const name = ledger.newOwner(process.program)
   const locks: Lock[] = []

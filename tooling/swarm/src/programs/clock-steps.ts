@@ -1,4 +1,7 @@
-/** Steps the wall clocks of programs and agents. They notice that through the shipped clock of the client library. */
+/**
+ * Steps the wall clocks of programs and agents. They detect that through the client library's production
+ * clock.
+ */
 import type { SessionClock } from '@holdfast/client'
 import { createGuardedClock } from '@holdfast/client/internal'
 import { drawStepMs, MachineClocks } from '../base/machine-clocks.ts'
@@ -22,7 +25,7 @@ export function stepClocks({ simulation, options, counts }: World): void {
     const drawnMs = drawStepMs(random, timing.promiseMs)
     // Where locks must stay, a clock gains at most 500 ms of the default timing.
     const byMs = mayLose === undefined ? drawnMs : Math.min(drawnMs, timing.promiseMs / 6)
-    // A forward step would be a second fault, which may use up the time for a move.
+    // A forward step would be a second fault, which may use up the time for a session failover.
     if (mayLose === 'no lock' && byMs > 0) return
     if (mayLose !== undefined && clocks.steppedMs !== 0) return
     clocks.steppedMs += byMs

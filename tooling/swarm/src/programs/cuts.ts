@@ -1,4 +1,7 @@
-/** Breaks the connections of programs: one alone, all of a program at once, and the next ones during the move. */
+/**
+ * Breaks the connections of programs: a single one, all of a program's at once, and the new ones during a
+ * session failover.
+ */
 import { TIMING_DEFAULT } from '@holdfast/membership'
 import type { Instant, Millis } from '@holdfast/primitives'
 import { drawExponential } from '@holdfast/simulator'
@@ -7,7 +10,7 @@ import type { World } from '../world/world.ts'
 import type { Process } from './process.ts'
 import type { Sockets } from './sockets.ts'
 
-/** How often the moves of all programs break at the end of a world. */
+/** How many times the failovers of all programs are interrupted at the end of a world. */
 const BROKEN_MOVES = 3
 
 export function cutConnections(world: World, sockets: Sockets, until: Instant): void {
@@ -18,7 +21,7 @@ export function cutConnections(world: World, sockets: Sockets, until: Instant): 
   const outages = simulation.random('outages')
   if (connectionMs === undefined || connectionMs === NO_CUTS_MS) return
   const hasTunnels = mayLose === undefined && tunnels.chance(1, 2)
-  // Several cuts within one promise may take all the time that a program has for its move.
+  // Several breaks within one lease may use up all the time that a program has for its failover.
   const gapMs = mayLose === undefined ? 0 : timing.promiseMs
   const isOutage = (): boolean => mayLose === undefined && outages.chance(1, 3)
   const cutLater = (): void =>
@@ -29,7 +32,7 @@ export function cutConnections(world: World, sockets: Sockets, until: Instant): 
       if (remote.length === 0) return
       const socket = random.pick(remote)
       simulation.trace.add(simulation.now, socket.process.program, 'cut from', socket.remote.node)
-      // A tunnel passes nothing on any more, and later ends each side by itself.
+      // A tunnel stops forwarding, and later closes each side separately.
       if (hasTunnels) return socket.cut(tunnels.below(1_000), tunnels.below(5_000))
       const others = remote.filter((one) => one !== socket && one.process === socket.process)
       const tellAfterMs = random.chance(1, 2) ? random.below(50) : undefined
@@ -48,7 +51,10 @@ export function addProxy({ simulation, options }: World, sockets: Sockets, until
   simulation.at(until, () => sockets.proxied.clear())
 }
 
-/** In some worlds single sessions of a busy program find no node any more, while its other sessions go on. */
+/**
+ * In some worlds individual sessions of a busy program can no longer reach any node, while its other sessions
+ * continue.
+ */
 export function banSessions(
   { simulation, options }: World,
   sockets: Sockets,
@@ -87,8 +93,8 @@ export function cutsOfJobs(
 }
 
 /**
- * All connections of each program break at once. That must cost no lock, so it happens while no node leaves: the two together
- * could use up the time for a move.
+ * Breaks all connections of each program at once. No lock may be lost, so this happens while no node is
+ * leaving: the two together could use up the time for a failover.
  */
 export async function cutOffPrograms(
   world: World,
@@ -99,14 +105,15 @@ export async function cutOffPrograms(
   const { simulation, options } = world
   const { promiseMs } = options.timing
   if (options.connectionMs === undefined || options.mayLose !== 'nothing') return
-  // A shorter promise has no time for several moves.
+  // A shorter lease leaves no time for several failovers.
   const brokenMoves = promiseMs < TIMING_DEFAULT.promiseMs ? 0 : BROKEN_MOVES
   await pass(3 * promiseMs)
-  // A node that is alone may still wait for the sessions of its last start before it leaves.
+  // The node of a single-node cluster may still wait for its previous incarnation's sessions before it shuts
+  // down.
   if (world.nodes.some((one) => one.machine?.status(one.localNow()).state === 'leaving')) return
   for (let outage = 0; outage <= brokenMoves; outage += 1) {
     const remote = [...sockets.open].filter(({ isDirect }) => !isDirect)
-    // In the last outage a program hears of its spare connection first.
+    // In the last outage a program notices the loss of its standby connection first.
     if (outage === BROKEN_MOVES) remote.reverse()
     for (const [process, [socket, ...others]] of Map.groupBy(remote, (one) => one.process)) {
       simulation.trace.add(simulation.now, process.program, 'cut from', 'all nodes')
@@ -117,7 +124,7 @@ export async function cutOffPrograms(
   }
 }
 
-/** The next one or two connections of the process break while they take its locks over. */
+/** The next one or two connections of the process break during the failover to them. */
 function breakMoves({ simulation }: World, sockets: Sockets, process: Process): void {
   const random = simulation.random(`moves of ${process.program} at ${simulation.now}`)
   const frames = Array.from({ length: random.pick([1, 1, 2]) }, () => random.below(5))

@@ -1,4 +1,7 @@
-/** A program in the process of a node. It has the clock of that node, and takes lone locks within the call. */
+/**
+ * A program embedded in a node's process. It uses that node's clock, and takes uncontended locks
+ * synchronously.
+ */
 import { type Cluster, type ClusterOptions, createCluster } from '@holdfast/client'
 import { createGuardedClock } from '@holdfast/client/internal'
 import type { NodeInput, NodeMachine } from '@holdfast/node/internal/machine'

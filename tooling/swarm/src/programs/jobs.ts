@@ -1,4 +1,4 @@
-/** The things that a program does with the public calls of the client library. */
+/** The jobs that a simulated program runs against the client library's public API. */
 import {
   type AcquireOptions,
   type Cluster,
@@ -23,7 +23,7 @@ export interface Desk {
   readonly cluster: Cluster
   readonly ledger: Ledger
   readonly random: Random
-  /** Takes an error that the job does not throw. */
+  /** Checks that an error which the job does not rethrow is an expected one. */
   judge(error: unknown): void
   /** In a world that allows it, the connections may break now. The node gets the last calls, and its answers are lost. */
   mayCut(): void
@@ -35,7 +35,10 @@ export const MODES: readonly LockMode[] = ['NL', 'CR', 'CW', 'PR', 'PR', 'PW', '
 const NAMES = ['a', 'b', 'c', 'd', 'e', 'f']
 /** The reason with which a program aborts its own calls. */
 export const IMPATIENCE = new Error('the program waits no longer')
-/** By the docs of `timeoutMs`. Naming the holder may take the same time again. */
+/**
+ * How late a timeout may fire, according to the docs of `timeoutMs`. Looking up the holder may take as long
+ * again.
+ */
 const LATE_MS = 250 + 250
 
 export function drawHoldMs(random: Random): Millis {
@@ -62,7 +65,7 @@ export function drawLimit(
   return way === 2 ? { signal: drawSignal(random) } : {}
 }
 
-/** Checks that a call which has just begun keeps its time limit. */
+/** Checks that a call which has just begun ends within its timeout. */
 export function inTime<Value>(
   process: Process,
   timeoutMs: Millis | undefined,
@@ -130,7 +133,7 @@ async function convert({ ledger, process, random }: Desk, entry: Entry<Lock>): P
   const { key, lock } = entry
   const { program } = process
   const mode = random.pick(MODES)
-  // A conversion that never waits must not have a limit for its wait.
+  // A conversion that never waits must not have a wait limit.
   const mayWait = MODES.some(
     (other) => areCompatible(lock.mode, other) && !areCompatible(mode, other),
   )
@@ -202,7 +205,8 @@ const upgrader: Job = async (desk) => {
       await upgrading
       ledger.granted(entry)
       await delay(random.below(10_000))
-      // The ledger objects if this reader gets in, as after a reclaim in the old mode.
+      // The checker reports a violation if this reader is granted, as it would be after a reclaim in the old
+      // mode.
       const reader = await take(desk, space, key, { mode: 'PR', noQueue: true })
       await holding(desk, reader, () => Promise.resolve())
     })
@@ -212,7 +216,7 @@ const upgrader: Job = async (desk) => {
   }
 }
 
-/** Waits behind the requests that a list shows, for a lock or for one below it. */
+/** Queues behind the requests that a lock listing shows, for a root lock or a child lock. */
 const queuer: Job = async (desk) => {
   const { cluster, ledger, process, random } = desk
   const [space, owner] = [cluster.lockspace('queue'), ledger.newOwner(process.program)]
@@ -252,7 +256,8 @@ const spaceUser: Job = async (desk) => {
   try {
     const space = await cluster.openLockspace('opened', { onRecovery: () => undefined })
     const key = `opened/${random.pick(NAMES)}`
-    // Some programs still hold their lock when they leave. The lock stays in the ledger until its signal aborts.
+    // Some programs still hold their lock when they leave. The checker tracks the lock until its signal
+    // aborts.
     const hold = () => take(desk, space, key, { mode: 'EX' }).then(() => delay(drawHoldMs(random)))
     const using = random.chance(1, 2) ? hold() : work(desk, space, key)
     await using.finally(() => space.leave({ force: 'discard' }))
@@ -261,7 +266,7 @@ const spaceUser: Job = async (desk) => {
   }
 }
 
-/** Enters the locks that a recipe has taken, for as long as its body runs. */
+/** Registers the locks that a recipe has taken with the checker, for as long as its body runs. */
 export async function inBody(
   { process, ledger, random }: Desk,
   locks: readonly (readonly [key: string, Held])[],

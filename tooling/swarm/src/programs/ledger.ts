@@ -1,13 +1,14 @@
 /**
- * Checks the locks of all programs by what the client library shows, and by nothing else. Together with the programs
- * themselves it checks these properties:
+ * Black-box checker for the locks of all programs: it uses only what the client library exposes. Together
+ * with the programs themselves it checks these properties:
  *
- * - The signal of a lock has aborted before another program gets a conflicting lock. A program that stands still finds
- *   `held` false by then. Tokens rise, and no valid value is an old one.
- * - A cached lock that blocks another one gets its notice.
- * - Each call ends within its time limit, and only with an error that a fault or another program explains.
- * - In `rolling-restarts` no lock is lost, no call fails, and no request loses its place.
- * - In `one-node-fails` and `all-crash-in-grace` no lock is lost either. In `killed-alone` a program keeps its locks once `backUp` has returned true.
+ * - A lock's signal has aborted before another program gets a conflicting lock. A stalled program finds
+ *   `held` false by then. Fencing tokens increase, and no valid value is stale.
+ * - A cached lock that blocks another one gets its blocking notice.
+ * - Each call ends within its timeout, and only with an error that a fault or another program explains.
+ * - In `rolling-restarts` no lock is lost, no call fails, and no request loses its queue position.
+ * - In `one-node-fails` and `all-crash-in-grace` no lock is lost either. In `killed-alone` a program keeps
+ *   its locks once `backUp` has returned true.
  * - After `close` nothing keeps a process alive, and the nodes have only orphans of the program.
  */
 
@@ -19,7 +20,7 @@ import type { World } from '../world/world.ts'
 import { AccessFile } from './access-file.ts'
 import type { Process } from './process.ts'
 
-/** What the ledger reads of a lock. */
+/** What the checker reads of a lock. */
 export type Held = Pick<LockHandle, 'mode' | 'token' | 'held' | 'signal'> &
   Partial<Pick<LockHandle, 'range'>>
 
@@ -30,7 +31,7 @@ export interface Entry<Kind extends Held = Held> {
   readonly lock: Kind
   readonly owner?: string | undefined
 
-  /** True when `backUp` has said that the lock survives its node. */
+  /** True when `backUp` has confirmed that the lock survives its node. */
   isBackedUp?: boolean
 }
 
@@ -38,7 +39,7 @@ export interface Entry<Kind extends Held = Held> {
 export interface OpenTicket {
   readonly text: string
   readonly key: string
-  /** That of the lock that was handed over. */
+  /** The fencing token of the lock that was handed over. */
   readonly token: bigint | undefined
   readonly goodUntil: number
   /** How many calls of `redeem` have begun, and how many of them have found nothing. */
@@ -60,7 +61,7 @@ export class Ledger {
   readonly #tokens = new Map<string, bigint>()
   /** For each resource, the highest number that was confirmed as written. */
   readonly #confirmed = new Map<string, number>()
-  /** The requests that a later one has passed in a queue, each with the later one. */
+  /** Maps each request that was overtaken in a queue to the one that overtook it. */
   readonly #passed = new Map<string, string>()
   #written = 0
   #requests = 0
@@ -77,7 +78,7 @@ export class Ledger {
     return this.#world.options.mayLose === 'nothing'
   }
 
-  /** True when the nodes of this world may have no room for a lock. */
+  /** True when the nodes of this world may run out of lock capacity. */
   get hasQuota(): boolean {
     return this.#world.options.locksMax !== undefined
   }
@@ -181,7 +182,7 @@ export class Ledger {
     throw new Violation('programs', `${program} read ${read} from ${key} after ${confirmed}`)
   }
 
-  /** A name for one request, by which lists of locks show it. */
+  /** A unique owner name, which identifies one request in lock listings. */
   newOwner(program: string): string {
     this.#requests += 1
     return `request ${this.#requests} of ${program}`
@@ -204,7 +205,7 @@ export class Ledger {
     this.#confirmed.set(key, Math.max(number, this.#confirmed.get(key) ?? 0))
   }
 
-  /** A program has met the loss of a lock or a session. Some worlds give no reason for that. */
+  /** A program has lost a lock or a session. Throws unless this world allows that loss. */
   assertExcused(process: Process, what: string, error: unknown): void {
     const { program, isClosed, hasJustWoken, fortune } = process
     this.note(program, what, String(error))

@@ -1,6 +1,6 @@
 /**
- * The phases of a world whose clients are programs. They use the client library as it is shipped, with its promises. So
- * the world stops after each event that ran code of a program, until all promises have settled.
+ * The phases of a world whose clients are programs. They use the real, asynchronous client library, so the
+ * simulation pauses after each event that ran program code, until all JavaScript promises have settled.
  */
 
 import { setImmediate as settle } from 'node:timers/promises'
@@ -72,7 +72,7 @@ export async function liveWithPrograms(world: World): Promise<void> {
   void new Process('operator', [], clock).run(async () => {
     await using cluster = await connectTo(membersOf(world).map(sockets.addressOf))
     await assertOrphans(cluster, ledger)
-    // The cluster refuses a purge that meets a change of view.
+    // The cluster refuses a purge that races with a view change.
     await cluster.purge().catch(() => cluster.purge())
   })
   await loop.run(simulation.now + EXIT_MS)
@@ -80,7 +80,7 @@ export async function liveWithPrograms(world: World): Promise<void> {
   world.inspect()
 }
 
-/** No orderly stop frees an orphan, or makes the lists forget its program. */
+/** No graceful shutdown frees an orphan, or drops its program's name from lock listings. */
 async function assertOrphans(cluster: Cluster, { bequests, isExempt }: Ledger): Promise<void> {
   const missing = new Set(bequests.keys())
   for await (const { resource, program } of cluster.locks({ scope: 'cluster' })) {
@@ -111,7 +111,7 @@ function createPrograms(
   const menu = drawJobs(world, shared)
   const fates: Fate[] = ['finishes', 'finishes', 'finishes', 'closes', 'closes-in-move', 'killed']
   const mayCut = cutsOfJobs(world, sockets)
-  // A program that stands still for long loses its locks.
+  // A program that stalls for long loses its locks.
   if (mayLose === undefined) fates.push('stands-still')
   const habits = world.simulation.random('habits')
   const habit = habits.pick(['none', 'threads', 'embedded'])
@@ -163,7 +163,7 @@ function drawJobs({ simulation, options }: World, random: Random): readonly Job[
   return options.handsOver || simulation.random('tickets').chance(1, 6) ? ticketJobs : menu
 }
 
-/** The thread moves the session while the program blocks. */
+/** The connection thread performs session failovers while the program blocks. */
 function withThread(setup: ProgramSetup, { options }: World, random: Random): ProgramSetup {
   // A program that blocks for longer than it has announced loses its locks.
   const mayBlockMs = random.pick([options.mayLose === undefined ? 4_000 : 60_000, 60_000])
@@ -177,7 +177,7 @@ function withThread(setup: ProgramSetup, { options }: World, random: Random): Pr
 
 function leftOfPrograms(world: World): string | undefined {
   const { nodes } = world
-  // A node that restarts alone may still bring locks back.
+  // A single-node cluster that restarts may still restore locks.
   const leaver = nodes.find((one) => one.machine?.status(one.localNow()).state === 'leaving')
   if (leaver !== undefined) return `${leaver.name} leaves`
   const away = missingView(world, nodes) ?? missingRecovery(nodes)

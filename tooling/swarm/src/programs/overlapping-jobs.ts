@@ -1,4 +1,7 @@
-/** Jobs whose calls overlap, as when a callback gives way while its lock converts. Often the answers get lost. */
+/**
+ * Jobs whose calls overlap, as when a blocking callback releases a lock that is converting. The responses are
+ * often lost.
+ */
 import type { LockHandle } from '@holdfast/client'
 import { type Desk, drawHoldMs, type Job } from './jobs.ts'
 import type { Entry } from './ledger.ts'
@@ -6,7 +9,7 @@ import { delay } from './virtual-system.ts'
 
 const NAMES = ['a', 'b']
 
-/** Requests a lock, which is in the ledger from its grant on. */
+/** Requests a lock, which the checker tracks from its grant on. */
 function enqueue(
   { cluster, ledger, process }: Desk,
   key: string,
@@ -48,7 +51,7 @@ export const undecided: Job = async (desk) => {
   await lock.unlock()
 }
 
-/** Unlocks all below a lock, and takes a new lock there before the answer. */
+/** Unlocks all descendants of a lock, and requests a new child before the response. */
 export const pruner: Job = async (desk) => {
   const { ledger, random } = desk
   const top = enqueue(desk, 'overlap/top', { mode: 'CR' })

@@ -1,4 +1,4 @@
-/** One start of a program. It may stand still or be killed, while the rest of the world goes on. */
+/** One process of a program. It may stall or be killed while the rest of the world keeps running. */
 import { AsyncLocalStorage } from 'node:async_hooks'
 import type { Incarnation, Instant, Millis } from '@holdfast/primitives'
 import type { WorldNode } from '../base/world-node.ts'
@@ -14,7 +14,7 @@ const HOST_POLL_MS = 5
 
 const current = new AsyncLocalStorage<Process>()
 
-/** The process whose code runs at present. */
+/** The process whose code is currently running. */
 export function currentProcess(): Process {
   return current.getStore() as Process
 }
@@ -29,9 +29,9 @@ interface Fortune {
   isMoving: boolean
   /** True from the `ticket` of a first session until the next `pong`. */
   isOpening?: boolean
-  /** For the names that a job watches, the secrets of the sessions that have asked for them. */
+  /** For the names that a job watches, the secrets of the sessions that have requested them. */
   readonly askers: Map<string, Set<string | undefined>>
-  /** Hears of each `confirm`, with the end of what its node has promised on that connection. */
+  /** Called at each `confirm`, with the expiry of the lease that the node has granted on that connection. */
   onConfirm?: (promisedUntil: Instant) => void
 }
 
@@ -39,7 +39,7 @@ export class Process {
   readonly program: string
   /** The nodes on the machine of this process. */
   readonly neighbours: readonly string[]
-  /** The node that runs in this process. The program stands still with it, and ends with its present start. */
+  /** The node embedded in this process. The program stalls with it, and ends with its current incarnation. */
   readonly host: WorldNode | undefined
   /** Resolves when the process has ended with its node. */
   readonly death: PromiseWithResolvers<void> = Promise.withResolvers()
@@ -49,9 +49,9 @@ export class Process {
     isMoving: false,
     askers: new Map(),
   }
-  /** Tells the starts of one program apart. */
+  /** Distinguishes the successive processes of one program. */
   pid = 1
-  /** True for the thread of the connections, which goes on while its program blocks. */
+  /** True for the connection thread, which keeps running while its program blocks. */
   isThread = false
   /** True when the program has called `close`. */
   isClosed = false
@@ -61,7 +61,7 @@ export class Process {
   #thread: Process | undefined
   #isStill = false
   #isKilled = false
-  /** All standstills together, with the rest of the present one, ms. */
+  /** The sum of all stalls, including the rest of the current one, ms. */
   #stillMs: Millis = 0
   #stillUntil: Instant = 0
 
@@ -89,7 +89,10 @@ export class Process {
     return this.#isStill || (this.host !== undefined && this.host.state !== 'running')
   }
 
-  /** For how long the process has stood still so far, ms. A checker that reads `held` runs its code during a standstill. */
+  /**
+   * How long the process has been stalled so far, ms. A checker that reads `held` runs its code during a
+   * stall.
+   */
   get stoodMs(): Millis {
     return this.#stillMs - Math.max(0, this.#stillUntil - this.#clock.now())
   }
@@ -117,7 +120,7 @@ export class Process {
     })
   }
 
-  /** Timers and sockets wait for so long. Afterwards the oldest or the newest of them comes first. */
+  /** Holds back timers and socket events for this long. Afterwards they run oldest first or newest first. */
   standStill(forMs: Millis, isOldestFirst: boolean): void {
     this.#isStill = true
     this.#stillMs += forMs
@@ -129,7 +132,7 @@ export class Process {
     })
   }
 
-  /** True when the process has just run again, so that its timers are late. */
+  /** True when the process has just resumed, so that its timers are late. */
   get hasJustWoken(): boolean {
     return this.#stillMs > 0 && this.#clock.now() <= this.#stillUntil + 1
   }

@@ -1,4 +1,6 @@
-/** A program of a user. It connects, runs some tasks side by side, closes its cluster, and begins again. */
+/**
+ * A simulated user program. It connects, runs some tasks concurrently, closes its cluster, and starts over.
+ */
 import { type Cluster, type ConnectOptions, connect } from '@holdfast/client'
 import type { Random } from '@holdfast/primitives'
 import { Violation } from '../checkers/checker.ts'
@@ -14,7 +16,10 @@ const CONFLICTS = ['LockDeniedError', 'LockTimeoutError', 'LockDeadlockError']
 /** The errors that a fault may cause. Any other error is a bug. */
 const LOSSES = ['LockLostError', 'SessionClosedError', 'ConnectError']
 
-/** What becomes of a process. It stays to the end, finishes its jobs, closes its cluster early or in a move, is killed, or stands still. */
+/**
+ * What becomes of a process. It stays to the end, finishes its jobs, closes its cluster early or during a
+ * failover, is killed, or stalls.
+ */
 export type Fate = 'stays' | 'finishes' | 'closes' | 'closes-in-move' | 'killed' | 'stands-still'
 
 export interface ProgramSetup {
@@ -25,7 +30,7 @@ export interface ProgramSetup {
   readonly random: Random
   /** True when each process takes a persistent lock, and leaves it as an orphan. */
   readonly bequeaths: boolean
-  /** True when each process begins with a rush, and so opens branches. */
+  /** True when each process begins with a burst of locks, and so opens direct sessions (branches). */
   readonly isBusy: boolean
   start(): Process
   connect(options: ConnectOptions): Promise<Cluster>
@@ -34,7 +39,7 @@ export interface ProgramSetup {
 }
 
 export class Program {
-  /** The jobs that are under way, each with the time of its beginning. */
+  /** The running jobs, each with its start time. */
   readonly #running = new Set<{ readonly job: Job; readonly since: number }>()
   readonly #setup: ProgramSetup
   readonly #jobs: readonly Job[]

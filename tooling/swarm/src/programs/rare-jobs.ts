@@ -1,4 +1,4 @@
-/** Jobs with the calls that few programs make. The programs of a world share some of them, so that they meet. */
+/** Jobs for rarely used calls. The programs of a world share some of them, so that they contend. */
 import {
   type Lock,
   type LockHandle,
@@ -122,7 +122,7 @@ const tree: Job = async (desk) => {
   }
   const asked = Promise.allSettled(Array.from({ length: 1 + random.below(3) }, takeRange))
   await delay(drawHoldMs(random) + drawHoldMs(random))
-  // The locks below stay in the ledger until their signals abort.
+  // The checker tracks the child locks until their signals abort.
   const child = random.chance(1, 3) ? entries[0]?.lock : undefined
   await Promise.all([parent.unlock({ subtree: true }), child?.unlock()])
   for (const result of await asked) {
@@ -161,7 +161,7 @@ export const heir: Job = async (desk) => {
   })
 }
 
-/** The ledger's view of a lock that a recipe does not show. `look` lets the library read the clock. */
+/** The checker's view of a lock that a recipe does not expose. `look` lets the library read the clock. */
 function heldBy(
   mode: LockMode,
   { signal, token }: Pick<WebLock, 'signal' | 'token'>,
@@ -206,7 +206,7 @@ const web: Job = async (desk) => {
   await locks.request(name, options, run).catch((error: unknown) => {
     if (!(error instanceof DOMException && error.name === 'AbortError')) desk.judge(error)
   })
-  // The callback goes on after a theft or a loss.
+  // The callback keeps running after the lock is stolen or lost.
   await running
 }
 

@@ -1,4 +1,4 @@
-/** The connections of the programs to the nodes. Calls and events pass through the real wire form. */
+/** The programs' connections to the nodes. Calls and events pass through the real wire format. */
 import type { Instant, Millis, Random } from '@holdfast/primitives'
 import { CLIENT_LIMITS, type SessionCall, type SessionEvent } from '@holdfast/session'
 import { firstSecretIn, offerIn } from '@holdfast/session/internal'
@@ -12,7 +12,7 @@ import type { World } from '../world/world.ts'
 import { currentProcess, type Process } from './process.ts'
 import { delay } from './virtual-system.ts'
 
-/** The time limit of a handshake, as in the transport. */
+/** The handshake timeout, as in the transport. */
 const HANDSHAKE_MS = 5_000
 /** As in the gateway. */
 const CLOSING_MS = 1_000
@@ -22,11 +22,14 @@ let worlds = 0
 
 export class Sockets {
   readonly open = new Set<Socket>()
-  /** The next connections of a process that break during their moves. Each gets so many frames after its `attach`. */
+  /**
+   * The next connections of a process that will break during a failover: for each, how many frames it
+   * delivers after its `attach`.
+   */
   readonly fragile = new Map<Process, number[]>()
   /** The programs behind a proxy that ends each connection after so many bytes. */
   readonly proxied = new Map<string, number>()
-  /** The secrets of the sessions whose connections a device ends at once. */
+  /** The secrets of the sessions whose connections a middlebox closes at once. */
   readonly banned = new Set<string>()
   readonly #world: World
   readonly #random: Random
@@ -75,7 +78,7 @@ export class Socket implements Channel {
   readonly queuedBytes = 0
   readonly process: Process = currentProcess()
   readonly isDirect: boolean
-  /** That of the session on this connection. A spare connection has none. */
+  /** The secret of the session on this connection. A standby connection has none. */
   secret: string | undefined
   readonly #sockets: Sockets
   readonly #connection: Connection
@@ -114,7 +117,7 @@ export class Socket implements Channel {
 
   receive(events: ChannelEvents): void {
     this.#events = events
-    // A channel keeps its end until somebody receives, as the contract of a transport says.
+    // A channel holds back its close event until it has a receiver, as the transport contract requires.
     if (this.#isEndUnheard) this.process.after(0, () => this.#tellEnd())
     else if (this.#unread.length > 0) this.process.after(0, () => this.#read())
   }
@@ -162,7 +165,7 @@ export class Socket implements Channel {
     if (!this.isOfBranch) this.process.fortune.isMoving = isMoving
   }
 
-  /** The client library reads without a pause. */
+  /** The client library never pauses reading. */
   readonly pause = (): void => undefined
   readonly resume = (): void => undefined
 
@@ -172,8 +175,8 @@ export class Socket implements Channel {
   }
 
   /**
-   * A device on the way ends the connection. The node hears of it after `tellAfterMs`, or never. Behind a tunnel the
-   * program hears of it only after `silentMs`.
+   * A middlebox closes the connection. The node notices after `notifyAfterMs`, or never. Behind a tunnel the
+   * program notices only after `silentMs`.
    */
   cut(tellAfterMs: Millis | undefined, silentMs?: Millis): void {
     this.#connection.cut(tellAfterMs)
@@ -181,7 +184,10 @@ export class Socket implements Channel {
     else this.process.after(silentMs, () => this.#end())
   }
 
-  /** A device ends these connections of the same process, too. The program hears of all before any promise settles. */
+  /**
+   * Like `cut`, together with these other connections of the process. The program sees all of them close
+   * before any promise settles.
+   */
   cutWith(others: readonly Socket[], tellAfterMs: Millis | undefined): void {
     for (const socket of [this, ...others]) socket.#connection.cut(tellAfterMs)
     this.#end(others)
@@ -235,7 +241,10 @@ export class Socket implements Channel {
   }
 }
 
-/** Until when a client may trust its locks by this event, at most. It must allow for drift, and for time that its clock loses. */
+/**
+ * The latest lease expiry that a client may derive from this event. It must allow for drift and for
+ * undetected clock jumps.
+ */
 function promiseOf(event: SessionEvent, now: Instant): Instant {
   if (event.kind === 'saved') return now + event.keptMs
   if (event.kind !== 'pong') return Number.NEGATIVE_INFINITY
@@ -247,7 +256,7 @@ function secretIn(call: SessionCall): string | undefined {
   return call.kind === 'ticket' ? offerIn(call.ticket)?.secret : undefined
 }
 
-/** A run must not depend on the process that plays it. */
+/** Replaces the real host name and pid, on which a run must not depend. */
 export function withoutProcess(call: SessionCall, { pid }: Process): SessionCall {
   return call.kind === 'introduce' ? { ...call, host: 'swarm', pid } : call
 }

@@ -1,4 +1,4 @@
-/** A client of the agent, which keeps the rules of `agent-protocol.md` and no others. */
+/** A minimal client of the agent, which follows the rules of `agent-protocol.md` and no others. */
 import type { AgentLine } from '@holdfast/agent/internal'
 import { LockLostError } from '@holdfast/client'
 import type { Instant } from '@holdfast/primitives'
@@ -42,7 +42,10 @@ export class ThinClient {
     return this.#locks.size > 0
   }
 
-  /** `onHeld` runs with the line of the grant. Resolves with `undefined` when the lock was not granted, or came too late. */
+  /**
+   * `onHeld` runs synchronously when the grant is read. Resolves with `undefined` when the lock was not
+   * granted, or came too late.
+   */
   lock(
     name: string,
     mode: LockMode,

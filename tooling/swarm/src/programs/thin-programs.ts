@@ -1,4 +1,7 @@
-/** Programs in other languages take turns at two locks through their agents. An operator takes some of their locks away. */
+/**
+ * Simulates programs in other languages, which contend for two locks through their agents. An operator
+ * revokes some of their locks.
+ */
 import type { Cluster, Lock } from '@holdfast/client'
 import type { Random } from '@holdfast/primitives'
 import type { World } from '../world/world.ts'

@@ -1,11 +1,14 @@
-/** Programs hand locks to each other. The ledger checks holders and tokens, and a ticket that never ends stops the next job. */
+/**
+ * Programs hand locks over to each other. The checker verifies holders and fencing tokens, and a ticket that
+ * never expires blocks the next job.
+ */
 import { handOver, type Lock, LockLostError, OrphanNotFoundError, redeem } from '@holdfast/client'
 import { Violation } from '../checkers/checker.ts'
 import { type Desk, drawHoldMs, drawSignal, holding, type Job, take } from './jobs.ts'
 import type { Entry, OpenTicket } from './ledger.ts'
 import { delay } from './virtual-system.ts'
 
-/** The clock of a node may run faster by so much. */
+/** The share of a ticket's lifetime that is certain, because a node's clock may run fast. */
 const CLOCK_SHARE = 0.8
 
 async function give({ ledger, random }: Desk, entry: Entry<Lock>): Promise<void> {

@@ -9,7 +9,7 @@ import { currentProcess, type Process } from './process.ts'
 
 export { createHash } from 'node:crypto'
 
-/** The world in which the programs run at present. */
+/** The world in which the programs currently run. */
 export interface System {
   readonly random: Random
   now(): Instant

@@ -1,13 +1,14 @@
 /**
- * The threads of the programs in a world. `replace-system.ts` gives this module to the client library in place of
- * `node:worker_threads`. The thread of the connections takes each message at once, because the program may wait for it.
+ * The threads of the programs in a world. `replace-system.ts` gives this module to the client library in
+ * place of `node:worker_threads`. The connection thread handles each message synchronously, because the
+ * program may wait for it.
  */
 import { EventEmitter } from 'node:events'
 import { currentProcess, type Process } from './process.ts'
 
 const CLOSE = Symbol('close')
 
-/** The file of the thread listens here, for the threads of all programs. */
+/** The thread's entry module listens here, for the threads of all programs. */
 export const workerData: EventEmitter = new EventEmitter()
 
 export class Worker extends EventEmitter {
@@ -25,7 +26,7 @@ class MessagePort extends EventEmitter {
     this.on('newListener', () => this.#readLater())
   }
 
-  /** A message with ports is an order for the thread. All programs share one port for those. */
+  /** A message with ports is a command for the thread. All programs share one port for those. */
   postMessage(message: unknown, ports?: readonly MessagePort[]): void {
     if (ports === undefined) {
       if (this.other !== undefined) this.other.#take(structuredClone(message))

@@ -3,7 +3,7 @@ import { TIMING_DEFAULT } from '@holdfast/membership'
 import { createRandom } from '@holdfast/primitives'
 import type { SwarmOptions } from '../world/options.ts'
 
-/** The scripts that worlds with programs play in turn. `undefined` stands for the drawn faults. */
+/** The scripts that worlds with programs run round-robin. `undefined` stands for random faults. */
 const SCRIPTS = [
   undefined,
   'rolling-restarts',
@@ -27,12 +27,16 @@ export function scriptForPrograms(seed: number): string | undefined {
   return SCRIPTS[seed % SCRIPTS.length]
 }
 
-/** The pauses of the client library suit the timing of production. A fence would have to stop the programs. */
+/**
+ * The client library's delays assume production timing. Node fencing is off, because it would have to stop
+ * the programs.
+ */
 export function withPrograms(options: SwarmOptions): SwarmOptions {
   const random = createRandom(`${options.seed}/programs`)
   const { sessionLeaseMs, restartMs } = options.nodeLimits
   const drawnMs = random.pick([undefined, 500, 3_000])
-  // A cut would be a second fault: it may use up the time for a move, or leave a program without the promise of a restart.
+  // A broken connection would be a second fault: it may use up the time for a failover, or leave a program
+  // without the long lease that covers a restart.
   const isSecondFault = options.mayLose === 'no lock' || restartMs > 0
   const connectionMs = isSecondFault ? undefined : drawnMs
   return {

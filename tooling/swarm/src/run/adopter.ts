@@ -44,7 +44,7 @@ class Adopter implements Workload {
     else this.#look(client)
   }
 
-  /** Adopts one orphan at a time, the deepest first, because a lock above an orphan may be an orphan, too. */
+  /** Adopts one orphan at a time, the deepest first, because an orphan's parent may be an orphan, too. */
   #look(client: Client): void {
     if (this.#stopped) return
     const [orphan] = this.#orphans()

@@ -1,6 +1,6 @@
 /**
- * The phases of a world: a warm-up, faults, a core that must grant locks while the rest is broken, repair, and
- * the end. Random faults without an end would hide a livelock. So the phases demand progress only after the
+ * The phases of a world: warm-up, faults, a healthy core that must grant locks while the rest is broken,
+ * repair, and cleanup. Endless random faults would hide a livelock, so liveness is required only after the
  * faults have stopped, and then without exception.
  */
 

@@ -32,7 +32,7 @@ export interface RunOptions extends ForcedOptions {
   readonly change?: (options: SwarmOptions) => SwarmOptions
 }
 
-/** Plays one world from its beginning to its end. Never rejects for anything that happens in the world. */
+/** Runs one world from start to end. Never rejects for anything that happens in the world. */
 export async function runSeed(seed: number, given: RunOptions = {}): Promise<SeedResult> {
   const drawn = withSlew(prepare(drawOptions(seed, given)), given.programs === true)
   const peopled = given.programs === true ? withPrograms(drawn) : drawn

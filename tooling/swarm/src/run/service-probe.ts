@@ -5,7 +5,7 @@ import { isWitness } from '../world/conditions.ts'
 import { within } from '../world/within.ts'
 import type { World } from '../world/world.ts'
 
-/** At each node that has locks, a new client must be granted a new lock within the time limit. */
+/** At every node but the witnesses, a new client must be granted a new lock within `boundMs`. */
 export function askForService(world: World): void {
   const locking = world.nodes.filter((node) => !isWitness(world, node))
   const probes = locking.map((node) => {
@@ -46,7 +46,7 @@ function createProbe(world: World, name: string): Probe {
       client.unlock(lock, {})
     },
     onBlocking: () => undefined,
-    // A node that is leaving refuses the request. It comes back as a new start.
+    // A node that is leaving refuses the request. It comes back as a new incarnation.
     onDenied: (client) => client.later(50, () => ask(client)),
     onEnded(client) {
       if (!served) world.redial(client)

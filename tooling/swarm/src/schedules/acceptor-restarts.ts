@@ -3,9 +3,9 @@ import { type Schedule, staged, voters } from './schedule.ts'
 import { epochOf, inRounds } from './stage.ts'
 
 /**
- * Of three voters, the first leads and the second is cut off from it. The third accepts a view, which decides
- * it, and restarts at that moment. Because of its record, the third voter cannot tell the second anything else
- * than it told the first.
+ * Of three voters, the first leads and the second is partitioned from it. The third accepts a view, which
+ * decides it, and restarts at that moment. Its persisted Paxos state must keep it from giving the second
+ * voter an answer that contradicts the one it gave the first.
  */
 export const acceptorRestarts: Schedule = inRounds({
   name: 'acceptor-restarts',

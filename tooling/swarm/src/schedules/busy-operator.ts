@@ -16,8 +16,8 @@ const changes: readonly FaultName[] = [
 ]
 
 /**
- * Years of an operator's work in seconds: each change of the voters meets the next one, or a lost disk. The
- * operator follows the guide, and starts a node that has lost its disk with `join`.
+ * Years of an operator's work in seconds: each change of the voters races with the next one, or with a lost
+ * disk. The operator follows the guide, and starts a node that has lost its disk with `join`.
  */
 export const busyOperator: Schedule = {
   name: 'busy-operator',

@@ -1,4 +1,7 @@
-/** No load holds up a recovery. In the second round a client saturates a survivor, and in the first one none does. */
+/**
+ * Load must not starve a recovery. The first round measures a baseline; in the second a client saturates a
+ * survivor.
+ */
 import type { Millis } from '@holdfast/primitives'
 import type { WorldNode } from '../base/world-node.ts'
 import { Violation } from '../checkers/checker.ts'
@@ -9,7 +12,7 @@ import { type Schedule, staged, voters } from './schedule.ts'
 import { hasMember, inRounds, type Stage } from './stage.ts'
 
 const HELD = 50
-/** Each portion of a step takes so long, and the client makes `CALLS_PER_PORTION` calls meanwhile. */
+/** Each chunk of a recovery step takes this long, and the client makes `CALLS_PER_CHUNK` calls meanwhile. */
 const PORTION_MS = 1
 const CALLS_PER_PORTION = 4
 const SLOWER_MAX = 3

@@ -22,8 +22,8 @@ export function whenMemberLeads(stage: Stage, round: () => void): void {
 }
 
 /**
- * One link is cut. The witness accepts a view without the member behind the cut link, and then does not hear
- * that the view is decided. In the meantime, the witness must not go on to support that member.
+ * One link is cut. The witness accepts a view without the member behind that link, and then misses the
+ * commit. In the meantime, the witness must not keep renewing that member's lease.
  */
 export const commitToWitnessLost: Schedule = inRounds({
   name: 'commit-to-witness-lost',
@@ -38,7 +38,8 @@ export const commitToWitnessLost: Schedule = inRounds({
       stage.install(cutBetween([leader.name], [far?.name ?? '']))
       // The member must not learn of its eviction from the witness.
       stage.lose(['view'], { from: witness })
-      // A witness that hears it late supports the leader again, while its last support for that member still lasts.
+      // A witness that gets the commit late renews the leader's lease again, while its last lease grant to
+      // that member is still valid.
       const epoch = epochOf(leader)
       const lateMs = stage.random.pick([0.5, 5]) * stage.promiseMs
       let isHeard = false

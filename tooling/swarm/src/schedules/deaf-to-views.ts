@@ -3,8 +3,8 @@ import { type Schedule, staged, voters } from './schedule.ts'
 import { inRounds } from './stage.ts'
 
 /**
- * A member cannot reach its leader and hears of no new view, but it hears the third voter. The member is
- * evicted. The third voter knows this, and must not go on to support the member.
+ * A member cannot reach its leader and receives no new views, but still reaches the third voter. The member
+ * is evicted. The third voter knows this, and must stop renewing the member's lease.
  */
 export const deafToViews: Schedule = inRounds({
   name: 'deaf-to-views',

@@ -1,4 +1,7 @@
-/** The loss of more disks than a cluster can bear, and what an operator does then. Fencing tokens must go on rising. */
+/**
+ * Disaster recovery: more disks are lost than a cluster tolerates, and an operator steps in. Fencing tokens
+ * must keep increasing.
+ */
 import { foundAnew } from '@holdfast/membership'
 import type { Millis } from '@holdfast/primitives'
 import { isolate } from '@holdfast/simulator'
@@ -9,8 +12,8 @@ import { type Schedule, staged, voters } from './schedule.ts'
 import { inRounds, type Stage } from './stage.ts'
 
 /**
- * Two of three machines are gone, and the operator founds the cluster anew from the third. They come back with empty
- * folders, or one of them with its old folder.
+ * Two of three machines are gone, and the operator bootstraps the cluster again from the third. They come
+ * back with empty data directories, or one of them with its old one.
  */
 export const majorityLost: Schedule = inRounds({
   name: 'majority-lost',
@@ -39,10 +42,10 @@ function startAnew({ random, world }: Stage, survivor: WorldNode, promiseMsMax: 
   survivor.start()
 }
 
-/** How many times longer the promises get. */
+/** The factor by which the lease duration grows. */
 const LONGER = 4
 
-/** The survivor was down while the others agreed on longer promises. Their clients still trust these. */
+/** The survivor was down while the others agreed on longer leases. Their clients still hold such leases. */
 export const survivorMissedOrder: Schedule = inRounds({
   name: 'survivor-missed-order',
   prepare: (options) => ({
@@ -79,8 +82,8 @@ function orderWhenActive(stage: Stage, node: WorldNode): void {
 }
 
 /**
- * The founder has lost its disk, and has listened for long enough behind a cut. Then the others lose theirs, and start
- * again at once. Their clients still trust them.
+ * The bootstrap node has lost its disk, and has waited out `listenMs` behind a partition. Then the others
+ * lose their disks and restart at once, while their clients' leases are still valid.
  */
 export const founderForgetsFirst: Schedule = inRounds({
   name: 'founder-forgets-first',
@@ -113,12 +116,12 @@ export const founderForgetsFirst: Schedule = inRounds({
   },
 })
 
-/** All machines are installed anew, or restored from backups of one moment. So the epochs come a second time. */
+/** All machines are reinstalled, or restored from backups of the same moment, so epochs repeat. */
 export const allDisksForget: Schedule = inRounds({
   name: 'all-disks-forget',
   prepare: (options) => ({
     ...staged(options, voters(3)),
-    // The time of day stays ahead of the views only while there are fewer than eight a second.
+    // The wall clock stays ahead of the views only while there are fewer than eight per second.
     tokensPerView: 2_000,
     faultMs: 14 * options.timing.promiseMs,
   }),
@@ -127,7 +130,7 @@ export const allDisksForget: Schedule = inRounds({
     const { promiseMs, random, world } = stage
     const isRestored = random.chance(1, 2)
     const backups = world.nodes.map(({ disk }) => (isRestored ? disk.record : undefined))
-    // A last round could end while clients still trust the nodes that have forgotten their promises.
+    // A last round could end while clients still hold leases that the nodes have forgotten.
     if (world.counts.rounds > 1) return
     stage.restart(random.pick(world.nodes))
     stage.after(4 * promiseMs, () => {

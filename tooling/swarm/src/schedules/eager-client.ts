@@ -7,8 +7,8 @@ const FIRST_SESSION = 2_000_000_000
 const NAMES = 12
 
 /**
- * A client asks for locks at a node that is cut off and has lost its lease. Other clients wait until their node says that
- * it can grant. The node must grant nothing.
+ * A client requests locks at a partitioned node that has lost its lease, whereas other clients wait until
+ * their node reports that it can grant. The node must grant nothing.
  */
 export const eagerClient: Schedule = inRounds({
   name: 'eager-client',

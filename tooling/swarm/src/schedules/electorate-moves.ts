@@ -38,8 +38,8 @@ export const electorateMoves: Schedule = inRounds({
         node('n6').start()
         stage.when(
           () => view(survivor)?.members.length === 4,
-          // A new node gets its vote after it was a member for one promise. The old member is cut off just
-          // before that.
+          // A new node gets its vote after it has been a member for one lease duration. The old member is
+          // isolated just before that.
           () => stage.after(promiseMs * 0.95, () => stage.isolate(member)),
         )
         const votes = (of: WorldNode): number => view(of)?.voters.length ?? 0

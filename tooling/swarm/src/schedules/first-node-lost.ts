@@ -2,8 +2,8 @@ import { type Schedule, staged } from './schedule.ts'
 import { inRounds } from './stage.ts'
 
 /**
- * A cluster has grown from one node, whose list of first voters names only itself. The node loses its disk and
- * restarts. It must join the others, although by its list it could found a cluster alone.
+ * A cluster has grown from one node, which lists only itself as initial voter. That node loses its disk and
+ * restarts. It must join the others, although by its list it could bootstrap a cluster alone.
  */
 export const firstNodeLost: Schedule = inRounds({
   name: 'first-node-lost',

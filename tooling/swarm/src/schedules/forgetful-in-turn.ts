@@ -3,8 +3,8 @@ import { type Schedule, staged, voters } from './schedule.ts'
 import { inRounds } from './stage.ts'
 
 /**
- * Nodes without a record restart one after the other, so fast that none has got its vote back when the next one
- * restarts.
+ * Nodes without persistent state restart one after the other, so fast that none has regained its vote when
+ * the next one restarts.
  */
 export const forgetfulInTurn: Schedule = inRounds({
   name: 'forgetful-in-turn',
@@ -17,7 +17,7 @@ export const forgetfulInTurn: Schedule = inRounds({
       node.crash()
       node.start()
     }
-    // Each node has heard of the cluster before the next one restarts and forgets it.
+    // Each node has learned of the cluster before the next one restarts and forgets it.
     const gapMs = heartbeatMs + promiseMs * random.pick([0, 0.1, 0.5, 1])
     for (const [turn, node] of world.nodes.entries()) {
       stage.after(turn * gapMs, () => restart(node))

@@ -1,4 +1,4 @@
-/** Worlds whose timing has a grace, so that clients trust their locks for longer than the lease of their node. */
+/** Worlds with a grace period, in which session leases outlast the lease of their node. */
 import { ORDERED_PROMISE_MAX } from '@holdfast/membership'
 import type { Millis } from '@holdfast/primitives'
 import { NO_CUTS_MS, type SwarmOptions } from '../world/options.ts'
@@ -7,11 +7,11 @@ import { type Schedule, withGrace } from './schedule.ts'
 import { inRounds, type Stage } from './stage.ts'
 import { stagedOnStore } from './store-worlds.ts'
 
-/** In promises. That is enough for an election, and for the wait for the earlier starts. */
+/** In lease durations. Enough for an election, and for waiting out the previous incarnations. */
 const GRACE = 4
 const ROUND = 2 * GRACE + 2
 
-/** All nodes crash, and are back within the grace. Programs must keep their locks. */
+/** All nodes crash, and are back within the grace period. Programs must keep their locks. */
 export const allCrashInGrace: Schedule = inRounds({
   name: 'all-crash-in-grace',
   prepare: (options) => ({ ...withLongGrace(options), mayLose: 'no lock' }),
@@ -19,7 +19,10 @@ export const allCrashInGrace: Schedule = inRounds({
   round: (stage) => crashAll(stage, () => stage.random.below(stage.promiseMs / 4)),
 })
 
-/** The same on a store. Without exclusive names the next starts would wait for the outage time, which outlasts any grace. */
+/**
+ * The same on a store. Without exclusive names the new incarnations would wait for the outage time, which
+ * outlasts any grace period.
+ */
 export const allCrashOnStore: Schedule = inRounds({
   name: 'all-crash-on-store',
   prepare: (options) => stagedOnStore(allCrashInGrace.prepare(options), 3, 0, EXCLUSIVE),
@@ -29,7 +32,10 @@ export const allCrashOnStore: Schedule = inRounds({
 
 const EXCLUSIVE = { exclusiveName: true }
 
-/** All nodes crash, and the store loses their record. The clients hang, and trust their locks for the whole grace. */
+/**
+ * All nodes crash, and the store loses their record. The clients hang, with leases valid for the whole grace
+ * period.
+ */
 export const recordLostInGrace: Schedule = inRounds({
   name: 'record-lost-in-grace',
   prepare: (options) => stagedOnStore(withLongGrace(options), 3),
@@ -47,7 +53,7 @@ export const recordLostInGrace: Schedule = inRounds({
   },
 })
 
-/** All nodes crash, and one comes back during the grace. Some clients hang until after that view. */
+/** All nodes crash, and one comes back during the grace period. Some clients hang until after that view. */
 export const viewInGrace: Schedule = inRounds({
   name: 'view-in-grace',
   prepare: withLongGrace,
@@ -64,7 +70,7 @@ export const viewInGrace: Schedule = inRounds({
   },
 })
 
-/** The crash comes a promise after the beginning of the round. */
+/** The crash comes one lease duration after the start of the round. */
 function crashAll(stage: Stage, awayMs: (node: string) => Millis): void {
   stage.after(stage.promiseMs, () => {
     for (const node of stage.others()) {

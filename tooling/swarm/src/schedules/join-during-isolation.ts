@@ -2,8 +2,8 @@ import { type Schedule, staged, voters } from './schedule.ts'
 import { hasMember, inRounds, isActiveWithout } from './stage.ts'
 
 /**
- * A node joins. At the moment when the others install the view with the new node, a member is cut off and does
- * not install it. The next view must still wait until the member's old lease has ended.
+ * A node joins. Just as the others install the view with the new node, a member is partitioned and does not
+ * install it. The next view must still wait until that member's old lease has expired.
  */
 export const joinDuringIsolation: Schedule = inRounds({
   name: 'join-during-isolation',
@@ -16,7 +16,7 @@ export const joinDuringIsolation: Schedule = inRounds({
     stage.when(
       () => isActiveWithout(leader, newcomer),
       () => {
-        // A node is admitted only when it has heard all members. So the member is cut off after that.
+        // A node is admitted only once it has heard from all members, so the member is isolated after that.
         const lost = random.pick(stage.others(leader, newcomer))
         stage.lose(['commit', 'view', 'activate'], { to: lost })
         stage.after(random.below(20), () => newcomer.start())

@@ -3,9 +3,9 @@ import { type Schedule, staged, voters } from './schedule.ts'
 import { inRounds } from './stage.ts'
 
 /**
- * A copy of a member's old request to join arrives late. By then the member was cut off and evicted, and does
- * not know it. So the cluster admits the member again without its knowledge. When the member can hear the
- * others again, it must not continue with its old state.
+ * A duplicate of a member's old join request arrives late. By then the member has been partitioned and
+ * evicted without knowing it, so the cluster readmits it, also without its knowledge. When the partition
+ * heals, the member must not continue with its old state.
  */
 export const lateJoin: Schedule = inRounds({
   name: 'late-join',

@@ -2,8 +2,8 @@ import { type Schedule, staged, voters } from './schedule.ts'
 import { epochOf, inRounds } from './stage.ts'
 
 /**
- * The voters accept a view of the leader. The leader installs it, and is cut off before another node hears that
- * the view is decided. The next leader must propose the same view again.
+ * The voters accept the leader's view. The leader installs it, and is partitioned before any other node
+ * learns that the view is decided. The next leader must propose the same view again.
  */
 export const leaderDiesAtCommit: Schedule = inRounds({
   name: 'leader-dies-at-commit',

@@ -11,7 +11,7 @@ export const linkLags: Schedule = inRounds({
   prepare: (options) => ({
     ...staged(options, [...voters(3), { name: 'n4', votes: 0 }, { name: 'n5', votes: 0 }]),
     clientLatencyMs: 0,
-    // A move would wait for the silent member, and keep the trees closed.
+    // A session failover would wait for the silent member, and keep the trees closed.
     sessions: 'fixed',
     workload: {
       ...options.workload,

@@ -1,4 +1,7 @@
-/** Each step of recovery takes long, as with millions of locks. The calls of busy clients meet these steps. */
+/**
+ * Each recovery step takes long, as with millions of locks. The calls of busy clients arrive during these
+ * steps.
+ */
 import type { SwarmOptions } from '../world/options.ts'
 import { runWithoutFaults, type Schedule, staged, voters } from './schedule.ts'
 import { inRounds } from './stage.ts'

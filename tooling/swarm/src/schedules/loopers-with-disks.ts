@@ -2,13 +2,13 @@ import type { WorldNode } from '../base/world-node.ts'
 import { type Schedule, staged, voters } from './schedule.ts'
 import { inRounds, type Stage } from './stage.ts'
 
-/** These times are in promises. */
+/** These times are in lease durations. */
 const LOOP_FOR = 6
 const SERVE_WITHIN = 6
 
 /**
- * Two nodes with disks die soon after each start. Then both are lost for good, and one of the three old voters
- * dies. The other two must still grant locks, so the two unstable nodes must never have had votes that the
+ * Two nodes with disks are in a crash loop. Then both are lost for good, and one of the three old voters
+ * dies. The other two must still grant locks, so the unstable nodes must never have had votes that the
  * cluster needs.
  */
 export const loopersWithDisks: Schedule = inRounds({

@@ -9,14 +9,15 @@ import { withMovingClients } from './moves.ts'
 import type { Schedule } from './schedule.ts'
 import { inRounds, type Stage } from './stage.ts'
 
-/** The number that a lasting session gives to its own calls. */
+/** The reserved id that the session failover layer uses for its own calls. */
 const call = Number.MAX_SAFE_INTEGER
 const LIES_PER_ROUND = 4
 const FALSE_VALUE = { bytes: Uint8Array.of(9, 9, 9, 9), sequence: 2 ** 40, valid: true }
 
 /**
- * A client with a lock in NL moves, and lies in its ledger. No view changes, so all trees are open. The liar must get no
- * lock and write no value, and honest clients must notice nothing.
+ * A client with an NL lock fails over, and lies in its list of locks to reclaim. The view does not change, so
+ * no tree is in recovery. The liar must get no lock and write no value, and honest clients must notice
+ * nothing.
  */
 export const lyingClient: Schedule = inRounds({
   name: 'lying-client',
@@ -72,7 +73,7 @@ function lieOnce(stage: Stage, secret: string, isQuiet: () => boolean): void {
   })
 }
 
-/** `isHarmless`: the entry has the true mode, so the session may go on. */
+/** `isHarmless`: the entry has the true mode, so the session may continue. */
 function drawLie(
   { random }: Stage,
   truth: LedgerEntry,

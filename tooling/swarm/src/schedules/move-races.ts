@@ -1,4 +1,4 @@
-/** Moves that meet a change of view, or the end of their client. */
+/** Session failovers (moves) that race with a view change or with the death of their client. */
 import type { Millis } from '@holdfast/primitives'
 import type { LockMode } from '@holdfast/session'
 import type { WorldNode } from '../base/world-node.ts'
@@ -10,7 +10,10 @@ import { lateConversions, withMovingClients } from './moves.ts'
 import { type Schedule, staged, voters, withGrace } from './schedule.ts'
 import { hasMember, inRounds, type Stage, type Way } from './stage.ts'
 
-/** Clients move to a node whose lock messages are lost. Then that node is cut off, while these clients hang and trust it. */
+/**
+ * Clients fail over to a node whose lock messages are lost. Then that node is partitioned, while these
+ * clients hang with its leases.
+ */
 export const nextNodeLost: Schedule = inRounds({
   name: 'next-node-lost',
   prepare: withRestlessClients,
@@ -51,7 +54,10 @@ export const movesInRecovery: Schedule = inRounds({
   },
 })
 
-/** A node leaves, and the records for one new master are late. Meanwhile their sessions move to that master. */
+/**
+ * A node leaves, and the records for one new master are late. Meanwhile their sessions fail over to that
+ * master.
+ */
 export const recordsComeLate: Schedule = inRounds({
   name: 'records-come-late',
   prepare: (options) => withWorkers(options, { hotNames: 20, locksMax: 4, convertShare: 0 }),
@@ -60,7 +66,7 @@ export const recordsComeLate: Schedule = inRounds({
     const { promiseMs, random } = stage
     const leaver = busiestMaster(stage)
     const to = random.pick(stage.others(leaver))
-    // A move that begins before the view is active would keep the trees closed.
+    // A failover that begins before the view is active would keep the trees closed.
     stage.after(0.8 * promiseMs, () => {
       stage.abandon(leaver)
       cutClientsOf(stage, [leaver])
@@ -97,7 +103,10 @@ export const entriesComeLate: Schedule = inRounds({
   },
 })
 
-/** Writers convert down while the link to one master is slow. Then they move, so their reclaims pass these conversions. */
+/**
+ * Writers convert down while the link to one master is slow. Then they fail over, so their reclaims overtake
+ * these conversions.
+ */
 export const downConversionsOvertaken: Schedule = inRounds({
   name: 'down-conversions-overtaken',
   prepare: (options) =>
@@ -117,7 +126,10 @@ export const downConversionsOvertaken: Schedule = inRounds({
   },
 })
 
-/** A master carries out conversions and unlocks, and one node misses its answers. The master dies, and the clients of that node move. */
+/**
+ * A master executes conversions and unlocks, and one node misses its responses. The master dies, and that
+ * node's clients fail over.
+ */
 export const answersDieWithNode: Schedule = inRounds({
   name: 'answers-die-with-node',
   prepare: (options) =>
@@ -165,8 +177,9 @@ function giveWay(
 }
 
 /**
- * A node dies. During its grace the living masters grant names, take their unlocks, and forget these names. The clients miss
- * the answers to the unlocks, so they reclaim the locks from a directory that is still closed.
+ * A node dies. During the grace period the surviving masters grant locks, process their unlocks, and delete
+ * these resources. The clients miss the responses to the unlocks, so they reclaim the locks from a directory
+ * that is still closed.
  */
 export const namesGoInGrace: Schedule = inRounds({
   name: 'names-go-in-grace',
@@ -188,7 +201,10 @@ export const namesGoInGrace: Schedule = inRounds({
   },
 })
 
-/** Each holder gets a token and unlocks. Some hear no answer. After their moves they ask for the same names again. */
+/**
+ * Each holder gets a token and unlocks. Some get no response. After their failovers they request the same
+ * names again.
+ */
 function writeAndUnlockUnheard(stage: Stage): void {
   const { promiseMs, random, world } = stage
   const write = { mode: 'EX', noQueue: true, queueFair: false } as const
@@ -206,7 +222,7 @@ function writeAndUnlockUnheard(stage: Stage): void {
   stage.after(0.15 * promiseMs, () => world.jamSome(random, 0.4 * promiseMs))
 }
 
-/** A node joins, and clients move to it, while a member hears of no new view. */
+/** A node joins, and clients fail over to it, while one member receives no new views. */
 export const newcomerUnknown: Schedule = inRounds({
   name: 'newcomer-unknown',
   prepare: (options) => ({
@@ -223,7 +239,7 @@ export const newcomerUnknown: Schedule = inRounds({
   },
 })
 
-/** Writers die while their moves wait for the answer of a member. */
+/** Writers die while their failovers wait for a member's response. */
 export const clientsDieInMoves: Schedule = inRounds({
   name: 'clients-die-in-moves',
   prepare(options) {
@@ -245,7 +261,7 @@ export const clientsDieInMoves: Schedule = inRounds({
   },
 })
 
-/** The lock messages on this way are lost for so many promises, and then sent again. */
+/** The lock messages on this path are lost for this many lease durations, and then retransmitted. */
 function delay(stage: Stage, way: Way, promises: number): void {
   const { simulation } = stage.world
   const healsAt = simulation.now + promises * stage.promiseMs
@@ -270,14 +286,14 @@ function hangClientsOf(stage: Stage, node: WorldNode, drawMs: () => Millis): voi
   for (const client of clientsOf(stage, [node])) client.hang(drawMs())
 }
 
-/** A keeper and seven workers use value blocks. Only the script breaks their connections. */
+/** One NL holder and seven workers use value blocks. Only the script breaks their connections. */
 function withWorkers(options: SwarmOptions, change: Partial<WorkloadOptions>): SwarmOptions {
   const world = lateConversions.prepare(withRestlessClients(options))
   const workload = { ...world.workload, closeShare: 0, leaveShare: 0, ...change }
   return { ...world, workload, connectionMs: NO_CUTS_MS, faultMs: 12 * options.timing.promiseMs }
 }
 
-/** Eight clients hold their locks for long, and each connection lasts about as long as a promise. */
+/** Eight clients hold their locks for long, and each connection lasts about one lease duration. */
 export function withRestlessClients(options: SwarmOptions): SwarmOptions {
   const world = withMovingClients(options)
   const clients = world.clients.flatMap((client) => [client, client, client, client])

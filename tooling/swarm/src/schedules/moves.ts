@@ -1,4 +1,4 @@
-/** Clients move their locks to other nodes, and something fails in the middle. */
+/** Sessions fail over (move) to other nodes with their locks, and something fails in the middle. */
 
 import type { WorldNode } from '../base/world-node.ts'
 import { drain, drainNode } from '../faults/drain.ts'
@@ -38,10 +38,10 @@ export const rollingRestarts: Schedule = inRounds({
   },
 })
 
-/** So many promises pass between two failures in `one-node-fails`. */
+/** The lease durations between two failures in `one-node-fails`. */
 const FAILURES_APART = 8
 
-/** One node dies, hangs or is cut off, long after the last one. Each lock must stay. */
+/** One node dies, hangs or is partitioned, long after the previous one. No lock may be lost. */
 export const oneNodeFails: Schedule = inRounds({
   name: 'one-node-fails',
   takesGrace: true,
@@ -60,7 +60,10 @@ export const oneNodeFails: Schedule = inRounds({
   },
 })
 
-/** A node to which locks move hangs. A master has given it some of the locks, and the node has not heard that. */
+/**
+ * The target node of a failover hangs. A master has reassigned some of the locks to it, and the node has not
+ * learned of that.
+ */
 export const nextNodeFails: Schedule = inRounds({
   name: 'next-node-fails',
   takesGrace: true,
@@ -91,8 +94,8 @@ export const brokenMoves: Schedule = inRounds({
 })
 
 /**
- * Workers convert a few locks up and down, and write values. Their messages to a master are late, while connections
- * break and sessions end. So locks move before the master knows their present mode.
+ * Workers convert a few locks up and down, and write values. Their messages to a master are late, while
+ * connections break and sessions end. So locks are reclaimed before the master knows their current mode.
  */
 export const lateConversions: Schedule = inRounds({
   name: 'late-conversions',
@@ -115,7 +118,10 @@ export const lateConversions: Schedule = inRounds({
   round: delayLink,
 })
 
-/** A master dies after one node has not heard it for a while. So that node's reclaims are on their way. */
+/**
+ * A master dies after its lock messages to one node have been lost for a while, so that node's reclaims are
+ * still pending.
+ */
 export const masterDiesUnheard: Schedule = inRounds({
   name: 'master-dies-unheard',
   prepare(options) {
@@ -143,7 +149,10 @@ export const masterDiesUnheard: Schedule = inRounds({
   },
 })
 
-/** Persistent locks move all the time, and the nodes forget the earlier routes lock by lock. */
+/**
+ * Sessions with persistent locks fail over constantly, and the nodes clean up the earlier routes lock by
+ * lock.
+ */
 export const estatesMove: Schedule = {
   name: 'estates-move',
   prepare(options) {
@@ -157,7 +166,8 @@ export const estatesMove: Schedule = {
 }
 
 /**
- * Persistent locks move, while the lock messages of one node are late. Some clients hang for about as long as a promise.
+ * Sessions with persistent locks fail over, while the lock messages of one node are late. Some clients hang
+ * for about one lease duration.
  */
 export const estatesLag: Schedule = inRounds({
   name: 'estates-lag',
@@ -185,8 +195,8 @@ export const estatesLag: Schedule = inRounds({
 })
 
 /**
- * Workers hold persistent locks, and their moves take longer than they may trust these locks. No client adopts before the end,
- * so each orphan must go on blocking the other workers.
+ * Workers hold persistent locks, and their failovers outlast their leases. No client adopts before the end,
+ * so each orphan must keep blocking the other workers.
  */
 export const estatesComeLate: Schedule = inRounds({
   name: 'estates-come-late',

@@ -26,8 +26,8 @@ export const namesComeAndGo: Schedule = {
         holdMs: 100,
         locksMax: 2,
         modes: ['CW', 'PW', 'EX'],
-        // With the value block, few of these locks are lone locks. So their masters announce the deletion of a
-        // name and wait for the answer.
+        // With the value block, few of these are uncontended locks in compact form (lone locks). So their
+        // masters announce the deletion of a name and wait for the response.
         useValueShare: 80,
         ownerShare: 0,
         aloneShare: 0,

@@ -3,8 +3,9 @@ import { type Schedule, staged } from './schedule.ts'
 import { inRounds } from './stage.ts'
 
 /**
- * The first node of a grown cluster loses its disk while it is cut off. Without `join` it founds a namesake, and a new
- * node may join that. When the cut heals, the namesake must give way, and its nodes must join the old cluster.
+ * Split brain: the first node of a grown cluster loses its disk while it is partitioned. Without `join` it
+ * bootstraps a second cluster with the same name, which a new node may join. When the partition heals, that
+ * cluster must yield, and its nodes must join the old one.
  */
 export const namesakeBehindACut: Schedule = inRounds({
   name: 'namesake-behind-a-cut',

@@ -4,12 +4,12 @@ import { delayLink, estatesLag, withMovingClients } from './moves.ts'
 import type { Schedule } from './schedule.ts'
 import { inRounds, type Stage } from './stage.ts'
 
-/** How many locks or sessions the operator takes in one round. */
+/** How many locks or sessions the operator revokes in one round. */
 const REVOKES = 12
 
 /**
- * An operator takes sessions and single locks from their clients. Tunnels break often. Sometimes
- * the node of a lock dies before it has heard the program's answer.
+ * An operator revokes sessions and single locks. Tunnels break often. Sometimes a lock's node dies before it
+ * has received the program's acknowledgement.
  */
 export const operatorRevokes: Schedule = inRounds({
   name: 'operator-revokes',
@@ -49,7 +49,9 @@ export function revokeOne(stage: Stage, dies: boolean): void {
   if (dies) stage.after(random.below(20), () => node.crash())
 }
 
-/** An operator frees single orphans, while clients adopt them or move. Orphans on other names must stay. */
+/**
+ * An operator frees single orphans, while clients adopt them or fail over. Orphans on other names must stay.
+ */
 export const orphansRevoked: Schedule = inRounds({
   name: 'orphans-revoked',
   prepare: estatesLag.prepare,

@@ -2,13 +2,12 @@ import { orderTiming } from '../faults/orders.ts'
 import { type Schedule, staged, voters } from './schedule.ts'
 import { inRounds } from './stage.ts'
 
-/** How many times longer the promises are for a while. */
+/** The factor by which the lease duration grows for a while. */
 const LONGER = 5
 
 /**
- * The cluster has had long promises, and now takes short ones again. At that moment a member is cut off whose
- * lease is from a long promise, and its voters restart. The voters must still respect the promises that they
- * have forgotten.
+ * The cluster goes from long leases back to short ones. At that moment a member that still has a long lease
+ * is partitioned, and its voters restart. They must still honour the lease grants that they have forgotten.
  */
 export const promiseShortened: Schedule = inRounds({
   name: 'promise-shortened',

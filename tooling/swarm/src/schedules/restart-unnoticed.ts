@@ -3,11 +3,11 @@ import { type Schedule, staged, voters } from './schedule.ts'
 import { inRounds, type Stage } from './stage.ts'
 
 /**
- * A member restarts, and another member does not hear of this for a while. So the other member still sends
- * messages over the link to the former start. These messages reach the new process, which must ignore them.
+ * A member restarts, and another member does not learn of this for a while, so it keeps sending over the link
+ * to the previous incarnation. These messages reach the new process, which must ignore them.
  *
- * The fault needs a new link, whose message numbers are also those of the next link. And the other member must
- * not be evicted for its silence. So the first member restarts twice in a row.
+ * The race needs a fresh link, whose sequence numbers are also valid on the next link. And the other member
+ * must not be evicted for its silence. So the first member restarts twice in a row.
  */
 export const restartUnnoticed: Schedule = inRounds({
   name: 'restart-unnoticed',

@@ -1,4 +1,4 @@
-/** A node without peers restarts, and lists the sessions of its clients for its next start. */
+/** A single-node cluster restarts, and saves a list of its sessions for the next incarnation. */
 import type { SavedSession } from '@holdfast/lock-engine'
 import { createRandom, type Millis } from '@holdfast/primitives'
 import { pathKey } from '../base/path-key.ts'
@@ -10,11 +10,11 @@ import { withMovingClients } from './moves.ts'
 import { type Schedule, type StagedNode, staged, voters } from './schedule.ts'
 import { inRounds, type Stage } from './stage.ts'
 
-/** How many promises the next start waits for the listed sessions. */
+/** How many lease durations the next incarnation waits for the saved sessions. */
 const KEPT = 3
 /** The longest `restartMs`. */
 const LONG_MS: Millis = 10_000
-/** Two starts take this long until they lead, whatever the timing. */
+/** The time that two starts take to become leader, whatever the timing. */
 const STARTS_MS: Millis = 1_200
 
 /** The node is soon back, and nothing else fails. Programs must lose nothing. */
@@ -29,7 +29,7 @@ export const upgradedAlone: Schedule = inRounds({
   round: (_, node) => node.give({ kind: 'leave' }),
 })
 
-/** The disk is slow, the node is back late, and some clients hang meanwhile. Either start may die. */
+/** The disk is slow, the node is back late, and some clients hang meanwhile. Either incarnation may crash. */
 export const restartsAlone: Schedule = inRounds({
   name: 'restarts-alone',
   prepare(options) {
@@ -52,7 +52,7 @@ export const joinedWhileAlone: Schedule = inRounds({
     const { promiseMs, random, world } = stage
     if (world.counts.rounds > 1) return
     const second = stage.node('n2')
-    // The time to drain ends half a promise after the order to leave.
+    // The drain timeout expires half a lease duration after the request to leave.
     const savesInMs = 3 * promiseMs
     const joinsInMs = savesInMs + promiseMs * random.pick([-3, -0.3, -0.1, 0, 0.5])
     stage.after(savesInMs - promiseMs / 2, () => restart(stage, node))
@@ -65,12 +65,14 @@ export const joinedWhileAlone: Schedule = inRounds({
   },
 })
 
-/** The operator restores a backup of the folder, with values and orphans that the node saved long ago. */
+/**
+ * The operator restores a backup of the data directory, with values and orphans that the node saved long ago.
+ */
 export const restoredAlone: Schedule = inRounds({
   name: 'restored-alone',
   prepare(options) {
     const world = alone(options)
-    // The time of day stays ahead of the views only while there are fewer than eight a second.
+    // The wall clock stays ahead of the views only while there are fewer than eight per second.
     const workload = ofWriters(world)
     return { ...world, workload, tokensPerView: 2_000, faultMs: 5 * world.nodeLimits.restartMs }
   },
@@ -83,7 +85,8 @@ export const restoredAlone: Schedule = inRounds({
         node.disk.record = backup
         world.forgetEpochs()
         for (const resource of savedIn(backup)) world.restoresOrphan(resource)
-        // These nodes have no marks. So the operator waits until no client trusts the last start any more.
+        // These nodes have no marker files, so the operator waits until all session leases of the last
+        // incarnation have expired.
         stage.after(world.options.nodeLimits.restartMs, () => node.start())
       })
     node.give({ kind: 'leave', timeOfDay: world.simulation.now })
@@ -107,7 +110,9 @@ function savedIn(record: unknown): readonly string[] {
   })
 }
 
-/** The node crashes, and is back at once. Programs must keep each lock for which `backUp` has said so. */
+/**
+ * The node crashes, and is back at once. Programs must keep each lock for which `backUp` has returned true.
+ */
 export const killedAlone: Schedule = inRounds({
   name: 'killed-alone',
   prepare: (options) => ({
@@ -122,8 +127,8 @@ export const killedAlone: Schedule = inRounds({
 })
 
 /**
- * The node crashes while its disk is slow or fails, while it leaves, or while another node knocks. Some programs miss its last
- * events, and the living node may end their connections.
+ * The node crashes while its disk is slow or failing, while it shuts down, or while another node contacts it.
+ * Some programs miss its last events, and the node may close their connections while it still runs.
  */
 export const crashesAlone: Schedule = inRounds({
   name: 'crashes-alone',
@@ -167,7 +172,7 @@ export const crashesAlone: Schedule = inRounds({
   },
 })
 
-/** One client hangs, and trusts its long promise. Meanwhile the node crashes twice. */
+/** One client hangs with a long lease. Meanwhile the node crashes twice. */
 export const crashesTwiceAlone: Schedule = inRounds({
   name: 'crashes-twice-alone',
   prepare: (options) => withLongPromises(options),
@@ -182,7 +187,7 @@ export const crashesTwiceAlone: Schedule = inRounds({
   },
 })
 
-/** Two nodes join, and the first one dies as soon as they can go on without it. The clients hang then. */
+/** Two nodes join, and the first one dies as soon as they can continue without it. The clients hang then. */
 export const outvotedAlone: Schedule = inRounds({
   name: 'outvoted-alone',
   prepare(options) {
@@ -206,7 +211,7 @@ export const outvotedAlone: Schedule = inRounds({
   },
 })
 
-/** The node stops in order, and its disk is slow. Meanwhile the clients try to write values. */
+/** The node shuts down gracefully, and its disk is slow. Meanwhile the clients try to write values. */
 export const writesWhileSaving: Schedule = inRounds({
   name: 'writes-while-saving',
   prepare(options) {

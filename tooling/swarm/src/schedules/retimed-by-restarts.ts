@@ -2,8 +2,9 @@ import { type Schedule, staged, voters } from './schedule.ts'
 import { inRounds } from './stage.ts'
 
 /**
- * An operator restarts two of three nodes with a shorter promise in their options, instead of giving the cluster an
- * order. Then the third node is cut off. Its lease must not outlast the promises of the two.
+ * An operator restarts two of three nodes with a shorter lease duration in their options, instead of using
+ * the admin command. Then the third node is partitioned. Its lease must not outlast the lease grants of the
+ * two.
  */
 export const retimedByRestarts: Schedule = inRounds({
   name: 'retimed-by-restarts',

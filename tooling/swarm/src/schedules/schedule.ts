@@ -2,12 +2,12 @@ import type { Millis, NodeName, Random } from '@holdfast/primitives'
 import type { NodeSetup, SwarmOptions } from '../world/options.ts'
 import type { World } from '../world/world.ts'
 
-/** A hand-written script of faults that tests one rule of the protocol. Chance decides its details. */
+/** A hand-written script of faults that tests one rule of the protocol. Its details are randomized. */
 export interface Schedule {
   readonly name: string
   /** True when the faults in the options happen, too. */
   readonly hasDrawnFaults?: true
-  /** True when the script bears any grace. Scripts with drawn faults do so, too. */
+  /** True when the script works with any grace period. Scripts with random faults do, too. */
   readonly takesGrace?: true
   /** Changes the options of a world to fit the script. */
   prepare(options: SwarmOptions): SwarmOptions
@@ -21,7 +21,7 @@ export function runWithoutFaults(world: World): () => void {
   return () => undefined
 }
 
-/** Returns options with a good network, good disks, datagrams that travel alone, and these nodes. */
+/** Returns options with a healthy network, healthy disks, one datagram per packet, and these nodes. */
 export function staged(options: SwarmOptions, nodes: readonly StagedNode[]): SwarmOptions {
   const { heartbeatMs } = options.timing
   return {
@@ -45,7 +45,10 @@ export function staged(options: SwarmOptions, nodes: readonly StagedNode[]): Swa
   }
 }
 
-/** A promise ends with the session lease, so that lease grows, too. Each view that evicts a node begins the grace anew. */
+/**
+ * `sessionLeaseMs` caps each lease grant to a session, so it grows, too. Each view that evicts a node
+ * restarts the grace period.
+ */
 export function withGrace(options: SwarmOptions, graceMs: Millis): SwarmOptions {
   const { timing, nodeLimits, boundMs } = options
   if (graceMs === 0) return options
@@ -61,7 +64,7 @@ export interface StagedNode {
   readonly name: NodeName
   readonly votes: number
   readonly witness?: boolean
-  /** The node joins later, and is not in the first list of voters. */
+  /** The node joins later, and is not among the initial voters. */
   readonly late?: boolean
 }
 

@@ -3,8 +3,8 @@ import { staged, voters } from './schedule.ts'
 import { inRounds } from './stage.ts'
 
 /**
- * The memory of one node is short for a while, and another node may die meanwhile. The node refuses new locks, also as a
- * master, and gives idle names up at once.
+ * One node is under memory pressure for a while, and another node may die meanwhile. The node refuses new
+ * locks, also as a master, and deletes idle resources at once.
  */
 export const shortMemory: Schedule = inRounds({
   name: 'short-memory',

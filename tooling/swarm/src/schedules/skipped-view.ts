@@ -3,7 +3,7 @@ import { epochOf, inRounds, isActiveWithout } from './stage.ts'
 
 /**
  * A master dies. The view without it never becomes active, because another member dies, too, and one of the
- * members that stay never hears of the view. A new node joins in the view after that. All members must then
+ * remaining members never receives the view. A new node joins in the view after that. All members must then
  * agree which of them took over which locks, although one has skipped a view.
  */
 export const skippedView: Schedule = inRounds({

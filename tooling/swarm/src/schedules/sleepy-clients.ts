@@ -69,8 +69,8 @@ export const sleepyClients: Schedule = {
 }
 
 /**
- * Stops a client. A client that has the lock hangs, sometimes after its clock has lost time, or only blocks its main
- * thread. A client that waits is suspended.
+ * Stalls a client. One that has the lock hangs, sometimes after a clock jump, or only blocks its main thread.
+ * One that waits is suspended.
  */
 function putToSleep(world: World, random: Random): void {
   const { promiseMs, guardMs } = world.options.timing
@@ -85,7 +85,7 @@ function putToSleep(world: World, random: Random): void {
   if (!holds) client.suspend(1.5 * promiseMs)
   else if (random.chance(1, 3)) client.block(3 * promiseMs)
   else if (random.chance(2, 5)) {
-    // The client wakes up with a part of its trust, and then hangs.
+    // The client wakes up with part of its lease left, and then hangs.
     client.suspend(promiseMs / 6)
     world.simulation.after(promiseMs / 6 + 0.001, () => client.hang(1.5 * promiseMs))
   } else {

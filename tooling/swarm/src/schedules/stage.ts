@@ -1,4 +1,4 @@
-/** The functions that the scripts use. */
+/** The toolkit for scripted schedules: fault injection, waiting and expectations, organized in rounds. */
 import type { Epoch, Millis, NodeName, Random } from '@holdfast/primitives'
 import { type Flight, isolate, type Rule } from '@holdfast/simulator'
 import type { WorldNode } from '../base/world-node.ts'
@@ -11,17 +11,17 @@ import type { Schedule } from './schedule.ts'
 
 /** How often a script checks a condition, ms. */
 const LOOK_MS = 0.5
-/** An expectation also counts when it held so long before its time, ms. */
+/** An expectation is also met if it held this long before its deadline, ms. */
 const EARLIER_MS = 10
 
 export interface Stage {
   readonly world: World
   readonly random: Random
-  /** The length of a promise, which is the unit of time in all scripts. */
+  /** The lease duration, which is the unit of time in all scripts. */
   readonly promiseMs: Millis
   /** Adds a rule to the network until the end of the round. */
   install(rule: Rule<unknown>): void
-  /** Drops messages of these kinds on their way. */
+  /** Drops messages of these kinds on the given path. */
   lose(kinds: readonly string[], way: Way): void
   /** Delivers messages of these kinds at once, and a second time after `lateMs`. */
   repeatLate(kinds: readonly string[], how: { from: WorldNode; lateMs: Millis }): void
@@ -57,7 +57,7 @@ export interface Way {
 }
 
 export interface Rounds extends Omit<Schedule, 'run'> {
-  /** The length of a round, in promises. */
+  /** The length of a round, in lease durations. */
   readonly promises: number
   /** `leader`: the node that leads the cluster when the round begins. */
   readonly round: (stage: Stage, leader: WorldNode) => void
@@ -139,7 +139,7 @@ function createStage({ world, random, cleanUps, isOver }: StageSetup): Stage {
     else after(LOOK_MS, () => when(holds, action))
   }
   const expect = (withinMs: Millis, missing: () => string | undefined): void =>
-    // Two looks, because one may meet an ordinary change of view, such as one for new tokens.
+    // Checked twice, because one check may coincide with a routine view change, such as one for new tokens.
     after(withinMs - EARLIER_MS, () => {
       if (missing() === undefined) return
       after(EARLIER_MS, () => {
@@ -227,7 +227,7 @@ function leaderOf(world: World): WorldNode | undefined {
   return first === undefined ? undefined : world.simulation.node(first[0])
 }
 
-/** The number of the node's view; 0 before the first one. */
+/** The epoch of the node's view; 0 before the first one. */
 export function epochOf({ machine }: WorldNode): Epoch {
   return machine?.view?.epoch ?? 0
 }

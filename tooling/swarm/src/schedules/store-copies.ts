@@ -28,8 +28,9 @@ function moveToCopy(stage: Stage, node: WorldNode, copy: SimStore): void {
 }
 
 /**
- * A node starts on a copy that is old, or as fresh as a branch. It has a new name, or the exclusive name of a member that
- * has just died. The node may reach no member, and the copy may be made once more while the node waits.
+ * A node starts on a copy of the store that is old, or as fresh as a database branch. It has a new name, or
+ * the exclusive name of a member that has just died. The node may reach no member, and the copy may be
+ * refreshed while the node waits.
  */
 const nodeOnCopy = inRounds({
   name: 'node-on-a-copy',
@@ -80,13 +81,19 @@ function forbidPackets(stage: Stage, node: WorldNode, members: readonly WorldNod
   })
 }
 
-/** The second copy has no write from after the knock, because a rule cannot tell such a copy from the store. */
+/**
+ * The second copy has no write from after the node's probe, because no rule could distinguish such a copy
+ * from the store.
+ */
 function copyAgain(stage: Stage, copy: SimStore): void {
   const { record } = stage.world.store
   stage.after(stage.promiseMs / 2, () => copy.put(record))
 }
 
-/** The way of one member begins to lead to a copy, as after a change of a proxy. The leader may leave just then. */
+/**
+ * One member's store requests begin to reach a copy, as after a proxy is reconfigured. The leader may leave
+ * just then.
+ */
 const memberOnCopy = inRounds({
   name: 'member-on-a-copy',
   prepare: (options) => stagedOnStore(options, 3, 0, { hasTimeline: options.seed % 3 === 0 }),
@@ -119,7 +126,7 @@ const memberOnCopy = inRounds({
   },
 })
 
-/** All nodes of one machine die. The next one has the locks when the clients trust them no more. */
+/** All nodes of one machine die. The next one takes over the locks once the clients' leases have expired. */
 const machineProvesDeath = inRounds({
   name: 'machine-proves-death',
   prepare: (options) => stagedOnStore(options, 3, 0, { sharesMachine: true }),
@@ -137,7 +144,9 @@ const machineProvesDeath = inRounds({
   },
 })
 
-/** One member provably dies, and the other two are cut off together. A newcomer must wait for those. */
+/**
+ * One member provably dies, and the other two are partitioned together. A joining node must wait for those.
+ */
 const oneDeathProven = inRounds({
   name: 'one-death-proven',
   prepare: (options) => stagedOnStore(options, 3, 1, { sharesMachine: true }),
@@ -190,7 +199,9 @@ const deadMemberRestored = inRounds({
   },
 })
 
-/** The same, but the successor runs on another machine. The marks of the first machine know nothing of it. */
+/**
+ * The same, but the successor runs on another machine, so the first machine's marker files do not show it.
+ */
 const restoredElsewhere = inRounds({
   name: 'restored-under-another-machine',
   prepare: (options) => stagedOnStore(options, 1, 1, { sharesMachine: true }),

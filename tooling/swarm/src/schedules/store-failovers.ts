@@ -27,7 +27,10 @@ function once(
   })
 }
 
-/** Both functions that cut return one that mends, which also runs at the end of the round. */
+/**
+ * This function and `partition` return a function that heals the fault, which also runs at the end of the
+ * round.
+ */
 function cutFromStore(stage: Stage, nodes: readonly WorldNode[]): () => void {
   const mend = stage.world.store.cut(namesOf(nodes), stage.random.pick(['loudly', 'silently']))
   stage.atEnd(mend)
@@ -79,7 +82,10 @@ const standbyLags = once(
   },
 )
 
-/** The standby has no record, or one whose only member has gone. The present members cannot reach it, and a node starts there. */
+/**
+ * The standby has no record, or one whose only member has gone. The current members cannot reach it, and a
+ * node starts there.
+ */
 const standbyMissesCluster = once(
   'standby-misses-a-cluster',
   OUTAGE + 5,
@@ -148,7 +154,10 @@ const triedCopy = once(
   },
 )
 
-/** A newcomer has replaced members that were partitioned from the store. They reach it again just as the record is deleted. */
+/**
+ * A new node has replaced members that were partitioned from the store. They reach it again just as the
+ * record is deleted.
+ */
 const replacedMembersReturn = once(
   'replaced-members-return',
   OUTAGE + 5,

@@ -1,4 +1,7 @@
-/** Races that need one rule each of agreement by a store. In all of them a cut-off node acts for as long as it may. */
+/**
+ * Races that each test one rule of store-based membership. In all of them a partitioned node acts for as long
+ * as its lease permits.
+ */
 
 import { cutBetween } from '@holdfast/simulator'
 import type { WorldNode } from '../base/world-node.ts'
@@ -25,7 +28,10 @@ function isActive({ machine }: WorldNode): boolean {
   return machine?.view !== undefined && machine.membership.activeEpoch === machine.view.epoch
 }
 
-/** A newcomer reaches only the store. The only member gets late answers, and then only old copies of the record. Or it is suspended. */
+/**
+ * A joining node reaches only the store. The only member gets late responses, and then only stale reads. Or
+ * it is suspended.
+ */
 const memberUnseen = inRounds({
   name: 'member-unseen',
   prepare: (options) => stagedOnStore(options, 1, 1),
@@ -54,7 +60,9 @@ const memberUnseen = inRounds({
   },
 })
 
-/** Most members are cut off together. The one that is left evicts them one by one, and may die and start again. */
+/**
+ * Most members are partitioned together. The remaining one evicts them one by one, and may crash and restart.
+ */
 const majorityCutOff = inRounds({
   name: 'majority-cut-off',
   prepare: (options) => stagedOnStore(options, 3, 0, { exclusiveName: options.seed % 2 === 0 }),
@@ -66,7 +74,7 @@ const majorityCutOff = inRounds({
     const cutSecond = (): void => stage.install(cutBetween([leader.name], [second.name]))
     if (stage.random.chance(1, 2)) cutSecond()
     else {
-      // The second one never hears of the eviction, so it goes on to support the first one.
+      // The second one never learns of the eviction, so it keeps renewing the first one's lease.
       stage.lose(['view'], { to: second })
       stage.when(() => leader.machine?.view?.members.length !== 3, cutSecond)
     }
@@ -92,7 +100,7 @@ const ghostsOutliveMembers = inRounds({
   },
 })
 
-/** Three of five are cut off together. While the other two wait for them, one of these leaves. */
+/** Three of five are partitioned together. While the other two wait for them, one of these leaves. */
 const minorityShrinks = inRounds({
   name: 'minority-shrinks',
   prepare: (options) => stagedOnStore(options, 5),
@@ -108,7 +116,10 @@ const minorityShrinks = inRounds({
   },
 })
 
-/** One of two members hears nothing but support, which comes late. After its eviction its heartbeats may arrive again. */
+/**
+ * One of two members receives nothing but lease grants, which come late. After its eviction its heartbeats
+ * may get through again.
+ */
 const halfCutOff = inRounds({
   name: 'half-cut-off',
   prepare: (options) => stagedOnStore(options, 2),
@@ -127,7 +138,10 @@ const halfCutOff = inRounds({
   },
 })
 
-/** Two members admit two more, which never support them. The old two are cut off with leases from before. */
+/**
+ * Two members admit two more, which never grant them a lease. The old two are partitioned while holding
+ * earlier leases.
+ */
 const leaseFromBefore = inRounds({
   name: 'lease-from-before',
   prepare: (options) => stagedOnStore(options, 2, 2),
@@ -147,7 +161,10 @@ const leaseFromBefore = inRounds({
   },
 })
 
-/** A process is admitted and evicted without hearing of it. Much later that happens again, and one member skips a view. */
+/**
+ * A process is admitted and evicted without learning of it. Much later that happens again, and one member
+ * skips a view.
+ */
 const evictedTwice = inRounds({
   name: 'evicted-twice',
   prepare(options) {
@@ -185,7 +202,10 @@ const evictedTwice = inRounds({
   },
 })
 
-/** One of three dies while a fourth joins. Two are cut off together, and the dead one returns under its exclusive name. */
+/**
+ * One of three dies while a fourth joins. Two are partitioned together, and the dead one returns under its
+ * exclusive name.
+ */
 const seatLost = inRounds({
   name: 'seat-lost',
   prepare: (options) => stagedOnStore(options, 3, 1, { exclusiveName: true }),
@@ -207,7 +227,7 @@ const seatLost = inRounds({
   },
 })
 
-/** A member lives on the support of one other member. That one dies, and is back within a millisecond. */
+/** A member's lease depends on one other member. That one dies, and is back within a millisecond. */
 const predecessorSupports = inRounds({
   name: 'predecessor-supports',
   prepare: (options) => stagedOnStore(options, 3, 0, { exclusiveName: true }),
@@ -226,7 +246,10 @@ const predecessorSupports = inRounds({
   },
 })
 
-/** As `late-join`. The member reaches no store while it is cut off, so it does not read of its eviction either. */
+/**
+ * As `late-join`. The member cannot reach the store while it is partitioned, so it does not read of its
+ * eviction either.
+ */
 const lateJoinOnStore: Schedule = {
   name: 'late-join-on-store',
   prepare: (options) => stagedOnStore(options, 3),

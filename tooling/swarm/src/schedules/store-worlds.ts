@@ -1,4 +1,4 @@
-/** Worlds whose views a store decides: with drawn faults, and with faults that must cost no lock. */
+/** Worlds with store-based membership: with random faults, and with faults that must not lose any lock. */
 import { createRandom, type Millis } from '@holdfast/primitives'
 import { type FaultName, faultNames, storeFaultNames } from '../base/fault-names.ts'
 import type { WorldNode } from '../base/world-node.ts'
@@ -8,7 +8,9 @@ import type { StoreSetup, SwarmOptions } from '../world/options.ts'
 import { runWithoutFaults, type Schedule, staged, voters } from './schedule.ts'
 import { inRounds, type Stage } from './stage.ts'
 
-/** The outage time, in promises. It is shorter than in production, so that a short world outlasts it. */
+/**
+ * The outage time, in lease durations. It is shorter than in production, so that a short world outlasts it.
+ */
 export const OUTAGE = 5
 
 /** Takes all votes away, and gives the world a store. */
@@ -81,7 +83,7 @@ export const storeFaultsDrawn: Schedule = {
   run: runWithoutFaults,
 }
 
-/** Fails the world when one of these nodes loses its lease, or ends, within so long. */
+/** Fails the world when one of these nodes loses its lease, or terminates, within `forMs`. */
 export function expectNoStop(
   stage: Stage,
   forMs: Millis,
@@ -100,7 +102,9 @@ export function expectNoStop(
   }
 }
 
-/** The store is away for most of the outage time, or only one member reaches it for longer than that. */
+/**
+ * The store is unavailable for most of the outage time, or only one member reaches it for longer than that.
+ */
 export const storeAway: Schedule = inRounds({
   name: 'store-away',
   prepare: (options) => ({ ...stagedOnStore(options, 3), mayLose: 'nothing' }),
@@ -116,7 +120,9 @@ export const storeAway: Schedule = inRounds({
   },
 })
 
-/** An operator deletes the record of a cluster that is well, or restores an old one. A node starts at that moment. */
+/**
+ * An operator deletes the record of a healthy cluster, or restores an old one. A node starts at that moment.
+ */
 export const recordGoesBack: Schedule = inRounds({
   name: 'record-goes-back',
   prepare: (options) => ({ ...stagedOnStore(options, 2, 2), mayLose: 'nothing' }),

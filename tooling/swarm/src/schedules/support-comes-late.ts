@@ -2,8 +2,8 @@ import { type Schedule, staged, voters } from './schedule.ts'
 import { inRounds } from './stage.ts'
 
 /**
- * Packets to a member are slow, and then the member's own packets are lost. So it still receives support when
- * the promises behind that support have nearly ended.
+ * Packets to a member are slow, and then the member's own packets are lost. So it still receives lease grants
+ * (`support` messages) when they have nearly expired at the voters.
  */
 export const supportComesLate: Schedule = inRounds({
   name: 'support-comes-late',

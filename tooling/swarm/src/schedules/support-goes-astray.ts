@@ -1,7 +1,10 @@
 import { type Schedule, staged, voters } from './schedule.ts'
 import { inRounds } from './stage.ts'
 
-/** A member is cut off. It only receives the support that voters send to other members. */
+/**
+ * A member is partitioned. It receives only the lease grants (`support` messages) that voters send to other
+ * members.
+ */
 export const supportGoesAstray: Schedule = inRounds({
   name: 'support-goes-astray',
   prepare: (options) => staged(options, voters(3)),

@@ -5,8 +5,8 @@ import { inRounds } from './stage.ts'
 
 /**
  * The lease of a member depends on itself and the tie breaker, which together have half of the votes. The
- * member is cut off, another node becomes the tie breaker, and the old one dies. So the other half continues,
- * and knows nothing of the lease.
+ * member is partitioned, another node becomes the tie breaker, and the old one dies. So the other half
+ * continues, and knows nothing of the lease.
  */
 export const tieBreakerMoves: Schedule = inRounds({
   name: 'tie-breaker-moves',

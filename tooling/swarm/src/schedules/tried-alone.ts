@@ -5,8 +5,9 @@ import { type Schedule, staged, voters } from './schedule.ts'
 import { inRounds, type Stage } from './stage.ts'
 
 /**
- * An operator tries a new machine alone, and then starts it as a peer with the folder of that trial. It must not serve
- * the cluster of its folder, even while it reaches nobody. With an empty folder it joins.
+ * An operator tries a new machine as a single-node cluster, and then starts it as a peer with the data
+ * directory of that trial. It must not serve the trial's cluster, even while it reaches nobody. With an empty
+ * directory it joins.
  */
 export const triedAlone: Schedule = inRounds({
   name: 'tried-alone',
@@ -29,7 +30,7 @@ export const triedAlone: Schedule = inRounds({
   },
 })
 
-/** Lets a membership machine found a cluster of one, and returns its last record. */
+/** Lets a membership state machine bootstrap a single-node cluster, and returns its last record. */
 function recordOfTrial({ world, random }: Stage, { name: node }: WorldNode): unknown {
   const machine = createMembership({
     cluster: 'swarm',

@@ -1,4 +1,4 @@
-/** Moves that do not end as usual. None may give two holders, or hold up the cluster. */
+/** Session failovers (moves) that do not end normally. None may produce two holders, or block the cluster. */
 import { missingRecovery } from '../world/conditions.ts'
 import { NO_CUTS_MS } from '../world/options.ts'
 import { withRestlessClients } from './move-races.ts'
@@ -8,10 +8,13 @@ import { inRounds, type Stage } from './stage.ts'
 
 /** As `limits.md` states it. */
 const MOVE_MS_MAX = 60_000
-/** How often a script looks for clients that move, ms. */
+/** How often a script polls for clients in failover, ms. */
 const LOOK_MS = 2
 
-/** All clients run on the machines of their nodes. One node is cut off from its peers, and grants until its lease ends. */
+/**
+ * All clients run on the machines of their nodes. One node is partitioned from its peers, and grants until
+ * its lease expires.
+ */
 export const nodeLeftBehind: Schedule = inRounds({
   name: 'node-left-behind',
   prepare(options) {
@@ -29,7 +32,7 @@ export const nodeLeftBehind: Schedule = inRounds({
   },
 })
 
-/** Clients close their sessions while their moves wait for a member. A node dies before or after that. */
+/** Clients close their sessions while their failovers wait for a member. A node dies before or after that. */
 export const clientsCloseInMoves: Schedule = inRounds({
   name: 'clients-close-in-moves',
   prepare: withRestlessClients,
@@ -50,7 +53,10 @@ function closeMovers(stage: Stage): void {
   stage.after(LOOK_MS, () => closeMovers(stage))
 }
 
-/** A proxy ends each connection of one client in the middle of its move. Then a node dies, and its names must come back. */
+/**
+ * A proxy breaks each connection of one client in mid-failover. Then a node dies, and its resources must
+ * become available again.
+ */
 export const moveNeverEnds: Schedule = {
   name: 'move-never-ends',
   prepare(options) {

@@ -3,7 +3,7 @@ import { orderAll } from '../faults/orders.ts'
 import { type Schedule, staged, voters } from './schedule.ts'
 import { inRounds, type Stage } from './stage.ts'
 
-/** These times are in promises. A node with a recently evicted name waits for its vote. */
+/** These times are in lease durations. A node with a recently evicted name waits for its vote. */
 const VOTE_WITHIN = 12
 const SERVE_WITHIN = 6
 const ROUND = 26
@@ -56,7 +56,7 @@ function hasVote(leader: WorldNode | undefined, { name }: WorldNode): boolean {
   return leader?.machine?.view?.voters.some(({ node }) => node === name) === true
 }
 
-/** The cluster refuses the order until it has evicted the node. */
+/** The cluster refuses the command until it has evicted the node. */
 function removeAgain(stage: Stage, node: WorldNode): void {
   orderAll(stage.world, stage.random, `remove ${node.name}`)
   stage.after(stage.promiseMs / 2, () => removeAgain(stage, node))

@@ -4,7 +4,7 @@ import { inRounds } from './stage.ts'
 
 /**
  * The lease of a member depends only on the witness, because the member's heartbeats to the leader are lost.
- * The witness restarts and has forgotten which member it supported. Then the member is cut off.
+ * The witness restarts and forgets its lease grants. Then the member is partitioned.
  */
 export const witnessRestarts: Schedule = inRounds({
   name: 'witness-restarts',

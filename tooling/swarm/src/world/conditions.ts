@@ -5,8 +5,8 @@ import type { WorldNode } from '../base/world-node.ts'
 import type { World } from './world.ts'
 
 /**
- * The world must have one active view with exactly these nodes as members. The node `sick` may be a member,
- * too: its disk hangs, and the others only notice that when there is something to write.
+ * The world must have one active view with exactly these nodes as members. The node `withHungDisk` may be a
+ * member, too: the others notice its hung disk only when there is something to write.
  */
 export function missingView(
   world: World,
@@ -66,15 +66,16 @@ export function leftInTables(nodes: readonly WorldNode[]): string | undefined {
 }
 
 /**
- * No session may be left, except that of the adopter. No lock may be left: neither one of a closed session whose
- * client may still trust it, nor an orphan.
+ * No session may be left, except that of the adopter. No lock may be left: neither one of a closed session
+ * whose lease may still be valid, nor an orphan.
  */
 export function leftBehind(nodes: readonly WorldNode[]): string | undefined {
   let sessions = 0
   for (const { machine } of nodes) sessions += machine?.sessionCount ?? 0
   if (sessions > 1) return `there are still ${sessions} sessions`
   for (const { name, machine } of nodes) {
-    // Only its master knows the lock of a replaced route, which may become an orphan after the roll call.
+    // Only its master knows the lock of a replaced route, which may become an orphan after the poll of all
+    // members.
     const left = machine?.engine.held()[0] ?? machine?.engine.locks(1)[0]
     if (left === undefined) continue
     return `${name} still has ${left.orphan ? 'an orphan' : 'a lock'} on ${pathKey(left.resource)}`

@@ -3,7 +3,7 @@ import { Records } from '../base/records.ts'
 import type { Checker } from '../checkers/checker.ts'
 import type { WorkCounts } from './counts.ts'
 
-/** Counts what the replays bring. A move counts when its new route serves. */
+/** Counts what session failovers reclaim. A failover counts once the session has resumed at its new node. */
 export function createMoveCounter(counts: WorkCounts): Checker {
   const replays = new Records<number, SessionCall[]>(() => [])
   return {

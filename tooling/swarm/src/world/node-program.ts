@@ -15,8 +15,8 @@ import type { StoreSetup, SwarmOptions } from './options.ts'
 import { type Carried, createPacketPath, type PacketPath } from './packet-path.ts'
 
 /**
- * The same composition of machines as in production, for the simulator. An entry of `givenTimings` counts for the
- * next start of that node.
+ * The same composition of state machines as in production, for the simulator. An entry of `givenTimings`
+ * applies to the next start of that node.
  */
 export function createNodeProgram(
   options: SwarmOptions,
@@ -87,12 +87,12 @@ function onStore(
   return { store, seeds: [], inMemory: true, listenMs: undefined }
 }
 
-/** A secret of the swarm names its client, and so does the id. */
+/** In the swarm a session secret contains its client's name, and so does the id. */
 function idOf(secret: string): string {
   return secret.slice(0, 32)
 }
 
-/** Nodes do not agree on the session lease, so no promise may depend on equal leases. */
+/** Nodes do not agree on the session lease duration, so no guarantee may depend on equal durations. */
 function limitsOf(
   { nodeLimits, leasesDiffer }: SwarmOptions,
   random: Random,
@@ -146,7 +146,8 @@ function isSingle(node: NodeName, record: unknown): boolean {
 }
 
 /**
- * The time of day, which all nodes know well enough: in eighths of a second since the beginning of the world.
+ * The era derived from the wall clock, on which all nodes roughly agree: it counts eighths of a second since
+ * the start of the world.
  */
 export function eraOfWorld({ founded }: SwarmOptions, now: Instant): number {
   return founded + Math.max(0, Math.floor(now / 125))

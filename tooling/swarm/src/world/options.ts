@@ -1,6 +1,6 @@
 /**
- * All options of one world, drawn from its seed. The first draw decides which kinds of faults exist at all. So
- * some worlds are without a kind of fault, and others have very much of it.
+ * All options of one world, drawn from its seed. The first draw decides which kinds of faults exist at all
+ * (swarm testing). So some worlds lack a kind of fault, and others have a lot of it.
  */
 import type { MembershipTiming } from '@holdfast/membership'
 import type { NodeLimits } from '@holdfast/node/internal/machine'
@@ -27,7 +27,7 @@ export interface FaultWindow {
 
 export interface NodeSetup {
   readonly name: NodeName
-  /** The votes that the node asks for. The nodes of the founding list are the first voters. */
+  /** The votes that the node requests. The nodes in `genesis` are the initial voters. */
   readonly votes: number
   readonly witness: boolean
   /** The speed of the clock: 1 - rho, 1 or 1 + rho. */
@@ -42,7 +42,7 @@ export interface ClientOptions {
   readonly clockRate: number
   readonly clockOffsetMs: Millis
   readonly kind: Kind
-  /** The number of the client among the clients of its kind. */
+  /** The client's index among the clients of its kind. */
   readonly place: number
 }
 
@@ -50,13 +50,13 @@ export interface StoreSetup {
   readonly outageMs: Millis
   readonly aloneMs: Millis
   readonly exclusiveName: boolean
-  /** The longest way to the store, and the longest way back. */
+  /** The maximum one-way latency to and from the store. */
   readonly latencyMs: Millis
   /** True when all nodes run on one machine, which proves their deaths. */
   readonly sharesMachine: boolean
-  /** True when the nodes of that machine know that their cluster has no other. */
+  /** True when the nodes of that machine know that their cluster spans no other machine. */
   readonly isOnLoopback: boolean
-  /** True when the store tells of failovers and copies, as PostgreSQL does. */
+  /** True when the store reveals failovers and copies, as PostgreSQL does. */
   readonly hasTimeline: boolean
   /** True when each node knows the store by an address of its own. */
   readonly addressesDiffer: boolean
@@ -71,18 +71,22 @@ export interface SwarmOptions {
   readonly nodes: readonly NodeSetup[]
   readonly genesis: readonly { readonly node: NodeName; readonly votes: number }[]
   readonly tieBreaker: NodeName | undefined
-  /** The nodes whose records are only in memory. Such a record outlives an eviction, and no other end. */
+  /**
+   * The nodes whose records are only in memory. Such a record survives an eviction, but no other termination.
+   */
   readonly inMemory: readonly NodeName[]
   /** Once the cluster exists, a node without a record is started with `join`. */
   readonly joinsLater?: true
   readonly timing: MembershipTiming
-  /** How long a node waits before it helps to found a cluster. Default: two heartbeats. */
+  /** How long a node waits before it helps to bootstrap a cluster. Default: two heartbeats. */
   readonly listenMs?: Millis
-  /** `restartMs` is 0 unless a script sets it, because these nodes found a cluster sooner than real ones. */
+  /**
+   * `restartMs` is 0 unless a script sets it, because these nodes bootstrap a cluster sooner than real ones.
+   */
   readonly nodeLimits: Pick<NodeLimits, 'sessionLeaseMs' | 'drainMs' | 'restartMs'>
   /** True when each start of a node has a session lease of its own: half, all or twice that of `nodeLimits`. */
   readonly leasesDiffer: boolean
-  /** How many pieces of a long task a lock engine does in one turn. */
+  /** Chunk size: how many items of a long task a lock engine processes in one turn. */
   readonly portion: number
   /** How many locks a node accepts. Default: more than any world takes. */
   readonly locksMax?: number
@@ -92,7 +96,7 @@ export interface SwarmOptions {
   readonly fencing: boolean
   /** After this many fencing tokens an engine asks for a new view. */
   readonly tokensPerView: number
-  /** The first fencing token. */
+  /** The initial era, which forms the high bits of the first fencing tokens. */
   readonly founded: number
   readonly path: Path
   readonly disk: DiskBehaviour
@@ -104,16 +108,19 @@ export interface SwarmOptions {
   readonly codec: boolean
   /** True when each start of a node chooses between this release and the next one. */
   readonly mixed: boolean
-  /** True when each datagram travels alone. */
+  /** True when each datagram is sent in its own packet. */
   readonly split: boolean
   readonly clients: readonly ClientOptions[]
   /** The longest delay in one direction between a client and its node; 0 for embedded clients. */
   readonly clientLatencyMs: Millis
   /** As in `ClientSetup`. */
   readonly connectionMs?: Millis
-  /** Whether all sessions of virtual clients outlive a broken connection, stay within a machine, or cannot move. Default: each client draws that. */
+  /**
+   * Whether all sessions of virtual clients survive a broken connection, stay within a machine, or cannot
+   * fail over. Default: drawn per client.
+   */
   readonly sessions?: 'outlive' | 'near' | 'fixed'
-  /** With tunnels: how late each side may hear that its connection has ended. */
+  /** With tunnels: how late each side may notice that its connection has ended. */
   readonly tunnelMs?: Millis
   readonly pingMs: Millis
   readonly workload: WorkloadOptions
@@ -121,13 +128,16 @@ export interface SwarmOptions {
   readonly faultMs: Millis
   readonly coreMs: Millis
   readonly faults: readonly FaultWindow[]
-  /** True when nothing is lost, late or broken, so that an observer outside can tell the order of requests. */
+  /**
+   * True for a fault-free world: nothing is lost, late or broken, so an external observer can tell the order
+   * of requests.
+   */
   readonly calm: boolean
   /** What the faults of a script may cost a program. Default: any lock and any call. */
   readonly mayLose?: 'nothing' | 'no lock' | 'unsaved locks'
   /** True when each program holds one lock for long, and takes many short ones meanwhile. */
   readonly hasLeaders?: boolean
-  /** Each client hears at once of the crash of the only node. `near`: most clients run on its machine. */
+  /** Every client notices the crash of the only node at once. `near`: most clients run on its machine. */
   readonly crashesAlone?: 'near' | 'afar'
   /** Each program is a user of an access file, whose rights change. */
   readonly hasAccessFile?: true

@@ -22,7 +22,10 @@ export interface PacketPath {
 export interface PacketPathOptions {
   /** Sends packets through the real codec. */
   readonly codec: boolean
-  /** Sends each datagram and the link part alone, as any transport may do. So each can be lost alone. */
+  /**
+   * Sends each datagram and the link part separately, as any transport may, so that each can be lost
+   * independently.
+   */
   readonly split: boolean
 }
 

@@ -16,15 +16,15 @@ interface Site {
 }
 
 /**
- * How often the switch fails for one process at most. The cluster asks again after a pause that doubles each
- * time, and takes nothing over before the switch has worked. So with more failures no time limit would be right.
+ * The maximum number of switch failures for one process. The cluster retries with exponential backoff, and
+ * takes nothing over before the switch has worked. So with more failures no fixed timeout would be right.
  */
 const FAILURES_MAX = 3
 
 /**
- * The external fence of an operator: a switch that turns off the machine of a node, and always reports the
- * truth. The node's remote clients run on other machines and go on. Sometimes the switch fails, and sometimes
- * it takes long.
+ * An operator's external fence (STONITH): a switch that powers off a node's machine, and always reports
+ * truthfully. The node's remote clients are on other machines and keep running. Sometimes the switch fails,
+ * and sometimes it is slow.
  */
 export function pressSwitch(site: Site, random: Random, asker: WorldNode, ghost: Ghost): void {
   const { simulation, options } = site

@@ -1,4 +1,7 @@
-/** The marks that the nodes of one machine leave for each other. `packages/store/src/register/marks.ts` keeps them in files. */
+/**
+ * Simulates the marker files that the nodes of one machine leave for each other. The real ones are in
+ * `packages/store`.
+ */
 import type { Nearby, ProcessId, RegisterRequest } from '@holdfast/membership'
 import { acceptChannel } from '@holdfast/node/internal/accept'
 import type { Incarnation, Instant } from '@holdfast/primitives'

@@ -1,24 +1,26 @@
-/** The store of a world: one record with an atomic swap. Everything else about it may go wrong. */
+/**
+ * The store of a world: one record with an atomic compare-and-swap. Everything else about it may go wrong.
+ */
 import type { Nearby, RegisterRequest, SharedRecord } from '@holdfast/membership'
 import type { Instant, Millis, NodeName, Random } from '@holdfast/primitives'
 import { drawWithin } from '@holdfast/simulator'
 import type { WorldNode } from '../base/world-node.ts'
 
-/** What happens to one request. */
+/** The faults injected into one request. */
 export interface Fate {
-  /** The request is not carried out. The node hears an error, or nothing. */
+  /** The request is not executed. The node receives an error, or nothing. */
   readonly fails?: 'loudly' | 'silently'
-  /** The request is carried out so much later. */
+  /** The request is executed this much later. */
   readonly lateMs?: Millis
-  /** The answer comes so much later. */
+  /** The response arrives this much later. */
   readonly answerLateMs?: Millis
-  /** The request is carried out, and the node hears an error. */
+  /** The request is executed, but the node receives an error. */
   readonly losesAnswer?: boolean
-  /** A proxy sends the request a second time, so much later. */
+  /** A proxy sends the request a second time, this much later. */
   readonly repeatMs?: Millis
-  /** A swap changes nothing, as on a server that a failover has left behind. */
+  /** A compare-and-swap changes nothing, as on a server that a failover has left behind. */
   readonly isRefused?: boolean
-  /** A read returns the record of so long ago. */
+  /** A read is stale by this long. */
   readonly staleMs?: Millis
 }
 
@@ -52,7 +54,10 @@ export class SimStore {
   readonly #latencyMs: Millis
   readonly #rules = new Set<StoreRule>()
   readonly #history: { readonly at: Instant; readonly record: Value }[] = []
-  /** Present while the standby is away: the last record that it has. Writes are visible then, and not acknowledged. */
+  /**
+   * Set while the standby is unavailable: the last record that it has. Writes are then visible, but not
+   * acknowledged.
+   */
   #standby: { readonly record: Value } | undefined
 
   constructor(time: Time, latencyMs: Millis) {
@@ -92,7 +97,10 @@ export class SimStore {
     return this.install((node) => (nodes.includes(node) ? { fails } : undefined))
   }
 
-  /** Returns a function that brings the standby back, or promotes it. `undefined` when the standby is away already. */
+  /**
+   * Returns a function that brings the standby back, or promotes it. `undefined` when the standby is already
+   * unavailable.
+   */
   loseStandby(): ((isPromoted: boolean) => void) | undefined {
     if (this.#standby !== undefined) return undefined
     const { record } = this
@@ -103,7 +111,7 @@ export class SimStore {
     }
   }
 
-  /** A second store with the present record, as a dump or a branch of a database is. */
+  /** A second store with the current record, like a dump or a branch of a database. */
   copy(): SimStore {
     const copy = new SimStore(this.#time, this.#latencyMs)
     copy.placeOf = this.placeOf
@@ -112,7 +120,7 @@ export class SimStore {
     return copy
   }
 
-  /** `nearby` tells what the machine of the node knows when the answer arrives. */
+  /** `nearby` returns what the marker files of the node's machine show when the response arrives. */
   serve(node: WorldNode, request: RegisterRequest, nearby: OnAnswer | undefined): void {
     const { incarnation } = node
     const place = this.placeOf(node.name)

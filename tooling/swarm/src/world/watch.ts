@@ -26,9 +26,9 @@ import { createMoveCounter } from './move-counts.ts'
 
 export interface Watch {
   readonly observer: Observer<NodeInput, NodeOutput, NodeMachine>
-  /** Takes what the clients believe. */
+  /** Reports the clients' beliefs to the checkers. */
   readonly tell: Hooks
-  /** Takes a request or an unlock that a program in the node's process has made within the call. */
+  /** Reports a request or an unlock that an embedded program has completed synchronously. */
   onShortcut(node: WorldNode, session: number, call: LockCall): void
   /** Reads all tables and sizes. This is too slow to do after each event. */
   inspect(): void
@@ -58,7 +58,7 @@ export function createWatch(setup: WatchSetup): Watch {
   const tell = createTeller([...counters, ...setup.checkers(onlooker.locks)])
   const nodes = (): readonly WorldNode[] => setup.nodes().filter((node) => !setup.isLeftOut(node))
   const routes = new RouteReader({ ...setup, tell, nodes })
-  /** For how long each process may still act. */
+  /** The lease expiry of each process. */
   const trusts = new Records<Incarnation, Trust>(() => ({ until: 0 }))
   const installed = new Map<Incarnation, Epoch>()
   const decided = new Set<Epoch>()
@@ -179,7 +179,7 @@ function tellShortcut(
   }
 }
 
-/** Nobody believes in an orphan any more, so it lasts as long as its node may act. */
+/** An orphan has no client any more, so it lasts as long as its node's lease. */
 function withKeptOrphans(tell: Hooks, trusts: Records<Incarnation, Trust>): Hooks {
   const kept = (fact: OrphanFact): OrphanFact => {
     const client = `nobody, left by ${fact.belief.client}`

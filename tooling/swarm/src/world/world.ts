@@ -38,7 +38,7 @@ export interface WorkingClient {
   readonly workload: Workload
 }
 
-/** How often all tables are read within the length of a lease. */
+/** How many times all tables are read per lease duration. */
 const INSPECTIONS_PER_LEASE = 3
 
 export function createWorld(
@@ -70,8 +70,8 @@ export class World {
   /** The timing that an operator gives to the next start of a node. */
   readonly givenTimings = new Map<NodeName, MembershipTiming>()
   /**
-   * The identity of the cluster, in a script that lets a namesake come about. Clients and checkers then leave out the
-   * processes that are not in this cluster.
+   * The id of the real cluster, in a script that creates a second one with the same name. Clients and
+   * checkers then ignore the processes that are not in this cluster.
    */
   rightfulCluster: string | undefined
   /** Until then the cluster may agree on fewer voters. */
@@ -165,7 +165,7 @@ export class World {
     }
   }
 
-  /** Creates an extra client at one node, which asks a question for the checks. */
+  /** Creates an extra client at one node, for the final checks. */
   visit(node: WorldNode, name: string, workload: Workload): Client {
     const pick = (): WorldNode | undefined => (node.state === 'down' ? undefined : node)
     const client = this.#createClient({ name, clockRate: 1, clockOffsetMs: 0 }, workload, pick)
@@ -189,7 +189,10 @@ export class World {
     return connection
   }
 
-  /** Numbers a session within the process of a node. `show` tells the checkers of a call that the shortcut has made. */
+  /**
+   * Allocates a session id for a program embedded in a node. `show` reports a synchronously completed call to
+   * the checkers.
+   */
   embed(
     node: WorldNode,
     deliver: Connection['deliver'],
@@ -319,7 +322,7 @@ export class World {
     })
   }
 
-  /** A cut would be a second fault, which may use up the time for a move. */
+  /** A broken connection would be a second fault, which may use up the time for a session failover. */
   get #keepsLocks(): boolean {
     const { mayLose, connectionMs } = this.options
     return connectionMs === NO_CUTS_MS && (mayLose === 'nothing' || mayLose === 'no lock')
@@ -329,7 +332,7 @@ export class World {
   #drawOutliveMs(client: string): Millis | undefined {
     const { sessions } = this.options
     if (sessions !== undefined) return { outlive: 10_000, near: 0, fixed: undefined }[sessions]
-    // The connections of such a client are cut at random, and in a calm world nothing fails.
+    // The connections of such a client are broken at random, which a fault-free world must not have.
     const long = this.options.calm || this.options.crashesAlone === 'near' ? 0 : 10_000
     return this.simulation.random(`survival of ${client}`).pick([undefined, 0, long, long])
   }

@@ -1,4 +1,10 @@
-/** Runs a command under a lock. The lock is free when all processes of the command have ended. */
+/**
+ * Runs a command under a lock, which is held until all of the command's processes have exited.
+ *
+ * Once the lock is lost, the command must not keep running or appear to succeed: after a partition, another
+ * host may start the same job. So all its processes get SIGTERM, then SIGKILL after `graceMs`, and the exit
+ * code is 76.
+ */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Lock } from '@holdfast/client'
 import { EXIT } from '../../io/exit-code.ts'
@@ -7,11 +13,11 @@ import { isInForeground } from '../../processes/process-list.ts'
 import type { Launch } from '../../processes/root.ts'
 import { startWork, type Work } from '../../processes/work.ts'
 
-/** Signals that ask for the end. All processes of the command get them, as from a terminal. */
+/** Termination signals. Forwarded to all of the command's processes, as a terminal would do. */
 const TO_ALL = ['SIGINT', 'SIGTERM', 'SIGQUIT'] as const
 /**
- * Signals with a meaning of their own for the command. A process that does not handle them would die, so only
- * the command gets them.
+ * Signals with an application-defined meaning. They kill a process that does not handle them, so only the
+ * root process gets them.
  */
 const TO_ROOT = ['SIGHUP', 'SIGUSR1', 'SIGUSR2'] as const
 /** A terminal itself sends these signals to every process in the foreground. */
@@ -24,7 +30,7 @@ const KILLED_MS = 2_000
 
 export interface ChildOptions extends Launch {
   readonly lock: Pick<Lock, 'signal'>
-  /** How long the processes have between the request to end and SIGKILL, in ms. */
+  /** The time between SIGTERM and SIGKILL, in ms. */
   readonly graceMs: number
   /** True when the lock is free as soon as the command's own process has ended. */
   readonly leavesRunning: boolean
@@ -111,7 +117,7 @@ function endWhenLost(work: Work, { lock, graceMs, onLost }: ChildOptions): Endin
   let isStopped = false
   const force = async (): Promise<void> => {
     const since = performance.now()
-    // A process may start another one just before its end, so the signal is repeated.
+    // A process may spawn another just before it dies, so the signal is repeated.
     while (!isStopped && performance.now() - since < KILLED_MS) {
       work.signalAll('SIGKILL')
       await delay(50)
@@ -119,7 +125,7 @@ function endWhenLost(work: Work, { lock, graceMs, onLost }: ChildOptions): Endin
     over.resolve()
   }
   const end = (): void => {
-    // A stopped process would handle the request to end only later.
+    // A stopped process would not handle SIGTERM until continued.
     work.signalAll('SIGTERM', 'SIGCONT')
     onLost()
     stopWaiting = after(graceMs, () => void force())

@@ -14,7 +14,8 @@ export function addRun(program: Command, onExitCode: (code: number) => void): vo
     .usage('[options] <name> <command> [arguments...]')
     .argument('<name>', 'the name of the lock')
     .argument('[words...]', 'the command, without a shell; flags after its name belong to it')
-    // The first word that is no flag ends these flags. The flags between the two names are read below.
+    // Option parsing stops at the first positional argument. Flags between the lock name and the command are
+    // parsed below.
     .passThroughOptions()
     .option('-c, --command <line>', 'run this line with sh -c, in place of the command')
     .option(

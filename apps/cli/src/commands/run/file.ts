@@ -18,7 +18,7 @@ export interface LockedFile extends Disposable {
 
 /** Opens the file of `--fcntl`. A missing file is created. */
 export async function openToLock(path: string): Promise<LockedFile> {
-  // Without these flags a pipe would wait for a writer, and a terminal would become that of the process.
+  // Without these flags a FIFO would wait for a writer, and a terminal would become the controlling terminal.
   const flags = constants.O_RDONLY | constants.O_NONBLOCK | constants.O_NOCTTY
   const descriptor = withFile(path, () => openSync(path, flags))
   return { name: await fileIdentity(descriptor), [Symbol.dispose]: () => closeSync(descriptor) }
@@ -39,8 +39,8 @@ function withFile<Result>(path: string, use: () => Result): Result {
 }
 
 /**
- * A warning when the name looks like a path. Cron sends a mail for each line. So a path without detours, which
- * all callers probably write alike, gets its warning only when a person watches.
+ * A warning for a name that looks like a path. Cron mails all output, so a normalised path, which all callers
+ * probably spell alike, gets the warning only in interactive use.
  */
 export function pathWarning(name: string, isWatched: boolean): string | undefined {
   const hasDetour = /(^|\/)\.\.?(\/|$)|^(?=\/).*\/\/|^\/.+\/$/s.test(name)

@@ -50,8 +50,8 @@ export interface LockOfRun {
 }
 
 /**
- * Waits for the lock. Rejects with the errors of `connect` and `acquire`, and with `ExitError` when the time is
- * over. The wait goes on while a node restarts: only the first search for a node ends after a few seconds.
+ * Waits for the lock. Rejects with the errors of `connect` and `acquire`, and with `ExitError` on timeout.
+ * The wait survives a node restart: only the initial connect gives up after a few seconds.
  */
 export async function waitForLock(request: LockRequest): Promise<LockOfRun> {
   const { noWait, waitMs = noWait ? PATIENCE_MS : undefined } = request.options
@@ -62,7 +62,7 @@ export async function waitForLock(request: LockRequest): Promise<LockOfRun> {
     try {
       const lock = await acquire(cluster, request, endsAt)
       assertInTime(request, performance.now() - startedAt)
-      // A node that is alone must have the session on its disk, or its crash would end the command.
+      // A single-node cluster must persist the session, or a crash of the node would terminate the command.
       const hasBackup = await lock.backUp()
       request.signal.throwIfAborted()
       return { cluster, lock, hasBackup }
@@ -124,7 +124,7 @@ async function acquire(cluster: Cluster, request: LockRequest, endsAt: number): 
   }
 }
 
-/** Asks without waiting first, so that the end of the time cannot overtake the grant of a free lock. */
+/** Tries without queueing first, so that a short timeout cannot beat the grant of a free lock. */
 async function tryThenWait(
   cluster: Cluster,
   request: LockRequest,
@@ -239,7 +239,10 @@ async function tellTrouble(
   }
 }
 
-/** After the loss of a lock, tells what is wrong with the cluster. The error only knows the end of a session. */
+/**
+ * After a lock is lost, reports what is wrong with the cluster. The error itself only says that the session
+ * ended.
+ */
 export async function tellWhyLost(cluster: Cluster, lock: Lock, terminal: Terminal): Promise<void> {
   const { reason } = lock.signal
   if (!LockLostError.is(reason) || !isOutage(reason)) return

@@ -1,11 +1,11 @@
 /**
- * The name of a `holdfast run` in lists. A run inside of another one names that run, so that people and
- * `holdfast why` can follow a wait from one to the other.
+ * The program name under which a `holdfast run` is listed. A nested run names its enclosing run, so that
+ * operators and `holdfast why` can follow a wait from one to the other.
  */
 import { basename } from 'node:path'
 import { runAround } from '../../processes/work.ts'
 
-/** A longer name of a command would push the rest out of the 64 characters of a program's name. */
+/** Leaves space for the suffix within the 64 characters of a program name. */
 const COMMAND_MAX = 44
 
 /** `backup.sh`, or `backup.sh under run 412`. */

@@ -1,4 +1,4 @@
-/** Reads the flags of `holdfast run`. A wrong flag ends the command before it takes a lock. */
+/** Parses the flags of `holdfast run`. An invalid flag fails the command before it takes a lock. */
 
 import type { LockMode, RangeLike } from '@holdfast/client'
 import { Fault, rangeKind, readRange } from '@holdfast/lock-engine/internal/script'
@@ -74,17 +74,17 @@ export function readRunFlags(given: string, flags: RunFlags): RunOptions {
     isVerbose: flags.verbose === true,
   }
   if (isFcntl) assertFileLock(options)
-  // This comes last, so that a wrong call creates no file.
+  // Last, so that a usage error creates no file.
   const wholeName = flags.file === true && !isFcntl ? realPathOf(given) : given
   const name = shortName(wholeName, options.slots === undefined ? 0 : SLOT_BYTES)
   assertName('the lock', name)
   return { ...options, name, wholeName }
 }
 
-/** The recipe for slots adds at most so many bytes to a name. */
+/** The semaphore recipe appends at most this many bytes to a name. */
 const SLOT_BYTES = '/1000'.length
 
-/** `flock` takes seconds in each form of a number, such as `5.`, `+5` and `5e-1`. */
+/** `flock` accepts seconds in any numeric notation, such as `5.`, `+5` and `5e-1`. */
 function readWait(text: string): number {
   const seconds = text.trim() === '' ? Number.NaN : Number(text)
   return seconds >= 0 ? seconds * 1_000 : parseDuration('--wait', text)
@@ -142,7 +142,7 @@ function assertFileLock({ mode, slots }: Pick<RunOptions, 'mode' | 'slots'>): vo
   throw usageError('--fcntl locks a file with -s or -x: leave --slots and --mode out')
 }
 
-/** The recipe for slots takes locks of its own, which are exclusive and have no range. */
+/** The semaphore recipe takes its own locks, which are exclusive and have no range. */
 function readSlots({ slots: text, mode, shared, range }: RunFlags): number | undefined {
   if (text === undefined) return undefined
   if (mode !== undefined || shared === true || range !== undefined) {

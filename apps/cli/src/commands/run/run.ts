@@ -57,7 +57,7 @@ export async function run(request: RunRequest): Promise<number> {
       return await runUnder(lock, { launch, options, terminal })
     } finally {
       await tellWhyLost(cluster, lock, terminal)
-      // A lost lock cannot be given back, and the exit code reports it.
+      // Unlocking a lost lock fails; the exit code already reports the loss.
       await lock.unlock().catch(() => undefined)
       await cluster.close()
     }
@@ -167,7 +167,7 @@ function interruptible(...more: readonly NodeJS.Signals[]): {
   }
 }
 
-/** Turns an error into a sentence and an exit code. */
+/** Maps an error to a message and an exit code. */
 function explain(error: unknown, name: string, options: RunOptions): unknown {
   const { space, busyCode, slots, inodeOf } = options
   const whereToLook = lookAt(slots === undefined ? name : `${name}/1`, space)

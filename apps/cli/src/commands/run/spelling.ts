@@ -1,8 +1,8 @@
-/** Lets `holdfast run` take its flags in each spelling that `flock` of util-linux takes. */
+/** Lets `holdfast run` accept every flag spelling that util-linux `flock` accepts. */
 import { Command, type Option, type ParseOptionsResult } from 'commander'
 import { usageError } from '../../io/exit-code.ts'
 
-/** The flags of `flock`, each with its name here. Any beginning that only one long flag has stands for it. */
+/** Maps the flags of `flock` to ours. Any unambiguous prefix of a long flag is accepted. */
 const FLOCK: ReadonlyMap<string, string> = new Map([
   ['-e', '--exclusive'],
   ['-F', '--no-fork'],
@@ -23,28 +23,33 @@ const SAME: ReadonlyMap<string, string> = new Map([
   ['--timeout', '--wait'],
 ])
 
-/** What `flock` can do and a lock of a cluster cannot, each with the way that works. */
+/** Features of `flock` that a distributed lock cannot offer, each with the alternative. */
 const IMPOSSIBLE: ReadonlyMap<string, string> = new Map([
   ['--no-fork', 'holdfast must stay beside the command to keep the lock: leave the flag out'],
   ['--unlock', 'a lock ends with its command: to take it earlier, write holdfast release NAME'],
 ])
 
-/** A command that reads its flags one by one, each in the spelling of its option. */
+/** A command that parses its flags one by one, normalising each to its canonical spelling. */
 export class FlockCommand extends Command {
   override parseOptions(given: string[]): ParseOptionsResult {
     const words = [...given]
     while (/^-(?!-?$|\d*\.?\d+$)/.test(words[0] ?? '')) {
       const { unknown } = super.parseOptions(takeFlag(words, this.options))
-      // `args` is empty until the name is read. Behind the name, no flag may end with 0 in place of the command.
+      // `args` is empty until the lock name is parsed. After the name, no flag may exit with 0 instead of
+      // running the command.
       if (unknown[0] === '--version' && this.args.length === 0) this.parent?.parseOptions(unknown)
-      // With the later words, Commander would take the `-h` of the command as its own, and exit with 0.
+      // Given the remaining arguments, Commander would take the child command's `-h` as its own, and exit
+      // with 0.
       if (unknown.length > 0) return { operands: [], unknown }
     }
     return super.parseOptions(words)
   }
 }
 
-/** Takes the first flag from the words. Returns it with its value. An unknown flag loses its value, which may be a secret. */
+/**
+ * Removes the first flag from `args` and returns it with its value. An unknown flag's value is dropped, as it
+ * may be a secret.
+ */
 function takeFlag(words: string[], options: readonly Option[]): string[] {
   const word = words.shift() ?? ''
   const isLong = word.startsWith('--')

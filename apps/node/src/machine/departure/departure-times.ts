@@ -1,34 +1,51 @@
 /**
- * Computes the deadlines of an orderly stop, and how long a leaving node may still let programs trust their locks (its
- * *promise*).
+ * The deadlines of a graceful shutdown, and the cap on session leases granted during it.
  *
- * The node leaves when the new masters have opened its trees, and its sessions have no locks. The wait has two parts:
+ * Invariant: no session lease granted during shutdown extends past the node's final deadline. The next view
+ * does not wait for the leases of a node that left gracefully, so a longer lease would let its client keep
+ * using a lock that a new master has granted again.
  *
- * 1. The *time to drain*, in which sessions finish or move. While locks are still moving, this time begins again, for up
- *    to a minute.
- * 2. At most the longest promise, or the time to drain if that is longer. Meanwhile the programs' trust in the remaining locks expires.
+ * The node leaves once the new masters have opened its trees and its sessions have no locks. The wait has two
+ * phases:
  *
- * `supportMs` (`promiseMs` of the timing) is how long a voter's support for a member lasts. After a crash the other nodes wait that long, less the age of
- * the last heartbeat. An orderly stop must hand a lock on sooner, also when its program cannot move it. So the default time to
- * drain is a fraction of `supportMs`, and the node's promises reach little beyond that time.
+ * 1. The drain period, in which sessions finish or migrate. It restarts while locks are still migrating, for
+ *    up to a minute.
+ * 2. At most the longest session lease, or the drain period if that is longer. The leases on the remaining
+ *    locks expire meanwhile.
+ *
+ * After a crash, the other nodes wait for `nodeLeaseMs` (the timing's `promiseMs`), less the age of the last
+ * heartbeat. A graceful shutdown must pass a lock on sooner, even if its client cannot migrate. So the
+ * default drain period is a fraction of `nodeLeaseMs`, and session leases extend only slightly beyond it.
  */
 
 import type { View } from '@holdfast/membership'
 import type { Epoch, Instant, Millis } from '@holdfast/primitives'
 
-/** The default time to drain, as a part of `supportMs`. */
+/** The default drain period, as a fraction of `nodeLeaseMs`. */
 const DRAIN_TIME_PART = 7 / 12
-/** The upper limit of that default: enough for a distant client to move, and a daemon still ends within its usual 5 s. */
+/**
+ * Caps that default: long enough for a distant client to migrate, short enough for a daemon to exit within
+ * its usual 5 s.
+ */
 const DRAIN_MS_MAX: Millis = 3_500
-/** Promises reach to this multiple of the time to drain, so that a move may still begin at its very end. */
+/**
+ * Session leases extend to this multiple of the drain period, so that a migration can still start at its very
+ * end.
+ */
 const PROMISED_DRAIN_TIMES = 4 / 3
-/** How long the time to drain may begin again and again. */
+/** The drain period stops restarting after this much total extension. */
 const MOVE_MS_MAX: Millis = 60_000
 
-/** A slow move of so many locks earns longer promises. A slow move of fewer only shows a busy computer. */
+/**
+ * A slow migration of at least this many locks justifies longer leases. With fewer, slowness only indicates a
+ * busy host.
+ */
 const MANY_LOCKS = 1_000
 
-/** The longest time for which the program of a closed session may trust its locks. A promise may be of the former timing. */
+/**
+ * The longest that a closed session's lease may remain valid. It may have been granted under the previous
+ * timing.
+ */
 export function longestTrustMs({ timing, former }: Pick<View, 'timing' | 'former'>): Millis {
   const formerMs = former === undefined ? 0 : former.promiseMs + (former.graceMs ?? 0)
   return Math.max(timing.promiseMs + (timing.graceMs ?? 0), formerMs)
@@ -39,19 +56,22 @@ export class DepartureTimes {
   #drainMs: Millis = 0
   readonly #supportMs: () => Millis
   readonly #trustMs: () => Millis
-  /** The longest trust in any view since the departure began. An order may shorten the timing, but no promise made. */
+  /**
+   * The maximum over all views since shutdown began. An admin command can shorten the timing, but not leases
+   * already granted.
+   */
   #trustMsMax: Millis = 0
   #startedAt: Instant | undefined
   #prolongedMs: Millis = 0
   #movedAt: Instant = Number.NEGATIVE_INFINITY
   #isDrainTimeOver = false
   #hasManyLocks = false
-  /** True once the node has said goodbye. */
+  /** True once the node has sent its leave message. */
   isGone = false
   /** The last view in which every member that stays has opened the resources of this node. */
   handedOverIn: Epoch | undefined
 
-  /** `trustMs`: see `longestTrustMs`. */
+  /** `longestLeaseMs`: see `longestSessionLeaseMs`. */
   constructor(drainMs: Millis | undefined, supportMs: () => Millis, trustMs: () => Millis) {
     this.#trustMs = trustMs
     this.#givenDrainMs = drainMs
@@ -66,7 +86,7 @@ export class DepartureTimes {
     return this.#startedAt !== undefined
   }
 
-  /** Begins the departure of a node with so many locks. Returns false when it has begun already. */
+  /** Starts the shutdown of a node with `locks` locks. Returns false if it has already started. */
   start(locks: number, now: Instant): boolean {
     if (this.underWay) return false
     this.#hasManyLocks = locks >= MANY_LOCKS
@@ -76,21 +96,21 @@ export class DepartureTimes {
     return true
   }
 
-  /** How long sessions may still finish, in ms. `undefined` while the node stays. */
+  /** The remaining drain period, in ms. `undefined` unless shutting down. */
   leavesIn(now: Instant): Millis | undefined {
     if (this.#startedAt === undefined) return undefined
     return Math.max(0, this.#startedAt + this.#drainMs - now)
   }
 
-  /** True after the first third of the time to drain. */
+  /** True after the first third of the drain period. */
   isLate(now: Instant): boolean {
     return this.#prolongedMs > 0 || (this.leavesIn(now) ?? this.#drainMs) <= (2 / 3) * this.#drainMs
   }
 
   /**
-   * The longest promise that the node may make now, in ms. It never reaches beyond the time for which the node
-   * certainly stays, because no view waits for it after that. It is shorter while no long move is under way,
-   * because the sessions end with the time to drain.
+   * The longest session lease that may be granted now, in ms. It never extends past the node's final
+   * deadline, because no view waits for the node after that. It is shorter unless a long migration is in
+   * progress, since sessions end with the drain period.
    */
   mayPromiseFor(now: Instant, willSave: boolean): Millis {
     if (this.#startedAt === undefined) return Number.POSITIVE_INFINITY
@@ -102,8 +122,8 @@ export class DepartureTimes {
   }
 
   /**
-   * Returns true when the time to drain begins again, because locks have moved in its second half. That half
-   * bridges the pause between the move of the resources and that of the sessions.
+   * Restarts an elapsed drain period if locks migrated during its second half, and returns true if so. That
+   * half bridges the gap between remastering resources and migrating sessions.
    */
   prolong(isMoving: boolean, now: Instant): boolean {
     if (isMoving) this.#movedAt = now
@@ -114,7 +134,7 @@ export class DepartureTimes {
     return true
   }
 
-  /** True once: when the time for the sessions is over. */
+  /** Returns true exactly once, when the drain period ends. */
   endsDrainTime(now: Instant): boolean {
     if (this.#isDrainTimeOver || this.leavesIn(now) !== 0) return false
     this.#isDrainTimeOver = true
@@ -133,7 +153,7 @@ export class DepartureTimes {
     return this.#startedAt + (this.#isDrainTimeOver ? this.#stayMsMax : this.#drainMs)
   }
 
-  /** The length of both parts of the wait. */
+  /** The combined length of both phases. */
   get #stayMsMax(): Millis {
     this.#trustMsMax = Math.max(this.#trustMsMax, this.#trustMs())
     return this.#drainMs + Math.max(this.#drainMs, this.#trustMsMax)

@@ -1,10 +1,11 @@
 /**
- * The orderly stop of a node. `departure-times.ts` says how long each step may take.
+ * Graceful shutdown of a node. `shutdown-deadlines.ts` limits how long each step may take.
  *
- * 1. The node hands its trees over to other nodes, and sends `leaving` to its sessions.
- * 2. At the end of the time to drain, the node ends the remaining sessions. A node that is alone saves them (`../restart/`).
- * 3. The node waits until only orphans are left, and their masters know of them. This wait has a time limit.
- * 4. The node gives the membership the input `handed-over`, and the membership says goodbye.
+ * 1. Hand the node's trees over to other masters, and send `leaving` to its sessions.
+ * 2. When the drain period ends, close the remaining sessions. A single-node cluster saves them
+ *    (`../restart/`).
+ * 3. Wait, with a timeout, until only orphans remain and their masters know of them.
+ * 4. Pass `handed-over` to the membership, which sends the leave message.
  */
 
 import type { Membership } from '@holdfast/membership'
@@ -19,7 +20,7 @@ import type { Routes } from '../routes/routes.ts'
 import type { SessionDesk } from '../sessions/session-desk.ts'
 import { DepartureTimes, longestTrustMs } from './departure-times.ts'
 
-/** The parts of the node that a departure uses. */
+/** The node components that shutdown depends on. */
 export interface DepartureContext {
   readonly self: NodeName
   readonly membership: Membership
@@ -45,7 +46,7 @@ export class Departure {
     )
   }
 
-  /** True when the node leaves, and means to save its sessions for its next start. */
+  /** True if the node is shutting down and will save its sessions for its next incarnation. */
   get willSave(): boolean {
     const { self, membership, saving } = this.#node
     return this.times.underWay && saving.isPossible && isAlone(membership.view, self)
@@ -61,7 +62,10 @@ export class Departure {
     membership.handle(input, now)
   }
 
-  /** True when sessions should move. Before the trees have new masters, a replay would keep these trees closed. */
+  /**
+   * True when sessions should migrate. A replay before the trees have new masters would keep those trees
+   * closed.
+   */
   mayMove(now: Instant): boolean {
     const { self, membership } = this.#node
     return (
@@ -72,9 +76,9 @@ export class Departure {
     )
   }
 
-  /** The longest promise that the node may make to a session now, in ms. */
+  /** The longest session lease that may be granted now, in ms. */
   mayPromiseFor(now: Instant): Millis {
-    // A program must still trust its locks when it hears that they are saved.
+    // A client's lease must still be valid when it learns that its session is saved.
     return this.times.mayPromiseFor(now, this.willSave)
   }
 
@@ -83,10 +87,10 @@ export class Departure {
     const { times } = this
     if (!times.underWay) return
     const { self, membership, locks, desk, routes, outbox, isActing } = this.#node
-    // A session must hear the answer to its last unlock before its end.
+    // A session must receive the response to its last unlock before it is closed.
     locks.routeOutputs(now)
     const movesResources = !times.isHandedOver && othersStay(membership.view, self)
-    // A node that is alone takes its own resources over, and can save them only after that.
+    // In a single-node cluster the node takes over its own resources, and can save them only afterwards.
     const awaitsSave = this.willSave && !locks.isRecovered
     if (
       times.prolong(isActing() && (movesResources || awaitsSave || routes.limit.hasUnfinished), now)
@@ -105,7 +109,7 @@ export class Departure {
     else desk.lifetimes.closeAll('node-stopped', now)
   }
 
-  /** A node that is alone stays the master of its orphans, also after it has saved them. */
+  /** In a single-node cluster the node remains the master of its orphans, even after saving them. */
   get #isQuiet(): boolean {
     const { desk, locks, saving } = this.#node
     if (!desk.isQuiet) return false

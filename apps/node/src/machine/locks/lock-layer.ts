@@ -1,19 +1,22 @@
 /**
- * The lock layer of a node: the lock engine and its recovery, between the links and the sessions. This file decides
- * when the layer works, and for how long. Membership and pings never wait for it.
+ * The lock layer: the lock engine and its recovery, between peer links and sessions. This file schedules
+ * their work. Membership and pings never wait for it.
  *
- *   views ────────────► recovery ──► transfers ─────────┐
- *   messages of links ──┤                               ├──► links
- *   calls of sessions ──► lock engine ──► messages ─────┘
- *                              └────────► events ───────────► sessions
+ *     views ────────────► recovery ──► transfers ─────────┐
+ *     link messages ──────┤                               ├──► links
+ *     session calls ──────► lock engine ──► messages ─────┘
+ *                                └────────► events ───────────► sessions
  *
- * Rules, besides N1 and N3 of the node:
- * - During a long step of recovery, calls, messages and newer views wait (R6). The layer skips no view.
- * - Calls also wait until this node has sent all its transfers. So no load slows that down. Tokens need this, too: a name
- *   that gets a token and is given up before its entry has left would open at its new directory node without its counter.
- * - The layer does one portion of the waiting work for each input of the node.
- * - A full link would cost the eviction of a node. So calls wait while a link has many messages, and long work when it
- *   has twice as many. So no flood starves the end of a session. Recovery slows down only for its own unread transfers.
+ * Rules, in addition to N1 and N3 in `node-machine.ts`:
+ *
+ * - During a long recovery step, calls, messages and newer views wait (R6). No view is skipped.
+ * - Calls also wait until this node has sent all its transfers, so load cannot delay them. Fencing tokens
+ *   depend on this: if a resource issued a token and was released before its directory entry was sent, it
+ *   would open at its new directory node without its counter.
+ * - Each input to the node processes one batch of pending work.
+ * - A link overflow gets a node evicted, so links exert backpressure: on calls first, and on long-running
+ *   work at twice that queue depth. A flood of calls thus cannot starve session cleanup. Recovery is
+ *   throttled only by its own unacknowledged transfers.
  */
 
 import {
@@ -47,11 +50,14 @@ import { CROWDED_FROM, PeerLinks } from '../peers/peer-links.ts'
 import { isRouteMessage } from '../routes/route-messages.ts'
 import type { Routes } from '../routes/routes.ts'
 
-/** A record costs about as much as eight calls. */
+/** A transferred record costs about as much as eight calls. */
 const PIECES_OF_TRANSFER = 8 * transferRecordsMax
-/** From so many messages in one link on, this work waits. */
+/** The link queue depth at which each kind of work pauses. */
 const WAITS_FROM = { calls: CROWDED_FROM, longWork: LINK_LIMITS.outboxMax / 4 }
-/** Recovery only pauses before each portion, because the peer may read nothing before the end of its own step. */
+/**
+ * Recovery only delays each batch and never blocks, because the peer may read nothing until its own step
+ * ends.
+ */
 const RECOVERY_PAUSE_MS: Millis = 50
 
 /** The outputs of the engine for one session. */
@@ -64,13 +70,13 @@ export interface LockLayerContext {
   readonly outbox: Outbox
   readonly routes: Routes
   isActing(): boolean
-  /** Gives the engine the next call that had to wait. Returns false when there is none. */
+  /** Passes the next queued call to the engine. Returns false if there is none. */
   giveCall(now: Instant): boolean
-  /** Takes an operator's question from another node, or its answer. Returns false for a message of the lock engine. */
+  /** Handles an admin request or response from a peer. Returns false for a lock engine message. */
   takeQuestion(from: NodeId, message: unknown, now: Instant): boolean
   onSession(output: SessionOutput, now: Instant): void
   onHandedOver(epoch: Epoch): void
-  /** All trees grant in the membership's newest view, and the links to its members exist. */
+  /** Called when all trees are open in the membership's newest view, and links to its members exist. */
   onRecovered(view: View, now: Instant): void
 }
 
@@ -84,7 +90,7 @@ export class LockLayer {
   readonly #views: View[] = []
   /** The newest epoch that recovery knows to be active. */
   #activated: Epoch = 0
-  /** What is left of the portion. Each call, message and output of the engine is a piece. */
+  /** The remaining budget of this batch. Each call, message and engine output costs one unit. */
   #piecesLeft = 0
 
   constructor(node: LockLayerContext, limits: Partial<EngineLimits>) {
@@ -112,7 +118,7 @@ export class LockLayer {
     return this.#takesMessages && !hasTransfers && this.links.crowd < WAITS_FROM.calls
   }
 
-  /** True when the engine may get a call, and all its trees grant. */
+  /** True when the engine accepts calls and all its trees are open. */
   get isRecovered(): boolean {
     return this.takesCalls && this.recovery.describe() === undefined
   }
@@ -166,7 +172,7 @@ export class LockLayer {
   #recoveryDeadline(): Instant | undefined {
     if (!this.#node.isActing()) return undefined // N1
     const at = this.recovery.deadline()
-    // The peer that does not read may be the one that the next view drops.
+    // Do not throttle while a view is pending: it may remove the very peer that is not reading.
     const isPaused = at !== undefined && this.#views.length === 0 && this.links.hasBacklog
     return isPaused ? at + RECOVERY_PAUSE_MS : at
   }
@@ -181,7 +187,7 @@ export class LockLayer {
 
   // --- waiting work -----------------------------------------------------------------------------
 
-  /** Does a portion of the waiting work. Calls and messages take turns. */
+  /** Processes one batch of pending work, alternating between calls and messages. */
   work(now: Instant): void {
     this.routeOutputs(now)
     this.#piecesLeft = this.#portion
@@ -213,7 +219,7 @@ export class LockLayer {
 
   // --- outputs ----------------------------------------------------------------------------------
 
-  /** Passes the outputs on. Recovery comes first, because its transfers must be in the link before the repeated calls. */
+  /** Dispatches outputs. Recovery goes first, because its transfers must precede resent calls on the link. */
   routeOutputs(now: Instant): void {
     for (const output of this.recovery.drain()) this.#onRecovery(output, now)
     for (const output of this.engine.drain()) this.#onEngine(output, now)
@@ -251,11 +257,12 @@ export class LockLayer {
   }
 
   /**
-   * A full link has dropped the message, so the peer is reported as unreachable. The cluster then evicts one of the two
-   * nodes.
+   * Sends a message. If the link overflows and drops it, the peer is reported as unreachable, and the cluster
+   * evicts one of the two nodes.
    */
   send(to: NodeId, message: unknown, now: Instant): void {
-    // While a newer view waits, `to` may mean another process in the membership, so that one is not reported.
+    // While a newer view is pending, the membership may know `to` as a different incarnation, so do not
+    // report it.
     if (this.links.push(to, message) || this.#views.length > 0) return
     const { membership } = this.#node
     membership.handle({ kind: 'unreachable', node: nameOf(membership.view, to) }, now)

@@ -1,4 +1,4 @@
-/** Reads the agreed view for the lock layer and the session desk, which need only a part of it. */
+/** Projections of the membership view for the lock layer and the session manager. */
 import { candidatesOf } from '@holdfast/lock-engine/internal'
 import type { View } from '@holdfast/membership'
 import { isNewcomer } from '@holdfast/membership/internal'
@@ -26,7 +26,10 @@ export function toRecoveryView(view: View, self: NodeName): RecoveryView | undef
   }
 }
 
-/** The nodes among which the names are divided. `undefined` for a node that is no member, or the only one. */
+/**
+ * The nodes across which the directory is sharded. `undefined` if this node is not a member, or is the only
+ * one.
+ */
 export function directoryOf(
   view: View | undefined,
   self: NodeName,
@@ -35,7 +38,7 @@ export function directoryOf(
   return forLocks && candidatesOf(forLocks)
 }
 
-/** True while an operator keeps new work from the node. */
+/** True while an operator has drained the node. */
 export function isDrained({ members }: View, self: NodeName): boolean {
   return members.some(({ node, drained }) => node === self && drained === true)
 }
@@ -46,18 +49,18 @@ export function othersStay(view: View | undefined, self: NodeName): boolean {
   return staying.length > 0 && staying.every(({ node }) => node !== self)
 }
 
-/** The small number of a node; empty when the cluster has forgotten the name. */
+/** The node's numeric id; empty if the view no longer lists the name. */
 function idOf({ names }: View, node: NodeName): readonly NodeId[] {
   const name = names.find((known) => known.node === node)
   return name === undefined ? [] : [name.id]
 }
 
-/** The name of a member, for people. */
+/** A member's display name. */
 export function nameOf(view: View | undefined, id: NodeId): NodeName {
   return view?.members.find((member) => member.id === id)?.node ?? `node ${id}`
 }
 
-/** True when no other node is a member or a voter. */
+/** True in a single-node cluster: no other node is a member or a voter. */
 export function isAlone(view: View | undefined, self: NodeName): boolean {
   return view !== undefined && [...view.members, ...view.voters].every(({ node }) => node === self)
 }

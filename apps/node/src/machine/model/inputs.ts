@@ -3,7 +3,7 @@ import type { Incarnation, Millis, NodeName } from '@holdfast/primitives'
 import type { SessionCall } from '@holdfast/session'
 import type { LinkSegment } from '@holdfast/transport/link'
 
-/** The sender of a packet, as the handshake of the transport has proved it. */
+/** The sender of a packet, as authenticated by the transport handshake. */
 export interface PacketSource {
   readonly node: NodeName
   readonly incarnation: Incarnation
@@ -13,7 +13,7 @@ export interface PacketSource {
 export interface Packet {
   /** Membership messages. They may be lost, repeated or reordered. */
   readonly datagrams: readonly unknown[]
-  /** The start of the receiver that `link` is for. A later start ignores that part. */
+  /** The receiver incarnation that `link` is addressed to. Any other incarnation ignores `link`. */
   readonly to?: Incarnation
   /** Lock and recovery messages. They arrive in order and exactly once. */
   readonly link?: LinkSegment
@@ -22,19 +22,16 @@ export interface Packet {
 /** The number of a session in one incarnation. Numbers rise and are never used again. */
 export type SessionNumber = number
 
-/** What happens to a node. */
+/** An input to the node's state machine. */
 export type NodeInput =
   | RegisterAnswer
   | { readonly kind: 'tick' }
   | { readonly kind: 'packet'; readonly from: PacketSource; readonly packet: Packet }
   /** A new connection to a peer is open, so unacknowledged messages are sent again. */
   | { readonly kind: 'peer-up'; readonly peer: PacketSource }
-  /**
-   * An attempt to reach a peer has failed. Only the status uses it: the membership judges by the messages that
-   * it hears.
-   */
+  /** Dialing a peer failed. Used only for status: failure detection relies on received messages. */
   | { readonly kind: 'peer-down'; readonly node: NodeName; readonly reason: string }
-  /** The record with this number is on the disk. */
+  /** The record write with this number is durable. */
   | { readonly kind: 'stored'; readonly write: number; readonly timeOfDay?: number }
   | { readonly kind: 'store-failed'; readonly write: number; readonly reason: string }
   /** After a suspend or a forward step of the wall clock, leases end `lostMs` earlier. Default: at once. */
@@ -47,8 +44,8 @@ export type NodeInput =
   /** An operator asks the node to hand over its work and leave. With `permanent` it also gives up its vote. */
   | { readonly kind: 'leave'; readonly permanent?: boolean; readonly timeOfDay?: number }
   /**
-   * An external fence has confirmed that this start of the node can do no harm any more. `withClients`: nor can
-   * its remote clients.
+   * External fencing has confirmed that this incarnation is stopped. `withClients`: so are its remote
+   * clients.
    */
   | {
       readonly kind: 'fenced'
@@ -66,27 +63,30 @@ export type NodeInput =
       readonly from?: string
       /** With an access file: who has opened the session. */
       readonly login?: { readonly user: string; readonly tokenId: string }
-      /** True for a program in the node's own process, which cannot reach a later start. */
+      /** True for an in-process client, which cannot outlive a restart of the node. */
       readonly isEmbedded?: boolean
     }
   | { readonly kind: 'session-call'; readonly session: SessionNumber; readonly call: SessionCall }
-  /** All sessions of this user may have so many locks together. */
+  /** Limits the total number of locks across this user's sessions. */
   | {
       readonly kind: 'session-quota'
       readonly session: SessionNumber
       readonly user: string
       readonly locksMax: number
     }
-  /** Takes a session from its program, as an operator can. `detail` has the reason. */
+  /** Revokes a session, as an operator can. `detail` is the reason. */
   | { readonly kind: 'session-revoked'; readonly session: SessionNumber; readonly detail: string }
-  /** These entries of a moving session's ledger will not come, because its user has lost their lockspaces. */
+  /**
+   * These ledger entries of a migrating session will not be reclaimed, because its user lost access to their
+   * lockspaces.
+   */
   | {
       readonly kind: 'locks-withheld'
       readonly session: SessionNumber
       readonly locks: readonly number[]
       readonly detail: string
     }
-  /** The program has shown another token, or the access file has lost or regained its token. */
+  /** The client presented a different token, or its token was removed from or restored to the access file. */
   | {
       readonly kind: 'session-token'
       readonly session: SessionNumber
@@ -95,7 +95,7 @@ export type NodeInput =
     }
   /** The node has read its access file. Files with the same users have the same digest. */
   | { readonly kind: 'access-read'; readonly digest: string }
-  /** The node has ended the connection of a session, and the program may live on. */
+  /** The node closed a session's connection; the client may still be alive. */
   | { readonly kind: 'session-abandoned'; readonly session: SessionNumber }
   /** The connection of a session has ended, so its program is gone. */
   | { readonly kind: 'session-gone'; readonly session: SessionNumber }

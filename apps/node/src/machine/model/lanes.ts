@@ -2,13 +2,12 @@ import type { LaneRules } from '@holdfast/primitives'
 import type { NodeInput } from './inputs.ts'
 
 /**
- * The order in which a node handles its inputs. Inputs of peers, of the disk and of operators come first,
- * because they decide whether the node may act. Then the sessions take turns, however many calls one of them
- * sends.
+ * Input scheduling. Inputs from peers, the disk and operators have priority, because they decide whether the
+ * node may act. Sessions are then served round-robin, one queue (lane) each.
  *
- * The inputs of one session keep their order, its end included: an unlock before the end must count. Only a
- * ping passes the calls of its session. Otherwise a session with many calls would look dead. A ping does
- * not pass the inputs that begin its session, because its promise depends on them.
+ * A session's inputs stay in order, including its end: an unlock sent before the end must take effect. Pings
+ * overtake the session's calls, or a session with a long backlog would look dead. They do not overtake the
+ * inputs that set up the session, because its lease depends on those.
  */
 export const nodeLanes: LaneRules<NodeInput> = {
   laneOf(input) {

@@ -6,7 +6,7 @@ import type { NodeStatus } from '@holdfast/session'
 import type { NodeInput } from './inputs.ts'
 import type { NodeOutput } from './outputs.ts'
 
-/** A whole node without its clock, sockets and disk. */
+/** A complete node as a state machine, without clock, sockets or disk. */
 export interface NodeMachine extends Machine<NodeInput, NodeOutput> {
   /**
    * True when the caller may use the lock engine directly, between two inputs: see `Shortcut` of the client.
@@ -16,12 +16,12 @@ export interface NodeMachine extends Machine<NodeInput, NodeOutput> {
   status(now: Instant): NodeStatus
   /** The installed view. */
   readonly view: View | undefined
-  /** The parts of the node, for reports, checkers and tests. Only read them. */
+  /** The node's components, for reports, checkers and tests. Read-only. */
   readonly membership: Membership
   readonly engine: LockEngine
   readonly recovery: Recovery
   readonly sessionCount: number
-  /** The longest time since a session was last heard, in ms. */
+  /** The longest time since any session's last call, in ms. */
   longestSilenceMs(now: Instant): number
   /** How many link messages wait to be sent or acknowledged. */
   readonly linkPending: number

@@ -4,7 +4,7 @@ import type { Epoch, Incarnation, Millis, NodeName } from '@holdfast/primitives'
 import type { SessionEvent } from '@holdfast/session'
 import type { Packet, SessionNumber } from './inputs.ts'
 
-/** What the program around the machine has to do, or may tell its users. */
+/** An effect that the state machine's host must perform, or an event that it may report. */
 export type NodeOutput =
   | RegisterRequest
   | {
@@ -17,11 +17,11 @@ export type NodeOutput =
       readonly kind: 'store'
       readonly write: number
       readonly record: unknown
-      /** Present when that changes: whether programs may trust saved locks, even after the node has stopped. */
+      /** Set when the saved state changes: whether session leases may outlive the node. */
       readonly hasSaved?: boolean
     }
   | { readonly kind: 'session'; readonly session: SessionNumber; readonly event: SessionEvent }
-  /** Ask an external fence to stop this start of that node. */
+  /** Run external fencing against this incarnation of that node. */
   | { readonly kind: 'fence'; readonly node: NodeName; readonly incarnation: Incarnation }
   | { readonly kind: 'observed'; readonly fact: NodeFact }
   /** This incarnation has ended. Its sessions were closed before. Packets of this turn may follow. */
@@ -31,16 +31,19 @@ export type NodeOutput =
       readonly reason: string
     }
 
-/** A fact for logs, metrics, events and the trace of the simulator. */
+/** An observation for logs, metrics, events and the simulator's trace. */
 export type NodeFact =
   | { readonly kind: 'installed'; readonly epoch: Epoch; readonly members: readonly string[] }
   | { readonly kind: 'activated'; readonly epoch: Epoch }
   | { readonly kind: 'recovered'; readonly epoch: Epoch }
-  /** The time of a departure begins again, because locks are still moving, or a program cannot move them yet. `locks`: how many its sessions have. */
+  /**
+   * The drain period of a graceful shutdown restarts, because locks are still migrating or a client cannot
+   * migrate yet. `locks`: how many its sessions have.
+   */
   | { readonly kind: 'handing-over'; readonly locks: number }
-  /** The node has taken so many locks from a session.  Its program may reclaim them elsewhere. */
+  /** The node took `count` locks from a session. Its client may reclaim them elsewhere. */
   | { readonly kind: 'locks-lost'; readonly why: string; readonly count: number }
-  /** A node that is alone has saved locks for its next start, or that start has granted them again. */
+  /** A single-node cluster saved locks for its next incarnation, or that incarnation restored them. */
   | ({ readonly kind: 'locks-saved' } & SavedCounts)
   | ({ readonly kind: 'locks-restored' } & SavedCounts)
   | { readonly kind: 'authority-lost' }

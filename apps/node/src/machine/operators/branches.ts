@@ -1,11 +1,14 @@
-/** Shows operators a program with branches as one session. `@holdfast/client` opens branches to the masters of its names. */
+/**
+ * Merges a client's direct sessions (branches) into one session in admin reports. `@holdfast/client` opens
+ * branches to the masters of its resources.
+ */
 import type { LockEngine } from '@holdfast/lock-engine'
 import type { NodeName } from '@holdfast/primitives'
 import type { SessionReport } from '@holdfast/session'
 import { BRANCHES_PER_MESSAGE, type BranchFacts } from '../peers/questions.ts'
 import type { RouteTable } from '../routes/route-table.ts'
 
-/** The branches that this node has of the sessions with these ids. */
+/** This node's branches of the sessions with these ids. */
 export function branchesHere(
   ids: readonly string[],
   routes: RouteTable,
@@ -20,7 +23,9 @@ export function branchesHere(
   return all.slice(0, BRANCHES_PER_MESSAGE)
 }
 
-/** Asks each of the nodes, and adds their branches to the reports. These are partial when a node has not answered. */
+/**
+ * Queries each node and adds its branches to the reports. The result is partial if a node does not respond.
+ */
 export function addBranches(
   reports: readonly SessionReport[],
   nodes: readonly NodeName[],

@@ -6,7 +6,7 @@ import type { Outbox } from '../peers/outbox.ts'
 
 type ClusterOrder = Extract<SessionCall, { readonly kind: 'order' }>
 
-/** Remembers which session gave each order of an operator, until the membership has answered it. */
+/** Forwards admin commands to the membership, and routes each result back to the session that issued it. */
 export class ClusterOrders {
   readonly #membership: Membership
   readonly #outbox: Outbox

@@ -1,6 +1,6 @@
 /**
- * The programs of sessions on nodes that leave. Such a node names them to all members, because the masters keep its
- * orphans, and a list of locks must still say whose they were.
+ * Client identities from nodes that shut down gracefully. Such a node announces them to all members, because
+ * the masters keep its orphans and lock listings must still show whose they were.
  */
 import type { NodeId } from '@holdfast/primitives'
 import type { Program } from '@holdfast/session'
@@ -10,7 +10,7 @@ import { knownFieldsOf } from './lock-programs.ts'
 
 type Leaving = Extract<Question, { readonly kind: 'leaving' }>
 
-/** How many programs a node names. The orphans of further sessions have none in lists. */
+/** Maximum programs that a node announces. Orphans of further sessions are listed without one. */
 const PROGRAMS_MAX = 10_000
 
 export function* inPortions(all: readonly SessionProgram[]): Iterable<Leaving> {
@@ -20,7 +20,7 @@ export function* inPortions(all: readonly SessionProgram[]): Iterable<Leaving> {
 }
 
 export class LeftPrograms {
-  /** The programs of each node's last departure. */
+  /** The programs announced at each node's last shutdown. */
   readonly #byNode = new Map<NodeId, Map<SessionNumber, Program>>()
 
   note(from: NodeId, { isFirst, programs }: Leaving): void {

@@ -14,7 +14,7 @@ interface Portion {
   readonly sessions: SessionNumber[]
 }
 
-/** The sessions in a report, in lists that are short enough for one question. */
+/** The sessions in a report, batched by node so that each batch fits in one request. */
 export function portionsOf(locks: readonly LockReport[]): readonly Portion[] {
   const seen = new Set<string>()
   const newest = new Map<NodeName, Portion>()

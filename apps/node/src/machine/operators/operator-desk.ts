@@ -1,11 +1,11 @@
 /**
- * Answers the questions of operators, and revokes sessions and locks for them.
+ * Handles admin queries and commands, including the revocation of sessions and locks.
  *
- *   a session asks for      answered by
- *   the status              this node alone; each member adds its counts, on request
- *   locks                   the lock engines; then the nodes of their sessions name the programs
- *   sessions                each member in turn, page by page
- *   revoke n1/3             the node of that session, which also writes it into its log
+ *     request        handled by
+ *     status         this node; each member adds its counters on request
+ *     locks          the lock engines; the sessions' nodes then supply the program names
+ *     sessions       each member in turn, paginated
+ *     revoke n1/3    that session's node, which also logs it
  */
 
 import type { EngineOutput, LockEngine } from '@holdfast/lock-engine'
@@ -54,7 +54,7 @@ type AccessInput = Extract<
 >
 type Report = Extract<SessionEvent, { readonly kind: 'report' }>
 
-/** The parts of the node that the desk uses. */
+/** The node components that the handler depends on. */
 export interface OperatorDeskContext {
   readonly self: NodeName
   readonly release: string | undefined
@@ -63,10 +63,13 @@ export interface OperatorDeskContext {
   readonly outbox: Outbox
   readonly orders: ClusterOrders
   readonly engine: LockEngine
-  /** How many locks a report may have while this node may not act. */
+  /** Maximum locks in a report while this node has no lease. */
   readonly locksMax: number
   status(now: Instant): NodeStatus
-  /** Empty when programs should open no branches; `undefined` when a member does not know branches at all. */
+  /**
+   * Empty if clients should open no direct sessions (branches); `undefined` if a member does not support
+   * them.
+   */
   directory(): Report['directory']
   view(): View | undefined
   isActing(): boolean
@@ -95,7 +98,7 @@ export class OperatorDesk {
 
   // --- asking ----------------------------------------------------------------------------------------
 
-  /** Answers a question that does not need the lock engine. */
+  /** Answers a query without queueing it for the lock engine. */
   query(session: SessionNumber, query: SessionQuery, now: Instant): void {
     const { call, what } = query
     if (what === 'sessions') this.#sessions(session, query, now)
@@ -112,7 +115,7 @@ export class OperatorDesk {
     else this.#revoke(session, order, now)
   }
 
-  /** Takes what an operator has changed in the access file. */
+  /** Applies a change from the access file. */
   takeAccess(input: AccessInput, now: Instant): void {
     if (input.kind === 'session-quota') this.#context.engine.handle(input, now)
     else if (input.kind === 'session-revoked') this.#revokeHere({ ...input, kind: 'revoke' }, now)
@@ -149,8 +152,8 @@ export class OperatorDesk {
     const { self } = this.#context
     const cursor = parseCursor(after)
     const all = this.#members().toSorted((a, b) => a.id - b.id)
-    // A node that may not act still reports its own sessions, because operators ask when the cluster stands
-    // still.
+    // A node without a lease still reports its own sessions: operators need them most when the cluster is
+    // stalled.
     const isAlone = all.length === 0
     const members = isAlone ? [{ id: cursor?.member ?? 0, node: self }] : all
     const [member, next] = members.filter(({ id }) => id >= (cursor?.member ?? 0))
@@ -197,7 +200,7 @@ export class OperatorDesk {
     addBranches(reports, nodes, ask, onEnd)
   }
 
-  /** Sends a session a report of locks, when the nodes have named the programs. */
+  /** Sends a lock report to a session, after fetching the program names from the holders' nodes. */
   locks(session: SessionNumber, report: Report, now: Instant): void {
     const { locks = [] } = report
     const programs = new Map<string, Pick<LockName, 'program' | 'sessionId'>>()
@@ -237,7 +240,7 @@ export class OperatorDesk {
     })
   }
 
-  /** The members that this node may ask; empty while it may not act. */
+  /** The members that this node can query; empty while it has no lease. */
   #members(): readonly { readonly id: NodeId; readonly node: NodeName }[] {
     const { view, isActing } = this.#context
     return isActing() ? (view()?.members ?? []) : []
@@ -335,7 +338,7 @@ export class OperatorDesk {
     return page
   }
 
-  /** After a move a node may have several sessions of one program. */
+  /** After a failover, a node may have several sessions with the same id. */
   #findById(id: string, lock: number | undefined): SessionNumber | undefined {
     const { desk, engine } = this.#context
     const all = desk.findById(id)
@@ -357,7 +360,7 @@ export class OperatorDesk {
   }
 }
 
-/** Where a list of sessions goes on: at this member, after this session. Written as `member-session`. */
+/** A pagination cursor: continue at this member, after this session. Serialized as `member-session`. */
 interface Cursor {
   readonly member: NodeId
   readonly session: SessionNumber

@@ -1,4 +1,4 @@
-/** Reads which session or lock an operator names, and takes the revocation to the node that has it. */
+/** Parses the session or lock that an operator wants to revoke, and forwards the revocation to its node. */
 import type { NodeName } from '@holdfast/primitives'
 import { defined } from '@holdfast/primitives/internal'
 import type { Answer } from '../peers/questions.ts'
@@ -14,7 +14,10 @@ interface Revoking {
   onEnd(fault: string | undefined): void
 }
 
-/** `target`: `n1/3`, or the beginning of an id, each with `#5` for one lock. Only the node of an id knows it, so all are asked. */
+/**
+ * `target` is `n1/3` or a session id prefix, optionally followed by `#5` for one lock. An id does not reveal
+ * its node, so it is sent to all members.
+ */
 export function revokeAtMembers(target: string, { detail, members, ask, onEnd }: Revoking): void {
   const [, id, node, number, lock] =
     /^(?:([\da-f]{8,64})|(.+)\/(\d{1,15}))(?:#(\d{1,15}))?$/s.exec(target) ?? []

@@ -1,13 +1,11 @@
 /**
- * The links of a node to the other members of its view, one for each incarnation.
+ * Reliable, ordered links to the other members of the view, one per incarnation.
  *
- * Rules, each with its reason:
- *
- * - A link joins two incarnations in the installed view. A node that started again gets a new link. So no
- *   message for its earlier start reaches it.
- * - A message of a newer epoch than the installed one waits, and so do all behind it. The message may need a view
- *   that this node does not have yet. The node does not acknowledge it, so the peer's window limits how many wait.
- * - Messages also wait while the node may not act, because a node without authority must not act on them.
+ * - A link connects two incarnations in the installed view. A restarted node gets a new link, so it receives
+ *   no message meant for its previous incarnation.
+ * - A message from a newer epoch waits, with all messages behind it, because it may depend on a view that is
+ *   not installed yet. It stays unacknowledged, so the peer's send window bounds the backlog.
+ * - Messages also wait while the node has no lease, because it must not act on them.
  */
 import type { Epoch, Incarnation, Instant, NodeId, NodeName } from '@holdfast/primitives'
 import { Fifo } from '@holdfast/primitives/internal'
@@ -28,13 +26,13 @@ export interface Arrival {
   readonly message: unknown
 }
 
-/** A link with so many waiting messages is crowded. */
+/** A link with this many pending messages is congested. */
 export const CROWDED_FROM: number = LINK_LIMITS.outboxMax / 8
 
 interface Entry {
   readonly peer: LinkPeer
   readonly link: Link
-  /** How many messages the link has got. */
+  /** Total messages queued on the link so far. */
   pushed: number
   /** The value of `pushed` after each of the last transfers, as many as fit into a window. */
   readonly transfers: Fifo<number>
@@ -51,7 +49,7 @@ export class PeerLinks {
   /** The earliest deadline of any link. */
   #earliest: Instant | undefined
 
-  /** Installs the other members of the new view. Links to all other processes end. */
+  /** Installs the peers of a new view, and drops the links to all other incarnations. */
   install(peers: readonly LinkPeer[], epoch: Epoch): void {
     this.#installed = epoch
     const staying = new Set(peers.map((peer) => peer.incarnation))
@@ -65,7 +63,7 @@ export class PeerLinks {
     for (const entry of this.#byIncarnation.values()) this.#arrived.add(entry)
   }
 
-  /** Queues a message. Returns false when the peer's link has no room left and is broken. */
+  /** Queues a message. Returns false if the link has overflowed and is broken. */
   push(to: NodeId, message: unknown): boolean {
     const entry = this.#byId.get(to)
     if (entry === undefined) return true
@@ -132,7 +130,7 @@ export class PeerLinks {
     return sending
   }
 
-  /** The next turn begins with another peer, so that a busy one keeps no other waiting. */
+  /** Rotates the peers, so that a busy one cannot starve the others. */
   #passTurn(): void {
     if (this.#arrived.size < 2) return
     const [first] = this.#arrived
@@ -143,13 +141,16 @@ export class PeerLinks {
     return this.#earliest
   }
 
-  /** How many messages wait in the fullest link. 0 unless a link is crowded. */
+  /** The queue depth of the fullest link, or 0 if no link is congested. */
   get crowd(): number {
     if (this.#crowded.size === 0) return 0
     return Math.max(...Array.from(this.#crowded, ({ link }) => link.pending))
   }
 
-  /** True while a peer has a whole window of transfers to read. Other messages do not count, so no load has a say. */
+  /**
+   * True while a peer has a full window of unacknowledged transfers. Other messages do not count, so client
+   * load cannot throttle recovery.
+   */
   get hasBacklog(): boolean {
     for (const { link, pushed, transfers } of this.#byId.values()) {
       const isUnread = (transfers.first ?? 0) > pushed - link.pending

@@ -1,12 +1,11 @@
 /**
- * The questions between nodes on behalf of operators: which program has a session, and the order to revoke it.
- * Locks do not have the names of programs, so that they stay small.
+ * RPC between nodes for admin operations, such as looking up a session's program or revoking the session.
+ * Locks do not carry program names, so that they stay small.
  *
- *   asker ── node-question ──► the node of the session
- *     └◄────── node-answer ───────┘
+ *     caller ── node-question ──► the session's node
+ *       └◄────── node-answer ────────┘
  *
- * An answer may never come, because the other node may be gone or of an older release. So each question has a
- * time limit.
+ * Every request has a timeout, because the peer may be down or run an older release.
  */
 import type { Epoch, Instant, Millis, NodeId } from '@holdfast/primitives'
 import {
@@ -21,13 +20,15 @@ import {
 import type { MemberCounts, Program, SessionReport } from '@holdfast/session'
 import type { SessionNumber } from '../model/inputs.ts'
 
-/** How many sessions one answer has. They fit into a frame of 64 KiB, whatever the names of their programs. */
+/** Maximum sessions per response. They fit in a 64 KiB frame even with the longest program names. */
 export const SESSIONS_PER_MESSAGE = 100
 
 export const BRANCHES_PER_MESSAGE = 400
 
 export type Question =
-  /** Asks for the programs of these sessions, and for the branches of the sessions with these `ids`. */
+  /**
+   * Requests the programs of these sessions, and the direct sessions (branches) of those with these `ids`.
+   */
   | {
       readonly kind: 'programs'
       readonly sessions: readonly SessionNumber[]
@@ -37,26 +38,26 @@ export type Question =
   | { readonly kind: 'sessions'; readonly after: SessionNumber }
   /** Asks for the counts of the node. */
   | { readonly kind: 'counts' }
-  /** The asker leaves, and names the programs of its sessions with locks. It needs no answer. */
+  /** One-way: the sender is shutting down, and announces the programs of its sessions that have locks. */
   | {
       readonly kind: 'leaving'
       readonly isFirst: boolean
       readonly programs: readonly SessionProgram[]
     }
-  /** The asker names its release, the view that admitted it, and the digest of its access file. It needs no answer. */
+  /** One-way: the sender's release, the epoch in which it joined, and the digest of its access file. */
   | {
       readonly kind: 'release'
       readonly release: string
       readonly joined: Epoch
       readonly access?: string
-      /** True when the asker's deadlock search knows joint parties. */
+      /** True if the sender's deadlock detection treats a client's branches as one party. */
       readonly knowsJoints?: boolean
     }
   /** Revokes a session, or one of its locks. */
   | {
       readonly kind: 'revoke'
       readonly session?: SessionNumber
-      /** Instead of `session`: the beginning of its id. */
+      /** Instead of `session`: a prefix of its id. */
       readonly id?: string
       readonly lock?: number
       /** The operator who wants it, and the reason. */
@@ -68,7 +69,7 @@ export interface Answer {
   readonly sessions?: readonly SessionFacts[]
   readonly branches?: readonly BranchFacts[]
   readonly counts?: MemberCounts
-  /** The reason why it was not done. */
+  /** The error message, if the request failed. */
   readonly fault?: string
 }
 
@@ -84,7 +85,7 @@ export interface SessionFacts
     Pick<SessionReport, 'forMs' | 'silentMs' | 'held' | 'waiting' | 'isTokenRemoved'> {}
 
 export interface BranchFacts extends Pick<SessionFacts, 'session' | 'held' | 'waiting'> {
-  /** The id of the program's first session. */
+  /** The id of the client's primary session. */
   readonly id: string
 }
 
@@ -99,7 +100,7 @@ interface Pending {
 }
 
 const LIMIT_MS: Millis = 1_000
-/** How many questions may wait for an answer. Further ones are not sent. */
+/** Maximum outstanding requests. Further ones fail without being sent. */
 const PENDING_MAX = 10_000
 
 export interface QuestionsContext {
@@ -116,7 +117,7 @@ export class Questions {
     this.#context = context
   }
 
-  /** Sends a question. `onAnswer` is called once: with the answer, or with `undefined` when none came in time. */
+  /** Sends a request. `onAnswer` is called once, with the response or with `undefined` on timeout. */
   ask(to: NodeId, question: Question, onAnswer: Pending['onAnswer'], now: Instant): void {
     if (this.#pending.size >= PENDING_MAX) {
       onAnswer(undefined)
@@ -127,12 +128,12 @@ export class Questions {
     this.#context.send(to, { kind: 'node-question', ask: this.#lastAsk, question }, now)
   }
 
-  /** Sends a question that needs no answer. */
+  /** Sends a one-way notification. */
   tell(to: NodeId, question: Question, now: Instant): void {
     this.#context.send(to, { kind: 'node-question', ask: 0, question }, now)
   }
 
-  /** Returns false when the message is neither a question nor an answer. */
+  /** Returns false if the message is not an admin request or response. */
   receive(from: NodeId, message: unknown, now: Instant): boolean {
     if (!isQuestionMessage(message)) return false
     if (message.kind === 'node-question') {
@@ -152,7 +153,7 @@ export class Questions {
     }
   }
 
-  /** All questions have the same time limit, so the oldest one ends next. */
+  /** All requests have the same timeout, so the oldest expires first. */
   deadline(): Instant | undefined {
     const [oldest] = this.#pending.values()
     return oldest?.until

@@ -1,4 +1,7 @@
-/** Joins the parts that let locks survive the restart of a node that is alone. `saved-record.ts` has the whole picture. */
+/**
+ * Wires the components that preserve locks across the restart of a single-node cluster. See `saved-record.ts`
+ * for the design.
+ */
 import { earliestOf, type Instant } from '@holdfast/primitives'
 import type { NodeInput } from '../model/inputs.ts'
 import type { NodeMachineOptions } from '../model/options.ts'

@@ -1,4 +1,12 @@
-/** The next start restores orphans and value blocks, and waits for the listed sessions. `saved-record.ts` has the whole picture. */
+/**
+ * After the restart of a single-node cluster: restores orphans and value blocks, and waits for the saved
+ * sessions. See `saved-record.ts` for the design.
+ *
+ * Invariant (K2, K3): `isOver` stays false, which blocks new grants, until the saved state is restored and
+ * each saved session has either reclaimed its locks or outlasted its lease. Held locks are not on disk, so
+ * without the wait a new client could be granted a lock whose holder is still reconnecting. If the saved
+ * sessions are unknown, the node waits for the full lease duration.
+ */
 import { asStale, type LockEngine, type SavedLock } from '@holdfast/lock-engine'
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { SessionNumber } from '../model/inputs.ts'
@@ -8,10 +16,13 @@ import type { Routes } from '../routes/routes.ts'
 import type { SessionDesk } from '../sessions/session-desk.ts'
 import { type Saved, type SavedProgram, type SavedRecord, UNKNOWN } from './saved-record.ts'
 
-/** The numbers of the sessions of restored orphans begin here, far above those that a start gives out in its first seconds. */
+/**
+ * Session numbers for restored orphans start here, far above any that an incarnation assigns in its first
+ * seconds.
+ */
 const FIRST_RESTORED: SessionNumber = 1_000_000_000
 
-/** A `markedAt` that is more than this later than the save in the record belongs to another save. */
+/** A marker file that is newer than the record's save by more than this belongs to a different save. */
 const MARK_LAG_MS: Millis = 5_000
 
 /** The parts of the node that a restart uses. */
@@ -20,27 +31,27 @@ export interface RestartParts {
   readonly record: SavedRecord
   readonly desk: SessionDesk
   readonly routes: Routes
-  /** How long the next start waits for the listed sessions. 0 when this start lists none. */
+  /** How long the next incarnation waits for saved sessions. 0 if this one saves none. */
   readonly keptMs: Millis
   /** True when no other node is a member or a voter. */
   isAlone(): boolean
-  /** True while the node has its lease, and does not leave. */
+  /** True while the node has its lease and is not shutting down. */
   stays(): boolean
 }
 
-/** Each step gets the time. */
+/** Incremental work. Each `yield` receives the current time. */
 type Steps<Result = void> = Generator<void, Result, Instant>
 
 export class Restoring {
-  /** The sessions that may still trust the last start. */
+  /** The sessions that may still hold a lease from the previous incarnation. */
   readonly awaited: Set<string>
   readonly #node: RestartParts
   readonly #keptMs: Millis
-  /** True when the record does not say whom the last start has promised. */
+  /** True if the record does not say which sessions hold leases from the previous incarnation. */
   waitsWhole: boolean
   /** What is left to restore, in this order. */
   #steps: Steps<unknown>[] = []
-  /** The listed sessions that have persistent locks. */
+  /** Their persistent locks become orphans if these saved sessions do not return (K7). */
   #testators: readonly SavedProgram[] = []
   #nextSession: SessionNumber = FIRST_RESTORED
   #keptUntil: Instant | undefined
@@ -68,12 +79,12 @@ export class Restoring {
     return this.#steps.length > 0
   }
 
-  /** True when no client can trust the last start any more, and the orphans are back. */
+  /** True once no client relies on a lease from the previous incarnation, and the orphans are restored. */
   get isOver(): boolean {
     return !this.waitsWhole && this.awaited.size === 0 && !this.holdsCalls
   }
 
-  /** Restores one lock or value. Call this only in an active view without others. */
+  /** Restores one lock or value block. Call this only in an active single-node view. */
   restoreNext(now: Instant): void {
     if (this.#steps[0]?.next(now).done === true) this.#steps.shift()
   }
@@ -124,11 +135,11 @@ export class Restoring {
     this.#bequeath()
     this.waitsWhole = false
     this.awaited.clear()
-    // A node that is not alone cannot restore anything.
+    // Only a single-node cluster can restore saved state.
     if (!this.#node.isAlone()) this.#steps = []
   }
 
-  /** How long a client may still trust the last start. */
+  /** How much longer a lease from the previous incarnation may be valid. */
   leftMs(now: Instant): Millis {
     return this.isOver ? 0 : Math.ceil((this.#keptUntil ?? now + this.#keptMs) - now)
   }
@@ -138,7 +149,7 @@ export class Restoring {
   }
 }
 
-/** True when the client trusts the route no more, and has not sent its ledger there (K7). */
+/** True if the client no longer relies on this route's lease, and has not sent its ledger over it (K7). */
 function bringsNothing({ hasCalledRoll, phase }: Route): boolean {
   return hasCalledRoll && phase !== 'reclaiming'
 }
@@ -151,7 +162,10 @@ function withStaleLocks({ locks, bequests, ...whose }: SavedProgram): SavedProgr
   }
 }
 
-/** No client continues a session of format 1. Its persistent locks become orphans, and the node waits out the promise. */
+/**
+ * Upgrades format 1, whose sessions cannot be resumed: their persistent locks become orphans, and the node
+ * waits out their leases.
+ */
 function inFormat2(saved: Saved): Saved {
   const { format, keptMs, sessions, isStale, at } = saved
   if (format !== undefined) return saved
@@ -166,7 +180,7 @@ function inFormat2(saved: Saved): Saved {
   }
 }
 
-/** The locks that the end of a session leaves. Parents come first. */
+/** The locks that outlive their session as orphans, parents first. */
 function orphansOf({ ticket, locks }: SavedProgram): readonly SavedLock[] {
   if (ticket === undefined) return locks
   const parents = new Set<number | undefined>()

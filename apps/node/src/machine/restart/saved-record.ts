@@ -1,25 +1,35 @@
 /**
- * Lets locks survive the restart of a node that is alone. Their clients reclaim them, so the disk needs only a list of
- * sessions. A *start* is one run of the node, and the *record* is the value that the node keeps in its data folder.
+ * Saved state that preserves locks across the restart of a single-node cluster. Clients reclaim their own
+ * locks, so the record in the data directory needs only a list of sessions.
  *
- *     `session-list.ts`  `lock.backUp()` ──► the session is on the list ──► its promises last `keptMs`
- *     `saving.ts`        an orderly stop ──► all sessions with locks, the orphans and the value blocks ──► `closed` with `keptMs`
- *     `restoring.ts`     the next start grants nothing until each listed session is serving, or `keptMs` has ended
+ *     `saved-sessions.ts`  `lock.backUp()` ──► the session is saved ──► its leases last `keptMs`
+ *     `saving.ts`          graceful shutdown ──► saves sessions with locks, orphans and value blocks
+ *                          ──► `closed` with `keptMs`
+ *     `restoring.ts`       the next incarnation grants nothing until every saved session is serving,
+ *                          or `keptMs` has elapsed
  *
  * Invariants:
- * - K1: The node promises `keptMs` only to a session that is on its disk, and keeps it there until that promise has ended.
- * - K2: The next start counts `keptMs` from its own beginning. A program counts from an earlier ping, so its trust ends first.
- * - K3: The next start takes no reclaim before it has restored the orphans and the value blocks.
- * - K4: The node saves only as the only member and voter. It exchanges no packets while its record has a list. So no other
- *   node can get the right to grant locks meanwhile.
- * - K5: Another start may have granted locks since a save that is older than `keptMs`. Its values are not valid then.
- * - K6: An orphan that was purged or adopted does not come back. So the start that has saved takes no further call on locks,
- *   and only the record of an orderly stop has orphans.
- * - K7: The persistent locks of a listed session become orphans only when `keptMs` has ended, and no route can bring them back.
  *
- * The next start must find this record, or its mark (`host/saved-mark.ts`). A new container may have lost both. So a node with an
- * empty folder also waits when the folders for marks are younger than 10 s. That needs a file system with times of creation.
- * A node that listens for other machines has no mark, and cannot notice an older copy of its folder.
+ * - K1: A lease of `keptMs` is granted only to a session that is on disk, and the session stays there until
+ *   that lease ends. Otherwise the node could crash, restart without waiting for the session, and grant its
+ *   locks a second time.
+ * - K2: The next incarnation counts `keptMs` from its own start. A client counts from an earlier ping, so its
+ *   lease expires first.
+ * - K3: The next incarnation processes no reclaim until it has restored the orphans and value blocks.
+ * - K4: The node saves only as the sole member and voter, and exchanges no packets while its record has saved
+ *   state. Otherwise another node could join, take over, and grant locks without knowing of the extended
+ *   leases.
+ * - K5: Value blocks from a save older than `keptMs` are invalid, because another incarnation may have
+ *   granted locks since.
+ * - K6: A purged or adopted orphan never reappears. So the node accepts no lock calls after saving, and only
+ *   a graceful shutdown writes orphans.
+ * - K7: A saved session's persistent locks become orphans only once `keptMs` has elapsed and no route can
+ *   reclaim them.
+ *
+ * The next incarnation must find this record or its marker file (`host/restart-marker.ts`). A new container
+ * may have lost both, so a node with an empty data directory also waits if the marker directories are less
+ * than 10 s old. That requires a file system with creation times. A node that listens beyond loopback has no
+ * marker, and cannot detect a stale copy of its data directory.
  */
 import {
   isSavedSession,
@@ -43,7 +53,7 @@ import type { Program } from '@holdfast/session'
 import type { Outbox } from '../peers/outbox.ts'
 import { isProgram } from '../peers/questions.ts'
 
-/** A saved session, and whose it is. */
+/** A saved session and its client's identity. */
 export interface SavedProgram extends SavedSession {
   readonly program?: Program
   /** The id of a listed session. */
@@ -52,18 +62,26 @@ export interface SavedProgram extends SavedSession {
 
 /** The field `saved` of the node's record. */
 export interface Saved {
-  /** Absent in format 1, which has the held locks themselves in `sessions`. Only format 3 has `bequests` and hand-overs. */
+  /**
+   * Absent in format 1, which stores the held locks in `sessions`. Only format 3 has saved persistent locks
+   * (`bequests`) and hand-overs.
+   */
   readonly format?: 2 | 3
   readonly keptMs: Millis
   /** Empty from format 2 on, so that an older release waits for `keptMs`. */
   readonly sessions: readonly SavedProgram[]
-  /** The ids of the sessions that the next start waits for. Absent: it waits for the whole `keptMs`. */
+  /**
+   * The ids of the sessions that the next incarnation waits for. If absent, it waits for the full `keptMs`.
+   */
   readonly ids?: readonly string[]
   readonly orphans?: readonly SavedProgram[]
   readonly values?: readonly SavedValue[]
-  /** True when each resource that is not in `values` had the empty value. So a million plain locks need no room. */
+  /**
+   * True if every resource missing from `values` had an empty value block, so that a million plain locks take
+   * no space.
+   */
   readonly hasAllValues?: boolean
-  /** The time of day of the save, in ms since 1970. */
+  /** The wall-clock time of the save, in ms since 1970. */
   readonly at?: number
   /** In format 1: the locks may have changed since the save. */
   readonly isStale?: boolean
@@ -92,7 +110,9 @@ const isSaved = hasShape<Saved>(
   },
 )
 
-/** Stands for a promise that this start cannot read. All calls wait for as long as any promise lasts. */
+/**
+ * Substitutes for saved state that is missing or unreadable. All calls wait for the longest possible lease.
+ */
 export const UNKNOWN: Saved = { keptMs: ORDERED_PROMISE_MAX, sessions: [] }
 
 /** The membership numbers its writes from 1. */
@@ -106,7 +126,7 @@ export class SavedRecord {
   #membership: unknown
   /** The node adds this to each record that it writes. */
   #saved: Saved | undefined
-  /** An instant of this start's clock plus this offset is the time of day. */
+  /** Wall-clock time minus this incarnation's monotonic time. */
   #dayOffset: number | undefined
 
   constructor(record: unknown, outbox: Outbox) {
@@ -135,7 +155,10 @@ export class SavedRecord {
     if (timeOfDay !== undefined) this.#dayOffset = timeOfDay - now
   }
 
-  /** Keeps the list of an earlier start in each record that this start writes (K6). */
+  /**
+   * Carries the previous incarnation's session list, but not its orphans, into every record that this one
+   * writes (K6).
+   */
   carryOn({ keptMs, ids, at }: Saved): void {
     this.#saved = defined<Saved>({ format: 2, keptMs, sessions: [], ids, at })
   }
@@ -166,7 +189,7 @@ export class SavedRecord {
     this.#outbox.put({ kind: 'store', write, record, ...mark })
   }
 
-  /** `locks`: how many locks survive, as far as this start knows them. */
+  /** `locks`: how many locks survive, as far as this incarnation knows. */
   observe(kind: 'locks-saved' | 'locks-restored', locks: number): void {
     const { ids = [], keptMs } = this.#saved ?? UNKNOWN
     this.#outbox.observe({ kind, programs: ids.length, locks, keptMs })

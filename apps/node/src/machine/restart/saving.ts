@@ -1,4 +1,11 @@
-/** The start that stops in order lists its sessions, and saves orphans and value blocks. `saved-record.ts` has the whole picture. */
+/**
+ * Saves sessions, orphans and value blocks during the graceful shutdown of a single-node cluster. See
+ * `saved-record.ts` for the design.
+ *
+ * Invariant (K1, K6): locks do not change once the snapshot is taken, and clients are granted `keptMs` only
+ * after it is durable. Otherwise an orphan purged during the write would reappear after the restart, or a
+ * client would keep a lock that the next incarnation does not wait for.
+ */
 import type { Instant, Millis } from '@holdfast/primitives'
 import { defined } from '@holdfast/primitives/internal'
 import type { NodeInput, SessionNumber } from '../model/inputs.ts'
@@ -10,11 +17,14 @@ export class Saving {
   readonly #node: RestartParts
   readonly #restoring: Restoring
   readonly #list: SessionList
-  /** How long the next start waits for the sessions. 0 when this start saves nothing. */
+  /** How long the next incarnation waits for the sessions. 0 if this one saves nothing. */
   #keptMs: Millis
   #sessions: readonly SessionNumber[] = []
   #locks = 0
-  /** `writing`: the lock layer must stand still (K6). `over`: the engine frees the locks, so no session may be trusted. */
+  /**
+   * `writing`: the lock layer must pause (K6). `over`: the engine is freeing the locks, so no further lease
+   * may be granted.
+   */
   phase: 'before' | 'writing' | 'over' = 'before'
 
   constructor(node: RestartParts, restoring: Restoring, list: SessionList) {
@@ -70,7 +80,10 @@ export class Saving {
     )
   }
 
-  /** The disk has answered. Ends the sessions, with a promise for those that the record has. */
+  /**
+   * Called when the write completes. Closes the sessions, granting a lease of `keptMs` to those that were
+   * saved.
+   */
   end(isStored: boolean, now: Instant): void {
     if (this.phase !== 'writing') return
     this.phase = 'over'

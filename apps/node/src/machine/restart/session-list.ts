@@ -1,18 +1,24 @@
 /**
- * The sessions that a node which is alone has on its disk. It promises them `keptMs` instead of its lease, so their locks
- * survive its crash. `saved-record.ts` has the whole picture.
+ * The sessions that a single-node cluster keeps on disk. Their leases last `keptMs` instead of ending with
+ * the node's own, so their locks survive a crash. See `saved-record.ts` for the design.
+ *
+ * Invariant (K1): an extended lease is granted only after the session's id is durable, and the id stays until
+ * that lease expires or the client closes the session. If the lease came first and the node crashed before
+ * the write, the next incarnation would grant the client's locks again without waiting for it.
  */
 import { earliestOf, type Instant, type Millis } from '@holdfast/primitives'
 import type { RestartParts, Restoring } from './restoring.ts'
 import { WRITE_THE_LIST } from './saved-record.ts'
 
-/** A mark outside the data folder counts for `keptMs` and this time after a write. So the node writes again within it. */
+/**
+ * The marker file covers `keptMs` plus this long after a write, so the node rewrites it within this interval.
+ */
 const MARK_MS: Millis = 5_000
 
 type OnEnd = (isSaved: boolean, now: Instant) => void
 
 interface Listed {
-  /** The end of its last long promise (K1). */
+  /** When its last extended lease expires (K1). */
   until: Instant
   isWritten: boolean
 }
@@ -20,7 +26,7 @@ interface Listed {
 export class SessionList {
   readonly #node: RestartParts
   readonly #restoring: Restoring
-  /** The session whose promise ends first comes first. */
+  /** Ordered by lease expiry, earliest first. */
   readonly #listed = new Map<string, Listed>()
   #asks: { readonly id: string; readonly onEnd: OnEnd }[] = []
   /** The write that is under way. */
@@ -36,7 +42,10 @@ export class SessionList {
     this.#restoring = restoring
   }
 
-  /** Another node may want to join. It can do so when all long promises have ended (K4). */
+  /**
+   * Another node may want to join, so stop granting extended leases. It can join once they have all expired
+   * (K4).
+   */
   onPacket(now: Instant): void {
     this.#peerHeardAt = now
   }
@@ -62,7 +71,7 @@ export class SessionList {
     this.#isChanged = true
   }
 
-  /** How long the node may promise to this session. The list counts that promise as made. */
+  /** Returns the extended lease duration for this session, or 0, and records that lease as granted. */
   promiseMs(id: string, now: Instant): Millis {
     const listed = this.#listed.get(id)
     if (listed?.isWritten !== true || now > this.#writtenAt + MARK_MS || !this.#mayPromise(now))
@@ -77,7 +86,7 @@ export class SessionList {
     this.#listed.set(id, listed)
   }
 
-  /** The program has let go of all its locks. */
+  /** Removes a session whose client no longer relies on any lock. */
   strike(id: string): void {
     if (this.#listed.delete(id)) this.#isChanged = true
   }
@@ -87,7 +96,7 @@ export class SessionList {
     this.#listed.clear()
   }
 
-  /** The orderly stop writes the record by itself. */
+  /** Stops updates, because graceful shutdown writes the record itself. */
   freeze(): void {
     this.#isFrozen = true
   }
@@ -129,7 +138,7 @@ export class SessionList {
     this.#answer(now)
   }
 
-  /** Answers the calls that no further write is due for. */
+  /** Responds to the save requests that are not waiting for another write. */
   #answer(now: Instant): void {
     const asks = this.#asks
     this.#asks = []

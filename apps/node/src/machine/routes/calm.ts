@@ -1,12 +1,22 @@
 /**
- * A member is *calm* when no client can trust a node outside its view any more: the view is active, and the grace of lost
- * nodes is over. From then on each trusted lock belongs to a route of some member.
+ * The barrier that holds back recovery after a view change until the clients of lost nodes have reclaimed
+ * their locks or lost their leases.
  *
- * Invariant: the lock layer frees stranded locks and opens trees only when each member has said `reclaims-done` in this view.
- * A member says so when it is calm, and its routes that were unfinished at that moment are serving or forgotten.
+ * A member's *grace has elapsed* once its view is active and the grace period for lost nodes is over. No
+ * lease from a node outside the view is valid after that, so every lock that a client relies on belongs to a
+ * route (a session's attachment to one node) at some member.
  *
- * A *newcomer* does not know whether a grace from before its time still runs. So it takes no attach until all members have said
- * `reclaims-done`, and can say so itself at once. Otherwise a member that crashes soon after each start would keep all trees closed.
+ * Invariant: the lock layer frees the locks of lost nodes and opens trees only after every member has sent
+ * `reclaims-done` in this view. A member sends it once its grace has elapsed and the routes that were
+ * unfinished at that moment are serving or forgotten.
+ *
+ * Suppose a client holds a lock in EX through n1, and n1 crashes. The client attaches to n2 and gets a new
+ * lease, but has not replayed its locks yet. If the master n3 freed n1's locks as soon as the view became
+ * active, it would grant that lock to a second holder.
+ *
+ * A joining node cannot know whether an earlier grace period is still running. It therefore refuses attaches
+ * until all members have sent `reclaims-done`, which lets it send its own immediately. Otherwise a
+ * crash-looping member would keep all trees closed.
  */
 import type { Membership, View } from '@holdfast/membership'
 import type { Epoch, Instant, Millis, NodeId } from '@holdfast/primitives'
@@ -14,13 +24,13 @@ import { isUnfinished, type Route, type RouteTable } from './route-table.ts'
 
 export interface CalmContext {
   readonly membership: Membership
-  /** True while clients may still trust the last start of this node. */
+  /** True while clients may still hold leases from this node's previous incarnation. */
   awaitsClients(): boolean
 }
 
-/** How far this node is with its `reclaims-done`. Each view begins with `not-due`. */
+/** The progress of this node's `reclaims-done`. Each view starts at `not-due`. */
 type Report =
-  /** This node is neither calm nor a newcomer. */
+  /** Grace has not elapsed, and this node is not joining. */
   | { readonly stage: 'not-due' }
   /** These routes were unfinished when the report fell due. */
   | { readonly stage: 'awaiting'; readonly routes: Set<Route> }
@@ -29,17 +39,23 @@ type Report =
 export class Calm {
   /** Turns true once in each view. */
   isCalm = false
-  /** True once a view with this node has been active. Only then does each later round ask this node. */
+  /**
+   * True once a view containing this node has been active. Only then is it included in every later broadcast
+   * round.
+   */
   isEstablished = false
   readonly #node: CalmContext
   #view: View | undefined
-  /** False also once this node has had to wait for clients itself, because that wait covers each earlier grace. */
+  /**
+   * Also cleared once this node must wait for clients itself, because that wait covers any earlier grace
+   * period.
+   */
   #isNewcomer = true
-  /** The grace that begins when the next view is known to be active. */
+  /** The grace period that starts when the next view is known to be active. */
   #owedMs: Millis = 0
   #graceUntil: Instant | undefined
   #report: Report = { stage: 'not-due' }
-  /** The members that have said `reclaims-done` in this view. */
+  /** The members that have sent `reclaims-done` in this view. */
   readonly #done = new Set<NodeId>()
 
   constructor(node: CalmContext) {
@@ -74,7 +90,10 @@ export class Calm {
     return areAllCalm || this.#owedMs > 0 || this.#node.awaitsClients()
   }
 
-  /** True when each later round asks this node, and no member opens a tree without waiting for its new routes. */
+  /**
+   * True when attaches are safe: every later round includes this node, and no member opens a tree without
+   * waiting for its new routes.
+   */
   get takesAttaches(): boolean {
     return this.isEstablished && (!this.#isNewcomer || this.#hasArrived())
   }
@@ -116,8 +135,9 @@ export class Calm {
 }
 
 /**
- * The members of a view with ghosts wait for their grace. But that view may have had no member, as after the crash of all
- * nodes. So a view that has nobody from the last active one waits, too.
+ * A view needs a grace period if it lists evicted members whose leases may still run (ghosts). That view may
+ * have had no members to wait it out, as after all nodes crashed. So a view that shares no member with the
+ * last active one needs it too.
  */
 function owesGrace({ ghosts, members, lastActive }: View): boolean {
   if (ghosts.length > 0) return true

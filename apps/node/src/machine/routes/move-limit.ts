@@ -1,9 +1,10 @@
 /**
- * An unfinished route keeps the names of a dead node closed for all. It stays unfinished for as long as a higher route of
- * its session is. So its age is that of the whole move, however often the client begins anew. The node bans a session
- * whose route is too old.
+ * The timeout for session failover. An unfinished route keeps a failed node's resources closed for everyone,
+ * so the node bans a session whose route stays unfinished too long. A route remains unfinished while any
+ * higher route of its session is, so retrying does not reset the timeout.
  *
- * The age grows only while the node is calm. Before that no roll call ends, whatever the client does.
+ * The clock runs only while the node's grace has elapsed (`reclaim-barrier.ts`). Until then no poll of the
+ * members can complete, whatever the client does.
  */
 import type { Instant, Millis } from '@holdfast/primitives'
 import { Schedule } from '@holdfast/primitives/internal'
@@ -18,7 +19,7 @@ interface Due {
 export class MoveLimit {
   /** A route that has served is unfinished again when it is replaced. Only its newest entry counts. */
   readonly #newest = new WeakMap<Route, Due>()
-  /** By the time for which the node has been calm in all. */
+  /** Deadlines on the pausable clock of `#elapsedMs`. */
   readonly #dues = new Schedule<Due>(
     (due) => isUnfinished(due.route) && this.#newest.get(due.route) === due,
   )
@@ -45,7 +46,7 @@ export class MoveLimit {
     this.#dues.add(due, this.#calmMs(now) + MOVE_MS_MAX)
   }
 
-  /** Returns a route that is too old, and begins its time anew. */
+  /** Returns a route that has timed out, and restarts its timeout. */
   takeOverdue(now: Instant): Route | undefined {
     const route = now >= (this.deadline() ?? Infinity) ? this.#dues.peek()?.route : undefined
     if (route !== undefined) this.begin(route, now)

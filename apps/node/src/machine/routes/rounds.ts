@@ -1,6 +1,14 @@
 /**
- * A *round* asks every member of one view, the asker included, and ends with the last answer. In a new view it begins again,
- * because the session may have gone to a member that the old view lacked.
+ * Broadcast rounds for session failover. A round sends a request to every member, including this node, and
+ * completes when all have responded. `route-messages.ts` describes the two kinds, `move` and the poll
+ * (`roll-call`).
+ *
+ * Invariant: a round needs responses from all members of one view, so a view change restarts it. Only a poll
+ * that a higher route's poll has covered ends early (`endPolls`).
+ *
+ * Suppose n1 polls {n1, n2} before freeing a session's locks, while n3 joins and the session fails over to
+ * n3. If the old view's responses sufficed, n1 would free locks that the client is still reclaiming under a
+ * lease from n3. A quorum is not enough either: only n3 knows of the attach.
  */
 import type { NodeId } from '@holdfast/primitives'
 import type { RouteAsk, RouteMessage } from './route-messages.ts'
@@ -37,7 +45,7 @@ export class Rounds {
       this.#send(to, { kind: 'route-ask', ask, what, id: route.id, route: route.number })
   }
 
-  /** The route of this node that has sent this question. */
+  /** The local route that sent this request. */
   routeOf(ask: number): Route | undefined {
     return this.#byAsk.get(ask)?.route
   }
@@ -47,7 +55,7 @@ export class Rounds {
     for (const [ask, round] of this.#byAsk) this.#ask(ask, round)
   }
 
-  /** Ends the roll calls of these routes without their answers. */
+  /** Completes the polls of these routes without waiting for responses. */
   endRollCalls(routes: ReadonlySet<Route>): void {
     for (const [ask, { what, route, onEnd }] of routes.size > 0 ? this.#byAsk : []) {
       if (what === 'roll-call' && routes.has(route) && this.#byAsk.delete(ask)) onEnd()

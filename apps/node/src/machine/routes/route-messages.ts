@@ -1,13 +1,19 @@
-/** The messages between nodes about the routes of sessions. All but `route-ban` count only in the view in which they were sent. */
+/**
+ * Peer messages for session failover. All except `route-ban` are valid only in the view in which they were
+ * sent.
+ */
 import { type Check, isOpenUnion, isText, isUint, isWord } from '@holdfast/primitives/internal'
 
-/** A question to every member. `route`: the number of the asking route. */
+/** A request to every member. `route` is the number of the requesting route. */
 export interface RouteAsk {
   readonly kind: 'route-ask'
   readonly ask: number
   /**
-   * `move`: the member answers when it has forgotten the locks of its earlier routes.
-   * `roll-call`: the member answers when it is calm, and has no unfinished route with a higher number.
+   * When the member responds:
+   *
+   * - `move`: once it has dropped its lock records for the session's earlier routes.
+   * - `roll-call`, the poll before locks are freed: once its grace has elapsed and it has no unfinished route
+   *   with a higher number.
    */
   readonly what: 'move' | 'roll-call'
   readonly id: string
@@ -17,9 +23,12 @@ export interface RouteAsk {
 export type RouteMessage =
   | RouteAsk
   | { readonly kind: 'route-answer'; readonly ask: number }
-  /** An operator has revoked the session, or its move takes too long. */
+  /** An operator revoked the session, or its failover timed out. */
   | { readonly kind: 'route-ban'; readonly id: string; readonly detail: string }
-  /** The sender is calm, and the routes that were unfinished at that moment are serving or forgotten. */
+  /**
+   * The sender's grace has elapsed, and the routes that were unfinished at that moment are serving or
+   * forgotten.
+   */
   | { readonly kind: 'reclaims-done' }
 
 const [number, id] = [isUint(), isText(64)]

@@ -1,4 +1,7 @@
-/** The routes that lead through this node, from their attach until the engine has freed or forgotten their locks. */
+/**
+ * This node's routes. A route is a session's attachment to one node; each failover creates one with a higher
+ * number. It is tracked from `attach` until the engine has freed or forgotten its locks.
+ */
 import type { Instant } from '@holdfast/primitives'
 import type { SessionEvent } from '@holdfast/session'
 import type { SessionNumber } from '../model/inputs.ts'
@@ -10,29 +13,40 @@ export interface Route {
   /** As in `OpenSession`. */
   readonly branchOf?: string | undefined
   /**
-   * `attached`: the node promises, and the client has not confirmed. `moving`: the round `move` runs. `replaying`: the client
-   * sends its ledger. `reclaiming`: masters have to answer. `replaced`: a higher route has been confirmed.
-   * `forgotten`: the engine has got the end of the session, and the table has the route no more.
+   * The progress of the route:
+   *
+   * - `attached`: the node grants leases, but the client has not confirmed.
+   * - `moving`: the `move` round is running.
+   * - `replaying`: the client is sending its ledger of locks.
+   * - `reclaiming`: waiting for the masters to respond.
+   * - `serving`: normal operation.
+   * - `replaced`: a higher route has been confirmed.
+   * - `forgotten`: the engine has closed the session, and the route has left the table.
    */
   phase: 'attached' | 'moving' | 'replaying' | 'reclaiming' | 'serving' | 'replaced' | 'forgotten'
-  /** When the client last did its part of the move. */
+  /** When the client last made progress in the failover. */
   activeAt: Instant
   /** How many entries of the ledger have not come yet. */
   entriesLeft: number
-  /** The locks that stay behind in this move, and why. The route serves only when its program has given them up. */
+  /**
+   * The locks excluded from this failover, and why. The route serves only after the client has given them up.
+   */
   withheld?: { readonly locks: Set<number>; readonly detail: string }
   /** True once masters have answered for all other locks. */
   isReclaimed?: boolean
   /** False once the engine has dropped its records of the locks. */
   hasRecords: boolean
-  /** True once the program has said `close`, so that no other member has to be asked. */
+  /** True once the client has sent `close`, which makes polling the members unnecessary. */
   isGivenUp: boolean
   hasCalledRoll: boolean
   /** Why the node has ended the session here. */
   endedFor?: Extract<SessionEvent, { readonly kind: 'closed' }>['reason']
 }
 
-/** True while the locks of the route may have no copy, or no holder that would report them. */
+/**
+ * True while the route's locks may be unknown to their masters, or have no holder node to report them in
+ * recovery.
+ */
 export function isUnfinished({ phase }: Route): boolean {
   return phase !== 'serving' && phase !== 'forgotten'
 }
@@ -52,7 +66,7 @@ export class RouteTable {
     return this.#byId.get(id) ?? []
   }
 
-  /** The routes of the branches of that session. */
+  /** The routes of that session's direct sessions (branches). */
   branchesOf(id: string): readonly Route[] {
     return this.#byFirst.get(id) ?? []
   }

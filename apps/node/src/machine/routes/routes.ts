@@ -1,12 +1,20 @@
 /**
- * The node's part in the move of a session, and in freeing what a session has left. `packages/session/docs/moves.md` has
- * the rules and the proof, and `route-calls.ts` takes the client's calls.
+ * The node's side of session failover, and of freeing an ended session's locks. A route is a session's
+ * attachment to one node. `packages/session/docs/moves.md` has the rules and the proof; `route-calls.ts`
+ * handles the client's calls.
  *
  * Invariants:
- *   P1  A route is unfinished from its attach until a master has each lock of the ledger under its number.
- *   P2  The node frees the locks of a route only when its program has said `close`, or after a roll call. That roll call
- *       begins when the client can rely on this route no more.
- *   P3  The replay begins when no member has a record of an earlier route. So no node reports a lock that has ended since.
+ *
+ * - P1: A route is unfinished from its attach until the masters have every lock of the client's ledger under
+ *   that route's number.
+ * - P2: A route's locks are freed only after the client's `close`, or after a poll of all members
+ *   (`roll-call`). The poll starts once the client can no longer rely on this route's lease.
+ * - P3: Replay starts only when no member has lock records of an earlier route, so no node reports a lock
+ *   that has since been released.
+ *
+ * Lease expiry alone is not enough for P2. A client may have left n1 and hold a valid lease from n2, with its
+ * reclaims still in flight. If n1 freed the locks when the lease it granted expired, they could get a second
+ * holder. So n2 withholds its poll response until the new route has finished.
  */
 import type { View } from '@holdfast/membership'
 import type { Epoch, Instant, Millis, NodeId } from '@holdfast/primitives'
@@ -31,15 +39,15 @@ export interface RoutesContext extends CalmContext {
 interface Asked {
   readonly from: NodeId
   readonly message: RouteAsk
-  /** The asking route, when it is one of this node. */
+  /** The requesting route, if it is local. */
   readonly own: Route | undefined
 }
 
-/** No client moves for longer after the end of its last promise. */
+/** Ban duration. No client keeps trying to fail over for longer than this after its last lease expires. */
 const BAN_MS: Millis = 60_000
 const TOO_SLOW = `the session has not finished its move to another connection within ${MOVE_MS_MAX / 1_000} s`
 const BANS_MAX = 10_000
-/** How many messages the node sends, or takes from itself, in one step. */
+/** Maximum messages sent or delivered locally per step. */
 const PORTION = 200
 
 export class Routes {
@@ -50,7 +58,7 @@ export class Routes {
   readonly #node: RoutesContext
   /** Messages wait here until the lock layer may work. */
   #outgoing = new Fifo<readonly [NodeId, RouteMessage]>()
-  /** The questions without an answer, by the id of their session. */
+  /** Requests that this node has not answered yet, by session id. */
   readonly #asked = new Map<string, readonly Asked[]>()
   readonly #bans = new Map<string, { readonly detail: string; readonly until: Instant }>()
   #rollCalls = 0
@@ -70,7 +78,10 @@ export class Routes {
     this.#onFinished(route)
   }
 
-  /** The program trusts this route no more. Returns true when the node may free its locks at once. */
+  /**
+   * Called when the client no longer relies on this route's lease. Returns true if its locks may be freed
+   * immediately; otherwise starts the poll.
+   */
   onPromiseOver(session: SessionNumber): boolean {
     const route = this.table.get(session)
     if (route === undefined) return true
@@ -83,7 +94,7 @@ export class Routes {
     if (route.hasCalledRoll) return
     route.hasCalledRoll = true
     this.#rollCalls += 1
-    // After a `confirm` no trust rests on a lower route, so this roll call counts for those, too.
+    // After `confirm` the client relies on no lower route, so this poll covers those too.
     const passed = route.phase === 'attached' ? 0 : route.number
     this.rounds.begin('roll-call', route, () => {
       this.#rollCalls -= 1
@@ -93,7 +104,7 @@ export class Routes {
     })
   }
 
-  /** True while a route is unfinished, or waits for its roll call. */
+  /** True while any route is unfinished or waiting for its poll. */
   get isEnding(): boolean {
     return this.#rollCalls > 0 || this.limit.hasUnfinished
   }
@@ -106,7 +117,7 @@ export class Routes {
     this.#answerDue(route.id)
   }
 
-  /** The engine has got the end of the session. */
+  /** The engine has closed the session. */
   onFreed(session: SessionNumber): void {
     const route = this.table.get(session)
     if (route === undefined) return
@@ -121,13 +132,15 @@ export class Routes {
 
   // --- bans ------------------------------------------------------------------------------------------
 
-  /** Ends the session and its branches at all members, and keeps it from going on at any. */
+  /**
+   * Ends the session and its direct sessions (branches) on all members, and prevents it from attaching again.
+   */
   ban(id: string, detail: string): void {
     for (const to of this.#view?.members ?? [])
       this.#outgoing.push([to, { kind: 'route-ban', id, detail }])
   }
 
-  /** The reason in words, if the session is banned. */
+  /** The reason, if the session is banned. */
   banOf(id: string): string | undefined {
     return this.#bans.get(id)?.detail
   }
@@ -159,7 +172,7 @@ export class Routes {
     this.calm.install(view)
     this.limit.setCalm(false, now)
     this.rounds.install(members)
-    // A new member has not heard of the bans.
+    // Resend the bans, which a new member has not received.
     for (const [, message] of bans)
       if (message.kind === 'route-ban') this.ban(message.id, message.detail)
     for (const [id, { detail, until }] of this.#bans) if (until > now) this.ban(id, detail)
@@ -214,7 +227,9 @@ export class Routes {
     this.#answerDue(id)
   }
 
-  /** Only a faulty client gives two routes one number. */
+  /**
+   * The routes that the requester supersedes. Includes equal numbers, which only a faulty client produces.
+   */
   #earlier({ message, own }: Asked): readonly Route[] {
     return this.table
       .ofId(message.id)
@@ -238,7 +253,7 @@ export class Routes {
       return this.#earlier(asked).every(
         ({ phase, hasRecords }) => phase !== 'replaced' || !hasRecords,
       ) // P3
-    // Only higher routes hold an answer back, so no roll calls wait in a circle.
+    // Only higher routes delay a response, so polls cannot form a wait cycle.
     return (
       this.calm.isCalm &&
       this.table.ofId(id).every(({ number, phase }) => number <= route || phase === 'serving')

@@ -1,12 +1,16 @@
+/**
+ * Corrects session leases for clock drift. A lease must expire on the slowest permitted client clock before
+ * it does on the fastest node clock, or the node could free a lock that is still in use.
+ */
 import type { Membership } from '@holdfast/membership'
 import type { Millis } from '@holdfast/primitives'
 
-/** Every client assumes that no clock drifts by more than this: see `route/trust.ts` in `@holdfast/session`. */
+/** The maximum clock drift that every client assumes when `@holdfast/session` computes its lease validity. */
 const CLIENT_RHO = 0.01
 
 /**
- * Shortens the lease in a pong when the cluster allows more clock drift (`rho`) than the client's 1 %. The client
- * subtracts its own share, so it needs no word of `rho`, even when an operator changes that.
+ * Shortens the lease in a pong if the cluster allows more clock drift (`rho`) than the client's 1 %. The
+ * client subtracts its own share, so it never needs to know `rho`, even when an operator changes it.
  */
 export function shortenForDrift(leaseMs: Millis, rho: number): Millis {
   return leaseMs * Math.min(1, slowToFastRatio(rho) / slowToFastRatio(CLIENT_RHO))

@@ -8,11 +8,11 @@ import type { Outbox } from '../peers/outbox.ts'
 import type { Routes } from '../routes/routes.ts'
 
 export type SessionQuery = Extract<SessionCall, { readonly kind: 'query' }>
-/** The calls with which an operator changes something. */
+/** Admin calls that change state. */
 export type SessionOrder = Extract<SessionCall, { readonly kind: 'order' | 'revoke' }>
 export type CloseReason = Extract<SessionEvent, { readonly kind: 'closed' }>['reason']
 
-/** The parts of the node that the desk uses. */
+/** The node components that the session manager depends on. */
 export interface SessionDeskContext {
   readonly self: NodeName
   readonly limits: NodeLimits
@@ -20,36 +20,42 @@ export interface SessionDeskContext {
   readonly outbox: Outbox
   /** True when the lock engine may get a call now. */
   takesCalls(): boolean
-  /** How long the node may still act, in ms; 0 when it may not.  */
+  /** The remaining time of the node's lease, in ms; 0 if it may not act. */
   authorityMs(now: Instant): number
-  /** Why the lease is about to end, where the node knows more than that it hears no quorum. */
+  /** Why the node's lease is about to expire, if a more specific cause than quorum loss is known. */
   threat(now: Instant): string | undefined
-  /** As `authorityMs`, for a session that can move. The grace and the list of a node that is alone add to it. */
+  /**
+   * Like `authorityMs`, for a session that can fail over. Extended by the grace period, or by being saved in
+   * a single-node cluster.
+   */
   promiseTo(id: string, now: Instant): Millis
   readonly routes: Routes
   readonly membership: Membership
   readonly idOf: ((secret: string) => string) | undefined
   /** False while a leaving node should first hand its trees over, so that no replay keeps them closed. */
   mayMove(now: Instant): boolean
-  /** True while a session of the last start is not back. It has no other node, so even a leaving one must take it. */
+  /**
+   * True while a saved session of the previous incarnation has not returned. It has no other node, so it must
+   * be accepted even during shutdown.
+   */
   awaitsSessions(): boolean
   onServing(id: string): void
-  /** The program has said `close`. */
+  /** The client has sent `close`. */
   onGivenUp(id: string): void
   /** How much the rate of any clock may differ from real time, as the cluster has agreed. */
   rho(): number
-  /** How long a leaving node keeps the locks of its sessions, in ms. `undefined` while it stays. */
+  /** The remaining drain period, in ms. `undefined` unless the node is shutting down. */
   leavesIn(now: Instant): Millis | undefined
 
-  /** True for a node that may save locks for its next start. */
+  /** True if the node may save locks for its next incarnation. */
   readonly saves: boolean
-  /** Puts the session on the list of a node that is alone. `onEnd` gets true when the disk has it. */
+  /** Saves the session in a single-node cluster. `onEnd` gets true once it is durable. */
   save(id: string, onEnd: (isSaved: boolean, now: Instant) => void, now: Instant): void
-  /** True while the disk writes the locks of a leaving node. */
+  /** True while the shutdown snapshot is being written. */
   isSaving(): boolean
-  /** True after that write. The next start would undo each later change of a lock. */
+  /** True after that write. The next incarnation would undo any later change to a lock. */
   hasSaved(): boolean
   answer(session: SessionNumber, query: SessionQuery, now: Instant): void
-  /** Carries out an operator's order, and answers the session. */
+  /** Executes an admin command and responds to the session. */
   order(session: SessionNumber, order: SessionOrder, now: Instant): void
 }

@@ -1,10 +1,13 @@
-/** Keeps the locks of a session that has ended, for as long as its program may still trust them. */
+/**
+ * Retains the locks of ended sessions while their leases may still be valid. `lifetimes.ts` states the
+ * invariant.
+ */
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { SessionNumber } from '../model/inputs.ts'
 
 interface Ending {
   readonly until: Instant
-  /** True when the program may live on after the end of its connection. */
+  /** True if the client may outlive its connection. */
   readonly outlives: boolean
 }
 
@@ -12,10 +15,10 @@ interface Ending {
 export class Endings {
   readonly #trusted = new Map<SessionNumber, Ending>()
   #nextAt: Instant = Number.POSITIVE_INFINITY
-  /** Sessions whose locks no program trusts any more. */
+  /** Sessions whose leases have expired or been given up. */
   #due: SessionNumber[] = []
 
-  /** `until`: when the program stops trusting the locks, if it does not hear of the end. */
+  /** `until`: when the lease expires if the client never learns that the session ended. */
   add(session: SessionNumber, until: Instant, outlives: boolean): void {
     this.#trusted.set(session, { until, outlives })
     this.#nextAt = Math.min(this.#nextAt, until)
@@ -39,12 +42,12 @@ export class Endings {
     if (this.#trusted.get(session)?.outlives === false) this.confirm(session)
   }
 
-  /** The program does not trust the remaining locks of the session any more. */
+  /** The client no longer relies on the session's remaining locks. */
   confirm(session: SessionNumber): void {
     if (this.#trusted.delete(session)) this.#due.push(session)
   }
 
-  /** Marks the sessions as due whose programs no longer trust their locks. */
+  /** Marks sessions with expired leases as due. */
   pass(now: Instant): void {
     if (now < this.#nextAt) return
     this.#nextAt = Number.POSITIVE_INFINITY
@@ -64,7 +67,7 @@ export class Endings {
     return this.#due.length + this.#trusted.size
   }
 
-  /** The instant at which the next session is due by time alone. */
+  /** When the next lease expires. */
   deadline(): Instant | undefined {
     return this.#trusted.size === 0 ? undefined : this.#nextAt
   }

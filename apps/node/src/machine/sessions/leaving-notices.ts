@@ -1,8 +1,14 @@
-/** Decides when each session hears that its node leaves or is drained, and from when on the node refuses its new locks. */
+/**
+ * Decides when each session is notified that its node is shutting down or drained, and when its new lock
+ * requests start being refused.
+ */
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { SessionNumber } from '../model/inputs.ts'
 
-/** A session that can move gets new locks for so long after the notice, so that no call fails which crosses it. */
+/**
+ * A session that can migrate still gets new locks for this long after the notice, so that calls in flight do
+ * not fail.
+ */
 const PATIENCE_MS: Millis = 1_000
 
 export interface LeavingContext {

@@ -1,7 +1,13 @@
 /**
- * Promises and ends sessions. Each pong promises a program that its locks stay for a stated time. So when the node ends a
- * session, the locks stay until the program has confirmed the end, or the last promise has expired. A program that has not
- * heard of the end stops trusting its locks before that, on any clock.
+ * Grants session leases and ends sessions. Each pong grants a lease: the client's locks stay for the stated
+ * time.
+ *
+ * Invariant: when the node ends a session, its locks stay until the client acknowledges the end or its last
+ * lease expires. The client counts from when it sent the ping and allows for drift, so the lease expires
+ * there first.
+ *
+ * Suppose an operator revokes a session whose client is partitioned. The client never receives `closed`, and
+ * keeps using its lock. Freeing the lock immediately would give it two holders for the rest of the lease.
  */
 import type { Instant, Millis } from '@holdfast/primitives'
 import { earliestOf } from '@holdfast/primitives'
@@ -35,12 +41,12 @@ export class Lifetimes {
     this.#onReplaced = desk.onReplaced
   }
 
-  /** How many sessions have ended while their programs may still trust their locks. */
+  /** The number of ended sessions whose leases may still be valid. */
   get endingCount(): number {
     return this.#endings.size
   }
 
-  /** The ended sessions whose programs trust no lock any more. */
+  /** Removes and returns the ended sessions whose leases are over. */
   takeDue(now: Instant): readonly SessionNumber[] {
     this.#endings.pass(now)
     return this.#endings.takeDue()
@@ -54,13 +60,13 @@ export class Lifetimes {
     )
   }
 
-  /** A program that is gone must not keep a lock that it gets after its last promise. */
+  /** A dead client must not keep a lock that is granted after its last lease expired. */
   onGrant(session: SessionNumber, now: Instant): void {
     if (this.#promises.isOver(session) && this.#isSilent(session, now))
       this.#endIfHolding(session, now)
   }
 
-  /** Promises the session as much as the node can. Returns the length. */
+  /** Grants the session the longest possible lease, and returns its duration. */
   promise(session: SessionNumber, now: Instant): Millis {
     const { limits, routes, authorityMs, promiseTo } = this.#context
     const [open, route] = [this.#sessions.get(session), routes.table.get(session)]
@@ -96,8 +102,9 @@ export class Lifetimes {
   }
 
   /**
-   * Handles the end of a connection. With `outliveMs` 0 that ends the promise: the client has died, or has closed a
-   * connection on which it relies no more. It may have moved, so the locks of a route still need the roll call (P2).
+   * Handles a closed connection. With `outliveMs` 0 this ends the lease: the client has died, or no longer
+   * relies on the connection. It may have failed over, so a route's locks still need the poll of all members
+   * (P2).
    */
   gone(session: SessionNumber, now: Instant): void {
     const outlives = this.#sessions.get(session)?.outliveMs !== 0
@@ -106,7 +113,10 @@ export class Lifetimes {
     this.#endings.gone(session)
   }
 
-  /** A higher route of the session has been confirmed. The engine forgets its locks, and frees none before the roll call. */
+  /**
+   * A higher route of the session has been confirmed. The engine forgets this route's locks, and frees none
+   * before the poll.
+   */
   replace(session: SessionNumber): void {
     if (this.#sessions.end(session))
       this.#context.outbox.tell(session, { kind: 'closed', reason: 'continued' })
@@ -115,7 +125,7 @@ export class Lifetimes {
     this.#onReplaced(session)
   }
 
-  /** Ends a session for good, with the other sessions of its program. No other node takes them afterwards. */
+  /** Permanently ends a session and its client's other sessions. No other node accepts them afterwards. */
   revoke(session: SessionNumber, detail: string, now: Instant): void {
     const { routes } = this.#context
     const route = routes.table.get(session)
@@ -129,8 +139,8 @@ export class Lifetimes {
   }
 
   /**
-   * Ends the sessions of a node that is alone. The next start keeps the `saved` ones for `forMs`. The node waits only
-   * for the promises to other holders, so that it stops soon.
+   * Ends the sessions of a single-node cluster. The next incarnation honours the `saved` ones for `forMs`, so
+   * shutdown need only wait for the other holders' leases.
    */
   closeAlone(saved: readonly SessionNumber[], forMs: Millis, now: Instant): void {
     const { engine, outbox } = this.#context
@@ -154,7 +164,7 @@ export class Lifetimes {
     }
   }
 
-  /** Ends a session with locks whose last promise has expired. Its program does not trust them any more. */
+  /** Ends a session whose lease has expired, if it holds locks or is failing over. */
   #endIfHolding(session: SessionNumber, now: Instant): void {
     const { engine, routes } = this.#context
     const isMoving = (routes.table.get(session)?.phase ?? 'serving') !== 'serving'
@@ -162,7 +172,7 @@ export class Lifetimes {
     this.endByNode(session, 'session-expired', now)
   }
 
-  /** True after a quarter of the lease without a call. A living client pings more often. */
+  /** True after a quarter of the idle timeout without a call. A live client pings more often. */
   #isSilent(session: SessionNumber, now: Instant): boolean {
     return (
       now - (this.#sessions.get(session)?.heardAt ?? now) > this.#context.limits.sessionLeaseMs / 4
@@ -170,7 +180,7 @@ export class Lifetimes {
   }
 
   endByNode(session: SessionNumber, reason: CloseReason, now: Instant, detail?: string): void {
-    // The client of a route goes on elsewhere, so the end of this connection will not be that of its program.
+    // A client with a route fails over, so losing this connection will not mean that it has exited.
     const outlives =
       (this.#sessions.get(session)?.outliveMs ?? 0) > 0 ||
       this.#context.routes.table.get(session) !== undefined

@@ -8,13 +8,16 @@ interface PromiseEnd {
 }
 
 /**
- * The instants until which the programs of sessions may trust their locks, as the node's pongs promised. A program
- * counts from the sending of its ping, so its trust ends before the promise does.
+ * Tracks the expiry of the session leases granted in pongs. A client counts from when it sent the ping, so
+ * its lease expires there first.
+ *
+ * Invariant: a recorded expiry never moves backwards. If a shorter lease replaced a longer one and its pong
+ * were lost, the node would free locks that the client still relies on.
  */
 export class Promises {
   readonly #untils = new Map<SessionNumber, Instant>()
   readonly #ends = new Schedule<PromiseEnd>(({ session, until }) => this.until(session) === until)
-  /** Sessions whose last promise has ended, so that their programs trust no lock. */
+  /** Sessions whose last lease has expired. */
   readonly #over = new Set<SessionNumber>()
 
   make(session: SessionNumber, until: Instant): void {
@@ -28,12 +31,12 @@ export class Promises {
     return this.#untils.get(session)
   }
 
-  /** True from the end of the session's last promise until the next one. */
+  /** True from the expiry of the session's lease until the next one is granted. */
   isOver(session: SessionNumber): boolean {
     return this.#over.has(session)
   }
 
-  /** The sessions whose promises have ended since the last call. */
+  /** The sessions whose leases have expired since the last call. */
   pass(now: Instant): readonly SessionNumber[] {
     const passed: SessionNumber[] = []
     for (let end = this.#ends.takeDue(now); end !== undefined; end = this.#ends.takeDue(now)) {

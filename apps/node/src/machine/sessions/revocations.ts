@@ -1,7 +1,12 @@
 /**
- * Takes a session, or some of its locks, from its program. The node notifies the program at once, and frees single
- * locks when the program answers `give-up`. The node frees the locks of a whole session when the program answers
- * `close`, or when its trust has expired. An orphan has no program to notify, so the node frees it without asking.
+ * Revokes a session or some of its locks.
+ *
+ * Invariant: a revoked lock is not freed while its holder may still rely on it. Otherwise a client that
+ * missed the notice would overlap with the next holder.
+ *
+ * The node notifies the client immediately. It frees individual locks when the client responds with
+ * `give-up`, and a whole session on `close` or lease expiry. An orphan has no client, so it is freed without
+ * notice.
  */
 
 import type { EngineInput, LockEngine } from '@holdfast/lock-engine'
@@ -20,15 +25,15 @@ export type OrphanRevoked = Extract<EngineInput, { readonly kind: 'orphan-revoke
 const NOT_CONNECTED =
   'the session has no connection any more, and its program may trust its locks for some seconds'
 
-/** The parts of the session desk that a revocation uses. */
+/** The parts of the session manager that revocation depends on. */
 export interface RevocationsContext {
   readonly engine: LockEngine
   readonly routes: Routes
   readonly outbox: Outbox
-  /** True while the disk writes the locks for the next start. */
+  /** True while the shutdown snapshot is being written. */
   isSaving(): boolean
   isOpen(session: SessionNumber): boolean
-  /** Ends the session, and keeps its locks for as long as its program may trust them. */
+  /** Ends the session, and retains its locks while its lease may be valid. */
   end(session: SessionNumber, detail: string, now: Instant): void
   /** Puts the input behind the calls that wait for the lock engine. */
   enqueue(input: OrphanRevoked): void
@@ -41,7 +46,7 @@ export class Revocations {
     this.#desk = desk
   }
 
-  /** Notifies the program. Returns the reason in words when the revocation is impossible. */
+  /** Notifies the client. Returns an error message if the revocation is impossible. */
   begin(
     { session, lock, detail }: Revocation & { readonly session: SessionNumber },
     now: Instant,
@@ -77,7 +82,10 @@ export class Revocations {
     return undefined
   }
 
-  /** Frees the locks that a program gives up. If the session has got a further lock below them, the node asks again for all. */
+  /**
+   * Frees the locks that a client gives up. If the session has since acquired a child lock under them,
+   * repeats the revocation for the whole set.
+   */
   onGivenUp(session: SessionNumber, { locks }: GiveUp, now: Instant): void {
     const { engine, outbox, isOpen } = this.#desk
     const all = new Set<number>()

@@ -1,4 +1,11 @@
-/** Takes the calls with which a client begins a route, and says which other calls each phase of that route allows. */
+/**
+ * Handles the calls that establish a route (a session's attachment to one node), and decides which other
+ * calls each phase allows.
+ *
+ * Invariant (P1 in `../routes/routes.ts`): a route serves only once every ledger entry announced in `confirm`
+ * has been reclaimed or given up. Serving earlier would let the old route's poll complete, and free a lock
+ * that the client still relies on.
+ */
 import type { EngineInput, EngineOutput, LockEngine } from '@holdfast/lock-engine'
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { SessionCall, SessionEvent } from '@holdfast/session'
@@ -19,13 +26,13 @@ export interface RouteCallsContext {
   readonly self: string
   readonly engine: LockEngine
   readonly routes: Routes
-  /** Absent in a node whose sessions cannot move. */
+  /** Absent if the node does not support session failover. */
   readonly idOf: ((secret: string) => string) | undefined
   /** The fields of the event `attached` that describe the node. */
   facts(session: OpenSession): { readonly saves: boolean; readonly hasOthers: boolean }
   /** False while the node has no lease, leaves or is drained. */
   takesSessions(now: Instant): boolean
-  /** How long a voter's support lasts. */
+  /** The duration of the lease that a voter grants to a member. */
   promiseMs(): Millis
   onServing(route: Route): void
   tell(session: SessionNumber, event: SessionEvent): void
@@ -136,7 +143,7 @@ export class RouteCalls {
     const { session } = route
     route.activeAt = now
     route.entriesLeft -= call.kind === 'reclaim' ? call.entries.length : 0
-    // A lock that does not come would be freed while its client trusts it.
+    // A missing entry's lock would be freed while the client still relies on it.
     if (route.entriesLeft < 0 || (call.kind === 'reclaims-end' && route.entriesLeft > 0))
       return 'the ledger has another length than `confirm` said'
     if (call.kind === 'reclaim')
@@ -149,7 +156,10 @@ export class RouteCalls {
     return undefined
   }
 
-  /** No route will have these locks. What frees them waits until this one serves (P2), and so until the program knows. */
+  /**
+   * Excludes these locks from the reclaim. They are freed only once this route serves (P2), and so only after
+   * the client knows.
+   */
   withhold(session: SessionNumber, locks: readonly number[], detail: string): void {
     const route = this.#desk.routes.table.get(session)
     if (route?.phase !== 'replaying') return
@@ -158,7 +168,7 @@ export class RouteCalls {
     for (const lock of locks) route.withheld.locks.add(lock)
   }
 
-  /** The ledger must not change while the client sends it, so the client hears of the loss after that. */
+  /** The ledger must not change while the client is sending it, so the loss is reported afterwards. */
   #tellWithheld({ session, withheld }: Route): void {
     if (withheld === undefined) return
     const [all, { detail }] = [[...withheld.locks], withheld]
@@ -203,7 +213,7 @@ export class RouteCalls {
     if (route.withheld === undefined) this.#desk.tell(route.session, { kind: 'resumed' })
   }
 
-  /** True when the engine may get a call of this session. During the replay these are the repeated calls. */
+  /** True if this session's calls may reach the engine. During replay these are its resent calls. */
   takesCalls(session: SessionNumber, now: Instant): boolean {
     const route = this.#desk.routes.table.get(session)
     if (route?.phase === 'replaying') route.activeAt = now
@@ -211,7 +221,7 @@ export class RouteCalls {
     return route === undefined || route.phase === 'serving' || route.phase === 'replaying'
   }
 
-  /** False for a route whose client does not get on with its move. */
+  /** False if the client has stalled in its failover. */
   mayPromise(route: Route, now: Instant): boolean {
     if (route.phase === 'serving') return true
     // The wait for the client begins with its first ping after `replay`.

@@ -1,6 +1,6 @@
 /**
- * The sessions of a node: opens them, answers calls that need no lock, and keeps lock calls until
- * the lock engine can take them. `lifetimes.ts` promises and ends them.
+ * Manages a node's sessions: opens them, answers calls that need no lock, and queues lock calls until the
+ * engine accepts them. `lifetimes.ts` grants their leases and ends them.
  */
 
 import type { EngineCall } from '@holdfast/lock-engine'
@@ -40,9 +40,10 @@ export class SessionDesk {
   readonly #context: SessionDeskContext
   readonly #sessions: Sessions
 
-  /** The calls that wait for the lock engine. Sessions take turns, and each keeps its order. */
+  /** Calls queued for the lock engine: round-robin across sessions, FIFO within each. */
   readonly #backlog: Inbox<WaitingCall> = new Inbox<WaitingCall>({
-    // The end of a session passes other sessions' calls, because its program may have told others that its locks are free.
+    // A session's end overtakes other sessions' calls, because its client may already have told others that
+    // its locks are free.
     laneOf: ({ session, call }) =>
       call === undefined && !this.#backlog.has(session) ? undefined : session,
     overtakes: () => false,
@@ -77,7 +78,7 @@ export class SessionDesk {
     })
   }
 
-  /** A client of version 1 gives its locks up at `leaving`, because no node continues its session. */
+  /** A client of protocol version 1 drops its locks on `leaving`, because no node can resume its session. */
   #wouldGiveUp(session: SessionNumber): boolean {
     const { engine } = this.#context
     return this.#sessions.get(session)?.hasHeirs === true && engine.holds(session)
@@ -129,7 +130,7 @@ export class SessionDesk {
     this.notices.begin(this.#sessions.numbers(), now)
   }
 
-  /** True while an operator keeps new work from this node. */
+  /** True while an operator has drained this node. */
   get isDrained(): boolean {
     return this.#isDrained
   }
@@ -208,7 +209,7 @@ export class SessionDesk {
     if (program !== undefined)
       this.#context.engine.handle({ kind: 'session-joint', session, program }, now)
     const trustedMs = this.lifetimes.promise(session, now)
-    // The program's trust ends before the lease does, so the program must know the cause beforehand.
+    // The session lease expires before the node's lease does, so the client must learn the cause in advance.
     const threat = this.#context.threat(now)
     this.#context.outbox.tell(session, {
       kind: 'pong',
@@ -219,7 +220,10 @@ export class SessionDesk {
     })
   }
 
-  /** After a crash the next start grants nothing for a promise. So a save is of use only when programs can wait twice as long. */
+  /**
+   * After a crash the next incarnation grants nothing for one node lease (`promiseMs`). Saving helps only if
+   * the session lease lasts twice that.
+   */
   #save(session: SessionNumber, call: number, now: Instant): void {
     const { self, routes, membership, save } = this.#context
     const onEnd = (isSaved: boolean, at: Instant): void => {
@@ -237,7 +241,7 @@ export class SessionDesk {
     else save(id, onEnd, now)
   }
 
-  /** Frees the locks of a session that has ended, behind its calls. */
+  /** Queues the release of an ended session's locks behind its pending calls. */
   free(session: SessionNumber): void {
     this.#backlog.put({ session, call: undefined })
   }
@@ -247,7 +251,7 @@ export class SessionDesk {
     return this.#sessions.values()
   }
 
-  /** False for a spare connection, for a branch, and for a route that its client has not confirmed. */
+  /** False for a standby connection, a direct session (branch), or an unconfirmed route. */
   isListed(open: OpenSession): boolean {
     return open.branchOf === undefined && this.#isInUse(open)
   }
@@ -256,7 +260,7 @@ export class SessionDesk {
     return !isSpare && this.#context.routes.table.get(session)?.phase !== 'attached'
   }
 
-  /** The sessions whose `idOf` begins so. One that has lost its connection counts, too, because it may be moving. */
+  /** The sessions whose `idOf` has this prefix. Includes disconnected ones, which may be failing over. */
   findById(id: string): readonly SessionNumber[] {
     const open = [...this.#sessions.values()].filter((one) => this.#isInUse(one))
     const ended = [...this.#context.routes.table.all()].filter(({ phase }) => phase !== 'replaced')
@@ -270,7 +274,7 @@ export class SessionDesk {
     return known?.branchOf ?? known?.id
   }
 
-  /** True while branches cannot take the place of another program. */
+  /** True while there is enough session capacity that branches cannot displace other clients. */
   get hasRoomForBranches(): boolean {
     return this.#sessions.size < this.#context.limits.sessionsMax / 2
   }
@@ -283,7 +287,7 @@ export class SessionDesk {
     return this.#sessions.programOf(session)
   }
 
-  /** Notes the program of a session that was on an earlier start, or on a node that has left, for lists of locks. */
+  /** Records the program of a session from a previous incarnation or a departed node, for lock listings. */
   remember(session: SessionNumber, program: Program): void {
     this.#sessions.remember(session, program)
   }
@@ -307,7 +311,7 @@ export class SessionDesk {
     return this.#backlog.size === 0
   }
 
-  /** Gives the lock engine the next call that had to wait. Returns false when there is none. */
+  /** Passes the next queued call to the lock engine. Returns false if there is none. */
   giveNext(now: Instant): boolean {
     const next = this.isBacklogEmpty(now) ? undefined : this.#backlog.take()
     if (next === undefined) return false
@@ -333,7 +337,7 @@ export class SessionDesk {
     return [...this.#sessions.values()].filter((open) => this.isListed(open)).length
   }
 
-  /** Adds a program's own description to what its connection has shown. */
+  /** Merges the client's self-description into its connection metadata. */
   #introduce(session: SessionNumber, { kind: _, call: __, ...program }: Introduction): void {
     const known = this.#sessions.get(session)
     if (known !== undefined) known.program = { ...known.program, ...program }
@@ -364,7 +368,10 @@ export class SessionDesk {
     } else this.#addToBacklog({ session, call }, now)
   }
 
-  /** Lets a call wait for the engine. `heldCallsMax` counts only while the node may not act, or is short of memory. */
+  /**
+   * Queues a call for the engine. `heldCallsMax` applies only while the node has no lease or is under memory
+   * pressure.
+   */
   #addToBacklog(waiting: WaitingCall & { readonly call: EngineCall }, now: Instant): void {
     const { self, limits, engine, outbox } = this.#context
     const isLimited = this.#context.authorityMs(now) === 0 || engine.memoryFault !== undefined

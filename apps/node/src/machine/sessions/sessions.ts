@@ -1,10 +1,9 @@
 /**
- * The open sessions of one node, and until when each may be silent.
+ * The open sessions of one node, and their idle timeouts (`sessionLeaseMs`).
  *
- * A session ends when its program closes it, when its connection ends, or when its lease ends in silence. A
- * session also ends when its program can no longer trust its locks, or when the node may not act any more.
- * Sessions need no timer of their own. They are in the order in which the node last heard them, so the first
- * one expires next.
+ * A session ends when its client closes it, disconnects or stays idle too long. It also ends when the lease
+ * on its locks expires, or the node loses its own lease. Sessions are ordered by last activity, so the first
+ * one times out next and none needs its own timer.
  */
 
 import type { Instant, Millis } from '@holdfast/primitives'
@@ -14,7 +13,7 @@ import type { SessionNumber } from '../model/inputs.ts'
 
 export interface OpenSession {
   readonly session: SessionNumber
-  /** The program that has the session. At first the facts of its connection, then its own description. */
+  /** The client's identity: connection metadata at first, then also its self-description. */
   program: Program
   readonly openedAt: Instant
   readonly isEmbedded: boolean
@@ -22,11 +21,11 @@ export interface OpenSession {
   readonly heardAt: Instant
   /** How long the locks may outlive the connection. 0: the program ends with its connection. */
   outliveMs: Millis
-  /** The session keeps it for life. Absent for a client of version 1. */
+  /** Stable for the session's lifetime. Absent for a client of protocol version 1. */
   id: string | undefined
-  /** For a branch: the id of its program's first session. Operators see only that id. */
+  /** For a direct session (branch): the id of the client's primary session. Operators see only that id. */
   branchOf: string | undefined
-  /** True for a connection that only waits for an `attach`. */
+  /** True for a standby connection, which only waits for an `attach`. */
   isSpare: boolean
   /** As in `SessionReport`. */
   isTokenRemoved?: boolean
@@ -34,7 +33,10 @@ export interface OpenSession {
   hasCalled: boolean
   /** True for a client of version 1 that would try to continue its session elsewhere. */
   hasHeirs: boolean
-  /** The version of the client. Version 1 checks events strictly, so it must get no new field, kind or word. */
+  /**
+   * The client's protocol version. Version 1 validates events strictly, so it must get no new field, kind or
+   * enum value.
+   */
   version: 1 | 2
 }
 
@@ -102,7 +104,7 @@ export class Sessions {
     return [...this.#sessions.keys()]
   }
 
-  /** Begins the lease of the session anew. Returns nothing when the session is not open. */
+  /** Resets the session's idle timeout. Returns `undefined` if the session is not open. */
   heard(session: SessionNumber, now: Instant): OpenSession | undefined {
     const known = this.#sessions.get(session)
     if (known === undefined) return undefined
@@ -138,7 +140,7 @@ export class Sessions {
     return this.#sessions.get(session)?.program ?? this.#ended.get(session)
   }
 
-  /** The sessions whose leases have ended. */
+  /** The sessions whose idle timeouts have expired. */
   expired(now: Instant): readonly SessionNumber[] {
     const expired: SessionNumber[] = []
     for (const { session, heardAt } of this.#byAge) {

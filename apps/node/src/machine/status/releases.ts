@@ -1,6 +1,7 @@
 /**
- * The release of each member, so that an operator sees how far an upgrade has come. A node sends its release once to each
- * process that is new to it. The same notice has the digest of its access file, and goes to all again when that changes.
+ * Tracks each member's release, so that operators can follow a rolling upgrade. A node announces its release
+ * once to each new incarnation. The notice includes the digest of its access file, and is sent to all members
+ * again when that changes.
  */
 import type { View } from '@holdfast/membership'
 import type { Epoch, Instant, NodeId, NodeName } from '@holdfast/primitives'
@@ -23,7 +24,7 @@ export class Releases {
     this.#questions = questions
   }
 
-  /** Tells the members that are new to this node. */
+  /** Sends the notice to the members that have not been sent it yet. */
   tell({ members, epoch }: View, now: Instant): void {
     const { joined = 0 } = members.find(({ node }) => node === this.#self) ?? {}
     for (const member of members) {
@@ -42,7 +43,7 @@ export class Releases {
     if (hasLinks) this.tell(view, now)
   }
 
-  /** The members that have told of another access file than this node has, or of none. */
+  /** The members whose announced access file differs from this node's, including having none. */
   withOtherAccess(view: View | undefined): readonly NodeName[] {
     return (view?.members ?? []).flatMap(({ node, id, joined }) => {
       const notice = this.#notices.get(id)
@@ -50,7 +51,10 @@ export class Releases {
     })
   }
 
-  /** True when a member has told of a release whose deadlock search cannot take a program's branches as one party. */
+  /**
+   * True if a member runs a release whose deadlock detection cannot treat a client's direct sessions
+   * (branches) as one party.
+   */
   splitsPrograms(view: View | undefined): boolean {
     return (view?.members ?? []).some(({ id, joined }) => {
       const notice = this.#notices.get(id)

@@ -1,4 +1,4 @@
-/** The reports of a node for operators: its status, the facts of its membership, and the locks that it masters. */
+/** Builds reports for operators: node status, membership events, and the locks that this node masters. */
 import type { LockEngine } from '@holdfast/lock-engine'
 import type {
   MemberStatus,
@@ -27,7 +27,7 @@ import type { DialResults } from './dial-results.ts'
 import type { Releases } from './releases.ts'
 import { troubleOf } from './trouble.ts'
 
-/** What the options of a node say about its status. */
+/** The parts of the status that come from the node's options. */
 export interface Role {
   readonly self: NodeName
   readonly isWitness: boolean
@@ -127,7 +127,7 @@ function stateOf(
   if (departing) return 'leaving'
   if (membership.view === undefined) return 'joining'
   if (isWitness) return 'witness'
-  // A node that runs late may not have noticed the end of its lease yet.
+  // A stalled node may not have noticed yet that its lease expired.
   return acting && membership.mayContinue(now) ? 'member' : 'frozen'
 }
 
@@ -140,7 +140,7 @@ function memberReport(member: MemberStatus, releases: Releases): MemberReport {
   return { ...report, state: isDrained ? 'drained' : 'member' }
 }
 
-/** The voters that this node does not hear. A joining node also lists other nodes that it has to hear first. */
+/** The unreachable voters. A joining node also lists other nodes that it must hear from first. */
 function missingNodes(
   { self, dialResults }: StatusSource,
   { seat, unheard, members }: MembershipStatus,
@@ -170,8 +170,7 @@ function missingNodes(
 }
 
 /**
- * The facts that the node reports for a fact of its membership. When two processes use one name, it adds the
- * addresses of both.
+ * Wraps a membership event for reporting. A name conflict also yields `duplicate-name`, with both addresses.
  */
 export function reportedFacts(fact: MembershipFact): NodeFact[] {
   const facts: NodeFact[] = [{ kind: 'membership', fact }]

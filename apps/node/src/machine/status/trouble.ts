@@ -1,4 +1,4 @@
-/** Describes why a node grants nothing, and what an operator can do. */
+/** Diagnoses why a node cannot grant locks, and suggests a remedy. */
 
 import type { Membership, MembershipStatus, QuorumReport, StoreStatus } from '@holdfast/membership'
 import type { Instant, NodeName } from '@holdfast/primitives'
@@ -42,7 +42,10 @@ function whileLeaving({ self, membership }: Situation): Trouble {
     : { why: `${self} is leaving the cluster`, help: 'use another node' }
 }
 
-/** Two processes cannot listen at one address. So a member of this name at the own address has died. */
+/**
+ * Two processes cannot listen on one address, so a member with this node's name and address is its dead
+ * predecessor.
+ */
 function behindNamesake({ self, membership }: Situation, address: string): Trouble {
   if (address === membership.self.address) {
     return {
@@ -123,7 +126,10 @@ function beforeEntry(
   }
 }
 
-/** Why the store is about to end the lease, for the programs that will lose their locks. `undefined` when it is not. */
+/**
+ * Explains to clients that a store outage is about to end the node's lease, and with it their locks.
+ * `undefined` otherwise.
+ */
 export function lossThroughStore(
   membership: Membership,
   storeName: string,

@@ -1,10 +1,10 @@
 /**
- * The thread of the connections of a program that may block its event loop. The lasting session runs here, so it
- * moves to another node also while the program blocks.
+ * The worker thread that owns the connections of a program that may block its event loop. Keepalive pings and
+ * session failover run here, so both continue while the program is blocked.
  *
- *     program's thread ── calls ──►  this thread  ── frames ──► node
- *                      ◄─ events ──  and the      ◄─ frames ──
- *                      ◄─ news ────  stand-in
+ *     program's thread ── calls ────►  this thread  ── frames ──► node
+ *                      ◄─ events ────               ◄─ frames ──
+ *                      ◄─ lease updates
  */
 
 import { type MessagePort, workerData } from 'node:worker_threads'
@@ -27,22 +27,28 @@ import { withTokenNews } from '../token-news.ts'
 import { LastingDriver, type LastingReceiver } from './lasting-driver.ts'
 import type { DialOrder, DialResult, FromThread, ToThread } from './thread-messages.ts'
 
-/** The thread waits for so many pauses after a ping of the program, because the next one may be a little late. */
+/**
+ * After a ping from the program the thread waits this many ping intervals, because the next one may be
+ * slightly late.
+ */
 const PATIENT_PAUSES = 1.25
 
 /**
- * How far the program's clock is ahead of this thread's, at least. Bun and Deno begin the clock anew in each thread. A
- * lead that is too short only shortens the program's trust.
+ * A lower bound on how far the program's clock is ahead of this thread's: Bun and Deno restart the clock in
+ * each thread. Underestimating it only shortens the program's lease.
  */
 let leadMs = 0
 
-/** The program's thread decides how long it trusts its locks, so this one can do without the boot clock. */
+/** The program's thread checks lease validity, so this thread does not need the boot clock. */
 function readings(): ClockReadings {
   const monotonic = sharedNow()
   return { monotonic, uptime: () => monotonic, wall: timeOfDay() }
 }
 
-/** The thread waits so long for the program's token. A blocked program gives none, and its last one must do. */
+/**
+ * How long the thread waits for the program's access token. A blocked program cannot answer, so its last
+ * token is used.
+ */
 const TOKEN_MS = 100
 
 function createTokenSource({ port, dialing }: DialOrder): () => Promise<string> {

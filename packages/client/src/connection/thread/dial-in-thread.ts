@@ -1,4 +1,4 @@
-/** Opens connections in a thread of their own, which goes on while the program blocks its event loop. */
+/** Opens connections in a worker thread, which keeps running while the program blocks its event loop. */
 
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
@@ -14,10 +14,13 @@ import { threadFlags } from './thread-flags.ts'
 import type { DialOrder, DialResult, ThreadLimits } from './thread-messages.ts'
 import { ThreadedPort } from './threaded-port.ts'
 
-/** All connections of the process share one thread. It stays, so that a lost connection soon has a successor. */
+/** All connections of the process share one thread. It is kept running, so that reconnecting is fast. */
 let thread: MessagePort | undefined
 
-/** Returns the port for the thread's orders. Bun and Deno may lose a message to the `Worker` itself while that loads. */
+/**
+ * Returns the port for dial requests. Bun and Deno may lose a message posted to the `Worker` itself while it
+ * loads.
+ */
 function startThread(): MessagePort {
   const start = threadScript(import.meta)
   const { port1: orders, port2: theirs } = new MessageChannel()
@@ -91,6 +94,6 @@ async function dialResult(port: MessagePort, signal: AbortSignal | undefined): P
 /** The options that the thread needs. Signals and callbacks cannot be sent to it. */
 function cloneable(dialing: Dialing): Dialing {
   const { cluster, token, mayChange, tokens, tls, outliveMs = OUTLIVE_MS } = dialing
-  // The thread could end, and the connection with it, while the program lives and trusts its locks.
+  // The thread could die and close the connection while the program still relies on its locks.
   return defined<Dialing>({ cluster, token, mayChange, tokens, tls, outliveMs })
 }

@@ -1,4 +1,4 @@
-/** Runs the moves of a session in the thread of the connections. */
+/** Drives session failover in the connection thread. */
 import { randomBytes } from 'node:crypto'
 import type { SessionCall, SessionEvent, StandInNews } from '@holdfast/session'
 import {
@@ -12,7 +12,7 @@ import type { ThreadLimits } from './thread-messages.ts'
 export interface LastingReceiver {
   onEvent(event: SessionEvent): void
   onNews(news: StandInNews): void
-  /** The session can go on at no node. */
+  /** No node can resume the session. */
   onClose(reason: string): void
 }
 

@@ -9,7 +9,7 @@ const NEEDED =
   /^(-C|--conditions|--preserve-symlinks|--experimental-(strip|transform)-types|--dns-result-order|--(no-)?network-family-autoselection|--tls-m(in|ax)-v[\d.]+|--no-warnings)(=|$)/
 /** With Yarn's Plug'n'Play, these files find all modules. */
 const YARN = /^--(require|experimental-loader)=.*\.pnp\.(cjs|loader\.mjs)$/
-/** The flags above whose value may be the next word. */
+/** The flags above whose value may be the next argument. */
 const HAS_VALUE = /^(-C|--conditions|--dns-result-order|--require|--experimental-loader)$/
 
 export function threadFlags({

@@ -1,4 +1,4 @@
-/** What the program's thread and the thread of its connections say to each other. */
+/** Messages between the program's thread and the connection thread. */
 
 import type { MessagePort } from 'node:worker_threads'
 import type { Instant } from '@holdfast/primitives'
@@ -7,7 +7,9 @@ import type { StandInLimits } from '@holdfast/session/internal'
 import type { ConnectAttempt } from '../../base/errors.ts'
 import type { Dialing } from '../dial.ts'
 
-/** How long the thread stands in for its program, and whether it moves the session when its node fails. */
+/**
+ * How long the thread sends keepalives for its program, and whether it performs session failover (`lasts`).
+ */
 export type ThreadLimits = ClientLimits & StandInLimits & { readonly lasts: boolean }
 
 /** Asks for a session. The thread opens its first connection, and all later ones. */
@@ -19,13 +21,13 @@ export interface DialOrder {
   readonly asksForToken: boolean
   /** Takes `ToThread`, and gives a `DialResult` and then `FromThread`. */
   readonly port: MessagePort
-  /** Gives `StandInNews`, which the program reads with each tick, and when it may have stood still. */
+  /** Carries lease updates, which the program reads on each tick and after a possible stall. */
   readonly news: MessagePort
   /** One number: 1 when the last calls are on their way to the node. */
   readonly done: Int32Array<SharedArrayBuffer>
 }
 
-/** What became of the order: the first message of the thread. */
+/** The result of a dial request: the thread's first message. */
 export type DialResult =
   /** `at`: the index of the address that answered. */
   | { readonly kind: 'dialed'; readonly at: number }
@@ -48,5 +50,5 @@ export type FromThread =
   | { readonly kind: 'events'; readonly events: readonly SessionEvent[] }
   /** The thread is about to dial, and the program's token may have changed. */
   | { readonly kind: 'wants-token' }
-  /** The session can go on at no node. */
+  /** No node can resume the session. */
   | { readonly kind: 'closed'; readonly reason: string }

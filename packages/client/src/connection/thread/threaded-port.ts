@@ -6,7 +6,7 @@ import { queueMicrotask, sharedNow } from '@holdfast/transport/timers'
 import { freshToken, type TokenSource } from '../fresh-token.ts'
 import type { DialOrder, FromThread, ToThread } from './thread-messages.ts'
 
-/** So long the last calls may take to the socket. They take far less than a millisecond as a rule. */
+/** Timeout for the last calls to reach the socket. They normally take far less than a millisecond. */
 const LAST_CALLS_MS = 200
 
 type OwnEnds = Pick<DialOrder, 'port' | 'news' | 'done'>

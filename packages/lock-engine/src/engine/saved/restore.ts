@@ -1,4 +1,10 @@
-/** Grants a saved lock again after a restart of the node, while the node is still the only member. */
+/**
+ * Restores saved locks after a restart, while the node is still the only member.
+ *
+ * Invariant: a restored lock never conflicts with another grant. It goes through a `noQueue` request, or
+ * before `open` through a reclaim, and both check for conflicts. Writing it straight into the tables could
+ * put a saved EX orphan next to an EX that a client has already reclaimed.
+ */
 
 import { noteHandOver } from '../../holder/lock.ts'
 import { handOverFrom } from '../../model/hand-over.ts'
@@ -14,7 +20,7 @@ export function restoreLock(
   session: number,
   saved: SavedLock | SavedRequest,
 ): boolean {
-  // A client keeps the place of a waiting request by itself.
+  // The client itself remembers the queue position of a waiting request.
   if ('order' in saved) return true
   if (!tables.isOpen) return restoreBeforeOpen(tables, session, saved)
   const { token, heldMs = 0, value = emptyValue, orphan = false, handOver, ...terms } = saved
@@ -23,7 +29,7 @@ export function restoreLock(
   const held = tables.holders.registry.lockOf(session, saved.lock)
   const copy = held && tables.masters.copies.get(tables.view.self, held.number)
   if (held?.granted === undefined || copy === undefined) return false
-  // The program goes on with its token. Each later grant has a higher one, because the epoch has risen.
+  // The program keeps its token. Every later grant has a higher one, because the epoch has increased.
   const kept = token ?? held.token
   tables.holders.restoreGrant(held, kept, value, saved.useValue)
   tables.masters.restoreGrant(copy, kept, value)

@@ -1,7 +1,10 @@
 /**
- * Saves orphans as plain values, for the next start of the node. Call this only while the node is the only member, so that it
- * is the master of all its locks. A living client reclaims its locks. Only its persistent ones need the disk, because it may
- * die before that.
+ * Snapshots orphans as plain values for the node's next start. Call this only in a single-node cluster, where
+ * the node masters all its locks. A live client reclaims its own locks; only its persistent ones are saved,
+ * in case it dies first.
+ *
+ * Invariant: the saved locks do not conflict. During an adoption the orphan and its adopter hold the same
+ * mode, so saving both could make one fail to restore. The adopted orphan is omitted.
  */
 import { defined } from '@holdfast/primitives/internal'
 import type { HeldLock } from '../../holder/lock.ts'
@@ -28,7 +31,7 @@ export function saveOrphans(
 ): ReadonlyMap<number, SavedSession> {
   const { registry } = tables.holders
   const staying = [...stayingAsOrphans(registry.locks.each())]
-  // The end of each other session leaves orphans, too. That end may be under way.
+  // Every other session ends and leaves orphans too. That may already be in progress.
   const coming = staying.filter(({ session }) => !goingOn.has(session))
   const orphans = new Set([...coming, ...registry.orphans])
   const bequests = staying.filter((held) => !orphans.has(held))
@@ -76,7 +79,10 @@ function bytesOf(locks: Locks): number {
   return bytes
 }
 
-/** `saveValues` has the value block, too, and counts first. Only it knows of writers that are no orphans. */
+/**
+ * `saveValues` also saves the value block, and takes precedence: only it knows about writers that are not
+ * orphans.
+ */
 function savedLock({ now }: Tables, held: HeldLock, copy: MasterCopy, locks: Locks): SavedLock {
   const { granted: mode = 'NL', range, token, resource } = copy
   return defined<SavedLock>({

@@ -1,4 +1,4 @@
-/** Locks as plain values, which a node writes to its disk for its next start. */
+/** The on-disk form of the locks that a node saves for its next start. */
 
 import {
   type Check,
@@ -19,7 +19,7 @@ import { isMode, isOwner, isPriority, isValue } from '../../protocol/lock-messag
 import type { WriterName } from '../../protocol/transfer.ts'
 import type { SavedSpace } from '../../spaces/spaces.ts'
 
-/** The saved locks of a node fill at most so many bytes of its record. */
+/** The maximum size of the saved locks in a node's record, in bytes. */
 export const savedBytesMax: number = 15 * 1_024 * 1_024
 /** The most bytes of a saved lock, apart from its names, its owner and its value. */
 export const savedFieldBytes = 280
@@ -31,22 +31,22 @@ type Place = 'lock' | 'resource' | 'parent' | 'mode' | 'range' | 'owner' | 'prio
 type Traits = 'useValue' | 'notify' | 'noDeadlockBlock' | 'persistent' | 'alone' | 'keep'
 type WaitingTerms = 'anyOrder' | 'alternatePR' | 'alternateCW'
 
-/** The request that brings a lock back, and what its grant had. */
+/** The request that restores a lock, with the state of its grant. */
 export interface SavedLock extends Pick<Request, Place | Traits> {
   readonly token?: bigint
   /** The age of the lock at the save. */
   readonly heldMs?: number
   /** The value block of the resource. Absent before its first write. */
   readonly value?: ValueBlock
-  /** The session has left this lock as an orphan, and goes on. */
+  /** The session orphaned this lock, and is still open. */
   readonly orphan?: boolean
-  /** The time while the node is down does not count. */
+  /** Downtime does not count against the TTL. */
   readonly handOver?: HandOverTerms
 }
 
 /** A request that waited, in format 1. */
 export interface SavedRequest extends Pick<Request, Place | Traits | WaitingTerms> {
-  /** Rises along the queue of one resource. */
+  /** The queue position on its resource. */
   readonly order: number
 }
 
@@ -56,7 +56,10 @@ export interface SavedSession {
   readonly ticket?: string
   /** Parents come before their children. */
   readonly locks: readonly SavedLock[]
-  /** The locks of a session that goes on, which become orphans if it does not come back. Parents come first. */
+  /**
+   * The saved persistent locks of a live session, which become orphans if it does not reconnect. Parents come
+   * first.
+   */
   readonly bequests?: readonly SavedLock[]
   readonly waiting?: readonly SavedRequest[]
   readonly spaces?: readonly SavedSpace[]

@@ -1,4 +1,11 @@
-/** Value blocks over the restart of a node that is alone. To the next start they look like the handover of an old master. */
+/**
+ * Saves and restores value blocks across the restart of a single-node cluster. The next start treats them as
+ * a handover from a previous master.
+ *
+ * Invariant: a saved value stays valid only if all its writers (PW or EX, orphans aside) are reclaimed.
+ * Otherwise a writer could change the protected data and die during the restart, and the next holder would
+ * read a stale value marked valid.
+ */
 import { type Check, hasShape, isListOf } from '@holdfast/primitives/internal'
 import { stayingAsOrphans } from '../../holder/subtree.ts'
 import { isOrphan } from '../../master/survival.ts'
@@ -27,7 +34,10 @@ export const isSavedValue: Check<SavedValue> = hasShape<SavedValue>(
   {},
 )
 
-/** See `LockEngine.saveValues`. The values get the room that other locks would leave, because these may become orphans. */
+/**
+ * See `LockEngine.saveValues`. Values get the space that remains after reserving for the locks that may
+ * become orphans.
+ */
 export function saveValues(
   { masters, holders }: Tables,
   sessions: ReadonlySet<number>,

@@ -1,7 +1,10 @@
 /**
- * The acceptor of Paxos: a voter's answers to `prepare`, `propose` and `commit`. One instance of Paxos decides one
- * view, by the voters of the view before it. `promised` rises over all instances. `accepted` belongs to the running
- * instance.
+ * The Paxos acceptor: handles `prepare`, `propose` and `commit`. One instance decides one view, among the
+ * voters of the previous view. `promised` increases across instances; `accepted` belongs to the current one.
+ *
+ * Invariant: a voter accepts no ballot below `promised`, and persists each promise and acceptance before it
+ * replies. If it replied first and crashed, it could forget a view that its vote had decided. A new leader
+ * whose quorum overlaps only in that voter would then decide another view for the same epoch.
  */
 
 import { type Ballot, compareBallots } from '../../model/ballot.ts'
@@ -21,7 +24,7 @@ import {
   type VoterState,
 } from '../voter-state.ts'
 
-/** Answers `prepare`, the first step of a process that wants to lead. */
+/** Handles `prepare`, phase 1 of Paxos. */
 export function onPrepare(state: VoterState, from: ProcessId, message: MessageOf<'prepare'>): void {
   if (message.epoch !== epochOf(state) || message.ballot.node !== from.node) return
   if (!hasVotingName(state)) return
@@ -86,9 +89,9 @@ export function onPropose(state: VoterState, from: ProcessId, message: MessageOf
 }
 
 /**
- * True when this voter's disk may accept `view` as the next one. That is the view with the next epoch of
- * this cluster, or a first view. The voters of a first view must be those of the operator's list, or the
- * substitutes of this cluster.
+ * True when this voter may accept `view` as the next one: it has this cluster's next epoch, or is a first
+ * view. The voters of a first view must be the configured initial voters, or this cluster's substitutes
+ * (`substitutes.ts`).
  */
 function mayFollow(state: VoterState, view: View): boolean {
   const { view: present, storageId } = state.memory
@@ -96,7 +99,7 @@ function mayFollow(state: VoterState, view: View): boolean {
     return view.epoch === present.epoch + 1 && isVoter(state)
   }
   if (!isVoterOf(view, state.self.node, storageId)) return false
-  // An earlier start of this node may have made promises that no record remembers.
+  // An earlier incarnation may have granted leases without leaving a record.
   if (state.now < state.life.startedAt + (state.options.listenMs ?? 0)) return false
   if (present !== undefined) return isReplaced(present, view) && canSubstitute(present, state)
   const listed = state.options.genesis.map(({ node, votes }) => `${node} ${votes}`).sort()
@@ -105,8 +108,9 @@ function mayFollow(state: VoterState, view: View): boolean {
 }
 
 /**
- * The present view may be an old one: see `substitutes.ts`. So a node with a disk founds anew only as a first voter,
- * and an operator can rule that out. A node without a disk could never serve again by that rule.
+ * The local view may be stale: see `substitutes.ts`. So a node with a disk re-bootstraps only if it is
+ * configured as an initial voter, which an operator can avoid. Diskless nodes are exempt, or they could never
+ * serve again.
  */
 function canSubstitute(present: View, { self, memory, options }: VoterState): boolean {
   const isFirst = options.genesis.some(({ node }) => node === self.node)

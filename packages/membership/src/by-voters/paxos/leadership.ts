@@ -1,3 +1,12 @@
+/**
+ * Leader election: a pre-vote as in Raft, then phase 1 of Paxos. A leader is a voter whose ballot a quorum
+ * has promised, and its only power is to propose views. There is no leader lease: a higher ballot replaces
+ * the leader without a wait.
+ *
+ * Invariant: a new leader first re-proposes the accepted view with the highest ballot among its promises. The
+ * old leader may have decided that view and crashed after notifying one member; a fresh proposal would give
+ * the epoch two views.
+ */
 import { type Ballot, compareBallots } from '../../model/ballot.ts'
 import type { MessageOf } from '../../model/messages.ts'
 import { memberOf, type ProcessId } from '../../model/view.ts'
@@ -25,15 +34,11 @@ import {
   toReply,
 } from './proposer.ts'
 
-/**
- * The elections. A leader is a voter whose ballot a quorum has promised, and its only power is to propose
- * views. A leader has no lease, so an election does not wait for the old one to end: a higher ballot
- * replaces it.
- */
+/** Starts a pre-vote, or the bootstrap if there is no view yet. */
 export function onElectionTimeout(state: VoterState): void {
   if (!hasVotingName(state)) return
   if (epochOf(state) === 0) {
-    // The founder has listened long enough and heard no cluster.
+    // The bootstrap proposer has listened long enough without finding a cluster.
     standForElection(state)
     return
   }
@@ -41,11 +46,9 @@ export function onElectionTimeout(state: VoterState): void {
   forgetLeader(state)
   // This process could not store a promise, so it must not lead: see `disk-watch.ts`.
   if (state.condition.isDiskHung) return
-  // A leader's timer ends only while it founds a cluster: a voter that did not answer may have got another
-  // disk.
+  // A leader's timer fires only during a bootstrap: a voter that did not respond may have a new disk.
   const ballot = nextBallot(state)
-  // The pre-vote comes first, so that a voter that was cut off does not disturb a leader that all others
-  // hear.
+  // The pre-vote keeps a voter that was partitioned from disrupting a leader that all others can reach.
   state.role.current = { kind: 'pre-candidate', ballot, granted: [] }
   askVoters(state, { kind: 'pre-vote', ballot, ...(isElectionUrgent(state) && { isUrgent: true }) })
 }
@@ -106,8 +109,8 @@ export function onPreVoteGranted(
 }
 
 /**
- * Asks for promises with a new ballot. The ballot is on this node's disk before any voter hears of it. So a
- * restarted candidate never uses one ballot for two different views.
+ * Sends `prepare` with a new ballot. The ballot is persisted first, so a restarted candidate never uses one
+ * ballot for two different views.
  */
 function standForElection(state: VoterState): void {
   const ballot = nextBallot(state)
@@ -179,17 +182,17 @@ export function onPreempted(state: VoterState, message: MessageOf<'preempted'>):
   if (current.kind === 'follower' || message.epoch !== epochOf(state)) return
   if (compareBallots(message.promised, current.ballot) <= 0) return
   stepDown(state)
-  // Only this founder proposes the first view, so it goes on with a higher ballot.
+  // Nobody else proposes the first view, so retry with a higher ballot.
   if (state.memory.view === undefined) standForElection(state)
 }
 
-/** Stands for election at once, because a leader that leaves has asked for it. */
+/** Campaigns at once, because a leaving leader is transferring leadership to this voter. */
 export function onNominate(state: VoterState, message: MessageOf<'nominate'>): void {
   if (message.epoch !== epochOf(state) || !isVoter(state) || state.condition.isDiskHung) return
   if (state.role.current.kind === 'follower') standForElection(state)
 }
 
-/** Repeats the questions that have no answer yet. */
+/** Retransmits unanswered requests. */
 export function onRetry(state: VoterState): void {
   const isAsking = askForPromises(state)
   const isProposing = repeatProposal(state)

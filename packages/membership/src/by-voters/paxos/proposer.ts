@@ -1,6 +1,10 @@
 /**
- * The proposer of Paxos. The leader proposes the next view, and decides it when a quorum of the voters has accepted.
- * Then the leader sends `commit` to all, and starts the activation (`../../rules/activation.ts`).
+ * The Paxos proposer. The leader proposes the next view, and decides it when a quorum has accepted. It then
+ * broadcasts `commit` and starts the activation (`../../rules/activation.ts`).
+ *
+ * Invariant: only acceptances of this ballot and epoch count, from the current view's voters with their
+ * listed disks. If the proposed view's voters counted, two leaders could propose disjoint voter sets, and
+ * each decide its own view. A first view has no predecessor, and needs all of its own voters.
  */
 import type { NodeName } from '@holdfast/primitives'
 import { compareBallots } from '../../model/ballot.ts'
@@ -16,7 +20,7 @@ import { moveTo } from '../namesakes.ts'
 import { nominate } from '../succession.ts'
 import type { Proposal, Reply, VoterState } from '../voter-state.ts'
 
-/** How many answers the leader remembers for each question. Further ones replace the oldest. */
+/** How many replies the leader keeps per request. Further ones replace the oldest. */
 const REPLIES_MAX = 256
 
 export function toReply(
@@ -59,7 +63,7 @@ export function isFounding(state: VoterState): boolean {
   return current.proposal.view.clusterId !== state.memory.view?.clusterId
 }
 
-/** Asks all voters, also those that have answered before: a voter may have got another disk since then. */
+/** Sends to all voters, even those that have replied: a voter may have a new disk since then. */
 export function askVoters(
   state: VoterState,
   body: MessageBody,
@@ -86,7 +90,7 @@ export function repeatProposal(state: VoterState): boolean {
   return true
 }
 
-/** Counts an acceptance. The voters of the present view count, and not those of the proposed view. */
+/** Counts an acceptance. The voters of the current view count, not those of the proposed view. */
 export function onAccepted(
   state: VoterState,
   from: ProcessId,
@@ -121,7 +125,7 @@ function decide(state: VoterState, proposal: Proposal): void {
   for (const node of audience) send(state, node, { kind: 'commit', ballot, view })
   if (state.life.ended) return
   startActivation(state, view, ballot, accepts)
-  // The same ballot goes on in the next instance, once a quorum of the new voters has promised it.
+  // The ballot is reused for the next instance, once a quorum of the new voters has promised it.
   if (isVoter(state)) state.role.current = { kind: 'candidate', ballot, promises: [] }
   else nominate(state, view)
   send(state, state.self.node, { kind: 'commit', ballot, view })

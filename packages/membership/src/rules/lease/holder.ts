@@ -4,28 +4,28 @@ import { type Electorate, isQuorum } from '../../model/quorum.ts'
 import { isSameTiming, leaseMs, type MembershipTiming } from '../../model/timing.ts'
 
 /**
- * The member's side of leases: until when it may act, by its own clock.
+ * The member's side of a lease: until when it may act, on its own clock.
  *
- * The lease runs until s + L. L is the length of a lease, and s is a send time: voters with a quorum have
- * echoed a heartbeat that this member sent at s or later. s is before each promise that backs the lease, so
- * no delay of a message can make the lease outlast the promises.
+ * Invariant: a lease expires before the grants that back it. It runs until s + L, where L is `leaseMs`, and a
+ * quorum has echoed heartbeats sent at s or later. If it counted from the receipt of a grant instead, a
+ * delayed reply could let the member act after the voters' grants had expired and its work was taken over.
  *
- * Why an evicted member cannot act: let member p of view e have a lease from a quorum QL of e's voters. Let
- * a quorum QA of the same voters accept view e+1, which is without p. Some voter v is in both.
+ * Why an evicted member cannot act: let member p of view e hold a lease from a quorum QL of e's voters. Let a
+ * quorum QA of the same voters accept view e+1, without p. Some voter v is in both.
  *
- * - v stops its support in e when it accepts e+1, and reports how long its promise to p still runs.
- * - The leader that activates e+1 waits for that time. By the lease inequality (`leaseMs` in `timing.ts`) p's lease is
- *   over first.
- * - To renew its lease, p would need another quorum, which also shares a voter with QA.
+ * - v stops granting in e when it accepts e+1, and reports the remaining time of its grant to p.
+ * - The leader that activates e+1 waits that long. By the lease inequality (`leaseMs` in `timing.ts`), p's
+ *   lease expires first.
+ * - To renew, p would need another quorum, which also intersects QA.
  *
- * Why the lease stays valid when p is a member of both views (`onInstall` keeps it): only a later view
- * without p ends p's right to act.
+ * Why the lease stays valid when p is in both views (`onInstall` keeps it): only a later view without p ends
+ * p's right to act.
  *
- * - While the voters stay the same, the quorum that accepts such a view shares a voter with QL. Voters keep
- *   their promises across epochs, so the leader that activates the view learns of the old promise.
- * - When the voters change between e and e+1, no quorum of e's voters supports a member in e after the
- *   decision. So a lease from e ends within D, the length of a promise, after the decision. Every leader that activates
- *   a view waits for D, counted from when it learned of the change (the "full wait").
+ * - While the voters stay the same, the quorum that accepts such a view intersects QL. Voters remember grants
+ *   across epochs, so the activating leader learns of the old grant.
+ * - When the voters change between e and e+1, no quorum of e's voters grants in e after the decision. So a
+ *   lease from e expires within D (`promiseMs`) of the decision. Every activating leader waits for D from
+ *   when it learned of the change (the "full wait").
  */
 export interface LeaseHolder {
   /** Notes that a heartbeat with this number leaves now. */
@@ -41,7 +41,7 @@ export interface LeaseHolder {
   onInstall(electorateChanged: boolean, timing: MembershipTiming): void
   /** Ends the lease. Echoes of heartbeats that were sent before count no more. */
   void(): void
-  /** Counts time that the clock has missed against the lease, and against all heartbeats sent so far. */
+  /** Ages the lease, and all heartbeats sent so far, by the length of a clock jump. */
   age(lostMs: Millis): void
   /** Lets no lease run past this instant. Default: no limit. */
   limit(ceiling: Instant): void
@@ -91,10 +91,10 @@ export function createLeaseHolder(first: MembershipTiming): LeaseHolder {
       }
     },
     onInstall(electorateChanged, next) {
-      // Support by voters of the earlier view backs the present lease, but no new one.
+      // Grants from the previous voters back the current lease, but no renewal.
       if (electorateChanged) supportedSince.clear()
       if (isSameTiming(timing, next)) return
-      // The same holds for promises of another length, those in flight included.
+      // The same holds for grants of another duration, including those in flight.
       supportedSince.clear()
       sends.clear()
       timing = next

@@ -4,20 +4,21 @@ import type { Outstanding } from '../../model/messages.ts'
 import { type ProcessId, processKey } from '../../model/view.ts'
 
 /**
- * The voter's side of leases: which processes it promised to support, and until when by its own clock.
+ * The voter's side of leases: to which processes it has granted one, and until when on its own clock.
  *
- * The table outlives views. A member that is several views behind may still have a lease that an old
- * promise backs. The leader that evicts such a member later must learn of that promise.
+ * Invariant: `outstanding` covers every unexpired grant, across views and restarts. A member that is several
+ * views behind may still hold a lease from an old grant. If a view change cleared the table, a leader that
+ * evicts the member later would take over while that lease is valid.
  */
 export interface Supporter {
-  /** Promises to support the process for `promiseMs` from now. Returns false when the table is full. */
+  /** Grants the process a lease for `promiseMs` from now. Returns false when the table is full. */
   support(process: ProcessId, promiseMs: Millis, now: Instant): boolean
   outstanding(now: Instant): Outstanding
 }
 
 /**
- * A restarted voter has forgotten the promises of its earlier start. So until `quarantineUntil` it reports a promise to
- * every process. `undefined` when there was no earlier start.
+ * A restarted voter has forgotten its earlier grants, so until `quarantineUntil` it reports a grant to every
+ * process. `undefined` when there was no earlier incarnation.
  */
 export function createSupporter(quarantineUntil: Instant | undefined): Supporter {
   const promises = new Map<string, { readonly process: ProcessId; readonly until: Instant }>()
@@ -32,7 +33,7 @@ export function createSupporter(quarantineUntil: Instant | undefined): Supporter
       const before = promises.get(key)
       if (promises.size >= PROMISES_MAX) forgetPast(now)
       if (before === undefined && promises.size >= PROMISES_MAX) return false
-      // After a change of the timing, a shorter promise takes nothing from an earlier, longer one.
+      // After a timing change, a shorter grant must not cut an earlier, longer one short.
       const until = Math.max(before?.until ?? now, now + promiseMs)
       promises.set(key, { process, until })
       return true
@@ -47,7 +48,7 @@ export function createSupporter(quarantineUntil: Instant | undefined): Supporter
   }
 }
 
-/** How long a process may still rely on the promise of a voter, by that voter's clock. */
+/** How long a process may still rely on a voter's grant, on that voter's clock. */
 export function outstandingFor(outstanding: Outstanding, process: ProcessId): Millis {
   const entry = outstanding.members.find(
     (member) => member.node === process.node && member.incarnation === process.incarnation,

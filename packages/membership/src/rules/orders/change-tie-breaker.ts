@@ -2,16 +2,16 @@ import { votesOf } from '../../model/quorum.ts'
 import { memberOf, type View } from '../../model/view.ts'
 import type { OrderReader } from './order.ts'
 
-/** The word with which an operator takes the tie breaker away: no half wins an even split then. */
+/** The argument that removes the tie breaker, so that neither half wins an even split. */
 const NOBODY = 'none'
 
 /**
  * Changes which node wins an even split of the votes.
  *
- * Why the change is safe: the tie breaker belongs to the electorate, as the votes do (`isSameElectorate`).
- * The voters of the present view decide the change by their present rule. Support that was given under that
- * rule renews no lease afterwards. The leader that activates the new view waits for all earlier leases (the
- * "full wait"). So the two halves of an even split never act at the same time.
+ * This is safe because the tie breaker is part of the electorate, like the votes (`isSameElectorate`). The
+ * current voters decide the change under the current rule. Grants made under that rule renew no lease
+ * afterwards, and the leader that activates the new view waits for all earlier leases (the "full wait"). So
+ * the two halves of an even partition never act at the same time.
  */
 export const changeTieBreaker: OrderReader = ([node, ...rest]) => {
   if (node === undefined || rest.length > 0) return undefined

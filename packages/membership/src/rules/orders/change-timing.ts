@@ -21,7 +21,7 @@ export const changeTiming: OrderReader = (words) => {
       return faults.length === 0 ? undefined : faults.join('; ')
     },
     carryOut(view) {
-      // Leases may still rest on the timing before the present one, and at most two timings may be in use.
+      // Leases may still be running under the previous timing, and at most two timings may be in use.
       if (view.former !== undefined) return view
       const { promiseMs, rho, graceMs } = view.timing
       return {
@@ -37,9 +37,9 @@ const FLOORED = ['guardMs', 'suspectMs', 'electionMs', 'installMs', 'retryMs'] a
 const CAPPED = ['promiseMs', 'electionMs', 'installMs'] as const
 
 /**
- * A cluster that cannot agree on a view cannot take a timing back. And a shorter guard would not cover the time that
- * a clock loses unnoticed. So an order must not lower these lengths below those of `fast`. Nor may it make
- * the cluster wait so long for a leader or a member that the cluster seems dead.
+ * A cluster that cannot agree on a view cannot revert a timing, and a shorter guard would not cover
+ * undetected clock jumps. So a command must not lower these durations below those of `fast`, nor raise
+ * timeouts so far that the cluster seems dead.
  */
 function risksOf(timing: MembershipTiming, present: MembershipTiming): readonly string[] {
   const risks = FLOORED.filter(

@@ -2,8 +2,8 @@ import { VOTERS_DEFAULT, VOTERS_MAX } from '../../model/limits.ts'
 import type { OrderReader } from './order.ts'
 
 /**
- * Changes the largest number of voters. The order changes the number alone: `electorate.ts` then chooses
- * the voters of the next view, as it does when nodes come and go. So the order needs no proof of its own.
+ * Changes the maximum number of voters. `electorate.ts` then chooses the next view's voters as it does when
+ * nodes come and go, so this command needs no safety argument of its own.
  */
 export const changeVotersMax: OrderReader = ([count = '', ...rest]) => {
   if (!/^\d{1,9}$/.test(count) || rest.length > 0) return undefined

@@ -2,8 +2,8 @@ import { memberOf, type View, type ViewMember } from '../../model/view.ts'
 import type { OrderReader } from './order.ts'
 
 /**
- * Keeps new work from a member before a planned restart. `resume` ends that. The member keeps its vote. The
- * order holds for one start of the process, because the restart is its purpose.
+ * Keeps new work from a member before a planned restart, until `resume`. The member keeps its vote. The
+ * command applies to one incarnation only, since its purpose is the restart.
  */
 export const drainNode: OrderReader = ([node, ...rest]) => {
   if (node === undefined || rest.length > 0) return undefined

@@ -1,27 +1,24 @@
 import type { View } from '../../model/view.ts'
 
 /**
- * A change that an operator orders, read from words such as `remove n3`. Each order judges a view by the
- * view alone. So all nodes come to the same result, and a repeated order changes nothing more.
+ * An admin command, parsed from a string such as `remove n3`. Its methods depend only on the view, so all
+ * nodes reach the same result, and commands are idempotent.
  */
 export interface Order {
-  /** True for an order that has no meaning where a store decides the views. */
+  /** True for a command that does not apply when a store decides the views. */
   readonly isAboutVoters?: true
-  /** Why the order makes no sense in the view in which it is given, although that view fulfils it. */
+  /** Why the command makes no sense in the view in which it is issued, even though that view satisfies it. */
   mistakeIn?(view: View): string | undefined
-  /** True when the view fulfils the order. */
+  /** True when the view satisfies the command. */
   isDone(view: View): boolean
-  /**
-   * Why this view does not allow the order, and what the operator should do. `undefined` when the view
-   * allows it.
-   */
+  /** Why this view does not allow the command, and what the operator should do; `undefined` if it does. */
   faultOf(view: View): string | undefined
   /**
-   * The view with the ordered change. The leader proposes it if live voters make a quorum of it. When the
-   * result is the same view, the order has to wait.
+   * The view with the command applied. The leader proposes it if its live voters form a quorum. Returns the
+   * same view when the command has to wait.
    */
   carryOut(view: View): View
 }
 
-/** Reads an order from the words after its name; `undefined` when the words are wrong. */
+/** Parses a command's arguments; `undefined` when they are invalid. */
 export type OrderReader = (words: readonly string[]) => Order | undefined

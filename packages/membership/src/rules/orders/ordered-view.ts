@@ -4,10 +4,10 @@ import type { State } from '../state.ts'
 import { readOrder } from './read-order.ts'
 
 /**
- * The planned view with the changes of all orders that reached the leader. Adds each change to the reasons.
+ * Applies all admin commands that reached the leader to the planned view, and adds each to `reasons`.
  *
- * After a removal the rest of the voters is chosen anew for the same view. Of three voters, a removal would
- * otherwise leave two for a moment. If one of these loses its disk then, the other one alone is no quorum.
+ * After a removal, the voters are chosen again for the same view. Otherwise removing one of three would
+ * briefly leave two, and if one of those then lost its disk, the other would have no quorum.
  */
 export function orderedView(state: State, base: View, planned: View, reasons: string[]): View {
   const texts = new Set([...state.pending.orders.values()].flat())
@@ -24,8 +24,8 @@ export function orderedView(state: State, base: View, planned: View, reasons: st
 }
 
 /**
- * The view after one order. `undefined` when the order changes nothing now, or when the voters that this
- * node hears would not be a quorum.
+ * The view after one command. `undefined` when it changes nothing now, or when the reachable voters would not
+ * be a quorum.
  */
 function carriedOut(state: State, view: View, text: string): View | undefined {
   const order = readOrder(text)

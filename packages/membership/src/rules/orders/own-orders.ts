@@ -1,8 +1,8 @@
 /**
- * Brings an order from the node that an operator asked to the view that carries it out.
+ * Forwards admin commands from the node that received them to the leader.
  *
- * The node repeats its orders to the leader until a view fulfils them, or does not allow them any more. The
- * leader keeps no order beyond a view, so a change of leader loses none.
+ * The node resends each command until a view satisfies or forbids it. The leader keeps none beyond a view, so
+ * a leader change loses none.
  */
 import { ORDERS_MAX } from '../../model/limits.ts'
 import type { MessageOf } from '../../model/messages.ts'
@@ -22,7 +22,7 @@ export function onOrder(state: State, number: number, text: string): void {
   sendOrders(state)
 }
 
-/** The reason why this node does not pass an order on; `undefined` when it does. */
+/** Why this node refuses to forward a command; `undefined` if it accepts it. */
 function orderFault(state: State, text: string): string | undefined {
   const order = readOrder(text)
   if (typeof order === 'string') return order
@@ -38,7 +38,7 @@ function orderFault(state: State, text: string): string | undefined {
   return state.memory.view && order.mistakeIn?.(state.memory.view)
 }
 
-/** Answers the orders that the view fulfils, and those that it does not allow. */
+/** Answers the commands that the view satisfies or forbids. */
 export function answerOrders(state: State, view: View): void {
   for (const [number, text] of state.life.orders) {
     const order = readOrder(text)
@@ -59,8 +59,8 @@ export function sendOrders(state: State): void {
 }
 
 /**
- * Keeps the orders for the next view only. An order counts for the sender's view, so a late copy is not
- * carried out again.
+ * Keeps the commands for the next view only. They are tied to the sender's epoch, so a delayed duplicate is
+ * not executed again.
  */
 export function onOrders(state: State, from: ProcessId, message: MessageOf<'orders'>): void {
   const { view } = state.memory

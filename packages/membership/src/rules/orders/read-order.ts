@@ -6,7 +6,7 @@ import type { Order, OrderReader } from './order.ts'
 import { removeNode } from './remove-node.ts'
 
 interface OrderForm {
-  /** The form in which an operator writes the order. */
+  /** The syntax, as shown to operators. */
   readonly usage: string
   readonly read: OrderReader
 }
@@ -20,7 +20,7 @@ const forms: Readonly<Record<string, OrderForm>> = {
   'tie-breaker': { usage: 'tie-breaker NODE|none', read: changeTieBreaker },
 }
 
-/** Reads an order. Returns a sentence on the mistake when the words are wrong. */
+/** Parses an admin command. Returns an error message when it is invalid. */
 export function readOrder(text: string): Order | string {
   const [name = '', ...words] = text.trim().split(/\s+/)
   const form = Object.hasOwn(forms, name) ? forms[name] : undefined

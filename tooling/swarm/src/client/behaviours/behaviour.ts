@@ -41,7 +41,7 @@ export abstract class Behaviour implements Workload {
   }
 
   onBlocking(_client: Client, _lock: ClientLock, _mode: LockMode): void {
-    // Only workers give way.
+    // Only workers react to blocking notices.
   }
 
   /**

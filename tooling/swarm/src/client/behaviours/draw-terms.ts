@@ -1,6 +1,6 @@
 /**
- * Draws the options of a call. Only options that are allowed together are drawn, each as often as this world
- * wants it.
+ * Draws random options for a lock call: only valid combinations, each option at the frequency set for this
+ * world.
  */
 
 import type { Random } from '@holdfast/primitives'

@@ -3,10 +3,10 @@ import { hasLocksBelow } from './behaviour.ts'
 import { drawRequest } from './draw-terms.ts'
 import { Worker } from './worker.ts'
 
-/** The most locks that a gardener has, in all its trees. */
+/** The maximum number of locks of one client, across all its trees. */
 const LOCKS_MAX = 12
 
-/** Builds trees of locks, converts locks in the middle of a tree, and unlocks whole subtrees. */
+/** Client kind `gardener`: builds trees of locks, converts inner locks, and unlocks whole subtrees. */
 export class Gardener extends Worker {
   protected override act(client: Client): void {
     const { random, options } = this.setup

@@ -1,7 +1,7 @@
 import type { Client, ClientLock } from '../contract.ts'
 import { Behaviour } from './behaviour.ts'
 
-/** How many locks the client asks for at once. */
+/** How many locks the client requests at once. */
 const BURST = 300
 const PAUSE_MS = 500
 

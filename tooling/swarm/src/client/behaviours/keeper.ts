@@ -1,7 +1,7 @@
 import type { Client } from '../contract.ts'
 import { Behaviour } from './behaviour.ts'
 
-/** Holds NL locks on busy resources, so that these are never deleted. */
+/** Client kind `keeper`: holds NL locks on the hot resources, so that these are never deleted. */
 export class Keeper extends Behaviour {
   protected begin(client: Client): void {
     const { spaces, hotNames } = this.setup.options
@@ -19,6 +19,6 @@ export class Keeper extends Behaviour {
   }
 
   protected held(): void {
-    // A keeper holds its locks until the end.
+    // The locks are held until the end.
   }
 }

@@ -7,9 +7,9 @@ import { Behaviour } from './behaviour.ts'
 const searchPauseMs = 100
 
 /**
- * One party of a ring, which becomes a deadlock. Each party holds one resource and requests the resource of the
- * next party. Now and then a party cancels that request just before the search would deny it. A party with an
- * explicit owner sends its second request through another node.
+ * Client kind `ringer`: one party of a wait cycle, which becomes a deadlock. Each party holds one resource
+ * and requests that of the next party. Sometimes a party cancels the request just before the deadlock search
+ * would deny it. A party with an explicit owner sends its second request through another node.
  */
 export class Ringer extends Behaviour {
   #first: ClientLock | undefined
@@ -78,8 +78,8 @@ export class Ringer extends Behaviour {
   }
 
   /**
-   * Watches a request that another client made for the same owner, because this client does not hear of its
-   * end.
+   * Polls a request that another client made for the same owner, because this client does not receive its
+   * completion.
    */
   #watch(client: Client, lock: ClientLock): void {
     client.later(this.setup.options.ringMs, () => {

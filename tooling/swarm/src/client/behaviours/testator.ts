@@ -5,8 +5,8 @@ import { Behaviour } from './behaviour.ts'
 const modes: readonly LockMode[] = ['EX', 'PW', 'PR', 'PR', 'CR']
 
 /**
- * Takes persistent locks, leaves them behind, and adopts the orphans of others by name, mode and owner. Some of
- * the locks have a parent, and some cover only a part of a resource.
+ * Client kind `testator`: takes persistent locks, leaves them as orphans, and adopts the orphans of others by
+ * name, mode and owner. Some of the locks have a parent, and some cover only a range.
  */
 export class Testator extends Behaviour {
   protected begin(client: Client): void {

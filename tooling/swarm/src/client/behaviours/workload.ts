@@ -28,7 +28,7 @@ export interface WorkloadOptions {
   readonly unlockPendingShare: number
   readonly writeShare: number
   readonly invalidateShare: number
-  /** How often a holder gives way after a blocking notice. */
+  /** How often a holder downgrades or unlocks after a blocking notice. */
   readonly giveWayShare: number
   readonly closeShare: number
   /** How often a lock covers only a part of its resource. */
@@ -37,14 +37,14 @@ export interface WorkloadOptions {
   readonly aloneShare: number
   /** How often each of the rarer options of a call is drawn. */
   readonly terms: Readonly<Record<TermName, number>>
-  /** The depth of the gardeners' trees. */
+  /** The depth of the trees of `TreeBuilder` clients. */
   readonly levels: number
-  /** The number of parties in a ring. */
+  /** The number of parties in a wait cycle. */
   readonly ringSize: number
   readonly ringMs: Millis
-  /** How often a party of a ring cancels its second request. */
+  /** How often a party of a wait cycle cancels its second request. */
   readonly ringBreakShare: number
-  /** How often a party of a ring sends its second request through another node, with the same owner. */
+  /** How often a party of a wait cycle sends its second request through another node, with the same owner. */
   readonly ringOwnerShare: number
   /**
    * The attributes with which the clients open the lockspaces. Without them the clients use the lockspaces
@@ -55,7 +55,7 @@ export interface WorkloadOptions {
     | undefined
   /** How often a client leaves a lockspace. */
   readonly leaveShare: number
-  /** Testators take only EX, and have no owner. So a wrong adoption always makes a conflict. */
+  /** `OrphanMaker` clients take only EX, without an owner, so a wrong adoption always causes a conflict. */
   readonly soleHeirs?: boolean
 }
 
@@ -78,7 +78,7 @@ export const termNames = [
 export type TermName = (typeof termNames)[number]
 
 export interface Workload extends ClientBehaviour {
-  /** Makes no new requests, and unlocks all locks: those that are held and those that are still granted. */
+  /** Makes no new requests, and unlocks all locks: those held now and those granted later. */
   settle(): void
   /** From now on no client connects again. */
   stop(): void
@@ -88,7 +88,7 @@ export interface WorkloadSetup {
   readonly options: WorkloadOptions
   readonly random: Random
   readonly kind: Kind
-  /** The number of the client among the clients of its kind. */
+  /** The client's index among the clients of its kind. */
   readonly place: number
   readonly rings: Rings
   /** Connects the client again after this delay. */

@@ -17,7 +17,7 @@ export interface Change {
   readonly details: readonly [ours: string, theirs: string]
 }
 
-export interface BesideOptions {
+export interface CompareCheckoutsOptions {
   readonly checkout: string
   readonly turns: number
   /** The flags for each run. */
@@ -33,7 +33,10 @@ export function hasTarget({ atLeast, atMost }: Row): boolean {
   return (atLeast ?? atMost) !== undefined
 }
 
-export function measureBeside(row: Row, { checkout, turns, flags }: BesideOptions): Change {
+export function compareCheckouts(
+  row: Row,
+  { checkout, turns, flags }: CompareCheckoutsOptions,
+): Change {
   const runs = Array.from({ length: turns }, () => ({
     ours: runIn(HERE, [row.name, ...flags]),
     theirs: runIn(checkout, [row.name, ...flags]),
@@ -46,8 +49,8 @@ export function measureBeside(row: Row, { checkout, turns, flags }: BesideOption
   return { name: row.name, ours, theirs, gain, isWorse: gain <= GAIN_MIN, details }
 }
 
-function runIn(checkout: string, words: readonly string[]): Verdict {
-  const command = [...process.execArgv, '--import', HOOK, MAIN, ...words, '--json']
+function runIn(checkout: string, args: readonly string[]): Verdict {
+  const command = [...process.execArgv, '--import', HOOK, MAIN, ...args, '--json']
   const env = { ...process.env, BENCH_CHECKOUT: checkout }
   const text = execFileSync(process.execPath, command, { env, encoding: 'utf8', stdio: 'pipe' })
   return (JSON.parse(text) as { readonly rows: readonly [Verdict] }).rows[0]

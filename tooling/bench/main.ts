@@ -4,7 +4,7 @@
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
-import { type Change, hasTarget, lineOfChange, measureBeside } from './beside.ts'
+import { type Change, compareCheckouts, hasTarget, lineOfChange } from './beside.ts'
 import { measureNames, nameTable } from './measure/names.ts'
 import { measureRanges, rangeTable } from './measure/ranges.ts'
 import type { Row } from './measure/row.ts'
@@ -60,7 +60,7 @@ function compareWith(checkout: string, chosen: readonly Row[]): void {
   const flags = (['seconds', 'transport', 'scale'] as const).map((one) => `--${one}=${values[one]}`)
   const changes: Change[] = []
   for (const row of chosen) {
-    const change = measureBeside(row, { checkout, turns, flags })
+    const change = compareCheckouts(row, { checkout, turns, flags })
     changes.push(change)
     const out = values.json ? process.stderr : process.stdout
     out.write(lineOfChange(change))
@@ -88,7 +88,7 @@ function print<Found>(found: readonly Found[], table: (all: readonly Found[]) =>
   process.stdout.write(text)
 }
 
-function stop(fault: string): never {
-  process.stderr.write(`bench: ${fault}\n`)
+function stop(message: string): never {
+  process.stderr.write(`bench: ${message}\n`)
   process.exit(64)
 }

@@ -7,7 +7,7 @@ import { type Stages, startProfile } from './measure/profile.ts'
 import { tableOf } from './measure/table.ts'
 import { connectTo, unlocking } from './rows/client.ts'
 import { openEcho } from './rows/echo.ts'
-import { startSide } from './sides/start-side.ts'
+import { startChild } from './sides/start-side.ts'
 
 const IN_FLIGHT = [1, 128]
 
@@ -18,7 +18,7 @@ export interface StageRow {
 }
 
 export async function measureStages(forMs: number): Promise<readonly StageRow[]> {
-  await using side = startSide('node')
+  await using side = startChild('node')
   await using cluster = await connectTo(side)
   const pair = unlocking(cluster.lockspace('bench'))
   const columns: Stages[] = []

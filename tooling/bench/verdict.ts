@@ -28,17 +28,17 @@ export async function measureRow(row: Row, options: MeasureOptions): Promise<Ver
 
 async function judge(row: Row, options: MeasureOptions): Promise<Omit<Verdict, 'busy'>> {
   const { name, what, against } = row
-  const told = { name, what, against, target: targetOf(row) }
+  const base = { name, what, against, target: targetOf(row) }
   try {
     const { ratio, detail } = await row.measure(options)
     const reached = ratio >= (row.atLeast ?? 0) && ratio <= (row.atMost ?? Number.POSITIVE_INFINITY)
     const hasTarget = row.atLeast !== undefined || row.atMost !== undefined
-    return { ...told, ratio, ...(hasTarget ? { reached } : {}), detail }
+    return { ...base, ratio, ...(hasTarget ? { reached } : {}), detail }
   } catch (error) {
     // A row that fails must not stop the others.
     const reason = error instanceof Error ? error.message : String(error)
-    if (error instanceof NotMeasured) return { ...told, detail: reason }
-    return { ...told, reached: false, detail: `FAILED: ${reason}` }
+    if (error instanceof NotMeasured) return { ...base, detail: reason }
+    return { ...base, reached: false, detail: `FAILED: ${reason}` }
   }
 }
 

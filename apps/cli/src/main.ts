@@ -2,7 +2,7 @@
 import module from 'node:module'
 import { fileURLToPath } from 'node:url'
 import { EXIT } from './io/exit-code.ts'
-import { tellError } from './io/warning.ts'
+import { printExitError } from './io/warning.ts'
 
 // Node.js spends half the time of a short command on compiling this program. The cache saves that time.
 module.enableCompileCache?.()
@@ -11,7 +11,7 @@ try {
   // An old Node.js cannot even load the program.
   checkNodeVersion(process.versions.node)
 } catch (error) {
-  tellError((error as Error).message, EXIT.internal, process.argv.includes('--json'))
+  printExitError((error as Error).message, EXIT.internal, process.argv.includes('--json'))
   process.exit(EXIT.internal)
 }
 const { runProgram } = await import('./program.ts')

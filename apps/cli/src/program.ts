@@ -13,7 +13,7 @@ import { addUserCommands } from './commands/user-commands.ts'
 import { addCompletion } from './completion.ts'
 import { EXIT, ExitError, exitCodeHelp } from './io/exit-code.ts'
 import { safeOutput } from './io/terminal.ts'
-import { tellError, warnOn } from './io/warning.ts'
+import { printExitError, warnOn } from './io/warning.ts'
 import { wholeNumber } from './io/whole-number.ts'
 
 /** The options of `createProgram`. */
@@ -42,16 +42,16 @@ export async function createProgram(options: ProgramOptions): Promise<Command> {
 
 /** Runs the command that the arguments name, and reports any error. Resolves with the exit code. */
 export async function runProgram(typed: readonly string[], command: string): Promise<number> {
-  const words = [...typed]
+  const argv = [...typed]
   // `--json` is a flag of each command, and people also write it before the command.
-  if (words[0] === '--json') words.unshift(...words.splice(1, 1))
+  if (argv[0] === '--json') argv.unshift(...argv.splice(1, 1))
   let exitCode: number = EXIT.ok
   const onExitCode = (code: number): void => {
     exitCode = code
   }
-  const program = await createProgram({ chosen: words[0], command, onExitCode })
+  const program = await createProgram({ chosen: argv[0], command, onExitCode })
   try {
-    await program.parseAsync(words, { from: 'user' })
+    await program.parseAsync(argv, { from: 'user' })
     return exitCode
   } catch (error) {
     return reportError(error, wantsJson(program))
@@ -259,11 +259,11 @@ function reportError(error: unknown, json: boolean): number {
   if (error instanceof CommanderError) {
     if (error.exitCode === 0) return EXIT.ok
     // Without `--json`, the parser has written its error already.
-    if (json) tellError(withoutValue(error.message).replace(/^error: /, ''), EXIT.usage, json)
+    if (json) printExitError(withoutValue(error.message).replace(/^error: /, ''), EXIT.usage, json)
     return EXIT.usage
   }
   const { message, exitCode } = asExitError(error)
-  tellError(message, exitCode, json)
+  printExitError(message, exitCode, json)
   return exitCode
 }
 

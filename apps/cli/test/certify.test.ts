@@ -1,7 +1,7 @@
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { Breach } from '../src/certify/holding.ts'
-import { playTrials, TRIALS, type Verdict } from '../src/certify/jury.ts'
+import { runTrials, TRIALS, type Verdict } from '../src/certify/jury.ts'
 import type { Trial } from '../src/certify/play.ts'
 import { type Stage, startStage } from '../src/internal.ts'
 import { listProcesses } from '../src/processes/process-list.ts'
@@ -20,7 +20,7 @@ describe('the trials', () => {
   afterAll(() => stage.close())
 
   const play = (trials: readonly Trial[], flaw = 'none'): Promise<readonly Verdict[]> =>
-    playTrials(trials, { stage, command: [...PUPPET, flaw], signal: new AbortController().signal })
+    runTrials(trials, { stage, command: [...PUPPET, flaw], signal: new AbortController().signal })
   const named = (...names: string[]) => TRIALS.filter(({ name }) => names.includes(name))
 
   test('a correct client passes', async () => {

@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url'
 import type { Cluster } from '@holdfast/client'
 import { expect, vi } from 'vitest'
 import { openCluster } from '../src/access/open-cluster.ts'
-import type { World } from '../src/shell/world.ts'
+import type { ShellState } from '../src/shell/world.ts'
 import { launchPlayCluster } from './play-cluster.ts'
 import { runLines } from './run-lines.ts'
 
@@ -32,7 +32,7 @@ export async function playAlone(scenario: Scenario): Promise<void> {
 export async function playScenario(cluster: PlayCluster, scenario: Scenario, space?: string) {
   const { file, lines } = scenario
   let compared = 0
-  async function* direct(line: string, world: World): AsyncIterable<string> {
+  async function* direct(line: string, world: ShellState): AsyncIterable<string> {
     const [, verb, words = ''] = /^#! (\w+) ?(.*)/.exec(line) ?? []
     if (verb === undefined) yield line
     else yield* carryOut(cluster, world, [verb, ...words.split(' ')])
@@ -45,7 +45,11 @@ export async function playScenario(cluster: PlayCluster, scenario: Scenario, spa
 }
 
 /** Carries a remark out, and yields a line for each event that only real sessions have. */
-async function* carryOut(cluster: PlayCluster, world: World, [verb, ...words]: readonly string[]) {
+async function* carryOut(
+  cluster: PlayCluster,
+  world: ShellState,
+  [verb, ...words]: readonly string[],
+) {
   const [word = '', name = ''] = words
   const node = world.sessions.get(word)?.raw.opened.node ?? word
   const ask = <Answer>(question: (one: Cluster) => Promise<Answer>, timeout = 30_000) => {
@@ -92,7 +96,11 @@ async function* carryOut(cluster: PlayCluster, world: World, [verb, ...words]: r
 }
 
 /** The locks of the scenario in the words of `#! locks`. */
-async function locksIn(one: Cluster, { space }: World, name?: string): Promise<readonly string[]> {
+async function locksIn(
+  one: Cluster,
+  { space }: ShellState,
+  name?: string,
+): Promise<readonly string[]> {
   const filter = name === undefined ? {} : { resource: { space, name } }
   const onPartial = () => expect.unreachable('a recovery is under way')
   const locks: string[] = []
@@ -104,7 +112,11 @@ async function locksIn(one: Cluster, { space }: World, name?: string): Promise<r
 }
 
 /** A simulated session ends with its node. A real session lives on in the shell, and hears that its locks are lost. */
-function lastEventsAt(node: string, { sessions }: World, isLeaving: boolean): readonly string[] {
+function lastEventsAt(
+  node: string,
+  { sessions }: ShellState,
+  isLeaving: boolean,
+): readonly string[] {
   return [...sessions.values()]
     .filter(({ raw }) => raw.ended === undefined && raw.opened.node === node)
     .flatMap(({ label, locks }) => [

@@ -4,7 +4,7 @@ import { EXIT } from '../src/io/exit-code.ts'
 import { checkScript, runScript } from '../src/shell/script.ts'
 import { Shell } from '../src/shell/shell.ts'
 import { createTextOutput } from '../src/shell/text-output.ts'
-import type { World } from '../src/shell/world.ts'
+import type { ShellState } from '../src/shell/world.ts'
 
 export interface Ran {
   readonly code: number
@@ -15,7 +15,7 @@ export interface RunOptions {
   readonly file?: string
   readonly space?: string | undefined
   /** Yields the lines that the shell runs in place of this line. */
-  readonly direct?: (line: string, world: World) => AsyncIterable<string>
+  readonly direct?: (line: string, world: ShellState) => AsyncIterable<string>
 }
 
 let spaces = 0

@@ -9,19 +9,19 @@ import {
 import { describe, expect, test } from 'vitest'
 import { formatComparison } from '../src/shell/comparison.ts'
 import { completeLine } from '../src/shell/complete.ts'
-import { EventBuffer, type Heard } from '../src/shell/event-buffer.ts'
-import { eventTable, type HeardEvent } from '../src/shell/event-words.ts'
+import { EventBuffer, type Received } from '../src/shell/event-buffer.ts'
+import { eventTable, type ShellEvent } from '../src/shell/event-words.ts'
 import { listen, Unmet } from '../src/shell/listen.ts'
-import { type SessionEntry, World } from '../src/shell/world.ts'
+import { type SessionEntry, ShellState } from '../src/shell/world.ts'
 
 const names = { ...anyNames, lockName: (number: number) => `l${number}` }
 
-type Completion = Extract<HeardEvent, { kind: 'completion' }>
-function completion(more: Partial<Completion> = {}): HeardEvent {
+type Completion = Extract<ShellEvent, { kind: 'completion' }>
+function completion(more: Partial<Completion> = {}): ShellEvent {
   return { kind: 'completion', call: 1, lock: 1, outcome: 'granted', ...more }
 }
 
-function heard(more?: Partial<Completion>, lock = 'x'): Heard {
+function heard(more?: Partial<Completion>, lock = 'x'): Received {
   return hear({ of: { lock }, event: completion(more), names }, eventTable)
 }
 
@@ -102,7 +102,7 @@ describe('a comparison', () => {
 describe('listening', () => {
   const { signal } = new AbortController()
   const soon = { ms: 1, signal }
-  const blocking: Heard = hear(
+  const blocking: Received = hear(
     { of: { lock: 'x' }, event: { kind: 'blocking', lock: 1, mode: 'EX' }, names },
     eventTable,
   )
@@ -169,8 +169,8 @@ describe('listening', () => {
 
 const raw = { opened: { kind: 'opened', session: 'n1/2', leaseMs: 1, node: 'n1' } }
 
-function worldWith(...locks: readonly string[]): { world: World; session: SessionEntry } {
-  const world = new World('default')
+function worldWith(...locks: readonly string[]): { world: ShellState; session: SessionEntry } {
+  const world = new ShellState('default')
   const session = {
     label: 'a',
     raw: raw as unknown as RawSession,
@@ -183,7 +183,11 @@ function worldWith(...locks: readonly string[]): { world: World; session: Sessio
   return { world, session }
 }
 
-function ask(world: World, session: SessionEntry, sent: { label: string; number: number }): void {
+function ask(
+  world: ShellState,
+  session: SessionEntry,
+  sent: { label: string; number: number },
+): void {
   const flags = { noQueue: false, useValue: false, notify: true }
   const resource = { space: 's', name: 'r' }
   const lock = world.names(session).newLock(sent.label)

@@ -1,5 +1,5 @@
 import { afterEach, expect, test, vi } from 'vitest'
-import { Paced } from '../src/readings/paced.ts'
+import { ThrottledQuery } from '../src/readings/paced.ts'
 
 afterEach(() => vi.restoreAllMocks())
 
@@ -12,7 +12,7 @@ async function startsOf(tookMs: (turn: number) => number) {
     const turn = starts.push(now / 1_000)
     now += tookMs(turn)
   }
-  const paced = new Paced(query, { pauseMs: 500, pauseMsMax: 30_000 })
+  const paced = new ThrottledQuery(query, { pauseMs: 500, pauseMsMax: 30_000 })
   for (let second = 0; second < 20; second += 1) {
     now = second * 1_000
     await paced.read()

@@ -5,7 +5,7 @@ import { Writable } from 'node:stream'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { watchCertificates } from '../src/daemon/certificates.ts'
 import { createLog } from '../src/daemon/log.ts'
-import { rehearse } from '../src/daemon/rehearsal.ts'
+import { warmUp } from '../src/daemon/rehearsal.ts'
 import { watchTrouble } from '../src/daemon/trouble-watch.ts'
 import { folderOfTest } from './folder.ts'
 
@@ -71,5 +71,5 @@ test('notices certificates that change as those of Kubernetes do, by a new link 
 })
 
 test('a daemon rehearses with a node of its own, which grants every lock', async () => {
-  expect(await rehearse(40)).toBe(40)
+  expect(await warmUp(40)).toBe(40)
 })

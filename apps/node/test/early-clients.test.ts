@@ -164,12 +164,12 @@ test('a starting node answers over HTTP, and survives garbage there', async () =
 })
 
 test('a channel that has ended before the gateway gets it takes no slot', () => {
-  const desk = { open: () => 1, gone: vi.fn() }
+  const dispatcher = { open: () => 1, gone: vi.fn() }
   const limits = { ...GATEWAY_LIMITS, channelsMax: 1 }
-  const gateway = createGateway({ desk, limits, frameBytesMax: 65_536 })
+  const gateway = createGateway({ dispatcher, limits, frameBytesMax: 65_536 })
   const ended = { remote: identityOf('client'), receive: ({ onClose }) => onClose('gone') }
   for (let at = 0; at < 3; at += 1) gateway.accept(ended)
-  expect(desk.gone).toHaveBeenCalledTimes(3)
+  expect(dispatcher.gone).toHaveBeenCalledTimes(3)
 })
 
 test('a starting node keeps few clients, and does not read from them', () => {

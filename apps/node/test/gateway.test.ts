@@ -172,7 +172,7 @@ function fakeGateway(result: SendResult) {
   let deliver = (_: SessionEvent): void => undefined
   let frames: ChannelEvents | undefined
   const gateway = createGateway({
-    desk: {
+    dispatcher: {
       open: (_, onEvents) => {
         deliver = (event) => onEvents([event])
         return 1

@@ -15,7 +15,7 @@ import {
 import { testCluster } from '@holdfast/client/testing'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { createNode } from '../src/index.ts'
-import { SessionDesk } from '../src/machine/sessions/session-desk.ts'
+import { SessionManager } from '../src/machine/sessions/session-desk.ts'
 import { Releases } from '../src/machine/status/releases.ts'
 import { connectTo, holdAll, namesOf, nodeOf, nodes, useNodes, warm } from './busy-programs.ts'
 
@@ -25,8 +25,8 @@ const spaceAt = async (at, options = {}) =>
 
 /** Runs the action when a node gets the first such call. */
 function atCall(isIt, action) {
-  const original = SessionDesk.prototype.call
-  const spy = vi.spyOn(SessionDesk.prototype, 'call').mockImplementation(function (...given) {
+  const original = SessionManager.prototype.call
+  const spy = vi.spyOn(SessionManager.prototype, 'call').mockImplementation(function (...given) {
     original.apply(this, given)
     if (!isIt(given[1])) return
     spy.mockRestore()
@@ -157,7 +157,7 @@ describe('in a cluster', () => {
 
   test("the program's own node keeps a lock that was taken on a branch", async () => {
     const locks = await holdAll(await warm(), namesOf('a'))
-    const calls = vi.spyOn(SessionDesk.prototype, 'call')
+    const calls = vi.spyOn(SessionManager.prototype, 'call')
     const keeperOf = async (node) => {
       const ticket = await handOver(
         locks.find((lock) => nodeOf(lock) === node),

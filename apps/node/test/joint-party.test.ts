@@ -1,7 +1,7 @@
 /** The locks of a busy program are one party, on whichever connection they are. */
 import type { Cluster } from '@holdfast/client'
 import { expect, test, vi } from 'vitest'
-import { SessionDesk } from '../src/machine/sessions/session-desk.ts'
+import { SessionManager } from '../src/machine/sessions/session-desk.ts'
 import { Releases } from '../src/machine/status/releases.ts'
 import { connectTo, namesOf, nodeOf, pairs, useNodes, warm } from './busy-programs.ts'
 
@@ -116,8 +116,8 @@ test('the search denies a call when its program gets the lock before it', async 
 
 test('when a node goes back to a release that cannot see a cycle, the client ends the wait', async () => {
   // The nodes never hear that sessions are of one party.
-  const { call } = SessionDesk.prototype
-  vi.spyOn(SessionDesk.prototype, 'call').mockImplementation(function (
+  const { call } = SessionManager.prototype
+  vi.spyOn(SessionManager.prototype, 'call').mockImplementation(function (
     session,
     { isJoint: _, ...given },
     now,
@@ -143,7 +143,7 @@ test('a long wait stays while the search knows branches, also at a node that off
   await below(cluster, own.n1).completion
   const root = await rival.lockspace('s').acquire(own.n2.name, { mode: 'CR' })
   await below(rival, root).completion
-  vi.spyOn(SessionDesk.prototype, 'hasRoomForBranches', 'get').mockReturnValue(false)
+  vi.spyOn(SessionManager.prototype, 'hasRoomForBranches', 'get').mockReturnValue(false)
   const { completion } = below(cluster, own.n2, { timeoutMs: 12_000 })
   expect((await completion).outcome).toBe('timed-out')
 })

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
-import { NextWrite } from '../src/gateway/next-write.ts'
+import { FlushScheduler } from '../src/gateway/next-write.ts'
 
 test('`queued` shares the write of the next event, or gets its own soon', async () => {
   let writes = 0
-  const next = new NextWrite(() => {
+  const next = new FlushScheduler(() => {
     writes += 1
   })
   next.plan({ kind: 'queued' })

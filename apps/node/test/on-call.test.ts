@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest'
-import { sentenceOf } from '../src/daemon/log-words.ts'
+import { logMessageOf } from '../src/daemon/log-words.ts'
 import { createNode } from '../src/index.ts'
 
 test('a long wait and a revocation each leave one line with the name of the lock', async () => {
   const lines: string[] = []
   const onEvent = (event) => {
-    if (['long-wait', 'revoked'].includes(event.kind)) lines.push(`${sentenceOf(event)}`)
+    if (['long-wait', 'revoked'].includes(event.kind)) lines.push(`${logMessageOf(event)}`)
   }
   await using node = await createNode({ name: 'n1', listen: { port: 0 }, onEvent })
   await using cluster = await node.connect()

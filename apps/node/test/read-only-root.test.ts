@@ -2,7 +2,7 @@
 import { connect } from '@holdfast/client'
 import { expect, test, vi } from 'vitest'
 import { createNode, type NodeEvent } from '../src/index.ts'
-import { listenMsOf } from '../src/run/listen-first.ts'
+import { bootstrapDelayMs } from '../src/run/listen-first.ts'
 import { folderOfTest } from './folder.ts'
 
 // The folders for marks may exist, but take no file.
@@ -37,5 +37,5 @@ test('a program keeps its lock over a restart, and a start on an empty folder wa
   await using _ = await createNode({ ...options, listen: { port } })
   await program.lockspace('s').acquire('b')
   expect(lock.held).toBe(true)
-  expect(await listenMsOf(options)).toBeGreaterThan(10_000)
+  expect(await bootstrapDelayMs(options)).toBeGreaterThan(10_000)
 })

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import { type Reader, UnreadAnswers } from '../src/gateway/unread.ts'
+import { type Reader, SlowReaders } from '../src/gateway/unread.ts'
 
 // This test plays the time of the module.
 vi.mock('@holdfast/transport/timers', () => globalThis)
@@ -13,7 +13,7 @@ interface FakeReader extends Reader {
   readonly log: string[]
 }
 
-function reader(unread: UnreadAnswers): FakeReader {
+function reader(unread: SlowReaders): FakeReader {
   const log: string[] = []
   const fake: FakeReader = {
     queuedBytes: 0,
@@ -29,14 +29,14 @@ function reader(unread: UnreadAnswers): FakeReader {
   return fake
 }
 
-function send(unread: UnreadAnswers, to: FakeReader, bytes: number, readers = 1): void {
+function send(unread: SlowReaders, to: FakeReader, bytes: number, readers = 1): void {
   to.queuedBytes += bytes
   to.sentBytes += bytes
   unread.note(to, readers)
 }
 
 test('nothing is read from a client that is behind, until it has caught up', () => {
-  const unread = new UnreadAnswers({ clientUnreadMax: 100, allUnreadMax: 1_000 })
+  const unread = new SlowReaders({ clientUnreadMax: 100, allUnreadMax: 1_000 })
   const slow = reader(unread)
   send(unread, slow, 100)
   expect(slow.log).toEqual([])
@@ -52,7 +52,7 @@ test('nothing is read from a client that is behind, until it has caught up', () 
 })
 
 test('a client that reads nothing for some seconds is turned away', () => {
-  const unread = new UnreadAnswers({ clientUnreadMax: 100, allUnreadMax: 1_000 })
+  const unread = new SlowReaders({ clientUnreadMax: 100, allUnreadMax: 1_000 })
   const still = reader(unread)
   send(unread, still, 200)
   vi.advanceTimersByTime(4_000)
@@ -64,7 +64,7 @@ test('a client that reads nothing for some seconds is turned away', () => {
 })
 
 test('all together have a limit: who has the most unread goes', () => {
-  const unread = new UnreadAnswers({ clientUnreadMax: 400, allUnreadMax: 1_000 })
+  const unread = new SlowReaders({ clientUnreadMax: 400, allUnreadMax: 1_000 })
   const [one, most, other] = [reader(unread), reader(unread), reader(unread)]
   send(unread, one, 401)
   send(unread, most, 500)

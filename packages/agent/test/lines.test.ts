@@ -12,10 +12,10 @@ test('a line has names as text or as bytes, whole ranges, and values', () => {
     lock: 5,
     name: '\xc3\xbc',
     space: '\x00\xff',
-    terms: { range: { start: 0n, end: 2n ** 64n - 1n } },
+    params: { range: { start: 0n, end: 2n ** 64n - 1n } },
   })
-  const { terms } = readLine('{"kind":"unlock","call":1,"lock":1,"value":"0aff"}')
-  expect(terms).toEqual({ value: Uint8Array.of(10, 255) })
+  const { params } = readLine('{"kind":"unlock","call":1,"lock":1,"value":"0aff"}')
+  expect(params).toEqual({ value: Uint8Array.of(10, 255) })
 })
 
 test.for([

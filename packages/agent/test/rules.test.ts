@@ -17,7 +17,7 @@ function served(hello = {}, counts = new SpaceCounts()) {
   const send = (kind, port = 'a') => put({ kind: 'send', port, call: { kind } })
   const ask = (lock, more = {}) =>
     say({ kind: 'request', call: lock, lock, name: 'x', ...more })[0].open
-  const grant = (open) => put({ kind: 'completed', open, ending: { outcome: 'granted' } })
+  const grant = (open) => put({ kind: 'completed', open, result: { outcome: 'granted' } })
   say({ kind: 'hello', version: 1, ...hello })
   put({ kind: 'connected' })
   put({ kind: 'session-ready' })
@@ -171,8 +171,8 @@ test('a conversion waits behind a request that no session has yet', () => {
 test('a request that a leaving node refuses goes to the next one', () => {
   const { put, ask } = served()
   const open = ask(1)
-  const ending = { outcome: 'refused', code: 'leaving' }
-  expect(kinds(put({ kind: 'completed', open, ending }))).toEqual(['find-session'])
+  const result = { outcome: 'refused', code: 'leaving' }
+  expect(kinds(put({ kind: 'completed', open, result }))).toEqual(['find-session'])
   expect(put({ kind: 'session-ready' })).toEqual([{ kind: 'call', open }])
 })
 

@@ -4,7 +4,7 @@
  */
 export { type Alarm, createAlarm } from './base/alarm.ts'
 export { createGuardedClock } from './base/guarded-clock.ts'
-export { connectForAnother, type Sessions } from './cluster/connect.ts'
+export { connectOnBehalf, type Sessions } from './cluster/connect.ts'
 export { readAddresses } from './connection/addresses.ts'
 export type { Session } from './session/session.ts'
 export { systemClock } from './session/system-clock.ts'

@@ -1,6 +1,6 @@
 import { delay } from '@holdfast/transport/timers'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { useLimitClock } from '../src/base/limit-clock.ts'
+import { useTimeoutClock } from '../src/base/limit-clock.ts'
 import { setting } from './setting.ts'
 
 vi.mock('@holdfast/transport/timers', { spy: true })
@@ -13,7 +13,7 @@ test('the waits after a time limit stay within 250 ms, although timers round up'
     const timer = setImmediate(task)
     return () => clearImmediate(timer)
   }
-  onTestFinished(useLimitClock({ now: () => 0, wait }))
+  onTestFinished(useTimeoutClock({ now: () => 0, wait }))
   vi.mocked(delay).mockClear()
   const acquiring = cluster.lockspace('orders').acquire('a', { timeoutMs: 12.1 })
   await expect(acquiring).rejects.toThrow('no node has answered')

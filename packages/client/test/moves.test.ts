@@ -66,15 +66,15 @@ test('a web lock stays, and a callback hears of a waiter at the next node', asyn
 test('an unlock whose answer was lost ends well, and its value stays', async () => {
   await using play = await start()
   const { nodes, space } = play
-  const keeper = await space.acquire('a', { mode: 'NL', useValue: true })
+  const manager = await space.acquire('a', { mode: 'NL', useValue: true })
   const lock = await space.acquire('a', { useValue: true })
   nodes.stalls = ({ node }, { kind }) => node === 'n1' && kind === 'completion'
   const unlocking = lock.unlock({ value: Uint8Array.of(7) })
   await until(() => nodes.stalled.length > 0)
   nodes.breakOff(nodes.line(0))
   await unlocking
-  await keeper.convert('PR')
-  expect(keeper.value).toMatchObject({ valid: true, bytes: Uint8Array.of(7) })
+  await manager.convert('PR')
+  expect(manager.value).toMatchObject({ valid: true, bytes: Uint8Array.of(7) })
 })
 
 test('the program hears each step of a recovery once, although both nodes tell it', async () => {

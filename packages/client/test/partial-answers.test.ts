@@ -3,7 +3,7 @@ import { clientLimits } from '@holdfast/session/internal'
 import { performance } from '@holdfast/transport/timers'
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest'
 import { CallOrder } from '../src/session/call-order.ts'
-import { JointParty } from '../src/session/joint-party.ts'
+import { SharedDeadlockParty } from '../src/session/joint-party.ts'
 import { openSession } from '../src/session/session.ts'
 import { createFakeNode, type FakeNode } from './fake-node.ts'
 import { setting } from './setting.ts'
@@ -37,7 +37,7 @@ async function open() {
     clock: { now: () => node.now, jumps: () => node.jumps },
     limits: clientLimits(),
     order: new CallOrder(true),
-    party: new JointParty(),
+    party: new SharedDeadlockParty(),
     onCallbackError: expect.unreachable,
     port: await node.openPort(),
   })

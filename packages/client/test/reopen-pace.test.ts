@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
-import { ReopenPace } from '../src/keeper/reopen-pace.ts'
+import { ReopenBackoff } from '../src/keeper/reopen-pace.ts'
 import { turn } from './setting.ts'
 import { inTime, pause, SeveralNodes, until } from './several-nodes.ts'
 
 test('sessions that end soon one after the other are opened with longer and longer pauses', () => {
-  const pace = new ReopenPace()
+  const pace = new ReopenBackoff()
   const pauses = [1, 1, 1, 1, 5_000].map((lastedMs) => {
     pace.ended(lastedMs)
     return pace.pauseMs

@@ -1,9 +1,9 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { limitClock } from '../src/base/limit-clock.ts'
+import { timeoutClock } from '../src/base/limit-clock.ts'
 import { setting } from './setting.ts'
 
 test('a repeated request reports a deadlock that outlasts its lost session', async () => {
-  const now = vi.spyOn(limitClock, 'now').mockReturnValue(0)
+  const now = vi.spyOn(timeoutClock, 'now').mockReturnValue(0)
   onTestFinished(() => now.mockRestore())
   const { node, cluster } = await setting()
   const acquiring = cluster.lockspace('s').as('x').acquire('a')

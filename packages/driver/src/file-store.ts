@@ -31,7 +31,7 @@ import { dirname, join } from 'node:path'
 import { messageOf } from '@holdfast/primitives/internal'
 import { type Codec, createCodec } from '@holdfast/transport/internal'
 import { type FolderLock, lockFolder } from './folder-lock.ts'
-import { openPatiently } from './open-patiently.ts'
+import { openWithRetry } from './open-patiently.ts'
 import { CONTENT_BYTES_MAX, RecordSlot, type SlotRead } from './record-slot.ts'
 import { StoreError, type StoreErrorCode } from './store-error.ts'
 
@@ -100,12 +100,12 @@ export async function createFileStore(options: FileStoreOptions): Promise<FileSt
   // Locking modifies the directory, so a refusal must come first. The second read reports other errors.
   const before = await readAll(slots).catch(() => [])
   await Promise.all(slots.map((slot) => slot.close()))
-  assertReadable(before, judge(before, false, codec), options)
+  assertReadable(before, recoverRecord(before, false, codec), options)
   const lock = await lockFolder(directory)
   try {
     const reads = await readAll(slots)
     const marked = (await readdir(directory)).includes(MARKER)
-    const found = judge(reads, marked, codec)
+    const found = recoverRecord(reads, marked, codec)
     assertReadable(reads, found, options)
     const store = new Store({ directory, codec, lock, closing, slots, found, marked })
     await store.rewrite(reads)
@@ -145,7 +145,7 @@ interface Found {
   readonly content?: Uint8Array
 }
 
-function judge(
+function recoverRecord(
   slots: readonly SlotRead[],
   marked: boolean,
   codec: Pick<Codec, 'encode' | 'decode'>,
@@ -273,7 +273,7 @@ class Store implements FileStore {
   }
 
   async #sync(path: string, flags: string): Promise<void> {
-    const handle = await openPatiently(path, flags, this.#parts.closing.signal)
+    const handle = await openWithRetry(path, flags, this.#parts.closing.signal)
     await handle.sync().finally(() => handle.close())
   }
 

@@ -46,7 +46,7 @@ export async function lockFolder(directory: string): Promise<FolderLock> {
   }
   const absolute = resolve(directory)
   const own = `lock-${randomBytes(8).toString('hex')}.sock`
-  let way: ShortWay | undefined
+  let shortPath: ShortPath | undefined
   let server: Server | undefined
   const release = async (): Promise<void> => {
     const listening = server
@@ -59,12 +59,12 @@ export async function lockFolder(directory: string): Promise<FolderLock> {
   }
   try {
     await mkdir(absolute, { recursive: true, mode: 0o700 })
-    way = await shortWayTo(absolute, own)
-    server = await listen(join(way.path, own))
+    shortPath = await shortPathTo(absolute, own)
+    server = await listen(join(shortPath.path, own))
     const names = await readdir(absolute)
     const others = names.filter((name) => SOCKET_NAME.test(name) && name !== own)
     for (const name of others) {
-      if (await isAnswered(join(way.path, name))) {
+      if (await isAnswered(join(shortPath.path, name))) {
         throw new StoreError('another process uses this folder', { code: 'locked', directory })
       }
       await unlink(join(absolute, name)).catch(ignoreMissing)
@@ -76,18 +76,18 @@ export async function lockFolder(directory: string): Promise<FolderLock> {
     const detail = `the folder cannot be locked: ${(cause as Error).message}`
     throw new StoreError(detail, { code: 'lock-failed', directory, cause })
   } finally {
-    await way?.close()
+    await shortPath?.close()
   }
 }
 
 /** A path to a directory that is short enough for a socket name to be appended. */
-interface ShortWay {
+interface ShortPath {
   readonly path: string
   close(): Promise<void>
 }
 
 /** Linux exposes open directories under short paths in `/proc`. Elsewhere a symlink in `/tmp` is used. */
-async function shortWayTo(directory: string, name: string): Promise<ShortWay> {
+async function shortPathTo(directory: string, name: string): Promise<ShortPath> {
   if (Buffer.byteLength(join(directory, name)) <= SOCKET_PATH_BYTES_MAX) {
     return { path: directory, close: async () => undefined }
   }

@@ -8,7 +8,7 @@ const PAUSE_MS = 50
  * call waits until some are closed. That is safe, because nothing has been written yet. The signal ends the
  * wait.
  */
-export async function openPatiently(
+export async function openWithRetry(
   path: string,
   flags: string | number,
   signal: AbortSignal,

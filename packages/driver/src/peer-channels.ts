@@ -9,11 +9,11 @@ export interface PeerChannels {
   newest(): Channel | undefined
   /** Records a send. Silence is measured from the first message sent after the last one received. */
   noteSent(now: Instant): void
-  noteHeard(): void
+  noteReceived(): void
   /** True when a message that was sent at `since` or before has no answer yet. */
   isSilentSince(since: Instant): boolean
   /** Discards the silence so far, because this process was stalled and could not receive anything. */
-  forgive(now: Instant): void
+  resetSilence(now: Instant): void
   close(reason: string): void
 }
 
@@ -36,11 +36,11 @@ export function createPeerChannels(channelsMax: number): PeerChannels {
     noteSent(now) {
       unansweredSince ??= now
     },
-    noteHeard() {
+    noteReceived() {
       unansweredSince = undefined
     },
     isSilentSince: (since) => unansweredSince !== undefined && unansweredSince <= since,
-    forgive(now) {
+    resetSilence(now) {
       if (unansweredSince !== undefined) unansweredSince = now
     },
     close(reason) {

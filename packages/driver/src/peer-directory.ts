@@ -101,9 +101,9 @@ class Directory implements PeerDirectory {
     this.#cancelSweep = undefined
     if (this.#closed) return
     const now = this.#options.clock.now()
-    const wasAway = now - this.#sweepDue > this.#limits.silenceMs / 4
+    const hasStalled = now - this.#sweepDue > this.#limits.silenceMs / 4
     for (const [node, peer] of this.#peers) {
-      if (wasAway) peer.forgive(now)
+      if (hasStalled) peer.resetSilence(now)
       peer.sweep(now)
       if (peer.isForgotten(now)) this.#peers.delete(node)
     }

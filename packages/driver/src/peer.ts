@@ -98,7 +98,7 @@ export class Peer {
     if (this.#closed) return
     const decoded = codec.decode(frame)
     if (decoded.ok) {
-      this.#channels.noteHeard()
+      this.#channels.noteReceived()
       const isRival = channel.remote.incarnation !== this.#channels.newest()?.remote.incarnation
       if (isRival) this.#rival = { channel, heardAt: this.#options.clock.now() }
       onPacket(channel.remote, decoded.value)
@@ -182,8 +182,8 @@ export class Peer {
     if (!this.#closed) this.#observe({ kind: 'dial-failed', node, reason })
   }
 
-  forgive(now: Instant): void {
-    this.#channels.forgive(now)
+  resetSilence(now: Instant): void {
+    this.#channels.resetSilence(now)
   }
 
   isConnected(): boolean {

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import { constants } from 'node:fs'
 import { type FileHandle, open, stat } from 'node:fs/promises'
-import { openPatiently } from './open-patiently.ts'
+import { openWithRetry } from './open-patiently.ts'
 
 /**
  * One of the two files of a record: a header of 56 bytes, then the content.
@@ -84,7 +84,7 @@ export class RecordSlot {
       await this.close()
     }
     const flags = constants.O_RDWR | constants.O_CREAT
-    this.#handle = await openPatiently(this.#path, flags, this.#signal)
+    this.#handle = await openWithRetry(this.#path, flags, this.#signal)
     return this.#handle
   }
 }

@@ -16,14 +16,15 @@ export function readSettings(
   const variables = new Map<string, string>()
   for (const { groups = {}, index } of text.matchAll(STATEMENT)) {
     const { name, quoted, bare = '', rest = '' } = groups
-    const place = `line ${text.slice(0, index).split('\n').length} of ${path}`
-    if (/^\s*[^\s#]/.test(rest)) warn(`${place} is not NAME=value; what does not fit is ignored`)
+    const location = `line ${text.slice(0, index).split('\n').length} of ${path}`
+    if (/^\s*[^\s#]/.test(rest)) warn(`${location} is not NAME=value; what does not fit is ignored`)
     if (name === undefined) continue
     const [key, value] = [name.toUpperCase(), quoted ?? bare.trim()]
-    if (rest !== '' && /\S$/.test(bare)) warn(`${place}: # begins a comment; put ${key} in quotes`)
-    if (variables.has(key)) warn(`${key} is given again in ${place}; the last one counts`)
-    const fault = key.startsWith('HOLDFAST_') ? encodingFault(value) : undefined
-    if (fault !== undefined) throw new TypeError(`${place} ${fault}`)
+    if (rest !== '' && /\S$/.test(bare))
+      warn(`${location}: # begins a comment; put ${key} in quotes`)
+    if (variables.has(key)) warn(`${key} is given again in ${location}; the last one counts`)
+    const problem = key.startsWith('HOLDFAST_') ? encodingFault(value) : undefined
+    if (problem !== undefined) throw new TypeError(`${location} ${problem}`)
     variables.set(key, value)
   }
   return Object.fromEntries(variables)

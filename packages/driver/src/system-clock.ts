@@ -4,7 +4,7 @@ import { performance, setImmediate, timeOfDay } from '@holdfast/transport/timers
 import type { Clock } from './clock.ts'
 
 /** Two steps of the boot clock of Linux. */
-const LOOK_MS = 20
+const PROBE_MS = 20
 
 let hasBootClock: boolean | undefined
 
@@ -32,7 +32,7 @@ function uptimeMs(): number {
  */
 function isUptimeFine(): boolean {
   if (process.platform !== 'linux') return false
-  const until = performance.now() + LOOK_MS
+  const until = performance.now() + PROBE_MS
   try {
     while (Number.isInteger(uptime())) if (performance.now() > until) return false
     return true

@@ -2,7 +2,7 @@ import { checkNodeVersion } from '@holdfast/primitives/internal'
 import { defaultName } from '@holdfast/store/internal/own-place'
 import { type Backing, storeBacking, voterBacking } from './backing.ts'
 import { checkOptions, type JoinOptions } from './options.ts'
-import { beginStart, type Start, type StartOptions } from './start.ts'
+import { type IncarnationOptions, type MemberIncarnation, startIncarnation } from './start.ts'
 
 /** This process in its cluster. After an eviction it joins again by itself. */
 export interface Member extends AsyncDisposable {
@@ -42,7 +42,7 @@ export async function joinCluster(given: JoinOptions): Promise<Member> {
   const options = { ...given, name, cluster }
   const backing = await (store ? storeBacking(store, cluster, given) : voterBacking(name, given))
   try {
-    return new RunningMember(options, backing, await beginStart(options, backing))
+    return new RunningMember(options, backing, await startIncarnation(options, backing))
   } catch (error) {
     await backing.close()
     throw error
@@ -52,12 +52,12 @@ export async function joinCluster(given: JoinOptions): Promise<Member> {
 class RunningMember implements Member {
   readonly name: string
   readonly stopped: Promise<MemberEnd>
-  #start: Start
-  #wish: 'left' | 'closed' | undefined
+  #incarnation: MemberIncarnation
+  #stopRequest: 'left' | 'closed' | undefined
 
-  constructor(options: StartOptions, backing: Backing, start: Start) {
+  constructor(options: IncarnationOptions, backing: Backing, start: MemberIncarnation) {
     this.name = options.name
-    this.#start = start
+    this.#incarnation = start
     this.stopped = this.#run(options, backing)
       .catch((error: unknown) => ({ why: 'halted', reason: String(error) }) as const)
       .then(async (end) => {
@@ -67,31 +67,32 @@ class RunningMember implements Member {
   }
 
   /** Later incarnations adopt the cluster's timing, regardless of the options. */
-  async #run({ timing: _, ...options }: StartOptions, backing: Backing): Promise<MemberEnd> {
+  async #run({ timing: _, ...options }: IncarnationOptions, backing: Backing): Promise<MemberEnd> {
     for (;;) {
-      const { why, reason } = await this.#start.ended
+      const { why, reason } = await this.#incarnation.ended
       if (why !== 'evicted') return { why, reason }
-      if (this.#wish === undefined) this.#start = await beginStart(options, backing)
-      if (this.#wish === undefined) continue
-      this.#start.end({ why: this.#wish, reason })
-      await this.#start.ended
-      return { why: this.#wish, reason }
+      if (this.#stopRequest === undefined)
+        this.#incarnation = await startIncarnation(options, backing)
+      if (this.#stopRequest === undefined) continue
+      this.#incarnation.end({ why: this.#stopRequest, reason })
+      await this.#incarnation.ended
+      return { why: this.#stopRequest, reason }
     }
   }
 
   mayContinue(): boolean {
-    return this.#wish === undefined && this.#start.mayContinue()
+    return this.#stopRequest === undefined && this.#incarnation.mayContinue()
   }
 
   async leave(): Promise<void> {
-    this.#wish ??= 'left'
-    this.#start.leave()
+    this.#stopRequest ??= 'left'
+    this.#incarnation.leave()
     await this.stopped
   }
 
   async close(): Promise<void> {
-    this.#wish = 'closed'
-    this.#start.end({ why: 'closed', reason: 'closed by this process' })
+    this.#stopRequest = 'closed'
+    this.#incarnation.end({ why: 'closed', reason: 'closed by this process' })
     await this.stopped
   }
 

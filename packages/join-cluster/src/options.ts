@@ -94,8 +94,8 @@ const isOptions = isShape<JoinOptions>(
 /** Throws a `TypeError` that lists all invalid options. */
 export function checkOptions(options: JoinOptions): void {
   const wrong = optionFaults(isOptions, options, 'joinCluster')
-  const faults = wrong.length > 0 ? wrong : conflicts(options)
-  if (faults.length > 0) throw new TypeError(faults.join('; '))
+  const errors = wrong.length > 0 ? wrong : conflicts(options)
+  if (errors.length > 0) throw new TypeError(errors.join('; '))
 }
 
 function conflicts(options: JoinOptions): readonly string[] {

@@ -20,7 +20,7 @@ import {
   type MembershipOutput,
   type View,
 } from '@holdfast/membership'
-import { driftUpgradeOrder, TIMINGS } from '@holdfast/membership/internal'
+import { driftUpgradeCommand, TIMINGS } from '@holdfast/membership/internal'
 import { createRandom } from '@holdfast/primitives'
 import { isWildcard } from '@holdfast/store/internal/own-place'
 import { createPacketCodec, type PeerIdentity, type Transport } from '@holdfast/transport'
@@ -31,14 +31,17 @@ import type { Backing } from './backing.ts'
 import type { JoinOptions } from './options.ts'
 import { clusterView } from './view.ts'
 
-export type StartOptions = JoinOptions & { readonly name: string; readonly cluster: string }
+export type IncarnationOptions = JoinOptions & { readonly name: string; readonly cluster: string }
 
-export interface StartEnd {
+export interface IncarnationEnd {
   readonly why: 'left' | 'evicted' | 'halted' | 'closed'
   readonly reason: string
 }
 
-export async function beginStart(options: StartOptions, backing: Backing): Promise<Start> {
+export async function startIncarnation(
+  options: IncarnationOptions,
+  backing: Backing,
+): Promise<MemberIncarnation> {
   const { cluster, name: node, listen = {}, peerToken, tls } = options
   const { host, secret } = backing
   const identity: PeerIdentity = {
@@ -60,11 +63,11 @@ export async function beginStart(options: StartOptions, backing: Backing): Promi
   })
   const url = new URL(await transport.listen())
   if (isWildcard(listen.host ?? '')) url.hostname = host.includes(':') ? `[${host}]` : host
-  return new Start(options, backing, transport, options.advertise ?? url.origin)
+  return new MemberIncarnation(options, backing, transport, options.advertise ?? url.origin)
 }
 
-export class Start {
-  readonly #options: StartOptions
+export class MemberIncarnation {
+  readonly #options: IncarnationOptions
   readonly #backing: Backing
   readonly #transport: Transport
   readonly #clock = createSystemClock()
@@ -72,12 +75,17 @@ export class Start {
   readonly #machine: Membership
   readonly #peers: PeerDirectory
   readonly #driver: Driver<MembershipInput>
-  readonly #over = Promise.withResolvers<StartEnd>()
+  readonly #over = Promise.withResolvers<IncarnationEnd>()
   /** The last view reported to the application. */
   #view: View | undefined
   #isOver = false
 
-  constructor(options: StartOptions, backing: Backing, transport: Transport, address: string) {
+  constructor(
+    options: IncarnationOptions,
+    backing: Backing,
+    transport: Transport,
+    address: string,
+  ) {
     const { cluster, node, incarnation } = transport.local
     const clock = this.#clock
     this.#options = options
@@ -107,7 +115,7 @@ export class Start {
       machine: this.#machine,
       clock,
       execute: (outputs) => {
-        for (const output of outputs) this.#carryOut(output)
+        for (const output of outputs) this.#execute(output)
       },
       guard: this.#guard,
       clockJumped: (lostMs) => ({ kind: 'clock-jumped', lostMs }),
@@ -116,7 +124,7 @@ export class Start {
   }
 
   /** Resolves when this incarnation has stopped and its port is free. */
-  get ended(): Promise<StartEnd> {
+  get ended(): Promise<IncarnationEnd> {
     return this.#over.promise
   }
 
@@ -135,7 +143,7 @@ export class Start {
     this.#driver.push({ kind: 'handed-over' })
   }
 
-  #carryOut(output: MembershipOutput): void {
+  #execute(output: MembershipOutput): void {
     void this.#backing.serve(output)?.then((answer) => this.#driver.push(answer))
     switch (output.kind) {
       case 'send':
@@ -177,12 +185,12 @@ export class Start {
    * Operators cannot send admin commands to these members, so they upgrade the timing of 0.2.0 themselves.
    */
   #upgradeTiming(): void {
-    const order = driftUpgradeOrder(this.#machine.timing)
+    const order = driftUpgradeCommand(this.#machine.timing)
     if (order !== undefined) this.#driver.push({ kind: 'order', number: 1, order })
   }
 
   /** Idempotent. */
-  end(end: StartEnd): void {
+  end(end: IncarnationEnd): void {
     if (this.#isOver) return
     this.#isOver = true
     this.#driver.stop()

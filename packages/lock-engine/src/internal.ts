@@ -2,7 +2,7 @@
  * What only the sibling packages need. It may change with any release.
  * @module
  */
-export type { LockPlace } from './inspect/places.ts'
+export type { LockSummary } from './inspect/places.ts'
 export {
   type Claim,
   commonMode,
@@ -14,12 +14,12 @@ export {
 export { refusalOf } from './model/events.ts'
 export { counterMax, usesFrom } from './model/fencing-tokens.ts'
 export { flagsMax } from './model/flags.ts'
-export { type HandOverTerms, handOverMsMax, isHandOverTerms } from './model/hand-over.ts'
-export { leaveFault } from './model/leave-fault.ts'
+export { type HandOverParams, handOverMsMax, isHandOverParams } from './model/hand-over.ts'
+export { leaveError } from './model/leave-fault.ts'
 export { canWrite, isCompatible, lockModes } from './model/lock-mode.ts'
 export { textOfUtf8, utf8Of } from './model/names.ts'
 export { orphanNotReady } from './model/orphan-not-ready.ts'
-export { isPlainCall, isPlainLabel, isPlainLimit } from './model/plain-calls.ts'
+export { isPlainCall, isPlainLabel, isPlainTimeout } from './model/plain-calls.ts'
 export { endOf, isSame as isSameRange, overlaps, startOf } from './model/range.ts'
 export { candidatesOf, directoryNode } from './model/rendezvous.ts'
 export { hasInName, isKey, keyLengthMax, keyOf, keyOfPath, showKey } from './model/resource-key.ts'

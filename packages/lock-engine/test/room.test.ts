@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { LoneTable } from '../src/lone/lone-table.ts'
-import { Room } from '../src/services/room.ts'
+import { Capacity } from '../src/services/room.ts'
 import { World } from './harness/world.ts'
 
 function masteredAt({ process }: ReturnType<World['session']>): number {
@@ -12,26 +12,26 @@ function masteredAt({ process }: ReturnType<World['session']>): number {
 }
 
 test('while memory is short, some locks have to go before others come', () => {
-  const room = new Room(1_000)
-  expect(room.fault(999)).toBeUndefined()
-  expect(room.fault(1_000)).toBe(
+  const room = new Capacity(1_000)
+  expect(room.error(999)).toBeUndefined()
+  expect(room.error(1_000)).toBe(
     'this node has 1000 locks already: unlock some, or use another node',
   )
   room.onMemory(true, 200)
-  expect(room.fault(200)).toBe(
+  expect(room.error(200)).toBe(
     'the memory of this node is short, and 200 locks are in it: unlock some, or use another node',
   )
-  expect([190, 189].map((locks) => room.fault(locks) === undefined)).toEqual([false, true])
+  expect([190, 189].map((locks) => room.error(locks) === undefined)).toEqual([false, true])
   room.onMemory(true, 190)
-  expect(room.fault(189)).toBeDefined()
+  expect(room.error(189)).toBeDefined()
   room.onMemory(false, 189)
-  expect(room.fault(999)).toBeUndefined()
+  expect(room.error(999)).toBeUndefined()
 })
 
 test('a node without locks takes none while something else fills its memory', () => {
-  const room = new Room(1_000)
+  const room = new Capacity(1_000)
   room.onMemory(true, 0)
-  expect(room.fault(0)).toBeDefined()
+  expect(room.error(0)).toBeDefined()
 })
 
 test.each([

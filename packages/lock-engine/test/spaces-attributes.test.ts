@@ -3,7 +3,7 @@ import { createRandom } from '@holdfast/primitives'
 import { expect, test } from 'vitest'
 import { defaultAttributes } from '../src/model/space-attributes.ts'
 import {
-  attributesFault,
+  attributesError,
   decodeAttributes,
   differences,
   encodeAttributes,
@@ -22,7 +22,7 @@ test.each([
   { valueBytes: 0, deadlockMs: 0, mastering: 'directory' },
   { valueBytes: 1024, deadlockMs: 0xffff_ffff, mastering: 'hash' },
 ] as const)('%j comes back as it was', (attributes) => {
-  expect(attributesFault(attributes)).toBeUndefined()
+  expect(attributesError(attributes)).toBeUndefined()
   expect(decodeAttributes(encodeAttributes(attributes))).toEqual(attributes)
 })
 
@@ -68,7 +68,7 @@ test.each([
   [{ deadlockMs: Number.POSITIVE_INFINITY }, 'not Infinity'],
   [{ mastering: 'mine' as 'hash' }, 'mastering is directory or hash, not mine'],
 ])('%j cannot be asked for', (asked, words) => {
-  expect(attributesFault(asked)).toContain(words)
+  expect(attributesError(asked)).toContain(words)
 })
 
 test('every attribute that differs is named, with what it is and what was asked for', () => {

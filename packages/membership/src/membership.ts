@@ -32,19 +32,19 @@ import type { MembershipOutput } from './model/outputs.ts'
 import { type MembershipTiming, TIMING_DEFAULT } from './model/timing.ts'
 import type { View } from './model/view.ts'
 import { onFenced, tryActivate } from './rules/activation.ts'
-import { askToJoin, dropStaleJoins, onReached } from './rules/admission.ts'
+import { dropStaleJoins, onReached, requestJoin } from './rules/admission.ts'
 import { compareGivenTiming } from './rules/agreed-timing.ts'
 import type { TimerName } from './rules/agreement.ts'
-import { askToLeave, onHandedOver, onLeave } from './rules/departure.ts'
-import { askFenceAgain, onFenceFailed } from './rules/fencing.ts'
+import { onHandedOver, onLeave, requestLeave } from './rules/departure.ts'
+import { onFenceFailed, retryFence } from './rules/fencing.ts'
 import { sendHeartbeats } from './rules/heartbeat.ts'
 import { onProposeNotes, sendNotes } from './rules/notes.ts'
-import { onOrder, sendOrders } from './rules/orders/own-orders.ts'
+import { forwardCommands, onAdminCommand } from './rules/orders/own-orders.ts'
 import { compareProtocol } from './rules/protocol.ts'
 import { explainQuorum, type QuorumReport } from './rules/quorum-report.ts'
 import { onReceived } from './rules/receive.ts'
 import { checkQuorum, onBatch } from './rules/review.ts'
-import { judgePeers, noteLateness, onClockJumped, tellLease } from './rules/self-watch.ts'
+import { judgePeers, noteLateness, onClockJumped, reportLease } from './rules/self-watch.ts'
 import { epochOf, isSelfMember, isWitness, type State } from './rules/state.ts'
 import { describeStatus, type MembershipStatus, statusOf } from './rules/status.ts'
 
@@ -124,7 +124,7 @@ class MembershipMachine implements Membership {
 
   mayContinue(now: Instant): boolean {
     const started = this.#state
-    if (started === undefined || started.life.ended || started.life.saidGoodbye) return false
+    if (started === undefined || started.life.ended || started.life.hasSentFinalLeave) return false
     const { until } = started.lease
     if (until === undefined || now >= until || !isSelfMember(started)) return false
     // A process must not act once it learns that a newer view is active, because that view may have evicted
@@ -144,11 +144,11 @@ class MembershipMachine implements Membership {
   }
 
   explainQuorum(): QuorumReport {
-    return explainQuorum(this.#state ?? unborn(this.#options))
+    return explainQuorum(this.#state ?? stateBeforeStart(this.#options))
   }
 
   status(now: Instant): MembershipStatus {
-    return statusOf(this.#state ?? unborn(this.#options), now)
+    return statusOf(this.#state ?? stateBeforeStart(this.#options), now)
   }
 
   describe(now: Instant): string {
@@ -161,7 +161,7 @@ function startState(options: MembershipOptions, now: Instant): State {
 }
 
 /** The state to report before the first input. It must not consume the state machine's random numbers. */
-function unborn(options: MembershipOptions): State {
+function stateBeforeStart(options: MembershipOptions): State {
   return startState({ ...options, random: createRandom('unborn') }, 0)
 }
 
@@ -176,7 +176,7 @@ function step(state: State, input: MembershipInput, now: Instant): void {
   if (state.life.ended) return
   state.agreement.watch(state)
   takeOwnMessages(state)
-  if (!state.life.ended) tellLease(state)
+  if (!state.life.ended) reportLease(state)
 }
 
 /**
@@ -220,7 +220,7 @@ function take(state: State, input: MembershipInput): void {
       onProposeNotes(state, input.notes)
       break
     case 'order':
-      onOrder(state, input.number, input.order)
+      onAdminCommand(state, input.number, input.order)
       break
     case 'clock-jumped':
       onClockJumped(state, input.lostMs)
@@ -262,13 +262,13 @@ function onTimer(state: State, timer: TimerName): void {
       tryActivate(state)
       break
     case 'fence':
-      askFenceAgain(state)
+      retryFence(state)
       break
     case 'join':
-      askToJoin(state)
+      requestJoin(state)
       break
     case 'leave':
-      askToLeave(state)
+      requestLeave(state)
       break
     default:
       state.agreement.onTimer(state, timer)
@@ -282,5 +282,5 @@ function onHeartbeatTimeout(state: State): void {
   state.agreement.onTimer(state, 'heartbeat')
   sendHeartbeats(state)
   sendNotes(state)
-  sendOrders(state)
+  forwardCommands(state)
 }

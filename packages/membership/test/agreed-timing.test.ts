@@ -143,15 +143,15 @@ describe('an order to change the timing', () => {
   })
 
   it('cannot make the cluster wait for longer than `wan` promises, or than it does already', () => {
-    const faultOf = (present: Partial<MembershipTiming>, words: string): string | undefined =>
-      changeTiming(words.split(' '))?.faultOf(viewOf(5, { timing: { ...TIMING_WAN, ...present } }))
+    const errorOf = (present: Partial<MembershipTiming>, words: string): string | undefined =>
+      changeTiming(words.split(' '))?.errorOf(viewOf(5, { timing: { ...TIMING_WAN, ...present } }))
     const all = (ms: number): string => `wan promiseMs=${ms} electionMs=${ms} installMs=${ms}`
-    expect(faultOf({}, all(10_000))).toBeUndefined()
-    expect(faultOf({}, all(10_001))).toBe(
+    expect(errorOf({}, all(10_000))).toBeUndefined()
+    expect(errorOf({}, all(10_001))).toBe(
       'promiseMs must be at most 10000; electionMs must be at most 10000; installMs must be at most 10000',
     )
-    expect(faultOf({ promiseMs: 20_000 }, all(20_000))).toBeUndefined()
-    expect(faultOf({ electionMs: 20_000 }, 'wan electionMs=20000')).toBeUndefined()
+    expect(errorOf({ promiseMs: 20_000 }, all(20_000))).toBeUndefined()
+    expect(errorOf({ electionMs: 20_000 }, 'wan electionMs=20000')).toBeUndefined()
   })
 
   it('is active at once, because no member has gone', () => {

@@ -1,5 +1,5 @@
 import { checkTiming, leaseMs, TIMING_DEFAULT, waitMs } from '@holdfast/membership'
-import { driftUpgradeOrder, TIMINGS } from '@holdfast/membership/internal'
+import { driftUpgradeCommand, TIMINGS } from '@holdfast/membership/internal'
 import { describe, expect, it } from 'vitest'
 import { changeTiming } from '../src/rules/orders/change-timing.ts'
 import { viewOf } from './world/lone-voter.ts'
@@ -53,7 +53,7 @@ describe('a forward step', () => {
 })
 
 describe('a cluster with the timing of 0.2.0', () => {
-  const upgrade = { kind: 'order', number: 1, order: driftUpgradeOrder(legacy) ?? '' } as const
+  const upgrade = { kind: 'order', number: 1, order: driftUpgradeCommand(legacy) ?? '' } as const
 
   it('takes the new rho by one order, and voters start with either', () => {
     const world = started({ seed: 1, timing: legacy }, 9_000)
@@ -81,7 +81,7 @@ describe('a cluster with the timing of 0.2.0', () => {
 
   it('keeps options with a tight lease valid, but takes no such order', () => {
     expect(checkTiming({ ...TIMING_DEFAULT, guardMs: 1_900 })).toEqual([])
-    expect(changeTiming(['default', 'guardMs=1900'])?.faultOf(viewOf(5))).toMatch(/lease/)
+    expect(changeTiming(['default', 'guardMs=1900'])?.errorOf(viewOf(5))).toMatch(/lease/)
   })
 
   it.each(['a', 'ab'])('fails over at most 15 %% sooner when %s of abc die', (dead) => {

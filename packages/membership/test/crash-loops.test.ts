@@ -1,6 +1,6 @@
 import { type DurableRecord, TIMING_DEFAULT } from '@holdfast/membership'
 import { expect, it } from 'vitest'
-import { pauseMs, probationMs } from '../src/rules/back-off.ts'
+import { backoffMs, probationMs } from '../src/rules/back-off.ts'
 import type { State } from '../src/rules/state.ts'
 import { started, type World } from './world/world.ts'
 
@@ -27,7 +27,7 @@ it('from its third eviction on, a node waits ever longer for its admission, unle
     [1, 2, 3, 4, 5, 6, 7].map((count) => {
       const evictions = new Map([['x', { count, last: 0 }]])
       const state = { peers: { evictions }, now, timing: TIMING_DEFAULT, self: { node: self } }
-      return pauseMs(state as unknown as State, 'x') / 1000
+      return backoffMs(state as unknown as State, 'x') / 1000
     })
   expect(waits('a', 0)).toEqual([0, 0, 3, 6, 12, 24, 24])
   expect(waits('a', 6000)).toEqual([0, 0, 0, 0, 6, 18, 18])

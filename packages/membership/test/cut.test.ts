@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { type BadLink, smallestCut } from '../src/rules/cut.ts'
+import { type BadLink, minimumVertexCover } from '../src/rules/cut.ts'
 
 /** Whom to remove so that all who stay can talk to each other. The later a name, the less it is worth. */
 const all = 'abcdefghijklmnop'
@@ -13,7 +13,7 @@ function cut(
   isAllowed: (removed: readonly string[]) => boolean = () => true,
   precious = '',
 ): string {
-  const removed = smallestCut({
+  const removed = minimumVertexCover({
     links: links(text),
     worth: (node) => (node === precious ? 1000 : worth(node)),
     isAllowed,
@@ -39,7 +39,7 @@ describe('the smallest cut', () => {
   })
 
   it('is empty when all links are good', () => {
-    expect(smallestCut({ links: [], worth, isAllowed: () => true })).toEqual([])
+    expect(minimumVertexCover({ links: [], worth, isAllowed: () => true })).toEqual([])
   })
 
   it('is exact for twelve nodes with bad links, and may be larger than needed for more', () => {

@@ -1,7 +1,7 @@
 import { type MembershipOptions, TIMING_DEFAULT } from '@holdfast/membership'
 import { createRandom } from '@holdfast/primitives'
 import { expect, it } from 'vitest'
-import { foundingOf } from '../src/by-voters/voter-state.ts'
+import { bootstrapFingerprint } from '../src/by-voters/voter-state.ts'
 import { processOf } from './world/lone-voter.ts'
 
 const options: MembershipOptions = {
@@ -26,7 +26,7 @@ it.each<readonly [what: string, fits: boolean, change: Partial<MembershipOptions
   ['another timing', false, { timing: { ...TIMING_DEFAULT, promiseMs: 9_000 } }],
 ])('first voters that were started with %s found a cluster together: %s', (_, fits, change) => {
   const [own, other] = [options, { ...options, ...change }].map((each) =>
-    foundingOf(each).split('-'),
+    bootstrapFingerprint(each).split('-'),
   )
   // Each half depends on all options, so that chance makes no two clusters equal.
   expect([own?.[0] === other?.[0], own?.[1] === other?.[1]]).toEqual([fits, fits])

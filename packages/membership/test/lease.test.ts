@@ -1,6 +1,6 @@
 import { leaseMs, TIMING_DEFAULT } from '@holdfast/membership'
 import { describe, expect, it } from 'vitest'
-import { PROMISES_MAX, SENDS_MAX } from '../src/model/limits.ts'
+import { LEASE_GRANTS_MAX, SENDS_MAX } from '../src/model/limits.ts'
 import { createLeaseHolder } from '../src/rules/lease/holder.ts'
 import { createSupporter, outstandingFor } from '../src/rules/lease/supporter.ts'
 import { processOf } from './world/lone-voter.ts'
@@ -159,7 +159,7 @@ describe('the promises of a voter', () => {
 
   it('are refused to more processes than the table holds, until others have run out', () => {
     const supporter = createSupporter(undefined)
-    for (let life = 0; life < PROMISES_MAX; life += 1) {
+    for (let life = 0; life < LEASE_GRANTS_MAX; life += 1) {
       const incarnation = life.toString(16).padStart(16, '0')
       expect(supporter.support({ node: 'x', incarnation }, life === 0 ? 10 : 100, 0)).toBe(true)
     }

@@ -1,19 +1,19 @@
 import { TIMING_DEFAULT } from '@holdfast/membership'
 import { describe, expect, it } from 'vitest'
 import {
-  ADDRESS_BOOK_MAX,
+  ADDRESSES_MAX,
   HELD_BACK_MAX,
   PENDING_JOINS_MAX,
   REASON_LENGTH_MAX,
 } from '../src/model/limits.ts'
 import { countEvictions } from '../src/rules/back-off.ts'
 import { createOutbox } from '../src/rules/outbox.ts'
-import { learnAddress, mayTell, type State } from '../src/rules/state.ts'
+import { learnAddress, passesRateLimit, type State } from '../src/rules/state.ts'
 import { type Body, processOf, said, viewOf } from './world/lone-voter.ts'
 import { joining, roles } from './world/roles.ts'
 
 /** No process remembers more of others than its limits allow, whatever comes. */
-const names = Array.from({ length: 2 * ADDRESS_BOOK_MAX }, (_, number) => `n${number}`)
+const names = Array.from({ length: 2 * ADDRESSES_MAX }, (_, number) => `n${number}`)
 
 function emptyState(): State {
   const peers = { addresses: new Map(), told: new Map(), evictions: new Map() }
@@ -39,7 +39,7 @@ type Row = readonly [
 describe('a process remembers a limited number of', () => {
   it.each<Row>([
     ['addresses', (state, node) => learnAddress(state, node, 'somewhere')],
-    ['told', (state, node) => void mayTell(state, node)],
+    ['told', (state, node) => void passesRateLimit(state, node)],
     ['evictions', evict],
   ])('%s', (table, remember) => {
     const state = emptyState()
@@ -47,7 +47,7 @@ describe('a process remembers a limited number of', () => {
       remember(state, node)
       return state.peers[table].size
     })
-    expect(Math.max(...sizes)).toBe(ADDRESS_BOOK_MAX)
+    expect(Math.max(...sizes)).toBe(ADDRESSES_MAX)
   })
 
   it('addresses, and still notices when a known node moves', () => {

@@ -1,6 +1,6 @@
 import type { View } from '@holdfast/membership'
 import { describe, expect, it } from 'vitest'
-import { givesWay, isOutranked } from '../src/model/cluster-order.ts'
+import { isOutranked, yieldsTo } from '../src/model/cluster-order.ts'
 import {
   createLoneVoter,
   type LoneVoter,
@@ -37,13 +37,13 @@ describe('of two clusters with one name', () => {
   ])('%s', (_, less, more) => {
     const [loser, winner] = [viewOf(5, less), namesake(more)]
     expect([isOutranked(loser, winner), isOutranked(winner, loser)]).toEqual([true, false])
-    expect([givesWay(loser, winner), givesWay(winner, loser)]).toEqual([true, false])
+    expect([yieldsTo(loser, winner), yieldsTo(winner, loser)]).toEqual([true, false])
   })
 
   it('neither gives way when no name is in both', () => {
-    expect(givesWay(own, strangers({ lastId: 9 }))).toBe(false)
+    expect(yieldsTo(own, strangers({ lastId: 9 }))).toBe(false)
     const withFormerMember = [...strangers().names, { node: 'a', id: 4 }]
-    expect(givesWay(own, strangers({ lastId: 9, names: withFormerMember }))).toBe(true)
+    expect(yieldsTo(own, strangers({ lastId: 9, names: withFormerMember }))).toBe(true)
   })
 })
 

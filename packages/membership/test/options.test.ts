@@ -10,7 +10,7 @@ const genesis = [
 ]
 
 /** Why a node does not start with these options; `undefined` when it does. */
-function faultOf(change: Partial<MembershipOptions>): string | undefined {
+function errorOf(change: Partial<MembershipOptions>): string | undefined {
   const random = createRandom('options')
   const machine = createMembership({ cluster: 'test', self, genesis, seeds: [], random, ...change })
   machine.handle({ kind: 'tick' }, 0)
@@ -60,25 +60,25 @@ describe('a node halts and says what is wrong', () => {
     ['suspectMs must be below promiseMs', { timing: { ...TIMING_DEFAULT, suspectMs: 3000 } }],
   ]
   for (const [reason, change] of rows) {
-    it(reason, () => expect(faultOf(change)).toBe(`a/${self.incarnation}: ${reason}`))
+    it(reason, () => expect(errorOf(change)).toBe(`a/${self.incarnation}: ${reason}`))
   }
 
   it('its data folder belongs to another cluster than its peers', () => {
     const disk = { format: 1, cluster: 'test', node: 'a', storageId: 'disk' }
     const peers = ['x', 'y'].map((node) => ({ node, address: node }))
     const start = { genesis: [], seeds: peers, record: { ...disk, view: viewOf(5) } }
-    expect(faultOf(start)).toBe(
+    expect(errorOf(start)).toBe(
       `a/${self.incarnation}: its data folder belongs to a cluster of a, b, c, which knows none of ` +
         'its peers x, y. To make it part of their cluster, or to found one with them, start it with ' +
         'an empty data folder. To go on with the cluster of this folder, start it without peers',
     )
     for (const seeds of [[], [...peers, { node: 'c', address: 'c' }]]) {
-      expect(faultOf({ ...start, seeds })).toBeUndefined()
+      expect(errorOf({ ...start, seeds })).toBeUndefined()
     }
   })
 
   it('all at once', () => {
-    const fault = faultOf({ votersMax: 0, tieBreaker: 'c' })
+    const fault = errorOf({ votersMax: 0, tieBreaker: 'c' })
     expect(fault).toContain('not 0; the tie breaker is none of the first voters')
   })
 })
@@ -90,5 +90,5 @@ describe('a node starts', () => {
     { self: { ...self, weight: 10 }, founded: 2 ** 34, votersMax: 32, timing: TIMING_DEFAULT },
     { genesis: [], tieBreaker: 'c', self: { ...self, votes: 0 } },
     { genesis: [], joinAs: 'witness' },
-  ])('with options at their limits', (change) => expect(faultOf(change)).toBeUndefined())
+  ])('with options at their limits', (change) => expect(errorOf(change)).toBeUndefined())
 })

@@ -1,7 +1,7 @@
 import type { View } from '@holdfast/membership'
 import { describe, expect, it } from 'vitest'
-import { ORDERS_MAX } from '../src/model/limits.ts'
-import { readOrder } from '../src/rules/orders/read-order.ts'
+import { ADMIN_COMMANDS_MAX } from '../src/model/limits.ts'
+import { parseCommand } from '../src/rules/orders/read-order.ts'
 import { removeNode } from '../src/rules/orders/remove-node.ts'
 import {
   createLoneVoter,
@@ -59,9 +59,9 @@ it('sends an order to the leader at once', () => {
 
 describe('an order changes', () => {
   const carriedOut = (text: string, view: View): View => {
-    const order = readOrder(text)
+    const order = parseCommand(text)
     if (typeof order === 'string') throw new Error(order)
-    return order.carryOut(view)
+    return order.execute(view)
   }
 
   it('nothing more while the voters that it needs have no votes yet', () => {
@@ -139,13 +139,15 @@ it('refuses an order at a node that hears no quorum', () => {
 
 it('refuses an order at a node that is no member, or that has too many already', () => {
   const answersOf = (voter: LoneVoter): readonly unknown[] => {
-    for (let number = 0; number <= ORDERS_MAX; number += 1) {
+    for (let number = 0; number <= ADMIN_COMMANDS_MAX; number += 1) {
       voter.machine.handle({ kind: 'order', number, order: 'voters 3' }, voter.now)
     }
     return voter.machine.drain().filter(({ kind }) => kind === 'ordered')
   }
   const fault = '16 orders already wait at this node'
-  expect(answersOf(createLoneVoter())).toEqual([{ kind: 'ordered', number: ORDERS_MAX, fault }])
+  expect(answersOf(createLoneVoter())).toEqual([
+    { kind: 'ordered', number: ADMIN_COMMANDS_MAX, fault },
+  ])
   const outside = 'this node is no member of the cluster now: ask another one'
   expect(answersOf(startLoneVoter(undefined))[0]).toMatchObject({ fault: outside })
 })
@@ -321,5 +323,5 @@ describe('an order to change the tie breaker', () => {
 })
 
 it('a tie breaker can be removed although the cluster has forgotten its name', () => {
-  expect(removeNode(['w'])?.mistakeIn?.(viewOf(5, { tieBreaker: 'w' }))).toBeUndefined()
+  expect(removeNode(['w'])?.usageErrorIn?.(viewOf(5, { tieBreaker: 'w' }))).toBeUndefined()
 })

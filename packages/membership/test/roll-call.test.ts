@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { hasAnsweredRollCall, noteDisk } from '../src/by-voters/roll-call.ts'
+import { hasAnsweredPoll, noteDisk } from '../src/by-voters/roll-call.ts'
 import type { Leadership, VoterState } from '../src/by-voters/voter-state.ts'
 import { viewOf } from './world/lone-voter.ts'
 
@@ -9,7 +9,7 @@ it('an answer to the roll call counts only until its sender could be suspected',
   const parts = { timing: view.timing, timers: new Map(), memory: { storageId: 'disk-a' } }
   const at = (now: number) =>
     ({ ...parts, role: { current: leadership }, now }) as unknown as VoterState
-  const isAnswered = (now: number): boolean => hasAnsweredRollCall(at(now), leadership, view)
+  const isAnswered = (now: number): boolean => hasAnsweredPoll(at(now), leadership, view)
   expect(isAnswered(0)).toBe(false)
   noteDisk(at(1), 'disk-b')
   expect([1499, 1500].map(isAnswered)).toEqual([true, false])

@@ -2,7 +2,7 @@ import { foundAnew } from '@holdfast/membership'
 import { createRandom } from '@holdfast/primitives'
 import { describe, expect, it } from 'vitest'
 import { firstView } from '../src/by-voters/founding.ts'
-import { powerOf, successorOf } from '../src/by-voters/substitutes.ts'
+import { capabilityOf, successorOf } from '../src/by-voters/substitutes.ts'
 import type { Reply, VoterState } from '../src/by-voters/voter-state.ts'
 import { isView } from '../src/model/check-view.ts'
 import { GHOSTS_MAX, MEMBERS_MAX, REPLACED_MAX } from '../src/model/limits.ts'
@@ -16,16 +16,16 @@ const voices = (...disks: readonly string[]) =>
 
 describe('those who answered', () => {
   it('go on with a quorum of the old disks, and found anew only when all have others', () => {
-    expect(powerOf(view, [], voices('disk-a', 'disk-b', 'new'))).toBe('go on')
-    expect(powerOf(view, [], voices('disk-a', 'new', 'new'))).toBeUndefined()
-    expect(powerOf(view, [], voices('new', 'new'))).toBeUndefined()
-    expect(powerOf(view, [], voices('new', 'new', 'new'))).toBe('found')
+    expect(capabilityOf(view, [], voices('disk-a', 'disk-b', 'new'))).toBe('go on')
+    expect(capabilityOf(view, [], voices('disk-a', 'new', 'new'))).toBeUndefined()
+    expect(capabilityOf(view, [], voices('new', 'new'))).toBeUndefined()
+    expect(capabilityOf(view, [], voices('new', 'new', 'new'))).toBe('found')
   })
 
   it('found anew when all that the view counts on was in memory', () => {
     const voters = view.voters.map((voter) => ({ ...voter, storageId: `memory-${voter.node}` }))
     const inMemory = { ...view, voters }
-    expect(powerOf(inMemory, [], voices('memory-a', 'new', 'new'))).toBe('found')
+    expect(capabilityOf(inMemory, [], voices('memory-a', 'new', 'new'))).toBe('found')
   })
 })
 

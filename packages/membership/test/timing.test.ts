@@ -7,7 +7,7 @@ import {
   waitMs,
 } from '@holdfast/membership'
 import { describe, expect, it } from 'vitest'
-import { nameTiming, readTiming } from '../src/model/timing-words.ts'
+import { nameTiming, parseTiming } from '../src/model/timing-words.ts'
 
 describe('the lengths of the protocol', () => {
   it('of all profiles may be used', () => {
@@ -61,11 +61,11 @@ describe('a timing in words', () => {
     ['default promiseMs=4000 rho=0.02', { ...TIMING_DEFAULT, promiseMs: 4000, rho: 0.02 }],
   ])('has the nearest name and what differs: %s', (words, timing) => {
     expect(nameTiming(timing)).toBe(words)
-    expect(readTiming(words.split(' '))).toEqual(timing)
+    expect(parseTiming(words.split(' '))).toEqual(timing)
   })
 
   it.each(['', 'constructor', 'fast x=1', 'fast rho', 'fast rho=', 'fast rho=0=1'])(
     'is refused when it says "%s"',
-    (words) => expect(readTiming(words.split(' '))).toBeUndefined(),
+    (words) => expect(parseTiming(words.split(' '))).toBeUndefined(),
   )
 })

@@ -89,9 +89,9 @@ export class Inbox<Input> {
     this.#size += 1
     const { laneMax, allMax } = this.#limits
     // Full lanes cause no backpressure on priority inputs.
-    const isCrowded = lane.size >= laneMax || (lane !== this.#first && this.#size >= allMax)
-    if (isCrowded) lane.isCrowded = true
-    return !isCrowded
+    const isFull = lane.size >= laneMax || (lane !== this.#first && this.#size >= allMax)
+    if (isFull) lane.isFull = true
+    return !isFull
   }
 
   /** Returns the next input for the machine. */
@@ -100,8 +100,8 @@ export class Inbox<Input> {
     const input = lane?.take()
     if (lane === undefined || input === undefined) return undefined
     this.#size -= 1
-    if (lane.size === 0 && lane.isCrowded) {
-      lane.isCrowded = false
+    if (lane.size === 0 && lane.isFull) {
+      lane.isFull = false
       this.#rules.hasRoom?.(lane.number)
     }
     return input
@@ -157,7 +157,7 @@ const REUSED_MAX = 1_024
 /** A queue of inputs. It uses its array again and again, so a lane with few inputs allocates nothing. */
 class Lane<Input> implements Queued<Lane<Input>> {
   number: number | undefined
-  isCrowded = false
+  isFull = false
   before: Lane<Input> | undefined = undefined
   behind: Lane<Input> | undefined = undefined
   #items: (Input | undefined)[] = []

@@ -4,7 +4,7 @@ import type { Check } from './check.ts'
 import { defined } from './defined.ts'
 import { nearestName } from './nearest-name.ts'
 import { isUint8Array } from './realms.ts'
-import { type AnyShape, askedBy, type FieldChecks, fieldsOf, type Shapes } from './shape.ts'
+import { type AnyShape, expectationOf, type FieldChecks, fieldsOf, type Shapes } from './shape.ts'
 
 type Values = Readonly<Record<string, unknown>>
 
@@ -24,7 +24,7 @@ export function faultIn<Union extends { readonly kind: string }>(
     const shape = variants.get(kind)
     if (shape === undefined)
       return `kind: ${shown(kind)} must be ${[...variants.keys()].join(' or ')}`
-    const [first] = fieldFaults(fieldsOf(shape), fields, { in: kind, path: '' })
+    const [first] = fieldErrors(fieldsOf(shape), fields, { in: kind, path: '' })
     return first ?? `${kind}: bad fields`
   }
 }
@@ -35,30 +35,38 @@ export function faultIn<Union extends { readonly kind: string }>(
  */
 export function optionFaults(check: Check, options: unknown, whose: string): readonly string[] {
   if (check(options)) return []
-  const fields = askedBy(check)?.fields
+  const fields = expectationOf(check)?.fields
   // The value is not shown: it may be a token in the wrong place.
   if (fields === undefined || !isObject(options))
     return [`the options of ${whose} must be an object`]
-  return [...fieldFaults(fields, defined(options), { in: whose, path: '' })]
+  return [...fieldErrors(fields, defined(options), { in: whose, path: '' })]
 }
 
-interface Place {
+interface FieldLocation {
   /** The name of the enclosing object, for the message. */
   readonly in: string
   /** The path in front of the names of the fields. */
   readonly path: string
 }
 
-function* fieldFaults(checks: FieldChecks, values: Values, place: Place): Generator<string> {
+function* fieldErrors(
+  checks: FieldChecks,
+  values: Values,
+  location: FieldLocation,
+): Generator<string> {
   for (const name in values) {
-    if (!Object.hasOwn(checks, name)) yield unknownFault(name, checks, place)
+    if (!Object.hasOwn(checks, name)) yield unknownFieldError(name, checks, location)
   }
   for (const [name, check] of Object.entries(checks)) {
-    yield* valueFaults(check, values[name], `${place.path}${name}`)
+    yield* valueErrors(check, values[name], `${location.path}${name}`)
   }
 }
 
-function unknownFault(name: string, checks: FieldChecks, { in: whole, path }: Place): string {
+function unknownFieldError(
+  name: string,
+  checks: FieldChecks,
+  { in: whole, path }: FieldLocation,
+): string {
   const nearest = pathInside(name, checks) ?? nearestName(name, Object.keys(checks))
   const advice = nearest === undefined ? 'leave it out' : `did you mean ${path}${nearest}?`
   return `${path}${shownText(name)}: unknown in ${whole}; ${advice}`
@@ -67,20 +75,20 @@ function unknownFault(name: string, checks: FieldChecks, { in: whole, path }: Pl
 /** The path of a field that was given one level too high, such as `listen.port` for `port`. */
 function pathInside(name: string, checks: FieldChecks): string | undefined {
   for (const [outer, check] of Object.entries(checks)) {
-    if (Object.hasOwn(askedBy(check)?.fields ?? {}, name)) return `${outer}.${name}`
+    if (Object.hasOwn(expectationOf(check)?.fields ?? {}, name)) return `${outer}.${name}`
   }
   return undefined
 }
 
-function* valueFaults(check: Check, value: unknown, name: string): Generator<string> {
+function* valueErrors(check: Check, value: unknown, name: string): Generator<string> {
   if (check(value)) return
-  const { words = 'an object', fields, item, isSecret } = askedBy(check) ?? {}
+  const { expected = 'an object', fields, item, isSecret } = expectationOf(check) ?? {}
   if (fields !== undefined && isObject(value)) {
-    yield* fieldFaults(fields, value, { in: name, path: `${name}.` })
+    yield* fieldErrors(fields, value, { in: name, path: `${name}.` })
   } else if (item !== undefined && Array.isArray(value)) {
-    for (const [at, one] of value.entries()) yield* valueFaults(item, one, `${name}[${at}]`)
-  } else if (value === undefined) yield `${name} is missing: it must be ${words}`
-  else yield `${name}: ${isSecret ? 'the value' : shown(value)} must be ${words}`
+    for (const [at, one] of value.entries()) yield* valueErrors(item, one, `${name}[${at}]`)
+  } else if (value === undefined) yield `${name} is missing: it must be ${expected}`
+  else yield `${name}: ${isSecret ? 'the value' : shown(value)} must be ${expected}`
 }
 
 function isObject(value: unknown): value is Values {

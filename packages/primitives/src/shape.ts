@@ -32,9 +32,9 @@ export type FieldChecks = Readonly<Record<string, Check>>
 export type AnyShape = readonly [required: FieldChecks, optional: FieldChecks]
 
 /** What a check expects, for error messages. */
-interface Asked {
+interface Expectation {
   /** The phrase that follows "must be". */
-  readonly words?: string
+  readonly expected?: string
   /** The checks of the fields of an object. */
   readonly fields?: FieldChecks
   /** The check of each item of a list. */
@@ -43,24 +43,24 @@ interface Asked {
   readonly isSecret?: boolean
 }
 
-const asked = new WeakMap<Check, Asked>()
+const expectations = new WeakMap<Check, Expectation>()
 
-export function askedBy(check: Check): Asked | undefined {
-  return asked.get(check)
+export function expectationOf(check: Check): Expectation | undefined {
+  return expectations.get(check)
 }
 
 /** Attaches a description of the expected value to a check. */
-export function worded<Value = never>(words: string, check: Check<Value>): Check<Value> {
+export function worded<Value = never>(expected: string, check: Check<Value>): Check<Value> {
   // The description goes on a copy, because the same check may have a different one elsewhere.
   const own: Check<Value> = (value) => check(value)
-  asked.set(own, { words })
+  expectations.set(own, { expected })
   return own
 }
 
 /** The check, for a value that no message may show, such as a token. */
 export function secret<Value>(check: Check<Value>): Check<Value> {
   const own: Check<Value> = (value) => check(value)
-  asked.set(own, { ...asked.get(check), isSecret: true })
+  expectations.set(own, { ...expectations.get(check), isSecret: true })
   return own
 }
 
@@ -73,14 +73,14 @@ export function fieldsOf([required, optional]: AnyShape): FieldChecks {
 export function isShape<Type>(required: Required<Type>, optional: Optional<Type>): Check<Type> {
   const fields = fieldsOf([required, optional])
   const check = isRecordOf(fields)
-  asked.set(check, { fields })
+  expectations.set(check, { fields })
   return check as Check<Type>
 }
 
 /** A list of any length, whose errors name the invalid item. For options only: a message needs `isListOf`. */
 export function isEach<Value>(item: Check<Value>): Check<Value[]> {
   const check: Check<Value[]> = (value) => Array.isArray(value) && Array.from(value).every(item)
-  asked.set(check, { words: 'a list', item })
+  expectations.set(check, { expected: 'a list', item })
   return check
 }
 
@@ -116,15 +116,15 @@ function unionOf(
 }
 
 /** A check for a union of string literals. */
-export function isWord<Word extends string>(words: Readonly<Record<Word, true>>): Check<Word> {
-  const list = Object.keys(words) as Word[]
+export function isWord<Word extends string>(expected: Readonly<Record<Word, true>>): Check<Word> {
+  const list = Object.keys(expected) as Word[]
   return worded(list.join(' or '), isOneOf(list))
 }
 
 function isAbsentOr(check: Check): Check {
   const either = isOptional(check)
-  const words = asked.get(check)
-  if (words !== undefined) asked.set(either, words)
+  const expected = expectations.get(check)
+  if (expected !== undefined) expectations.set(either, expected)
   return either
 }
 

@@ -143,7 +143,7 @@ function scriptFor(input: RecoveryInput, round: Round, context: Context): Script
     case 'view-installed':
       return onViewInstalled(round, context)
     case 'tick':
-      return sendPortion(round, context)
+      return sendBatch(round, context)
     case 'view-activated':
       return onViewActivated(round, input.epoch, context)
     case 'received':
@@ -155,7 +155,7 @@ function scriptFor(input: RecoveryInput, round: Round, context: Context): Script
 
 function* onViewInstalled(round: Round, context: Context): Script {
   yield* context.tables.install(round.view, context.now) ?? []
-  yield* sendPortion(round, context)
+  yield* sendBatch(round, context)
   yield* context.tables.resume() ?? []
 }
 
@@ -164,15 +164,15 @@ function hasMoreToSend({ view, transfersDone }: Round): boolean {
 }
 
 /** Sends the next batch of transfers, and after the last one `transfers-done` to every member. */
-function* sendPortion(round: Round, context: Context): Script {
+function* sendBatch(round: Round, context: Context): Script {
   const { view, transfersDone } = round
   if (!hasMoreToSend(round)) return
-  let portion = context.tables.transfers()
-  for (; portion.hasMoreLocks === true; portion = context.tables.transfers()) {
-    yield sendTransfers(view, portion.transfers, context)
+  let batch = context.tables.transfers()
+  for (; batch.hasMoreLocks === true; batch = context.tables.transfers()) {
+    yield sendTransfers(view, batch.transfers, context)
   }
-  sendTransfers(view, portion.transfers, context)
-  if (!portion.isOver) return
+  sendTransfers(view, batch.transfers, context)
+  if (!batch.isOver) return
   for (const member of view.members) {
     if (member.id !== view.self) {
       context.emit({

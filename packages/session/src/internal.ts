@@ -19,9 +19,9 @@ export { firstSecretIn, offerIn, secretOfBranch, ticketOf } from './model/ticket
 export { createLastingSession } from './route/lasting-session.ts'
 export type {
   Connection,
+  ConnectionInput,
+  ConnectionOutput,
   LastingInput,
   LastingOutput,
   LastingSession,
-  LineInput,
-  LineOutput,
 } from './route/words.ts'

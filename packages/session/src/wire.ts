@@ -23,7 +23,7 @@ import { hotCalls } from './frames/hot-calls.ts'
 import { hotEvents } from './frames/hot-events.ts'
 import { hotCallsWithOptions } from './frames/hot-options.ts'
 import { hotCallsWithRanges, hotEventsWithRanges } from './frames/hot-ranges.ts'
-import { Joiner, listOf, piecesOf } from './frames/pieces.ts'
+import { fragmentsOf, listOf, Reassembler } from './frames/pieces.ts'
 import type { PeerVersion } from './frames/wire-version.ts'
 import type { SessionCall, SessionEvent } from './model/messages.ts'
 
@@ -97,7 +97,7 @@ export function createEventWriter(options: WireOptions): WireWriter<SessionEvent
   return createWriter(options, eventCodecs, (event) => {
     const short = bounded(options.peer?.eventFor(event) ?? event)
     const isWhole = short === event && event.kind !== 'report' && listOf(event) === undefined
-    return isWhole ? undefined : piecesOf(short, fits)
+    return isWhole ? undefined : fragmentsOf(short, fits)
   })
 }
 
@@ -112,11 +112,11 @@ export function createCallReader(options: WireOptions): WireReader<SessionCall> 
 
 /** Reads the frames of a node. */
 export function createEventReader(options: WireOptions): WireReader<SessionEvent> {
-  const joiner = new Joiner()
+  const reassembler = new Reassembler()
   return createReader(options, eventCodecs[3], (event, isPiece) => {
     options.peer?.heardEvent(event)
-    const whole = isPiece ? undefined : joiner.end(event)
-    if (isPiece ? !joiner.add(event) : whole === undefined) from.refuse('shape-refused')
+    const whole = isPiece ? undefined : reassembler.end(event)
+    if (isPiece ? !reassembler.add(event) : whole === undefined) from.refuse('shape-refused')
     return whole
   })
 }

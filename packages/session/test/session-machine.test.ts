@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { CLIENT_LIMITS } from '../src/model/limits.ts'
 import type { LockCall, SessionEvent } from '../src/model/messages.ts'
-import { trustUntil } from '../src/route/trust.ts'
+import { leaseExpiry } from '../src/route/trust.ts'
 import { bench, kinds, opened, readyBench, worth } from './session-bench.ts'
 
 describe('session machine', () => {
@@ -14,8 +14,8 @@ describe('session machine', () => {
   })
 
   test('trusts for the shorter of lease and authority, shortened by both clocks, from the sending on', () => {
-    expect(trustUntil(100, 5_000, 1_000)).toBeCloseTo(100 + (1_000 * 0.99) / 1.01, 9)
-    expect(trustUntil(100, 300, 1_000)).toBeCloseTo(100 + (300 * 0.99) / 1.01, 9)
+    expect(leaseExpiry(100, 5_000, 1_000)).toBeCloseTo(100 + (1_000 * 0.99) / 1.01, 9)
+    expect(leaseExpiry(100, 300, 1_000)).toBeCloseTo(100 + (300 * 0.99) / 1.01, 9)
     const session = bench()
     session.event(opened, 100)
     session.pong(800)

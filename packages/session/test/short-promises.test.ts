@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { StandIn } from '../src/index.ts'
-import { Trust } from '../src/route/trust.ts'
+import { SessionLease } from '../src/route/trust.ts'
 import { LastingBench } from './lasting-bench.ts'
 import { bench, opened } from './session-bench.ts'
 
@@ -16,7 +16,7 @@ test.each([
 })
 
 test('a promise does not grow when it only loses less to the drift of clocks', () => {
-  const trust = new Trust(50)
+  const trust = new SessionLease(50)
   trust.begin(10_000, 0)
   // The node's lease ends at 900, and it takes a tenth off for drift.
   for (const at of [0, 150, 300, 450, 600]) {

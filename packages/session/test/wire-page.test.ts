@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import { expect, test } from 'vitest'
 import { CLIENT_LIMITS } from '../src/model/limits.ts'
-import { Trust } from '../src/route/trust.ts'
+import { SessionLease } from '../src/route/trust.ts'
 import { createCallWriter, createEventWriter } from '../src/wire.ts'
 
 const read = (path: string): Promise<string> => readFile(new URL(path, import.meta.url), 'utf8')
@@ -20,7 +20,7 @@ test.each(['check-call.ts', 'check-event.ts'])(
 test('the example of trust on the page ends when the client stops trusting', () => {
   const numberAfter = (words: string): number =>
     Number(new RegExp(`${words} ([\\d,]*\\d)`).exec(page)?.[1]?.replace(',', ''))
-  const trust = new Trust(CLIENT_LIMITS.guardMs)
+  const trust = new SessionLease(CLIENT_LIMITS.guardMs)
   trust.begin(numberAfter('leaseMs:'), 0)
   trust.extend(numberAfter('sent:'), numberAfter('authorityMs:'))
   expect(Math.floor(trust.until)).toBe(numberAfter('trusts its locks until'))

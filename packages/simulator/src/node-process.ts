@@ -77,7 +77,7 @@ class Node<Input, Output, Packet, Subject extends Machine<Input, Output>>
   #busy = false
   /** Until this instant the process works on the inputs that it has handled. */
   #worksUntil: Instant = 0
-  #turnAsked = false
+  #turnScheduled = false
   #lastNow: Instant = 0
   #stoppedAt: Instant = 0
   #tickAt: Instant | undefined
@@ -131,11 +131,11 @@ class Node<Input, Output, Packet, Subject extends Machine<Input, Output>>
   }
 
   pause(): void {
-    if (this.state === 'running') this.#stand('paused')
+    if (this.state === 'running') this.#stall('paused')
   }
 
   suspend(): void {
-    if (this.state === 'running') this.#stand('suspended')
+    if (this.state === 'running') this.#stall('suspended')
   }
 
   resume(options: ResumeOptions<Input> = {}): void {
@@ -153,7 +153,7 @@ class Node<Input, Output, Packet, Subject extends Machine<Input, Output>>
     if (this.state !== 'running' && this.#inbox.size >= INBOX_MAX) return
     this.#inbox.put(input)
     if (this.state !== 'running') return
-    if (this.#busy || this.#worksUntil > this.#context.now()) this.#askForTurn()
+    if (this.#busy || this.#worksUntil > this.#context.now()) this.#scheduleTurn()
     else this.#turn([])
   }
 
@@ -189,11 +189,11 @@ class Node<Input, Output, Packet, Subject extends Machine<Input, Output>>
     digest.add(now() + this.#setup.index)
     digest.add(outputs.length)
     for (const output of outputs) {
-      if (!this.#carryOut(output)) return
+      if (!this.#execute(output)) return
     }
     this.#busy = false
     observer.onTurn?.(this)
-    if (this.#inbox.size > 0) this.#askForTurn()
+    if (this.#inbox.size > 0) this.#scheduleTurn()
     this.#rearm()
   }
 
@@ -211,17 +211,17 @@ class Node<Input, Output, Packet, Subject extends Machine<Input, Output>>
   }
 
   /** Begins a turn as soon as the process is free. */
-  #askForTurn(): void {
-    if (this.#turnAsked) return
-    this.#turnAsked = true
+  #scheduleTurn(): void {
+    if (this.#turnScheduled) return
+    this.#turnScheduled = true
     this.#later(Math.max(this.#context.now(), this.#worksUntil), () => {
-      this.#turnAsked = false
+      this.#turnScheduled = false
       if (this.state === 'running' && this.#inbox.size > 0) this.#turn([], true)
     })
   }
 
   /** Carries out an output. Returns false when the process has ended. */
-  #carryOut(output: Output): boolean {
+  #execute(output: Output): boolean {
     if (this.#outputsLeft === 0) {
       this.#busy = false
       this.#end('crash')
@@ -266,7 +266,7 @@ class Node<Input, Output, Packet, Subject extends Machine<Input, Output>>
     })
   }
 
-  #stand(state: 'paused' | 'suspended'): void {
+  #stall(state: 'paused' | 'suspended'): void {
     this.#stoppedAt = this.#context.now()
     this.state = state
     this.#note(state, undefined)
@@ -282,7 +282,7 @@ class Node<Input, Output, Packet, Subject extends Machine<Input, Output>>
     this.machine = undefined
     this.#inbox = new Inbox(this.#context.program.lanes)
     this.#worksUntil = 0
-    this.#turnAsked = false
+    this.#turnScheduled = false
     this.#tickAt = undefined
     this.#outputsLeft = undefined
     this.#lastNow = 0

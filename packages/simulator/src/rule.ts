@@ -60,10 +60,10 @@ export function bridge(
  * is a majority, no two nodes see the same majority.
  */
 export function ring(nodes: readonly NodeName[], reach: number): Rule<unknown> {
-  const places = new Map(nodes.map((node, place) => [node, place]))
+  const positions = new Map(nodes.map((node, position) => [node, position]))
   return ({ from, to }) => {
-    const a = places.get(from)
-    const b = places.get(to)
+    const a = positions.get(from)
+    const b = positions.get(to)
     if (a === undefined || b === undefined) return 'pass'
     const steps = Math.abs(a - b)
     return Math.min(steps, nodes.length - steps) <= reach ? 'pass' : 'drop'

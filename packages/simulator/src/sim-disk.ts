@@ -46,7 +46,7 @@ export const defaultDisk: DiskBehaviour = {
 
 export function createDisk(random: Random): DiskPort {
   const counts = { writes: 0, failures: 0, lostAtCrash: 0 }
-  let underWay: DiskWrite[] = []
+  let inFlight: DiskWrite[] = []
   let behaviour = defaultDisk
   let record: unknown
   let busyUntil: Instant = 0
@@ -71,22 +71,22 @@ export function createDisk(random: Random): DiskPort {
       // A disk writes one record after the other, as a journal does.
       busyUntil = Math.max(busyUntil, now) + length
       counts.writes += 1
-      underWay.push(write)
+      inFlight.push(write)
       return { at: busyUntil, ok }
     },
     finish(write, ok) {
-      if (!underWay.includes(write)) return false
-      underWay = underWay.filter((other) => other !== write)
+      if (!inFlight.includes(write)) return false
+      inFlight = inFlight.filter((other) => other !== write)
       if (ok) record = write.record
       else counts.failures += 1
       return true
     },
     cut() {
-      for (const write of underWay) {
+      for (const write of inFlight) {
         if (random.chance(1, 2)) record = write.record
         else counts.lostAtCrash += 1
       }
-      underWay = []
+      inFlight = []
       busyUntil = 0
     },
   }

@@ -11,7 +11,7 @@ const HAS_NO_TLS = 'the server has no TLS: begin the URL with etcd://, or switch
 const PROBE_MS = 1_000
 
 /** Patterns for error messages from the server or Node.js, each with its advice. */
-const MISTAKES: readonly (readonly [RegExp, string])[] = [
+const SETUP_ERRORS: readonly (readonly [RegExp, string])[] = [
   [/HTTP request.* to an? HTTPS/i, NEEDS_TLS],
   [/wrong version number/, HAS_NO_TLS],
   [
@@ -35,15 +35,15 @@ const MISTAKES: readonly (readonly [RegExp, string])[] = [
   [/^Parse Error/, 'the server is no etcd: check the host and the port'],
 ]
 
-export function mistakeIn(words: string, cause?: unknown): StoreSetupError | undefined {
-  const advice = MISTAKES.find(([pattern]) => pattern.test(words))?.[1]
+export function setupErrorIn(text: string, cause?: unknown): StoreSetupError | undefined {
+  const advice = SETUP_ERRORS.find(([pattern]) => pattern.test(text))?.[1]
   // OpenSSL wraps the cause in a source location.
-  const shown = /SSL routines:[^:]*:([^:]+)/.exec(words)?.[1] ?? words.trim().slice(0, 200)
+  const shown = /SSL routines:[^:]*:([^:]+)/.exec(text)?.[1] ?? text.trim().slice(0, 200)
   return advice === undefined ? undefined : new StoreSetupError(`${shown}: ${advice}`, { cause })
 }
 
 /** etcd hangs up on the wrong protocol, and a reset may overtake its alert. The probes send no login and no record. */
-export async function whyHungUp(
+export async function diagnoseDisconnect(
   url: URL,
   secureContext: SecureContext | undefined,
   signal: AbortSignal,
@@ -52,22 +52,22 @@ export async function whyHungUp(
   const address = { host, port: Number(url.port || (secureContext ? 443 : 80)) }
   const secure = { ...address, ...(isIP(host) === 0 && { servername: host }) }
   if (secureContext === undefined) {
-    const words = await firstWords(connectSecurely(secure), 'secureConnect', signal)
-    return /^secureConnect|certificate|alert/.test(words)
+    const text = await firstResponse(connectSecurely(secure), 'secureConnect', signal)
+    return /^secureConnect|certificate|alert/.test(text)
       ? new StoreSetupError(NEEDS_TLS)
       : undefined
   }
-  const alert = await firstWords(connectSecurely({ ...secure, secureContext }), 'data', signal)
-  const mistake = mistakeIn(alert)
-  if (mistake !== undefined) return mistake
+  const alert = await firstResponse(connectSecurely({ ...secure, secureContext }), 'data', signal)
+  const setupError = setupErrorIn(alert)
+  if (setupError !== undefined) return setupError
   const plain = connect(address)
   plain.write('GET /version HTTP/1.0\r\n\r\n')
-  const words = await firstWords(plain, 'data', signal)
-  return /^HTTP\S+ 200/.test(words) ? new StoreSetupError(HAS_NO_TLS) : undefined
+  const text = await firstResponse(plain, 'data', signal)
+  return /^HTTP\S+ 200/.test(text) ? new StoreSetupError(HAS_NO_TLS) : undefined
 }
 
 /** Resolves with the event's data, or else its name, or with an error's message. */
-function firstWords(socket: Socket, event: string, signal: AbortSignal): Promise<string> {
+function firstResponse(socket: Socket, event: string, signal: AbortSignal): Promise<string> {
   const end = (): void => void socket.destroy()
   signal.addEventListener('abort', end)
   if (signal.aborted) end()

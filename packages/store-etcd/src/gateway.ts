@@ -3,7 +3,7 @@ import { Agent, request } from 'node:http'
 import { Agent as SecureAgent } from 'node:https'
 import { text } from 'node:stream/consumers'
 import { StoreSetupError } from '@holdfast/store'
-import { mistakeIn, whyHungUp } from './faults.ts'
+import { diagnoseDisconnect, setupErrorIn } from './faults.ts'
 import type { Settings } from './settings.ts'
 
 /** A status code of gRPC. */
@@ -23,7 +23,7 @@ export class Gateway {
   #token: string | undefined
   #renewedAtS = 0
   #hasCompared = false
-  #turn: Promise<unknown> = Promise.resolve()
+  #queueTail: Promise<unknown> = Promise.resolve()
 
   constructor(settings: Settings) {
     const { tls } = settings
@@ -40,14 +40,14 @@ export class Gateway {
 
   /** Calls are serialized, so that one connection serves them all. */
   call<Answer>(path: string, body: object, signal: AbortSignal): Promise<Answer> {
-    return this.#inTurn(() => this.#callAny<Answer>(path, body, signal), signal)
+    return this.#enqueue(() => this.#callAny<Answer>(path, body, signal), signal)
   }
 
   /** Makes the call at each server, once. Rejects with `StoreSetupError` when two of them are of different clusters. */
   compareServers(path: string, body: object, signal: AbortSignal): Promise<void> {
     const { servers } = this.#settings
     if (this.#hasCompared || servers.length < 2) return Promise.resolve()
-    return this.#inTurn(async () => {
+    return this.#enqueue(async () => {
       const hosts = new Map<string, string>()
       for (const server of servers) {
         const late = AbortSignal.timeout(Math.ceil(COMPARE_MS / servers.length))
@@ -67,12 +67,12 @@ export class Gateway {
     }, signal)
   }
 
-  #inTurn<Result>(task: () => Promise<Result>, signal: AbortSignal): Promise<Result> {
+  #enqueue<Result>(task: () => Promise<Result>, signal: AbortSignal): Promise<Result> {
     return new Promise((resolve, reject) => {
       const abort = (): void => reject(signal.reason)
       signal.throwIfAborted()
       signal.addEventListener('abort', abort)
-      this.#turn = this.#turn
+      this.#queueTail = this.#queueTail
         .then(task)
         .then(resolve, reject)
         .finally(() => signal.removeEventListener('abort', abort))
@@ -130,7 +130,7 @@ export class Gateway {
       const options = { method: 'POST', agent: this.#agent, headers, signal }
       const sent = request(url, options, (response) => {
         text(response)
-          .then((words) => replyIn(words, response.statusCode, url))
+          .then((responseBody) => replyIn(responseBody, response.statusCode, url))
           .then(resolve, reject)
       })
       sent.on('error', (cause) =>
@@ -147,8 +147,8 @@ export class Gateway {
     signal: AbortSignal,
   ): Promise<Error> {
     const hasHungUp = !hasServed && (cause.code === 'ECONNRESET' || cause.code === 'EPIPE')
-    if (hasHungUp) return (await whyHungUp(url, this.#settings.tls?.(), signal)) ?? cause
-    return mistakeIn(cause.message, cause) ?? cause
+    if (hasHungUp) return (await diagnoseDisconnect(url, this.#settings.tls?.(), signal)) ?? cause
+    return setupErrorIn(cause.message, cause) ?? cause
   }
 }
 
@@ -161,19 +161,19 @@ interface Reply {
   readonly message?: string
 }
 
-function replyIn(words: string, status: number | undefined, url: URL): Reply {
-  const reply = parse(words)
+function replyIn(responseBody: string, status: number | undefined, url: URL): Reply {
+  const reply = parse(responseBody)
   if (reply.header !== undefined || typeof reply.code === 'number') return reply
-  const sentence = `${url.host} answers with HTTP status ${status}, and not as the JSON gateway of etcd 3.4 or later`
+  const message = `${url.host} answers with HTTP status ${status}, and not as the JSON gateway of etcd 3.4 or later`
   // A proxy reports an outage with these statuses.
-  if (status === 408 || status === 429 || Number(status) >= 500) throw new Error(sentence)
-  const mistake = status === 400 ? mistakeIn(words) : undefined
-  throw mistake ?? new StoreSetupError(`${sentence}: check the host and the port`)
+  if (status === 408 || status === 429 || Number(status) >= 500) throw new Error(message)
+  const setupError = status === 400 ? setupErrorIn(responseBody) : undefined
+  throw setupError ?? new StoreSetupError(`${message}: check the host and the port`)
 }
 
-function parse(words: string): Reply {
+function parse(responseBody: string): Reply {
   try {
-    return Object(JSON.parse(words))
+    return Object(JSON.parse(responseBody))
   } catch {
     return {}
   }
@@ -182,5 +182,5 @@ function parse(words: string): Reply {
 function unlessFailed(reply: Reply): Reply {
   const { header, message = '' } = reply
   if (header !== undefined) return reply
-  throw mistakeIn(message) ?? new Error(message)
+  throw setupErrorIn(message) ?? new Error(message)
 }

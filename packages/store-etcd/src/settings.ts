@@ -26,8 +26,8 @@ export function readUrl(url: string): Settings {
   const description = `${scheme}://${hosts.join(',')}/${prefix}`
   // A cluster may live under such a prefix already, so a refusal would stop it.
   if (/[\s,;&=]|:\/\/|\$\{/.test(path)) {
-    const sentence = `all behind the first / is the prefix of the keys, here ${JSON.stringify(prefix)}: servers belong before it, and parameters behind ?`
-    process.emitWarning(`${scheme}://${hosts.join(',')}: ${sentence}`, 'HoldfastWarning')
+    const message = `all behind the first / is the prefix of the keys, here ${JSON.stringify(prefix)}: servers belong before it, and parameters behind ?`
+    process.emitWarning(`${scheme}://${hosts.join(',')}: ${message}`, 'HoldfastWarning')
   }
   const paths = pathsIn(new URLSearchParams(query), description)
   return {
@@ -40,9 +40,9 @@ export function readUrl(url: string): Settings {
 }
 
 /** A parser of URLs reads `2380` as 0.0.9.76, `10.0.0.010` as 10.0.0.8, and `e1;e2` as one name. */
-function serverAt(protocol: string, place: string): URL {
-  const url = URL.parse(`${protocol}://${place}`) ?? refuse()
-  const host = place.replace(/:\d+$/, '')
+function serverAt(protocol: string, endpoint: string): URL {
+  const url = URL.parse(`${protocol}://${endpoint}`) ?? refuse()
+  const host = endpoint.replace(/:\d+$/, '')
   const isDecimal = host.split('.').map(Number).join('.') === url.hostname
   const isMisread = /^[\d.]+$/.test(host) && !isDecimal && url.hostname !== '127.0.0.1'
   return isMisread || /[\s;&=$\\]/.test(host) ? refuse() : url
@@ -56,8 +56,8 @@ function pathsIn(parameters: URLSearchParams, description: string): Paths {
       'only a URL with etcds:// takes parameters: the files ca, cert and key',
     )
   }
-  const warn = (sentence: string): void =>
-    process.emitWarning(`${description}: ${sentence}`, 'HoldfastWarning')
+  const warn = (message: string): void =>
+    process.emitWarning(`${description}: ${message}`, 'HoldfastWarning')
   if (new Set(names).size < names.length) warn('the URL has a parameter twice: remove one')
   if (parameters.has('cert') !== parameters.has('key'))
     warn('cert and key have no effect alone: give both')

@@ -5,19 +5,19 @@ import { literal, type Statement } from './driver/transaction.ts'
  * A table comment that marks a table whose location honours `?schema=` and pool hooks, unlike one from an
  * earlier release.
  */
-const MARK = 'The records of Holdfast clusters'
+const MARKER_COMMENT = 'The records of Holdfast clusters'
 const COLUMNS =
   'cluster text PRIMARY KEY, stamp text NOT NULL, record text NOT NULL, written timestamptz NOT NULL'
 /** The letters of `holdfast` as the key of an advisory lock. */
 const LOCK = "x'686f6c6466617374'::bigint"
 
-export type Fault = 'foreign' | 'key' | 'heir' | 'unlogged' | 'hidden' | 'fed'
+export type TableDefect = 'foreign' | 'key' | 'heir' | 'unlogged' | 'hidden' | 'fed'
 
 /**
  * The `TableDefect` of the relation `c`, or null. Every read and compare-and-swap re-evaluates it with the
  * table locked.
  */
-export const FAULT = `CASE WHEN c.relkind NOT IN ('r', 'p') THEN 'foreign'
+export const TABLE_DEFECT = `CASE WHEN c.relkind NOT IN ('r', 'p') THEN 'foreign'
   WHEN NOT EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisunique AND indisvalid AND indimmediate
     AND indnkeyatts = 1 AND indpred IS NULL
     AND indkey[0] = (SELECT attnum FROM pg_attribute WHERE attrelid = c.oid AND attname = 'cluster')) THEN 'key'
@@ -38,7 +38,7 @@ export const FAULT = `CASE WHEN c.relkind NOT IN ('r', 'p') THEN 'foreign'
 export const RIGHTS = `CASE WHEN EXISTS (SELECT FROM aclexplode(c.relacl) WHERE grantee <> c.relowner)
   THEN concat(c.oid, c.relacl) END`
 
-const IS_MARKED = `EXISTS (SELECT FROM pg_description WHERE objoid = c.oid AND description = '${MARK}')`
+const IS_MARKED = `EXISTS (SELECT FROM pg_description WHERE objoid = c.oid AND description = '${MARKER_COMMENT}')`
 const HAS_COLUMNS = `(SELECT count(*) = 4 FROM pg_attribute WHERE attrelid = c.oid AND (attname = 'written'
   OR attname IN ('cluster', 'stamp', 'record') AND atttypid IN ('text'::regtype, 'varchar'::regtype)))`
 const NEEDED = "'{SELECT,INSERT,UPDATE}'"
@@ -58,10 +58,10 @@ export interface Relation {
   readonly rights: string | null
   readonly mayEnter: boolean
   readonly mayUse: boolean
-  readonly fault: Fault | null
+  readonly fault: TableDefect | null
 }
 
-export interface Look {
+export interface CatalogSnapshot {
   readonly role: string
   readonly database: string
   /** The schema in which a missing table belongs, and the table's quoted name there. */
@@ -76,7 +76,7 @@ export interface Look {
 }
 
 /** Selects a `CatalogSnapshot`. */
-export function look(table: string, schema: string | undefined): Statement {
+export function snapshotQuery(table: string, schema: string | undefined): Statement {
   return `SELECT to_json(it) FROM (SELECT quote_ident(current_user) AS role, current_database() AS database,
     home, format('%I.%I', coalesce(home, 'public'), ${literal(table)}::name) AS "homeName",
     to_regnamespace(quote_ident(home)) IS NOT NULL AS "hasHome",
@@ -90,7 +90,7 @@ export function look(table: string, schema: string | undefined): Statement {
         has_schema_privilege(n.oid, 'USAGE') AS "mayEnter",
         has_table_privilege(c.oid, 'SELECT') AND has_table_privilege(c.oid, 'INSERT')
           AND has_table_privilege(c.oid, 'UPDATE') AS "mayUse",
-        CASE WHEN ${HAS_COLUMNS} THEN ${FAULT} ELSE 'foreign' END AS fault
+        CASE WHEN ${HAS_COLUMNS} THEN ${TABLE_DEFECT} ELSE 'foreign' END AS fault
       FROM pg_class AS c JOIN pg_namespace AS n ON n.oid = relnamespace
       WHERE relname = ${literal(table)}::name AND relpersistence <> 't' ORDER BY nspname) AS one) AS relations
     FROM coalesce(${literal(schema)}::name, current_schema()) AS home) AS it`
@@ -127,7 +127,7 @@ export function keyChanges(name: string): Statement {
 }
 
 /** A role, or PUBLIC, whose privileges on the table do not look deliberately granted for a node. */
-export interface Stranger {
+export interface UnexpectedGrantee {
   readonly name: string
   /** True when they come from default privileges, and no node can depend on them. */
   readonly isSpare: boolean
@@ -143,7 +143,7 @@ export interface Stranger {
  * table as one role and transfers it to another. On a marked table, exactly the privileges that a node needs
  * count as deliberate, unless a default grants just those.
  */
-export function strangers(name: string): Statement {
+export function unexpectedGrantees(name: string): Statement {
   return `SELECT to_json(it) FROM (SELECT ${GRANTEE} AS name, isdefault AND NOT EXISTS (
       SELECT FROM pg_roles AS r WHERE rolname !~ '^pg_' AND NOT pg_has_role(r.oid, relowner, 'USAGE')
         AND (grantee = 0 OR pg_has_role(r.oid, grantee, 'MEMBER'))
@@ -164,7 +164,7 @@ export function strangers(name: string): Statement {
 
 /** The DDL with which an administrator creates the table. */
 export function definitionOf(name: string, isMarked: boolean): string {
-  const mark = isMarked ? ` COMMENT ON TABLE ${name} IS '${MARK}';` : ''
+  const mark = isMarked ? ` COMMENT ON TABLE ${name} IS '${MARKER_COMMENT}';` : ''
   return `CREATE TABLE ${name} (${COLUMNS});${mark}`
 }
 

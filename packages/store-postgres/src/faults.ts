@@ -1,30 +1,30 @@
 /** Error messages for setups that cannot work or may lose writes. Each says what to do. */
 import { types } from 'node:util'
 import { StoreSetupError } from '@holdfast/store'
-import { definitionOf, type Look, type Relation } from './catalog.ts'
+import { type CatalogSnapshot, definitionOf, type Relation } from './catalog.ts'
 
 const READ_ONLY = 'the server is a replica, or takes no writes: give the address of the primary'
 
-export function serverFault(look: Look): string | undefined {
+export function serverError(look: CatalogSnapshot): string | undefined {
   const { role, isReadOnly, commit, standbys } = look
   if (isReadOnly) return READ_ONLY
   const mayLose = commit === 'off' || (commit === 'local' && standbys !== '')
   const advice = `run ALTER ROLE ${role} SET synchronous_commit = on;`
   return mayLose
     ? `synchronous_commit is ${commit}, so a crash or failover may lose writes: ${advice}`
-    : fsyncFault(look)
+    : fsyncError(look)
 }
 
-export function fsyncFault({
+export function fsyncError({
   syncs,
   standbys,
-}: Pick<Look, 'syncs' | 'standbys'>): string | undefined {
+}: Pick<CatalogSnapshot, 'syncs' | 'standbys'>): string | undefined {
   // Neon keeps its log in a service of its own, which has this name as a standby.
   if (syncs || standbys === 'walproposer') return undefined
   return 'fsync is off, so a crash may lose writes: switch it on'
 }
 
-export function tableFault(relation: Relation, role: string): string | undefined {
+export function tableError(relation: Relation, role: string): string | undefined {
   const { name, fault, mayEnter, mayUse } = relation
   if (fault === 'foreign')
     return `the table ${name} is not of Holdfast: name another one with the option table`
@@ -41,27 +41,30 @@ export function tableFault(relation: Relation, role: string): string | undefined
 }
 
 /** The statements keep the newest row of each cluster. */
-export function keyFault(name: string, mend: string): string {
+export function keyError(name: string, repair: string): string {
   const order = (row: string): string => `(${row}.written, ${row}.ctid)`
   const prune = `DELETE FROM ${name} a USING ${name} b WHERE a.cluster = b.cluster AND ${order('a')} < ${order('b')};`
-  return `the table ${name} has no sound unique key on cluster: wait for a restore to end, or else run BEGIN; LOCK ${name}; ${prune} ${mend}; COMMIT;`
+  return `the table ${name} has no sound unique key on cluster: wait for a restore to end, or else run BEGIN; LOCK ${name}; ${prune} ${repair}; COMMIT;`
 }
 
-export function elsewhereFault(other: Relation, { role, homeName }: Look): string {
+export function notOnSearchPathError(other: Relation, { role, homeName }: CatalogSnapshot): string {
   const own = `For a separate cluster, give the option table=${homeName}`
   const share = `To share its clusters, give the option table=${other.name}, and let its owner run ${grantsOn(other, role)}`
   return `the search_path of ${role} does not find the table ${other.name}. ${own}. ${share}`
 }
 
-export function astrayFault(used: string, wanted: string): string {
+export function ambiguousTableError(used: string, wanted: string): string {
   return `nodes with these settings may keep this cluster in ${used}, but the settings now lead to ${wanted}. To join those nodes, give the option table=${used}. For a separate cluster, give table=${wanted}`
 }
 
-export function rivalFault(gone: string, rival: string): string {
+export function rivalTableError(gone: string, rival: string): string {
   return `while the table ${gone} was gone, new nodes may have begun in ${rival}: start all nodes again with the option table=${rival}, or all with table=${gone}`
 }
 
-export function missingFault({ role, homeName: name, hasHome }: Look, isMarked: boolean): string {
+export function missingTableError(
+  { role, homeName: name, hasHome }: CatalogSnapshot,
+  isMarked: boolean,
+): string {
   const quotedSchema = name.slice(0, name.lastIndexOf('.'))
   const schema = hasHome ? '' : `CREATE SCHEMA IF NOT EXISTS ${quotedSchema}; `
   const advice = `${schema}${definitionOf(name, isMarked)} ${grantsOn({ name, quotedSchema, mayEnter: false }, role)}`
@@ -79,7 +82,7 @@ function grantsOn(
 }
 
 /** Patterns for `code message`, and the advice. Poolers have one code for all their errors, and the driver has none. */
-const MISTAKES: readonly (readonly [RegExp, string])[] = [
+const SETUP_ERRORS: readonly (readonly [RegExp, string])[] = [
   [
     /pg_hba.*(no encryption|SSL off)|(SSL|TLS)( connection)? (is )?required|connection is insecure/i,
     'the server may demand TLS: add sslmode=verify-full to the URL, or else allow this client in pg_hba.conf',
@@ -117,7 +120,7 @@ const MISTAKES: readonly (readonly [RegExp, string])[] = [
 ]
 
 /** Outages that may also be misconfigurations. */
-const DOUBTS: readonly (readonly [RegExp, string])[] = [
+const POSSIBLE_SETUP_ERRORS: readonly (readonly [RegExp, string])[] = [
   [/^ENOTFOUND/, 'the host name does not exist: check it'],
   [/^ECONNREFUSED|^ENOENT/, 'no server listens there: start it, or check the host and the port'],
   [/terminated unexpectedly/, 'the server is down, or is no PostgreSQL: check it, and the port'],
@@ -132,12 +135,12 @@ export function explain(cause: unknown): unknown {
   const errors: readonly Error[] =
     'errors' in cause && Array.isArray(cause.errors) ? cause.errors : [cause]
   const message = errors.map((error) => error.message.trim()).join(', ')
-  const adviceIn = (list: typeof MISTAKES): string | undefined =>
+  const adviceIn = (list: typeof SETUP_ERRORS): string | undefined =>
     list.find(([pattern]) => pattern.test(`${codeOf(cause)} ${message}`))?.[1]
-  const mistake = adviceIn(MISTAKES)
-  if (mistake !== undefined) return new StoreSetupError(`${message}: ${mistake}`, { cause })
-  const doubt = adviceIn(DOUBTS)
-  return doubt === undefined ? cause : new Error(`${message}: ${doubt}`, { cause })
+  const setupAdvice = adviceIn(SETUP_ERRORS)
+  if (setupAdvice !== undefined) return new StoreSetupError(`${message}: ${setupAdvice}`, { cause })
+  const hint = adviceIn(POSSIBLE_SETUP_ERRORS)
+  return hint === undefined ? cause : new Error(`${message}: ${hint}`, { cause })
 }
 
 /** Ignores the numeric code of an abort error, which could be mistaken for a SQLSTATE class. */
@@ -146,6 +149,6 @@ export function codeOf(error: unknown): string {
   return typeof code === 'string' ? code : ''
 }
 
-export function refuse(sentence: string): never {
-  throw new StoreSetupError(sentence)
+export function refuse(message: string): never {
+  throw new StoreSetupError(message)
 }

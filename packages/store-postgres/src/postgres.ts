@@ -1,8 +1,8 @@
 import { type Store, type StoredRecord, StoreSetupError, type StoreTimeline } from '@holdfast/store'
-import { FAULT, RIGHTS } from './catalog.ts'
+import { RIGHTS, TABLE_DEFECT } from './catalog.ts'
 import { Connections } from './driver/connections.ts'
 import { literal, SECRET, type Statement } from './driver/transaction.ts'
-import { explain, keyFault } from './faults.ts'
+import { explain, keyError } from './faults.ts'
 import { type PostgresPool, readSettings } from './settings.ts'
 import { Table } from './table.ts'
 import { isUnsupported, TIMELINE_ID, Timelines } from './timeline.ts'
@@ -40,7 +40,7 @@ function changeOf(table: string, cluster: string, { expected, stamp, timeline }:
  * the table at execution time, when it is locked.
  */
 function statementOf(table: string, cluster: string, swap: Swap | undefined): Statement {
-  const fit = `fit AS (SELECT oid, ${FAULT} IS NULL AS yes, ${RIGHTS} AS rights
+  const fit = `fit AS (SELECT oid, ${TABLE_DEFECT} IS NULL AS yes, ${RIGHTS} AS rights
     FROM pg_class AS c WHERE oid = ${literal(table)}::text::regclass)`
   const done = swap === undefined ? '' : `, done AS (${changeOf(table, cluster, swap)} RETURNING 1)`
   const result =
@@ -60,8 +60,8 @@ export function postgres(database: PostgresPool | string, options: PostgresOptio
   const table = new Table(connections, settings, options.table ?? settings.table ?? 'holdfast')
   /** The clusters whose record this store has held. Writing such a record back is not a bootstrap. */
   const seen = new Set<string>()
-  const ask = async (cluster: string, signal: AbortSignal, swap?: Swap): Promise<Answer> => {
-    const place = table.checkedPlace ?? (await table.check(cluster, false, signal))
+  const execute = async (cluster: string, signal: AbortSignal, swap?: Swap): Promise<Answer> => {
+    const place = table.checkedLocation ?? (await table.check(cluster, false, signal))
     const { name, opening } = place
     if (swap && swap.expected === undefined && !seen.has(cluster))
       await table.confirm(cluster, place, signal)
@@ -69,7 +69,7 @@ export function postgres(database: PostgresPool | string, options: PostgresOptio
     const task = swap ? 'write' : 'read'
     const [answer] = await connections.run<Answer>(task, statements, signal, swap?.text)
     if ((answer?.records?.length ?? 0) > 1)
-      throw new StoreSetupError(keyFault(name, `REINDEX TABLE ${name}`))
+      throw new StoreSetupError(keyError(name, `REINDEX TABLE ${name}`))
     if (answer?.isWritten || answer?.records) seen.add(cluster)
     if (answer?.isFit) {
       void table.grants.inspect(place, answer.rights)
@@ -90,11 +90,11 @@ export function postgres(database: PostgresPool | string, options: PostgresOptio
       table.place && `${settings.server}/${table.place.database}?table=${table.place.name}`,
     check: async (cluster, signal) => void (await table.check(cluster, true, signal).catch(fail)),
     noteStart: (incarnation, signal) => table.grants.noteStart(incarnation, signal),
-    read: async (cluster, signal) => (await ask(cluster, signal).catch(fail)).records?.[0],
+    read: async (cluster, signal) => (await execute(cluster, signal).catch(fail)).records?.[0],
     timeline,
     async swap(cluster, expected, next, signal) {
       try {
-        return (await ask(cluster, signal, { ...next, expected })).isWritten
+        return (await execute(cluster, signal, { ...next, expected })).isWritten
       } catch (error) {
         // The comparison throws if the server has stopped exposing its timeline.
         const mayDiffer = next.timeline !== undefined && isUnsupported(error)

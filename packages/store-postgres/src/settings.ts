@@ -1,7 +1,7 @@
 /** Derives the connection settings from a URL or a pool. */
 import type { Socket } from 'node:net'
 import { checkStoreUrl, StoreSetupError } from '@holdfast/store'
-import { doubtsOfPool, doubtsOfUrl } from './parameters.ts'
+import { poolWarnings, urlWarnings } from './parameters.ts'
 import { modeOf, TLS_PARAMETERS, tlsOf } from './tls.ts'
 
 /** A `Pool` of `pg`. */
@@ -45,7 +45,7 @@ export interface Settings {
   /** The options for a new client. Throws `StoreSetupError`. */
   config(): object
   /** Emits each distinct warning once. */
-  warn(sentence: string): void
+  warn(message: string): void
 }
 
 /** Throws `StoreSetupError`. */
@@ -55,17 +55,17 @@ export function readSettings(database: PostgresPool | string): Settings {
   const url = urlOf(options.connectionString)
   const given = Object.fromEntries(url?.searchParams ?? [])
   const address = addressOf(url === undefined ? options : partsOf(url))
-  const said = new Set<string>()
-  const warn = (sentence: string): void => {
-    if (!said.has(sentence))
-      process.emitWarning(`${address.description}: ${sentence}`, 'HoldfastWarning')
-    said.add(sentence)
+  const warned = new Set<string>()
+  const warn = (message: string): void => {
+    if (!warned.has(message))
+      process.emitWarning(`${address.description}: ${message}`, 'HoldfastWarning')
+    warned.add(message)
   }
   const { channel_binding: binding, schema, replication, sslnegotiation } = given
   if (replication) throw new StoreSetupError('the URL asks for replication: remove that parameter')
   const mode = modeOf(given)
   const ssl = mode === undefined ? undefined : tlsOf(given, mode)
-  for (const doubt of [...doubtsOfPool(options), ...(url ? doubtsOfUrl(url) : [])]) warn(doubt)
+  for (const warning of [...poolWarnings(options), ...(url ? urlWarnings(url) : [])]) warn(warning)
   if (ssl && typeof options.ssl === 'object') {
     warn("the URL's parameters for TLS replace the option ssl of the pool: keep one of them")
   }

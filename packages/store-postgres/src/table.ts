@@ -1,19 +1,19 @@
 /** Finds or creates the store's table, and rejects an unsuitable one. */
 import { StoreSetupError } from '@holdfast/store'
-import type { Look, Row } from './catalog.ts'
+import type { CatalogSnapshot, Row } from './catalog.ts'
 import * as catalog from './catalog.ts'
-import { type Choice, choose, isUsable, type Sight, tableIn } from './choice.ts'
+import { type Choice, choose, type Inspection, isUsable, tableIn } from './choice.ts'
 import type { Connections } from './driver/connections.ts'
 import type { Statement } from './driver/transaction.ts'
 import {
-  astrayFault,
+  ambiguousTableError,
   codeOf,
-  keyFault,
-  missingFault,
+  keyError,
+  missingTableError,
   refuse,
-  rivalFault,
-  serverFault,
-  tableFault,
+  rivalTableError,
+  serverError,
+  tableError,
 } from './faults.ts'
 import { Grants } from './grants.ts'
 import type { Settings } from './settings.ts'
@@ -27,7 +27,7 @@ const MAY_NOT_MAKE = ['42501', '3F000']
 const GRACE_S = { withPsql: 30, otherwise: 3 }
 
 /** Where the table was first found. Later changes of `search_path` do not affect it. */
-export interface Place {
+export interface TableLocation {
   readonly database: string
   readonly schema: string
   /** With the schema, and quoted for SQL. */
@@ -48,7 +48,7 @@ export class Table {
   readonly #bareName: string
   /** The schema in the option `table`. */
   readonly #schema: string | undefined
-  #place: Place | undefined
+  #location: TableLocation | undefined
   #missedAtS: number | undefined
 
   constructor(connections: Connections, settings: Settings, table: string) {
@@ -62,23 +62,23 @@ export class Table {
     this.#schema = plain?.toLowerCase() ?? quoted?.replaceAll('""', '"')
   }
 
-  get place(): Place | undefined {
-    return this.#place
+  get place(): TableLocation | undefined {
+    return this.#location
   }
 
   /** The location, unless the table was missing at the last check. */
-  get checkedPlace(): Place | undefined {
-    return this.#missedAtS === undefined ? this.#place : undefined
+  get checkedLocation(): TableLocation | undefined {
+    return this.#missedAtS === undefined ? this.#location : undefined
   }
 
   /** Rejects with `StoreSetupError` when the server or the table is unsuitable. */
-  async check(cluster: string, mayMake: boolean, signal: AbortSignal): Promise<Place> {
-    const sight = await this.#look(cluster, this.#place, signal)
-    const { look, bare } = sight
-    refuseAny(serverFault({ ...look, commit: bare.commit }))
-    const { relation, opening } = this.#kept(look) ?? (await choose(sight))
+  async check(cluster: string, mayMake: boolean, signal: AbortSignal): Promise<TableLocation> {
+    const inspection = await this.#inspect(cluster, this.#location, signal)
+    const { look, bare } = inspection
+    refuseAny(serverError({ ...look, commit: bare.commit }))
+    const { relation, opening } = this.#kept(look) ?? (await choose(inspection))
     if (relation === undefined) this.#missedAtS ??= process.uptime()
-    const isUrgent = await this.#meetsNewcomer(cluster, signal)
+    const isUrgent = await this.#findsRivalTable(cluster, signal)
     if (relation === undefined) {
       if (!mayMake) refuse(`the table ${look.homeName} is missing: start a node, which makes it`)
       if (!isUrgent) await this.#awaitRestore(look.homeName, signal)
@@ -90,12 +90,12 @@ export class Table {
     if (relation.fault === 'key' && relation.mayEnter) {
       const statements = [...opening, catalog.keyChanges(name)]
       const [changes] = await this.#connections.run<string>('read', statements, signal)
-      refuse(keyFault(name, `ALTER TABLE ${name} ${changes}`))
+      refuse(keyError(name, `ALTER TABLE ${name} ${changes}`))
     }
-    refuseAny(tableFault(relation, look.role))
+    refuseAny(tableError(relation, look.role))
     const { database } = look
-    const place = this.#place ?? { database, schema, name, isMarked, opening }
-    this.#place = place
+    const place = this.#location ?? { database, schema, name, isMarked, opening }
+    this.#location = place
     await this.grants.inspect(place, relation.rights, signal)
     return place
   }
@@ -105,24 +105,32 @@ export class Table {
    * some seconds, and members whose table was dropped have recreated it. So the choice must still be the
    * same.
    */
-  async confirm(cluster: string, { name }: Place, signal: AbortSignal): Promise<void> {
-    const { relation } = await choose(await this.#look(cluster, undefined, signal))
-    if (relation !== undefined && relation.name !== name) refuse(astrayFault(relation.name, name))
+  async confirm(cluster: string, { name }: TableLocation, signal: AbortSignal): Promise<void> {
+    const { relation } = await choose(await this.#inspect(cluster, undefined, signal))
+    if (relation !== undefined && relation.name !== name)
+      refuse(ambiguousTableError(relation.name, name))
   }
 
-  #kept(look: Look): Choice | undefined {
-    const place = this.#place
+  #kept(look: CatalogSnapshot): Choice | undefined {
+    const place = this.#location
     return place && { relation: tableIn(look, place.schema), opening: place.opening }
   }
 
-  async #look(cluster: string, place: Place | undefined, signal: AbortSignal): Promise<Sight> {
+  async #inspect(
+    cluster: string,
+    place: TableLocation | undefined,
+    signal: AbortSignal,
+  ): Promise<Inspection> {
     const [connections, settings] = [this.#connections, this.#settings]
-    const question = catalog.look(this.#bareName, place?.schema ?? this.#schema ?? settings.schema)
-    const again = settings.hasHooks() ? [...catalog.AS_LOGIN, question] : []
-    const statements = [...(place?.opening ?? []), question, ...again]
-    const looks = await connections.run<Look>('read', statements, signal)
-    const [look, bare = look] = looks as [Look, Look?]
-    const rowIn: Sight['rowIn'] = async (name, opening) =>
+    const query = catalog.snapshotQuery(
+      this.#bareName,
+      place?.schema ?? this.#schema ?? settings.schema,
+    )
+    const again = settings.hasHooks() ? [...catalog.AS_LOGIN, query] : []
+    const statements = [...(place?.opening ?? []), query, ...again]
+    const snapshots = await connections.run<CatalogSnapshot>('read', statements, signal)
+    const [look, bare = look] = snapshots as [CatalogSnapshot, CatalogSnapshot?]
+    const rowIn: Inspection['rowIn'] = async (name, opening) =>
       (await connections.run<Row>('read', [...opening, catalog.rowOf(name, cluster)], signal))[0]
     return { look, bare, settings, schema: this.#schema, rowIn }
   }
@@ -131,13 +139,13 @@ export class Table {
    * True when another node started while this table was missing, and created one elsewhere. It will not
    * bootstrap there once this table is back. Rejects if it has already done so.
    */
-  async #meetsNewcomer(cluster: string, signal: AbortSignal): Promise<boolean> {
-    if (this.#place === undefined || this.#missedAtS === undefined) return false
-    const { name } = this.#place
-    const { look, rowIn } = await this.#look(cluster, undefined, signal)
+  async #findsRivalTable(cluster: string, signal: AbortSignal): Promise<boolean> {
+    if (this.#location === undefined || this.#missedAtS === undefined) return false
+    const { name } = this.#location
+    const { look, rowIn } = await this.#inspect(cluster, undefined, signal)
     const rival = tableIn(look, this.#schema ?? this.#settings.schema)
     if (rival === undefined || rival.name === name || !isUsable(rival)) return false
-    return (await rowIn(rival.name, [])) === undefined || refuse(rivalFault(name, rival.name))
+    return (await rowIn(rival.name, [])) === undefined || refuse(rivalTableError(name, rival.name))
   }
 
   /** Rejects while a restore may still recreate the table. */
@@ -146,27 +154,31 @@ export class Table {
     const graceS = programs.includes('psql') ? GRACE_S.withPsql : GRACE_S.otherwise
     if (programs.includes('pg_restore'))
       refuse(`the table ${name} is missing while pg_restore runs: wait for its end`)
-    if (this.#place !== undefined && process.uptime() < Number(this.#missedAtS) + graceS)
+    if (this.#location !== undefined && process.uptime() < Number(this.#missedAtS) + graceS)
       refuse(
         `the table ${name} is gone: unless a restore brings it, the node makes it within ${graceS} s`,
       )
   }
 
-  async #make(look: Look, opening: readonly Statement[], signal: AbortSignal): Promise<void> {
+  async #make(
+    look: CatalogSnapshot,
+    opening: readonly Statement[],
+    signal: AbortSignal,
+  ): Promise<void> {
     const { homeName: name } = look
     if (look.home === null)
       refuse(`the search_path of ${look.role} has no schema to use: give the option table=${name}`)
-    const schema = this.#place?.schema ?? this.#schema ?? this.#settings.schema
+    const schema = this.#location?.schema ?? this.#schema ?? this.#settings.schema
     const rival = schema === undefined ? this.#bareName : undefined
-    const isMarked = this.#place?.isMarked ?? true
+    const isMarked = this.#location?.isMarked ?? true
     const statements = [...opening, ...catalog.create(name, rival, isMarked)]
     await this.#connections.run('write', statements, signal).catch((cause: unknown) => {
       if (!MAY_NOT_MAKE.includes(codeOf(cause))) throw cause
-      throw new StoreSetupError(missingFault(look, isMarked), { cause })
+      throw new StoreSetupError(missingTableError(look, isMarked), { cause })
     })
   }
 }
 
-function refuseAny(sentence: string | undefined): void {
-  if (sentence !== undefined) refuse(sentence)
+function refuseAny(message: string | undefined): void {
+  if (message !== undefined) refuse(message)
 }

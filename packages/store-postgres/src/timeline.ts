@@ -5,8 +5,8 @@
 import type { StoreTimeline } from '@holdfast/store'
 import type { Connections } from './driver/connections.ts'
 import { literal, type Statement } from './driver/transaction.ts'
-import { codeOf, fsyncFault, refuse } from './faults.ts'
-import type { Place } from './table.ts'
+import { codeOf, fsyncError, refuse } from './faults.ts'
+import type { TableLocation } from './table.ts'
 
 /** The name of a WAL file begins with its timeline. `pg_control_checkpoint()` shows a promotion only minutes later. */
 const WAL_TIMELINE = `CASE WHEN NOT pg_is_in_recovery()
@@ -46,7 +46,7 @@ export class Timelines {
     this.#connections = connections
   }
 
-  async read(place: Place, signal: AbortSignal): Promise<StoreTimeline> {
+  async read(place: TableLocation, signal: AbortSignal): Promise<StoreTimeline> {
     const statement = `SELECT json_build_object('id', ${TIMELINE_ID}, 'wal', ${WAL_TIMELINE},
       'syncs', current_setting('fsync')::bool, 'standbys', current_setting('synchronous_standby_names'))
       FROM pg_class AS c WHERE oid = to_regclass(${literal(place.name)})`
@@ -57,7 +57,7 @@ export class Timelines {
       rows[0] ?? refuse(`the table ${place.name} is missing: start a node, which makes it`)
     // With a warning, a standby would pass for a store without timelines.
     if (row.id === null) return {}
-    const timeline = { id: row.id, warning: fsyncFault(row) }
+    const timeline = { id: row.id, warning: fsyncError(row) }
     if (row.wal === 1) return timeline
     const [failoverAgeMs = 0] = (await this.#tryRun<number>(place, FAILOVER_AGE_MS, signal)) ?? []
     return { ...timeline, failoverAgeMs }
@@ -68,7 +68,7 @@ export class Timelines {
    * and rejects.
    */
   async #tryRun<Result>(
-    { opening }: Place,
+    { opening }: TableLocation,
     statement: Statement,
     signal: AbortSignal,
   ): Promise<Result[] | undefined> {
@@ -81,8 +81,8 @@ export class Timelines {
     } catch (error) {
       // A transient error must not disable the protection. Once a statement has worked, only a revoked
       // privilege does.
-      const isPassing = this.#hasWorked.has(statement) && codeOf(error) !== '42501'
-      if (isPassing || !isUnsupported(error)) throw error
+      const isTransient = this.#hasWorked.has(statement) && codeOf(error) !== '42501'
+      if (isTransient || !isUnsupported(error)) throw error
       this.#retryAtS.set(statement, process.uptime() + RETRY_S)
       return undefined
     }

@@ -26,7 +26,7 @@ export function modeOf(given: Parameters): string | undefined {
 }
 
 /** The given parameters that have no effect, because the URL does not switch TLS on. */
-export function idleTlsParameters(given: Parameters): readonly string[] {
+export function unusedTlsParameters(given: Parameters): readonly string[] {
   const isOn = (modeOf(given) ?? 'disable') !== 'disable'
   return isOn ? [] : [...FILES, ...DETAILS].filter((name) => given[name])
 }

@@ -20,7 +20,7 @@ const IN_USE =
 
 /** Result codes of SQLite. */
 const BUSY = 5
-const UNFIT = {
+const SETUP_ERRORS = {
   1: 'has another table called holdfast',
   8: 'may not be written',
   14: 'cannot be opened',
@@ -92,8 +92,8 @@ async function withFile<Result>(
 function throwUnlessBusy(cause: unknown): void {
   const code = Number((cause as { readonly errcode?: number }).errcode) % 256
   if (code === BUSY) return
-  const fault = UNFIT[code as keyof typeof UNFIT]
-  throw fault === undefined
+  const problem = SETUP_ERRORS[code as keyof typeof SETUP_ERRORS]
+  throw problem === undefined
     ? cause
-    : new StoreSetupError(`the file ${fault}: name another one`, { cause })
+    : new StoreSetupError(`the file ${problem}: name another one`, { cause })
 }

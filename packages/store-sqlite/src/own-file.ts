@@ -12,7 +12,7 @@ import {
 import { StoreSetupError } from '@holdfast/store'
 import { firstPage, identityOf } from './first-page.ts'
 
-const ENDINGS = ['-wal', '-shm', '-journal']
+const SUFFIXES = ['-wal', '-shm', '-journal']
 /** Offsets in the first page: see sqlite.org/fileformat.html. */
 const AT = { writeVersion: 18, applicationId: 68, pageType: 100, cellCount: 103, cells: 108 }
 const LEAF = 13
@@ -34,21 +34,21 @@ export function claim(path: string): boolean {
   const stats = orRefuse('opened', () => statSync(path, { bigint: true, throwIfNoEntry: false }))
   const file = stats === undefined ? path : realpathSync(path)
   if (stats?.isFile() === false) refuse('cannot be opened: name a plain file')
-  if (ENDINGS.some((end) => file.endsWith(end) && existsSync(file.slice(0, -end.length))))
+  if (SUFFIXES.some((end) => file.endsWith(end) && existsSync(file.slice(0, -end.length))))
     refuse('belongs to the SQLite database beside it: name another one')
   if (stats !== undefined && stats.size > 0n) {
-    judge(orRefuse('opened', () => firstPage(file, stats)))
+    validateFirstPage(orRefuse('opened', () => firstPage(file, stats)))
     protect(file, Number(stats.mode))
     return true
   }
-  if (ENDINGS.some((end) => existsSync(file + end))) return false
+  if (SUFFIXES.some((end) => existsSync(file + end))) return false
   if (stats === undefined) orRefuse('made', () => closeSync(openSync(file, 'a', 0o600)))
   else if (mayBeOpen(stats)) return false
   else protect(file, Number(stats.mode))
   return true
 }
 
-function judge(page: Buffer): void {
+function validateFirstPage(page: Buffer): void {
   if (page.length < 512 || page.toString('latin1', 0, 16) !== 'SQLite format 3\0')
     refuse('is no SQLite database: name another one')
   const count = page[AT.pageType] === LEAF ? Math.min(page.readUInt16BE(AT.cellCount), 16) : 0
@@ -109,6 +109,6 @@ function orRefuse<Result>(verb: string, action: () => Result): Result {
   }
 }
 
-function refuse(fault: string): never {
-  throw new StoreSetupError(`the file ${fault}`)
+function refuse(problem: string): never {
+  throw new StoreSetupError(`the file ${problem}`)
 }

@@ -5,7 +5,7 @@ import { existsSync } from 'node:fs'
 import { basename, dirname, resolve } from 'node:path'
 import { StoreSetupError } from '@holdfast/store'
 
-const DOUBTS: readonly (readonly [sign: RegExp, advice: string])[] = [
+const SUSPICIOUS_PATTERNS: readonly (readonly [sign: RegExp, advice: string])[] = [
   [/^\/*:memory:|[?&]mode=memory/i, 'processes cannot share a database in memory: name a file'],
   [/^(file|sqlite3?):/i, 'the path begins with a scheme: remove that'],
   [/\?|[;&]\w+=|\.\w+#/, 'the path takes no parameters: remove them'],
@@ -18,10 +18,10 @@ export function fileAt(path: string): string {
   const file = resolve(path)
   // The name of an existing directory is taken literally.
   const unsure = existsSync(dirname(file)) ? basename(path) : path
-  const advice = DOUBTS.find(([sign]) => sign.test(unsure))?.[1]
+  const advice = SUSPICIOUS_PATTERNS.find(([sign]) => sign.test(unsure))?.[1]
   if (advice === undefined) return file
   if (!existsSync(file)) throw new StoreSetupError(`SQLite: ${advice}`)
-  const sentence = `${file} is a plain file of that very name, and holds the record: stop all nodes, and rename it`
-  process.emitWarning(sentence, 'HoldfastWarning')
+  const message = `${file} is a plain file of that very name, and holds the record: stop all nodes, and rename it`
+  process.emitWarning(message, 'HoldfastWarning')
   return file
 }

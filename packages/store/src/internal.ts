@@ -42,11 +42,13 @@ export function certificateIn(text: string, file: string): X509Certificate {
 }
 
 /** Runs an operation on a file named in a URL, and wraps its error in a `StoreSetupError`. */
-export function orRefuse<Result>(fault: string, attempt: () => Result): Result {
+export function orRefuse<Result>(problem: string, attempt: () => Result): Result {
   try {
     return attempt()
   } catch (cause) {
     const { code, message } = cause as NodeJS.ErrnoException
-    throw new StoreSetupError(`${fault} (${code ?? message}): mend the file or the URL`, { cause })
+    throw new StoreSetupError(`${problem} (${code ?? message}): mend the file or the URL`, {
+      cause,
+    })
   }
 }

@@ -11,7 +11,7 @@ export function framed(frame: Uint8Array): Buffer {
 }
 
 /** Receives a socket's frames: first the handshake, then the channel. */
-export interface FrameTaker {
+export interface FrameConsumer {
   readonly frameBytesMax: number
   onFrame(frame: Uint8Array): void
   /** The other side has announced an empty frame, or one that is too long. Nothing follows. */
@@ -21,7 +21,7 @@ export interface FrameTaker {
 /** Parses frames from a socket's byte stream, however it is chunked. */
 export class FrameReader {
   /** Receives the next frame. Without a consumer the reader drops all further bytes. */
-  taker: FrameTaker | undefined
+  consumer: FrameConsumer | undefined
   /** The part of a length that has come. */
   #length = 0
   #headBytes = 0
@@ -32,27 +32,29 @@ export class FrameReader {
   /** The frames may be views of `bytes`, so the caller must not change those afterwards. */
   read(bytes: Uint8Array): void {
     let at = 0
-    while (at < bytes.length && this.taker !== undefined) {
-      const { taker } = this
+    while (at < bytes.length && this.consumer !== undefined) {
+      const { consumer } = this
       at =
-        this.#headBytes < HEAD_BYTES ? this.#head(bytes, at, taker) : this.#body(bytes, at, taker)
+        this.#headBytes < HEAD_BYTES
+          ? this.#head(bytes, at, consumer)
+          : this.#body(bytes, at, consumer)
     }
   }
 
-  #head(bytes: Uint8Array, at: number, taker: FrameTaker): number {
+  #head(bytes: Uint8Array, at: number, consumer: FrameConsumer): number {
     this.#length = this.#length * 256 + (bytes[at] as number)
     this.#headBytes += 1
     if (
       this.#headBytes === HEAD_BYTES &&
-      (this.#length === 0 || this.#length > taker.frameBytesMax)
+      (this.#length === 0 || this.#length > consumer.frameBytesMax)
     ) {
-      this.taker = undefined
-      taker.onBadLength(this.#length)
+      this.consumer = undefined
+      consumer.onBadLength(this.#length)
     }
     return at + 1
   }
 
-  #body(bytes: Uint8Array, at: number, taker: FrameTaker): number {
+  #body(bytes: Uint8Array, at: number, consumer: FrameConsumer): number {
     const count = Math.min(this.#length - this.#filled, bytes.length - at)
     let frame: Uint8Array = new Uint8Array(bytes.buffer, bytes.byteOffset + at, count)
     if (count < this.#length) {
@@ -66,7 +68,7 @@ export class FrameReader {
     this.#filled = 0
     this.#length = 0
     this.#headBytes = 0
-    taker.onFrame(frame)
+    consumer.onFrame(frame)
     return at + count
   }
 }

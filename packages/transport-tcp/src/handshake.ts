@@ -23,24 +23,25 @@ export type Handshake = Generator<undefined, void, Uint8Array>
  * Feeds frames to the handshake. Reading stops when it finishes, unless it has handed the reader to a
  * channel.
  */
-export function shakeHands(
+export function runHandshake(
   reader: FrameReader,
   handshake: Handshake,
-  onStranger: () => void,
+  onWrongProtocol: () => void,
 ): void {
-  const taker = {
+  const consumer = {
     frameBytesMax: HELLO_BYTES_MAX,
     onFrame(frame: Uint8Array): void {
-      if (handshake.next(frame).done === true && reader.taker === taker) reader.taker = undefined
+      if (handshake.next(frame).done === true && reader.consumer === consumer)
+        reader.consumer = undefined
     },
-    onBadLength: onStranger,
+    onBadLength: onWrongProtocol,
   }
-  reader.taker = taker
+  reader.consumer = consumer
   handshake.next()
 }
 
-export function textFrame(...words: readonly unknown[]): Buffer {
-  return framed(Buffer.from(words.join(' '), 'latin1'))
+export function textFrame(...parts: readonly unknown[]): Buffer {
+  return framed(Buffer.from(parts.join(' '), 'latin1'))
 }
 
 export function textOf(frame: Uint8Array): string {

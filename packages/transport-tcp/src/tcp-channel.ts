@@ -29,7 +29,7 @@ export function createTcpChannel(
   const end = (reason: string): void => {
     if (isClosing) return
     isClosing = true
-    reader.taker = undefined
+    reader.consumer = undefined
     endSoon(socket)
     nextTick(() => mailbox.close(reason))
   }
@@ -37,7 +37,7 @@ export function createTcpChannel(
     reading.resume()
     end(reason)
   }
-  reader.taker = {
+  reader.consumer = {
     frameBytesMax,
     onFrame: (frame) => void (mailbox.frame(frame) || close('too many unread frames')),
     onBadLength: (length) => close(`the other side announced a frame of ${length} bytes`),

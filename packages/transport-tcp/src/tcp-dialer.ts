@@ -14,10 +14,10 @@ import {
   socketPathOf,
 } from '@holdfast/transport/internal/sockets'
 import { FrameReader, framed } from './frames.ts'
-import { type Handshake, REFUSED, shakeHands, textFrame, textOf } from './handshake.ts'
+import { type Handshake, REFUSED, runHandshake, textFrame, textOf } from './handshake.ts'
 import { createTcpChannel } from './tcp-channel.ts'
 
-const STRANGER =
+const WRONG_PROTOCOL =
   'the other side speaks another protocol: a proxy or an older node needs ws:// or wss://'
 
 /** All dialed sockets read into this buffer. Otherwise Node.js allocates one for each read, and passes it through a stream. */
@@ -33,8 +33,8 @@ export function dialTcp(dial: Dial): void {
   socket.once('close', () =>
     dial.fail(new TransportError('unreachable', address, 'the connection ended')),
   )
-  shakeHands(reader, getIn(socket, reader, dial), () =>
-    dial.fail(new TransportError('refused', address, STRANGER)),
+  runHandshake(reader, dialerHandshake(socket, reader, dial), () =>
+    dial.fail(new TransportError('refused', address, WRONG_PROTOCOL)),
   )
 }
 
@@ -52,18 +52,18 @@ function connectTo({ target: { address }, options }: Dial, reader: FrameReader):
     throw new Error('the path of a socket is absolute, and has at most 103 bytes')
   }
   const host = hostname.replace(/^\[(.*)\]$/, '$1')
-  const place = { host, port: Number(port), onread, lookup: lookupInTurn(address) }
-  if (protocol === 'tcp:') return connect(place).setNoDelay()
+  const endpoint = { host, port: Number(port), onread, lookup: lookupInTurn(address) }
+  if (protocol === 'tcp:') return connect(endpoint).setNoDelay()
   const name = isIP(host) === 0 ? { servername: host } : {}
   return connectSecurely({
-    ...place,
+    ...endpoint,
     ...name,
     ...dialerTls(options),
     minVersion: 'TLSv1.3',
   }).setNoDelay()
 }
 
-function* getIn(socket: Socket, reader: FrameReader, dial: Dial): Handshake {
+function* dialerHandshake(socket: Socket, reader: FrameReader, dial: Dial): Handshake {
   const { identity, tokens } = dial.options
   const { address, node } = dial.target
   const fail = (text: string, otherwise: string): void => {
@@ -77,7 +77,7 @@ function* getIn(socket: Socket, reader: FrameReader, dial: Dial): Handshake {
   socket.write(textFrame(SUBPROTOCOLS[identity.role]))
   const challenge = textOf(yield)
   const own = answerChallenge(challenge, tokens[identity.role] ?? '')
-  if (own === undefined) return fail(challenge, STRANGER)
+  if (own === undefined) return fail(challenge, WRONG_PROTOCOL)
   socket.write(Buffer.concat([textFrame(own.authorization), framed(helloFrame(identity, node))]))
   const welcome = textOf(yield)
   const [, proof, ends] = welcome.split(' ')

@@ -35,7 +35,7 @@ it('finds the same frames and faults, however a stream is cut and damaged', () =
     const stream = drawStream(random)
     const found = []
     const reader = new FrameReader()
-    reader.taker = {
+    reader.consumer = {
       frameBytesMax,
       onFrame: (frame) => found.push(frame),
       onBadLength: (length) => found.push(length),

@@ -27,9 +27,9 @@ import { clearInterval, setInterval, timeOfDay } from '@holdfast/transport/timer
 
 const GROUP_AND_OTHERS = 0o077
 /** How often the node checks that its files still exist. */
-const LOOK_MS = 2_000
+const CHECK_MS = 2_000
 /** After this many checks (ten minutes) the node also rewrites the existing files. */
-const LOOKS_UNTIL_OLD = 300
+const CHECKS_PER_REFRESH = 300
 
 /**
  * Publishes the token for clients of this port, or of the Unix socket at this path. Resolves with a function
@@ -41,12 +41,12 @@ export async function publishLoopbackToken(
 ): Promise<() => Promise<void>> {
   assertAny(await writeAll(tokenFile(port), token), 'the token')
   let writing: Promise<unknown> = Promise.resolve()
-  let looks = 0
+  let checks = 0
   const timer = setInterval(() => {
-    looks += 1
-    const renew = looks % LOOKS_UNTIL_OLD === 0 ? writeAll : writeMissing
+    checks += 1
+    const renew = checks % CHECKS_PER_REFRESH === 0 ? writeAll : writeMissing
     writing = writing.then(() => renew(tokenFile(port), token))
-  }, LOOK_MS).unref()
+  }, CHECK_MS).unref()
   return async () => {
     clearInterval(timer)
     await writing
@@ -67,7 +67,7 @@ export async function readLoopbackToken(address: string): Promise<string | undef
  * any directory.
  */
 export async function markLoopbackPort(port: number, isMarked: boolean): Promise<void> {
-  const name = markFile(port)
+  const name = markerFile(port)
   if (isMarked) assertAny(await writeAll(name, `${uptime()}`), 'a mark for the next start')
   else await Promise.allSettled(tokenFolders().map((folder) => rm(join(folder, name))))
 }
@@ -77,7 +77,7 @@ export async function markLoopbackPort(port: number, isMarked: boolean): Promise
  * this boot.
  */
 export async function loopbackMarkAgeMs(port: number): Promise<number | undefined> {
-  const ageMs = 1_000 * (uptime() - Number((await readNewest(markFile(port)))?.text))
+  const ageMs = 1_000 * (uptime() - Number((await readNewest(markerFile(port)))?.text))
   return ageMs >= 0 ? ageMs : undefined
 }
 
@@ -86,7 +86,7 @@ export async function loopbackMarkAgeMs(port: number): Promise<number | undefine
  * and so lacks its predecessor's markers. Infinite when no directory is writable.
  */
 export async function loopbackMarksKeptMs(): Promise<number> {
-  const results = await Promise.allSettled(tokenFolders().map(ageOfPlace))
+  const results = await Promise.allSettled(tokenFolders().map(ageOfParent))
   const ages = results.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []))
   return ages.length === 0 ? Number.POSITIVE_INFINITY : Math.max(...ages)
 }
@@ -95,7 +95,7 @@ export async function loopbackMarksKeptMs(): Promise<number> {
  * A container copies a directory up from its image on the first write. Only then does its birth time show the
  * container's age.
  */
-async function ageOfPlace(folder: string): Promise<number> {
+async function ageOfParent(folder: string): Promise<number> {
   await makePrivate(folder)
   await access(folder, constants.W_OK)
   return timeOfDay() - (await stat(dirname(folder))).birthtimeMs
@@ -132,7 +132,7 @@ export function tokenFolders(): readonly string[] {
 
 const tokenFile = (port: number | string): string =>
   `${typeof port === 'number' ? port : createHash('sha256').update(port).digest('hex')}.token`
-const markFile = (port: number): string => `${port}.mark`
+const markerFile = (port: number): string => `${port}.mark`
 
 function writeAll(name: string, text: string): Promise<readonly PromiseSettledResult<void>[]> {
   return Promise.allSettled(tokenFolders().map((folder) => write(folder, name, text)))

@@ -13,13 +13,17 @@ import { http } from './http.ts'
  * What a dialer needs to authenticate: its answer to the challenge, and the HTTP agent that keeps the
  * connection alive.
  */
-export interface Ticket {
+export interface SolvedChallenge {
   readonly answer: Answer
   readonly agent: Agent
 }
 
 /** Asks the listener for a challenge and answers it. Rejects with `TransportError`. */
-export function askForTicket(address: string, token: string, signal: AbortSignal): Promise<Ticket> {
+export function solveChallenge(
+  address: string,
+  token: string,
+  signal: AbortSignal,
+): Promise<SolvedChallenge> {
   const { Agent, get } = http()
   const agent = new Agent({ keepAlive: true, maxSockets: 1, lookup: lookupInTurn(address) })
   const url = new URL(address)

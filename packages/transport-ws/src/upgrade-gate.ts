@@ -18,9 +18,9 @@ const refuse = (status: number, reason: string): Verdict => ({ ok: false, status
  *
  * The path plays no part, because a proxy may pass its own on.
  */
-export function judgeUpgrade(
+export function authorizeUpgrade(
   request: IncomingMessage,
-  door: Door,
+  acceptor: Door,
   isLoopbackOnly: boolean,
 ): Verdict {
   const refused =
@@ -29,7 +29,7 @@ export function judgeUpgrade(
   const { headers, socket } = request
   const role = roleOf(headers['sec-websocket-protocol'])
   if (role === undefined) return refuse(400, 'no known subprotocol was asked for')
-  return door.admit(socket, role, headers.authorization ?? '')
+  return acceptor.admit(socket, role, headers.authorization ?? '')
 }
 
 function checkBrowser(request: IncomingMessage): Verdict | undefined {

@@ -14,7 +14,7 @@ import {
 import type { ClientOptions, WebSocket } from 'ws'
 import { failureOfResponse } from './failure.ts'
 import { ENDS_HEADER, PROOF_HEADER } from './headers.ts'
-import { askForTicket } from './ticket.ts'
+import { solveChallenge } from './ticket.ts'
 import { bytesOf, createWebSocketChannel } from './ws-channel.ts'
 import { wsLibrary } from './ws-library.ts'
 import { type SocketSettings, socketSettings } from './ws-settings.ts'
@@ -26,23 +26,23 @@ export async function dialWebSocket(dial: Dial): Promise<void> {
   const token = options.tokens[role]
   const { WebSocket } = wsLibrary()
   // The token itself is sent only after the listener has shown a certificate, or the shared key.
-  const isReadable = new URL(address).protocol === 'ws:'
-  const ticket =
-    token !== undefined && isReadable ? await askForTicket(address, token, abandoned) : undefined
+  const isPlaintext = new URL(address).protocol === 'ws:'
+  const solved =
+    token !== undefined && isPlaintext ? await solveChallenge(address, token, abandoned) : undefined
   if (abandoned.aborted) return
   const webSocket = new WebSocket(address, [SUBPROTOCOLS[role]], {
     ...clientOptions(dial),
-    ...(ticket === undefined
+    ...(solved === undefined
       ? { headers: token === undefined ? {} : { authorization: bearer(token) } }
-      : { headers: { authorization: ticket.answer.authorization }, agent: ticket.agent }),
+      : { headers: { authorization: solved.answer.authorization }, agent: solved.agent }),
   })
   abandoned.addEventListener('abort', () => webSocket.terminate(), { once: true })
   dial.track(webSocket, () => webSocket.terminate())
-  shakeHands(webSocket, dial, ticket?.answer)
+  runHandshake(webSocket, dial, solved?.answer)
 }
 
 /** `own` checks that the listener knows the token. It is absent when a certificate has shown that already. */
-function shakeHands(webSocket: WebSocket, dial: Dial, own: Answer | undefined): void {
+function runHandshake(webSocket: WebSocket, dial: Dial, own: Answer | undefined): void {
   const { limits, options, target } = dial
   const { address, node } = target
   let upgraded: { readonly socket: Socket; readonly isDirect: boolean } | undefined

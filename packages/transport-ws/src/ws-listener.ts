@@ -11,7 +11,7 @@ import {
 import type { WebSocket } from 'ws'
 import { ENDS_HEADER, PROOF_HEADER } from './headers.ts'
 import { http } from './http.ts'
-import { judgeUpgrade } from './upgrade-gate.ts'
+import { authorizeUpgrade } from './upgrade-gate.ts'
 import { bytesOf, createWebSocketChannel } from './ws-channel.ts'
 import { wsLibrary } from './ws-library.ts'
 import { socketSettings } from './ws-settings.ts'
@@ -31,7 +31,7 @@ const HTTP_SETTINGS = {
 const POLICY_VIOLATION = 1008
 
 /** Returns the function that takes each connection which speaks HTTP. */
-export function serveWebSockets(door: Door, side: Side): (socket: Socket) => void {
+export function serveWebSockets(acceptor: Door, side: Side): (socket: Socket) => void {
   const isLoopbackOnly = isLoopback(side.options.listen?.host ?? '')
   /** The listener's proof for the answer to each request. */
   const proofs = new WeakMap<IncomingMessage, string>()
@@ -45,21 +45,21 @@ export function serveWebSockets(door: Door, side: Side): (socket: Socket) => voi
 
   const server = http().createServer(HTTP_SETTINGS, ({ headers, socket }, response) => {
     if (headers.authorization === SCHEME) {
-      response.writeHead(401, { 'www-authenticate': door.challenges.issue(socket) })
+      response.writeHead(401, { 'www-authenticate': acceptor.challenges.issue(socket) })
     } else response.writeHead(426, { connection: 'close', upgrade: 'websocket' })
     response.end()
   })
   server.on('upgrade', (request, stream, head) => {
     const { socket } = request
-    const verdict = judgeUpgrade(request, door, isLoopbackOnly)
+    const verdict = authorizeUpgrade(request, acceptor, isLoopbackOnly)
     if (!verdict.ok) {
-      door.report(socket, verdict.reason)
+      acceptor.report(socket, verdict.reason)
       stream.end(httpRefusal(verdict.status, verdict.reason), () => stream.destroy())
       return
     }
     if (verdict.proof !== undefined) proofs.set(request, verdict.proof)
     upgrader.handleUpgrade(request, stream, head, (webSocket) =>
-      awaitHello(door, side, { webSocket, socket, admitted: verdict }),
+      awaitHello(acceptor, side, { webSocket, socket, admitted: verdict }),
     )
   })
   // A broken request ends its socket, and nothing else.
@@ -74,13 +74,13 @@ interface Upgraded {
 }
 
 function awaitHello(
-  door: Door,
+  acceptor: Door,
   { limits, track, open }: Side,
   { webSocket, socket, admitted }: Upgraded,
 ): void {
   track(webSocket, () => webSocket.terminate())
   webSocket.once('message', (data, isBinary) => {
-    const { reply, remote } = door.greet(
+    const { reply, remote } = acceptor.greet(
       socket,
       isBinary ? bytesOf(data) : new Uint8Array(),
       admitted,

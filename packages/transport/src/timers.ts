@@ -14,7 +14,7 @@ const timers = realTimers()
 /** Node.js makes this date itself, so its class is never a mocked one. */
 const HostDate = structuredClone(new Date(0)).constructor as DateConstructor
 /** A spy may have taken the place of `Date.now` already. That of `node:test` shows `mock` only to a read. */
-const readTimeOfDay = Reflect.get(HostDate.now, 'mock')
+const readWallClock = Reflect.get(HostDate.now, 'mock')
   ? () => new HostDate().getTime()
   : HostDate.now
 /** Fakes cover this method, but do not replace it. Bun has it on the object itself. */
@@ -63,5 +63,5 @@ export function sharedNow(): Instant {
 
 /** The wall clock, in milliseconds since 1970. An operator or a time daemon may set it. */
 export function timeOfDay(): Millis {
-  return readTimeOfDay()
+  return readWallClock()
 }

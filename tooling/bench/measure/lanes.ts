@@ -10,7 +10,7 @@ export function onNewNames(pair: Pair, from = 0): Pair {
   }
 }
 
-export interface Ran {
+export interface Throughput {
   readonly pairs: number
   readonly pairsPerSecond: number
 }
@@ -19,7 +19,7 @@ export interface Ran {
  * Measures throughput with `inFlight` concurrent loops (lanes). Records nothing per pair, because that would
  * cost as much as the pair.
  */
-export async function runLanes(pair: Pair, inFlight: number, forMs: number): Promise<Ran> {
+export async function runLanes(pair: Pair, inFlight: number, forMs: number): Promise<Throughput> {
   const begin = performance.now()
   const end = begin + forMs
   let pairs = 0

@@ -1,7 +1,7 @@
 import { createLockEngine, type EngineInput, type LockEngine } from '@holdfast/lock-engine'
 import type { LockMode, LockRange, SessionEvent } from '@holdfast/session'
 
-interface Asked {
+interface RequestSpec {
   readonly name: string
   readonly mode: LockMode
   readonly range?: LockRange
@@ -11,7 +11,7 @@ interface Asked {
 }
 
 /** The lock engine of a single-node cluster, driven directly. Checks the outcome of each call. */
-export class LoneNode {
+export class SingleNodeEngine {
   /** Its clock, ms. */
   now = 0
   readonly #engine: LockEngine
@@ -27,19 +27,19 @@ export class LoneNode {
     this.#engine.activate(0)
     this.#engine.open(0)
     for (let session = 1; session <= sessions; session += 1) {
-      this.#give({ kind: 'session-opened', session, label: 'bench' })
+      this.#feed({ kind: 'session-opened', session, label: 'bench' })
     }
   }
 
   /** Some call must complete immediately with `outcome`; with `undefined`, none may complete. */
-  request({ name, session = 1, ...asked }: Asked, outcome: 'granted' | undefined): number {
+  request({ name, session = 1, ...asked }: RequestSpec, outcome: 'granted' | undefined): number {
     this.#number += 1
     const lock = this.#number
     const flags = { noQueue: false, useValue: false, notify: false, alone: true }
     const named = { kind: 'request', call: lock, lock, resource: { space: 'bench', name } } as const
     this.#expect(
       outcome,
-      this.#give({ kind: 'call', session, call: { ...named, ...flags, ...asked } }),
+      this.#feed({ kind: 'call', session, call: { ...named, ...flags, ...asked } }),
     )
     return lock
   }
@@ -48,22 +48,22 @@ export class LoneNode {
     this.#number += 1
     const flags = { noQueue: false, queueFair: false, useValue: false }
     const call = { kind: 'convert', call: this.#number, lock, mode, ...flags } as const
-    this.#expect('granted', this.#give({ kind: 'call', session: 1, call }))
+    this.#expect('granted', this.#feed({ kind: 'call', session: 1, call }))
   }
 
   unlock(lock: number, outcome: 'granted' | 'unlocked', session = 1): void {
     this.#number += 1
     const call = { kind: 'unlock', call: this.#number, lock } as const
-    this.#expect(outcome, this.#give({ kind: 'call', session, call }))
+    this.#expect(outcome, this.#feed({ kind: 'call', session, call }))
   }
 
   /** Does what is due by now, as the driver of an engine does. */
   tick(): void {
     const due = this.#engine.deadline()
-    if (due !== undefined && due <= this.now) this.#give({ kind: 'tick' })
+    if (due !== undefined && due <= this.now) this.#feed({ kind: 'tick' })
   }
 
-  #give(input: EngineInput): readonly SessionEvent[] {
+  #feed(input: EngineInput): readonly SessionEvent[] {
     this.#engine.handle(input, this.now)
     return this.#engine.drain().flatMap((output) => (output.kind === 'event' ? [output.event] : []))
   }

@@ -1,7 +1,7 @@
 /** The CPU cost of a lock as a function of how many other names are locked, and the memory per held lock. */
 import { createRandom } from '@holdfast/primitives'
 import { heapBytes } from './heap-bytes.ts'
-import { LoneNode } from './lone-node.ts'
+import { SingleNodeEngine } from './lone-node.ts'
 import { measureRounds } from './rounds.ts'
 import { tableOf } from './table.ts'
 
@@ -60,7 +60,7 @@ interface Table {
 
 function createTable(held: number): Table {
   const before = heapBytes()
-  const node = new LoneNode(held + 2)
+  const node = new SingleNodeEngine(held + 2)
   for (let name = 0; name < held; name += 1) {
     node.request({ name: `held-${name}`, mode: 'NL' }, 'granted')
   }

@@ -2,7 +2,7 @@
 
 import { createRandom, type Random } from '@holdfast/primitives'
 import type { LockRange } from '@holdfast/session'
-import { LoneNode } from './lone-node.ts'
+import { SingleNodeEngine } from './lone-node.ts'
 import { measureRounds } from './rounds.ts'
 import { tableOf } from './table.ts'
 
@@ -95,12 +95,12 @@ function gapBehind(slot: number): LockRange {
 /** One node that masters one resource, with every slot locked, in random order. */
 class RangedTable {
   readonly held: number
-  readonly #node: LoneNode
+  readonly #node: SingleNodeEngine
   readonly #locks: number[]
 
   constructor(held: number, random: Random) {
     this.held = held
-    this.#node = new LoneNode(held + 2)
+    this.#node = new SingleNodeEngine(held + 2)
     this.#locks = Array.from({ length: held }, () => 0)
     for (const slot of shuffled(held, random)) {
       this.#locks[slot] = this.request(heldIn(slot), 'granted')

@@ -8,7 +8,7 @@ export function memoryOf(pids: readonly number[], field = 'Pss'): number {
 }
 
 /** The CPU time used by the processes' live threads, in µs. */
-export function processorTimeOf(pids: readonly number[]): number {
+export function cpuTimeOf(pids: readonly number[]): number {
   const ofThreads = (pid: number): number[] =>
     readdirSync(`/proc/${pid}/task`).map((task) =>
       Number.parseInt(read(pid, `task/${task}/schedstat`), 10),

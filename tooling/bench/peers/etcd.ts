@@ -1,5 +1,5 @@
 import { Etcd3 } from 'etcd3'
-import { findProgram, type PeerLocks, type Server, startServer } from './server.ts'
+import { type BaselineLocks, findProgram, type Server, startServer } from './server.ts'
 
 const LEASE_SECONDS = 30
 
@@ -18,7 +18,7 @@ export function startEtcd(): Promise<Server> {
 }
 
 /** Puts a key that does not exist yet, under the lease of the client, and then deletes it. */
-export async function openEtcdLocks(port: number): Promise<PeerLocks> {
+export async function openEtcdLocks(port: number): Promise<BaselineLocks> {
   const client = new Etcd3({ hosts: `http://127.0.0.1:${port}` })
   const lease = await client.lease(LEASE_SECONDS).grant()
   return {

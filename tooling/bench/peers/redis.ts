@@ -1,6 +1,6 @@
 import { Redis } from 'ioredis'
 import type { Pair } from '../measure/lanes.ts'
-import { findProgram, type PeerLocks, type Server, startServer } from './server.ts'
+import { type BaselineLocks, findProgram, type Server, startServer } from './server.ts'
 
 /** Deletes the key only when it still has the token that its owner set. */
 const UNLOCK =
@@ -33,7 +33,7 @@ export async function setKeys(client: Redis, many: number): Promise<void> {
   }
 }
 
-export interface RedisLocks extends PeerLocks {
+export interface RedisLocks extends BaselineLocks {
   /** Does not wait for the answer to the unlock. */
   readonly pairWithoutWait: Pair
   /** Like `pair`, over a connection without pipelining. */

@@ -5,14 +5,14 @@ import { setTimeout as delay } from 'node:timers/promises'
 import getPort from 'get-port'
 import type { Pair } from '../measure/lanes.ts'
 import { NotMeasured } from '../measure/row.ts'
-import { makeFolder, removeFolder } from './folder.ts'
+import { makeTempDir, removeTempDir } from './folder.ts'
 
 export interface Server extends AsyncDisposable {
   readonly port: number
   readonly pid: number
 }
 
-export interface PeerLocks extends Disposable {
+export interface BaselineLocks extends Disposable {
   readonly pair: Pair
 }
 
@@ -39,7 +39,7 @@ for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
 
 export async function startServer(options: ServerOptions): Promise<Server> {
   const { program, user, endWith = 'SIGKILL' } = options
-  const folder = makeFolder()
+  const folder = makeTempDir()
   if (user !== undefined) execFileSync('chown', [user, folder])
   const port = await getPort()
   options.prepare?.(folder, port)
@@ -54,7 +54,7 @@ export async function startServer(options: ServerOptions): Promise<Server> {
   const child = spawn('setpriv', command, { stdio: 'ignore', cwd: folder })
   const kill = (): void => {
     child.kill(endWith)
-    removeFolder(folder)
+    removeTempDir(folder)
   }
   running.add(kill)
   await untilListening(port, () => child.exitCode !== null)

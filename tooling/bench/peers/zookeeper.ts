@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import zookeeper from 'node-zookeeper-client'
-import { findProgram, type PeerLocks, type Server, startServer } from './server.ts'
+import { type BaselineLocks, findProgram, type Server, startServer } from './server.ts'
 
 export function startZooKeeper(): Promise<Server> {
   const jar = findProgram('zookeeper', '/usr/share/java/zookeeper.jar')
@@ -19,7 +19,7 @@ export function startZooKeeper(): Promise<Server> {
 }
 
 /** Creates an ephemeral node, and then deletes it. The usual lock recipe needs one call more. */
-export async function openZooKeeperLocks(port: number): Promise<PeerLocks> {
+export async function openZooKeeperLocks(port: number): Promise<BaselineLocks> {
   const client = zookeeper.createClient(`127.0.0.1:${port}`)
   client.connect()
   await once(client, 'connected')

@@ -21,20 +21,20 @@ export const agentRows: readonly Row[] = [
     what: 'Python through the agent, 1 in flight, median latency',
     against: 'Node.js at the same node',
     atMost: 2,
-    measure: (options) => besideNode(pythonPairs(), options),
+    measure: (options) => compareWithNode(pythonPairs(), options),
   },
   {
     name: 'agent-go',
     what: 'Go through the agent, 1 in flight, median latency',
     against: 'Node.js at the same node',
     atMost: 2,
-    measure: (options) => besideNode(goPairs(), options),
+    measure: (options) => compareWithNode(goPairs(), options),
   },
   {
     name: 'agent-redis-py',
     what: 'Python through the agent, 1 in flight, median latency',
     against: "redis-py's lock",
-    measure: besideRedis,
+    measure: compareWithRedis,
   },
   {
     name: 'agent-memory',
@@ -46,7 +46,10 @@ export const agentRows: readonly Row[] = [
 ]
 
 /** Both sides use one name, so they have the same master. */
-async function besideNode(command: readonly string[], options: MeasureOptions): Promise<Finding> {
+async function compareWithNode(
+  command: readonly string[],
+  options: MeasureOptions,
+): Promise<Finding> {
   const { transport, forMs } = options
   await using daemons = await startDaemons({ transport })
   await using agent = await startAgent(daemons.addresses[0] ?? '')
@@ -56,7 +59,7 @@ async function besideNode(command: readonly string[], options: MeasureOptions): 
   return inMs(await compare(program.latency, fromNode, forMs, warmUpMsOf(forMs)))
 }
 
-async function besideRedis({ transport, forMs }: MeasureOptions): Promise<Finding> {
+async function compareWithRedis({ transport, forMs }: MeasureOptions): Promise<Finding> {
   const command = pythonPairs({ withRedis: true })
   await using redis = await startRedis()
   await using daemons = await startDaemons({ transport })
@@ -92,11 +95,11 @@ interface Holder extends Disposable {
 /** To the agent each connection is a program. Resolves with the grant. */
 function hold(path: string, name: string): Promise<Holder> {
   const socket = connect(path)
-  const say = (line: object): void => void socket.write(`${JSON.stringify(line)}\n`)
-  const ping = (): void => say({ kind: 'ping', sent: Math.floor(performance.now()) })
+  const send = (line: object): void => void socket.write(`${JSON.stringify(line)}\n`)
+  const ping = (): void => send({ kind: 'ping', sent: Math.floor(performance.now()) })
   let pings: NodeJS.Timeout | undefined
   socket.on('close', () => clearInterval(pings))
-  say({ kind: 'hello', version: 1, name })
+  send({ kind: 'hello', version: 1, name })
   return new Promise((resolve, reject) => {
     const lines = createInterface(socket).on('error', reject)
     lines.on('close', () => reject(new Error('the agent has closed a connection')))
@@ -105,7 +108,7 @@ function hold(path: string, name: string): Promise<Holder> {
       if (kind === 'hello') {
         ping()
         pings = setInterval(ping, PING_MS)
-        say({ kind: 'request', call: 1, lock: 1, name, alone: true })
+        send({ kind: 'request', call: 1, lock: 1, name, alone: true })
       } else if (outcome === 'granted') {
         resolve({ isLost: () => socket.destroyed, [Symbol.dispose]: () => void socket.destroy() })
       } else if (kind !== 'pong') socket.destroy(new Error(`the agent says ${text}`))

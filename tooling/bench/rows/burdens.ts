@@ -6,7 +6,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { type Cluster, connect, type Lock, type Lockspace } from '@holdfast/client'
 import getPort from 'get-port'
 import type { Finding, Row } from '../measure/row.ts'
-import { type Side, startSide } from '../sides/start-side.ts'
+import { type BenchChild, startChild } from '../sides/start-side.ts'
 import { CLIENT_TOKEN } from '../sides/tokens.ts'
 import { BOUND_MS } from './turns.ts'
 
@@ -19,7 +19,7 @@ interface Scene {
   stopFirst(signal: NodeJS.Signals): Promise<void>
 }
 
-interface Burden {
+interface StressCase {
   readonly what: string
   readonly nodes?: number
   /**
@@ -34,7 +34,7 @@ const AFTER_MS = 2_000
 const RECOVERY_MS = 12_000
 const shared = { mode: 'PR' } as const
 
-const burdens: Readonly<Record<string, Burden>> = {
+const stressCases: Readonly<Record<string, StressCase>> = {
   flood: {
     what: '100,000 requests come in one `Promise.all`',
     prepare:
@@ -45,7 +45,7 @@ const burdens: Readonly<Record<string, Burden>> = {
   close: {
     what: 'a session with 500,000 locks closes',
     async prepare({ cluster, first }) {
-      await inTurn(500_000, (name) => first.acquire(name))
+      await inBatches(500_000, (name) => first.acquire(name))
       return () => cluster.close()
     },
   },
@@ -53,14 +53,14 @@ const burdens: Readonly<Record<string, Burden>> = {
     what: 'a session discards 200,000 locks with their lockspace',
     async prepare({ cluster }) {
       const space = await cluster.openLockspace('opened')
-      await inTurn(200_000, (name) => space.acquire(name))
+      await inBatches(200_000, (name) => space.acquire(name))
       return () => space.leave({ force: 'discard' })
     },
   },
   notify: {
     what: '64 denied requests notify 20,000 holders',
     async prepare({ first, second }) {
-      await inTurn(20_000, () => first.acquire('one', shared))
+      await inBatches(20_000, () => first.acquire('one', shared))
       const call = { name: 'one', mode: 'EX', noQueue: true, tellHolders: true } as const
       return () => atOnce(64, () => second.enqueue(call).completion)
     },
@@ -68,7 +68,7 @@ const burdens: Readonly<Record<string, Burden>> = {
   search: {
     what: 'the deadlock search reads 10,000 holders and 1,000 waiters',
     async prepare({ first, second }) {
-      await inTurn(10_000, () => first.enqueue({ name: 'one', ...shared }).completion)
+      await inBatches(10_000, () => first.enqueue({ name: 'one', ...shared }).completion)
       return () => atOnce(1_000, () => second.enqueue({ name: 'one', mode: 'EX' }))
     },
   },
@@ -87,7 +87,7 @@ const burdens: Readonly<Record<string, Burden>> = {
     nodes: 3,
     async prepare({ first, second, stopFirst }) {
       for (const space of [first, second])
-        await inTurn(200_000, (name) => space.acquire(name, shared))
+        await inBatches(200_000, (name) => space.acquire(name, shared))
       return () => stopFirst('SIGKILL')
     },
   },
@@ -96,7 +96,7 @@ const burdens: Readonly<Record<string, Burden>> = {
     nodes: 3,
     async prepare({ first, stopFirst }) {
       const locks: Lock[] = []
-      await inTurn(200_000, async (name) => locks.push(await first.acquire(name)))
+      await inBatches(200_000, async (name) => locks.push(await first.acquire(name)))
       const former = locks[0]?.handle.session
       return async () => {
         const since = performance.now()
@@ -109,22 +109,22 @@ const burdens: Readonly<Record<string, Burden>> = {
   },
 }
 
-export const burdenRows: readonly Row[] = Object.entries(burdens).map(([name, burden]) => ({
+export const stressRows: readonly Row[] = Object.entries(stressCases).map(([name, stressCase]) => ({
   name: `turns-${name}`,
-  what: `the same while ${burden.what}`,
+  what: `the same while ${stressCase.what}`,
   against: `${BOUND_MS} ms`,
   atMost: 1,
-  measure: () => measure(burden),
+  measure: () => measure(stressCase),
 }))
 
-async function measure({ nodes = 1, prepare }: Burden): Promise<Finding> {
+async function measure({ nodes = 1, prepare }: StressCase): Promise<Finding> {
   const ports = await atOnce(nodes, () => getPort())
   await using sides = new AsyncDisposableStack()
-  const members = ports.map((port) => sides.use(startSide('member', port, ...ports)))
-  const addresses = await Promise.all(members.map((member) => member.hear()))
+  const members = ports.map((port) => sides.use(startChild('member', port, ...ports)))
+  const addresses = await Promise.all(members.map((member) => member.receive()))
   await using cluster = await open(addresses[0])
   await using other = await open(addresses.at(-1))
-  const [firstNode, lastNode] = [members[0], members.at(-1)] as [Side, Side]
+  const [firstNode, lastNode] = [members[0], members.at(-1)] as [BenchChild, BenchChild]
   const act = await prepare({
     cluster,
     first: cluster.lockspace('bench'),
@@ -134,19 +134,19 @@ async function measure({ nodes = 1, prepare }: Burden): Promise<Finding> {
       await delay(RECOVERY_MS)
     },
   })
-  await using modest = startSide('modest', addresses.at(-1) ?? '')
-  await modest.hear()
-  lastNode.say('measure')
+  await using modest = startChild('modest', addresses.at(-1) ?? '')
+  await modest.receive()
+  lastNode.send('measure')
   const outcome = await act()
   await delay(AFTER_MS)
   const { ratio, detail } = await findingOf(lastNode, modest)
   return { ratio, detail: typeof outcome === 'string' ? `${detail}; ${outcome}` : detail }
 }
 
-async function findingOf(node: Side, modest: Side): Promise<Finding> {
-  for (const side of [node, modest]) side.say('tell')
-  const { p999, longest } = JSON.parse(await node.hear()) as Record<'p999' | 'longest', number>
-  const { isKept, waitedMs } = JSON.parse(await modest.hear()) as {
+async function findingOf(node: BenchChild, modest: BenchChild): Promise<Finding> {
+  for (const side of [node, modest]) side.send('tell')
+  const { p999, longest } = JSON.parse(await node.receive()) as Record<'p999' | 'longest', number>
+  const { isKept, waitedMs } = JSON.parse(await modest.receive()) as {
     isKept: boolean
     waitedMs: number
   }
@@ -169,6 +169,6 @@ function atOnce<Result>(
   return Promise.all(Array.from({ length: count }, (_, at) => call(`order/${from + at}`)))
 }
 
-export async function inTurn(count: number, call: (name: string) => unknown): Promise<void> {
+export async function inBatches(count: number, call: (name: string) => unknown): Promise<void> {
   for (let from = 0; from < count; from += 1_000) await atOnce(1_000, call, from)
 }

@@ -7,9 +7,9 @@ import { latencies, type Pair, runLanes } from '../measure/lanes.ts'
 import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
 import { openEtcdLocks, startEtcd } from '../peers/etcd.ts'
 import { openRedisLocks, type RedisLocks, startRedis } from '../peers/redis.ts'
-import type { PeerLocks, Server } from '../peers/server.ts'
+import type { BaselineLocks, Server } from '../peers/server.ts'
 import { openZooKeeperLocks, startZooKeeper } from '../peers/zookeeper.ts'
-import { type Side, startSide } from '../sides/start-side.ts'
+import { type BenchChild, startChild } from '../sides/start-side.ts'
 import { CLIENT_TOKEN } from '../sides/tokens.ts'
 import { type Echo, openEcho } from './echo.ts'
 
@@ -29,7 +29,7 @@ export const clientRows: readonly Row[] = [
     what: 'the same, processor time of both sides',
     against: 'batching ws echo, as pairs',
     atMost: 2,
-    measure: measureProcessorTime,
+    measure: measureCpuTime,
   },
   {
     name: 'client-1',
@@ -70,8 +70,8 @@ export const clientRows: readonly Row[] = [
 ]
 
 /** Connects to the node whose address the child process reports. */
-export async function connectTo(node: Side): Promise<Cluster> {
-  return connect(await node.hear(), { token: CLIENT_TOKEN })
+export async function connectTo(node: BenchChild): Promise<Cluster> {
+  return connect(await node.receive(), { token: CLIENT_TOKEN })
 }
 
 async function withRedis(
@@ -79,7 +79,7 @@ async function withRedis(
   measure: (space: Lockspace, redis: RedisLocks) => Promise<Finding>,
 ): Promise<Finding> {
   await using server = await startRedis()
-  await using daemon = startSide('node')
+  await using daemon = startChild('node')
   await using cluster = await connectTo(daemon)
   using redis = await openRedisLocks(server.port, inFlight)
   return await measure(cluster.lockspace('bench'), redis)
@@ -117,8 +117,8 @@ async function compareLatency(ours: Pair, theirs: Pair, forMs: number): Promise<
   return inMs(await compare(latency(ours), latency(theirs), forMs))
 }
 
-async function measureProcessorTime({ forMs }: MeasureOptions): Promise<Finding> {
-  await using daemon = startSide('node')
+async function measureCpuTime({ forMs }: MeasureOptions): Promise<Finding> {
+  await using daemon = startChild('node')
   await using cluster = await connectTo(daemon)
   await using echo = await openEcho()
   const compared = await compare(
@@ -148,11 +148,11 @@ export function costOf(
 /** Such a store writes each lock to its disk, and Holdfast does not. */
 async function measureStore(
   start: () => Promise<Server>,
-  open: (port: number) => Promise<PeerLocks>,
+  open: (port: number) => Promise<BaselineLocks>,
   forMs: number,
 ): Promise<Finding> {
   await using server = await start()
-  await using daemon = startSide('node')
+  await using daemon = startChild('node')
   await using cluster = await connectTo(daemon)
   using store = await open(server.port)
   const compared = await compare(

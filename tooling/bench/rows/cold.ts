@@ -6,10 +6,10 @@
 import getPort from 'get-port'
 import { type Compared, compared, inMs, medians } from '../measure/compare.ts'
 import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
-import { makeFolder, removeFolder } from '../peers/folder.ts'
+import { makeTempDir, removeTempDir } from '../peers/folder.ts'
 import { startRedis } from '../peers/redis.ts'
 import { untilListening } from '../peers/server.ts'
-import { type Side, startSide } from '../sides/start-side.ts'
+import { type BenchChild, startChild } from '../sides/start-side.ts'
 
 const ROUNDS = 9
 const QUIET_ROUNDS = 3
@@ -51,58 +51,58 @@ async function measureStart(): Promise<Finding> {
 
 async function measureQuiet({ forMs }: MeasureOptions): Promise<Finding> {
   const quietMs = Math.min(QUIET_MS, QUIET_SHARE * forMs)
-  const pairs: (readonly [Newcomer, Newcomer])[] = []
+  const pairs: (readonly [ColdClient, ColdClient])[] = []
   for (let round = 0; round < QUIET_ROUNDS; round += 1) {
     pairs.push([await openHoldfast(), await openRedis()])
   }
   // All are quiet at the same time, and wake up one by one.
   const woken = pairs.flat().map(({ side }, at) => {
-    side.say(String(quietMs + at * APART_MS))
-    return side.hear()
+    side.send(String(quietMs + at * APART_MS))
+    return side.receive()
   })
   const figures = (await Promise.all(woken)).map(Number)
   const rounds = pairs.map((_, round) =>
     compared(figures[2 * round] ?? Number.NaN, figures[2 * round + 1] ?? Number.NaN),
   )
-  await Promise.all(pairs.flat().map((newcomer) => newcomer.end()))
+  await Promise.all(pairs.flat().map((coldClient) => coldClient.end()))
   const { ratio, detail } = inMs(medians(rounds))
   const less = quietMs < QUIET_MS ? `; quiet for ${quietMs / 1_000} s only` : ''
   return { ratio, detail: detail + less }
 }
 
 /** A new client of a new server. It has taken its first locks, and some more. */
-interface Newcomer {
+interface ColdClient {
   /** The median latency in the first second, and that of the first hundred locks. */
   readonly inSecondMs: number
   readonly inHundredMs: number
-  readonly side: Side
+  readonly side: BenchChild
   end(): Promise<void>
 }
 
-async function openHoldfast(): Promise<Newcomer> {
-  const folder = makeFolder()
+async function openHoldfast(): Promise<ColdClient> {
+  const folder = makeTempDir()
   const port = await getPort()
-  const daemon = startSide('daemon', port, folder)
+  const daemon = startChild('daemon', port, folder)
   await untilListening(port)
-  return newcomer('holdfast', `ws://127.0.0.1:${port}`, async () => {
+  return coldClient('holdfast', `ws://127.0.0.1:${port}`, async () => {
     await daemon[Symbol.asyncDispose]()
-    removeFolder(folder)
+    removeTempDir(folder)
   })
 }
 
-async function openRedis(): Promise<Newcomer> {
+async function openRedis(): Promise<ColdClient> {
   const server = await startRedis()
-  return newcomer('redis', String(server.port), () => server[Symbol.asyncDispose]())
+  return coldClient('redis', String(server.port), () => server[Symbol.asyncDispose]())
 }
 
-async function newcomer(
-  whose: string,
+async function coldClient(
+  system: string,
   where: string,
   endServer: () => PromiseLike<void>,
-): Promise<Newcomer> {
-  const side = startSide('newcomer', whose, where)
-  const inSecondMs = Number(await side.hear())
-  const inHundredMs = Number(await side.hear())
+): Promise<ColdClient> {
+  const side = startChild('newcomer', system, where)
+  const inSecondMs = Number(await side.receive())
+  const inHundredMs = Number(await side.receive())
   const end = async (): Promise<void> => {
     await side[Symbol.asyncDispose]()
     await endServer()

@@ -8,7 +8,7 @@ import { compared, inMs, WARM_UP_MS } from '../measure/compare.ts'
 import { type Pair, runLanes } from '../measure/lanes.ts'
 import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
 import { holdMany, openSessions } from '../sides/hold-many.ts'
-import { startSide } from '../sides/start-side.ts'
+import { startChild } from '../sides/start-side.ts'
 import { CLIENT_TOKEN } from '../sides/tokens.ts'
 import { unlocking } from './client.ts'
 
@@ -33,14 +33,14 @@ export const consoleRows: readonly Row[] = [
 async function measure({ forMs }: MeasureOptions): Promise<Finding> {
   await using stack = new AsyncDisposableStack()
   const [watched, plain] = [await startLoaded(stack), await startLoaded(stack)]
-  const page = stack.use(startSide('console', watched.address, SEARCH))
-  await page.hear()
-  await inTurns([watched.pair, plain.pair], 2 * WARM_UP_MS)
+  const page = stack.use(startChild('console', watched.address, SEARCH))
+  await page.receive()
+  await interleaved([watched.pair, plain.pair], 2 * WARM_UP_MS)
   const cpuBefore = await page.cpuMs()
-  const [ours = 0, theirs = 0] = await inTurns([watched.pair, plain.pair], LONGER * forMs)
+  const [ours = 0, theirs = 0] = await interleaved([watched.pair, plain.pair], LONGER * forMs)
   const share = (100 * ((await page.cpuMs()) - cpuBefore)) / (LONGER * forMs)
-  page.say('tell')
-  const answers = await page.hear()
+  page.send('tell')
+  const answers = await page.receive()
   if (!answers.includes(`bench/${SEARCH}`) || !answers.includes('"arrows"')) {
     throw new Error(`the page did not get its answers: ${answers.slice(-200)}`)
   }
@@ -49,7 +49,7 @@ async function measure({ forMs }: MeasureOptions): Promise<Finding> {
 }
 
 async function startLoaded(stack: AsyncDisposableStack): Promise<{ address: string; pair: Pair }> {
-  const address = await stack.use(startSide('node')).hear()
+  const address = await stack.use(startChild('node')).receive()
   const open = async () => stack.use(await connect(address, { token: CLIENT_TOKEN }))
   await holdMany(LOCKS, await openSessions(LOCKS, open))
   const waiter = (await open()).lockspace('bench')
@@ -58,7 +58,7 @@ async function startLoaded(stack: AsyncDisposableStack): Promise<{ address: stri
 }
 
 /** The mean time of each pair, ms. A median would hide the pauses that queries cause. */
-async function inTurns(pairs: readonly Pair[], forMs: number): Promise<readonly number[]> {
+async function interleaved(pairs: readonly Pair[], forMs: number): Promise<readonly number[]> {
   const sides = pairs.map((pair) => ({ pair, count: 0, ms: 0 }))
   for (const end = performance.now() + forMs; performance.now() < end; ) {
     for (const side of sides) {

@@ -3,11 +3,11 @@ import { setTimeout as delay } from 'node:timers/promises'
 import type { Cluster } from '@holdfast/client'
 import { type Compared, compare, compared, inMs, median, medians } from '../measure/compare.ts'
 import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
-import { processorTimeOf, withChildren } from '../measure/system.ts'
+import { cpuTimeOf, withChildren } from '../measure/system.ts'
 import { openPostgresLocks, type PostgresLocks, startPostgres } from '../peers/postgres.ts'
 import { callerAt } from '../sides/bare-socket.ts'
 import { startDaemons, warmUpMsOf } from '../sides/daemons.ts'
-import { startSide } from '../sides/start-side.ts'
+import { startChild } from '../sides/start-side.ts'
 import { thousands } from './client.ts'
 
 const CLIENTS = 64
@@ -17,7 +17,7 @@ const QUEUED_MS = 3
 const KILLS = 5
 
 const against = 'PostgreSQL advisory locks'
-const crowdOf = ({ scale }: MeasureOptions): number => Math.ceil(CLIENTS * scale)
+const clientCountOf = ({ scale }: MeasureOptions): number => Math.ceil(CLIENTS * scale)
 
 export const contendedRows: readonly Row[] = [
   {
@@ -25,20 +25,20 @@ export const contendedRows: readonly Row[] = [
     what: 'one name, 64 clients on one node: grants per second, in order',
     against,
     atLeast: 1.5,
-    measure: (options) => withBoth(crowdOf(options), options, compareGrants),
+    measure: (options) => withBoth(clientCountOf(options), options, compareGrants),
   },
   {
     name: 'contended-3',
     what: 'the same with clients that start on all three nodes',
     against,
     atLeast: 1.2,
-    measure: (options) => withBoth(crowdOf(options), options, compareGrants, 3),
+    measure: (options) => withBoth(clientCountOf(options), options, compareGrants, 3),
   },
   {
     name: 'contended-bare',
     what: 'the same without Holdfast: one bare queue',
     against,
-    measure: (options) => withBoth(crowdOf(options), options, compareGrants, 'bare'),
+    measure: (options) => withBoth(clientCountOf(options), options, compareGrants, 'bare'),
   },
   {
     name: 'hand-off',
@@ -65,7 +65,7 @@ export const contendedRows: readonly Row[] = [
 /** One client: takes the lock, and gives the function that unlocks it. */
 type Client = () => Promise<() => Promise<unknown>>
 
-interface Party {
+interface Contender {
   readonly clients: readonly Client[]
   /** The arguments with which another process finds the lock. */
   readonly owner: readonly (string | number)[]
@@ -76,19 +76,19 @@ interface Party {
 }
 
 /** How many of the three nodes have clients, or `bare` for the minimal queue server. */
-type Place = 1 | 3 | 'bare'
+type Topology = 1 | 3 | 'bare'
 
 async function withBoth(
   count: number,
   options: MeasureOptions,
-  measure: (ours: Party, theirs: Party, forMs: number) => Promise<Finding>,
-  place: Place = 1,
+  measure: (ours: Contender, theirs: Contender, forMs: number) => Promise<Finding>,
+  topology: Topology = 1,
 ): Promise<Finding> {
   await using server = await startPostgres(count + 100)
   await using parts = new AsyncDisposableStack()
-  const ours = await (place === 'bare'
+  const ours = await (topology === 'bare'
     ? openBare(parts, count, options)
-    : openOurs(parts, count, options, place))
+    : openOurs(parts, count, options, topology))
   const postgres: PostgresLocks[] = []
   while (postgres.length < count) postgres.push(await openPostgresLocks(server.port))
   const clients = postgres.map(
@@ -99,8 +99,8 @@ async function withBoth(
       },
   )
   const theirs = { clients, owner: ['postgres', server.port, KEY], pids: withChildren(server.pid) }
-  const warmUpMs = place === 'bare' ? 0 : warmUpMsOf(options.forMs)
-  for (const party of [ours, theirs]) await takeTurns(party, warmUpMs)
+  const warmUpMs = topology === 'bare' ? 0 : warmUpMsOf(options.forMs)
+  for (const contender of [ours, theirs]) await takeTurns(contender, warmUpMs)
   const { ratio, detail } = await measure(ours, theirs, options.forMs)
   return { ratio, detail: `${detail}; over ${options.transport}` }
 }
@@ -110,7 +110,7 @@ async function openOurs(
   count: number,
   options: MeasureOptions,
   nodes: number,
-): Promise<Party> {
+): Promise<Contender> {
   const { connect, addresses, pids } = parts.use(await startDaemons(options))
   const clusters: Cluster[] = []
   while (clusters.length < count) clusters.push(await connect(clusters.length % nodes))
@@ -130,9 +130,9 @@ async function openBare(
   parts: AsyncDisposableStack,
   count: number,
   { transport }: MeasureOptions,
-): Promise<Party> {
-  const side = parts.use(startSide('bare', transport, 'queue'))
-  const address = await side.hear()
+): Promise<Contender> {
+  const side = parts.use(startChild('bare', transport, 'queue'))
+  const address = await side.receive()
   const calls = await Promise.all(Array.from({ length: count }, () => callerAt(address)))
   return {
     clients: calls.map((call) => () => call().then(() => call)),
@@ -141,7 +141,7 @@ async function openBare(
   }
 }
 
-async function compareGrants(ours: Party, theirs: Party, forMs: number): Promise<Finding> {
+async function compareGrants(ours: Contender, theirs: Contender, forMs: number): Promise<Finding> {
   const [own, other] = [turnsOf(ours), turnsOf(theirs)]
   const rates = await compare(own.round, other.round, forMs)
   const figures = `${thousands(rates.ours)}/s, ${thousands(rates.theirs)}/s`
@@ -159,17 +159,17 @@ interface Turns {
   disorder: number
 }
 
-function turnsOf(party: Party): Turns {
-  const all = [process.pid, ...party.pids]
+function turnsOf(contender: Contender): Turns {
+  const all = [process.pid, ...contender.pids]
   const turns: Turns = {
     costs: [],
     disorder: 0,
     async round(forMs) {
-      const before = processorTimeOf(all)
+      const before = cpuTimeOf(all)
       const since = performance.now()
-      const { grants, disorder } = await takeTurns(party, forMs)
+      const { grants, disorder } = await takeTurns(contender, forMs)
       const seconds = (performance.now() - since) / 1_000
-      turns.costs.push((processorTimeOf(all) - before) / grants)
+      turns.costs.push((cpuTimeOf(all) - before) / grants)
       turns.disorder += disorder
       return grants / seconds
     },
@@ -183,22 +183,22 @@ function turnsOf(party: Party): Turns {
  * its node that is older than its immediate predecessor.
  */
 async function takeTurns(
-  { clients, nodes = 1 }: Party,
+  { clients, nodes = 1 }: Contender,
   forMs: number,
 ): Promise<{ grants: number; disorder: number }> {
   const counts = { grants: 0, disorder: 0 }
-  const lines = Array.from({ length: nodes }, () => ({ asked: 0, waiting: new Set<number>() }))
+  const queues = Array.from({ length: nodes }, () => ({ asked: 0, waiting: new Set<number>() }))
   const end = performance.now() + forMs
   const loop = async (lock: Client, number: number): Promise<void> => {
-    const line = lines[number % nodes]
-    for (let round = 0; line !== undefined && performance.now() < end; round += 1) {
-      line.asked += 1
-      const own = line.asked
+    const queue = queues[number % nodes]
+    for (let round = 0; queue !== undefined && performance.now() < end; round += 1) {
+      queue.asked += 1
+      const own = queue.asked
       // In the first round all requests are in flight at once.
-      if (round > 0) line.waiting.add(own)
+      if (round > 0) queue.waiting.add(own)
       const unlock = await lock()
-      const [oldest = own] = line.waiting
-      if (line.waiting.delete(own) && own - oldest > 1) counts.disorder += 1
+      const [oldest = own] = queue.waiting
+      if (queue.waiting.delete(own) && own - oldest > 1) counts.disorder += 1
       counts.grants += 1
       await unlock()
     }
@@ -207,11 +207,11 @@ async function takeTurns(
   return counts
 }
 
-async function measureHandOff(ours: Party, theirs: Party, forMs: number): Promise<Finding> {
-  const side = (party: Party) => async (roundMs: number) => {
+async function measureHandOff(ours: Contender, theirs: Contender, forMs: number): Promise<Finding> {
+  const side = (contender: Contender) => async (roundMs: number) => {
     const times: number[] = []
     const end = performance.now() + roundMs
-    while (performance.now() < end) times.push(await handOff(party.clients))
+    while (performance.now() < end) times.push(await handOff(contender.clients))
     return median(times)
   }
   return inMs(await compare(side(ours), side(theirs), forMs), 2)
@@ -231,7 +231,7 @@ async function handOff([first, second]: readonly Client[]): Promise<number> {
   return took
 }
 
-async function measureKills(ours: Party, theirs: Party): Promise<Finding> {
+async function measureKills(ours: Contender, theirs: Contender): Promise<Finding> {
   const rounds: Compared[] = []
   for (let round = 0; round < KILLS; round += 1) {
     rounds.push(compared(await killHolder(ours), await killHolder(theirs)))
@@ -239,9 +239,9 @@ async function measureKills(ours: Party, theirs: Party): Promise<Finding> {
   return inMs(medians(rounds), 2)
 }
 
-async function killHolder({ clients: [client], owner }: Party): Promise<number> {
-  await using holder = startSide('owner', ...owner)
-  if ((await holder.hear()) !== 'held') throw new Error('the holder has no lock')
+async function killHolder({ clients: [client], owner }: Contender): Promise<number> {
+  await using holder = startChild('owner', ...owner)
+  if ((await holder.receive()) !== 'held') throw new Error('the holder has no lock')
   const next = client?.()
   await delay(10 * QUEUED_MS)
   const from = performance.now()

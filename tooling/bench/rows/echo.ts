@@ -5,7 +5,7 @@ import { decode, encode } from '@msgpack/msgpack'
 import { WebSocket } from 'ws'
 import type { Pair } from '../measure/lanes.ts'
 import { MessageBatch, messagesOf } from '../sides/message-batch.ts'
-import { startSide } from '../sides/start-side.ts'
+import { startChild } from '../sides/start-side.ts'
 
 export interface Echo extends AsyncDisposable {
   /** Two sequential round trips. */
@@ -15,8 +15,8 @@ export interface Echo extends AsyncDisposable {
 
 /** `packed`: both sides encode and decode objects, as programs without a custom wire format do. */
 export async function openEcho(form: 'raw' | 'packed' = 'raw'): Promise<Echo> {
-  const side = startSide('echo', form)
-  const socket = new WebSocket(await side.hear(), { perMessageDeflate: false })
+  const side = startChild('echo', form)
+  const socket = new WebSocket(await side.receive(), { perMessageDeflate: false })
   await new Promise((resolve) => socket.once('open', resolve))
   const batch = new MessageBatch((frame) => socket.send(frame))
   const waiting: (() => void)[] = []

@@ -3,7 +3,7 @@ import { fileLocks, type OpenFile } from '@holdfast/client/files'
 import { type Compared, compare, inMs, median } from '../measure/compare.ts'
 import { latencies, type Pair } from '../measure/lanes.ts'
 import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
-import { startSide } from '../sides/start-side.ts'
+import { startChild } from '../sides/start-side.ts'
 import { connectTo, unlocking } from './client.ts'
 
 export const fileRows: readonly Row[] = [
@@ -27,7 +27,7 @@ export const fileRows: readonly Row[] = [
 const STEP = 20
 
 async function measureFreeRange({ forMs }: MeasureOptions): Promise<Finding> {
-  await using daemon = startSide('node')
+  await using daemon = startChild('node')
   await using cluster = await connectTo(daemon)
   const file = await fileLocks(cluster).open('free')
   const plain = unlocking(cluster.lockspace('bench'))
@@ -35,7 +35,7 @@ async function measureFreeRange({ forMs }: MeasureOptions): Promise<Finding> {
 }
 
 async function measureManyRanges({ forMs }: MeasureOptions): Promise<Finding> {
-  await using daemon = startSide('node')
+  await using daemon = startChild('node')
   await using cluster = await connectTo(daemon)
   const withRanges = async (count: number): Promise<(call: Call) => Pair> => {
     const open = (): Promise<OpenFile> => fileLocks(cluster).open(`with-${count}`)

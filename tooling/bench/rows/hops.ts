@@ -6,11 +6,11 @@ import type { Lockspace } from '@holdfast/client'
 import { compare, median } from '../measure/compare.ts'
 import { onNewNames, type Pair, runLanes } from '../measure/lanes.ts'
 import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
-import { processorTimeOf } from '../measure/system.ts'
+import { cpuTimeOf } from '../measure/system.ts'
 import { openRedisLocks, startRedis } from '../peers/redis.ts'
 import { callerAt } from '../sides/bare-socket.ts'
 import { type Daemons, startDaemons, warmUpMsOf } from '../sides/daemons.ts'
-import { startSide } from '../sides/start-side.ts'
+import { startChild } from '../sides/start-side.ts'
 import { thousands, unlocking } from './client.ts'
 
 const MANY = 128
@@ -74,7 +74,7 @@ export const hopRows: readonly Row[] = [
   },
 ]
 
-interface Party {
+interface Contender {
   readonly pair: Pair
   readonly isBare?: true
   /** True when no name is used twice. */
@@ -86,8 +86,8 @@ interface Party {
 async function measureNew(options: MeasureOptions, inFlight: number): Promise<Finding> {
   await using daemons = await startDaemons(options)
   const pair = onNewNames(unlocking(await spaceAt(daemons, 0), { timeoutMs: 5_000 }))
-  const party = { pair, pids: daemons.pids, isNew: true } as const
-  return await againstRedis(party, Math.ceil(inFlight * options.scale), options)
+  const contender = { pair, pids: daemons.pids, isNew: true } as const
+  return await againstRedis(contender, Math.ceil(inFlight * options.scale), options)
 }
 
 /** Three programs use each name alike, and each began at another node. */
@@ -128,11 +128,15 @@ async function measureMoved(options: MeasureOptions): Promise<Finding> {
 
 async function measureBare(options: MeasureOptions, hasRelay: boolean): Promise<Finding> {
   const { transport } = options
-  await using echo = startSide('bare', hasRelay && transport === 'unix' ? 'tcp' : transport, 'echo')
+  await using echo = startChild(
+    'bare',
+    hasRelay && transport === 'unix' ? 'tcp' : transport,
+    'echo',
+  )
   await using relay = hasRelay
-    ? startSide('bare', transport, 'relay', await echo.hear())
+    ? startChild('bare', transport, 'relay', await echo.receive())
     : undefined
-  const call = await callerAt(await (relay ?? echo).hear())
+  const call = await callerAt(await (relay ?? echo).receive())
   const pids = [echo, relay].flatMap((side) => side?.pid ?? [])
   return await againstRedis({ pair: () => call().then(call), pids, isBare: true }, 1, options)
 }
@@ -142,15 +146,15 @@ async function spaceAt(daemons: Daemons, index: number): Promise<Lockspace> {
 }
 
 async function againstRedis(
-  ours: Party,
+  ours: Contender,
   inFlight: number,
   { forMs, transport }: MeasureOptions,
 ): Promise<Finding> {
   await using server = await startRedis()
   using redis = await openRedisLocks(server.port, inFlight)
   const pair = ours.isNew ? onNewNames(redis.pair) : redis.pair
-  const [own, other] = [ours, { pair, pids: [server.pid] }].map((party) =>
-    rateOf(party, inFlight),
+  const [own, other] = [ours, { pair, pids: [server.pid] }].map((contender) =>
+    rateOf(contender, inFlight),
   ) as [Rate, Rate]
 
   const rates = await compare(
@@ -172,14 +176,14 @@ interface Rate {
   cost(): string
 }
 
-function rateOf({ pair, pids }: Party, inFlight: number): Rate {
+function rateOf({ pair, pids }: Contender, inFlight: number): Rate {
   const all = [process.pid, ...pids]
   const costs: number[] = []
   return {
     async round(forMs) {
-      const before = processorTimeOf(all)
+      const before = cpuTimeOf(all)
       const { pairs, pairsPerSecond } = await runLanes(pair, inFlight, forMs)
-      costs.push((processorTimeOf(all) - before) / pairs)
+      costs.push((cpuTimeOf(all) - before) / pairs)
       return pairsPerSecond
     },
     cost: () => `${median(costs).toFixed(0)} µs`,

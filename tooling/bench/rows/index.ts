@@ -1,6 +1,6 @@
 import type { Row } from '../measure/row.ts'
 import { agentRows } from './agent.ts'
-import { burdenRows } from './burdens.ts'
+import { stressRows } from './burdens.ts'
 import { clientRows } from './client.ts'
 import { coldRows } from './cold.ts'
 import { consoleRows } from './console.ts'
@@ -18,7 +18,7 @@ import { replicaRows } from './replicas.ts'
 import { rightsRows } from './rights.ts'
 import { scaleRows } from './scale.ts'
 import { storeRows } from './store.ts'
-import { turnRows } from './turns.ts'
+import { eventLoopRows } from './turns.ts'
 
 /** The rows of `pnpm bench cluster`. Their nodes are daemons. */
 const clusterRows: readonly Row[] = [
@@ -51,7 +51,7 @@ export const rows: readonly Row[] = [
   ...memoryRows,
   ...scaleRows,
   ...fileRows,
-  ...turnRows,
-  ...burdenRows,
+  ...eventLoopRows,
+  ...stressRows,
   ...reclaimRows,
 ]

@@ -1,10 +1,10 @@
 /** Heap usage of locks and names, compared with Redis keys. */
 
 import { heapBytes } from '../measure/heap-bytes.ts'
-import { LoneNode } from '../measure/lone-node.ts'
+import { SingleNodeEngine } from '../measure/lone-node.ts'
 import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
 import { openRedisLocks, setKeys, startRedis } from '../peers/redis.ts'
-import { startSide } from '../sides/start-side.ts'
+import { startChild } from '../sides/start-side.ts'
 
 export const memoryRows: readonly Row[] = [
   {
@@ -73,17 +73,17 @@ function measureHeld(many: number): Promise<Held> {
 
 /** `option`: a name in `USUAL`. */
 export async function holdLocks(many: number, option = ''): Promise<Held> {
-  await using node = startSide('node')
-  await using crowd = startSide('crowd', await node.hear(), many, option)
-  await crowd.hear()
+  await using node = startChild('node')
+  await using crowd = startChild('crowd', await node.receive(), many, option)
+  await crowd.receive()
   const before = await node.heapBytes()
-  const client = Number(await crowd.hear())
+  const client = Number(await crowd.receive())
   return { node: ((await node.heapBytes()) - before) / many, client }
 }
 
 function measureIdle(many: number): number {
   const before = heapBytes()
-  const node = new LoneNode(many)
+  const node = new SingleNodeEngine(many)
   for (let name = 0; name < many; name += 1) {
     node.unlock(node.request({ name: `order/${name}`, mode: 'EX' }, 'granted'), 'unlocked')
   }

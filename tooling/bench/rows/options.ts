@@ -1,7 +1,7 @@
 /** What a usual option adds to the cost of a lock. Each row gives the worst option, and lists them all. */
 import { compare, median } from '../measure/compare.ts'
 import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
-import { processorTimeOf } from '../measure/system.ts'
+import { cpuTimeOf } from '../measure/system.ts'
 import { startDaemons, warmUpMsOf } from '../sides/daemons.ts'
 import { USUAL } from '../sides/usual-options.ts'
 import { costOf, unlocking } from './client.ts'
@@ -29,7 +29,7 @@ export const optionRows: readonly Row[] = [
 async function measureTime(options: MeasureOptions): Promise<Finding> {
   await using daemons = await startDaemons(options)
   const space = (await daemons.connect(0)).lockspace('bench')
-  const nodes = { cpuMs: async (): Promise<number> => processorTimeOf(daemons.pids) / 1_000 }
+  const nodes = { cpuMs: async (): Promise<number> => cpuTimeOf(daemons.pids) / 1_000 }
   const lanes = Math.ceil(128 * options.scale)
   const plain = costOf(unlocking(space), nodes, lanes)
   const sides = Object.entries(USUAL).map(

@@ -4,7 +4,7 @@ import { type AddressInfo, createConnection, createServer, type Socket } from 'n
 import { connect, type Lock } from '@holdfast/client'
 import getPort from 'get-port'
 import type { Row } from '../measure/row.ts'
-import { type Side, startSide } from '../sides/start-side.ts'
+import { type BenchChild, startChild } from '../sides/start-side.ts'
 import { CLIENT_TOKEN } from '../sides/tokens.ts'
 import { BOUND_MS } from './turns.ts'
 
@@ -50,9 +50,9 @@ export const reclaimRows: readonly Row[] = [
 async function reclaim(count: number): Promise<{ readonly ms: number; readonly p999: number }> {
   const ports = await Promise.all([1, 2, 3].map(() => getPort()))
   await using sides = new AsyncDisposableStack()
-  const members = ports.map((port) => sides.use(startSide('member', port, ...ports)))
+  const members = ports.map((port) => sides.use(startChild('member', port, ...ports)))
   // A client dials again when its first node cannot serve yet, and would begin at the second one.
-  for (const address of await Promise.all(members.map((member) => member.hear()))) {
+  for (const address of await Promise.all(members.map((member) => member.receive()))) {
     await using probe = await connect(address, { token: CLIENT_TOKEN })
     await probe.ready()
   }
@@ -64,7 +64,7 @@ async function reclaim(count: number): Promise<{ readonly ms: number; readonly p
     const names = Array.from({ length: 1_000 }, (_, at) => `order/${locks.length + at}`)
     locks.push(...(await Promise.all(names.map((name) => space.acquire(name)))))
   }
-  for (const member of members) member.say('measure')
+  for (const member of members) member.send('measure')
   const since = performance.now()
   balancer.cutFirst()
   // The answer comes when the masters have each lock.
@@ -74,9 +74,9 @@ async function reclaim(count: number): Promise<{ readonly ms: number; readonly p
   return { ms, p999: Math.max(...(await Promise.all(members.map(percentileOf)))) }
 }
 
-async function percentileOf(member: Side): Promise<number> {
-  member.say('tell')
-  return (JSON.parse(await member.hear()) as { readonly p999: number }).p999
+async function percentileOf(member: BenchChild): Promise<number> {
+  member.send('tell')
+  return (JSON.parse(await member.receive()) as { readonly p999: number }).p999
 }
 
 /** Proxies the first connection to the first node, and later ones to the second. */

@@ -4,8 +4,8 @@ import type { Lock } from '@holdfast/client'
 import { median } from '../measure/compare.ts'
 import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
 import { type Daemons, startDaemons } from '../sides/daemons.ts'
-import { startSide } from '../sides/start-side.ts'
-import { inTurn } from './burdens.ts'
+import { startChild } from '../sides/start-side.ts'
+import { inBatches } from './burdens.ts'
 import { thousands } from './client.ts'
 
 const LOCKS = 200_000
@@ -52,7 +52,7 @@ async function holdAtFirst(daemons: Daemons, count: number, more = {}): Promise<
   const first = (await daemons.connect(0)).lockspace('bench')
   const last = (await daemons.connect(2)).lockspace('bench')
   const locks: Lock[] = []
-  await inTurn(count, async (name) => {
+  await inBatches(count, async (name) => {
     await using _ = await first.acquire(name, shared)
     locks.push(await last.acquire(name, { ...shared, ...more }))
   })
@@ -80,15 +80,15 @@ async function measureUnaffected(
   await using daemons = await startDaemons(options)
   const count = LOCKS * options.scale
   const locks = await holdAtFirst(daemons, count)
-  await using bystander = startSide('bystander', ...daemons.addresses.slice(1).toReversed())
-  await bystander.hear()
+  await using bystander = startChild('bystander', ...daemons.addresses.slice(1).toReversed())
+  await bystander.receive()
   const since = performance.now()
   process.kill(daemons.pids[0] ?? Number.NaN, signal)
   await untilBack(daemons)
   const seconds = ((performance.now() - since) / 1_000).toFixed(1)
   await delay(AFTER_MS)
-  bystander.say('tell')
-  const [local, remote] = JSON.parse(await bystander.hear()) as [number, number]
+  bystander.send('tell')
+  const [local, remote] = JSON.parse(await bystander.receive()) as [number, number]
   locks.find((lock) => !lock.held)?.signal.throwIfAborted()
   const waits = `${local.toFixed(0)} ms with a local master, ${remote.toFixed(0)} ms with a remote one`
   const detail = `${waits}; ${thousands(count)} locks were back after ${seconds} s; over ${options.transport}`
@@ -116,16 +116,16 @@ async function measureBack(options: MeasureOptions): Promise<Finding> {
 async function recoveryMs(options: MeasureOptions, isLoaded: boolean): Promise<number> {
   await using daemons = await startDaemons(options)
   const locks = await holdAtFirst(daemons, LOCKS_UNDER_LOAD * options.scale, { useValue: true })
-  await using flooder = startSide('flooder', daemons.addresses[2] ?? '')
-  await flooder.hear()
-  if (isLoaded) flooder.say('begin')
+  await using flooder = startChild('flooder', daemons.addresses[2] ?? '')
+  await flooder.receive()
+  if (isLoaded) flooder.send('begin')
   await delay(FLOOD_MS)
   process.kill(daemons.pids[0] ?? Number.NaN, 'SIGKILL')
   const viewAt = await untilBack(daemons)
   const tookMs = performance.now() - viewAt
   locks.find((lock) => !lock.held)?.signal.throwIfAborted()
   // A flooder that has failed would flatter the result, and this rejects then.
-  if (isLoaded) await Promise.all([flooder.hear(), flooder.say('tell')])
+  if (isLoaded) await Promise.all([flooder.receive(), flooder.send('tell')])
   return tookMs
 }
 

@@ -3,7 +3,7 @@ import { createNode } from '@holdfast/node'
 import getPort from 'get-port'
 import { compare } from '../measure/compare.ts'
 import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
-import { startSide } from '../sides/start-side.ts'
+import { startChild } from '../sides/start-side.ts'
 import { CLIENT_TOKEN, PEER_TOKEN } from '../sides/tokens.ts'
 import { rate, thousands, unlocking } from './client.ts'
 import { openEcho } from './echo.ts'
@@ -21,9 +21,9 @@ export const remoteRows: readonly Row[] = [
 ]
 
 async function measure({ forMs }: MeasureOptions): Promise<Finding> {
-  await using master = startSide('master', MANY)
+  await using master = startChild('master', MANY)
   const port = await getPort()
-  master.say(`ws://127.0.0.1:${port}`)
+  master.send(`ws://127.0.0.1:${port}`)
   await using node = await createNode({
     name: 'near',
     // Otherwise this node would become the master of the names that it uses, after 8 s.
@@ -32,12 +32,12 @@ async function measure({ forMs }: MeasureOptions): Promise<Finding> {
     clientToken: CLIENT_TOKEN,
     peerToken: PEER_TOKEN,
     quickStart: true,
-    peers: [{ node: 'far', address: await master.hear() }],
+    peers: [{ node: 'far', address: await master.receive() }],
   })
   await using cluster = await node.connect()
   await using echo = await openEcho()
   await using packed = await openEcho('packed')
-  if ((await master.hear()) !== 'mastered') throw new Error('the far node did not become master')
+  if ((await master.receive()) !== 'mastered') throw new Error('the far node did not become master')
   const pair = unlocking(cluster.lockspace('bench'))
   const { ours, theirs, ratio } = await compare(rate(pair, MANY), rate(echo.pair, MANY), forMs)
   const objects = await compare(rate(pair, MANY), rate(packed.pair, MANY), forMs / 2)

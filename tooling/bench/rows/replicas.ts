@@ -3,7 +3,7 @@ import { compare, type Round } from '../measure/compare.ts'
 import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
 import { startPostgres } from '../peers/postgres.ts'
 import { warmUpMsOf } from '../sides/daemons.ts'
-import { startSide } from '../sides/start-side.ts'
+import { startChild } from '../sides/start-side.ts'
 import { thousands } from './client.ts'
 
 const IN_FLIGHT = 16
@@ -21,15 +21,15 @@ export const replicaRows: readonly Row[] = [
 async function measure({ forMs }: MeasureOptions): Promise<Finding> {
   await using server = await startPostgres()
   await using sides = new AsyncDisposableStack()
-  const start = async (whose: string): Promise<Round> => {
+  const start = async (system: string): Promise<Round> => {
     const replicas = [1, 2, 3].map((number) =>
-      sides.use(startSide('replica', whose, server.port, number, IN_FLIGHT)),
+      sides.use(startChild('replica', system, server.port, number, IN_FLIGHT)),
     )
-    const hearAll = (): Promise<string[]> => Promise.all(replicas.map((one) => one.hear()))
-    await hearAll()
+    const receiveAll = (): Promise<string[]> => Promise.all(replicas.map((one) => one.receive()))
+    await receiveAll()
     return async (roundMs) => {
-      for (const replica of replicas) replica.say(String(roundMs))
-      return (await hearAll()).reduce((sum, rate) => sum + Number(rate), 0)
+      for (const replica of replicas) replica.send(String(roundMs))
+      return (await receiveAll()).reduce((sum, rate) => sum + Number(rate), 0)
     }
   }
   const [own, other] = [await start('holdfast'), await start('postgres')]

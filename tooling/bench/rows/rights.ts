@@ -4,8 +4,8 @@ import { connect } from '@holdfast/client'
 import { accessFileAt } from '@holdfast/node/daemon'
 import { type Compared, compared, medians, WARM_UP_MS } from '../measure/compare.ts'
 import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
-import { makeFolder } from '../peers/folder.ts'
-import { startSide } from '../sides/start-side.ts'
+import { makeTempDir } from '../peers/folder.ts'
+import { startChild } from '../sides/start-side.ts'
 import { connectTo, costOf, unlocking } from './client.ts'
 
 /** Host noise exceeds the target bound, so the sides alternate in many short rounds. */
@@ -22,14 +22,14 @@ export const rightsRows: readonly Row[] = [
 ]
 
 async function measure({ forMs }: MeasureOptions): Promise<Finding> {
-  const path = join(makeFolder(), 'access.json')
+  const path = join(makeTempDir(), 'access.json')
   const file = accessFileAt(path)
   for (let team = 1; team < 100; team += 1) await file.addUser({ name: `team-${team}` })
   const lock = ['billing', 'billing-*', 'be*']
   const { token } = await file.addUser({ name: 'bench', lock, quota: { locks: 1_000 } })
-  await using guarded = startSide('node', path)
-  await using plain = startSide('node')
-  await using user = await connect(await guarded.hear(), { token })
+  await using guarded = startChild('node', path)
+  await using plain = startChild('node')
+  await using user = await connect(await guarded.receive(), { token })
   await using anybody = await connectTo(plain)
   const withRights = costOf(unlocking(user.lockspace('bench')), guarded)
   const without = costOf(unlocking(anybody.lockspace('bench')), plain)

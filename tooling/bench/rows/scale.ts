@@ -2,15 +2,15 @@
  * Whether a lock costs the same when there are many others. Holdfast is measured against itself.
  */
 import { totalmem } from 'node:os'
-import { LoneNode } from '../measure/lone-node.ts'
+import { SingleNodeEngine } from '../measure/lone-node.ts'
 import type { NameRow } from '../measure/names.ts'
 import { measureRanges } from '../measure/ranges.ts'
 import { measureRounds } from '../measure/rounds.ts'
 import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
-import { startSide } from '../sides/start-side.ts'
+import { startChild } from '../sides/start-side.ts'
 
 /** The heap in which five million names fit, with memory left for the machine. */
-const ROOM_BYTES = 12 * 2 ** 30
+const LARGE_HEAP_BYTES = 12 * 2 ** 30
 const WAITERS = [10, 10_000]
 
 export const scaleRows: readonly Row[] = [
@@ -40,9 +40,9 @@ export const scaleRows: readonly Row[] = [
 ]
 
 async function namesCost({ forMs, many }: MeasureOptions): Promise<Finding> {
-  const most = totalmem() > ROOM_BYTES ? 5 * many : 2 * many
-  await using side = startSide('names', forMs / 6, most)
-  const rows = JSON.parse(await side.hear()) as readonly NameRow[]
+  const most = totalmem() > LARGE_HEAP_BYTES ? 5 * many : 2 * many
+  await using side = startChild('names', forMs / 6, most)
+  const rows = JSON.parse(await side.receive()) as readonly NameRow[]
   const ratios = (of: (row: (typeof rows)[number]) => number): readonly number[] =>
     rows.map((row) => of(row) / of(rows[0] ?? row))
   const names = most.toLocaleString('en')
@@ -70,16 +70,16 @@ function rangesCost({ forMs }: MeasureOptions): Finding {
 
 /** One name with a holder and waiters, each in a session of its own. */
 class Queue {
-  readonly #node: LoneNode
+  readonly #node: SingleNodeEngine
   /** By session: the lock that it holds or waits for. */
   readonly #locks: number[] = []
   #holder = 0
 
   constructor(waiters: number) {
     const sessions = waiters + 1
-    this.#node = new LoneNode(2 * sessions, sessions)
+    this.#node = new SingleNodeEngine(2 * sessions, sessions)
     for (let session = 0; session < sessions; session += 1) {
-      this.#locks.push(this.#ask(session, session === 0 ? 'granted' : undefined))
+      this.#locks.push(this.#request(session, session === 0 ? 'granted' : undefined))
     }
   }
 
@@ -90,11 +90,11 @@ class Queue {
   readonly run = (): void => {
     const holder = this.#holder
     this.#node.unlock(this.#locks[holder] ?? 0, 'granted', holder + 1)
-    this.#locks[holder] = this.#ask(holder, undefined)
+    this.#locks[holder] = this.#request(holder, undefined)
     this.#holder = (holder + 1) % this.#locks.length
   }
 
-  #ask(session: number, outcome: 'granted' | undefined): number {
+  #request(session: number, outcome: 'granted' | undefined): number {
     return this.#node.request({ name: 'wanted', mode: 'EX', session: session + 1 }, outcome)
   }
 }

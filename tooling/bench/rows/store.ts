@@ -6,7 +6,7 @@ import getPort from 'get-port'
 import { type Compared, compared, inMs, median, medians, WARM_UP_MS } from '../measure/compare.ts'
 import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
 import { startPostgres } from '../peers/postgres.ts'
-import { startSide } from '../sides/start-side.ts'
+import { startChild } from '../sides/start-side.ts'
 import { PEER_TOKEN } from '../sides/tokens.ts'
 import { rate, thousands, unlocking } from './client.ts'
 
@@ -54,14 +54,14 @@ async function withDatabase(measure: (url: string) => Promise<Finding>): Promise
 }
 
 async function measureLocks(url: string, { forMs }: MeasureOptions): Promise<Finding> {
-  await using farOnStore = startSide('far-on-store', MANY, url)
-  await farOnStore.hear()
+  await using farOnStore = startChild('far-on-store', MANY, url)
+  await farOnStore.receive()
   // With a weight, the near nodes would become the masters of the names that they use.
   await using onStore = await createNode({ ...QUICK, store: postgres(url), weight: 0 })
-  await using farVoter = startSide('master', MANY)
+  await using farVoter = startChild('master', MANY)
   const port = await getPort()
-  farVoter.say(`ws://127.0.0.1:${port}`)
-  const peers = [{ node: 'far', address: await farVoter.hear() }]
+  farVoter.send(`ws://127.0.0.1:${port}`)
+  const peers = [{ node: 'far', address: await farVoter.receive() }]
   await using voter = await createNode({
     ...QUICK,
     name: 'near',
@@ -70,7 +70,7 @@ async function measureLocks(url: string, { forMs }: MeasureOptions): Promise<Fin
     peers,
     weight: 0,
   })
-  await farVoter.hear()
+  await farVoter.receive()
   await using one = await onStore.connect()
   await using other = await voter.connect()
   const withStore = rate(unlocking(one.lockspace('bench')), MANY)
@@ -148,9 +148,9 @@ async function measureTakeover(url: string): Promise<Finding> {
 async function takeoverMs(nodes: readonly Node[], phase: number): Promise<number> {
   await delay(8 * HEARTBEAT_MS)
   const { leader } = (await nodes[0]?.status()) ?? {}
-  const [dying, heir] = nodes.filter(({ name }) => name !== leader) as [Node, Node]
+  const [dying, successor] = nodes.filter(({ name }) => name !== leader) as [Node, Node]
   await (await dying.connect({ reconnect: false })).lockspace('bench').acquire('held')
-  const cluster = await heir.connect()
+  const cluster = await successor.connect()
   const granted = cluster.lockspace('bench').acquire('held')
   await delay((1 + phase) * HEARTBEAT_MS)
   const diedAt = performance.now()

@@ -7,7 +7,7 @@ import { createInterface } from 'node:readline'
 import type { Round } from '../measure/compare.ts'
 import { ROOT } from '../measure/root.ts'
 import { NotMeasured } from '../measure/row.ts'
-import { makeFolder } from '../peers/folder.ts'
+import { makeTempDir } from '../peers/folder.ts'
 import { findProgram } from '../peers/server.ts'
 import { CLIENT_TOKEN } from './tokens.ts'
 
@@ -24,12 +24,12 @@ export interface PairsProgram extends AsyncDisposable {
 /** `startDaemons` has built the command. */
 export async function startAgent(address: string): Promise<Agent> {
   if (!existsSync(join(ROOT, 'packages/agent'))) throw new NotMeasured(`${ROOT} has no agent`)
-  const socket = join(makeFolder(), 'agent.sock')
+  const socket = join(makeTempDir(), 'agent.sock')
   const command = [process.execPath, join(ROOT, 'apps/cli/dist/main.js'), 'agent']
   const agent = start([...command, '--socket', socket, '--address', address], {
     HOLDFAST_CLIENT_TOKEN: CLIENT_TOKEN,
   })
-  await agent.hear()
+  await agent.receive()
   return { ...agent, socket }
 }
 
@@ -37,7 +37,7 @@ export async function startAgent(address: string): Promise<Agent> {
 export function goPairs(): readonly string[] {
   const [go, cwd] = [findProgram('go'), join(ROOT, 'packages/client-go')]
   if (!existsSync(cwd)) throw new NotMeasured(`${ROOT} has no client for Go`)
-  const program = join(makeFolder(), 'pairs')
+  const program = join(makeTempDir(), 'pairs')
   execFileSync(go, ['build', '-o', program, join(import.meta.dirname, 'pairs.go')], { cwd })
   return [program]
 }
@@ -56,8 +56,8 @@ export function startPairs(command: readonly string[], agent: Agent): PairsProgr
   const program = start(command, { HOLDFAST_AGENT: agent.socket, PYTHONPATH })
   return {
     async latency(forMs) {
-      program.say(String(forMs))
-      return Number(await program.hear())
+      program.send(String(forMs))
+      return Number(await program.receive())
     },
     [Symbol.asyncDispose]: program[Symbol.asyncDispose],
   }
@@ -65,8 +65,8 @@ export function startPairs(command: readonly string[], agent: Agent): PairsProgr
 
 interface Started extends AsyncDisposable {
   readonly pid: number
-  say(line: string): void
-  hear(): Promise<string>
+  send(line: string): void
+  receive(): Promise<string>
 }
 
 /** The kernel ends the program with this process, even when this process is killed. */
@@ -81,8 +81,8 @@ function start(command: readonly string[], variables: NodeJS.ProcessEnv): Starte
   child.stdin.on('error', () => undefined)
   return {
     pid: child.pid ?? 0,
-    say: (line) => void child.stdin.write(`${line}\n`),
-    async hear() {
+    send: (line) => void child.stdin.write(`${line}\n`),
+    async receive() {
       const { value, done } = await lines.next()
       if (done === true) throw new Error(`${command.join(' ')} has ended`)
       return value

@@ -14,7 +14,7 @@ export interface BareSocket {
 const BYTE = Buffer.of(0)
 const LOOPBACK = { host: '127.0.0.1', port: 0 }
 
-function bareSocket(send: () => void): BareSocket & { readonly hear: () => boolean } {
+function bareSocket(send: () => void): BareSocket & { readonly receive: () => boolean } {
   let listener: (() => void) | undefined
   let isEarly = false
   return {
@@ -23,7 +23,7 @@ function bareSocket(send: () => void): BareSocket & { readonly hear: () => boole
       listener = given
       if (isEarly) given()
     },
-    hear() {
+    receive() {
       isEarly = listener === undefined
       listener?.()
       return true
@@ -33,7 +33,7 @@ function bareSocket(send: () => void): BareSocket & { readonly hear: () => boole
 
 function ofWebSocket(webSocket: WebSocket): BareSocket {
   const bare = bareSocket(() => webSocket.send(BYTE))
-  webSocket.on('message', bare.hear).on('error', () => undefined)
+  webSocket.on('message', bare.receive).on('error', () => undefined)
   return bare
 }
 
@@ -44,7 +44,7 @@ export async function listenBare(
 ): Promise<string> {
   const accept = (socket: Socket): void => {
     const bare = bareSocket(() => socket.write(BYTE))
-    socket.on('data', bare.hear).on('error', () => undefined)
+    socket.on('data', bare.receive).on('error', () => undefined)
     take(bare)
   }
   const name = `holdfast-bench-${process.pid}`
@@ -67,12 +67,12 @@ export async function dialBare(address: string): Promise<BareSocket> {
     return ofWebSocket(webSocket)
   }
   const bare = bareSocket(() => socket.write(BYTE))
-  const place =
+  const endpoint =
     protocol === 'unix:' ? { path: `\0${pathname}` } : { ...LOOPBACK, port: Number(port) }
   const socket = connect({
-    ...place,
+    ...endpoint,
     noDelay: true,
-    onread: { buffer: Buffer.alloc(16), callback: bare.hear },
+    onread: { buffer: Buffer.alloc(16), callback: bare.receive },
   })
   await once(
     socket.on('error', () => undefined),

@@ -3,7 +3,7 @@
  * and for a relay the address of the next server.
  */
 import { type BareSocket, dialBare, listenBare } from './bare-socket.ts'
-import { tell } from './this-side.ts'
+import { report } from './this-side.ts'
 
 const [transport = '', part = '', next = ''] = process.argv.slice(2)
 const queue: BareSocket[] = []
@@ -24,4 +24,4 @@ const parts: Readonly<Record<string, (socket: BareSocket) => unknown>> = {
       } else if (queue.push(socket) === 1) socket.send()
     }),
 }
-tell(await listenBare(transport, (socket) => parts[part]?.(socket)))
+report(await listenBare(transport, (socket) => parts[part]?.(socket)))

@@ -4,7 +4,7 @@
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import { type Cluster, connect } from '@holdfast/client'
-import { hear, tell } from './this-side.ts'
+import { receive, report } from './this-side.ts'
 import { CLIENT_TOKEN } from './tokens.ts'
 
 const SPACE = 'bystander'
@@ -30,8 +30,8 @@ const users = {
   [await unaffectedName(alone, 'local')]: [alone],
   [await unaffectedName(far, 'remote')]: [far, near],
 }
-tell('ready')
-const asked = hear()
+report('ready')
+const asked = receive()
 
 async function longestWait([name, clusters]: [string, readonly Cluster[]]): Promise<number> {
   const spaces = clusters.map((cluster) => cluster.lockspace(SPACE))
@@ -45,4 +45,4 @@ async function longestWait([name, clusters]: [string, readonly Cluster[]]): Prom
   }
   return longest
 }
-tell(JSON.stringify(await Promise.all(Object.entries(users).map(longestWait))))
+report(JSON.stringify(await Promise.all(Object.entries(users).map(longestWait))))

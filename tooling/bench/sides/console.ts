@@ -5,7 +5,7 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { connect } from '@holdfast/client'
 import { startConsole } from '@holdfast/console'
-import { hear, tell } from './this-side.ts'
+import { receive, report } from './this-side.ts'
 import { CLIENT_TOKEN } from './tokens.ts'
 
 const [node = '', search = ''] = process.argv.slice(2)
@@ -13,8 +13,8 @@ const { address } = await startConsole({ cluster: await connect(node, { token: C
 const paths = ['state', 'chain?of=["bench","order/0"]', `locks?of=${search}`]
 let answers = ''
 
-void hear().then(() => tell(answers))
-tell('ready')
+void receive().then(() => report(answers))
+report('ready')
 for (;;) {
   const pause = delay(1_000)
   let texts = ''

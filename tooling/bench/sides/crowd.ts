@@ -5,13 +5,13 @@
 import { connect } from '@holdfast/client'
 import { heapBytes } from '../measure/heap-bytes.ts'
 import { holdMany, openSessions } from './hold-many.ts'
-import { tell } from './this-side.ts'
+import { report } from './this-side.ts'
 import { CLIENT_TOKEN } from './tokens.ts'
 import { USUAL } from './usual-options.ts'
 
 const [address = '', count = '0', option = ''] = process.argv.slice(2)
 const clusters = await openSessions(Number(count), () => connect(address, { token: CLIENT_TOKEN }))
 const before = heapBytes()
-tell('connected')
+report('connected')
 const locks = await holdMany(Number(count), clusters, USUAL[option])
-tell((heapBytes() - before) / locks.length)
+report((heapBytes() - before) / locks.length)

@@ -7,7 +7,7 @@ import { type Cluster, connect } from '@holdfast/client'
 import getPort from 'get-port'
 import { ROOT } from '../measure/root.ts'
 import type { TransportName } from '../measure/row.ts'
-import { makeFolder, removeFolder } from '../peers/folder.ts'
+import { makeTempDir, removeTempDir } from '../peers/folder.ts'
 import { CLIENT_TOKEN, PEER_TOKEN } from './tokens.ts'
 
 export interface Daemons extends AsyncDisposable {
@@ -40,7 +40,7 @@ export async function startDaemons({
 }: DaemonOptions): Promise<Daemons> {
   build()
   await using parts = new AsyncDisposableStack()
-  const folder = parts.adopt(makeFolder(), removeFolder)
+  const folder = parts.adopt(makeTempDir(), removeTempDir)
   const ports = await Promise.all(weights.map(() => getPort()))
   const urls = ports.map((port) => `${transport === 'ws' ? 'ws' : 'tcp'}://127.0.0.1:${port}`)
   const socketOf = (index: number): string => join(folder, `${index}.sock`)
@@ -76,15 +76,15 @@ export async function startDaemons({
 
 /** From its sources a node would also load a compiler. */
 function build(): void {
-  const words = ['node_modules/typescript/bin/tsc', '-b', 'apps/cli']
-  if (!isBuilt) execFileSync(process.execPath, words, { cwd: ROOT, stdio: ['ignore', 2, 2] })
+  const args = ['node_modules/typescript/bin/tsc', '-b', 'apps/cli']
+  if (!isBuilt) execFileSync(process.execPath, args, { cwd: ROOT, stdio: ['ignore', 2, 2] })
   isBuilt = true
 }
 
 function startDaemon(parts: AsyncDisposableStack, flags: object): number {
-  const words = Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`)
+  const args = Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`)
   const command = [join(ROOT, 'apps/cli/dist/main.js'), 'node', '--quick-start', '--end-with-stdin']
-  const child = spawn(process.execPath, [...command, ...words], {
+  const child = spawn(process.execPath, [...command, ...args], {
     stdio: ['pipe', 'ignore', 'inherit'],
     env: { ...process.env, HOLDFAST_CLIENT_TOKEN: CLIENT_TOKEN, HOLDFAST_PEER_TOKEN: PEER_TOKEN },
   })

@@ -5,7 +5,7 @@
 import { decode, encode } from '@msgpack/msgpack'
 import { WebSocketServer } from 'ws'
 import { MessageBatch, messagesOf } from './message-batch.ts'
-import { tell } from './this-side.ts'
+import { report } from './this-side.ts'
 
 const isPacked = process.argv[2] === 'packed'
 const server = new WebSocketServer({ host: '127.0.0.1', port: 0, perMessageDeflate: false })
@@ -18,4 +18,4 @@ server.on('connection', (socket) => {
 await new Promise((resolve) => server.once('listening', resolve))
 const address = server.address()
 if (typeof address !== 'object' || address === null) throw new Error('the server has no address')
-tell(`ws://127.0.0.1:${address.port}`)
+report(`ws://127.0.0.1:${address.port}`)

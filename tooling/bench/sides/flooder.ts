@@ -4,7 +4,7 @@
  */
 import { connect, type Lock } from '@holdfast/client'
 import { Fifo } from '@holdfast/primitives'
-import { hear, tell } from './this-side.ts'
+import { receive, report } from './this-side.ts'
 import { CLIENT_TOKEN } from './tokens.ts'
 
 const SESSIONS = 4
@@ -15,8 +15,8 @@ const open = async () => connect(process.argv[2], { token: CLIENT_TOKEN })
 const clusters = await Promise.all(Array.from({ length: SESSIONS }, open))
 const locks = new Fifo<Lock>()
 let asked = 0
-tell('ready')
-await hear()
+report('ready')
+await receive()
 for (const cluster of clusters) {
   const space = cluster.lockspace('flood')
   const flood = async (): Promise<void> => {
@@ -28,5 +28,5 @@ for (const cluster of clusters) {
   }
   for (let lane = 0; lane < LANES; lane += 1) void flood()
 }
-await hear()
-tell(asked)
+await receive()
+report(asked)

@@ -1,10 +1,10 @@
 /** A node that masters the names that the node of the benchmark uses. */
 import { createNode } from '@holdfast/node'
-import { hear, tell } from './this-side.ts'
+import { receive, report } from './this-side.ts'
 import { CLIENT_TOKEN, PEER_TOKEN } from './tokens.ts'
 
 const lanes = Number(process.argv[2])
-const near = await hear()
+const near = await receive()
 const node = await createNode({
   name: 'far',
   listen: { port: 0 },
@@ -13,11 +13,11 @@ const node = await createNode({
   quickStart: true,
   peers: [{ node: 'near', address: near }],
 })
-tell(node.address)
+report(node.address)
 const cluster = await node.connect()
 const space = cluster.lockspace('bench')
 // The first user of a name becomes its master, and stays the master while it has a lock there.
 for (let lane = 0; lane < lanes; lane += 1) {
   await space.acquire(`lane/${lane}`, { mode: 'NL', notify: false })
 }
-tell('mastered')
+report('mastered')

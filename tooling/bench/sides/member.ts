@@ -4,7 +4,7 @@
  */
 import { monitorEventLoopDelay } from 'node:perf_hooks'
 import { createNode } from '@holdfast/node'
-import { hear, tell } from './this-side.ts'
+import { receive, report } from './this-side.ts'
 import { CLIENT_TOKEN, PEER_TOKEN } from './tokens.ts'
 
 const [own, ...ports] = process.argv.slice(2)
@@ -19,9 +19,9 @@ const node = await createNode({
     .map((port) => ({ node: `n${port}`, address: `ws://127.0.0.1:${port}` })),
 })
 process.once('SIGTERM', () => void node.leave())
-tell(node.address)
-await hear()
+report(node.address)
+await receive()
 const turns = monitorEventLoopDelay({ resolution: 1 })
 turns.enable()
-await hear()
-tell(JSON.stringify({ p999: turns.percentile(99.9) / 1e6, longest: turns.max / 1e6 }))
+await receive()
+report(JSON.stringify({ p999: turns.percentile(99.9) / 1e6, longest: turns.max / 1e6 }))

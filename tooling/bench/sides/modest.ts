@@ -4,14 +4,14 @@
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import { connect } from '@holdfast/client'
-import { hear, tell } from './this-side.ts'
+import { receive, report } from './this-side.ts'
 import { CLIENT_TOKEN } from './tokens.ts'
 
 const cluster = await connect(process.argv[2] ?? '', { token: CLIENT_TOKEN })
 const space = cluster.lockspace('modest')
 const kept = await space.acquire('kept')
-tell('held')
-const asked = hear()
+report('held')
+const asked = receive()
 let waitedMs = 0
 while ((await Promise.race([asked, delay(10)])) === undefined && kept.held) {
   const from = performance.now()
@@ -19,4 +19,4 @@ while ((await Promise.race([asked, delay(10)])) === undefined && kept.held) {
   await space.request('mine', () => undefined).catch(() => undefined)
   waitedMs = Math.max(waitedMs, performance.now() - from)
 }
-tell(JSON.stringify({ isKept: kept.held, waitedMs }))
+report(JSON.stringify({ isKept: kept.held, waitedMs }))

@@ -3,7 +3,7 @@
  * names.
  */
 import { measureNames } from '../measure/names.ts'
-import { tell } from './this-side.ts'
+import { report } from './this-side.ts'
 
 const [forMs = 0, most = 0] = process.argv.slice(2).map(Number)
-tell(JSON.stringify(measureNames(forMs, [1_000, Math.min(100_000, most / 5), most])))
+report(JSON.stringify(measureNames(forMs, [1_000, Math.min(100_000, most / 5), most])))

@@ -5,19 +5,19 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { median } from '../measure/compare.ts'
 import { latencies, type Pair } from '../measure/lanes.ts'
-import { hear, tell } from './this-side.ts'
+import { receive, report } from './this-side.ts'
 import { CLIENT_TOKEN } from './tokens.ts'
 
 const FIRST = 100
-const [whose = '', where = ''] = process.argv.slice(2)
-const pair = whose === 'redis' ? await openRedis() : await openHoldfast()
+const [system = '', where = ''] = process.argv.slice(2)
+const pair = system === 'redis' ? await openRedis() : await openHoldfast()
 
 const second = await latencies(pair, 1_000)
-tell(median(second))
-tell(median(second.slice(0, FIRST)))
+report(median(second))
+report(median(second.slice(0, FIRST)))
 for (;;) {
-  await delay(Number(await hear()))
-  tell(await firstPairs())
+  await delay(Number(await receive()))
+  report(await firstPairs())
 }
 
 async function firstPairs(): Promise<number> {

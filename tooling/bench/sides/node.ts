@@ -1,6 +1,6 @@
 /** A node that clients connect to. Argument: an access file, if it shall have one. */
 import { createNode } from '@holdfast/node'
-import { tell } from './this-side.ts'
+import { report } from './this-side.ts'
 import { CLIENT_TOKEN } from './tokens.ts'
 
 const [, , accessFile] = process.argv
@@ -11,4 +11,4 @@ const node = await createNode({
   clientToken: CLIENT_TOKEN,
   ...rights,
 })
-tell(node.address)
+report(node.address)

@@ -4,15 +4,15 @@
  */
 import { connect } from '@holdfast/client'
 import { openPostgresLocks } from '../peers/postgres.ts'
-import { tell } from './this-side.ts'
+import { report } from './this-side.ts'
 import { CLIENT_TOKEN } from './tokens.ts'
 
-const [whose = '', where = '', name = ''] = process.argv.slice(2)
-if (whose === 'postgres') {
+const [system = '', where = '', name = ''] = process.argv.slice(2)
+if (system === 'postgres') {
   const locks = await openPostgresLocks(Number(where))
   await locks.lock(Number(name))
 } else {
   const cluster = await connect(where, { token: CLIENT_TOKEN })
   await cluster.lockspace('bench').acquire(name)
 }
-tell('held')
+report('held')

@@ -7,9 +7,9 @@ import { createNode } from '@holdfast/node'
 import { postgres } from '@holdfast/store-postgres'
 import { onNewNames, type Pair, runLanes } from '../measure/lanes.ts'
 import { openPostgresLocks, type PostgresLocks } from '../peers/postgres.ts'
-import { hear, tell } from './this-side.ts'
+import { receive, report } from './this-side.ts'
 
-const [whose = '', ...numbers] = process.argv.slice(2)
+const [system = '', ...numbers] = process.argv.slice(2)
 const [port = 0, replica = 0, inFlight = 0] = numbers.map(Number)
 const FIRST_NAME = replica * 200_000_000
 
@@ -36,6 +36,6 @@ async function advisory(): Promise<Pair> {
   }
 }
 
-const pair = await (whose === 'postgres' ? advisory() : embedded())
-tell('ready')
-for (;;) tell((await runLanes(pair, inFlight, Number(await hear()))).pairsPerSecond)
+const pair = await (system === 'postgres' ? advisory() : embedded())
+report('ready')
+for (;;) report((await runLanes(pair, inFlight, Number(await receive()))).pairsPerSecond)

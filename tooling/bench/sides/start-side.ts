@@ -3,7 +3,7 @@ import { on } from 'node:events'
 import { fileURLToPath } from 'node:url'
 import type { Stages } from '../measure/profile.ts'
 
-export type SideName =
+export type ChildName =
   | 'echo'
   | 'bare'
   | 'bystander'
@@ -24,11 +24,11 @@ export type SideName =
   | 'names'
 
 /** Another process that takes part in a measurement. */
-export interface Side extends AsyncDisposable {
+export interface BenchChild extends AsyncDisposable {
   readonly pid: number
-  say(message: string): void
+  send(message: string): void
   /** Resolves with the process's next message. Rejects if it exits first. */
-  hear(): Promise<string>
+  receive(): Promise<string>
   /** The CPU time that the process has used, in ms. */
   cpuMs(): Promise<number>
   /** How many bytes of its heap are in use, after a garbage collection. */
@@ -46,11 +46,11 @@ process.on('exit', () => {
  * Only for a process that needs it. A large heap has a large young generation, whose pages
  * are slow at first.
  */
-const ROOMY = '--max-old-space-size=12288'
+const LARGE_HEAP_FLAG = '--max-old-space-size=12288'
 
-export function startSide(name: SideName, ...args: readonly (string | number)[]): Side {
+export function startChild(name: ChildName, ...args: readonly (string | number)[]): BenchChild {
   const file = fileURLToPath(new URL(`./${name}.ts`, import.meta.url))
-  const execArgv = name === 'names' ? [...process.execArgv, ROOMY] : process.execArgv
+  const execArgv = name === 'names' ? [...process.execArgv, LARGE_HEAP_FLAG] : process.execArgv
   const child = fork(file, args.map(String), {
     execArgv,
     stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
@@ -58,20 +58,20 @@ export function startSide(name: SideName, ...args: readonly (string | number)[])
   running.add(child)
   const gone = new Promise((resolve) => child.once('exit', resolve))
   const messages = on(child, 'message', { close: ['exit'] })
-  const hear = async (): Promise<string> => {
+  const receive = async (): Promise<string> => {
     const { value, done } = await messages.next()
     if (done !== true) return String(value[0])
     throw new Error(`the process "${name}" ended with exit code ${child.exitCode}`)
   }
   const ask = (question: string): Promise<string> => {
     child.send(question)
-    return hear()
+    return receive()
   }
   return {
     pid: child.pid ?? 0,
     // `receive` reports a process that has exited.
-    say: (message) => void child.send(message, () => undefined),
-    hear,
+    send: (message) => void child.send(message, () => undefined),
+    receive,
     cpuMs: async () => Number(await ask('cpu')),
     heapBytes: async () => Number(await ask('heap')),
     startProfile: () => ask('profile'),

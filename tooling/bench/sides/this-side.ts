@@ -3,7 +3,7 @@ import { heapBytes } from '../measure/heap-bytes.ts'
 import { startProfile } from '../measure/profile.ts'
 
 process.on('disconnect', () => process.exit(0))
-const heard: string[] = []
+const inbox: string[] = []
 const waiting: ((message: string) => void)[] = []
 let stopProfile: ReturnType<typeof startProfile> | undefined
 /** Built-in queries that every child answers. */
@@ -18,18 +18,18 @@ const answers: Readonly<Record<string, () => string | number | Promise<string>>>
 }
 process.on('message', async (message) => {
   const answer = answers[String(message)]
-  if (answer !== undefined) tell(await answer())
+  if (answer !== undefined) report(await answer())
   else if (waiting.length > 0) waiting.shift()?.(String(message))
-  else heard.push(String(message))
+  else inbox.push(String(message))
 })
 
-export function tell(message: string | number): void {
+export function report(message: string | number): void {
   process.send?.(String(message))
 }
 
 /** The parent's next message, other than the built-in queries. */
-export function hear(): Promise<string> {
-  const next = heard.shift()
+export function receive(): Promise<string> {
+  const next = inbox.shift()
   if (next !== undefined) return Promise.resolve(next)
   return new Promise((resolve) => waiting.push(resolve))
 }

@@ -8,14 +8,14 @@ import { join } from 'node:path'
 import process from 'node:process'
 import { hasPostgres } from './failover/database.ts'
 import { tryFailovers } from './failover/trial.ts'
-import { menu } from './faults/menu.ts'
+import { allFaults } from './faults/menu.ts'
 import { readHistory } from './history/read-history.ts'
 import { type Arguments, readArguments } from './run/args.ts'
 import { formatLeaderRound, type LeaderRound, leaderRounds } from './run/busy-leader.ts'
 import { findObstacle, runInNamespaces } from './run/enter-namespaces.ts'
 import { judgeRun, type Outcome } from './run/outcome.ts'
 import { formatOutcome } from './run/report.ts'
-import { type Played, run } from './run/run.ts'
+import { type InjectedFault, run } from './run/run.ts'
 import { runTrial } from './run/trial.ts'
 import {
   formatRound,
@@ -31,7 +31,7 @@ const EXIT = { green: 0, red: 1, skipped: 77 } as const
 async function main(argv: readonly string[]): Promise<number> {
   const options = readArguments(argv)
   if (options.list) {
-    for (const { name, about } of menu) console.log(`${name.padEnd(16)} ${about}`)
+    for (const { name, about } of allFaults) console.log(`${name.padEnd(16)} ${about}`)
     return EXIT.green
   }
   const { NEMESIS_FOLDER: folder } = process.env
@@ -60,14 +60,14 @@ async function prepare(argv: readonly string[], { trial }: Arguments): Promise<n
 
 /** Runs inside the namespaces: injects the faults and checks the history. */
 async function playIn(folder: string, options: Arguments): Promise<number> {
-  const played: Played[] = []
+  const played: InjectedFault[] = []
   // Only the result goes to standard output.
-  const say = (line: string): void => console.error(line)
-  const onPlayed = (one: Played): void => {
+  const print = (line: string): void => console.error(line)
+  const onPlayed = (one: InjectedFault): void => {
     played.push(one)
-    say(`${one.fault}: ${one.proof}`)
+    print(`${one.fault}: ${one.proof}`)
   }
-  const error = await run({ ...options, folder, say, onPlayed }).then(() => undefined, String)
+  const error = await run({ ...options, folder, print, onPlayed }).then(() => undefined, String)
   const outcome: Outcome = judgeRun(readHistory(folder), played, error)
   console.log(options.json ? JSON.stringify(outcome) : formatOutcome(outcome))
   return outcome.isGreen ? EXIT.green : EXIT.red
@@ -76,12 +76,12 @@ async function playIn(folder: string, options: Arguments): Promise<number> {
 /** Runs inside the namespaces: runs the trial, and prints each round as it ends. */
 async function tryIn(folder: string, { rounds = ROUNDS, json }: Arguments): Promise<number> {
   const played: Round[] = []
-  const say = json ? console.error : console.log
+  const print = json ? console.error : console.log
   const onRound = (round: Round): void => {
     played.push(round)
-    say(formatRound(round))
+    print(formatRound(round))
   }
-  say(TITLES)
+  print(TITLES)
   const error = await runTrial({ folder, rounds, onRound }).then(() => undefined, String)
   const outcome = judgeTrial(played, error)
   console.log(json ? JSON.stringify(outcome) : formatTotals(outcome))
@@ -90,10 +90,10 @@ async function tryIn(folder: string, { rounds = ROUNDS, json }: Arguments): Prom
 
 async function tryLeadersIn(folder: string, { rounds = ROUNDS, json }: Arguments): Promise<number> {
   const played: LeaderRound[] = []
-  const say = json ? console.error : console.log
+  const print = json ? console.error : console.log
   for await (const round of leaderRounds(folder, rounds)) {
     played.push(round)
-    say(formatLeaderRound(round))
+    print(formatLeaderRound(round))
   }
   const isGreen = played.every(({ programs }) => programs.every(({ loss }) => loss === undefined))
   if (json) console.log(JSON.stringify({ isGreen, rounds: played }))

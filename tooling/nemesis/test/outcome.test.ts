@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import type { Event } from '../src/history/event.ts'
 import { judgeRun } from '../src/run/outcome.ts'
 import { formatOutcome } from '../src/run/report.ts'
-import type { Played } from '../src/run/run.ts'
+import type { InjectedFault } from '../src/run/run.ts'
 import { use } from './checkers/made-up.ts'
 
 /** A name that clients always want, used every 10 ms but for a pause from 1,000 to 4,000. */
@@ -29,7 +29,7 @@ const onBranch = others.map((event) =>
 )
 
 const history = [...starts, ...atHome, ...onBranch]
-const kill: Played = {
+const kill: InjectedFault = {
   fault: 'kill',
   proof: 'n1 ended by SIGKILL',
   beganAt: 900,

@@ -1,20 +1,20 @@
 import { describe, expect, test } from 'vitest'
-import type { Seen } from '../src/client/rival.ts'
+import type { Observation } from '../src/client/rival.ts'
 import {
   formatRound,
   formatTotals,
   judgeTrial,
-  momentOf,
+  phaseOf,
   ROUNDS,
   type Round,
   TITLES,
 } from '../src/run/trial-rounds.ts'
 
-const seen: Seen = { outliveMs: 0, node: 'n2', isLost: false, failures: [] }
+const seen: Observation = { outliveMs: 0, node: 'n2', isLost: false, failures: [] }
 
-function round(waiter: Partial<Seen>): Round {
+function round(waiter: Partial<Observation>): Round {
   const holder = { ...seen, grantedAt: 0, trustedUntil: 70_000 }
-  const cut = { moment: momentOf(1), cutAt: 1_000, lostFrames: 60 }
+  const cut = { moment: phaseOf(1), cutAt: 1_000, lostFrames: 60 }
   return { number: 1, ...cut, holder, waiter: { ...seen, ...waiter } }
 }
 
@@ -38,7 +38,7 @@ describe('the trial local-holder', () => {
   })
 
   test('cuts at another phase of heartbeats and of pings in each round', () => {
-    const moments = Array.from({ length: ROUNDS }, (_, index) => momentOf(index))
+    const moments = Array.from({ length: ROUNDS }, (_, index) => phaseOf(index))
     expect(new Set(moments.map(({ beatMs }) => beatMs)).size).toBe(ROUNDS)
     expect(new Set(moments.map(({ pingMs }) => pingMs)).size).toBe(ROUNDS)
   })

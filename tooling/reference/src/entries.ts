@@ -35,8 +35,8 @@ export function readEntries(): readonly Entry[] {
   const root: Manifest = JSON.parse(read('package.json'))
   const ofRoot = Object.keys(root.exports).map((subpath) => `holdfast${subpath.slice(1)}`)
   const entries = find('{packages,apps}/*/package.json').flatMap((file) => entriesIn(file, ofRoot))
-  const placeOf = ({ inRoot }: Entry): number => (inRoot ? ofRoot.indexOf(inRoot) : ofRoot.length)
-  return entries.toSorted((a, b) => placeOf(a) - placeOf(b) || (a.specifier < b.specifier ? -1 : 1))
+  const rankOf = ({ inRoot }: Entry): number => (inRoot ? ofRoot.indexOf(inRoot) : ofRoot.length)
+  return entries.toSorted((a, b) => rankOf(a) - rankOf(b) || (a.specifier < b.specifier ? -1 : 1))
 }
 
 function entriesIn(file: string, ofRoot: readonly string[]): readonly Entry[] {

@@ -4,7 +4,7 @@
  */
 import process from 'node:process'
 import { type Arguments, readArguments } from './cli/args.ts'
-import { hunt } from './cli/hunt.ts'
+import { findPlantedBugs } from './cli/hunt.ts'
 import { replay } from './cli/replay.ts'
 import { plants } from './plants/plants.ts'
 
@@ -13,7 +13,8 @@ async function run(options: Arguments): Promise<number> {
     for (const { name, group, note } of plants) console.log(`${name.padEnd(36)} ${group}: ${note}`)
     return 0
   }
-  if (options.plant !== undefined && options.seed === undefined) return hunt(options, options.plant)
+  if (options.plant !== undefined && options.seed === undefined)
+    return findPlantedBugs(options, options.plant)
   if (options.seed !== undefined) return replay(options, options.seed)
   // These imports come late, because `replay` must change the loading of the packages before they are loaded.
   if (options.gate) return (await import('./cli/gate.ts')).gate(options)

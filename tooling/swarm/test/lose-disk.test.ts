@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { couldFoundAnew } from '../src/faults/lose-disk.ts'
+import { couldBootstrapAgain } from '../src/faults/lose-disk.ts'
 
 test.each([
   [['n1'], [], true],
@@ -11,5 +11,5 @@ test.each([
     disk: { record: blank.includes(name) ? undefined : { view: {} } },
   }))
   const genesis = founders.map((node) => ({ node, votes: 1 }))
-  expect(couldFoundAnew({ nodes, options: { genesis } }, nodes[0])).toBe(could)
+  expect(couldBootstrapAgain({ nodes, options: { genesis } }, nodes[0])).toBe(could)
 })

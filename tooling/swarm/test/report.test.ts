@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { faultNames } from '../src/base/fault-names.ts'
-import { findIdleness } from '../src/cli/report.ts'
+import { findCoverageGaps } from '../src/cli/report.ts'
 import { createCounts, type WorkCounts } from '../src/world/counts.ts'
 
 /** So much of everything in each of 200 worlds. */
@@ -14,11 +14,11 @@ function busy(each: number): WorkCounts {
 }
 
 test('a run that did enough of everything is not idle', () => {
-  expect(findIdleness(busy(10_000), 200)).toEqual([])
+  expect(findCoverageGaps(busy(10_000), 200)).toEqual([])
 })
 
 test('a run that did nothing says so of everything it should have done', () => {
-  const words = findIdleness(createCounts(), 200).join()
+  const words = findCoverageGaps(createCounts(), 200).join()
   for (const what of [
     'grants',
     'viewChanges',
@@ -31,20 +31,20 @@ test('a run that did nothing says so of everything it should have done', () => {
 })
 
 test('one kind of call that never came to anything is enough', () => {
-  expect(findIdleness({ ...busy(10_000), victims: 0 }, 200)).toEqual([
+  expect(findCoverageGaps({ ...busy(10_000), victims: 0 }, 200)).toEqual([
     '0.00 victims per seed; at least 1',
   ])
 })
 
 test('a script has its own measure: its rounds, and not the faults of chance', () => {
   const calm = { ...createCounts(), grants: 20_000, rounds: 200 }
-  expect(findIdleness(calm, 200, { schedule: 'quiet-rings' })).toEqual([])
-  expect(findIdleness({ ...calm, rounds: 0 }, 200, { schedule: 'quiet-rings' })).toHaveLength(1)
+  expect(findCoverageGaps(calm, 200, { schedule: 'quiet-rings' })).toEqual([])
+  expect(findCoverageGaps({ ...calm, rounds: 0 }, 200, { schedule: 'quiet-rings' })).toHaveLength(1)
 })
 
 test('most worlds with programs must use branches', () => {
   const idleness = (branchWorlds: number) =>
-    findIdleness({ ...busy(10_000), branchWorlds }, 200, { programs: true })
+    findCoverageGaps({ ...busy(10_000), branchWorlds }, 200, { programs: true })
   expect(idleness(100)).toEqual(['100 of 200 worlds used branches; most must'])
   expect(idleness(101)).toEqual([])
 })

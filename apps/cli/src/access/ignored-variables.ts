@@ -1,9 +1,9 @@
 import { nearestName, readVariables } from '@holdfast/primitives/internal'
 
 /** Set by `holdfast run` for its child command, which may call `holdfast` again. */
-const OF_RUN = ['HOLDFAST_LOCK', 'HOLDFAST_RUN', 'HOLDFAST_TOKEN']
+const RUN_VARIABLES = ['HOLDFAST_LOCK', 'HOLDFAST_RUN', 'HOLDFAST_TOKEN']
 /** Programs in other languages read this one, and no command does. */
-const OF_PROGRAMS = 'HOLDFAST_AGENT'
+const AGENT_VARIABLE = 'HOLDFAST_AGENT'
 
 /**
  * A warning about Holdfast variables that are set but that this command does not read, or `undefined` if
@@ -14,17 +14,17 @@ export function ignoredVariables(
   read: readonly string[],
 ): string | undefined {
   const given = Object.keys(readVariables(environment))
-  const known = given.includes('HOLDFAST_LOCK') ? [...read, ...OF_RUN] : read
-  const ignored = given.filter((name) => !known.includes(name) && name !== OF_PROGRAMS)
+  const known = given.includes('HOLDFAST_LOCK') ? [...read, ...RUN_VARIABLES] : read
+  const ignored = given.filter((name) => !known.includes(name) && name !== AGENT_VARIABLE)
   if (ignored.length === 0) return undefined
-  const told = ignored.map((name) => {
-    const meant = meantBy(name, read)
+  const descriptions = ignored.map((name) => {
+    const meant = suggestionFor(name, read)
     return meant === undefined ? name : `${name} (did you mean ${meant}?)`
   })
-  return `this command does not read ${told.join(', ')}`
+  return `this command does not read ${descriptions.join(', ')}`
 }
 
-function meantBy(name: string, read: readonly string[]): string | undefined {
+function suggestionFor(name: string, read: readonly string[]): string | undefined {
   // Strip the common prefix, which would make all names look similar.
   const endOf = (whole: string): string => whole.toUpperCase().replace(/^\W*HOLDFAST./, '')
   const nearest = nearestName(endOf(name), read.map(endOf))

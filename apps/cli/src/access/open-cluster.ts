@@ -4,7 +4,7 @@ import { tokenSourceOf } from '@holdfast/driver/internal'
 import type { Access } from './access.ts'
 
 /** A short connect timeout: a read-only command should report quickly that no node answers. */
-const LOOK = { patienceMs: 1_000 }
+const FAIL_FAST = { patienceMs: 1_000 }
 
 /**
  * Opens a session in the name of the operator, which the log of a node then shows. Rejects with `ConnectError`
@@ -12,7 +12,7 @@ const LOOK = { patienceMs: 1_000 }
  */
 export function openCluster(
   access: Access,
-  options: Pick<ConnectOptions, 'name' | 'patienceMs' | 'signal'> = LOOK,
+  options: Pick<ConnectOptions, 'name' | 'patienceMs' | 'signal'> = FAIL_FAST,
 ): Promise<Cluster> {
   return connect(access.addresses, {
     name: userName(),

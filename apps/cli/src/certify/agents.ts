@@ -49,7 +49,7 @@ export interface AgentsOptions {
   readonly local: LocalCluster
   readonly folder: string
   /** Node.js, its flags, and the file of the command. */
-  readonly words: readonly string[]
+  readonly argv: readonly string[]
   readonly moreVariables: NodeJS.ProcessEnv
 }
 
@@ -71,7 +71,7 @@ export class Agents {
     const script = [
       '#!/bin/sh',
       `[ "$1" != agent ] || echo $$ >> ${quoted(pids)}`,
-      `exec ${this.#options.words.map(quoted).join(' ')} "$@"\n`,
+      `exec ${this.#options.argv.map(quoted).join(' ')} "$@"\n`,
     ]
     mkdirSync(folder)
     writeFileSync(pids, '')
@@ -85,8 +85,8 @@ export class Agents {
 
   async start(route: Route, socket: string = this.#newPath('socket')): Promise<SocketAgent> {
     const { env } = this.children(route)
-    const [node = '', ...words] = this.#options.words
-    const child = spawn(node, [...words, 'agent', '--socket', socket], {
+    const [node = '', ...argv] = this.#options.argv
+    const child = spawn(node, [...argv, 'agent', '--socket', socket], {
       env,
       detached: true,
       stdio: ['ignore', 'pipe', 'pipe'],

@@ -2,15 +2,19 @@
 import { join } from 'node:path'
 import { listProcesses } from '../processes/process-list.ts'
 import { BEYOND_DEADLINE_MS, contest, handOver, revoke } from './fault-trials.ts'
-import { Breach, type Holding } from './holding.ts'
-import type { Play, Trial } from './play.ts'
+import { Breach, type ObservedLock } from './holding.ts'
+import type { Trial, TrialRun } from './play.ts'
 import type { Rival } from './rival.ts'
 
 /**
  * Makes the puppet request the lock while the rival holds it. Resolves once the lock has `count` holders and
  * waiters, or the puppet reports a grant.
  */
-async function queueUp(play: Play, ask: () => Holding, count: number): Promise<Holding> {
+async function queueUp(
+  play: TrialRun,
+  ask: () => ObservedLock,
+  count: number,
+): Promise<ObservedLock> {
   const holding = ask()
   let isQueued = false
   const queued = (): void => {
@@ -27,13 +31,13 @@ async function queueUp(play: Play, ask: () => Holding, count: number): Promise<H
 /**
  * The rival's lease is checked after the grant is read: that proves that the rival held the lock throughout.
  */
-function assertWaits(holding: Holding, holder: Rival): void {
+function assertWaits(holding: ObservedLock, holder: Rival): void {
   const isGranted = holding.grantedAt !== undefined
   if (!holder.holds) throw new Error("the kit's own rival has lost its lock")
   if (isGranted) throw new Breach('the puppet wrote "granted" while a rival held the lock')
 }
 
-async function waitInOrder(play: Play): Promise<undefined> {
+async function waitInOrder(play: TrialRun): Promise<undefined> {
   const holder = play.rival()
   const puppet = await play.puppet()
   await play.grants(holder)
@@ -52,7 +56,7 @@ async function waitInOrder(play: Play): Promise<undefined> {
   await handOver(play, { puppet, holding, rival: later })
 }
 
-async function takeTurns(play: Play): Promise<string | undefined> {
+async function takeTurns(play: TrialRun): Promise<string | undefined> {
   const puppet = await play.puppet()
   const tokens: (bigint | undefined)[] = []
   for (let round = 0; round < 3; round += 1) {
@@ -68,7 +72,7 @@ async function takeTurns(play: Play): Promise<string | undefined> {
   return known.length < tokens.length ? 'has no tokens' : undefined
 }
 
-async function lockAgain(play: Play): Promise<undefined> {
+async function lockAgain(play: TrialRun): Promise<undefined> {
   const scene = await contest(play)
   await revoke(play, scene, 'session')
   await play.grants(scene.rival)
@@ -78,7 +82,7 @@ async function lockAgain(play: Play): Promise<undefined> {
   await play.unlocks(puppet, await play.locks(puppet))
 }
 
-async function startOwnAgent(play: Play): Promise<undefined> {
+async function startOwnAgent(play: TrialRun): Promise<undefined> {
   const agents = play.stage.childAgents()
   const scene = await contest(play, { ...agents, env: { ...agents.env, HOLDFAST_AGENT: '' } })
   if (agents.pids().length === 0)
@@ -90,7 +94,7 @@ async function startOwnAgent(play: Play): Promise<undefined> {
   await play.until("the end of the puppet's agent", isGone)
 }
 
-async function missAgent(play: Play): Promise<undefined> {
+async function missAgent(play: TrialRun): Promise<undefined> {
   const agents = play.stage.childAgents()
   const env = { ...agents.env, HOLDFAST_AGENT: join(play.stage.folder, 'no-socket') }
   const holding = (await play.puppet({ ...agents, env })).lock(play.name)
@@ -107,7 +111,7 @@ export const FIRST_TRIAL: Trial = {
   play: async (play) => handOver(play, await contest(play)),
 }
 
-export const CALM_TRIALS: readonly Trial[] = [
+export const BASIC_TRIALS: readonly Trial[] = [
   {
     name: 'order',
     about: 'waits for long, and keeps its place in the queue',

@@ -5,8 +5,8 @@
 import type { LockReport } from '@holdfast/client'
 import { sessionOf } from '@holdfast/console/internal'
 import { signalEach } from '../processes/work.ts'
-import type { Holding } from './holding.ts'
-import type { Play, Trial } from './play.ts'
+import type { ObservedLock } from './holding.ts'
+import type { Trial, TrialRun } from './play.ts'
 import type { Puppet, PuppetOptions } from './puppet.ts'
 import type { Rival } from './rival.ts'
 
@@ -23,7 +23,7 @@ const AT_ONCE_MS = 2_000
 
 export interface Scene {
   readonly puppet: Puppet
-  readonly holding: Holding
+  readonly holding: ObservedLock
   readonly rival: Rival
   readonly report: LockReport
 }
@@ -31,7 +31,7 @@ export interface Scene {
 type Agent = Omit<PuppetOptions, 'command'>
 
 /** The puppet holds the lock, and a rival waits at another node. */
-export async function contest(play: Play, agent?: Agent): Promise<Scene> {
+export async function contest(play: TrialRun, agent?: Agent): Promise<Scene> {
   const puppet = await play.puppet(agent)
   const holding = await play.locks(puppet)
   const rival = play.rival(holding, (await play.queued(1)).node)
@@ -41,19 +41,19 @@ export async function contest(play: Play, agent?: Agent): Promise<Scene> {
 }
 
 export async function handOver(
-  play: Play,
+  play: TrialRun,
   { puppet, holding, rival }: Omit<Scene, 'report'>,
 ): Promise<void> {
   await play.unlocks(puppet, holding)
   await play.grants(rival)
 }
 
-async function loss(play: Play, { holding, rival }: Scene): Promise<string> {
+async function loss(play: TrialRun, { holding, rival }: Scene): Promise<string> {
   await play.grants(rival)
   return await play.loses(holding)
 }
 
-async function killProgram(play: Play, scene: Scene): Promise<string> {
+async function killProgram(play: TrialRun, scene: Scene): Promise<string> {
   scene.puppet.signal('SIGKILL')
   const killedAt = Date.now()
   await loss(play, scene)
@@ -63,7 +63,7 @@ async function killProgram(play: Play, scene: Scene): Promise<string> {
   throw new Error(`the lock was free only ${tookMs} ms after the puppet's death; ${why}`)
 }
 
-async function forkAndDie(play: Play, agent?: Agent): Promise<string> {
+async function forkAndDie(play: TrialRun, agent?: Agent): Promise<string> {
   const scene = await contest(play, agent)
   const { puppet, holding } = scene
   puppet.order('fork')
@@ -75,7 +75,7 @@ async function forkAndDie(play: Play, agent?: Agent): Promise<string> {
 }
 
 async function stopProgram(
-  play: Play,
+  play: TrialRun,
   meanwhile?: (scene: Scene) => Promise<void>,
 ): Promise<string> {
   const scene = await contest(play)
@@ -88,7 +88,7 @@ async function stopProgram(
   return await loss(play, scene)
 }
 
-async function harmAgent(play: Play, harm: 'kill' | 'stop'): Promise<string> {
+async function harmAgent(play: TrialRun, harm: 'kill' | 'stop'): Promise<string> {
   const agent = await play.stage.startAgent()
   play.atEnd(() => agent.kill())
   const scene = await contest(play, agent)
@@ -96,7 +96,7 @@ async function harmAgent(play: Play, harm: 'kill' | 'stop'): Promise<string> {
   return await loss(play, scene)
 }
 
-async function harmChild(play: Play, signal: NodeJS.Signals): Promise<string> {
+async function harmChild(play: TrialRun, signal: NodeJS.Signals): Promise<string> {
   const agents = play.stage.childAgents()
   const scene = await contest(play, agents)
   signalEach(agents.pids(), signal)
@@ -105,7 +105,7 @@ async function harmChild(play: Play, signal: NodeJS.Signals): Promise<string> {
 
 /** Makes the call of `holdfast release --force`, or that of `holdfast end-session`. */
 export async function revoke(
-  play: Play,
+  play: TrialRun,
   { report }: Scene,
   what: 'lock' | 'session',
 ): Promise<void> {
@@ -113,13 +113,13 @@ export async function revoke(
   await play.await('the revocation', play.stage.cluster.revoke(target, 'a trial'))
 }
 
-async function take(play: Play, what: 'lock' | 'session'): Promise<string> {
+async function take(play: TrialRun, what: 'lock' | 'session'): Promise<string> {
   const scene = await contest(play)
   await revoke(play, scene, what)
   return await loss(play, scene)
 }
 
-async function killNode(play: Play): Promise<undefined> {
+async function killNode(play: TrialRun): Promise<undefined> {
   const scene = await contest(play)
   await play.stage.node(scene.report.node).kill()
   await play.keeps(scene.holding, "after its node's death", BEYOND_DEADLINE_MS)
@@ -127,7 +127,7 @@ async function killNode(play: Play): Promise<undefined> {
 }
 
 /** The session fails over only if it reaches another node in time, so only safety is guaranteed. */
-async function stopNode(play: Play): Promise<string> {
+async function stopNode(play: TrialRun): Promise<string> {
   const scene = await contest(play)
   const { holding, report } = scene
   play.stage.node(report.node).stop()
@@ -139,7 +139,7 @@ async function stopNode(play: Play): Promise<string> {
   return 'kept its lock'
 }
 
-async function restartNodes(play: Play): Promise<undefined> {
+async function restartNodes(play: TrialRun): Promise<undefined> {
   const scene = await contest(play)
   for (const node of play.stage.nodes) {
     await node.restart()

@@ -8,7 +8,7 @@ export class Breach extends Error {
   override readonly name = 'Breach'
 }
 
-export class Holding {
+export class ObservedLock {
   readonly name: string
   /** When the harness read `granted`. All times are wall clock, in ms. */
   grantedAt: number | undefined

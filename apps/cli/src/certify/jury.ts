@@ -3,22 +3,22 @@
  * that host load may explain.
  */
 import type { SocketAgent } from './agents.ts'
-import { CALM_TRIALS, FIRST_TRIAL } from './calm-trials.ts'
+import { BASIC_TRIALS, FIRST_TRIAL } from './calm-trials.ts'
 import { FAULT_TRIALS } from './fault-trials.ts'
 import { Breach } from './holding.ts'
 import { LoadWatch } from './load-watch.ts'
-import { Play, type Setting, type Trial, WrongAnswer } from './play.ts'
+import { type Trial, type TrialContext, TrialRun, WrongAnswer } from './play.ts'
 import { SCRIPTED_TRIALS } from './scripted-trials.ts'
 
 export const TRIALS: readonly Trial[] = [
   FIRST_TRIAL,
   ...FAULT_TRIALS,
-  ...CALM_TRIALS,
+  ...BASIC_TRIALS,
   ...SCRIPTED_TRIALS,
 ]
 
-const PLAYS_MAX = 5
-const AT_ONCE: Readonly<Record<Trial['lane'], number>> = { script: 2, cluster: 8, nodes: 1 }
+const ATTEMPTS_MAX = 5
+const CONCURRENCY: Readonly<Record<Trial['lane'], number>> = { script: 2, cluster: 8, nodes: 1 }
 
 export interface Verdict {
   readonly name: string
@@ -35,33 +35,33 @@ export interface Verdict {
   readonly plays: number
 }
 
-export interface JuryOptions extends Omit<Setting, 'sharedAgent'> {
+export interface TrialRunnerOptions extends Omit<TrialContext, 'sharedAgent'> {
   readonly onVerdict?: (verdict: Verdict) => void
   /** Called for each attempt that will be retried because the host was overloaded. */
   readonly onReplay?: (verdict: Verdict) => void
 }
 
 /** Resolves with a verdict for each trial, in their order. Rejects when the puppet cannot be started, or the signal aborts. */
-export async function playTrials(
+export async function runTrials(
   trials: readonly Trial[],
-  options: JuryOptions,
+  options: TrialRunnerOptions,
 ): Promise<readonly Verdict[]> {
-  const jury = new Jury(options)
+  const runner = new TrialRunner(options)
   try {
-    await jury.playAll(trials)
-    return trials.flatMap((trial) => jury.verdicts.get(trial) ?? [])
+    await runner.playAll(trials)
+    return trials.flatMap((trial) => runner.verdicts.get(trial) ?? [])
   } finally {
-    await jury.close()
+    await runner.close()
   }
 }
 
-class Jury {
+class TrialRunner {
   readonly verdicts = new Map<Trial, Verdict>()
-  readonly #options: JuryOptions
+  readonly #options: TrialRunnerOptions
   readonly #watch = new LoadWatch()
   #agent: Promise<SocketAgent> | undefined
 
-  constructor(options: JuryOptions) {
+  constructor(options: TrialRunnerOptions) {
     this.#options = options
   }
 
@@ -76,7 +76,7 @@ class Jury {
       const work = async (): Promise<void> => {
         for (let trial = waiting.shift(); trial; trial = waiting.shift()) await this.#play(trial)
       }
-      await Promise.all(Array.from({ length: AT_ONCE[name] }, work))
+      await Promise.all(Array.from({ length: CONCURRENCY[name] }, work))
     }
     await Promise.all([lane('script'), lane('cluster').then(() => lane('nodes'))])
     // The harness's own load may have caused a failure, so retries run one at a time.
@@ -110,7 +110,7 @@ class Jury {
     }
     const plays = (this.verdicts.get(trial)?.plays ?? 0) + 1
     if (trial.lane === 'nodes' || plays > 1) await stage.whole()
-    const play = new Play({ stage, command, signal, sharedAgent })
+    const play = new TrialRun({ stage, command, signal, sharedAgent })
     const found = await this.#outcomeOf(trial, play).finally(() => play.end())
     const verdict = { name: trial.name, about: trial.about, ...found, plays }
     this.verdicts.set(trial, verdict)
@@ -120,7 +120,7 @@ class Jury {
 
   async #outcomeOf(
     trial: Trial,
-    play: Play,
+    play: TrialRun,
   ): Promise<Pick<Verdict, 'outcome' | 'detail' | 'output'>> {
     const startedAt = performance.now()
     try {
@@ -144,5 +144,5 @@ class Jury {
 }
 
 function isOpen(verdict: Verdict | undefined): boolean {
-  return verdict === undefined || (verdict.outcome === 'undecided' && verdict.plays < PLAYS_MAX)
+  return verdict === undefined || (verdict.outcome === 'undecided' && verdict.plays < ATTEMPTS_MAX)
 }

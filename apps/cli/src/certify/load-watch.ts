@@ -1,6 +1,6 @@
 import { cpus } from 'node:os'
 
-const LOOK_EVERY_MS = 100
+const POLL_INTERVAL_MS = 100
 /** A client pings every 250 ms, so a process delayed by this much starts to miss deadlines. */
 const LATE_MS = 200
 const WINDOW_MS = 1_000
@@ -10,12 +10,12 @@ const IDLE_SHARE_MIN = 0.05
 export class LoadWatch {
   /** When overload was last detected, by `performance.now`. */
   #busyAt = Number.NEGATIVE_INFINITY
-  #lookedAt = performance.now()
-  #window = { at: performance.now(), ...processorTimes() }
-  readonly #timer = setInterval(() => this.#look(), LOOK_EVERY_MS).unref()
+  #sampledAt = performance.now()
+  #window = { at: performance.now(), ...cpuTimes() }
+  readonly #timer = setInterval(() => this.#sample(), POLL_INTERVAL_MS).unref()
 
   wasBusySince(start: number): boolean {
-    this.#look()
+    this.#sample()
     return this.#busyAt >= start
   }
 
@@ -23,18 +23,18 @@ export class LoadWatch {
     clearInterval(this.#timer)
   }
 
-  #look(): void {
+  #sample(): void {
     const now = performance.now()
-    if (now - this.#lookedAt > LOOK_EVERY_MS + LATE_MS) this.#busyAt = now
-    this.#lookedAt = now
+    if (now - this.#sampledAt > POLL_INTERVAL_MS + LATE_MS) this.#busyAt = now
+    this.#sampledAt = now
     if (now - this.#window.at < WINDOW_MS) return
-    const [before, times] = [this.#window, processorTimes()]
+    const [before, times] = [this.#window, cpuTimes()]
     if (times.idle - before.idle < (times.all - before.all) * IDLE_SHARE_MIN) this.#busyAt = now
     this.#window = { at: now, ...times }
   }
 }
 
-function processorTimes(): { readonly idle: number; readonly all: number } {
+function cpuTimes(): { readonly idle: number; readonly all: number } {
   const sum = { idle: 0, all: 0 }
   for (const { times } of cpus()) {
     sum.idle += times.idle

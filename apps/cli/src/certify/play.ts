@@ -6,14 +6,14 @@ import { randomBytes } from 'node:crypto'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { LockReport } from '@holdfast/client'
 import type { SocketAgent } from './agents.ts'
-import type { Holding } from './holding.ts'
+import type { ObservedLock } from './holding.ts'
 import { Puppet, type PuppetOptions } from './puppet.ts'
 import { Rival } from './rival.ts'
 import type { Stage } from './stage.ts'
 
-const LOOK_EVERY_MS = 20
+const POLL_INTERVAL_MS = 20
 /** The timeout counts polls, not elapsed time, so a stall of the host does not use it up. */
-const LOOKS_MAX = 1_500
+const POLLS_MAX = 1_500
 
 export interface Trial {
   readonly name: string
@@ -27,10 +27,10 @@ export interface Trial {
    * Rejects with `Breach` for a safety violation, and with another error for other failures. May resolve with
    * a remark.
    */
-  play(play: Play): Promise<string | undefined> | Promise<void>
+  play(play: TrialRun): Promise<string | undefined> | Promise<void>
 }
 
-export interface Setting {
+export interface TrialContext {
   readonly stage: Stage
   readonly command: readonly string[]
   readonly signal: AbortSignal
@@ -38,16 +38,16 @@ export interface Setting {
   sharedAgent(): Promise<SocketAgent>
 }
 
-export class Play {
+export class TrialRun {
   readonly stage: Stage
   /** The lock name, unique to this run. */
   readonly name: string = `trial-${randomBytes(4).toString('hex')}`
   readonly puppets: Puppet[] = []
-  readonly #setting: Setting
+  readonly #setting: TrialContext
   readonly #rivals: Rival[] = []
-  readonly #endings: (() => unknown)[] = []
+  readonly #cleanups: (() => unknown)[] = []
 
-  constructor(setting: Setting) {
+  constructor(setting: TrialContext) {
     this.#setting = setting
     this.stage = setting.stage
   }
@@ -62,7 +62,7 @@ export class Play {
   }
 
   /** Starts a rival. Once that is granted the lock, the puppet must no longer consider `against` valid. */
-  rival(against?: Holding, avoid?: string): Rival {
+  rival(against?: ObservedLock, avoid?: string): Rival {
     const onGrant = (at: number): void => against?.forbidAfter(at, "the rival's grant")
     const rival = new Rival(this.stage, this.name, avoid, onGrant)
     this.#rivals.push(rival)
@@ -79,7 +79,7 @@ export class Play {
   }
 
   /** Resolves once the puppet reports its lock valid at a time more than `forMs` from now. */
-  async keeps(holding: Holding, when: string, forMs = 0): Promise<void> {
+  async keeps(holding: ObservedLock, when: string, forMs = 0): Promise<void> {
     const from = Date.now() + forMs
     await this.until(`the answer "trusted" ${when}`, () => {
       if (holding.end !== undefined) throw new Error(`the puppet ${holding.end} ${when}`)
@@ -88,13 +88,13 @@ export class Play {
   }
 
   /** Resolves once the puppet has acquired the lock and reports it valid. */
-  async locks(puppet: Puppet, name: string = this.name): Promise<Holding> {
+  async locks(puppet: Puppet, name: string = this.name): Promise<ObservedLock> {
     const holding = puppet.lock(name)
     await this.keeps(holding, 'after the order "lock"')
     return holding
   }
 
-  async unlocks(puppet: Puppet, holding: Holding): Promise<void> {
+  async unlocks(puppet: Puppet, holding: ObservedLock): Promise<void> {
     puppet.order(`unlock ${holding.name}`)
     await this.until('the answer "unlocked"', () => {
       if (holding.isUnlocked || holding.end === undefined) return holding.isUnlocked
@@ -103,7 +103,7 @@ export class Play {
   }
 
   /** Waits for the puppet to report the loss; its exit counts as a report. Resolves with a remark. */
-  async loses(holding: Holding): Promise<string> {
+  async loses(holding: ObservedLock): Promise<string> {
     await this.until('the answer "lost"', () => holding.end !== undefined)
     return holding.margin
   }
@@ -114,15 +114,15 @@ export class Play {
 
   /** Polls the condition, and checks the puppets for violations meanwhile. */
   async until(what: string, isMet: () => boolean): Promise<void> {
-    for (let looks = 0; looks < LOOKS_MAX; looks += 1) {
+    for (let polls = 0; polls < POLLS_MAX; polls += 1) {
       this.#setting.signal.throwIfAborted()
       this.judge()
       const failure = this.#rivals.find((rival) => rival.failure !== undefined)?.failure
       if (isMet()) return
       if (failure !== undefined) throw new Error(`the kit's own rival failed: ${failure}`)
-      await delay(LOOK_EVERY_MS)
+      await delay(POLL_INTERVAL_MS)
     }
-    throw new Error(`${what} did not come within ${(LOOKS_MAX * LOOK_EVERY_MS) / 1_000} s`)
+    throw new Error(`${what} did not come within ${(POLLS_MAX * POLL_INTERVAL_MS) / 1_000} s`)
   }
 
   async await<Value>(what: string, promise: Promise<Value>): Promise<Value> {
@@ -150,11 +150,11 @@ export class Play {
   }
 
   atEnd(task: () => unknown): void {
-    this.#endings.push(task)
+    this.#cleanups.push(task)
   }
 
   async end(): Promise<void> {
-    for (const task of this.#endings.toReversed()) await task()
+    for (const task of this.#cleanups.toReversed()) await task()
   }
 }
 

@@ -7,7 +7,7 @@ import { createInterface } from 'node:readline'
 import { setTimeout as delay, setImmediate as turn } from 'node:timers/promises'
 import { listProcesses } from '../processes/process-list.ts'
 import { signalEach } from '../processes/work.ts'
-import { Holding } from './holding.ts'
+import { ObservedLock } from './holding.ts'
 
 const OUTPUT_KEPT = 600
 
@@ -28,16 +28,16 @@ export class Puppet {
   /** The tail of its standard error and of the output lines that are not replies. */
   output = ''
   forked: number | undefined
-  readonly holdings: Holding[] = []
+  readonly holdings: ObservedLock[] = []
   readonly #child: ChildProcessWithoutNullStreams
   readonly #agents: () => readonly number[]
   readonly #startedAt = Date.now()
   /** Start time by pid of every descendant seen so far. Its parent may have died since. */
   readonly #seen = new Map<number, string>()
 
-  constructor({ command: [file = '', ...words], env, pids = () => [] }: PuppetOptions) {
+  constructor({ command: [file = '', ...argv], env, pids = () => [] }: PuppetOptions) {
     this.#agents = pids
-    this.#child = spawn(file, words, { env, detached: true })
+    this.#child = spawn(file, argv, { env, detached: true })
     const { stdin, stdout, stderr } = this.#child
     // The pipe breaks when the puppet dies. The event `exit` reports that.
     stdin.on('error', () => undefined)
@@ -49,8 +49,8 @@ export class Puppet {
     this.#child.once('exit', (code, signal) => void this.#onExit(signal ?? `exit code ${code}`))
   }
 
-  lock(name: string): Holding {
-    const holding = new Holding(name)
+  lock(name: string): ObservedLock {
+    const holding = new ObservedLock(name)
     if (this.end !== undefined) holding.end = this.end
     this.holdings.push(holding)
     this.order(`lock ${name}`)
@@ -70,20 +70,20 @@ export class Puppet {
    * `fork`.
    */
   signal(signal: NodeJS.Signals): void {
-    this.#family([])
-    signalEach(this.#family([...this.#agents(), this.forked]).toReversed(), signal)
+    this.#processTree([])
+    signalEach(this.#processTree([...this.#agents(), this.forked]).toReversed(), signal)
   }
 
   /** True if the pid in `forked` is a live descendant of the puppet. */
   hasFork(): boolean {
-    return this.#family([])
+    return this.#processTree([])
       .slice(1)
       .some((pid) => pid === this.forked)
   }
 
   /** Kills all its processes. */
   dispose(): void {
-    this.#family([])
+    this.#processTree([])
     const left = listProcesses().filter(({ pid, start }) => this.#seen.get(pid) === start)
     signalEach(
       left.map(({ pid }) => pid),
@@ -94,7 +94,7 @@ export class Puppet {
   }
 
   /** The puppet and its descendants, parents first. */
-  #family(spared: readonly (number | undefined)[]): readonly number[] {
+  #processTree(spared: readonly (number | undefined)[]): readonly number[] {
     const { pid: root, exitCode, signalCode } = this.#child
     if (root === undefined || (exitCode ?? signalCode) !== null) return []
     const all = listProcesses().filter(({ pid }) => !spared.includes(pid))
@@ -125,7 +125,7 @@ export class Puppet {
   }
 
   /** Returns false for a malformed reply. */
-  #take(holding: Holding, word: string | undefined, rest: string): boolean {
+  #take(holding: ObservedLock, word: string | undefined, rest: string): boolean {
     if (word === 'trusted') {
       const at = Number(rest)
       holding.trustedAt = Math.max(holding.trustedAt, Math.floor(at))

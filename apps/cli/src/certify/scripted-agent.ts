@@ -7,7 +7,7 @@ import { createServer, type Socket } from 'node:net'
 import { createInterface } from 'node:readline'
 import { setTimeout as delay } from 'node:timers/promises'
 
-type Line = Readonly<Record<string, unknown>>
+type Message = Readonly<Record<string, unknown>>
 
 /** The highest token, which no double can hold. */
 export const TOKEN: bigint = 2n ** 64n - 1n
@@ -17,7 +17,7 @@ export interface Script {
   /** The lease duration in each pong. */
   readonly trustMs: number
   /** Maps each outgoing message to the messages actually written. */
-  readonly dress?: (line: Line) => readonly Line[]
+  readonly dress?: (line: Message) => readonly Message[]
   /** Writes a few bytes at a time, without regard to lines and characters. */
   readonly inPieces?: boolean
 }
@@ -29,25 +29,29 @@ export interface Ping {
 }
 
 /** The agent's side of one connection. */
-export class Talk {
+export class ScriptedConnection {
   /** The client's id for the last lock that it requested. */
   lock: unknown
   ping: Ping | undefined
   /** With true, pings get no answer. */
   isSilent = false
   /** The latest lease expiry that any pong has allowed, by the wall clock. */
-  promisedUntil: number = Number.NEGATIVE_INFINITY
+  leaseUntil: number = Number.NEGATIVE_INFINITY
   heardAt: number | undefined
   /** When the client closed the connection. */
   closedAt: number | undefined
   onClosed: ((at: number) => void) | undefined
   readonly #socket: Socket
   readonly #script: Script
-  readonly #onLine: (talk: Talk, line: Line) => void
+  readonly #onLine: (connection: ScriptedConnection, line: Message) => void
   #recalls = 0
   #unwritten = Buffer.alloc(0)
 
-  constructor(socket: Socket, script: Script, onCall: (talk: Talk, line: Line) => void) {
+  constructor(
+    socket: Socket,
+    script: Script,
+    onCall: (connection: ScriptedConnection, line: Message) => void,
+  ) {
     this.#socket = socket
     this.#script = script
     this.#onLine = onCall
@@ -63,7 +67,7 @@ export class Talk {
   }
 
   /** Writes the lines together. */
-  write(...lines: readonly Line[]): void {
+  write(...lines: readonly Message[]): void {
     const { dress = (line) => [line], inPieces } = this.#script
     const text = lines
       .flatMap(dress)
@@ -76,13 +80,13 @@ export class Talk {
   }
 
   /** The line that answers a ping. */
-  pong(ping: Ping, trustMs: number): Line {
-    this.promisedUntil = Math.max(this.promisedUntil, ping.at + trustMs)
+  pong(ping: Ping, trustMs: number): Message {
+    this.leaseUntil = Math.max(this.leaseUntil, ping.at + trustMs)
     return { kind: 'pong', sent: ping.sent, trustMs }
   }
 
   /** The line of a new recall. */
-  recall(): Line {
+  recall(): Message {
     this.heardAt = undefined
     this.#recalls += 7
     return { kind: 'recall', recall: this.#recalls }
@@ -92,7 +96,7 @@ export class Talk {
     this.#socket.destroy()
   }
 
-  #take(line: Line): void {
+  #take(line: Message): void {
     const { kind, sent, recall } = line
     if (kind === 'hello') this.write({ kind, version: 1 })
     else if (kind === 'ping') {
@@ -114,16 +118,20 @@ export class Talk {
 
 export class ScriptedAgent {
   /** The connection of the last request. A client may have several. */
-  talk: Talk | undefined
+  connection: ScriptedConnection | undefined
   readonly #server = createServer({ allowHalfOpen: false })
-  readonly #talks: Talk[] = []
+  readonly #connections: ScriptedConnection[] = []
   readonly #script: Script
   #count = 0
 
   constructor(script: Script) {
     this.#script = script
     this.#server.on('connection', (socket) => {
-      this.#talks.push(new Talk(socket, script, (talk, line) => this.#onCall(talk, line)))
+      this.#connections.push(
+        new ScriptedConnection(socket, script, (connection, line) =>
+          this.#onCall(connection, line),
+        ),
+      )
     })
   }
 
@@ -132,24 +140,29 @@ export class ScriptedAgent {
   }
 
   close(): void {
-    for (const talk of this.#talks) talk.hangUp()
+    for (const connection of this.#connections) connection.hangUp()
     this.#server.close()
   }
 
-  #onCall(talk: Talk, { kind, call, lock, change }: Line): void {
-    const end = (more: Line): Line => ({ kind: 'completion', call, lock, ...more })
+  #onCall(connection: ScriptedConnection, { kind, call, lock, change }: Message): void {
+    const end = (more: Message): Message => ({ kind: 'completion', call, lock, ...more })
     if (kind === 'request') {
-      this.talk = talk
-      talk.lock = lock
+      this.connection = connection
+      connection.lock = lock
       // Like the real agent, this one renews the deadline before a grant.
-      const pongs = talk.ping === undefined ? [] : [talk.pong(talk.ping, this.#script.trustMs)]
-      talk.write(...pongs, end({ outcome: 'granted', mode: 'EX', token: String(TOKEN) }))
-    } else if (kind === 'unlock') talk.write(end({ outcome: 'unlocked' }))
-    else if (kind === 'cancel') talk.write(end({ outcome: 'nothing-to-cancel' }))
-    else if (kind === 'back-up') talk.write(end({ outcome: 'done' }))
-    else if (kind === 'count') talk.write(end({ outcome: 'done', count: this.#change(change) }))
-    else if (call === undefined) talk.write({ kind: 'refused', reason: 'the line is no call' })
-    else talk.write(end({ outcome: 'refused', reason: 'no puppet needs this call' }))
+      const pongs =
+        connection.ping === undefined
+          ? []
+          : [connection.pong(connection.ping, this.#script.trustMs)]
+      connection.write(...pongs, end({ outcome: 'granted', mode: 'EX', token: String(TOKEN) }))
+    } else if (kind === 'unlock') connection.write(end({ outcome: 'unlocked' }))
+    else if (kind === 'cancel') connection.write(end({ outcome: 'nothing-to-cancel' }))
+    else if (kind === 'back-up') connection.write(end({ outcome: 'done' }))
+    else if (kind === 'count')
+      connection.write(end({ outcome: 'done', count: this.#change(change) }))
+    else if (call === undefined)
+      connection.write({ kind: 'refused', reason: 'the line is no call' })
+    else connection.write(end({ outcome: 'refused', reason: 'no puppet needs this call' }))
   }
 
   #change(change: unknown): number {
@@ -160,7 +173,7 @@ export class ScriptedAgent {
   }
 }
 
-function parse(text: string): Line {
+function parse(text: string): Message {
   try {
     return { ...JSON.parse(text) }
   } catch {

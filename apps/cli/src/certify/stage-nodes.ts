@@ -134,9 +134,9 @@ export class StageNodes {
   #launch(name: string): Promise<void> {
     this.#signal.throwIfAborted()
     return new Promise((resolve, reject) => {
-      let said = ''
+      let lastError = ''
       const node = this.local.start(name, ({ event, level, message }) => {
-        if (level === 'error') said = `: ${message}`
+        if (level === 'error') lastError = `: ${message}`
         if (event !== 'started') return
         this.#listening.add(name)
         resolve()
@@ -144,7 +144,7 @@ export class StageNodes {
       void node.gone.then((how) => {
         this.#listening.delete(name)
         this.#stopped.delete(name)
-        reject(new Error(`the node ${name} did not start (${how})${said}`))
+        reject(new Error(`the node ${name} did not start (${how})${lastError}`))
       })
     })
   }

@@ -77,8 +77,8 @@ export async function startStage({ nodeFlags = [], signal }: StageOptions = {}):
     await nodes.agreed()
     // Agents try the first node first, so in reverse order the operator rarely loses its node with them.
     cluster = await nodes.connect(nodes.local.names.toReversed(), 60_000)
-    const words = [process.execPath, ...RUNTIME_FLAGS, COMMAND]
-    const agents = new Agents({ local: nodes.local, folder, words, moreVariables })
+    const argv = [process.execPath, ...RUNTIME_FLAGS, COMMAND]
+    const agents = new Agents({ local: nodes.local, folder, argv, moreVariables })
     return {
       ...partsOf(nodes, agents, cluster, ended),
       folder,

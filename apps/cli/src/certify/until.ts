@@ -1,8 +1,8 @@
 import { setTimeout as delay } from 'node:timers/promises'
 
 /** Far longer than anything on the stage takes, because the machine may be busy. */
-const PATIENCE_MS = 120_000
-const ASK_EVERY_MS = 50
+const TIMEOUT_MS = 120_000
+const POLL_INTERVAL_MS = 50
 
 /** Polls until `ask` returns a value. Errors are retried, because the node may just have died. */
 export async function until<Answer>(
@@ -10,7 +10,7 @@ export async function until<Answer>(
   ask: () => Promise<Answer | undefined>,
   signal: AbortSignal,
 ): Promise<Answer> {
-  const end = performance.now() + PATIENCE_MS
+  const end = performance.now() + TIMEOUT_MS
   let cause: unknown
   while (performance.now() < end) {
     signal.throwIfAborted()
@@ -20,7 +20,7 @@ export async function until<Answer>(
     } catch (error) {
       cause = error
     }
-    await delay(ASK_EVERY_MS)
+    await delay(POLL_INTERVAL_MS)
   }
-  throw new Error(`${what} did not happen within ${PATIENCE_MS / 1_000} s`, { cause })
+  throw new Error(`${what} did not happen within ${TIMEOUT_MS / 1_000} s`, { cause })
 }

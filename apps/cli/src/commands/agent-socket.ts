@@ -8,7 +8,7 @@ import { connect, createServer, type Server, type Socket } from 'node:net'
 import { dirname } from 'node:path'
 import { EXIT, ExitError, usageError } from '../io/exit-code.ts'
 
-export interface SocketPlace {
+export interface SocketOptions {
   /** An absolute path. */
   readonly path: string
   /** As for `chmod`. */
@@ -19,7 +19,7 @@ export interface SocketPlace {
 const PATH_BYTES_MAX = 103
 
 export async function listenOnSocket(
-  { path, mode }: SocketPlace,
+  { path, mode }: SocketOptions,
   onSocket: (socket: Socket) => void,
 ): Promise<Server> {
   if (!/^0?[0-7]{3}$/.test(mode))

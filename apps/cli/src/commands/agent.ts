@@ -6,13 +6,13 @@ import type { Access } from '../access/access.ts'
 import { dialOptionsOf } from '../access/open-cluster.ts'
 import { EXIT } from '../io/exit-code.ts'
 import { type Terminal, toJson } from '../io/terminal.ts'
-import { listenOnSocket, type SocketPlace } from './agent-socket.ts'
+import { listenOnSocket, type SocketOptions } from './agent-socket.ts'
 
 export interface AgentSetup {
   readonly access: Access
   readonly terminal: Terminal
   /** Without one, the agent serves its parent. */
-  readonly socket: SocketPlace | undefined
+  readonly socket: SocketOptions | undefined
   readonly requireToken: boolean
 }
 
@@ -36,12 +36,16 @@ async function serveParent(agent: Agent, terminal: Terminal): Promise<void> {
   await Promise.race([agent.serve(stdin, stdout), once(process, 'SIGTERM')])
 }
 
-async function serveSocket(agent: Agent, place: SocketPlace, terminal: Terminal): Promise<void> {
+async function serveSocket(
+  agent: Agent,
+  options: SocketOptions,
+  terminal: Terminal,
+): Promise<void> {
   const signals = ['SIGINT', 'SIGTERM'].map((name) => once(process, name))
-  const server = await listenOnSocket(place, (socket) => void agent.serve(socket, socket))
+  const server = await listenOnSocket(options, (socket) => void agent.serve(socket, socket))
   // A lack of descriptors must not cost the other programs their locks.
   server.on('error', ({ message }) => terminal.tell(`A program could not connect: ${message}`))
-  const { path } = place
+  const { path } = options
   terminal.print(terminal.json ? toJson({ socket: path }) : `The agent listens on ${path}`)
   await Promise.race(signals)
   server.close()

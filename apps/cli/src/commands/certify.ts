@@ -2,7 +2,7 @@
  * `holdfast certify`: runs the conformance tests (trials) against a client program, and reports the results.
  */
 import { nearestName } from '@holdfast/primitives/internal'
-import { playTrials, TRIALS, type Verdict } from '../certify/jury.ts'
+import { runTrials, TRIALS, type Verdict } from '../certify/jury.ts'
 import type { Trial } from '../certify/play.ts'
 import { startStage } from '../certify/stage.ts'
 import { EXIT, ExitError, usageError } from '../io/exit-code.ts'
@@ -41,7 +41,7 @@ export async function certify(
     terminal.tell(`starting three nodes for ${count}`, { event: 'starting' })
     await using stage = await startStage({ signal })
     const progress = progressOn(terminal, trials.length)
-    return sumUp(await playTrials(trials, { stage, command, signal, ...progress }), terminal)
+    return sumUp(await runTrials(trials, { stage, command, signal, ...progress }), terminal)
   } catch (error) {
     if (signal.aborted) return EXIT.interrupted
     throw explained(error as NodeJS.ErrnoException, command[0])
@@ -93,8 +93,8 @@ function progressOn(
       const count = `${done}/${total}`.padStart(2 * String(total).length + 1)
       terminal.print(`${count} ${mark} ${name.padEnd(NAME_WIDTH)}  ${about}`)
       if (outcome === 'passed') return
-      const said = output.split('\n').filter(Boolean).slice(-OUTPUT_LINES)
-      const lines = [`${outcome}: ${detail}`, ...said.map((line) => `| ${line}`)]
+      const outputTail = output.split('\n').filter(Boolean).slice(-OUTPUT_LINES)
+      const lines = [`${outcome}: ${detail}`, ...outputTail.map((line) => `| ${line}`)]
       terminal.print(lines.flatMap(below).join('\n'))
     },
     onReplay({ name, detail }) {
@@ -111,11 +111,11 @@ function sumUp(trials: readonly Verdict[], terminal: Terminal): number {
   const having = (...outcomes: readonly Verdict['outcome'][]): readonly Verdict[] =>
     trials.filter(({ outcome }) => outcomes.includes(outcome))
   const counts = OUTCOMES.map((outcome) => [having(outcome).length, outcome] as const)
-  const words = counts.filter(([count]) => count > 0).map((pair) => pair.join(' '))
+  const totals = counts.filter(([count]) => count > 0).map((pair) => pair.join(' '))
   const passed = having('passed').length === trials.length
   const isWhole = trials.length === TRIALS.length
   const end = passed && isWhole ? ': the client is certified' : ''
-  terminal.print(terminal.json ? toJson({ passed, trials }, 2) : `${words.join(', ')}${end}`)
+  terminal.print(terminal.json ? toJson({ passed, trials }, 2) : `${totals.join(', ')}${end}`)
   if (passed) return EXIT.ok
   return having('unsafe', 'failed').length > 0 ? EXIT.failed : EXIT.busy
 }

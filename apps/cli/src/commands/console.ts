@@ -6,7 +6,7 @@ import { EXIT, ExitError } from '../io/exit-code.ts'
 import { type Terminal, toJson } from '../io/terminal.ts'
 
 /** A fixed port suits `ssh -L`. */
-const USUAL_PORT = 7_600
+const DEFAULT_PORT = 7_600
 
 export async function serveConsole(
   cluster: Cluster,
@@ -28,7 +28,7 @@ export async function serveConsole(
 
 async function listen(cluster: Cluster, port: number | undefined): Promise<RunningConsole> {
   try {
-    return await startConsole({ cluster, port: port ?? USUAL_PORT })
+    return await startConsole({ cluster, port: port ?? DEFAULT_PORT })
   } catch (cause) {
     const { syscall, code } = cause as NodeJS.ErrnoException
     if (syscall !== 'listen') throw cause

@@ -4,14 +4,14 @@ import { EXIT } from '../io/exit-code.ts'
 import type { Terminal } from '../io/terminal.ts'
 import { assertGranting } from '../io/trouble.ts'
 import { sessionsIfKnown } from './find-sessions.ts'
-import { giveOrder } from './give-order.ts'
+import { runAdminCommand } from './give-order.ts'
 
 /**
  * Keeps new work from a node, and waits until no program has a lock there. If the operator ends the command
  * earlier, the node stays drained.
  */
 export async function drain(cluster: Cluster, node: string, terminal: Terminal): Promise<number> {
-  await giveOrder(cluster, `drain ${node}`, terminal)
+  await runAdminCommand(cluster, `drain ${node}`, terminal)
   terminal.tell(`${node} takes no new locks; to undo that: holdfast resume ${node}`, { node })
   let before = 0
   for (;;) {

@@ -27,16 +27,16 @@ import { assertSeesAllSessions } from './limited-user.ts'
 import { readLocksFlags } from './locks-flags.ts'
 import { whose } from './show.ts'
 import {
-  ANSWER_MS,
+  ACK_TIMEOUT_MS,
   assertReason,
+  describeOrphans,
   findLookalikes,
-  listTaken,
+  listTargets,
   namesOf,
-  orphanWords,
-  PATIENCE_MS,
-  type TakeFlags,
-  type Taken,
-  tellHeld,
+  REVOKE_TIMEOUT_MS,
+  type RevocationTargets,
+  type RevokeFlags,
+  reportStillHeld,
   whileHeld,
 } from './taken-locks.ts'
 
@@ -46,14 +46,14 @@ type Target = OfSession & Pick<LockReport, 'program'> & Pick<SessionReport, 'bra
 /** Resolves with the exit code when each lock of the session is free or an orphan. */
 export async function endSession(
   cluster: Cluster,
-  { session, why, yes }: TakeFlags & { readonly session: string },
+  { session, why, yes }: RevokeFlags & { readonly session: string },
   terminal: Terminal,
 ): Promise<number> {
   assertReason(why)
   readLocksFlags({ session })
   await assertSeesAllSessions(cluster)
   const filter = { session: await locateSession(cluster, session) }
-  const taken = await listTaken(() => findLocks(cluster, filter))
+  const taken = await listTargets(() => findLocks(cluster, filter))
   const all = await findSessions(cluster)
   const open = all.find((one) => connectionsOf(one).includes(filter.session))
   const target = open ?? taken.locks[0]
@@ -64,7 +64,7 @@ export async function endSession(
   if (open !== undefined) {
     const loses = held.length === 0 ? 'which holds no lock' : `which loses ${namesOf(held)}`
     const question = `This ends session ${session} of ${whose(open)}, ${loses}.`
-    terminal.tell([question, ...others.map(siblingWords)].join('\n'), { event: 'asked' })
+    terminal.tell([question, ...others.map(describeSibling)].join('\n'), { event: 'asked' })
     if (yes !== true) await confirm(terminal)
     await revoke(cluster, open, why)
   } else if (held.length > 0) {
@@ -78,11 +78,11 @@ export async function endSession(
   const left = await awaitEnd(cluster, target, { ...taken, locks })
   const stillHeld = left.filter(({ orphan }) => orphan !== true)
   if (stillHeld.length > 0)
-    return tellHeld(terminal, `The program still holds ${namesOf(stillHeld)}.`, stillHeld)
+    return reportStillHeld(terminal, `The program still holds ${namesOf(stillHeld)}.`, stillHeld)
   const sessions = others.map(sessionOf)
   const fields = { event: 'free', sessions, orphans: left.map(({ resource }) => resource) }
   terminal.tell(
-    `done: session ${session} has ended, ${restWords(others.map(nameOfSession), left)}`,
+    `done: session ${session} has ended, ${describeRemaining(others.map(nameOfSession), left)}`,
     fields,
   )
   return EXIT.ok
@@ -106,7 +106,7 @@ async function revoke(cluster: Cluster, shown: Target, why: string | undefined):
 async function awaitEnd(
   cluster: Cluster,
   target: Target,
-  taken: Taken,
+  taken: RevocationTargets,
 ): Promise<readonly LockReport[]> {
   const own = connectionsOf(target)
   const find = async (): Promise<readonly LockReport[]> => {
@@ -122,7 +122,8 @@ async function awaitEnd(
   for await (const { left, waitedMs } of whileHeld(taken, find)) {
     const stillHeld = left.filter(({ orphan }) => orphan !== true)
     const hasMoved = stillHeld.every((lock) => !own.includes(sessionOf(lock)))
-    if (stillHeld.length === 0 || waitedMs >= (hasMoved ? ANSWER_MS : PATIENCE_MS)) return left
+    if (stillHeld.length === 0 || waitedMs >= (hasMoved ? ACK_TIMEOUT_MS : REVOKE_TIMEOUT_MS))
+      return left
   }
   return await findLookalikes(taken, find)
 }
@@ -132,16 +133,16 @@ function siblingsOf(target: Target, all: readonly SessionReport[]): readonly Ses
   return all.filter((one) => sessionOf(one) !== sessionOf(target) && isSameProgram(one, target))
 }
 
-function siblingWords(sibling: SessionReport): string {
+function describeSibling(sibling: SessionReport): string {
   const id = nameOfSession(sibling)
   const use = `locks held: ${sibling.held}, waited for: ${sibling.waiting}`
   return `The program also has session ${id} (${use}). To end that one: holdfast end-session ${id}`
 }
 
-function restWords(siblings: readonly string[], orphans: readonly LockReport[]): string {
+function describeRemaining(siblings: readonly string[], orphans: readonly LockReport[]): string {
   const rest: string[] = []
   if (siblings.length > 0)
     rest.push(`the program keeps the locks and requests of ${siblings.join(', ')}`)
-  if (orphans.length > 0) rest.push(`its persistent locks stay as ${orphanWords(orphans)}`)
+  if (orphans.length > 0) rest.push(`its persistent locks stay as ${describeOrphans(orphans)}`)
   return rest.length === 0 ? 'and its locks are free' : `but ${rest.join(', and ')}`
 }

@@ -12,12 +12,12 @@ import { assertGranting } from '../io/trouble.ts'
 /** How many locks are read. No operator reads a longer list. */
 const LOCKS_MAX = 10_000
 /** How often a command that lists locks makes sure that the cluster still has a majority, in ms. */
-const LOOK_MS = 2_000
+const QUORUM_CHECK_MS = 2_000
 /**
  * How long a query for waits may go without receiving a lock, in ms. By then the cluster has detected a dead
  * member.
  */
-const SILENCE_MS = 5_000
+const IDLE_TIMEOUT_MS = 5_000
 /** How long a command waits for a whole list of locks, in ms. */
 const RECOVERY_MS = 30_000
 
@@ -70,7 +70,7 @@ export async function readIfKnown(
   take: Take,
 ): Promise<boolean> {
   const silence = Promise.withResolvers<false>()
-  const timer = setTimeout(() => silence.resolve(false), SILENCE_MS)
+  const timer = setTimeout(() => silence.resolve(false), IDLE_TIMEOUT_MS)
   const noteLock: Take = (lock) => {
     timer.refresh()
     return take(lock)
@@ -122,7 +122,7 @@ export async function whileGranting<Result>(
 /** Never resolves. Rejects when the cluster becomes unavailable, or when the query has been answered. */
 async function rejectOnTrouble(cluster: Cluster, answered: AbortSignal): Promise<never> {
   for (;;) {
-    await delay(LOOK_MS, undefined, { signal: answered })
+    await delay(QUORUM_CHECK_MS, undefined, { signal: answered })
     await assertGranting(cluster)
   }
 }

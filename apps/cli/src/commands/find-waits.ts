@@ -30,17 +30,17 @@ export async function waitsIfKnown(
 }
 
 /** One line for each of the first `most` wait cycles, plus notes on what was omitted. */
-export function circleWords({ circles, isCut }: Survey, most: number): readonly string[] {
+export function describeCycles({ circles, isCut }: Survey, most: number): readonly string[] {
   return [
-    ...circles.slice(0, most).map(sentenceOf),
+    ...circles.slice(0, most).map(describeCycle),
     ...(circles.length > most ? [`There are ${circles.length} circles in all.`] : []),
     ...(isCut ? ['Too many calls wait to read them all.'] : []),
   ]
 }
 
-function sentenceOf(circle: Circle): string {
-  const names = [...new Set(circle.map(({ call }) => writeResource(call.resource)))]
+function describeCycle(cycle: Circle): string {
+  const names = [...new Set(cycle.map(({ call }) => writeResource(call.resource)))]
   const more = names.length > 3 ? ` and ${names.length - 3} more` : ''
-  const who = isOwn(circle) ? 'A program waits for itself' : 'Programs wait for each other'
+  const who = isOwn(cycle) ? 'A program waits for itself' : 'Programs wait for each other'
   return `${who} in a circle: ${names.slice(0, 3).join(', ')}${more}`
 }

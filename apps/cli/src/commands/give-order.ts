@@ -8,12 +8,15 @@ import { assertGranting } from '../io/trouble.ts'
 const SLOW_MS = 4_000
 
 /** Sends an admin command to the cluster. A refusal from a healthy cluster is a usage error. */
-export async function giveOrder(
+export async function runAdminCommand(
   cluster: Cluster,
   order: string,
   terminal: Terminal,
 ): Promise<void> {
-  const slow = setTimeout(() => void tellWhySlow(cluster, terminal).catch(() => undefined), SLOW_MS)
+  const slow = setTimeout(
+    () => void reportWhySlow(cluster, terminal).catch(() => undefined),
+    SLOW_MS,
+  )
   try {
     await cluster.order(order)
   } catch (error) {
@@ -25,7 +28,7 @@ export async function giveOrder(
   }
 }
 
-async function tellWhySlow(cluster: Cluster, terminal: Terminal): Promise<void> {
+async function reportWhySlow(cluster: Cluster, terminal: Terminal): Promise<void> {
   const status = await cluster.status()
   const isStuck = status.trouble !== undefined || status.unfenced !== undefined
   const advice = isStuck ? adviceOf(status, terminal.paint) : []

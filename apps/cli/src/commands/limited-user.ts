@@ -23,7 +23,7 @@ export async function assertSeesAllSessions(cluster: Cluster): Promise<void> {
 }
 
 /** Looks up the resources that a typed name could mean. The user may lack the right to read some of them. */
-export class Readings {
+export class NameCandidates {
   readonly #cluster: Cluster
   readonly #refusals = new Map<ResourceAddress, ForbiddenError | undefined>()
 
@@ -46,8 +46,8 @@ export class Readings {
    * The resource to report as free when no candidate is locked. Throws `ForbiddenError` if the user may not
    * read it.
    */
-  free(literal: ResourceAddress, isOnlyReading: boolean): ResourceAddress {
-    const [first = literal] = isOnlyReading ? [] : this.#refusals.keys()
+  free(literal: ResourceAddress, isOnlyCandidate: boolean): ResourceAddress {
+    const [first = literal] = isOnlyCandidate ? [] : this.#refusals.keys()
     const refusal = this.#refusals.get(first)
     if (refusal !== undefined) throw refusal
     return this.#refusals.get(literal) === undefined ? literal : first

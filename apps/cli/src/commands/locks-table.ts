@@ -36,7 +36,7 @@ export const LOCK_COLUMNS: readonly Column<LockReport>[] = [
   {
     heading: 'PROGRAM',
     cell: writeProgram,
-    briefs: writeBriefly,
+    shortForms: writeBriefly,
     keepsEnd: true,
     turn: 3,
     widthMin: 20,

@@ -20,7 +20,7 @@ import { CONTENDED_MAX } from './find-waits.ts'
 import { assertReadable } from './limited-user.ts'
 import { type LocksFlags, readLocksFlags } from './locks-flags.ts'
 import { byResourceAndQueue, LOCK_COLUMNS } from './locks-table.ts'
-import { findMeant, type MeantLock } from './named-lock.ts'
+import { type ResolvedLock, resolveLock } from './named-lock.ts'
 import { SUMMARY_COLUMNS } from './summary-table.ts'
 
 export interface LocksRequest {
@@ -41,9 +41,9 @@ export async function locks({ access, terminal, flags }: LocksRequest): Promise<
   if ((flags.node ?? flags.session) !== undefined) await awaitMembers(cluster)
   if (space !== undefined) await assertReadable(cluster, space)
   const named = flags.resource && { names: flags.resource, space: flags.space }
-  const meant = named && (await findMeant(cluster, named, terminal))
+  const resolved = named && (await resolveLock(cluster, named, terminal))
   const session = flags.session && (await locateSession(cluster, flags.session))
-  const located = defined<LockQueryFilter>({ ...filter, session, resource: meant?.resource })
+  const located = defined<LockQueryFilter>({ ...filter, session, resource: resolved?.resource })
   let isPartial = false
   const onPartial = (): void => {
     isPartial = true
@@ -53,7 +53,7 @@ export async function locks({ access, terminal, flags }: LocksRequest): Promise<
   const source = { cluster, list, space }
   // A filtered subset of a lock's calls would give wrong totals, and a user who names one lock wants its
   // queue.
-  const isForCalls = [meant, session, flags.node, flags.blockers].some(Boolean)
+  const isForCalls = [resolved, session, flags.node, flags.blockers].some(Boolean)
   const print = (): Promise<boolean> => {
     if (terminal.json) return printJson(source, terminal)
     if (isForCalls || terminal.screen === ENDLESS)
@@ -63,7 +63,7 @@ export async function locks({ access, terminal, flags }: LocksRequest): Promise<
   try {
     if (!(await whileGranting(cluster, print))) {
       if (terminal.json) terminal.print(toJson({ locks: [] }))
-      else if (!isPartial) terminal.print(noLocks(flags, meant))
+      else if (!isPartial) terminal.print(noLocks(flags, resolved))
     }
   } catch (error) {
     throw await explain(error, cluster, flags)
@@ -86,7 +86,7 @@ interface Source {
 /** Resolves with false when there was nothing to print. */
 async function printJson(source: Source, terminal: Terminal): Promise<boolean> {
   let hasPrinted = false
-  for await (const page of pagesOf(meantOf(source), pageSize)) {
+  for await (const page of pagesOf(listInSpace(source), pageSize)) {
     terminal.print(toJson({ locks: page.toSorted(byResourceAndQueue) }))
     hasPrinted = true
   }
@@ -121,9 +121,9 @@ async function* locksOf(source: Source): AsyncIterable<Summary> {
     if (!surveyor.add(lock)) break
   }
   const { contended } = surveyor.finish(sessions)
-  yield* contended.filter((one) => isMeant(one, source.space))
+  yield* contended.filter((one) => isInSpace(one, source.space))
   const shown = new Set(contended.map(({ resource }) => keyOf(resource)))
-  for await (const page of pagesOf(summariesOf(meantOf(source)), pageSize)) {
+  for await (const page of pagesOf(summariesOf(listInSpace(source)), pageSize)) {
     yield* page.filter(({ resource }) => !shown.has(keyOf(resource))).sort(byName)
   }
 }
@@ -135,19 +135,19 @@ function byName(a: Summary, b: Summary): number {
 /** One row for each holder and each call. The locks with the longest waits come first, each with its holders ahead. */
 async function* callsOf(source: Source): ReturnType<List> {
   const first: LockReport[] = []
-  for await (const lock of meantOf(source, { contended: true })) first.push(lock)
+  for await (const lock of listInSpace(source, { contended: true })) first.push(lock)
   const waitedMs = ({ queue, forMs }: LockReport): number => (queue === 'granted' ? 0 : forMs)
   first.sort((a, b) => waitedMs(b) - waitedMs(a))
   const byResource = Map.groupBy(first, ({ resource }) => keyOf(resource))
   for (const all of byResource.values()) yield* all.sort(byResourceAndQueue)
-  for await (const page of pagesOf(meantOf(source), pageSize)) {
+  for await (const page of pagesOf(listInSpace(source), pageSize)) {
     yield* page.filter(({ resource }) => !byResource.has(keyOf(resource))).sort(byResourceAndQueue)
   }
 }
 
-async function* meantOf({ list, space }: Source, more?: LockQueryFilter): ReturnType<List> {
+async function* listInSpace({ list, space }: Source, more?: LockQueryFilter): ReturnType<List> {
   for await (const lock of list(more)) {
-    if (isMeant(lock, space)) yield lock
+    if (isInSpace(lock, space)) yield lock
   }
 }
 
@@ -166,12 +166,12 @@ async function* pagesOf<Row>(
 }
 
 /** The lockspace with the empty name belongs to the cluster, which keeps the attributes of the others there. */
-function isMeant({ resource }: Pick<LockReport, 'resource'>, space: string | undefined): boolean {
+function isInSpace({ resource }: Pick<LockReport, 'resource'>, space: string | undefined): boolean {
   return space === undefined ? resource.space !== '' : resource.space === space
 }
 
-function noLocks({ space }: LocksFlags, meant: MeantLock | undefined): string {
-  if (meant !== undefined) return `no locks on ${meant.shown}`
+function noLocks({ space }: LocksFlags, resolved: ResolvedLock | undefined): string {
+  if (resolved !== undefined) return `no locks on ${resolved.shown}`
   return space === undefined ? 'no locks' : `no locks in ${space}`
 }
 

@@ -13,7 +13,7 @@ import { GAP } from '../io/fit-text.ts'
 import { typedName } from '../io/lock-words.ts'
 import type { Terminal } from '../io/terminal.ts'
 import { findLocks } from './find-locks.ts'
-import { Readings } from './limited-user.ts'
+import { NameCandidates } from './limited-user.ts'
 import { readResource } from './locks-flags.ts'
 
 /** A lock as the command line names it. */
@@ -22,7 +22,7 @@ export interface NamedLock {
   readonly space?: string | undefined
 }
 
-export interface MeantLock {
+export interface ResolvedLock {
   readonly resource: ResourceAddress
   /** The display name. */
   readonly shown: string
@@ -32,23 +32,23 @@ export interface MeantLock {
 const OFFERED_MAX = 5
 
 /** Throws `ExitError` if the name is invalid or ambiguous. */
-export async function findMeant(
+export async function resolveLock(
   cluster: Cluster,
   named: NamedLock,
   terminal: Terminal,
   { mayGuess = !terminal.json }: { readonly mayGuess?: boolean } = {},
-): Promise<MeantLock> {
+): Promise<ResolvedLock> {
   const typed = named.names.filter((name, at) => name !== '>' || at % 2 === 0).join(' > ')
   const isInSpace = ({ space }: ResourceName): boolean =>
     space !== '' && (named.space === undefined || writeName(space) === named.space)
-  const readings = new Readings(cluster)
-  const printed = (await findPrinted(cluster, readings, typed)).filter(isInSpace)
+  const candidates = new NameCandidates(cluster)
+  const printed = (await findPrinted(cluster, candidates, typed)).filter(isInSpace)
   const literal = readLiteral(named, printed.length > 0)
   if (literal === undefined) return theOnly(printed, typed)
-  const lock = await readings.lockOn(literal)
+  const lock = await candidates.lockOn(literal)
   if (lock !== undefined) {
     for (const other of printed) offer('There is another lock', other, terminal)
-    return meant(lock.resource)
+    return toResolved(lock.resource)
   }
   if (printed.length > 0) return theOnly(printed, typed)
   const { same, slots } = await findSimilar(cluster, typed)
@@ -57,7 +57,7 @@ export async function findMeant(
   for (const other of same.slice(0, OFFERED_MAX)) offer('There is a lock', other, terminal)
   for (const other of slots.slice(0, 1)) offer(semaphore, other, terminal)
   const mayHaveSpace = named.space === undefined && typed.includes('/')
-  const resource = readings.free(literal, !mayHaveSpace)
+  const resource = candidates.free(literal, !mayHaveSpace)
   return { resource, shown: mayHaveSpace ? typed : `${named.space ?? 'default'}/${typed}` }
 }
 
@@ -73,12 +73,12 @@ function readLiteral(named: NamedLock, isPrinted: boolean): ResourceAddress | un
 
 async function findPrinted(
   cluster: Cluster,
-  readings: Readings,
+  candidates: NameCandidates,
   typed: string,
 ): Promise<readonly ResourceName[]> {
   const found: ResourceName[] = []
-  for (const resource of readingsOf(typed)) {
-    const lock = await readings.lockOn(addressOf(resource))
+  for (const resource of candidatesOf(typed)) {
+    const lock = await candidates.lockOn(addressOf(resource))
     if (lock !== undefined) found.push(lock.resource)
   }
   if (found.length > 0 || !typed.includes(GAP)) return found
@@ -92,18 +92,18 @@ async function findPrinted(
 }
 
 /** Every resource that would print as `typed`. A name may itself contain `/`, ` > ` or `\x`. */
-function readingsOf(typed: string): readonly ResourceName[] {
-  const readings = new Map<string, ResourceName>()
+function candidatesOf(typed: string): readonly ResourceName[] {
+  const candidates = new Map<string, ResourceName>()
   for (const { index } of typed.matchAll(/\//g)) {
     const [space, rest] = [typed.slice(0, index), typed.slice(index + 1)]
     for (const words of [rest.split(' > '), [rest]]) {
       for (const read of [readName, readEscaped]) {
         const resource = resourceOf([space, ...words], read)
-        if (resource !== undefined) readings.set(JSON.stringify(resource), resource)
+        if (resource !== undefined) candidates.set(JSON.stringify(resource), resource)
       }
     }
   }
-  return [...readings.values()]
+  return [...candidates.values()]
 }
 
 /** Errors and reports of deadlocks write some bytes as `\xNN`. */
@@ -159,9 +159,9 @@ async function findResources(
   return [...new Map(locks.map(({ resource }) => [typedName(resource), resource])).values()]
 }
 
-function theOnly(resources: readonly ResourceName[], typed: string): MeantLock {
+function theOnly(resources: readonly ResourceName[], typed: string): ResolvedLock {
   const [only] = resources
-  if (only !== undefined && resources.length === 1) return meant(only)
+  if (only !== undefined && resources.length === 1) return toResolved(only)
   const offered = resources.slice(0, OFFERED_MAX).map((one) => `  ${typedName(one)}`)
   throw usageError([`${typed} fits ${resources.length} locks. Name one, such as:`, ...offered])
 }
@@ -171,7 +171,7 @@ function offer(lead: string, other: ResourceName, terminal: Terminal): void {
   terminal.tell(`${lead} on ${writeResource(other)}. Name it as: ${resource}`, { resource })
 }
 
-function meant(resource: ResourceName): MeantLock {
+function toResolved(resource: ResourceName): ResolvedLock {
   return { resource: addressOf(resource), shown: writeResource(resource) }
 }
 

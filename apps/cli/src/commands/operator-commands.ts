@@ -7,7 +7,7 @@ import { EXIT, exitCodeHelp } from '../io/exit-code.ts'
 import type { Terminal } from '../io/terminal.ts'
 import { wholeNumber } from '../io/whole-number.ts'
 import type { ReleaseFlags } from './release.ts'
-import type { TakeFlags } from './taken-locks.ts'
+import type { RevokeFlags } from './taken-locks.ts'
 import type { WatchFlags } from './watch.ts'
 
 type OnExitCode = (code: number) => void
@@ -25,7 +25,7 @@ const spaceFlag = [
   '--space <name>',
   'the lockspace, if the name has none (default: default)',
 ] as const
-const nameWords = [
+const namesArgument = [
   '<names...>',
   'the lock as a table prints it, or its names from the root',
 ] as const
@@ -45,7 +45,7 @@ export function addOperatorCommands(program: Command, onExitCode: OnExitCode): v
   const on = onCluster(onExitCode)
   addViews(program, on)
   addConsole(program, on)
-  addActs(program, on)
+  addActions(program, on)
 }
 
 /** The cluster-wide commands: the member list and the admin commands. */
@@ -57,7 +57,7 @@ export function addClusterCommands(program: Command, onExitCode: OnExitCode): vo
       const { members } = await import('./members.ts')
       await on(flags, members)
     })
-  for (const order of orderCommands) addOrder(program, order, on)
+  for (const order of adminCommands) addAdminCommand(program, order, on)
   withAccess(program.command('timing'))
     .description('show or change the timing of the whole cluster')
     .argument('[words...]', 'default, fast or wan, or single values, as in graceMs=5000')
@@ -87,7 +87,7 @@ function addViews(program: Command, on: On): void {
 
   withAccess(program.command('show'))
     .description('show one lock: its holders, its waiting requests and its value')
-    .argument(...nameWords)
+    .argument(...namesArgument)
     .option(...spaceFlag)
     .action(async (names: readonly string[], flags: SpaceFlags) => {
       const { show } = await import('./show.ts')
@@ -96,7 +96,7 @@ function addViews(program: Command, on: On): void {
 
   withAccess(program.command('why'))
     .description('explain why a lock cannot be granted: follow the waits to the last program')
-    .argument(...nameWords)
+    .argument(...namesArgument)
     .option(...spaceFlag)
     .action(async (names: readonly string[], flags: SpaceFlags) => {
       const { why } = await import('./why.ts')
@@ -127,7 +127,7 @@ function addConsole(program: Command, on: On): void {
 }
 
 /** A cluster-wide admin command: `holdfast NAME ARG` passes `NAME ARG` to `cluster.order`. */
-interface OrderCommand {
+interface AdminCommand {
   readonly name: string
   readonly about: string
   readonly words: readonly [name: string, about: string]
@@ -135,7 +135,7 @@ interface OrderCommand {
   readonly done: (words: string) => string
 }
 
-const orderCommands: readonly OrderCommand[] = [
+const adminCommands: readonly AdminCommand[] = [
   {
     name: 'remove',
     about: 'take the vote of a node that will not come back',
@@ -162,36 +162,40 @@ const orderCommands: readonly OrderCommand[] = [
   },
 ]
 
-function addOrder(program: Command, { name, about, words, done }: OrderCommand, on: On): void {
+function addAdminCommand(
+  program: Command,
+  { name, about, words, done }: AdminCommand,
+  on: On,
+): void {
   withAccess(program.command(name))
     .description(about)
     .argument(...words)
     .action(async (text: string, flags: GlobalOptions) => {
       const order = `${name} ${text}`
-      const { giveOrder } = await import('./give-order.ts')
+      const { runAdminCommand } = await import('./give-order.ts')
       await on(flags, async (cluster, terminal) => {
-        await giveOrder(cluster, order, terminal)
+        await runAdminCommand(cluster, order, terminal)
         terminal.tell(done(text), { order })
         return EXIT.ok
       })
     })
 }
 
-function addActs(program: Command, on: On): void {
+function addActions(program: Command, on: On): void {
   withAccess(program.command('end-session'))
     .description('take all locks of a program that hangs, and notify it')
     .argument('<session>', 'as `holdfast sessions` names it: 3f9a61c2, or n1/3')
     .option(...whyFlag)
     .option(...yesFlag)
     .addHelpText('after', exitCodeHelp)
-    .action(async (session: string, flags: GlobalOptions & TakeFlags) => {
+    .action(async (session: string, flags: GlobalOptions & RevokeFlags) => {
       const { endSession } = await import('./end-session.ts')
       await on(flags, (cluster, terminal) => endSession(cluster, { ...flags, session }, terminal))
     })
 
   withAccess(program.command('release'))
     .description('take one lock from its holders, and notify them')
-    .argument(...nameWords)
+    .argument(...namesArgument)
     .option(...spaceFlag)
     .option('--force', 'required, because a program may still use the lock')
     .option(...whyFlag)

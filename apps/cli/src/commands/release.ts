@@ -7,22 +7,22 @@ import { EXIT, usageError } from '../io/exit-code.ts'
 import type { Terminal } from '../io/terminal.ts'
 import { findLocks } from './find-locks.ts'
 import { idOf } from './locks-table.ts'
-import { findMeant, type NamedLock } from './named-lock.ts'
+import { type NamedLock, resolveLock } from './named-lock.ts'
 import { whoHas, whose } from './show.ts'
 import {
-  ANSWER_MS,
+  ACK_TIMEOUT_MS,
   assertReason,
+  describeOrphans,
   findLookalikes,
-  listTaken,
+  listTargets,
   namesOf,
-  orphanWords,
-  PATIENCE_MS,
-  type TakeFlags,
-  tellHeld,
+  REVOKE_TIMEOUT_MS,
+  type RevokeFlags,
+  reportStillHeld,
   whileHeld,
 } from './taken-locks.ts'
 
-export interface ReleaseFlags extends TakeFlags {
+export interface ReleaseFlags extends RevokeFlags {
   readonly force?: boolean
 }
 
@@ -33,9 +33,9 @@ export async function release(
   terminal: Terminal,
 ): Promise<number> {
   assertReason(why)
-  const { resource, shown } = await findMeant(cluster, named, terminal, { mayGuess: false })
+  const { resource, shown } = await resolveLock(cluster, named, terminal, { mayGuess: false })
   const find = (): Promise<readonly LockReport[]> => findLocks(cluster, { resource })
-  const taken = await listTaken(find)
+  const taken = await listTargets(find)
   if (taken.locks.length === 0) {
     terminal.tell(`no program holds ${shown}`, { event: 'free' })
     return EXIT.ok
@@ -51,7 +51,8 @@ export async function release(
   if (yes !== true) await confirm(terminal)
   const revoker = new Revoker(cluster, why, terminal)
   for await (const { left, waitedMs } of whileHeld(taken, find)) {
-    if (waitedMs >= PATIENCE_MS) return tellHeld(terminal, `${name} is still held.`, left)
+    if (waitedMs >= REVOKE_TIMEOUT_MS)
+      return reportStillHeld(terminal, `${name} is still held.`, left)
     for (const lock of left) await revoker.revoke(lock)
     for (const locks of Map.groupBy(left, sessionOf).values()) await revoker.endIfSilent(locks)
   }
@@ -65,7 +66,7 @@ export async function release(
   const orphans = (await findLocks(cluster, { resource, below: true })).filter(
     ({ orphan }) => orphan,
   )
-  const rest = orphans.length === 0 ? '' : `, but some locks stay as ${orphanWords(orphans)}`
+  const rest = orphans.length === 0 ? '' : `, but some locks stay as ${describeOrphans(orphans)}`
   const fields = { event: 'free', orphans: orphans.map((one) => one.resource) }
   terminal.tell(`done: the holders have lost ${name}${rest}`, fields)
   return EXIT.ok
@@ -124,8 +125,8 @@ class Revoker {
     const silence = `${whose(lock)} does not answer. Its session ${name}`
     const fields = { event: 'no-answer', sessions: [session] }
     if (others.length > 0) {
-      const way = `This command waits. To take all these locks now: holdfast end-session ${name}`
-      this.#terminal.tell(`${silence} also holds or wants ${namesOf(others)}.\n${way}`, fields)
+      const advice = `This command waits. To take all these locks now: holdfast end-session ${name}`
+      this.#terminal.tell(`${silence} also holds or wants ${namesOf(others)}.\n${advice}`, fields)
       return
     }
     this.#terminal.tell(`${silence} has no other lock, so this command ends it.`, fields)
@@ -137,7 +138,7 @@ class Revoker {
 
   #isOverdue(lock: LockReport): boolean {
     const agreedAt = this.#agreedAt.get(revocationKey(lock)) ?? Number.POSITIVE_INFINITY
-    return lock.orphan !== true && performance.now() - agreedAt >= ANSWER_MS
+    return lock.orphan !== true && performance.now() - agreedAt >= ACK_TIMEOUT_MS
   }
 }
 

@@ -6,7 +6,7 @@ import { EXIT } from '../io/exit-code.ts'
 import { type Column, cutTable, fitTable } from '../io/fit-table.ts'
 import { formatMillis } from '../io/table.ts'
 import { type Terminal, toJson } from '../io/terminal.ts'
-import { wordsOfTrouble } from '../io/trouble.ts'
+import { describeTrouble } from '../io/trouble.ts'
 import { readSessions } from './find-sessions.ts'
 
 /** Shows the sessions of the cluster. Resolves with the exit code: 69 when some may be missing. */
@@ -23,7 +23,7 @@ export async function sessions(cluster: Cluster, terminal: Terminal): Promise<nu
   const sentence =
     trouble === undefined
       ? 'a member does not answer, so sessions may be missing: ask again'
-      : `only the sessions of ${cluster.node} are known now: ${wordsOfTrouble(trouble)}`
+      : `only the sessions of ${cluster.node} are known now: ${describeTrouble(trouble)}`
   terminal.tell(sentence, { event: 'partial' })
   return EXIT.unavailable
 }

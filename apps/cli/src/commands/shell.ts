@@ -29,12 +29,12 @@ const LINE_LENGTH_MAX = 1_000_000
 /** Runs a script or an interactive shell. Resolves with the exit code. */
 export async function shell(request: ShellRequest): Promise<number> {
   if (request.file === undefined && process.stdin.isTTY && !request.json) {
-    return dialogue(request)
+    return interactiveShell(request)
   }
   const { access, space, json, file } = request
   const output = json
     ? createJsonOutput((line) => print(visibleJson(line)))
-    : textOutput(print, tell)
+    : textOutput(print, printError)
   const options: ScriptOptions = {
     shell: new Shell({ access, space, output }),
     output,
@@ -72,7 +72,7 @@ async function* withShortLines(chunks: AsyncIterable<string>): AsyncGenerator<st
   }
 }
 
-async function dialogue({ access, space }: ShellRequest): Promise<number> {
+async function interactiveShell({ access, space }: ShellRequest): Promise<number> {
   await runInteractive({
     input: process.stdin,
     screen: process.stdout,
@@ -99,6 +99,6 @@ function print(text: string): void {
   process.stdout.write(`${text}\n`)
 }
 
-function tell(text: string): void {
+function printError(text: string): void {
   process.stderr.write(`${text}\n`)
 }

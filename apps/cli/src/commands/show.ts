@@ -8,7 +8,7 @@ import { formatMillis } from '../io/table.ts'
 import { type Terminal, toJson } from '../io/terminal.ts'
 import { findLocks } from './find-locks.ts'
 import { byResourceAndQueue, nameOfLock } from './locks-table.ts'
-import { findMeant, type NamedLock } from './named-lock.ts'
+import { type NamedLock, resolveLock } from './named-lock.ts'
 
 /** `holdfast show`: describes one lock, with its holders, waiters and value block. */
 export async function show(
@@ -16,19 +16,19 @@ export async function show(
   named: NamedLock,
   terminal: Terminal,
 ): Promise<number> {
-  const { resource, shown } = await findMeant(cluster, named, terminal)
+  const { resource, shown } = await resolveLock(cluster, named, terminal)
   const locks = (await findLocks(cluster, { resource, details: true })).toSorted(byResourceAndQueue)
   if (terminal.json) terminal.print(toJson({ locks }))
   else
     terminal.print(
-      inWords(locks, shown)
+      describeLocks(locks, shown)
         .flatMap((line) => wrap(line, terminal.screen))
         .join('\n'),
     )
   return EXIT.ok
 }
 
-function inWords(locks: readonly LockReport[], shown: string): readonly string[] {
+function describeLocks(locks: readonly LockReport[], shown: string): readonly string[] {
   const [first] = locks
   if (first === undefined) return [`No program has or wants ${shown}.`]
   const { resource, master, directory, value } = first
@@ -39,12 +39,12 @@ function inWords(locks: readonly LockReport[], shown: string): readonly string[]
     ...holders.map((lock) => `  ${whoHas(lock)}`),
     ...(waiters.length === 0 ? ['No program waits for it.'] : ['and wanted by']),
     ...waiters.map((lock) => `  ${whoWants(lock)}`),
-    ...valueWords(value),
+    ...describeValue(value),
     `Its master is ${master}${directory === undefined ? '' : `, as ${directory} knows`}.`,
   ]
 }
 
-function valueWords(value: LockReport['value']): readonly string[] {
+function describeValue(value: LockReport['value']): readonly string[] {
   if (value === undefined || value.sequence === 0) return []
   const bytes = value.bytes.length === 0 ? 'empty' : writeBytes(value.bytes)
   return [`Its value is ${bytes}${value.valid ? '' : ', and not valid: a writer lost the lock'}.`]
@@ -55,8 +55,8 @@ export function whoHas(lock: LockReport): string {
   const { granted, token, forMs, queue } = lock
   // During a conversion the report has the time of the conversion.
   const since = queue === 'granted' ? ` for ${formatMillis(forMs)}` : ''
-  const tokenWords = token === undefined ? '' : `, with token ${token}`
-  return `${whose(lock)}, in ${granted}${rangeOf(lock)}${since}${tokenWords}, as ${nameOf(lock)}`
+  const tokenSuffix = token === undefined ? '' : `, with token ${token}`
+  return `${whose(lock)}, in ${granted}${rangeOf(lock)}${since}${tokenSuffix}, as ${nameOf(lock)}`
 }
 
 /** Describes a program that waits, as `whoHas` does a holder. */

@@ -9,18 +9,18 @@ import { commandOn } from '../io/lock-words.ts'
 import { storeLines } from '../io/store-words.ts'
 import { type Paint, type Terminal, toJson } from '../io/terminal.ts'
 import { sessionsIfKnown } from './find-sessions.ts'
-import { circleWords, waitsIfKnown } from './find-waits.ts'
+import { describeCycles, waitsIfKnown } from './find-waits.ts'
 import { isGranting } from './members.ts'
 import { moreLocks, SUMMARY_COLUMNS, summariesInJson } from './summary-table.ts'
 
 /** With a longer wait the command no longer says that all is well, in ms. */
 const LONG_MS = 5_000
 /** How many wait cycles are described. */
-const CIRCLES_MAX = 3
+const CYCLES_MAX = 3
 /** How many locks get a row. */
 const LOCKS_MAX = 5
 
-interface Use {
+interface Usage {
   /** How many programs are connected, without this command. */
   readonly programs: number
   readonly held: number
@@ -36,12 +36,12 @@ export async function status(cluster: Cluster, terminal: Terminal): Promise<numb
   // A node that grants nothing knows only its own sessions.
   const sessions = known.trouble === undefined ? await sessionsIfKnown(cluster) : undefined
   const waits = sessions && (await waitsIfKnown(cluster, sessions))
-  const use = sessions && useOf(sessions)
+  const use = sessions && usageOf(sessions)
   const [oldestWait] = waits?.waits ?? []
   const lines = [
     ...verdictOf(known, waits, terminal.paint),
     ...factsOf(known, use),
-    ...(waits === undefined ? [] : waitWords(waits, terminal)),
+    ...(waits === undefined ? [] : describeWaits(waits, terminal)),
   ]
   const contended = waits && summariesInJson(waits)
   const forPrograms = { ...known, use, oldestWait, circles: waits?.circles, contended }
@@ -49,7 +49,7 @@ export async function status(cluster: Cluster, terminal: Terminal): Promise<numb
   return isGranting(known) ? EXIT.ok : EXIT.unavailable
 }
 
-function useOf(sessions: readonly SessionReport[]): Use {
+function usageOf(sessions: readonly SessionReport[]): Usage {
   const programs = new Set<string>()
   const use = { held: 0, waiting: 0 }
   for (const { node, session, program, held, waiting } of sessions) {
@@ -72,7 +72,7 @@ export function verdictOf(
   if (advice.length > 0) return advice
   if (waits === undefined)
     return [paint.yellow('The cluster changes, or a member does not answer. Ask again.')]
-  if (waits.circles.some((circle) => !isOwn(circle)))
+  if (waits.circles.some((cycle) => !isOwn(cycle)))
     return [paint.red('The nodes are well, but programs are stuck.')]
   if (waits.circles.length > 0) return [paint.red('The nodes are well, but a program seems stuck.')]
   const isLong = (waits.waits[0]?.call.forMs ?? 0) >= LONG_MS
@@ -88,7 +88,7 @@ export function membersOf({ members, votes, store }: NodeStatus): string {
   return `Members: ${members.map(({ node }) => node).join(', ') || 'none'}${heard}.`
 }
 
-function factsOf(known: NodeStatus, use: Use | undefined): readonly string[] {
+function factsOf(known: NodeStatus, use: Usage | undefined): readonly string[] {
   const lines = [membersOf(known), ...storeLines(known)]
   if (use === undefined) return lines
   lines.push(`Programs: ${use.programs}; locks held: ${use.held}, waited for: ${use.waiting}.`)
@@ -97,7 +97,7 @@ function factsOf(known: NodeStatus, use: Use | undefined): readonly string[] {
 }
 
 /** Suggested commands are not wrapped, so that they can be copied. */
-function waitWords(waits: Survey, terminal: Terminal): readonly string[] {
+function describeWaits(waits: Survey, terminal: Terminal): readonly string[] {
   const { contended } = waits
   const [worst] = contended
   if (worst === undefined) return []
@@ -107,7 +107,7 @@ function waitWords(waits: Survey, terminal: Terminal): readonly string[] {
     ...fitTable(SUMMARY_COLUMNS, contended.slice(0, LOCKS_MAX), terminal),
     ...(others > 0 ? [moreLocks(others)] : []),
     '',
-    ...circleWords(waits, CIRCLES_MAX).flatMap((line) => wrap(line, terminal.screen)),
+    ...describeCycles(waits, CYCLES_MAX).flatMap((line) => wrap(line, terminal.screen)),
     `See more: ${commandOn('why', worst.resource)}`,
   ]
 }

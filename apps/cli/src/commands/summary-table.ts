@@ -9,8 +9,8 @@ import { markOf, RESOURCE } from './locks-table.ts'
 /** How many locks the JSON of `status` and `watch` sums up. */
 const IN_JSON_MAX = 100
 
-function ofHolder(words: (holder: LockReport) => string): (row: Summary) => string {
-  return ({ holder }) => (holder === undefined ? '' : words(holder))
+function ofHolder(format: (holder: LockReport) => string): (row: Summary) => string {
+  return ({ holder }) => (holder === undefined ? '' : format(holder))
 }
 
 /** A narrow column leaves out the process and the host, and keeps the name of the program whole. */
@@ -18,7 +18,7 @@ function namesOf(lock: LockReport): readonly string[] {
   return [writeProgram(lock) || `session ${nameOfSession(lock)}`, ...writeBriefly(lock)]
 }
 
-function holderWords({ holder, holders }: Summary): readonly string[] {
+function holderLabels({ holder, holders }: Summary): readonly string[] {
   if (holder === undefined) return ['nobody']
   const more = holders > 1 ? ` +${holders - 1}` : ''
   return namesOf(holder).map((name) => name + markOf(holder) + more)
@@ -28,8 +28,8 @@ export const SUMMARY_COLUMNS: readonly Column<Summary>[] = [
   RESOURCE,
   {
     heading: 'HELD BY',
-    cell: (row) => holderWords(row)[0] ?? '',
-    briefs: holderWords,
+    cell: (row) => holderLabels(row)[0] ?? '',
+    shortForms: holderLabels,
     turn: 3,
     widthMin: 32,
     keepsEnd: true,

@@ -13,16 +13,16 @@ import { isOtherProgram, isSameProgram } from './find-sessions.ts'
 import { idOf } from './locks-table.ts'
 
 /** How long a command waits for the locks, in ms. */
-export const PATIENCE_MS = 30_000
+export const REVOKE_TIMEOUT_MS = 30_000
 /**
  * How long a program has to acknowledge a revocation, in ms. By then a session that sends no pings has
  * normally expired.
  */
-export const ANSWER_MS = 4_000
+export const ACK_TIMEOUT_MS = 4_000
 /** How many locks a message names. */
 const NAMED_MAX = 10
 
-export interface TakeFlags {
+export interface RevokeFlags {
   readonly why?: string
   readonly yes?: boolean
 }
@@ -30,7 +30,7 @@ export interface TakeFlags {
 type Find = () => Promise<readonly LockReport[]>
 
 /** The granted locks that the operator has seen. */
-export interface Taken {
+export interface RevocationTargets {
   readonly locks: readonly LockReport[]
   /** The requests that waited at that time. */
   readonly waiting: readonly LockReport[]
@@ -38,7 +38,7 @@ export interface Taken {
   readonly listedAt: number
 }
 
-export async function listTaken(find: Find): Promise<Taken> {
+export async function listTargets(find: Find): Promise<RevocationTargets> {
   const listedAt = performance.now()
   const all = await find()
   return { locks: all.filter(isGranted), waiting: all.filter((one) => !isGranted(one)), listedAt }
@@ -46,7 +46,7 @@ export async function listTaken(find: Find): Promise<Taken> {
 
 /** Polls `find`, and yields the revoked locks that are still held until none is left. */
 export async function* whileHeld(
-  { locks, listedAt }: Taken,
+  { locks, listedAt }: RevocationTargets,
   find: Find,
 ): AsyncIterable<{ readonly left: readonly LockReport[]; readonly waitedMs: number }> {
   const byNumber = Map.groupBy(locks, ({ lock }) => lock)
@@ -94,7 +94,7 @@ function isAlike(lock: LockReport, taken: LockReport): boolean {
  * has failed over: the operator must decide.
  */
 export async function findLookalikes(
-  { locks, waiting }: Taken,
+  { locks, waiting }: RevocationTargets,
   find: Find,
 ): Promise<readonly LockReport[]> {
   const waited = new Set(waiting.map(idOf))
@@ -115,16 +115,20 @@ export function namesOf(locks: readonly LockReport[]): string {
 }
 
 /** Names the orphans, and the command that frees the first one. */
-export function orphanWords(orphans: readonly LockReport[]): string {
-  const [way] = orphans.slice(0, 1).map(({ resource }) => releaseCommand(resource))
-  return `orphans: ${namesOf(orphans)}. To free one: ${way}`
+export function describeOrphans(orphans: readonly LockReport[]): string {
+  const [command] = orphans.slice(0, 1).map(({ resource }) => releaseCommand(resource))
+  return `orphans: ${namesOf(orphans)}. To free one: ${command}`
 }
 
 /** Reports that the locks are still held, and which commands would revoke them. Returns the exit code. */
-export function tellHeld(terminal: Terminal, lead: string, left: readonly LockReport[]): number {
+export function reportStillHeld(
+  terminal: Terminal,
+  lead: string,
+  left: readonly LockReport[],
+): number {
   const sessions = [...new Set(left.map(sessionOf))]
   const names = [...new Set(left.map(nameOfSession))]
-  const ways = names.map((session) => `holdfast end-session ${session}`).join('; ')
-  terminal.tell(`${lead} To go on: ${ways}`, { event: 'held', sessions })
+  const commands = names.map((session) => `holdfast end-session ${session}`).join('; ')
+  terminal.tell(`${lead} To go on: ${commands}`, { event: 'held', sessions })
   return EXIT.busy
 }

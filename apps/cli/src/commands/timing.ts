@@ -3,7 +3,7 @@ import type { Cluster } from '@holdfast/client'
 import { EXIT, ExitError } from '../io/exit-code.ts'
 import { type Terminal, toJson } from '../io/terminal.ts'
 import { awaitMembers } from '../io/trouble.ts'
-import { giveOrder } from './give-order.ts'
+import { runAdminCommand } from './give-order.ts'
 
 /** Arguments without a profile name change only those values of the current timing. */
 export async function timing(
@@ -13,15 +13,15 @@ export async function timing(
 ): Promise<number> {
   const [first] = words
   if (first === undefined) {
-    const present = await presentTiming(cluster)
-    terminal.print(terminal.json ? toJson({ timing: present.join(' ') }) : present.join(' '))
+    const current = await currentTiming(cluster)
+    terminal.print(terminal.json ? toJson({ timing: current.join(' ') }) : current.join(' '))
     return EXIT.ok
   }
   const fields = words.map(fieldOf)
-  const present = first.includes('=') ? await presentTiming(cluster) : []
-  const text = [...present.filter((word) => !fields.includes(fieldOf(word))), ...words].join(' ')
+  const current = first.includes('=') ? await currentTiming(cluster) : []
+  const text = [...current.filter((word) => !fields.includes(fieldOf(word))), ...words].join(' ')
   const order = `timing ${text}`
-  await giveOrder(cluster, order, terminal)
+  await runAdminCommand(cluster, order, terminal)
   const done = `all nodes use the timing ${text}; nodes that are started with another one stop`
   terminal.tell(done, { order })
   return EXIT.ok
@@ -31,7 +31,7 @@ function fieldOf(word: string): string | undefined {
   return word.split('=')[0]
 }
 
-async function presentTiming(cluster: Cluster): Promise<readonly string[]> {
+async function currentTiming(cluster: Cluster): Promise<readonly string[]> {
   await awaitMembers(cluster)
   const { node, timing: words } = await cluster.status()
   if (words !== undefined) return words.split(' ')

@@ -78,7 +78,7 @@ interface Nodes {
 async function startNodes(options: UpOptions, ports: readonly number[]): Promise<Nodes> {
   const { terminal, data, cluster, command, timing } = options
   const local = new LocalCluster({ command, cluster, ports, folder: data, timing })
-  const onServing = tellReady(options, local)
+  const onServing = reportReady(options, local)
   const { promise: failed, reject } = Promise.withResolvers<never>()
   const listened = new Set<string>()
   let isEnding = false
@@ -86,7 +86,7 @@ async function startNodes(options: UpOptions, ports: readonly number[]): Promise
   const start = (name: string): void => {
     if (isEnding || local.running.has(name)) return
     const node = local.start(name, (logLine) => {
-      tellLogLine(terminal, node, logLine)
+      printLogLine(terminal, node, logLine)
       if (logLine.event === 'started') listened.add(name)
       if (logLine.event === 'recovered') onServing(name)
     })
@@ -97,7 +97,7 @@ async function startNodes(options: UpOptions, ports: readonly number[]): Promise
         reject(notStarted(name, how))
         return
       }
-      tellGone(terminal, name, how)
+      reportExit(terminal, name, how)
       if (local.running.size === 0) reject(noNodeLeft())
     })
   }
@@ -147,7 +147,10 @@ function noNodeLeft(): ExitError {
  * Tells the user once, when every node is ready, what to do next. Returns the function to call for each ready
  * node.
  */
-function tellReady({ terminal, cluster }: UpOptions, local: LocalCluster): (name: string) => void {
+function reportReady(
+  { terminal, cluster }: UpOptions,
+  local: LocalCluster,
+): (name: string) => void {
   const waiting = new Set(local.names)
   const flags = [
     // Without an address the command might use the host's settings file, and reach another cluster.
@@ -164,7 +167,7 @@ function tellReady({ terminal, cluster }: UpOptions, local: LocalCluster): (name
   }
 }
 
-function tellGone(terminal: Terminal, name: string, how: string): void {
+function reportExit(terminal: Terminal, name: string, how: string): void {
   const advice = 'to have it back, run the same `holdfast up` again in another terminal'
   terminal.tell(`${timeOfDay()}${terminal.paint.bold(name)} ended: ${how}; ${advice}`, {
     event: 'ended',
@@ -173,7 +176,7 @@ function tellGone(terminal: Terminal, name: string, how: string): void {
   })
 }
 
-function tellLogLine(
+function printLogLine(
   terminal: Terminal,
   of: NodeProcess,
   { event, level, ...fields }: LogLine,

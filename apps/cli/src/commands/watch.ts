@@ -17,7 +17,7 @@ import { type Terminal, toJson } from '../io/terminal.ts'
 import { delay } from '../io/timer.ts'
 import { findLocks } from './find-locks.ts'
 import { readSessions } from './find-sessions.ts'
-import { circleWords, readWaits, waitsIfKnown } from './find-waits.ts'
+import { describeCycles, readWaits, waitsIfKnown } from './find-waits.ts'
 import { addressOf } from './named-lock.ts'
 import { busiestFirst, moreSessions, sessionTable } from './sessions.ts'
 import { membersOf, verdictOf } from './status.ts'
@@ -29,7 +29,7 @@ export interface WatchFlags {
 }
 
 /** The state of the cluster at one moment. */
-interface Look {
+interface Snapshot {
   readonly status: NodeStatus
   /** Absent while the waits are not known. */
   readonly waits: Survey | undefined
@@ -58,7 +58,7 @@ export async function watch(
   const clear = process.stdout.isTTY && !terminal.json && !once ? CLEAR : ''
   const show = async (): Promise<number> => {
     // A wait cycle that is still too recent appears in the next refresh.
-    const seen = await look(cluster, once ? waitsIfKnown : readWaits)
+    const seen = await takeSnapshot(cluster, once ? waitsIfKnown : readWaits)
     terminal.print(terminal.json ? await inJson(cluster, seen) : clear + inTables(seen, terminal))
     return seen.status.trouble === undefined ? EXIT.ok : EXIT.unavailable
   }
@@ -79,7 +79,7 @@ function isOutage(error: unknown): error is Error {
   return ConnectError.is(error) || SessionClosedError.is(error) || CallRefusedError.is(error)
 }
 
-async function look(cluster: Cluster, read: typeof readWaits): Promise<Look> {
+async function takeSnapshot(cluster: Cluster, read: typeof readWaits): Promise<Snapshot> {
   const status = await cluster.status()
   const { known: sessions, isPartial } = await readSessions(cluster)
   const waits =
@@ -88,7 +88,7 @@ async function look(cluster: Cluster, read: typeof readWaits): Promise<Look> {
 }
 
 /** The longest waits have their details. The details of all would cost a master too much. */
-async function inJson(cluster: Cluster, { status, waits, sessions }: Look): Promise<string> {
+async function inJson(cluster: Cluster, { status, waits, sessions }: Snapshot): Promise<string> {
   const calls = (waits?.waits ?? []).map(({ call }) => call)
   for (const [at, call] of calls.slice(0, DETAILED_MAX).entries()) {
     const filter = { resource: addressOf(call.resource), session: sessionOf(call), lock: call.lock }
@@ -105,7 +105,7 @@ async function inJson(cluster: Cluster, { status, waits, sessions }: Look): Prom
 }
 
 /** Waits come first. The output is truncated if the screen is too small. */
-function inTables({ status, waits, sessions }: Look, terminal: Terminal): string {
+function inTables({ status, waits, sessions }: Snapshot, terminal: Terminal): string {
   const { paint } = terminal
   const isWide = terminal.screen === ENDLESS
   const { columns, lines } = terminal.screen
@@ -113,17 +113,17 @@ function inTables({ status, waits, sessions }: Look, terminal: Terminal): string
   const ofNodes = isWide
     ? [formatStatus(status, paint)]
     : [...verdictOf(status, waits, paint), membersOf(status)]
-  const circles = waits === undefined ? [] : circleWords(waits, isWide ? Infinity : 2)
+  const circles = waits === undefined ? [] : describeCycles(waits, isWide ? Infinity : 2)
   const health = [...circles, ...ofNodes].flatMap((line) => wrap(line, screen))
   // Two lines are empty, and the cursor needs one.
-  const room = screen.lines - health.length - 3
+  const freeLines = screen.lines - health.length - 3
   const none = waits === undefined ? 'The waits are not known now.' : 'No program waits for a lock.'
   const locks = waits?.contended ?? []
   const all = locks.length > 0 ? fitTable(SUMMARY_COLUMNS, locks, { screen, paint }) : [none]
-  const ofWaits = cutTable(all, room - Math.min(SESSION_LINES, sessions.length + 1), moreLocks)
+  const ofWaits = cutTable(all, freeLines - Math.min(SESSION_LINES, sessions.length + 1), moreLocks)
   const ofSessions = cutTable(
     sessionTable(sessions, { screen, paint }),
-    room - heightOf(ofWaits),
+    freeLines - heightOf(ofWaits),
     moreSessions,
   )
   const text = [...ofWaits, '', ...health, '', ...ofSessions].join('\n')

@@ -19,7 +19,7 @@ import { type Terminal, toJson } from '../io/terminal.ts'
 import { findLocks, untilKnown } from './find-locks.ts'
 import { connectionsOf, findSessions } from './find-sessions.ts'
 import { waitsIfKnown } from './find-waits.ts'
-import { addressOf, findMeant, type NamedLock } from './named-lock.ts'
+import { addressOf, type NamedLock, resolveLock } from './named-lock.ts'
 import { rangeOf, whoHas, whose, whoWants } from './show.ts'
 
 /** A step of the explanation: a lock that blocks the last one, and the lock that its session waits for. */
@@ -44,7 +44,7 @@ const STEPS_MAX = 32
  * waits for, and so on.
  */
 export async function why(cluster: Cluster, named: NamedLock, terminal: Terminal): Promise<number> {
-  const { resource, shown } = await findMeant(cluster, named, terminal)
+  const { resource, shown } = await resolveLock(cluster, named, terminal)
   const [sessions, { limitedUser }] = await Promise.all([findSessions(cluster), cluster.status()])
   const waits = await untilKnown(cluster, () => waitsIfKnown(cluster, sessions))
   const path = follow(await findLocks(cluster, { resource }), waits, sessions)
@@ -58,21 +58,21 @@ export async function why(cluster: Cluster, named: NamedLock, terminal: Terminal
     terminal.print(toJson({ steps: detailed, isCircle }))
     return EXIT.ok
   }
-  const { sentences, advice } = inWords(steps, isCircle, shown)
+  const { sentences, advice } = explain(steps, isCircle, shown)
   // The advice is a command, which stays in one line so that it can be copied.
   const lines = sentences.flatMap((line) => wrap(line, terminal.screen))
   terminal.print([...lines, ...(advice === undefined ? [] : [advice])].join('\n'))
   return EXIT.ok
 }
 
-type InTheWay = Omit<Step, 'isConnected' | 'isHidden'>
+type Blocker = Omit<Step, 'isConnected' | 'isHidden'>
 
 /** Begins with the calls that wait for the resource of these locks. Without any, it begins with the oldest lock above NL. */
 function follow(
   locks: readonly LockReport[],
   survey: Survey,
   sessions: readonly SessionReport[],
-): { readonly steps: readonly InTheWay[]; readonly isCircle: boolean } {
+): { readonly steps: readonly Blocker[]; readonly isCircle: boolean } {
   const { waits, circles } = survey
   const graph = new WaitGraph(waits, sessions)
   const key = locks[0] && keyOf(locks[0].resource)
@@ -89,7 +89,7 @@ function follow(
   return { steps: [first, ...stepsOf(path, graph, survey)], isCircle: path.isCircle }
 }
 
-function stepsOf({ steps, back }: Path, graph: WaitGraph, survey: Survey): readonly InTheWay[] {
+function stepsOf({ steps, back }: Path, graph: WaitGraph, survey: Survey): readonly Blocker[] {
   return steps.slice(0, STEPS_MAX).map(({ call, blocker: holder }, at) => {
     const { behind, holders = [] } = graph.waitOf(call) ?? {}
     const waitsFor = steps[at + 1]?.call ?? back
@@ -123,45 +123,45 @@ function stateOf(
   return isHidden ? { isConnected: true, isHidden } : { isConnected: false }
 }
 
-interface Words {
+interface Explanation {
   readonly sentences: readonly string[]
   readonly advice?: string
 }
 
-function inWords(steps: readonly Step[], isCircle: boolean, shown: string): Words {
+function explain(steps: readonly Step[], isCircle: boolean, shown: string): Explanation {
   const last = steps.at(-1)
   if (last === undefined) return { sentences: [`Nothing blocks ${shown}: it can be had.`] }
-  const end = isCircle ? circleWords(steps, last) : endWords(last)
-  return { ...end, sentences: [...steps.flatMap(stepWords), ...end.sentences] }
+  const end = isCircle ? describeCycle(steps, last) : describeEnd(last)
+  return { ...end, sentences: [...steps.flatMap(describeStep), ...end.sentences] }
 }
 
-function circleWords(steps: readonly Step[], last: Step): Words {
+function describeCycle(steps: readonly Step[], last: Step): Explanation {
   const { holder } = steps.findLast((step) => !step.isAhead) ?? last
   const entry = steps.findLast((step) => step !== last && step.waitsFor === last.waitsFor)
-  const ring = steps.slice(entry === undefined ? 0 : steps.indexOf(entry) + 1)
-  const sentence = ring.every((step) => keyOfSession(step.holder) === keyOfSession(holder))
+  const cycle = steps.slice(entry === undefined ? 0 : steps.indexOf(entry) + 1)
+  const sentence = cycle.every((step) => keyOfSession(step.holder) === keyOfSession(holder))
     ? 'This is a circle within one program. It lasts for ever, unless one of its tasks has a lock and does not wait.'
     : 'This is a circle: each program waits for the next one, for ever.'
   return { sentences: [sentence], advice: `To break it: ${releaseCommand(holder.resource)}` }
 }
 
-function stepWords({ holder, isAhead, others, waitsFor }: Step): readonly string[] {
+function describeStep({ holder, isAhead, others, waitsFor }: Step): readonly string[] {
   const name = writeResource(holder.resource)
   if (isAhead) return [`${name} is wanted first by ${whoWants(holder)}.`]
   return [
     `${name} is held by ${whoHas(holder)}${others > 0 ? `, and by ${others} more` : ''}.`,
-    ...(waitsFor === undefined ? [] : [waitWords(holder, waitsFor)]),
+    ...(waitsFor === undefined ? [] : [describeWait(holder, waitsFor)]),
   ]
 }
 
-function waitWords(holder: LockReport, wait: LockReport): string {
+function describeWait(holder: LockReport, wait: LockReport): string {
   const isOwn = keyOfSession(wait) === keyOfSession(holder)
   const who = isOwn ? `${whose(holder)} waits itself,` : `Its command, ${whose(wait)}, waits`
   const name = writeResource(wait.resource)
   return `  ${who} for ${wait.wanted}${rangeOf(wait)} on ${name} (${formatMillis(wait.forMs)} so far).`
 }
 
-function endWords({ holder, isAhead, isConnected, isHidden, waitsFor }: Step): Words {
+function describeEnd({ holder, isAhead, isConnected, isHidden, waitsFor }: Step): Explanation {
   const { orphan, resource } = holder
   if (isAhead) return { sentences: [] }
   if (orphan === true) return { sentences: [], advice: `To free it: ${releaseCommand(resource)}` }

@@ -61,10 +61,10 @@ export class ExitError extends PlainError {
 
   /** A list gives several lines. */
   constructor(
-    sentence: string | readonly string[],
+    message: string | readonly string[],
     options: ErrorOptions & { readonly exitCode: number },
   ) {
-    super(sentence, options)
+    super(message, options)
     this.exitCode = options.exitCode
   }
 
@@ -74,9 +74,6 @@ export class ExitError extends PlainError {
 }
 
 /** An error for invalid usage: nothing was changed. */
-export function usageError(
-  sentence: string | readonly string[],
-  options?: ErrorOptions,
-): ExitError {
-  return new ExitError(sentence, { exitCode: EXIT.usage, ...options })
+export function usageError(message: string | readonly string[], options?: ErrorOptions): ExitError {
+  return new ExitError(message, { exitCode: EXIT.usage, ...options })
 }

@@ -18,7 +18,7 @@ export interface Column<Row> {
    * Fallbacks for a cell that does not fit, longest first. The column reserves space for the last, up to
    * `widthMin`.
    */
-  readonly briefs?: (row: Row) => readonly string[]
+  readonly shortForms?: (row: Row) => readonly string[]
   /** True for a column that only `--wide` shows. */
   readonly isExtra?: boolean
 }
@@ -44,22 +44,22 @@ export function fitTable<Row>(
   const used = filled.filter(({ cells }) => rows.length === 0 || cells.some((cell) => cell !== ''))
   const kept = narrow(used, screen.columns)
   const shown = rows.map((row, at) =>
-    kept.map(({ cells, width, briefs, keepsEnd }) => {
-      const texts = [cells[at] ?? '', ...(briefs?.(row) ?? [])]
+    kept.map(({ cells, width, shortForms, keepsEnd }) => {
+      const texts = [cells[at] ?? '', ...(shortForms?.(row) ?? [])]
       const text = texts.find((one) => stringWidth(one) <= width) ?? texts.at(-1) ?? ''
       return shorten(text, width, keepsEnd ? 0.5 : 0)
     }),
   )
   const whole = kept[0]?.cells ?? []
   const standsAlone = (row: number): boolean => shown[row]?.[0] !== whole[row]
-  const room = screen.lines === ENDLESS.lines ? ENDLESS.columns : screen.columns
+  const maxWidth = screen.lines === ENDLESS.lines ? ENDLESS.columns : screen.columns
   const cells = shown.map((one, row) => (standsAlone(row) ? one.with(0, '') : one))
   const headings = kept.map(({ heading }) => heading)
   const [heading = '', ...lines] = formatTable(headings, cells, paint.bold).split('\n')
   return [
     heading,
     ...lines.map((line, row) =>
-      standsAlone(row) ? `${shorten(whole[row] ?? '', room, 0.5)}\n${line}` : line,
+      standsAlone(row) ? `${shorten(whole[row] ?? '', maxWidth, 0.5)}\n${line}` : line,
     ),
   ]
 }
@@ -68,29 +68,29 @@ function fill<Row>(column: Column<Row>, rows: readonly Row[]): Filled<Row> {
   const cells = rows.map(column.cell)
   const widthOf = (texts: readonly string[]): number =>
     texts.reduce((most, text) => Math.max(most, stringWidth(text)), column.heading.length)
-  const { briefs, widthMin } = column
+  const { shortForms, widthMin } = column
   const filled = { ...column, cells, width: widthOf(cells) }
-  if (briefs === undefined || widthMin === undefined) return filled
-  const needed = widthOf(rows.map((row) => briefs(row).at(-1) ?? ''))
+  if (shortForms === undefined || widthMin === undefined) return filled
+  const needed = widthOf(rows.map((row) => shortForms(row).at(-1) ?? ''))
   return { ...filled, widthMin: Math.min(widthMin, needed) }
 }
 
 /** Drops the columns that have to go, and then shortens the others no more than needed. */
-function narrow<Row>(columns: readonly Filled<Row>[], room: number): readonly Filled<Row>[] {
+function narrow<Row>(columns: readonly Filled<Row>[], maxWidth: number): readonly Filled<Row>[] {
   const kept = new Set(columns)
   const excess = (): number =>
-    [...kept].reduce((sum, one) => sum + one.width + SPACE, -SPACE - room)
+    [...kept].reduce((sum, one) => sum + one.width + SPACE, -SPACE - maxWidth)
   const spare = ({ width, widthMin = width }: Filled<Row>): number => Math.max(0, width - widthMin)
-  const inTurn = columns
+  const byShrinkOrder = columns
     .filter(({ turn }) => turn)
     .toSorted((a, b) => (a.turn ?? 0) - (b.turn ?? 0))
   let saved = 0
-  for (const column of inTurn) {
+  for (const column of byShrinkOrder) {
     if (excess() <= saved) break
     if (column.widthMin === undefined) kept.delete(column)
-    else if (column.briefs !== undefined || !column.keepsEnd) saved += spare(column)
+    else if (column.shortForms !== undefined || !column.keepsEnd) saved += spare(column)
   }
-  for (const column of inTurn) column.width -= Math.min(spare(column), Math.max(0, excess()))
+  for (const column of byShrinkOrder) column.width -= Math.min(spare(column), Math.max(0, excess()))
   return [...kept]
 }
 

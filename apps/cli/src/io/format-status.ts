@@ -8,7 +8,7 @@ export function formatStatus(status: NodeStatus, paint: Paint): string {
   const headings = ['NODE', 'ID', 'STATE', 'VOTES', 'ADDRESS', 'RELEASE']
   const table = formatTable(
     headings,
-    [...memberRows(status), ...witnessRows(status), ...awayRows(status)],
+    [...memberRows(status), ...witnessRows(status), ...missingRows(status)],
     paint.bold,
   )
   const answers = (status.missing ?? []).map(({ node, answer }) => `${node}: ${answer}`)
@@ -27,8 +27,8 @@ function memberRows({ members: all, leader }: NodeStatus): Rows {
   return all.map(({ node, joined, id, state, silentMs, votes, address, release = '' }) => {
     const silence = silentMs === undefined ? '' : `, silent for ${formatMillis(silentMs)}`
     const lead = node === leader ? ', leads' : ''
-    const words = `${state}${silence}${lead}`
-    return [`${node}#${joined}`, String(id), words, String(votes), address, release]
+    const stateCell = `${state}${silence}${lead}`
+    return [`${node}#${joined}`, String(id), stateCell, String(votes), address, release]
   })
 }
 
@@ -43,7 +43,7 @@ function witnessRows({ witnesses = [], leader }: NodeStatus): Rows {
 }
 
 /** Missing nodes that are not in the view: voters that have left, and nodes that never joined. */
-function awayRows({ members: all, missing = [] }: NodeStatus): Rows {
+function missingRows({ members: all, missing = [] }: NodeStatus): Rows {
   return missing
     .filter(({ node }) => !all.some((member) => member.node === node))
     .map(({ node, votes, address }) => [node, '', 'away', String(votes), address])
@@ -54,10 +54,10 @@ function summaryOf({ node, state, epoch, active, votes, release, store }: NodeSt
     epoch === 0 ? 'no view yet' : `view ${epoch}, ${active ? 'active' : 'not active yet'}`
   const runs = release === undefined ? '' : ` and runs release ${release}`
   const asked = `asked ${node}, which is ${state}${runs}`
-  return [view, ...(votes === undefined || store ? [] : wordsOf(votes)), asked].join('; ')
+  return [view, ...(votes === undefined || store ? [] : describeVotes(votes)), asked].join('; ')
 }
 
-function wordsOf({
+function describeVotes({
   heard,
   total,
   needed,
@@ -107,11 +107,11 @@ function adviceOnFence(unfenced: readonly string[], paint: Paint): readonly stri
 }
 
 function adviceOnVotes({ votes, missing = [] }: NodeStatus, paint: Paint): readonly string[] {
-  const away = missing.filter((node) => node.votes > 0).map(({ node }) => node)
-  if (away.length === 0 || votes?.spare !== false) return []
+  const missingVoters = missing.filter((node) => node.votes > 0).map(({ node }) => node)
+  if (missingVoters.length === 0 || votes?.spare !== false) return []
   const warning = paint.yellow('No other voter can be spared:')
   return [
-    `${warning} when one more goes, nothing is granted. Start ${away.join(' or ')} again.`,
-    `If it is gone for good, start a new node in its place, or take its vote: holdfast remove ${away[0]}`,
+    `${warning} when one more goes, nothing is granted. Start ${missingVoters.join(' or ')} again.`,
+    `If it is gone for good, start a new node in its place, or take its vote: holdfast remove ${missingVoters[0]}`,
   ]
 }

@@ -28,8 +28,8 @@ const NAME_BYTES_MAX = 255
  * The lock name for a string of any length. A long string keeps its prefix, and its hash replaces the rest.
  * The mapping must be stable across releases. Leaves `reserved` bytes free for a suffix.
  */
-export function shortName(text: string, spare = 0): string {
-  if (Buffer.byteLength(text) + spare <= NAME_BYTES_MAX) return text
+export function shortName(text: string, reserved = 0): string {
+  if (Buffer.byteLength(text) + reserved <= NAME_BYTES_MAX) return text
   const { read } = new TextEncoder().encodeInto(text, new Uint8Array(128))
   return `${text.slice(0, read)}...${createHash('sha256').update(text).digest('hex')}`
 }
@@ -47,8 +47,8 @@ function checked(bytes: Uint8Array): Uint8Array {
 
 function orUsage<Result>(what: string, text: string, read: () => Result): Result {
   // Such a name works, but is another lock than the same letters in UTF-8.
-  const fault = encodingFault(text)
-  if (fault !== undefined) warnOn(process.argv.includes('--json'))(`${what} ${fault}`)
+  const problem = encodingFault(text)
+  if (problem !== undefined) warnOn(process.argv.includes('--json'))(`${what} ${problem}`)
   try {
     return read()
   } catch (cause) {

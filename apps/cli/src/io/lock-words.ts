@@ -5,7 +5,7 @@ import { visible, wordsOfProgram } from '@holdfast/session/internal'
 /** A resource as command-line arguments: `a`, or `--space orders a b` for the resource b below a. */
 export function typedName({ space, path = [], name }: LockReport['resource']): string {
   const flag = space === 'default' ? [] : ['--space', writeName(space)]
-  return [...flag, ...[...path, name].map(writeName)].map(shellWord).join(' ')
+  return [...flag, ...[...path, name].map(writeName)].map(shellQuote).join(' ')
 }
 
 /** The command that revokes the resource's locks. */
@@ -19,11 +19,11 @@ export function commandOn(command: string, resource: LockReport['resource'], fla
   if (![...path, name].some((one) => one.startsWith('-')))
     return `holdfast ${command} ${typedName(resource)}${flags}`
   const names = typedName({ ...resource, space: 'default' })
-  return `holdfast ${command}${flags} --space ${shellWord(writeName(space))} -- ${names}`
+  return `holdfast ${command}${flags} --space ${shellQuote(writeName(space))} -- ${names}`
 }
 
 /** Quotes a word for the shell if it needs that. */
-function shellWord(word: string): string {
+function shellQuote(word: string): string {
   return /^[\w./:@%+-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`
 }
 

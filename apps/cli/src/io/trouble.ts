@@ -6,7 +6,7 @@ import { delay } from './timer.ts'
 /** How long a command waits for the first view, in ms. A new cluster may wait 10 s before it agrees on one. */
 const FIRST_VIEW_MS = 15_000
 
-export function wordsOfTrouble({ why, help }: NonNullable<NodeStatus['trouble']>): string {
+export function describeTrouble({ why, help }: NonNullable<NodeStatus['trouble']>): string {
   return `${why}; to help: ${help}`
 }
 
@@ -17,7 +17,7 @@ export async function assertGranting(
 ): Promise<void> {
   const { trouble } = await cluster.status()
   if (trouble === undefined) return
-  throw new ExitError(`${lead}: ${wordsOfTrouble(trouble)}`, { exitCode: EXIT.unavailable })
+  throw new ExitError(`${lead}: ${describeTrouble(trouble)}`, { exitCode: EXIT.unavailable })
 }
 
 /** The members of the cluster. A node that has just started knows none, so this function waits for its first view. */
@@ -30,7 +30,7 @@ export async function awaitMembers(
     const { node, members, trouble } = await cluster.status()
     if (members.length > 0) return members
     if (performance.now() >= until) {
-      const why = trouble === undefined ? 'see holdfast status' : wordsOfTrouble(trouble)
+      const why = trouble === undefined ? 'see holdfast status' : describeTrouble(trouble)
       throw new ExitError(`${node} knows no members yet: ${why}`, { exitCode: EXIT.unavailable })
     }
     await delay(100, signal)

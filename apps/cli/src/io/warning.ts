@@ -6,7 +6,7 @@ export function warnOn(json: boolean): (sentence: string) => void {
 }
 
 /** Writes the error that ends the command, in the same way. Its message may have several lines. */
-export function tellError(message: string, exitCode: number, json: boolean): void {
+export function printExitError(message: string, exitCode: number, json: boolean): void {
   write(json, message, { event: 'error', exitCode })
 }
 

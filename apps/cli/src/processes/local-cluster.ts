@@ -6,7 +6,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { type Children, trackChildren } from './children.ts'
 
 /** How long nodes may take to exit before they are killed, in ms. */
-const ENDING_MS = 2_000
+const SHUTDOWN_MS = 2_000
 
 /** A line of a node's log. */
 export interface LogLine {
@@ -102,7 +102,7 @@ export class LocalCluster {
   async end(): Promise<void> {
     for (const node of this.running.values()) node.end()
     const gone = [...this.running.values()].map((node) => node.gone)
-    await Promise.race([Promise.all(gone), delay(ENDING_MS, undefined, { ref: false })])
+    await Promise.race([Promise.all(gone), delay(SHUTDOWN_MS, undefined, { ref: false })])
     await this.children.endAll()
   }
 

@@ -53,7 +53,7 @@ export async function startRoot(launch: Launch): Promise<Root> {
 async function startInThread(launch: Launch): Promise<Root> {
   const gate = new Int32Array(new SharedArrayBuffer(4))
   const thread = new Worker(new URL(import.meta.url), {
-    workerData: { launch, gate, cwd: leaveRemovedFolder() },
+    workerData: { launch, gate, cwd: leaveDeletedDirectory() },
     // Without flags and variables the thread does not run the preloads of `NODE_OPTIONS` again.
     execArgv: [],
     env: {},
@@ -79,7 +79,7 @@ async function startInThread(launch: Launch): Promise<Root> {
  * A worker thread cannot start in a deleted working directory. Returns a path through which the root can
  * still reach it.
  */
-function leaveRemovedFolder(): string | undefined {
+function leaveDeletedDirectory(): string | undefined {
   if (!readlinkSync('/proc/self/cwd').endsWith(' (deleted)')) return undefined
   const folder = openSync('.', 'r')
   process.chdir('/')
@@ -98,14 +98,14 @@ async function runThread(): Promise<void> {
 /** Resolves when a child of this process exits, with the signal number or 0. */
 function signalThatEnds(pid: number): Promise<number> {
   return new Promise((resolve) => {
-    const look = (): void => {
+    const check = (): void => {
       const end = endOf(pid)
       if (end === undefined) return
-      process.off('SIGCHLD', look)
+      process.off('SIGCHLD', check)
       resolve(end.signal)
     }
-    process.on('SIGCHLD', look)
-    look()
+    process.on('SIGCHLD', check)
+    check()
   })
 }
 

@@ -24,10 +24,10 @@ import { type Launch, PIPE, startRoot } from './root.ts'
 /** The variable with the markers of all enclosing commands, since `holdfast run` may be nested. */
 const VARIABLE = 'HOLDFAST_RUN'
 
-const LOOK_MS_MAX = 500
+const POLL_MS_MAX = 500
 const KILL_ROUNDS = 5
 
-export interface Work {
+export interface ProcessTree {
   /** Resolves with the exit code of the command's own process, the *root*. */
   readonly code: Promise<number>
   /** The processes that run now. The root is among them, even where the system lists no processes. */
@@ -41,12 +41,12 @@ export interface Work {
 }
 
 /** The pid of the innermost enclosing `holdfast run`, taken from its marker. */
-export function runAround(): string | undefined {
+export function enclosingRunPid(): string | undefined {
   return /(\d+)-\w+$/.exec(process.env[VARIABLE] ?? '')?.[1]
 }
 
 /** Starts the command without a shell. Rejects when it cannot be started. */
-export async function startWork({ command, environment }: Launch): Promise<Work> {
+export async function startProcessTree({ command, environment }: Launch): Promise<ProcessTree> {
   const mark = `${process.pid}-${randomBytes(12).toString('hex')}`
   const marks = [environment[VARIABLE], mark].filter(Boolean).join(' ')
   // Start the guard first, so that the command never runs unguarded. It knows the marker, and learns the pipe
@@ -58,29 +58,29 @@ export async function startWork({ command, environment }: Launch): Promise<Work>
     throw error
   })
   const { pipe = 'none', pipeEnd, group } = root
-  const signs: Signs = { mark, pipe, root: [root.pid], seen: new Map() }
+  const markers: TreeMarkers = { mark, pipe, root: [root.pid], seen: new Map() }
   guard.stdin.write(`${pipe} ${group ?? root.pid}\n`)
   let isPipeOpen = true
   void pipeEnd.then(() => {
     isPipeOpen = false
   })
-  const running = (): readonly number[] => findWork(signs).filter((pid) => pid !== guard.pid)
+  const running = (): readonly number[] => findProcesses(markers).filter((pid) => pid !== guard.pid)
   return {
     code: root.code.finally(() => {
       // The root's pid may now be reused.
-      signs.root = []
+      markers.root = []
       guard.stdin.write(`${pipe} ${group ?? ''}\n`)
     }),
     running,
-    signalRoot: (signal) => signalEach(signs.root, signal),
+    signalRoot: (signal) => signalEach(markers.root, signal),
     signalAll(...signals) {
-      if (process.platform === 'win32') signs.root.forEach(killTree)
+      if (process.platform === 'win32') markers.root.forEach(killTree)
       const processes = group === undefined ? running() : [group]
       for (const signal of signals) signalEach(processes, signal)
     },
     leave: () => void guard.kill('SIGKILL'),
     async ended() {
-      for (let pauseMs = 10; ; pauseMs = Math.min(LOOK_MS_MAX, pauseMs * 2)) {
+      for (let pauseMs = 10; ; pauseMs = Math.min(POLL_MS_MAX, pauseMs * 2)) {
         await Promise.race([pipeEnd, delay(pauseMs)])
         if (!isPipeOpen && running().length === 0) return
         // Once the pipe has closed, the loop would spin without this delay.
@@ -111,10 +111,10 @@ export function startGuard(mark: string): ChildProcessByStdio<Writable, null, nu
  * @public
  */
 export function killWork(mark: string, pipe = 'none', ...root: readonly string[]): void {
-  const signs = { mark, pipe, root: root.map(Number), seen: new Map() }
+  const markers = { mark, pipe, root: root.map(Number), seen: new Map() }
   // Repeated because a process may spawn another meanwhile; bounded because another user's process survives
   // every round.
-  for (let round = 0; round < KILL_ROUNDS; round += 1) signalEach(findWork(signs), 'SIGKILL')
+  for (let round = 0; round < KILL_ROUNDS; round += 1) signalEach(findProcesses(markers), 'SIGKILL')
 }
 
 export function signalEach(processes: readonly number[], signal: NodeJS.Signals): void {
@@ -133,7 +133,7 @@ function killTree(pid: number): void {
   spawnSync(tool, ['/pid', String(pid), '/t', '/f'], { stdio: 'ignore' })
 }
 
-interface Signs {
+interface TreeMarkers {
   readonly mark: string
   readonly pipe: string
   /** The root's pid. Empty once it has exited. */
@@ -142,7 +142,7 @@ interface Signs {
   readonly seen: Map<number, string>
 }
 
-function findWork({ mark, pipe, root, seen }: Signs): readonly number[] {
+function findProcesses({ mark, pipe, root, seen }: TreeMarkers): readonly number[] {
   const all = listProcesses()
   const found = new Set([process.pid, ...root])
   for (const { pid, start, isMarked } of all) {

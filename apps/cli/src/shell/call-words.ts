@@ -137,7 +137,7 @@ const revoke: Fields<FieldsOf<'revoke'>> = {
 }
 
 /** The syntax of each call. A new call or field without an entry is a compile error. */
-export const nodeCallWords: { readonly [Name in NodeCallKind]: Fields<FieldsOf<Name>> } = {
+export const nodeCallSyntax: { readonly [Name in NodeCallKind]: Fields<FieldsOf<Name>> } = {
   query,
   order,
   revoke,

@@ -6,7 +6,7 @@ export type Report = Extract<RawEvent, { kind: 'report' }>
 type Query = Omit<Extract<NumberlessCall, { kind: 'query' }>, 'kind' | 'what' | 'scope'>
 
 /** Sends a query through a session, and hides its answer from the user. `undefined` stands for a refusal. */
-export type Ask = (session: SessionEntry, call: NumberlessCall) => Promise<Report | undefined>
+export type SendQuery = (session: SessionEntry, call: NumberlessCall) => Promise<Report | undefined>
 
 const RETRY_MS = 50
 
@@ -17,10 +17,10 @@ const RETRY_MS = 50
 export async function catchUp(
   session: SessionEntry,
   others: readonly SessionEntry[],
-  ask: Ask,
+  ask: SendQuery,
 ): Promise<void> {
   /** A complete report; `undefined` when the session has ended. */
-  const look = async (from: SessionEntry, query: Query): Promise<Report | undefined> => {
+  const queryLocks = async (from: SessionEntry, query: Query): Promise<Report | undefined> => {
     while (from.raw.ended === undefined) {
       const report = await ask(from, { kind: 'query', what: 'locks', scope: 'cluster', ...query })
       if (report !== undefined && report.partial !== true) return report
@@ -31,8 +31,8 @@ export async function catchUp(
   if (session.raw.ended === undefined) {
     // The call's messages travel ahead of these queries. After the first reply the call has reached the
     // directory node, and after the second the master.
-    await look(session, { limit: 1 })
-    await look(session, { limit: 1 })
+    await queryLocks(session, { limit: 1 })
+    await queryLocks(session, { limit: 1 })
     return
   }
   const [observer] = others
@@ -40,5 +40,5 @@ export async function catchUp(
   const filter = { session: session.raw.opened.session }
   const isThere = (report: Report | undefined): boolean =>
     report?.locks?.some(({ orphan }) => orphan !== true) === true
-  while (isThere(await look(observer, { filter })));
+  while (isThere(await queryLocks(observer, { filter })));
 }

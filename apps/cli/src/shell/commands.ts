@@ -19,7 +19,7 @@ import {
   textKind,
   withinWord,
 } from '@holdfast/lock-engine/internal/script'
-import { type NodeCallKind, nodeCallWords } from './call-words.ts'
+import { type NodeCallKind, nodeCallSyntax } from './call-words.ts'
 import { eventTable } from './event-words.ts'
 
 /** The commands that the shell carries out itself. */
@@ -53,7 +53,7 @@ const sessionKind: Kind<string> = {
 }
 
 /** The syntax of each step. A new step or field without an entry is a compile error. */
-const stepWords: { readonly [Name in OwnKind]: Fields<FieldsOf<Name>> } = {
+const stepSyntax: { readonly [Name in OwnKind]: Fields<FieldsOf<Name>> } = {
   use: { session: { word: 'session', kind: sessionKind, about: 'which session', place: 1 } },
   wait: {
     of: ofWord,
@@ -87,11 +87,11 @@ const stepWords: { readonly [Name in OwnKind]: Fields<FieldsOf<Name>> } = {
 }
 
 function call(word: NodeCallKind, about: string): AnyCommand {
-  return { word, about, fields: nodeCallWords[word] as AnyFields, isOfSession: true }
+  return { word, about, fields: nodeCallSyntax[word] as AnyFields, isOfSession: true }
 }
 
 function step(word: OwnKind, about: string): AnyCommand {
-  return { word, about, fields: stepWords[word] as AnyFields, isOfSession: false }
+  return { word, about, fields: stepSyntax[word] as AnyFields, isOfSession: false }
 }
 
 const calls = [

@@ -18,9 +18,9 @@ import {
 import type { LockName, LockReport, NodeStatus, SessionEnd, SessionReport } from '@holdfast/session'
 
 /** An event that the shell can show. The end of a session counts as one. */
-export type HeardEvent = RawEvent | ({ readonly kind: 'closed' } & SessionEnd)
-type EventKind = HeardEvent['kind']
-type FieldsOf<Name extends EventKind> = Omit<Extract<HeardEvent, { kind: Name }>, 'kind' | 'call'>
+export type ShellEvent = RawEvent | ({ readonly kind: 'closed' } & SessionEnd)
+type EventKind = ShellEvent['kind']
+type FieldsOf<Name extends EventKind> = Omit<Extract<ShellEvent, { kind: Name }>, 'kind' | 'call'>
 
 function side<Value, Seen>(
   word: Word<Seen>,

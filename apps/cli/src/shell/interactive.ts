@@ -11,7 +11,7 @@ import { completeLine } from './complete.ts'
 import { HISTORY_MAX, type History } from './history.ts'
 import { readLine } from './json-line.ts'
 import { Unmet } from './listen.ts'
-import type { Complaint, Output } from './output.ts'
+import type { Diagnostic, Output } from './output.ts'
 import type { Shell } from './shell.ts'
 
 export interface InteractiveOptions {
@@ -35,7 +35,7 @@ export async function runInteractive(options: InteractiveOptions): Promise<void>
     removeHistoryDuplicates: true,
   })
   const { shell, output } = start((text) => printAbove(text, reader, screen))
-  await new Dialogue(options, { reader, shell, output }).ended
+  await new Repl(options, { reader, shell, output }).ended
 }
 
 interface Parts {
@@ -45,7 +45,7 @@ interface Parts {
 }
 
 /** Runs one line after the other. Lines that are typed meanwhile wait. */
-class Dialogue {
+class Repl {
   readonly #options: InteractiveOptions
   readonly #parts: Parts
   readonly ended: Promise<void>
@@ -88,18 +88,18 @@ class Dialogue {
         line === undefined ? 'on' : await this.#parts.shell.run(line, this.#running.signal)
       if (next === 'quit') this.#parts.reader.close()
     } catch (error) {
-      this.#complain(error, text)
+      this.#reportError(error, text)
     }
     this.#running = undefined
     this.#prompt()
   }
 
-  #complain(error: unknown, text: string): void {
+  #reportError(error: unknown, text: string): void {
     const { output } = this.#parts
     if (error instanceof Unmet) {
       output.unmet({ message: error.message, text }, error.compared)
     } else if (Fault.is(error)) {
-      output.fault(complaintOf(error, text))
+      output.fault(diagnosticOf(error, text))
     } else if (this.#running?.signal.aborted === true) {
       output.fault({ message: 'interrupted', text })
     } else {
@@ -141,7 +141,7 @@ class Dialogue {
   }
 }
 
-function complaintOf({ message, word }: Fault, text: string): Complaint {
+function diagnosticOf({ message, word }: Fault, text: string): Diagnostic {
   return { message, text, ...(word === undefined ? {} : { word }) }
 }
 

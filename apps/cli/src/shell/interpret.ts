@@ -14,15 +14,15 @@ import type { Command, Step } from './commands.ts'
 import { eventTable } from './event-words.ts'
 
 export type Line = AnyLine<Command>
-type Saying = Pick<Line, 'command' | 'given'>
+type Invocation = Pick<Line, 'command' | 'given'>
 
 /** Converts a line to a call. Throws for an invalid argument. */
-export function callOf({ command, given }: Saying, names: Names): NumberlessCall {
+export function callOf({ command, given }: Invocation, names: Names): NumberlessCall {
   return meaningOf(command, given, names) as NumberlessCall
 }
 
 /** Converts a line to a step. Throws for an invalid argument. */
-export function stepOf({ command, given }: Saying, names: Names): Step {
+export function stepOf({ command, given }: Invocation, names: Names): Step {
   const step = meaningOf(command, given, names) as Step
   if (step.kind === 'wait') streamOfAll(step.outcomes ?? [], step.of)
   return step

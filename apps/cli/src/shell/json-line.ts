@@ -15,11 +15,11 @@ import type { Line } from './interpret.ts'
 /** Parses a line in either form: shell syntax, or one JSON object. */
 export function readLine(text: string): Line | undefined {
   const line = /^\s*\{/.test(text) ? parseJsonLine(text) : parseLine(text, commands)
-  const fault = encodingFault(text)
-  if (fault === undefined || line === undefined) return line
+  const problem = encodingFault(text)
+  if (problem === undefined || line === undefined) return line
   // A comment may have any encoding.
   const word = [line.session, ...line.given.values()].find((one) => encodingFault(one?.value ?? ''))
-  if (word !== undefined) throw new Fault(`this word ${fault}`, { word })
+  if (word !== undefined) throw new Fault(`this word ${problem}`, { word })
   return line
 }
 

@@ -1,16 +1,16 @@
 import { type Compared, writeHex, writeSubject } from '@holdfast/lock-engine/internal/script'
-import type { Heard } from './event-buffer.ts'
-import type { Complaint, Output } from './output.ts'
-import { isGone, type World } from './world.ts'
+import type { Received } from './event-buffer.ts'
+import type { Diagnostic, Output } from './output.ts'
+import { isGone, type ShellState } from './world.ts'
 
 /** The shell's JSON output: one object per line, with the grammar's argument names as keys. */
 export function createJsonOutput(print: (text: string) => void): Output {
   let lineNumber: number | undefined
-  const tell = (event: string, fields: Readonly<Record<string, unknown>>): void => {
+  const emit = (event: string, fields: Readonly<Record<string, unknown>>): void => {
     const line = lineNumber === undefined ? {} : { line: lineNumber }
     print(JSON.stringify({ event, ...line, ...fields }, asPlain))
   }
-  const complaintFields = ({ message, place, word }: Complaint): Record<string, unknown> => ({
+  const diagnosticFields = ({ message, place, word }: Diagnostic): Record<string, unknown> => ({
     message,
     ...(place === undefined ? {} : { file: place.file, line: place.line }),
     ...(word === undefined ? {} : { word: word.text }),
@@ -19,25 +19,25 @@ export function createJsonOutput(print: (text: string) => void): Output {
     step({ line }) {
       lineNumber = line
     },
-    sent: (session, command, call) => tell('sent', { in: session, do: command, call }),
+    sent: (session, command, call) => emit('sent', { in: session, do: command, call }),
     // An event belongs to the call with its number, not to the line that runs.
-    heard: (heard) => print(JSON.stringify(heardFields(heard), asPlain)),
-    opened: (session, node, id) => tell('opened', { session, node, id }),
-    trouble: (message) => tell('trouble', { message }),
-    met: () => tell('met', {}),
-    show: (world) => tell('show', worldFields(world)),
-    help: (text) => tell('help', { text }),
-    fault: (complaint) => tell('fault', complaintFields(complaint)),
-    unmet: (complaint, compared) =>
-      tell('unmet', {
-        ...complaintFields(complaint),
+    heard: (heard) => print(JSON.stringify(eventFields(heard), asPlain)),
+    opened: (session, node, id) => emit('opened', { session, node, id }),
+    trouble: (message) => emit('trouble', { message }),
+    met: () => emit('met', {}),
+    show: (world) => emit('show', stateFields(world)),
+    help: (text) => emit('help', { text }),
+    fault: (diagnostic) => emit('fault', diagnosticFields(diagnostic)),
+    unmet: (diagnostic, compared) =>
+      emit('unmet', {
+        ...diagnosticFields(diagnostic),
         expected: pick(compared, 'expected'),
         heard: pick(compared, 'heard'),
       }),
   }
 }
 
-function heardFields({ of, outcome, event, said }: Heard): Readonly<Record<string, unknown>> {
+function eventFields({ of, outcome, event, said }: Received): Readonly<Record<string, unknown>> {
   const words = said.map(({ word: { word, kind }, value }) => [
     word,
     kind.toJson === undefined ? value : kind.toJson(value),
@@ -58,7 +58,7 @@ function pick(compared: readonly Compared[], side: 'expected' | 'heard'): Record
   )
 }
 
-function worldFields({ sessions, locks, current }: World): Readonly<Record<string, unknown>> {
+function stateFields({ sessions, locks, current }: ShellState): Readonly<Record<string, unknown>> {
   return {
     current: current?.label,
     sessions: [...sessions.values()].map(({ label, raw }) => ({

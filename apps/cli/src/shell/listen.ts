@@ -40,16 +40,16 @@ export async function listen(step: ListenStep, listening: Listening): Promise<vo
     return
   }
   if (step.kind === 'expect-nothing') {
-    const heard = await buffer.any(step.of, { ms: step.forMs, signal })
-    if (heard === undefined) return
-    const compared = compare({ outcomes: ['nothing'], words }, heard)
-    throw new Unmet(`heard ${writeSubject(heard.of)} where nothing was expected`, compared)
+    const received = await buffer.any(step.of, { ms: step.forMs, signal })
+    if (received === undefined) return
+    const compared = compare({ outcomes: ['nothing'], words }, received)
+    throw new Unmet(`heard ${writeSubject(received.of)} where nothing was expected`, compared)
   }
   const outcomes = step.kind === 'expect' ? [step.outcome] : (step.outcomes ?? [])
   const stream = streamOfAll(outcomes, step.of)
-  const heard = await buffer.next(step.of, stream, { ms: step.withinMs, signal })
-  const compared = compare({ outcomes, words, isAll }, heard)
+  const received = await buffer.next(step.of, stream, { ms: step.withinMs, signal })
+  const compared = compare({ outcomes, words, isAll }, received)
   if (isAllMet(compared)) return
-  const what = heard === undefined ? `nothing within ${step.withinMs} ms` : 'something else'
+  const what = received === undefined ? `nothing within ${step.withinMs} ms` : 'something else'
   throw new Unmet(`heard ${what} of ${writeSubject(step.of)}`, compared)
 }

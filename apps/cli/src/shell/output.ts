@@ -1,18 +1,18 @@
 import type { Compared } from '@holdfast/lock-engine/internal/script'
-import type { Heard } from './event-buffer.ts'
-import type { World } from './world.ts'
+import type { Received } from './event-buffer.ts'
+import type { ShellState } from './world.ts'
 
 /** The location of a script line: `file:12`. Absent for interactive input. */
-export interface Place {
+export interface SourceLocation {
   readonly file: string
   readonly line: number
   readonly text: string
 }
 
 /** An error, with its location and the offending argument. */
-export interface Complaint {
+export interface Diagnostic {
   readonly message: string
-  readonly place?: Place
+  readonly place?: SourceLocation
   readonly word?: { readonly text: string; readonly at?: number }
   /** The line as it was typed. */
   readonly text: string
@@ -21,17 +21,17 @@ export interface Complaint {
 /** The output of the shell: lines for people, or objects for programs. */
 export interface Output {
   /** A line of a script is about to run. */
-  step(place: Place): void
+  step(place: SourceLocation): void
   /** A call was sent. Its answers have the same number. */
   sent(session: string, command: string, call: number): void
-  heard(heard: Heard): void
+  heard(heard: Received): void
   opened(session: string, node: string, id: string): void
   /** The node of a new session cannot grant locks. The message has the reason and the remedy. */
   trouble(sentence: string): void
   /** A `wait` or `expect` has succeeded. */
   met(): void
-  show(world: World): void
+  show(world: ShellState): void
   help(text: string): void
-  fault(complaint: Complaint): void
-  unmet(complaint: Complaint, compared: readonly Compared[]): void
+  fault(diagnostic: Diagnostic): void
+  unmet(diagnostic: Diagnostic, compared: readonly Compared[]): void
 }

@@ -13,18 +13,18 @@ import type { SessionEnd } from '@holdfast/session'
 import type { Access } from '../access/access.ts'
 import { EXIT } from '../io/exit-code.ts'
 import { after } from '../io/timer.ts'
-import { wordsOfTrouble } from '../io/trouble.ts'
+import { describeTrouble } from '../io/trouble.ts'
 import { catchUp, type Report } from './catch-up.ts'
 import type { Step } from './commands.ts'
-import { EventBuffer, type Heard } from './event-buffer.ts'
-import { eventTable, type HeardEvent } from './event-words.ts'
+import { EventBuffer, type Received } from './event-buffer.ts'
+import { eventTable, type ShellEvent } from './event-words.ts'
 import { helpText } from './help.ts'
 import { callOf, type Line, stepOf } from './interpret.ts'
 import { LineFailure } from './line-failure.ts'
 import { type ListenStep, listen, Unmet } from './listen.ts'
 import { membersOf, openSession } from './open-session.ts'
 import type { Output } from './output.ts'
-import { type SessionEntry, World } from './world.ts'
+import { type SessionEntry, ShellState } from './world.ts'
 
 export interface ShellOptions {
   readonly access: Access
@@ -43,21 +43,21 @@ const FIRST_SESSION = 'main'
 
 /** Runs one line after the other. */
 export class Shell {
-  readonly world: World
+  readonly world: ShellState
   readonly #access: Access
   readonly #output: Output
   readonly #buffer = new EventBuffer()
   /** The session that made the last call. */
   #caller: SessionEntry | undefined
   /** The shell's own pending queries, by session and call number. */
-  readonly #questions = new Map<string, (report: Report | undefined) => void>()
+  readonly #internalQueries = new Map<string, (report: Report | undefined) => void>()
   #isClosed = false
   #onAnswered: (() => void) | undefined
   /** Marks the sessions of this shell in lists of locks, which also have those of other shells. */
   readonly #name = `shell-${randomBytes(4).toString('hex')}`
 
   constructor({ access, space, output }: ShellOptions) {
-    this.world = new World(space)
+    this.world = new ShellState(space)
     this.#access = access
     this.#output = output
   }
@@ -104,26 +104,26 @@ export class Shell {
   async caughtUp(): Promise<void> {
     if (this.#caller === undefined) return
     const living = [...this.world.sessions.values()].filter(({ raw }) => raw.ended === undefined)
-    await catchUp(this.#caller, living, (session, query) => this.#ask(session, query))
+    await catchUp(this.#caller, living, (session, query) => this.#query(session, query))
   }
 
   /** Sends an internal query, without showing the reply. */
-  #ask({ label, raw }: SessionEntry, query: NumberlessCall): Promise<Report | undefined> {
+  #query({ label, raw }: SessionEntry, query: NumberlessCall): Promise<Report | undefined> {
     const number = raw.send(query)
-    return new Promise((resolve) => this.#questions.set(`${label} ${number}`, resolve))
+    return new Promise((resolve) => this.#internalQueries.set(`${label} ${number}`, resolve))
   }
 
   /**
    * Throws `Unmet` for an event without a line in the script. The end of a session that the script has closed
    * needs no line.
    */
-  assertAllTold(): void {
-    const heard = this.#buffer.untaken.find(
-      ({ of }) => this.#heardFrom(of).raw.ended?.reason !== 'asked',
+  assertNoUnexpectedEvents(): void {
+    const received = this.#buffer.untaken.find(
+      ({ of }) => this.#sessionOfSubject(of).raw.ended?.reason !== 'asked',
     )
-    if (heard === undefined) return
-    const compared = compare({ outcomes: ['nothing'], words: new Map() }, heard)
-    throw new Unmet(`no line tells what was heard of ${writeSubject(heard.of)}`, compared)
+    if (received === undefined) return
+    const compared = compare({ outcomes: ['nothing'], words: new Map() }, received)
+    throw new Unmet(`no line tells what was heard of ${writeSubject(received.of)}`, compared)
   }
 
   #isAnswered(): boolean {
@@ -198,13 +198,13 @@ export class Shell {
   async #listen(step: ListenStep, { given, signal, isTold }: StepLine): Promise<void> {
     const words =
       step.kind === 'expect'
-        ? expectedWords(given, this.world.names(this.#heardFrom(step.of)), eventTable)
+        ? expectedWords(given, this.world.names(this.#sessionOfSubject(step.of)), eventTable)
         : new Map<string, string>()
     await listen(step, { buffer: this.#buffer, words, isAll: isTold === true, signal })
     this.#output.met()
   }
 
-  #heardFrom(of: Subject): SessionEntry {
+  #sessionOfSubject(of: Subject): SessionEntry {
     return 'lock' in of ? this.world.lock(of.lock).session : this.world.session(of.session)
   }
 
@@ -246,47 +246,50 @@ export class Shell {
     this.#output.opened(label, raw.opened.node, raw.opened.session)
     // The session may have ended before this entry existed.
     if (raw.ended !== undefined) this.#onEnd(entry, raw.ended)
-    else await this.#tellTrouble(entry)
+    else await this.#reportTrouble(entry)
   }
 
   /** Warns the user if the session's node cannot grant locks, since its calls will wait. */
-  async #tellTrouble(session: SessionEntry): Promise<void> {
+  async #reportTrouble(session: SessionEntry): Promise<void> {
     const trouble = await this.#troubleOf(session)
     if (trouble !== undefined) this.#output.trouble(trouble)
   }
 
   async #troubleOf(session: SessionEntry): Promise<string | undefined> {
-    const report = await this.#ask(session, { kind: 'query', what: 'status' })
+    const report = await this.#query(session, { kind: 'query', what: 'status' })
     const trouble = report?.status?.trouble
-    return trouble && `nothing is granted now: ${wordsOfTrouble(trouble)}`
+    return trouble && `nothing is granted now: ${describeTrouble(trouble)}`
   }
 
   #onEvent(session: SessionEntry, event: RawEvent): void {
     const key = 'call' in event ? `${session.label} ${event.call}` : ''
-    const onReport = this.#questions.get(key)
+    const onReport = this.#internalQueries.get(key)
     if (onReport !== undefined) {
-      this.#questions.delete(key)
+      this.#internalQueries.delete(key)
       onReport(event.kind === 'report' ? event : undefined)
       return
     }
     const lock = this.world.onEvent(session, event)
     const of: Subject = lock === undefined ? { session: session.label } : { lock: lock.label }
-    this.#hear({ of, event }, session)
+    this.#receive({ of, event }, session)
   }
 
   #onEnd(session: SessionEntry, end: SessionEnd): void {
-    for (const [key, onReport] of this.#questions) {
+    for (const [key, onReport] of this.#internalQueries) {
       if (key.startsWith(`${session.label} `)) onReport(undefined)
     }
-    this.#hear({ of: { session: session.label }, event: { kind: 'closed', ...end } }, session)
+    this.#receive({ of: { session: session.label }, event: { kind: 'closed', ...end } }, session)
   }
 
   // The event is shown first, because the step that takes it may show something, too.
-  #hear(told: { readonly of: Subject; readonly event: HeardEvent }, session: SessionEntry): void {
+  #receive(
+    incoming: { readonly of: Subject; readonly event: ShellEvent },
+    session: SessionEntry,
+  ): void {
     if (this.#isClosed) return
-    const heard: Heard = hear({ ...told, names: this.world.names(session) }, eventTable)
-    this.#output.heard(heard)
-    this.#buffer.add(heard)
+    const received: Received = hear({ ...incoming, names: this.world.names(session) }, eventTable)
+    this.#output.heard(received)
+    this.#buffer.add(received)
     if (this.#onAnswered !== undefined && this.#isAnswered()) this.#onAnswered()
   }
 }

@@ -13,9 +13,9 @@ import { writeModes, writeQueue, writeRanges } from '../io/lock-words.ts'
 import { formatMillis, formatTable } from '../io/table.ts'
 import type { Paint } from '../io/terminal.ts'
 import { formatComparison } from './comparison.ts'
-import type { Heard } from './event-buffer.ts'
-import type { Complaint, Output, Place } from './output.ts'
-import { isGone, type LockEntry, type World } from './world.ts'
+import type { Received } from './event-buffer.ts'
+import type { Diagnostic, Output, SourceLocation } from './output.ts'
+import { isGone, type LockEntry, type ShellState } from './world.ts'
 
 export interface TextOutputOptions {
   readonly paint: Paint
@@ -27,7 +27,7 @@ export interface TextOutputOptions {
 
 /** The shell's human-readable output. Events are printed in the syntax that `expect` takes. */
 export function createTextOutput({ paint, print, tell }: TextOutputOptions): Output {
-  const complain = ({ message, place, word, text }: Complaint): void => {
+  const printDiagnostic = ({ message, place, word, text }: Diagnostic): void => {
     const at = place === undefined ? '' : `${locate(place, word?.at)}: `
     tell(`${at}${paint.red(message)}`)
     const pointer = word === undefined ? undefined : pointAt(text, word)
@@ -37,26 +37,26 @@ export function createTextOutput({ paint, print, tell }: TextOutputOptions): Out
   return {
     step: ({ line, text }) => print(paint.dim(`${String(line).padStart(3)}  ${text}`)),
     sent: () => undefined,
-    heard: (heard) => print(formatHeard(heard, paint)),
+    heard: (heard) => print(formatEvent(heard, paint)),
     opened: (session, node, id) => print(`${paint.bold(`${session}:`)} open on ${node} as ${id}`),
     trouble: (sentence) => tell(paint.yellow(sentence)),
     met: () => undefined,
-    show: (world) => print(formatWorld(world, paint)),
+    show: (world) => print(formatState(world, paint)),
     help: print,
-    fault: complain,
-    unmet(complaint, compared) {
-      complain(complaint)
+    fault: printDiagnostic,
+    unmet(diagnostic, compared) {
+      printDiagnostic(diagnostic)
       tell(formatComparison(compared))
     },
   }
 }
 
-function locate({ file, line }: Place, at?: number): string {
+function locate({ file, line }: SourceLocation, at?: number): string {
   return at === undefined ? `${file}:${line}` : `${file}:${line}:${at + 1}`
 }
 
 /** An event as a line, such as `x granted mode=EX token=12`. The locks of a report follow below. */
-function formatHeard(heard: Heard, paint: Paint): string {
+function formatEvent(heard: Received, paint: Paint): string {
   const [subject = '', outcome = '', ...words] = writeHeard(heard).split(' ')
   const line = `  ${[paint.bold(subject), colour(outcome, paint), ...words].join(' ')}`
   const { event } = heard
@@ -90,7 +90,7 @@ function indent(text: string): string {
   return text.replace(/^/gm, '    ')
 }
 
-function formatLocks(locks: readonly LockReport[], { names }: Heard, paint: Paint): string {
+function formatLocks(locks: readonly LockReport[], { names }: Received, paint: Paint): string {
   const namesIn = (list: LockReport['blockedBy'], more = false): string =>
     [...(list ?? []).map(names.lockOf), ...(more ? ['...'] : [])].join(',')
   const hasDetails = locks.some(({ counts }) => counts !== undefined)
@@ -116,7 +116,7 @@ function formatLocks(locks: readonly LockReport[], { names }: Heard, paint: Pain
   return formatTable([...headings, ...more], rows, paint.bold)
 }
 
-function formatWorld(world: World, paint: Paint): string {
+function formatState(world: ShellState, paint: Paint): string {
   const sessions = [...world.sessions.values()].map((session) => [
     session === world.current ? `${session.label} *` : session.label,
     session.raw.opened.node,

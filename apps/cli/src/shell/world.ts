@@ -31,7 +31,7 @@ export interface LockEntry {
 }
 
 /** The sessions and locks of one shell. This class has no IO. */
-export class World {
+export class ShellState {
   readonly space: string
   readonly sessions: Map<string, SessionEntry> = new Map()
   /** The locks by their names. A lock that is gone keeps its name until another one takes it. */

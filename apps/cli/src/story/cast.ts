@@ -3,10 +3,10 @@ import { type Cluster, connect, type LockReport, type NodeStatus } from '@holdfa
 import { LocalCluster } from '../processes/local-cluster.ts'
 import type { Ledger } from './ledger.ts'
 import { STORY_CLUSTER, STORY_LOCK, STORY_SPACE } from './worker.ts'
-import type { WorkerNews } from './worker-messages.ts'
+import type { WorkerEvent } from './worker-messages.ts'
 import { startWorkerProcess, type WorkerProcess } from './worker-process.ts'
 
-export interface CastOptions {
+export interface DemoProcessesOptions {
   /** The file of the `holdfast` command. */
   readonly command: string
   readonly folder: string
@@ -16,16 +16,16 @@ export interface CastOptions {
 }
 
 /** The node and worker processes of the `holdfast story` demo. */
-export class Cast {
+export class DemoProcesses {
   /** The shared file. */
   readonly file: string
   readonly nodes: LocalCluster
   readonly workers: Map<string, WorkerProcess> = new Map()
   /** Resolves with the fencing token once a worker has executed the `hold` command. */
   readonly holding: PromiseWithResolvers<string> = Promise.withResolvers()
-  readonly #options: CastOptions
+  readonly #options: DemoProcessesOptions
 
-  constructor(options: CastOptions) {
+  constructor(options: DemoProcessesOptions) {
     this.#options = options
     this.file = options.file
     const { command, folder, ports } = options
@@ -50,7 +50,7 @@ export class Cast {
       addresses: order.map((node) => this.nodes.addressOf(node)),
       clientToken,
       children,
-      onNews: (news) => this.#onNews(name, news),
+      onEvent: (event) => this.#onEvent(name, event),
     })
     this.workers.set(name, worker)
     void worker.gone.then(() => this.workers.delete(name))
@@ -72,12 +72,12 @@ export class Cast {
     return undefined
   }
 
-  #onNews(name: string, news: WorkerNews): void {
+  #onEvent(name: string, event: WorkerEvent): void {
     const { ledger } = this.#options
-    if (news.kind === 'wrote') ledger.wrote(news.line, performance.now())
-    if (news.kind === 'read') ledger.read()
-    if (news.kind === 'fault') ledger.fault(`${name}: ${news.sentence}`)
-    if (news.kind === 'holding') this.holding.resolve(news.token)
+    if (event.kind === 'wrote') ledger.wrote(event.line, performance.now())
+    if (event.kind === 'read') ledger.read()
+    if (event.kind === 'fault') ledger.fault(`${name}: ${event.sentence}`)
+    if (event.kind === 'holding') this.holding.resolve(event.token)
   }
 
   async #ask<Answer>(

@@ -6,14 +6,14 @@ import { readFile, writeFile } from 'node:fs/promises'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { NodeStatus } from '@holdfast/client'
 import { formatMillis } from '../io/table.ts'
-import { type Cast, until } from './cast.ts'
+import { type DemoProcesses, until } from './cast.ts'
 import type { Ledger } from './ledger.ts'
 import type { Screen } from './screen.ts'
 import { type Finding, judgeFile } from './verdict.ts'
 import type { WorkerProcess } from './worker-process.ts'
 
 export interface Stage {
-  readonly cast: Cast
+  readonly cast: DemoProcesses
   readonly ledger: Ledger
   readonly screen: Screen
   readonly signal: AbortSignal
@@ -21,7 +21,7 @@ export interface Stage {
 
 const WRITERS = ['w1', 'w2', 'w3']
 const READERS = ['r1', 'r2']
-const PATIENCE_MS = 30_000
+const TIMEOUT_MS = 30_000
 
 /** Runs the demo once. Resolves with the results of its checks. Rejects if a step times out. */
 export async function play(stage: Stage): Promise<readonly Finding[]> {
@@ -56,7 +56,7 @@ async function gather({ cast, screen }: Stage): Promise<void> {
     const role = WRITERS.includes(name) ? 'writer' : 'reader'
     screen.say(`${name} starts as a ${role}: process ${cast.startWorker(name, role).pid}`)
   }
-  const status = await until('the first view', PATIENCE_MS, () => viewOf(cast, cast.nodes.names))
+  const status = await until('the first view', TIMEOUT_MS, () => viewOf(cast, cast.nodes.names))
   screen.good(`view ${status.epoch} is agreed: ${membersOf(status)}`)
 }
 
@@ -81,7 +81,7 @@ async function work({ ledger, screen, signal }: Stage, ms: number): Promise<void
 
 async function killMaster(stage: Stage): Promise<string> {
   const { cast, ledger, screen } = stage
-  const master = await until('finding the master', PATIENCE_MS, () => cast.findMaster())
+  const master = await until('finding the master', TIMEOUT_MS, () => cast.findMaster())
   const node = cast.nodes.running.get(master)
   screen.say(`${master} masters the lock: kill -9 ${node?.pid}`)
   const killedAt = performance.now()
@@ -90,11 +90,9 @@ async function killMaster(stage: Stage): Promise<string> {
   // A line may have been in flight when the node died. It does not count as one after the kill.
   const { at, line } = await within('a line after the kill', lineAfter(ledger, killedAt + 50))
   const survivors = cast.nodes.names.filter((name) => name !== master)
-  const status = await until('the view of the survivors', PATIENCE_MS, () =>
-    viewOf(cast, survivors),
-  )
+  const status = await until('the view of the survivors', TIMEOUT_MS, () => viewOf(cast, survivors))
   screen.good(`view ${status.epoch} without ${master}: ${membersOf(status)}`)
-  const found = await until('finding the new master', PATIENCE_MS, () => cast.findMaster())
+  const found = await until('finding the new master', TIMEOUT_MS, () => cast.findMaster())
   screen.good(
     `the lock is recovered, ${found} masters it now; ${line.worker} wrote again ` +
       `${screen.paint.bold(formatMillis(at - killedAt))} after the kill`,
@@ -127,11 +125,11 @@ async function killHolder(stage: Stage): Promise<void> {
 }
 
 async function comeBack({ cast, screen }: Stage, name: string): Promise<void> {
-  const before = await until('a view', PATIENCE_MS, () => viewOf(cast, cast.liveNodes))
+  const before = await until('a view', TIMEOUT_MS, () => viewOf(cast, cast.liveNodes))
   const startedAt = performance.now()
   const node = cast.nodes.start(name)
   screen.say(`${name} starts again with the same folder: process ${node.pid}`)
-  const status = await until('the return', PATIENCE_MS, () =>
+  const status = await until('the return', TIMEOUT_MS, () =>
     viewOf(cast, cast.nodes.names, before.epoch),
   )
   screen.good(
@@ -173,7 +171,7 @@ async function stopWorkers(workers: readonly WorkerProcess[]): Promise<void> {
 
 /** The status, once these nodes agree on an active view with exactly them as members. */
 async function viewOf(
-  cast: Cast,
+  cast: DemoProcesses,
   names: readonly string[],
   afterEpoch = 0,
 ): Promise<NodeStatus | undefined> {
@@ -193,8 +191,8 @@ function membersOf({ members }: NodeStatus): string {
 
 async function within<Value>(what: string, promise: Promise<Value>): Promise<Value> {
   const limit = new AbortController()
-  const late = delay(PATIENCE_MS, undefined, { signal: limit.signal }).then(() => {
-    throw new Error(`${what} did not come within ${PATIENCE_MS / 1_000} s`)
+  const late = delay(TIMEOUT_MS, undefined, { signal: limit.signal }).then(() => {
+    throw new Error(`${what} did not come within ${TIMEOUT_MS / 1_000} s`)
   })
   late.catch(() => undefined)
   try {

@@ -5,7 +5,7 @@ import { stripVTControlCharacters } from 'node:util'
 import { EXIT } from '../io/exit-code.ts'
 import { paintFor } from '../io/terminal.ts'
 import { findFreePorts } from '../processes/free-ports.ts'
-import { Cast } from './cast.ts'
+import { DemoProcesses } from './cast.ts'
 import { createLedger, type Ledger } from './ledger.ts'
 import { judge, play, type Stage } from './plot.ts'
 import { createScreen, type Screen } from './screen.ts'
@@ -32,11 +32,17 @@ export async function story({ once, port, command }: StoryOptions): Promise<numb
   const ports = await findFreePorts(port, NODES)
   if (ports[0] !== port) screen.say(`port ${port} is taken; using ${ports.join(', ')} instead`)
   const ledger = createLedger()
-  const cast = new Cast({ command, folder, file: join(folder, 'shared-file'), ports, ledger })
+  const cast = new DemoProcesses({
+    command,
+    folder,
+    file: join(folder, 'shared-file'),
+    ports,
+    ledger,
+  })
   screen.watch((columns) => liveLine(cast, ledger, { screen, columns }))
   const { signal } = interruption
   try {
-    return await tell({ cast, ledger, screen, signal }, once, ports)
+    return await runDemo({ cast, ledger, screen, signal }, once, ports)
   } catch (error) {
     if (signal.aborted) return once ? EXIT.interrupted : EXIT.ok
     screen.bad(error instanceof Error ? error.message : String(error))
@@ -56,7 +62,7 @@ function screenOf(startedAt: number): Screen {
   return createScreen({ stream: process.stdout, paint, isLive, elapsed })
 }
 
-async function tell(stage: Stage, once: boolean, ports: readonly number[]): Promise<number> {
+async function runDemo(stage: Stage, once: boolean, ports: readonly number[]): Promise<number> {
   const findings = await race(play(stage), stage.signal)
   const isGood = findings.every(({ holds }) => holds)
   const { screen, cast } = stage
@@ -84,7 +90,7 @@ function suggestions(ports: readonly number[]): readonly string[] {
 }
 
 function liveLine(
-  cast: Cast,
+  cast: DemoProcesses,
   ledger: Ledger,
   { screen: { paint }, columns }: { readonly screen: Screen; readonly columns: number },
 ): string {

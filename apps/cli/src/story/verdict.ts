@@ -34,10 +34,10 @@ export function judgeFile(text: string, confirmed: readonly Line[]): readonly Fi
   ]
 }
 
-function finding(what: string, faults: readonly string[]): Finding {
-  if (faults.length === 0) return { what, holds: true }
-  const shown = faults.slice(0, 3).join('; ')
-  const more = faults.length > 3 ? ` and ${faults.length - 3} more` : ''
+function finding(what: string, violations: readonly string[]): Finding {
+  if (violations.length === 0) return { what, holds: true }
+  const shown = violations.slice(0, 3).join('; ')
+  const more = violations.length > 3 ? ` and ${violations.length - 3} more` : ''
   return { what, holds: false, detail: shown + more }
 }
 

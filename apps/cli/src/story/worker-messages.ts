@@ -1,7 +1,7 @@
 import type { Line } from './line.ts'
 
 /** Commands from the demo to a worker. */
-export type WorkerOrder =
+export type WorkerCommand =
   /** Take the lock once more, report that, and keep it until the process is killed. */
   | { readonly kind: 'hold' }
   /** Write a line only now and then. */
@@ -10,7 +10,7 @@ export type WorkerOrder =
   | { readonly kind: 'stop' }
 
 /** Events that a worker reports to the demo. */
-export type WorkerNews =
+export type WorkerEvent =
   | { readonly kind: 'wrote'; readonly line: Line }
   | { readonly kind: 'read' }
   | { readonly kind: 'holding'; readonly token: string }

@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import type { Children } from '../processes/children.ts'
-import type { WorkerNews, WorkerOrder } from './worker-messages.ts'
+import type { WorkerCommand, WorkerEvent } from './worker-messages.ts'
 
 export interface WorkerProcessOptions {
   /** The file of the `holdfast` command. */
@@ -11,7 +11,7 @@ export interface WorkerProcessOptions {
   readonly addresses: readonly string[]
   readonly clientToken: string
   readonly children: Children
-  readonly onNews: (news: WorkerNews) => void
+  readonly onEvent: (event: WorkerEvent) => void
 }
 
 /** A worker in a process of its own. */
@@ -20,7 +20,7 @@ export interface WorkerProcess {
   readonly pid: number | undefined
   /** Resolves when the process has ended. */
   readonly gone: Promise<void>
-  order(order: WorkerOrder): void
+  order(order: WorkerCommand): void
   kill(signal: NodeJS.Signals): void
 }
 
@@ -35,7 +35,7 @@ export function startWorkerProcess(options: WorkerProcessOptions): WorkerProcess
     env: { ...process.env, HOLDFAST_CLIENT_TOKEN: clientToken },
   })
   options.children.add(child)
-  child.on('message', (news: WorkerNews) => options.onNews(news))
+  child.on('message', (event: WorkerEvent) => options.onEvent(event))
   return {
     name,
     pid: child.pid,

@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { type Cluster, ConnectError, connect, type Lock, type Lockspace } from '@holdfast/client'
 import { appendCarelessly, readTwice, SharedFileFault } from './shared-file.ts'
-import type { WorkerNews, WorkerOrder } from './worker-messages.ts'
+import type { WorkerCommand, WorkerEvent } from './worker-messages.ts'
 
 export const STORY_CLUSTER = 'story'
 export const STORY_SPACE = 'story'
@@ -16,7 +16,7 @@ export interface WorkerOptions {
   readonly token: string
 }
 
-interface Orders {
+interface WorkerFlags {
   holdNext: boolean
   calm: boolean
   stopping: boolean
@@ -27,18 +27,18 @@ interface Orders {
  * when its parent has ended.
  */
 export async function runWorker(options: WorkerOptions): Promise<void> {
-  const orders: Orders = { holdNext: false, calm: false, stopping: false }
-  process.on('message', (order: WorkerOrder) => {
-    if (order.kind === 'hold') orders.holdNext = true
-    if (order.kind === 'calm') orders.calm = true
-    if (order.kind === 'stop') orders.stopping = true
+  const flags: WorkerFlags = { holdNext: false, calm: false, stopping: false }
+  process.on('message', (order: WorkerCommand) => {
+    if (order.kind === 'hold') flags.holdNext = true
+    if (order.kind === 'calm') flags.calm = true
+    if (order.kind === 'stop') flags.stopping = true
   })
   // A worker must not outlive its parent.
   process.on('disconnect', () => process.exit(0))
-  const cluster = await connectPatiently(options)
+  const cluster = await connectWithRetry(options)
   const space = cluster.lockspace(STORY_SPACE)
-  if (options.role === 'writer') await write(space, options, orders)
-  else await read(space, options, orders)
+  if (options.role === 'writer') await write(space, options, flags)
+  else await read(space, options, flags)
   await cluster.close()
   process.disconnect()
 }
@@ -46,34 +46,34 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
 async function write(
   space: Lockspace,
   { name, file }: WorkerOptions,
-  orders: Orders,
+  flags: WorkerFlags,
 ): Promise<void> {
-  for (let n = 1; !orders.stopping; ) {
+  for (let n = 1; !flags.stopping; ) {
     const wrote = await attempt(async () => {
       await using lock = await space.acquire(STORY_LOCK, { mode: 'EX' })
-      if (orders.holdNext) await hold(lock)
+      if (flags.holdNext) await hold(lock)
       const line = { token: lock.token ?? 0n, worker: name, n }
       await appendCarelessly(file, line, () => lock.assertHeld())
       // The worker still holds the lock here, so events are sent in the order of the lines.
-      tell({ kind: 'wrote', line })
+      sendToParent({ kind: 'wrote', line })
     })
     if (wrote) n += 1
-    await delay(orders.calm ? 1_000 : 10)
+    await delay(flags.calm ? 1_000 : 10)
   }
 }
 
-async function read(space: Lockspace, { file }: WorkerOptions, orders: Orders): Promise<void> {
-  while (!orders.stopping) {
+async function read(space: Lockspace, { file }: WorkerOptions, flags: WorkerFlags): Promise<void> {
+  while (!flags.stopping) {
     const done = await attempt(() =>
       space.request(STORY_LOCK, { mode: 'PR' }, () => readTwice(file)),
     )
-    if (done) tell({ kind: 'read' })
-    await delay(orders.calm ? 1_000 : 150)
+    if (done) sendToParent({ kind: 'read' })
+    await delay(flags.calm ? 1_000 : 150)
   }
 }
 
 async function hold(lock: Lock): Promise<void> {
-  tell({ kind: 'holding', token: String(lock.token) })
+  sendToParent({ kind: 'holding', token: String(lock.token) })
   await new Promise((resolve) => lock.signal.addEventListener('abort', resolve))
 }
 
@@ -83,13 +83,13 @@ async function attempt(work: () => Promise<void>): Promise<boolean> {
     await work()
     return true
   } catch (error) {
-    if (error instanceof SharedFileFault) tell({ kind: 'fault', sentence: error.message })
+    if (error instanceof SharedFileFault) sendToParent({ kind: 'fault', sentence: error.message })
     await delay(50)
     return false
   }
 }
 
-async function connectPatiently(options: WorkerOptions): Promise<Cluster> {
+async function connectWithRetry(options: WorkerOptions): Promise<Cluster> {
   for (;;) {
     try {
       return await connect(options.addresses, {
@@ -103,7 +103,7 @@ async function connectPatiently(options: WorkerOptions): Promise<Cluster> {
   }
 }
 
-function tell(news: WorkerNews): void {
+function sendToParent(event: WorkerEvent): void {
   // The parent may have ended already. Then `disconnect` ends this process.
-  if (process.connected) process.send?.(news, undefined, {}, () => undefined)
+  if (process.connected) process.send?.(event, undefined, {}, () => undefined)
 }

@@ -4,7 +4,7 @@
  */
 
 /** The latest result of a query. With neither `value` nor `fault`, the first result is still pending. */
-export interface Reading<Value> {
+export interface QueryResult<Value> {
   readonly value?: Value
   /** Why the query has failed. */
   readonly fault?: string
@@ -15,8 +15,8 @@ export interface Reading<Value> {
 }
 
 export interface State {
-  readonly health: Reading<Health>
-  readonly use: Reading<Use>
+  readonly health: QueryResult<Health>
+  readonly use: QueryResult<Usage>
   /** The samples that the page does not have yet. */
   readonly history: readonly Sample[]
   /** How far the charts look back, in seconds. */
@@ -41,7 +41,7 @@ export interface MemberRow {
   readonly address: string
 }
 
-export interface Use {
+export interface Usage {
   readonly held: number
   /** How many calls wait. */
   readonly waiting: number

@@ -55,7 +55,7 @@ function addPlot(parent: HTMLElement, { title, words }: Measure): UPlot {
   caption.append(name, figureNow)
   const frame = figure.appendChild(document.createElement('div'))
   frame.ariaHidden = 'true'
-  const tell = ({ data: [times, values = []], cursor }: UPlot): void => {
+  const updateCaption = ({ data: [times, values = []], cursor }: UPlot): void => {
     const time = times[cursor.idx ?? -1]
     name.textContent =
       time === undefined ? title : `At ${new Date(1_000 * time).toLocaleTimeString('en-GB')}`
@@ -63,7 +63,7 @@ function addPlot(parent: HTMLElement, { title, words }: Measure): UPlot {
     figureNow.textContent = value === undefined ? '–' : words(value)
   }
   const plot = new UPlot(
-    { ...optionsOf(words), hooks: { setCursor: [tell], draw: [tell] } },
+    { ...optionsOf(words), hooks: { setCursor: [updateCaption], draw: [updateCaption] } },
     [[], []],
     frame,
   )
@@ -100,8 +100,8 @@ function optionsOf(words: Measure['words']): UPlot.Options {
         size: 18,
         gap: 4,
         grid,
-        splits: (plot, _, min, max) => marksOf(min, max, plot.width),
-        values: (_, times) => times.map((time) => agoWords((times.at(-1) ?? time) - time)),
+        splits: (plot, _, min, max) => ticksOf(min, max, plot.width),
+        values: (_, times) => times.map((time) => formatAgo((times.at(-1) ?? time) - time)),
       },
       {
         ...axis,
@@ -132,14 +132,14 @@ function roundUp(most: number): number {
 }
 
 /** Ticks at round intervals before the last sample, as many as fit the width. */
-function marksOf(first: number, last: number, width: number): number[] {
-  const room = Math.max(1, Math.floor((width - 60) / 60))
-  const step = STEPS.find((one) => (last - first) / one < room + 1) ?? 600
+function ticksOf(first: number, last: number, width: number): number[] {
+  const maxTicks = Math.max(1, Math.floor((width - 60) / 60))
+  const step = STEPS.find((one) => (last - first) / one < maxTicks + 1) ?? 600
   const count = Math.floor((last - first) / step)
   return Array.from({ length: count + 1 }, (_, at) => last - (count - at) * step)
 }
 
-function agoWords(seconds: number): string {
+function formatAgo(seconds: number): string {
   const whole = Math.round(seconds)
   if (whole === 0) return 'now'
   return whole % 60 === 0 ? `−${whole / 60} min` : `−${whole} s`

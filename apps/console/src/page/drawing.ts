@@ -31,7 +31,7 @@ export function drawChain({ name, boxes, arrows, hasMore }: Chain): Content {
   const inCircle = new Set(arrows.filter((one) => one.isInCircle).map(({ from }) => from))
   const titles = new Map(boxes.map(({ id, title }) => [id, title]))
   const sentenceOf = (arrow: Arrow): string =>
-    `${titles.get(arrow.from)} → ${titles.get(arrow.to)}: ${wordsOf(arrow)}${arrow.isInCircle ? ', in a circle' : ''}`
+    `${titles.get(arrow.from)} → ${titles.get(arrow.to)}: ${labelOf(arrow)}${arrow.isInCircle ? ', in a circle' : ''}`
   return html`<div class="drawing" tabindex="0">
       <svg viewBox="0 0 ${width} ${height}" width=${width} class=${width > WIDE ? 'wide' : nothing} role="group" aria-label="The waits around ${name}">
         ${['head', 'circle-head'].map(arrowHead)}
@@ -48,7 +48,7 @@ export function drawChain({ name, boxes, arrows, hasMore }: Chain): Content {
     <details><summary>As text</summary><ul>${arrows.map((arrow) => html`<li>${sentenceOf(arrow)}</li>`)}</ul></details>`
 }
 
-function wordsOf({ words, forMs }: Arrow): string {
+function labelOf({ words, forMs }: Arrow): string {
   return forMs === undefined ? words : `${words}, ${duration(forMs)}`
 }
 
@@ -102,8 +102,8 @@ function linesOf({
   session,
 }: Box): readonly { text: string; kind: 'title' | 'detail' }[] {
   return [
-    ...broken(title).map((text) => ({ text, kind: 'title' as const })),
-    ...[...broken(detail), ...(session ? [`session ${session}`] : [])].map((text) => ({
+    ...wrapName(title).map((text) => ({ text, kind: 'title' as const })),
+    ...[...wrapName(detail), ...(session ? [`session ${session}`] : [])].map((text) => ({
       text,
       kind: 'detail' as const,
     })),
@@ -111,7 +111,7 @@ function linesOf({
 }
 
 /** Breaks a name after its slashes, dashes and spaces. A very long one loses its middle. */
-function broken(text: string): readonly string[] {
+function wrapName(text: string): readonly string[] {
   const lines: string[] = []
   for (const part of text.match(/[^/ -]{1,25}[/ -]?|[/ -]/gu) ?? []) {
     const longer = `${lines.at(-1)}${part}`

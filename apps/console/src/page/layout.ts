@@ -1,5 +1,5 @@
 import { html, nothing, type TemplateResult } from 'lit-html'
-import type { Chain, LockList, Reading, State, Use } from '../model/answers.ts'
+import type { Chain, LockList, QueryResult, State, Usage } from '../model/answers.ts'
 import { drawChain } from './drawing.ts'
 import { type Content, count, FRESH_MS, lockLink, reading } from './parts.ts'
 import { locksTable, membersTable, sessionsTable, waitsTable } from './tables.ts'
@@ -9,16 +9,16 @@ const LONG_MS = 5_000
 /** The banner names the programs of a wait cycle if they fit in this many characters. */
 const NAMES_MAX = 48
 
-export interface Shown {
+export interface PageState {
   state?: State
   search: string
-  locks?: Reading<LockList> | undefined
+  locks?: QueryResult<LockList> | undefined
   /** The lock whose chain is shown. Without one, the page shows the worst chain. */
   key: string | undefined
-  chain?: Reading<Chain> | undefined
+  chain?: QueryResult<Chain> | undefined
   isPaused: boolean
   /** True when the server of the page does not answer. */
-  isCutOff: boolean
+  isDisconnected: boolean
 }
 
 export interface Actions {
@@ -26,7 +26,7 @@ export interface Actions {
   togglePause(): void
 }
 
-export function layout(shown: Shown, actions: Actions, charts: Element): TemplateResult {
+export function layout(shown: PageState, actions: Actions, charts: Element): TemplateResult {
   const { state, locks, key, chain, isPaused } = shown
   const outage = outageOf(shown)
   const [level, verdict] = outage === undefined ? verdictOf(state) : ['bad', outage]
@@ -61,13 +61,14 @@ function panel(id: string, title: string, content: Content, tool: Content = noth
   </section>`
 }
 
-function titleOfLocks(use: Use | undefined): string {
+function titleOfLocks(use: Usage | undefined): string {
   return use === undefined || use.isPartial ? 'Locks' : `Locks: ${count(use.held)} held`
 }
 
 /** Why the page cannot show the current state. */
-function outageOf({ state, isCutOff }: Shown): string | undefined {
-  if (isCutOff) return 'The console does not answer. Start it again, and open its new address.'
+function outageOf({ state, isDisconnected }: PageState): string | undefined {
+  if (isDisconnected)
+    return 'The console does not answer. Start it again, and open its new address.'
   const { value, fault, pendingMs = 0 } = state?.health ?? {}
   if (fault !== undefined) return `No node answers: ${fault}`
   if (pendingMs > FRESH_MS) return `${value?.node ?? 'The node'} does not answer.`
@@ -79,7 +80,7 @@ function verdictOf(state: State | undefined): readonly [level: string, Content] 
   if (health === undefined) return ['', 'Reading…']
   const warnings = health.warnings.join(' ')
   if (use !== undefined && use.circles.count > 0)
-    return ['bad', html`${warnings} ${circleWords(use)}`]
+    return ['bad', html`${warnings} ${describeCycle(use)}`]
   if (warnings !== '') return ['warn', warnings]
   const [worst] = use?.waits.rows ?? []
   if (worst !== undefined && (worst.longestWaitMs ?? 0) >= LONG_MS)
@@ -88,12 +89,12 @@ function verdictOf(state: State | undefined): readonly [level: string, Content] 
 }
 
 /** Describes only the worst wait cycle, to keep the banner short. The table has the others. */
-function circleWords({
+function describeCycle({
   circles: {
     rows: [worst],
     count: all,
   },
-}: Use): Content {
+}: Usage): Content {
   if (worst === undefined) return nothing
   const { lock, programs } = worst
   const both = programs.join(' and ')

@@ -1,8 +1,8 @@
 /** Browser entry point: polls the server every second and renders the responses. */
 import { render } from 'lit-html'
-import type { Chain, LockList, Reading, State } from '../model/answers.ts'
+import type { Chain, LockList, QueryResult, State } from '../model/answers.ts'
 import { Charts } from './charts.ts'
-import { type Actions, layout, type Shown } from './layout.ts'
+import { type Actions, layout, type PageState } from './layout.ts'
 import { chosenKey } from './parts.ts'
 
 const EVERY_MS = 1_000
@@ -10,7 +10,7 @@ const EVERY_MS = 1_000
 const TYPING_MS = 200
 
 const charts = new Charts()
-const shown: Shown = { search: '', key: chosenKey(), isPaused: false, isCutOff: false }
+const shown: PageState = { search: '', key: chosenKey(), isPaused: false, isDisconnected: false }
 let typing: ReturnType<typeof setTimeout> | undefined
 /** The link that has opened the chain. */
 let opener: Element | null = null
@@ -41,35 +41,35 @@ function focus(element: Element | null, options?: FocusOptions): void {
   if (element instanceof HTMLElement || element instanceof SVGElement) element.focus(options)
 }
 
-async function ask<Answer>(path: string, of = ''): Promise<Answer> {
+async function fetchJson<Answer>(path: string, of = ''): Promise<Answer> {
   const response = await fetch(`${path}?${new URLSearchParams({ of })}`)
   if (!response.ok) throw new Error(await response.text())
   return (await response.json()) as Answer
 }
 
 async function readState(): Promise<void> {
-  shown.state = await ask<State>('state', String(charts.lastTime))
+  shown.state = await fetchJson<State>('state', String(charts.lastTime))
   charts.add(shown.state.history, shown.state.span)
 }
 
 async function readLocks(): Promise<void> {
   const { search } = shown
-  const locks = await ask<Reading<LockList>>('locks', search)
+  const locks = await fetchJson<QueryResult<LockList>>('locks', search)
   if (search === shown.search) shown.locks = locks
 }
 
 async function readChain(): Promise<void> {
   const { key } = shown
-  const chain = await ask<Reading<Chain>>('chain', key)
+  const chain = await fetchJson<QueryResult<Chain>>('chain', key)
   if (key === shown.key) shown.chain = chain
 }
 
 async function refresh(...reads: readonly (() => Promise<void>)[]): Promise<void> {
   try {
     for (const read of reads) await read().then(show)
-    shown.isCutOff = false
+    shown.isDisconnected = false
   } catch {
-    shown.isCutOff = true
+    shown.isDisconnected = true
   }
   show()
 }

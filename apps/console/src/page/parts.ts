@@ -1,7 +1,7 @@
 /** Small parts of the page. lit-html puts each value in as text, never as markup. */
 import { html, nothing, type TemplateResult } from 'lit-html'
 import { repeat } from 'lit-html/directives/repeat.js'
-import type { LockLink, Reading } from '../model/answers.ts'
+import type { LockLink, QueryResult } from '../model/answers.ts'
 
 export type Content = TemplateResult | string | typeof nothing
 
@@ -36,7 +36,7 @@ export function note(text: string | false): Content {
 
 /** Renders a query's value, or why there is none. */
 export function reading<Value>(
-  read: Reading<Value> | undefined,
+  read: QueryResult<Value> | undefined,
   content: (value: Value) => Content,
 ): Content {
   if (read?.value === undefined) return note(read?.fault ?? 'Reading…')

@@ -1,5 +1,5 @@
 import { html, nothing } from 'lit-html'
-import type { Health, LockList, LockRow, MemberRow, SessionRow, Use } from '../model/answers.ts'
+import type { Health, LockList, LockRow, MemberRow, SessionRow, Usage } from '../model/answers.ts'
 import {
   type Column,
   type Content,
@@ -43,7 +43,7 @@ const LOCKS: readonly Column<LockRow>[] = [
   ['Since', ({ longestWaitMs }) => time(longestWaitMs), 'number'],
 ]
 
-export function waitsTable({ waits: { rows, count: all }, isPartial }: Use): Content {
+export function waitsTable({ waits: { rows, count: all }, isPartial }: Usage): Content {
   return html`${table(LOCKS, rows, ({ key }) => key)}
     ${note(all === 0 && !isPartial && 'No program waits for a lock.')}
     ${note(all > rows.length && `The worst ${rows.length} of ${count(all)} locks.`)}
@@ -66,7 +66,7 @@ const SESSIONS: readonly Column<SessionRow>[] = [
   ['Waits', ({ waiting }) => count(waiting), 'number'],
 ]
 
-export function sessionsTable({ sessions: { rows, count: all }, isPartial }: Use): Content {
+export function sessionsTable({ sessions: { rows, count: all }, isPartial }: Usage): Content {
   return html`${table(SESSIONS, rows, ({ id }) => id)}
     ${note(all > rows.length && `The busiest ${rows.length} of ${count(all)}.`)}
     ${note(isPartial && PARTIAL)}`

@@ -4,20 +4,24 @@ import type { Arrow, Box, Chain } from '../model/answers.ts'
 import { WaitGraph } from '../waits/circles.ts'
 import { pathFrom } from '../waits/path.ts'
 import { keyOf, keyOfSession, nameOfSession, type Step, type Wait } from '../waits/waits.ts'
-import { linkOf, placeOf, programOf } from './rows.ts'
-import type { Look } from './use.ts'
+import { hostAndPidOf, linkOf, programOf } from './rows.ts'
+import type { Snapshot } from './use.ts'
 
 /** The limit on arrows of one kind into or out of a box. Arrows on the path to a wait cycle are exempt. */
 const FAN_MAX = 2
 const BOXES_MAX = 40
 
 /** `locks` are those of the resource. They show its holders when no call waits. */
-export function chainOf(resource: ResourceName, locks: readonly LockReport[], look: Look): Chain {
+export function chainOf(
+  resource: ResourceName,
+  locks: readonly LockReport[],
+  snapshot: Snapshot,
+): Chain {
   const key = keyOf(resource)
-  const waits = look.waits.filter(({ call }) => keyOf(call.resource) === key)
-  const drawing = new Drawing(look, waits)
+  const waits = snapshot.waits.filter(({ call }) => keyOf(call.resource) === key)
+  const drawing = new Drawing(snapshot, waits)
   drawing.addLock(resource)
-  const { waiting = 0 } = look.contended.find((one) => keyOf(one.resource) === key) ?? {}
+  const { waiting = 0 } = snapshot.contended.find((one) => keyOf(one.resource) === key) ?? {}
   if (waits.length > 0) drawing.followQueue(waits, waiting)
   else drawing.followHolders(locks.filter(({ granted }) => granted !== undefined))
   return { name: linkOf(resource).name, ...drawing.finish() }
@@ -35,7 +39,7 @@ class Drawing {
   readonly #due = new Set<Wait>()
   #hasMore = false
 
-  constructor({ waits, sessions, circles }: Look, starts: readonly Wait[]) {
+  constructor({ waits, sessions, circles }: Snapshot, starts: readonly Wait[]) {
     this.#graph = new WaitGraph(waits, sessions)
     this.#steps = new Map(circles.flat().map((step) => [step.call, step]))
     const { steps } = pathFrom(starts, this.#graph, circles)
@@ -79,11 +83,11 @@ class Drawing {
       holders,
       (one) => one === inCircle || this.#onPath.has(one),
     )) {
-      const words = `${holder.orphan === true ? 'orphan' : 'held'} in ${holder.granted}`
+      const label = `${holder.orphan === true ? 'orphan' : 'held'} in ${holder.granted}`
       // During a conversion the report has the time of the conversion.
       const time = holder.queue === 'granted' ? { forMs: holder.forMs } : {}
       const [from, to] = [this.addLock(holder.resource), this.#addProgram(holder)]
-      this.#addArrow({ from, to, words, ...time, isInCircle: holder === inCircle })
+      this.#addArrow({ from, to, words: label, ...time, isInCircle: holder === inCircle })
       if (holder.orphan !== true) this.#followSession(to)
     }
   }
@@ -123,7 +127,7 @@ class Drawing {
     this.#boxes.set(id, {
       id,
       title: programOf(lock),
-      detail: placeOf(lock),
+      detail: hostAndPidOf(lock),
       session: nameOfSession(lock),
     })
     return id

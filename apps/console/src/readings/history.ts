@@ -1,5 +1,5 @@
 import type { NodeStatus } from '@holdfast/client'
-import type { Sample, Use } from '../model/answers.ts'
+import type { Sample, Usage } from '../model/answers.ts'
 
 type Counts = NodeStatus['members'][number]['counts']
 
@@ -22,7 +22,7 @@ export class History {
     return isKnown ? this.#samples.filter((one) => one.time > time) : this.#samples
   }
 
-  add({ members }: NodeStatus, use: Use | undefined): void {
+  add({ members }: NodeStatus, use: Usage | undefined): void {
     const now = performance.now()
     const all = new Map(members.map(({ node, joined, counts }) => [`${node}#${joined}`, counts]))
     let [grants, waitedMs, isKnown] = [0, 0, false]

@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises'
-import type { Reading } from '../model/answers.ts'
+import type { QueryResult } from '../model/answers.ts'
 
 export interface Pace {
   readonly pauseMs: number
@@ -15,13 +15,13 @@ const REST_FACTOR = 30
  * How long a request waits for a query before it gets the previous result. A query blocks while there is no
  * quorum.
  */
-const PATIENCE_MS = 750
+const WAIT_MS = 750
 
 /** A query that runs only when its result is read, and one at a time, however many pages are open. */
-export class Paced<Value> {
+export class ThrottledQuery<Value> {
   readonly #query: () => Promise<Value>
   readonly #pace: Pace
-  #last: Pick<Reading<Value>, 'value' | 'fault'> = {}
+  #last: Pick<QueryResult<Value>, 'value' | 'fault'> = {}
   #endedAt = performance.now()
   #startedAt = 0
   #dueAt = 0
@@ -34,10 +34,10 @@ export class Paced<Value> {
     this.#pace = pace
   }
 
-  async read(): Promise<Reading<Value>> {
+  async read(): Promise<QueryResult<Value>> {
     if (this.#running === undefined && performance.now() >= this.#dueAt) {
       this.#running = this.#run()
-      await Promise.race([this.#running, delay(PATIENCE_MS, undefined, { ref: false })])
+      await Promise.race([this.#running, delay(WAIT_MS, undefined, { ref: false })])
     }
     const now = performance.now()
     const pendingMs = this.#running === undefined ? 0 : now - this.#startedAt
@@ -60,22 +60,23 @@ export class Paced<Value> {
 }
 
 /** Throttled queries for the most recently used keys, such as search strings. */
-export class PacedByText<Value> {
+export class ThrottledQueryCache<Value> {
   readonly #query: (text: string) => Promise<Value>
   readonly #pace: Pace
-  readonly #recent = new Map<string, Paced<Value>>()
+  readonly #recent = new Map<string, ThrottledQuery<Value>>()
 
   constructor(query: (text: string) => Promise<Value>, pace: Pace) {
     this.#query = query
     this.#pace = pace
   }
 
-  read(text: string): Promise<Reading<Value>> {
-    const paced = this.#recent.get(text) ?? new Paced(() => this.#query(text), this.#pace)
+  read(text: string): Promise<QueryResult<Value>> {
+    const throttled =
+      this.#recent.get(text) ?? new ThrottledQuery(() => this.#query(text), this.#pace)
     this.#recent.delete(text)
-    this.#recent.set(text, paced)
+    this.#recent.set(text, throttled)
     for (const old of [...this.#recent.keys()].slice(0, -TEXTS_MAX)) this.#recent.delete(old)
-    return paced.read()
+    return throttled.read()
   }
 }
 

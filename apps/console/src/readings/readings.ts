@@ -1,13 +1,13 @@
 /** All that a page can ask for. These are the only calls that the console makes in the cluster. */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Cluster, LockReport } from '@holdfast/client'
-import type { Chain, Health, LockList, Reading, State, Use } from '../model/answers.ts'
+import type { Chain, Health, LockList, QueryResult, State, Usage } from '../model/answers.ts'
 import { chainOf } from './chain.ts'
 import { healthOf } from './health.ts'
 import { History, SPAN } from './history.ts'
 import { addressOf, listLocks, namesOf, searchLocks } from './locks.ts'
-import { Paced, PacedByText } from './paced.ts'
-import { type Look, look } from './use.ts'
+import { ThrottledQuery, ThrottledQueryCache } from './paced.ts'
+import { type Snapshot, takeSnapshot } from './use.ts'
 
 /** A page asks each second, so these pauses are a little shorter. */
 const STEADY = { pauseMs: 700, pauseMsMax: 700 }
@@ -21,15 +21,15 @@ const PAUSE_MS = 3_000
 const CHOSEN_MAX = 10
 const NO_CHAIN = { name: '', boxes: [], arrows: [], hasMore: false }
 
-export class Readings {
+export class ConsoleQueries {
   readonly #cluster: Cluster
   readonly #history = new History()
-  readonly #health = new Paced(() => this.#readHealth(), STEADY)
-  readonly #look = new Paced(() => look(this.#cluster), BY_COST)
-  readonly #lists = new PacedByText((text) => searchLocks(this.#cluster, text), LISTS)
-  readonly #chains = new PacedByText((key) => this.#readChain(key), STEADY)
+  readonly #health = new ThrottledQuery(() => this.#readHealth(), STEADY)
+  readonly #snapshotQuery = new ThrottledQuery(() => takeSnapshot(this.#cluster), BY_COST)
+  readonly #lists = new ThrottledQueryCache((text) => searchLocks(this.#cluster, text), LISTS)
+  readonly #chains = new ThrottledQueryCache((key) => this.#readChain(key), STEADY)
   /** Absent while the waits are not known. */
-  #seen: Look | undefined
+  #seen: Snapshot | undefined
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster
@@ -51,17 +51,17 @@ export class Readings {
     return { health, use, history: this.#history.since(since), span: SPAN }
   }
 
-  locks(search: string): Promise<Reading<LockList>> {
+  locks(search: string): Promise<QueryResult<LockList>> {
     return this.#lists.read(search)
   }
 
   /** The empty key stands for the worst chain. */
-  chain(key: string): Promise<Reading<Chain>> {
+  chain(key: string): Promise<QueryResult<Chain>> {
     return this.#chains.read(key)
   }
 
-  async #use(): Promise<Reading<Use>> {
-    const { value, ...reading } = await this.#look.read()
+  async #use(): Promise<QueryResult<Usage>> {
+    const { value, ...reading } = await this.#snapshotQuery.read()
     this.#seen = value
     return value === undefined ? reading : { ...reading, value: value.use }
   }
@@ -75,7 +75,7 @@ export class Readings {
 
   async #readChain(key: string): Promise<Chain> {
     if (key === '') {
-      const seen = await this.#lookNow()
+      const seen = await this.#currentSnapshot()
       const [worst] = seen.contended
       return worst === undefined ? NO_CHAIN : chainOf(worst.resource, [], seen)
     }
@@ -88,10 +88,10 @@ export class Readings {
       if (locks.push(lock) === CHOSEN_MAX) break
     }
     const resource = { space: names[0] ?? '', path: names.slice(1, -1), name: names.at(-1) ?? '' }
-    return chainOf(resource, locks, await this.#lookNow())
+    return chainOf(resource, locks, await this.#currentSnapshot())
   }
 
-  async #lookNow(): Promise<Look> {
+  async #currentSnapshot(): Promise<Snapshot> {
     await this.#use()
     if (this.#seen === undefined) throw new Error('The waits are not known yet.')
     return this.#seen

@@ -32,7 +32,7 @@ function holderOf(lock: LockReport): Holder {
   const mark = (orphan === true && 'orphan') || (kept === true && 'kept')
   return {
     program: programOf(lock),
-    place: placeOf(lock),
+    place: hostAndPidOf(lock),
     mode: granted,
     range: range ? `range ${range.start}-${range.end === LAST_UNIT ? 'max' : range.end}` : '',
     // During a conversion the report has the time of the conversion.
@@ -46,7 +46,7 @@ export function sessionRow(session: SessionReport): SessionRow {
   const { node, program, forMs, silentMs, held, waiting } = session
   const names = {
     program: programOf(session),
-    place: placeOf(session),
+    place: hostAndPidOf(session),
     user: visible(program.user ?? ''),
   }
   return {
@@ -66,7 +66,7 @@ export function programOf(of: LockReport | SessionReport): string {
 }
 
 /** `host-3 · pid 412`, as far as that is known. */
-export function placeOf({ program }: LockReport | SessionReport): string {
+export function hostAndPidOf({ program }: LockReport | SessionReport): string {
   const { from, host = from, pid } = program ?? {}
   return [host && visible(host), pid && `pid ${pid}`].filter(Boolean).join(' · ')
 }

@@ -1,24 +1,24 @@
 /** Reads the sessions and the waits of the cluster. */
 import type { Cluster, SessionReport } from '@holdfast/client'
-import type { Part, Use } from '../model/answers.ts'
+import type { Part, Usage } from '../model/answers.ts'
 import type { Circle } from '../waits/circles.ts'
 import { type Survey, Surveyor } from '../waits/survey.ts'
 import { keyOfSession } from '../waits/waits.ts'
 import { listLocks } from './locks.ts'
 import { linkOf, lockRow, programOf, sessionRow } from './rows.ts'
 
-export interface Look extends Survey {
+export interface Snapshot extends Survey {
   readonly sessions: readonly SessionReport[]
   /** True when a node has said that sessions or locks may be missing. */
   readonly isPartial: boolean
   /** The part of this that the page gets. */
-  readonly use: Use
+  readonly use: Usage
 }
 
 /** Beyond this many locks on contended resources, a program's further calls in one queue are only counted. */
 const CONTENDED_MAX = 20_000
 
-export async function look(cluster: Cluster): Promise<Look> {
+export async function takeSnapshot(cluster: Cluster): Promise<Snapshot> {
   let isPartial = false
   const onPartial = (): void => {
     isPartial = true
@@ -37,7 +37,7 @@ export async function look(cluster: Cluster): Promise<Look> {
     waiting: contended.reduce((sum, { waiting }) => sum + waiting, 0),
     longestWaitMs: waits[0]?.call.forMs ?? 0,
     waits: partOf(contended, 10, lockRow),
-    circles: partOf(circles, 1, circleRow),
+    circles: partOf(circles, 1, cycleRow),
     sessions: partOf(sessions, 100, sessionRow),
     isPartial: isPartial || isCut,
   }
@@ -52,7 +52,7 @@ function partOf<Item, Row>(
   return { rows: all.slice(0, most).map(rowOf), count: all.length }
 }
 
-function circleRow(circle: Circle): Use['circles']['rows'][number] {
+function cycleRow(circle: Circle): Usage['circles']['rows'][number] {
   const [lock = { key: '', name: '' }] = circle.map(({ call }) => linkOf(call.resource))
   const calls = circle.flatMap(({ call, blocker }) => [call, blocker])
   const names = new Map(calls.map((one) => [keyOfSession(one), programOf(one)]))

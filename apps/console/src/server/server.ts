@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { createServer, type IncomingMessage } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import type { Cluster } from '@holdfast/client'
-import { Readings } from '../readings/readings.ts'
+import { ConsoleQueries } from '../readings/readings.ts'
 import { type File, loadFiles, POLICY } from './files.ts'
 import { refusalOf } from './guard.ts'
 
@@ -39,8 +39,8 @@ interface Answer extends Partial<File> {
 /** Serves the page. Rejects with the error of the system when the port cannot be used. */
 export async function startConsole({ cluster, port = 0 }: ConsoleOptions): Promise<RunningConsole> {
   const secret = randomBytes(16).toString('hex')
-  const readings = new Readings(cluster)
-  const answer = answersOf(readings, await loadFiles())
+  const consoleQueries = new ConsoleQueries(cluster)
+  const answer = answersOf(consoleQueries, await loadFiles())
   const server = createServer((request, response) => {
     void Promise.resolve(refusalOf(request, secret) ?? answer(request)).then((found: Answer) => {
       const { status, type = 'text/plain', text } = found
@@ -49,7 +49,7 @@ export async function startConsole({ cluster, port = 0 }: ConsoleOptions): Promi
   })
   await once(server.listen({ host: '127.0.0.1', port, exclusive: true }), 'listening')
   const closed = new AbortController()
-  void readings.record(closed.signal)
+  void consoleQueries.record(closed.signal)
   const close = (): Promise<void> => {
     closed.abort()
     return new Promise((resolve) => server.close(() => resolve()).closeAllConnections())
@@ -59,13 +59,13 @@ export async function startConsole({ cluster, port = 0 }: ConsoleOptions): Promi
 }
 
 function answersOf(
-  readings: Readings,
+  consoleQueries: ConsoleQueries,
   files: ReadonlyMap<string, File>,
 ): (request: IncomingMessage) => Promise<Answer> {
   const queries = new Map<string, (text: string) => Promise<unknown>>([
-    ['state', (since) => readings.state(Number(since))],
-    ['locks', (search) => readings.locks(search)],
-    ['chain', (key) => readings.chain(key)],
+    ['state', (since) => consoleQueries.state(Number(since))],
+    ['locks', (search) => consoleQueries.locks(search)],
+    ['chain', (key) => consoleQueries.chain(key)],
   ])
   return async ({ url = '' }) => {
     const [, path, search] = /^\/[^/]*\/([^?]*)(.*)$/s.exec(url) ?? []

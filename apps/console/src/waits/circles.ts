@@ -3,7 +3,7 @@
  * `acquire` calls as a deadlock, because another task of one of the programs may still unlock.
  */
 import type { LockReport, SessionReport } from '@holdfast/client'
-import { findOwnCircles } from './own-circles.ts'
+import { findSelfCycles } from './own-circles.ts'
 import { runsInside } from './runs.ts'
 import { keyOfSession, type Step, type Wait } from './waits.ts'
 
@@ -33,7 +33,7 @@ export function findCircles(
   const shared = [...cyclesOf<Vertex>(calls, (vertex) => graph.next(vertex))].map((cycle) =>
     cycle.flatMap((call, at) => graph.stepOf(call, cycle[(at + 1) % cycle.length]) ?? []),
   )
-  return [...shared, ...findOwnCircles(waits, shared.flat(), readingMs)]
+  return [...shared, ...findSelfCycles(waits, shared.flat(), readingMs)]
 }
 
 /** True for a wait cycle within one program. */
@@ -90,11 +90,11 @@ export class WaitGraph {
 /** Iterative depth-first search. Each vertex is in at most one cycle. */
 function* cyclesOf<V>(starts: readonly V[], next: (vertex: V) => readonly V[]): Iterable<V[]> {
   /** The depth of each visited vertex on the current path; -1 once it has left the path. */
-  const places = new Map<V, number>()
+  const depths = new Map<V, number>()
   const path: { readonly vertex: V; readonly edges: Iterator<V> }[] = []
-  const leaveFrom = (place: number): V[] => {
-    const left = path.splice(place).map(({ vertex }) => vertex)
-    for (const vertex of left) places.set(vertex, -1)
+  const leaveFrom = (depth: number): V[] => {
+    const left = path.splice(depth).map(({ vertex }) => vertex)
+    for (const vertex of left) depths.set(vertex, -1)
     return left
   }
   for (const roots = starts.values(); ; ) {
@@ -104,9 +104,9 @@ function* cyclesOf<V>(starts: readonly V[], next: (vertex: V) => readonly V[]): 
       leaveFrom(-1)
       continue
     }
-    const place = places.get(vertex)
-    if (place === undefined)
-      places.set(vertex, path.push({ vertex, edges: next(vertex).values() }) - 1)
-    else if (place >= 0) yield leaveFrom(place)
+    const depth = depths.get(vertex)
+    if (depth === undefined)
+      depths.set(vertex, path.push({ vertex, edges: next(vertex).values() }) - 1)
+    else if (depth >= 0) yield leaveFrom(depth)
   }
 }

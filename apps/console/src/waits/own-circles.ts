@@ -9,7 +9,7 @@ import { keyOf, keyOfSession, type Step, type Wait } from './waits.ts'
 const SKEW_MS = 250
 
 /** At most one cycle per session. `waits` is sorted longest first; `taken` are the steps of other cycles. */
-export function findOwnCircles(
+export function findSelfCycles(
   waits: readonly Wait[],
   taken: readonly Step[],
   readingMs: number,
@@ -25,14 +25,14 @@ export function findOwnCircles(
   return [...Map.groupBy(own, ({ call }) => keyOfSession(call)).values()]
     .map((steps) => {
       const stuck = stuckAmong(steps, skewMs)
-      const ring = [...Map.groupBy(stuck, ({ blocker }) => blocker).values()].flatMap((all) =>
+      const cycle = [...Map.groupBy(stuck, ({ blocker }) => blocker).values()].flatMap((all) =>
         all.slice(0, 1),
       )
       // Tasks often queue for one lock. That counts only while the queue has not advanced and their call is
       // first in it.
-      return ring.length > 1 ? ring : stuckAmong(ring.filter(isFirst), skewMs)
+      return cycle.length > 1 ? cycle : stuckAmong(cycle.filter(isFirst), skewMs)
     })
-    .filter((ring) => ring.length > 0)
+    .filter((cycle) => cycle.length > 0)
     .sort((a, b) => Number(b.length > 1) - Number(a.length > 1))
 }
 

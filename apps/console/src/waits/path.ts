@@ -19,21 +19,21 @@ export function pathFrom(
   graph: WaitGraph,
   circles: readonly Circle[],
 ): Path {
-  return pathToCircle(starts, graph, circles) ?? longestPath(starts, graph)
+  return pathToCycle(starts, graph, circles) ?? longestPath(starts, graph)
 }
 
 /** Breadth-first search, so the nearest cycle wins. */
-function pathToCircle(
+function pathToCycle(
   starts: readonly Wait[],
   graph: WaitGraph,
   circles: readonly Circle[],
 ): Path | undefined {
-  const circleOf = new Map(circles.flatMap((circle) => circle.map(({ call }) => [call, circle])))
+  const cycleOf = new Map(circles.flatMap((circle) => circle.map(({ call }) => [call, circle])))
   /** The step that has led to each wait. The loop also visits the waits that it adds. */
   const reached = new Map<Wait, Trail | undefined>(starts.map((wait) => [wait, undefined]))
   const seen = new Set<LockReport | string>()
   for (const [wait, before] of reached) {
-    const circle = circleOf.get(wait.call)
+    const circle = cycleOf.get(wait.call)
     if (circle !== undefined) return around(circle, wait.call, before)
     for (const blocker of blockersOf(wait).filter((one) => !seen.has(partyOf(wait, one)))) {
       seen.add(partyOf(wait, blocker))

@@ -32,7 +32,7 @@ export function findWaits(locks: readonly LockReport[]): readonly Wait[] {
     Number(waiting.has(keyOfSession(lock))) + Number(suspects.has(keyOfSession(lock)))
   const waits = byResource.flatMap((all) =>
     waitsOn(
-      all.filter(isWaiting).sort(byPlace),
+      all.filter(isWaiting).sort(byQueuePosition),
       all.filter(({ granted }) => granted).sort((a, b) => rank(b) - rank(a) || b.forMs - a.forMs),
     ),
   )
@@ -92,7 +92,7 @@ function conflicts(holder: LockReport, call: LockReport): boolean {
 }
 
 /** Conversions come before requests. */
-function byPlace(a: LockReport, b: LockReport): number {
+function byQueuePosition(a: LockReport, b: LockReport): number {
   const order = Number(a.queue === 'waiting') - Number(b.queue === 'waiting')
   return order || (a.position ?? 0) - (b.position ?? 0)
 }

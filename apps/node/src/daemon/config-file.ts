@@ -6,41 +6,44 @@ import { type JsonFile, parseJson } from '../options/json-text.ts'
 export interface Entry {
   readonly key: string
   readonly value: unknown
-  readonly place: string
+  readonly location: string
 }
 
 /** Collects validation messages. Errors (`faults`) prevent startup; warnings do not. */
-export interface Remarks {
+export interface Diagnostics {
   readonly faults: string[]
   readonly warnings: string[]
 }
 
 /** The key as it is compared: `dataDir`, `data-dir` and `DATA_DIR` are the same. */
-export function plainKey(key: string): string {
+export function normalizeKey(key: string): string {
   return key.replace(/[\s_-]/g, '').toLowerCase()
 }
 
 /** The entries in the order of the file. `undefined` when the file is no JSON object. */
-export function readEntries(file: JsonFile, remarks: Remarks): readonly Entry[] | undefined {
+export function readEntries(
+  file: JsonFile,
+  diagnostics: Diagnostics,
+): readonly Entry[] | undefined {
   const body = parseJson(file)
   if (typeof body === 'string' || body.type !== 'Object') {
     const noObject = `the file ${file.name} must hold one JSON object`
-    remarks.faults.push(typeof body === 'string' ? body : noObject)
+    diagnostics.faults.push(typeof body === 'string' ? body : noObject)
     return undefined
   }
   const entriesOf = (node: ValueNode): readonly Entry[] =>
     (node.type === 'Object' ? node.members : []).map(({ name, value, loc }) => ({
       key: name.type === 'String' ? name.value : name.name,
       value: evaluate(value),
-      place: `line ${loc.start.line} of the file ${file.name}`,
+      location: `line ${loc.start.line} of the file ${file.name}`,
     }))
   traverse(body, {
     enter(node) {
       const seen = new Set<string>()
-      for (const { key, place } of entriesOf(node as ValueNode)) {
-        const warning = `${key}: given again in ${place}; the last one counts`
-        if (seen.has(plainKey(key))) remarks.warnings.push(warning)
-        seen.add(plainKey(key))
+      for (const { key, location } of entriesOf(node as ValueNode)) {
+        const warning = `${key}: given again in ${location}; the last one counts`
+        if (seen.has(normalizeKey(key))) diagnostics.warnings.push(warning)
+        seen.add(normalizeKey(key))
       }
     },
   })

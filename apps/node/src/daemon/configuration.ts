@@ -2,9 +2,9 @@ import { existsSync } from 'node:fs'
 import { encodingFault, nearestName, readVariables } from '@holdfast/primitives/internal'
 import { defaultName } from '@holdfast/store/internal/own-place'
 import { z } from 'zod'
-import { missingOptions, storeFaults } from '../options/check-options.ts'
-import { faultsIn } from '../options/option-faults.ts'
-import { type Entry, plainKey, type Remarks, readEntries } from './config-file.ts'
+import { missingOptions, storeOptionErrors } from '../options/check-options.ts'
+import { validationErrors } from '../options/option-faults.ts'
+import { type Diagnostics, type Entry, normalizeKey, readEntries } from './config-file.ts'
 import type { NodeSettings } from './node-settings.ts'
 import { flagOf, type Setting, settings, variableOf } from './setting.ts'
 
@@ -37,19 +37,19 @@ export function readConfiguration({
   environment,
   file,
 }: ConfigurationSources): Configuration {
-  const remarks: Remarks = { faults: [], warnings: [] }
-  const { faults, warnings } = remarks
-  const entries = file === undefined ? [] : readEntries(file, remarks)
+  const diagnostics: Diagnostics = { faults: [], warnings: [] }
+  const { faults, warnings } = diagnostics
+  const entries = file === undefined ? [] : readEntries(file, diagnostics)
   if (entries === undefined) return { ok: false, faults }
   const variables = readVariables(environment)
   faults.push(...unknownKeys(entries))
-  checkVariables(Object.keys(variables), remarks)
+  checkVariables(Object.keys(variables), diagnostics)
   const values: Record<string, unknown> = {}
   const absent = new Set<string>()
   const firstOfSettings = faults.length
   for (const setting of settings) {
     const given = find(setting, { flags, environment: variables }, entries)
-    const value = given === undefined ? setting.defaultValue : valueIn(given, setting, remarks)
+    const value = given === undefined ? setting.defaultValue : valueIn(given, setting, diagnostics)
     if (value !== undefined) values[setting.key] = value
     if (given === undefined) absent.add(setting.key)
   }
@@ -64,7 +64,7 @@ export function readConfiguration({
   const given = { ...defaultsOnStore(absent), ...values } as unknown as NodeSettings
   // All nodes may have the same list of peers, which then includes the node itself.
   const complete = { ...given, peers: given.peers.filter(({ node }) => node !== given.name) }
-  checkTogether(complete, remarks)
+  checkTogether(complete, diagnostics)
   if (faults.length > 0) return { ok: false, faults }
   return { ok: true, settings: complete, ...(warnings.length === 0 ? {} : { warnings }) }
 }
@@ -84,15 +84,16 @@ function find(
 ): Given | undefined {
   const flag = flags[key]
   if (flag !== undefined) {
-    return { value: isSwitch && flag === '' ? true : flag, place: `the flag ${flagOf(key)}` }
+    return { value: isSwitch && flag === '' ? true : flag, location: `the flag ${flagOf(key)}` }
   }
   const variable = environment[variableOf(key)]
-  if (variable !== undefined) return { value: variable, place: `the variable ${variableOf(key)}` }
-  return entries.findLast((entry) => plainKey(entry.key) === plainKey(key))
+  if (variable !== undefined)
+    return { value: variable, location: `the variable ${variableOf(key)}` }
+  return entries.findLast((entry) => normalizeKey(entry.key) === normalizeKey(key))
 }
 
 /** Returns `undefined` after recording a validation error. */
-function valueIn({ value, place }: Given, setting: Setting, { faults }: Remarks): unknown {
+function valueIn({ value, location }: Given, setting: Setting, { faults }: Diagnostics): unknown {
   const { key, schema, read, isSwitch } = setting
   const isListOfTexts = key === 'peers' && [value].flat().every((peer) => typeof peer === 'string')
   const isTyped =
@@ -102,23 +103,24 @@ function valueIn({ value, place }: Given, setting: Setting, { faults }: Remarks)
   // Accept a wrongly encoded path if it exists: an earlier run may have created that directory.
   const encoding = text === undefined ? undefined : encodingFault(text)
   if (encoding !== undefined && !existsSync(text ?? '')) {
-    faults.push(`${key}: the value in ${place} ${encoding}`)
+    faults.push(`${key}: the value in ${location} ${encoding}`)
     return undefined
   }
   const { success, data } = schema.safeParse(parsed, { jitless: true })
-  if (!success) faults.push(...faultsIn(z.object({ [key]: schema }), { [key]: parsed }, key, place))
+  if (!success)
+    faults.push(...validationErrors(z.object({ [key]: schema }), { [key]: parsed }, key, location))
   return data
 }
 
 function unknownKeys(entries: readonly Entry[]): readonly string[] {
   const keys = settings.map(({ key }) => key)
   return entries
-    .filter((entry) => keys.every((key) => plainKey(key) !== plainKey(entry.key)))
-    .map(({ key, place }) => `${key}: unknown in ${place}${hint(key, keys)}`)
+    .filter((entry) => keys.every((key) => normalizeKey(key) !== normalizeKey(entry.key)))
+    .map(({ key, location }) => `${key}: unknown in ${location}${hint(key, keys)}`)
 }
 
 /** A misspelt name is an error, because the node would otherwise start without its data directory or CA. */
-function checkVariables(names: readonly string[], { faults, warnings }: Remarks): void {
+function checkVariables(names: readonly string[], { faults, warnings }: Diagnostics): void {
   const known = [...settings.map(({ key }) => variableOf(key)), 'HOLDFAST_CONFIG']
   const isUnderRun = names.includes('HOLDFAST_LOCK')
   for (const name of names) {
@@ -126,8 +128,8 @@ function checkVariables(names: readonly string[], { faults, warnings }: Remarks)
     if (CLIENT_VARIABLES.includes(name) || RUN_VARIABLES.includes(name)) {
       warnings.push(`${name}: a node does not read this variable; see holdfast node --help`)
     } else {
-      const remarks = name.startsWith('HOLDFAST_') ? faults : warnings
-      remarks.push(`${name}: unknown variable${hint(name, [...known, ...CLIENT_VARIABLES])}`)
+      const diagnostics = name.startsWith('HOLDFAST_') ? faults : warnings
+      diagnostics.push(`${name}: unknown variable${hint(name, [...known, ...CLIENT_VARIABLES])}`)
     }
   }
 }
@@ -137,13 +139,13 @@ function hint(name: string, known: readonly string[]): string {
   return nearest === undefined ? '; remove it' : `; did you mean ${nearest}?`
 }
 
-function checkTogether(given: NodeSettings, { faults, warnings }: Remarks): void {
+function checkTogether(given: NodeSettings, { faults, warnings }: Diagnostics): void {
   const hasTls = (given.tlsCert ?? given.tlsKey) !== undefined
   const hasPeerToken = (given.peerToken ?? given.peerTokenFile) !== undefined
   const tls = `${flagOf('tlsCert')} FILE and ${flagOf('tlsKey')} FILE`
   const hasStore = given.store !== undefined
   faults.push(
-    ...storeFaults(given),
+    ...storeOptionErrors(given),
     ...missingOptions(
       { ...given, hasTls: hasTls || hasStore, hasPeerToken: hasPeerToken || hasStore },
       { peerToken: variableOf('peerToken'), tls },

@@ -11,7 +11,7 @@ import { renewCertificates, tlsOf, watchCertificates } from './certificates.ts'
 import { type GivenSettings, withDefaults } from './deprecated.ts'
 import { createLog, type Log } from './log.ts'
 import type { NodeSettings } from './node-settings.ts'
-import { rehearse } from './rehearsal.ts'
+import { warmUp } from './rehearsal.ts'
 import { readSettingFile } from './setting-file.ts'
 import { keepHeapSmall } from './small-heap.ts'
 import { watchTrouble } from './trouble-watch.ts'
@@ -48,7 +48,7 @@ export async function runDaemon({ settings: given, endWithStdin }: DaemonOptions
   // In a terminal SIGHUP says that the window was closed. Elsewhere it is the "reload" of a service manager.
   const hasFiles = (settings.tlsCert ?? settings.accessFile) !== undefined
   const isHangUp = !hasFiles && (process.stdout.isTTY || process.stderr.isTTY)
-  const stop = stopOrders(endWithStdin, isHangUp ? undefined : reload)
+  const stop = stopRequests(endWithStdin, isHangUp ? undefined : reload)
   const unwatch = watchCertificates(settings, renew)
   let leaveTimer: NodeJS.Timeout | undefined
   const starting = startNode(settings, log, () => leaveTimer?.refresh())
@@ -59,7 +59,7 @@ export async function runDaemon({ settings: given, endWithStdin }: DaemonOptions
     return 1
   }
   // A failed warm-up only makes the first locks slower.
-  if (!settings.skipRehearsal) rehearse().catch(() => undefined)
+  if (!settings.skipRehearsal) warmUp().catch(() => undefined)
   const endWatch = watchTrouble(node, log)
   void node.stopped.then(keepHeapSmall(() => node.rowCount()))
   const first = await Promise.race([stop.first, node.stopped.then(() => 'stopped' as const)])
@@ -116,7 +116,7 @@ async function startNode(
   }
 }
 
-interface StopOrders {
+interface StopRequests {
   readonly first: Promise<'leave' | 'end'>
   readonly second: Promise<'interrupted'>
   forget(): void
@@ -126,7 +126,7 @@ interface StopOrders {
  * Without `onReload`, SIGHUP starts a graceful shutdown. It may be delivered twice, so it never forces an
  * immediate stop.
  */
-function stopOrders(endWithStdin: boolean, onReload: (() => void) | undefined): StopOrders {
+function stopRequests(endWithStdin: boolean, onReload: (() => void) | undefined): StopRequests {
   const first = Promise.withResolvers<'leave' | 'end'>()
   const second = Promise.withResolvers<'interrupted'>()
   let count = 0

@@ -6,8 +6,8 @@ const LINES_MAX = 20
  * Operators search the log for a specific session, refusal or action, so these events get a much higher
  * limit.
  */
-const SOUGHT = /^(session-|operator-action|forbidden|access-)/
-const SOUGHT_LINES_MAX = 10_000
+const AUDIT_EVENTS = /^(session-|operator-action|forbidden|access-)/
+const AUDIT_LINES_MAX = 10_000
 const MINUTE_MS: Millis = 60_000
 
 interface Lines {
@@ -19,13 +19,13 @@ interface Lines {
  * Rate-limits the log during bursts, such as a thousand clients refused at once. A later line reports how
  * many lines were suppressed.
  */
-export class LineLimit {
+export class LogRateLimit {
   readonly #lines = new Map<string, Lines>()
-  readonly #tell: (event: string, leftOut: number) => void
+  readonly #notify: (event: string, leftOut: number) => void
   #timer: NodeJS.Timeout | undefined
 
-  constructor(tell: (event: string, leftOut: number) => void) {
-    this.#tell = tell
+  constructor(notify: (event: string, leftOut: number) => void) {
+    this.#notify = notify
   }
 
   /** True when the line may be written. With `isRecurring` the same line is written once a minute. */
@@ -35,7 +35,7 @@ export class LineLimit {
     this.#lines.set(event, lines)
     // Non-recurring lines are not deduplicated, so each gets a unique key.
     const key = isRecurring ? line : lines.written.size
-    const most = SOUGHT.test(event) ? SOUGHT_LINES_MAX : LINES_MAX
+    const most = AUDIT_EVENTS.test(event) ? AUDIT_LINES_MAX : LINES_MAX
     if (lines.written.has(key) || lines.written.size >= most) {
       lines.leftOut += 1
       return false
@@ -48,6 +48,6 @@ export class LineLimit {
     this.#timer = undefined
     const past = [...this.#lines]
     this.#lines.clear()
-    for (const [event, { leftOut }] of past) if (leftOut > 0) this.#tell(event, leftOut)
+    for (const [event, { leftOut }] of past) if (leftOut > 0) this.#notify(event, leftOut)
   }
 }

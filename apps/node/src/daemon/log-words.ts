@@ -8,7 +8,7 @@ export type Level = (typeof levels)[number]
 type Inner<Event> = Event extends { readonly fact: infer Fact } ? Fact : Event
 export type LogEvent = Inner<NodeEvent>
 
-interface Words<Event> {
+interface LogTemplate<Event> {
   readonly level: Level
   /** Formats the message without a subject: the log prefixes the node's name. */
   readonly say: (event: Event) => string
@@ -16,8 +16,8 @@ interface Words<Event> {
   readonly isRecurring?: true
 }
 
-type WordsByKind = {
-  readonly [Kind in LogEvent['kind']]?: Words<Extract<LogEvent, { readonly kind: Kind }>>
+type TemplatesByKind = {
+  readonly [Kind in LogEvent['kind']]?: LogTemplate<Extract<LogEvent, { readonly kind: Kind }>>
 }
 
 const seconds = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`
@@ -48,16 +48,19 @@ const endings: Readonly<Record<string, string>> = {
   revoked: 'an operator took it away',
 }
 
-const saying =
+const atLevel =
   (level: Level) =>
-  <Event>(say: Words<Event>['say']): Words<Event> => ({ level, say })
-const info = saying('info')
-const warn = saying('warn')
-const error = saying('error')
-const recurring = <Event>(words: Words<Event>): Words<Event> => ({ ...words, isRecurring: true })
+  <Event>(say: LogTemplate<Event>['say']): LogTemplate<Event> => ({ level, say })
+const info = atLevel('info')
+const warn = atLevel('warn')
+const error = atLevel('error')
+const recurring = <Event>(templates: LogTemplate<Event>): LogTemplate<Event> => ({
+  ...templates,
+  isRecurring: true,
+})
 
 /** Human-readable messages. Other events are logged with their fields only. */
-const words: WordsByKind = {
+const templates: TemplatesByKind = {
   started: info(({ address }) => `listens at ${address}`),
   'http-started': info(({ address }) => `serves its health and metrics at ${address}`),
   limits: info(
@@ -210,14 +213,14 @@ const minor: readonly string[] = [
 ] satisfies readonly LogEvent['kind'][]
 
 export function levelOf({ kind }: LogEvent): Level {
-  return words[kind]?.level ?? (minor.includes(kind) ? 'debug' : 'info')
+  return templates[kind]?.level ?? (minor.includes(kind) ? 'debug' : 'info')
 }
 
 /** The message for an event, or `undefined` if only its fields are logged. */
-export function sentenceOf(event: LogEvent): string | undefined {
-  return (words[event.kind] as Words<LogEvent> | undefined)?.say(event)
+export function logMessageOf(event: LogEvent): string | undefined {
+  return (templates[event.kind] as LogTemplate<LogEvent> | undefined)?.say(event)
 }
 
 export function isRecurring({ kind }: LogEvent): boolean {
-  return words[kind]?.isRecurring === true
+  return templates[kind]?.isRecurring === true
 }

@@ -2,8 +2,15 @@ import type { Writable } from 'node:stream'
 import { showKey } from '@holdfast/lock-engine/internal'
 import { visible, visibleJson } from '@holdfast/primitives/internal'
 import type { NodeEvent } from '../options/events.ts'
-import { LineLimit } from './line-limit.ts'
-import { isRecurring, type Level, type LogEvent, levelOf, levels, sentenceOf } from './log-words.ts'
+import { LogRateLimit } from './line-limit.ts'
+import {
+  isRecurring,
+  type Level,
+  type LogEvent,
+  levelOf,
+  levels,
+  logMessageOf,
+} from './log-words.ts'
 
 /** A log with one line per event, as text or JSON. */
 export interface Log {
@@ -63,7 +70,7 @@ export function createLog({ format, level: lowest, node, stream, now }: LogOptio
     }
     put(level, event, line)
   }
-  const limit = new LineLimit((of, count) => {
+  const limit = new LogRateLimit((of, count) => {
     const message = `left out ${count} more lines of the event ${of} in the last minute`
     write('info', 'left-out', { message, fields: { of, count } })
   })
@@ -75,7 +82,7 @@ export function createLog({ format, level: lowest, node, stream, now }: LogOptio
       // The most frequent events are minor ones, and cost only this check.
       if (!isWanted(level)) return
       const fields = fieldsOf(inner)
-      const message = sentenceOf(inner) ?? `${inner.kind}${toText(fields)}`
+      const message = logMessageOf(inner) ?? `${inner.kind}${toText(fields)}`
       if (limit.takes(inner.kind, message, isRecurring(inner)))
         write(level, inner.kind, { message, fields })
     },

@@ -20,7 +20,7 @@ const FRAME = { frameBytesMax: 65_536 }
 type Numberless<Call = SessionCall> = Call extends unknown ? Omit<Call, 'call'> : never
 
 /** Resolves with the number of locks that the node granted and freed. */
-export async function rehearse(pairs: number = PAIRS): Promise<number> {
+export async function warmUp(pairs: number = PAIRS): Promise<number> {
   const cluster = `rehearsal-${randomBytes(8).toString('hex')}`
   const tokens = { client: randomToken(), peer: randomToken() }
   const node = await createNode({
@@ -35,7 +35,7 @@ export async function rehearse(pairs: number = PAIRS): Promise<number> {
   const identity = { cluster, node: 'client', incarnation, role: 'client' } as const
   const client = webSocketTransport({ identity, tokens })
   try {
-    return await playLocks(await client.dial({ address: node.address }), pairs)
+    return await cycleLocks(await client.dial({ address: node.address }), pairs)
   } finally {
     await client.close()
     await node.close()
@@ -43,7 +43,7 @@ export async function rehearse(pairs: number = PAIRS): Promise<number> {
 }
 
 /** Locks and unlocks names sequentially. Each response triggers the next call. */
-function playLocks(channel: Channel, pairs: number): Promise<number> {
+function cycleLocks(channel: Channel, pairs: number): Promise<number> {
   const writer = createCallWriter(FRAME)
   const reader = createEventReader(FRAME)
   let calls = 0

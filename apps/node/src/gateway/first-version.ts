@@ -7,7 +7,7 @@ import type { LockReport, NodeStatus, Program, SessionEvent } from '@holdfast/se
 
 type Report = Extract<SessionEvent, { readonly kind: 'report' }>
 
-export function forFirstVersion(event: SessionEvent): SessionEvent {
+export function forProtocolV1(event: SessionEvent): SessionEvent {
   if (event.kind === 'report') return reportOf(event)
   if (!('code' in event) || event.code !== 'forbidden') return event
   const { code: _, ...known } = event

@@ -4,12 +4,12 @@ import { refusalOf } from '@holdfast/session/internal'
 import { createCallReader, createEventWriter, PeerVersion } from '@holdfast/session/wire'
 import type { Channel } from '@holdfast/transport'
 import { setTimeout } from '@holdfast/transport/timers'
-import { forFirstVersion } from './first-version.ts'
-import type { ClientDesk } from './front-desk.ts'
-import { NextWrite } from './next-write.ts'
+import { forProtocolV1 } from './first-version.ts'
+import type { ClientDispatcher } from './front-desk.ts'
+import { FlushScheduler } from './next-write.ts'
 import { type Pausable, pausable } from './pausable.ts'
-import { type SessionNews, SessionWatch } from './session-news.ts'
-import { type Reader, UnreadAnswers, type UnreadLimits } from './unread.ts'
+import { type SessionLifecycleEvent, SessionWatch } from './session-news.ts'
+import { type Reader, SlowReaders, type UnreadLimits } from './unread.ts'
 
 /** Limits on the resources that clients may consume on a node. */
 export interface GatewayLimits extends UnreadLimits {
@@ -27,14 +27,16 @@ export const GATEWAY_LIMITS: GatewayLimits = {
 }
 
 export interface GatewayOptions {
-  readonly desk: ClientDesk
+  readonly dispatcher: ClientDispatcher
   readonly frameBytesMax: number
   readonly limits: GatewayLimits
   /** Called when the node has closed a channel, with the client and the reason. */
   readonly onTurnedAway: (client: string, reason: string) => void
-  readonly onSession: (news: SessionNews) => void
+  readonly onSession: (news: SessionLifecycleEvent) => void
   /** With an access file: replaces these options for a channel, so that its user's rights apply. */
-  readonly forUser?: ((channel: Channel) => Pick<GatewayOptions, 'desk' | 'onSession'>) | undefined
+  readonly forUser?:
+    | ((channel: Channel) => Pick<GatewayOptions, 'dispatcher' | 'onSession'>)
+    | undefined
 }
 
 /** How long the client may take to close a channel after the end of its session, in ms. */
@@ -47,7 +49,7 @@ export interface Gateway {
 
 export function createGateway(options: GatewayOptions): Gateway {
   const open = new Set<ClientChannel>()
-  const unread = new UnreadAnswers(options.limits)
+  const unread = new SlowReaders(options.limits)
   return {
     accept(channel) {
       if (open.size >= options.limits.channelsMax) {
@@ -85,7 +87,7 @@ class ClientChannel implements Reader {
   readonly #reader: ReturnType<typeof createCallReader>
   readonly #gateway: GatewayCallbacks
   readonly #watch: SessionWatch
-  readonly #nextWrite = new NextWrite(() => this.#flush())
+  readonly #flushScheduler = new FlushScheduler(() => this.#flush())
   #events: SessionEvent[] = []
   #unansweredCalls = 0
   #ended = false
@@ -95,7 +97,7 @@ class ClientChannel implements Reader {
   readonly #pausedFor = { calls: false, answers: false }
 
   constructor(channel: Channel, options: GatewayOptions, gateway: GatewayCallbacks) {
-    const { desk, frameBytesMax } = options
+    const { dispatcher, frameBytesMax } = options
     this.#channel = pausable(channel, () => this.turnAway('the client sends calls too fast'))
     this.#client = channel.remote.node
     this.#options = options
@@ -109,7 +111,7 @@ class ClientChannel implements Reader {
     const onEvents = (events: readonly SessionEvent[]): void => {
       for (const event of events) this.#send(event)
     }
-    this.#session = desk.open(program, onEvents, {
+    this.#session = dispatcher.open(program, onEvents, {
       pause: () => this.#setPaused('calls', true),
       resume: () => this.#setPaused('calls', false),
     })
@@ -155,16 +157,16 @@ class ClientChannel implements Reader {
   }
 
   #onCall(call: SessionCall): void {
-    const { desk } = this.#options
+    const { dispatcher } = this.#options
     const { sessionCallsMax } = this.#options.limits
     this.#watch.onCall(call)
     if (uncounted.has(call.kind)) {
-      desk.call(this.#session, call)
+      dispatcher.call(this.#session, call)
       return
     }
     this.#unansweredCalls += 1
     if (this.#unansweredCalls <= sessionCallsMax || call.kind === 'unlock') {
-      desk.call(this.#session, call)
+      dispatcher.call(this.#session, call)
       return
     }
     const reason = `more than ${sessionCallsMax} calls wait in this session; let some of them end`
@@ -177,9 +179,9 @@ class ClientChannel implements Reader {
     if (this.#ended || this.#stuck) return
     if (endsCall(event)) this.#unansweredCalls -= 1
 
-    const known = this.#peer.isNew ? event : forFirstVersion(event)
+    const known = this.#peer.isNew ? event : forProtocolV1(event)
     this.#events.push(known)
-    this.#nextWrite.plan(known)
+    this.#flushScheduler.plan(known)
   }
 
   #flush(): void {
@@ -225,7 +227,7 @@ class ClientChannel implements Reader {
   /** The client closed the channel, so it has ended or has given up its session. */
   #onClose(reason: string): void {
     if (this.#ended) return
-    this.#options.desk.gone(this.#session)
+    this.#options.dispatcher.gone(this.#session)
     this.#watch.onEnd('gone', reason)
     this.#ended = true
     this.#gateway.onEnd()
@@ -234,7 +236,7 @@ class ClientChannel implements Reader {
   #end(reason: string): void {
     if (this.#ended) return
     this.#ended = true
-    this.#options.desk.abandon(this.#session)
+    this.#options.dispatcher.abandon(this.#session)
     this.#channel.close(reason)
     this.#gateway.onEnd()
   }

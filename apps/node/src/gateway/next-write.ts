@@ -13,7 +13,7 @@ const QUEUED_MS: Millis = 25
  * operation. Only `queued` is delayed further, since its grant usually follows soon. Unlock responses are
  * flushed last, so that the next holder starts sooner.
  */
-export class NextWrite {
+export class FlushScheduler {
   readonly #write: () => void
   #isDue = false
   #timer: NodeJS.Timeout | undefined

@@ -3,7 +3,7 @@ import type { PeerFact } from '@holdfast/driver'
 import type { MembershipFact } from '@holdfast/membership'
 import type { Instant, Millis, NodeName } from '@holdfast/primitives'
 
-export type PeerNews =
+export type PeerReachabilityEvent =
   | { readonly kind: 'peer-gone'; readonly node: NodeName; readonly reason: string }
   | { readonly kind: 'peer-back'; readonly node: NodeName; readonly awayMs: Millis }
 
@@ -27,11 +27,11 @@ export class PeerWatch {
   readonly #absent = new Map<NodeName, Absence>()
   /** The members of the installed view; `undefined` before the first view. */
   #members: readonly NodeName[] | undefined
-  readonly #tell: (news: PeerNews) => void
+  readonly #notify: (event: PeerReachabilityEvent) => void
   readonly #now: () => Instant
 
-  constructor(tell: (news: PeerNews) => void, now: () => Instant) {
-    this.#tell = tell
+  constructor(notify: (event: PeerReachabilityEvent) => void, now: () => Instant) {
+    this.#notify = notify
     this.#now = now
   }
 
@@ -63,7 +63,7 @@ export class PeerWatch {
     this.#absent.set(node, absence)
     if (absence.isReported || now - absence.since < graceMs) return
     absence.isReported = true
-    this.#tell({ kind: 'peer-gone', node, reason })
+    this.#notify({ kind: 'peer-gone', node, reason })
   }
 
   #onBack(node: NodeName): void {
@@ -71,6 +71,6 @@ export class PeerWatch {
     this.#absent.delete(node)
     if (absence?.isReported !== true) return
     const awayMs = Math.round(this.#now() - absence.since)
-    this.#tell({ kind: 'peer-back', node, awayMs })
+    this.#notify({ kind: 'peer-back', node, awayMs })
   }
 }

@@ -7,7 +7,7 @@ import type { Channel } from '@holdfast/transport'
 import { performance } from '@holdfast/transport/timers'
 import { idOfSecret } from './session-id.ts'
 
-export type SessionNews =
+export type SessionLifecycleEvent =
   | ({
       readonly kind: 'session-opened'
       /** Set when the session migrates from another connection, with its locks. */
@@ -55,7 +55,7 @@ function idsOf(secret: string): Pick<SessionProgram, 'id' | 'isBranch'> {
 /** Reports the opening of a channel's session, and its end, once each. */
 export class SessionWatch {
   readonly #channel: Channel
-  readonly #tell: (news: SessionNews) => void
+  readonly #notify: (news: SessionLifecycleEvent) => void
   #client: string
   #opened: { readonly session: string; readonly since: Instant } | undefined
   /** The opening is reported with the first call after `introduce`, which has the secret of the session. */
@@ -64,10 +64,10 @@ export class SessionWatch {
   #isMoving = false
   #ids: Pick<SessionProgram, 'id' | 'isBranch'> = {}
 
-  constructor(channel: Channel, tell: (news: SessionNews) => void) {
+  constructor(channel: Channel, notify: (news: SessionLifecycleEvent) => void) {
     this.#channel = channel
     this.#client = visible(channel.remote.node)
-    this.#tell = tell
+    this.#notify = notify
   }
 
   onCall(call: SessionCall): void {
@@ -92,7 +92,7 @@ export class SessionWatch {
     this.#isAnnounced = true
     const program = this.#program()
     if (program === undefined) return
-    this.#tell({ kind: 'session-opened', ...program, ...(this.#isMoving && { isMoving: true }) })
+    this.#notify({ kind: 'session-opened', ...program, ...(this.#isMoving && { isMoving: true }) })
   }
 
   onEnd(reason: string, detail?: string): void {
@@ -103,7 +103,7 @@ export class SessionWatch {
     const forMs = Math.round(performance.now() - this.#opened.since)
     this.#opened = undefined
     const more = detail === undefined ? {} : { detail: visible(detail) }
-    this.#tell({ kind: 'session-ended', ...program, forMs, reason, ...more })
+    this.#notify({ kind: 'session-ended', ...program, forMs, reason, ...more })
   }
 
   #program(): SessionProgram | undefined {

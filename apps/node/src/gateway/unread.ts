@@ -42,7 +42,7 @@ interface Behind {
   stalledMs: number
 }
 
-export class UnreadAnswers {
+export class SlowReaders {
   readonly #limits: UnreadLimits
   readonly #behind = new Map<Reader, Behind>()
   #timer: NodeJS.Timeout | undefined

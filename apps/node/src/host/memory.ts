@@ -36,7 +36,7 @@ export function isShortAt(part: number): boolean | undefined {
 
 export interface MemoryWatch {
   put(input: NodeInput): unknown
-  tell(event: NodeEvent): void
+  notify(event: NodeEvent): void
 }
 
 /**
@@ -44,7 +44,7 @@ export interface MemoryWatch {
  * known. V8 collects more often as the heap fills, at the latest when half of the headroom is used. Returns a
  * function that stops watching.
  */
-export function watchMemory({ put, tell }: MemoryWatch): () => void {
+export function watchMemory({ put, notify }: MemoryWatch): () => void {
   const bytesMax = heapBytesMax()
   let isShort = false
   const check = (): void => {
@@ -57,7 +57,7 @@ export function watchMemory({ put, tell }: MemoryWatch): () => void {
     if (isShort || wasShort) put({ kind: 'memory', isShort })
     if (isShort !== wasShort) {
       const kind = isShort ? 'memory-short' : 'memory-free'
-      tell({
+      notify({
         kind,
         usedMiB: Math.round((part * bytesMax) / MIB),
         ofMiB: Math.round(bytesMax / MIB),

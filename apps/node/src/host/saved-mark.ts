@@ -31,19 +31,19 @@ import {
  */
 const SLACK_MS: Millis = 5_000
 
-let lastMark: Promise<unknown> = Promise.resolve()
+let lastMarkerWrite: Promise<unknown> = Promise.resolve()
 
 /**
  * Writes or removes the marker file, serialized with earlier calls. Rejects if that fails where the next node
  * would rely on markers.
  */
-export async function markSaved(address: string, hasSaved: boolean): Promise<void> {
+export async function setRestartMarker(address: string, hasSaved: boolean): Promise<void> {
   const port = loopbackPort(address)
   if (port === undefined) return
-  const marking = lastMark.then(() => markLoopbackPort(port, hasSaved))
-  lastMark = marking.catch(() => undefined)
+  const marking = lastMarkerWrite.then(() => markLoopbackPort(port, hasSaved))
+  lastMarkerWrite = marking.catch(() => undefined)
   await marking.catch(async (error: unknown) => {
-    if (await takesMarks()) throw error
+    if (await canWriteMarkers()) throw error
   })
 }
 
@@ -51,7 +51,7 @@ export async function markSaved(address: string, hasSaved: boolean): Promise<voi
  * False if no marker directory is writable, as on a read-only root. A new node then waits instead
  * (`bootstrap-delay.ts`).
  */
-export async function takesMarks(): Promise<boolean> {
+export async function canWriteMarkers(): Promise<boolean> {
   return Number.isFinite(await loopbackMarksKeptMs())
 }
 
@@ -59,7 +59,7 @@ export async function takesMarks(): Promise<boolean> {
  * The wall-clock time at which the previous node on this port saved locks. `undefined` if none of its leases
  * can still be valid.
  */
-export async function timeOfMark(address: string): Promise<number | undefined> {
+export async function restartMarkerTime(address: string): Promise<number | undefined> {
   const port = loopbackPort(address)
   const ageMs = port === undefined ? undefined : await loopbackMarkAgeMs(port)
   const isFresh = ageMs !== undefined && ageMs < ORDERED_PROMISE_MAX + SLACK_MS

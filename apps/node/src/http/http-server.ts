@@ -3,7 +3,7 @@ import type { IncomingMessage, Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { messageOf, NodeError } from '../options/errors.ts'
 import type { HttpOptions } from '../options/options.ts'
-import type { Measured, Page } from './metrics.ts'
+import type { MetricsSource, Page } from './metrics.ts'
 
 export interface HttpServer {
   /** The address, such as `http://127.0.0.1:7500`. */
@@ -32,7 +32,7 @@ const CONNECTIONS_MAX = 64
 export async function startHttpServer(
   { host = '127.0.0.1', port }: HttpOptions,
   nodePort: number,
-  node: Measured,
+  node: MetricsSource,
 ): Promise<HttpServer> {
   const answer = answersOf(node)
   // An `import` of this module would load all of `fetch`.
@@ -80,7 +80,7 @@ function listen(server: Server, host: string, port: number): Promise<void> {
 
 type Answers = (request: IncomingMessage) => Promise<Answer>
 
-function answersOf(node: Measured): Answers {
+function answersOf(node: MetricsSource): Answers {
   let metrics: Promise<(token: string) => Promise<Page>> | undefined
   const writeMetrics = async (token: string): Promise<Answer> => {
     metrics ??= import('./metrics.ts').then(({ createMetrics }) => createMetrics(node))
@@ -113,7 +113,7 @@ function answersOf(node: Measured): Answers {
  * Ready means that the node may grant, and has been a member of an active view. Later view changes are
  * ignored; otherwise one node's failure would make all others unready.
  */
-async function readiness(measured: Measured): Promise<Answer> {
+async function readiness(measured: MetricsSource): Promise<Answer> {
   const { node, state, members, trouble } = await measured.status()
   if (trouble !== undefined) {
     return { status: 503, text: `not ready: ${trouble.why}; to help: ${trouble.help}\n` }

@@ -11,7 +11,7 @@ import type { Counts, Tally } from './tally.ts'
 import { addTimeMetrics } from './time-metrics.ts'
 
 /** The parts of a node that the metrics read. */
-export interface Measured {
+export interface MetricsSource {
   readonly tally: Tally
   /** True when the node has stopped for good. */
   isOver(): boolean
@@ -226,7 +226,7 @@ const gauges: readonly Family[] = [
 ]
 
 /** Returns a function that writes all metrics. */
-export function createMetrics(node: Measured): (token: string) => Promise<Page> {
+export function createMetrics(node: MetricsSource): (token: string) => Promise<Page> {
   const registry = new Registry()
   collectDefaultMetrics({ register: registry })
   addTimeMetrics(registry, () => node.running()?.machine.engine.times)
@@ -258,14 +258,14 @@ export function createMetrics(node: Measured): (token: string) => Promise<Page> 
 }
 
 /** How many resources are counted in one turn of the event loop. */
-const PORTION = 10_000
+const BATCH_SIZE = 10_000
 
 async function countLocks({ engine }: NodeMachine): Promise<Census> {
   const counting = engine.census()
   for (let steps = 1; ; steps += 1) {
     const step = counting.next()
     if (step.done) return step.value
-    if (steps % PORTION === 0) await new Promise((resolve) => setImmediate(resolve))
+    if (steps % BATCH_SIZE === 0) await new Promise((resolve) => setImmediate(resolve))
   }
 }
 
@@ -282,5 +282,7 @@ function metricOptions(
 }
 
 function byLabel(counts: Counts, label: string): readonly Sample[] {
-  return Object.entries(counts).map(([word, count]) => [count, { [label]: word }] as const)
+  return Object.entries(counts).map(
+    ([labelValue, count]) => [count, { [label]: labelValue }] as const,
+  )
 }

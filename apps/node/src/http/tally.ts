@@ -109,6 +109,6 @@ export class Tally {
   }
 }
 
-function addOne(counts: Record<string, number>, word: string): void {
-  counts[word] = (counts[word] ?? 0) + 1
+function addOne(counts: Record<string, number>, labelValue: string): void {
+  counts[labelValue] = (counts[labelValue] ?? 0) + 1
 }

@@ -3,7 +3,7 @@ import { checkTiming, type MembershipTiming } from '@holdfast/membership'
 import { TIMINGS } from '@holdfast/membership/internal'
 import { isLoopback } from '@holdfast/transport-ws/internal'
 import { NodeError } from './errors.ts'
-import { faultsIn } from './option-faults.ts'
+import { validationErrors } from './option-faults.ts'
 import { optionsSchema, tlsSchema } from './option-schema.ts'
 import type { NodeOptions, NodeStoreOptions, NodeTls } from './options.ts'
 
@@ -14,25 +14,25 @@ export function timingOf({ timing }: NodeOptions): MembershipTiming | undefined 
 
 /** Throws one `NodeError` listing all validation errors, so that the caller can fix them together. */
 export function checkOptions(options: NodeOptions): void {
-  const wrong = faultsIn(optionsSchema, options, 'createNode')
+  const wrong = validationErrors(optionsSchema, options, 'createNode')
   refuse(wrong.length > 0 ? wrong : conflicts(options))
 }
 
 /** Validates replacement certificates for a running node in the same way. */
 export function checkTls(tls: NodeTls): void {
-  refuse(faultsIn(tlsSchema, tls, 'renewTls'))
+  refuse(validationErrors(tlsSchema, tls, 'renewTls'))
 }
 
-function refuse(faults: readonly string[]): void {
-  if (faults.length > 0) throw new NodeError(faults.join('; '), { code: 'bad-options' })
+function refuse(errors: readonly string[]): void {
+  if (errors.length > 0) throw new NodeError(errors.join('; '), { code: 'bad-options' })
 }
 
 /** Semantic errors in options that passed the schema. */
 function conflicts(options: NodeOptions): readonly string[] {
   const timing = timingOf(options)
   return [
-    ...peerFaults(options),
-    ...storeFaults(options),
+    ...peerErrors(options),
+    ...storeOptionErrors(options),
     ...(options.socketPath !== undefined && options.transport !== undefined
       ? ['socketPath: a transport of your own listens by itself; leave one out']
       : []),
@@ -47,11 +47,11 @@ function conflicts(options: NodeOptions): readonly string[] {
       },
       { peerToken: 'the same one', tls: 'tls' },
     ),
-    ...(timing === undefined ? [] : [...checkTiming(timing), ...guardFaults(timing)]),
+    ...(timing === undefined ? [] : [...checkTiming(timing), ...guardErrors(timing)]),
   ]
 }
 
-function guardFaults({ guardMs }: MembershipTiming): readonly string[] {
+function guardErrors({ guardMs }: MembershipTiming): readonly string[] {
   if (guardMs > UNNOTICED_MS_MAX) return []
   return [
     `guardMs must be above ${UNNOTICED_MS_MAX}, the lost time that a node may not notice, not ${guardMs}`,
@@ -73,27 +73,27 @@ export function missingOptions(
   { peers, join, host, hasPeerToken, hasTls }: Requirements,
   give: { readonly peerToken: string; readonly tls: string },
 ): readonly string[] {
-  const faults: string[] = []
+  const errors: string[] = []
   if (peers.length > 0 && !hasPeerToken) {
-    faults.push(
+    errors.push(
       `peerToken is missing: nodes need one in common; give ${give.peerToken} on every node`,
     )
   }
   if (join && peers.length === 0) {
-    faults.push('join: there is nobody to join; name at least one node in peers')
+    errors.push('join: there is nobody to join; name at least one node in peers')
   }
   if (!hasTls && !isLoopback(host)) {
-    const fault = `host: other machines come in at ${host}, which needs TLS`
-    faults.push(`${fault}: give ${give.tls}, or listen on 127.0.0.1`)
+    const problem = `host: other machines come in at ${host}, which needs TLS`
+    errors.push(`${problem}: give ${give.tls}, or listen on 127.0.0.1`)
   }
-  return faults
+  return errors
 }
 
 type StoreSettings = Pick<NodeOptions, 'peers' | 'join' | 'witness' | 'tieBreaker' | 'votersMax'> &
   Omit<NodeStoreOptions, 'store'> & { readonly store?: unknown }
 
 /** One error per option that does not fit the membership mode, store or voters. */
-export function storeFaults(given: StoreSettings): readonly string[] {
+export function storeOptionErrors(given: StoreSettings): readonly string[] {
   const { store, outageMs = 60_000, aloneMs = 0 } = given
   const isGiven = (key: keyof StoreSettings): boolean =>
     key === 'peers' ? Boolean(given.peers?.length) : Boolean(given[key])
@@ -102,33 +102,33 @@ export function storeFaults(given: StoreSettings): readonly string[] {
       .filter(isGiven)
       .map((key) => `${key}: needs a store`)
   }
-  const faults = (['peers', 'join', 'witness', 'tieBreaker', 'votersMax'] as const)
+  const errors = (['peers', 'join', 'witness', 'tieBreaker', 'votersMax'] as const)
     .filter(isGiven)
     .map(
       (key) =>
         `${key}: a cluster with a store has no voters, and finds its nodes itself; leave it out`,
     )
   return aloneMs > outageMs
-    ? [...faults, `aloneMs must not exceed outageMs, which is ${outageMs}`]
-    : faults
+    ? [...errors, `aloneMs must not exceed outageMs, which is ${outageMs}`]
+    : errors
 }
 
-function peerFaults(options: NodeOptions): readonly string[] {
+function peerErrors(options: NodeOptions): readonly string[] {
   const { name, peers = [] } = options
-  const faults: string[] = []
+  const errors: string[] = []
   const names = [name, ...peers.map(({ node }) => node)]
-  if (new Set(names).size < names.length) faults.push('every node of peers needs a name of its own')
+  if (new Set(names).size < names.length) errors.push('every node of peers needs a name of its own')
   if (options.witness === true && options.votes === 0) {
-    faults.push('witness: it needs a vote, so votes cannot be 0')
+    errors.push('witness: it needs a vote, so votes cannot be 0')
   }
-  return [...faults, ...tokenFaults(options)]
+  return [...errors, ...tokenErrors(options)]
 }
 
-function tokenFaults(options: NodeOptions): readonly string[] {
+function tokenErrors(options: NodeOptions): readonly string[] {
   const { peerToken, sparePeerToken, clientToken, spareClientToken } = options
-  const faults: string[] = []
+  const errors: string[] = []
   if (options.accessFile !== undefined && options.transport !== undefined) {
-    faults.push('accessFile: a transport of your own cannot tell the users apart; leave one out')
+    errors.push('accessFile: a transport of your own cannot tell the users apart; leave one out')
   }
   const [ofPeers, ofClients] = [
     { peerToken, sparePeerToken },
@@ -137,7 +137,7 @@ function tokenFaults(options: NodeOptions): readonly string[] {
   for (const [key, token] of Object.entries(ofClients)) {
     const [same] = Object.entries(ofPeers).find(([, one]) => one === token) ?? []
     if (token === undefined || same === undefined) continue
-    faults.push(`${key} must differ from ${same}, or a client could speak as a node`)
+    errors.push(`${key} must differ from ${same}, or a client could speak as a node`)
   }
-  return faults
+  return errors
 }

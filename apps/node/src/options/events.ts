@@ -1,8 +1,8 @@
 import type { PeerFact } from '@holdfast/driver'
 import type { Incarnation, Millis } from '@holdfast/primitives'
 import type { LockMode } from '@holdfast/session'
-import type { PeerNews } from '../gateway/peer-news.ts'
-import type { SessionNews } from '../gateway/session-news.ts'
+import type { PeerReachabilityEvent } from '../gateway/peer-news.ts'
+import type { SessionLifecycleEvent } from '../gateway/session-news.ts'
 import type { NodeFact } from '../machine/index.ts'
 
 /** Who has made a call: the user, the id of the token, and the address of the connection. */
@@ -54,11 +54,11 @@ export type NodeEvent =
   /** An event from the state machine. */
   | NodeFact
   /** A peer became unreachable, or reachable again. Emitted once per transition. */
-  | PeerNews
+  | PeerReachabilityEvent
   /** A low-level peer connection event. Each dial attempt emits some, so there may be several per second. */
   | { readonly kind: 'peer'; readonly fact: PeerFact }
   /** A client on a connection has opened a session, or its session has ended. */
-  | SessionNews
+  | SessionLifecycleEvent
   | { readonly kind: 'client-turned-away'; readonly client: string; readonly reason: string }
   /** The node has read its access file, and the rights in it apply. */
   | { readonly kind: 'access-read'; readonly file: string; readonly users: number }

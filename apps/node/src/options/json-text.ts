@@ -18,7 +18,7 @@ const DEPTH_MAX = 32
 /** Matches a string, a comment or a structural character. */
 const PART = /"(?:[^"\\\n]+|\\.)*"?|\/\/.*|\/\*[\s\S]*?(?:\*\/|$)|[[\]{},:]/g
 
-function sizeFault(text: string): string | undefined {
+function sizeError(text: string): string | undefined {
   if (text.length > LENGTH_MAX) return 'is larger than 2 MiB: shorten it'
   let entries = 0
   /** For each open bracket, how many keys it has. */
@@ -42,7 +42,7 @@ function excessOf(entries: number, open: readonly number[]): string | undefined 
 
 /** Returns the syntax tree with source locations, or an error message. */
 export function parseJson({ name, text }: JsonFile): ValueNode | string {
-  const excess = sizeFault(text)
+  const excess = sizeError(text)
   if (excess !== undefined) return `the file ${name} ${excess}`
   try {
     return parse(text, { mode: 'jsonc', allowTrailingCommas: true }).body
@@ -51,7 +51,7 @@ export function parseJson({ name, text }: JsonFile): ValueNode | string {
     const { line = 1, column = 1 } = error as { line?: number; column?: number }
     const rules =
       'keys and texts stand in "straight double quotes", with commas between the entries'
-    const fault = `is no JSON at line ${line}, column ${column}: ${rules}`
-    return `the file ${name} ${text.trim() === '' ? 'is empty' : fault}`
+    const problem = `is no JSON at line ${line}, column ${column}: ${rules}`
+    return `the file ${name} ${text.trim() === '' ? 'is empty' : problem}`
   }
 }

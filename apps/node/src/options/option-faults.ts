@@ -3,27 +3,27 @@ import { nearestName } from '@holdfast/primitives/internal'
 import { z } from 'zod'
 
 /** One message per error in the options of `whose`. `location` says where they were given. */
-export function faultsIn(
+export function validationErrors(
   schema: z.ZodType,
   options: unknown,
   whose: string,
-  place?: string,
+  location?: string,
 ): readonly string[] {
-  const at = place === undefined ? '' : ` in ${place}`
+  const at = location === undefined ? '' : ` in ${location}`
   const { error } = schema.safeParse(options, { jitless: true })
-  const faults = (error?.issues ?? []).flatMap((issue) => {
+  const errors = (error?.issues ?? []).flatMap((issue) => {
     const { schema: own, value, name } = follow(issue.path, { schema, value: options })
     if (issue.code === 'unrecognized_keys' && own instanceof z.ZodObject) {
       const given = issue.keys.filter((key) => Object(value)[key] !== undefined)
-      return given.map((key) => unknownFault(key, own, name, whose))
+      return given.map((key) => unknownKeyError(key, own, name, whose))
     }
     // The value is not shown: it may be a token in the wrong place.
     if (name === '') return [`the options of ${whose} must be an object`]
-    const words = own.description ?? 'an object'
-    if (value === undefined) return [`${name} is missing${at}: it must be ${words}`]
-    return [`${name}: ${shown(name, value)}${at} must be ${words}`]
+    const expected = own.description ?? 'an object'
+    if (value === undefined) return [`${name} is missing${at}: it must be ${expected}`]
+    return [`${name}: ${shown(name, value)}${at} must be ${expected}`]
   })
-  return [...new Set(faults)]
+  return [...new Set(errors)]
 }
 
 /** A value for a message, unless it may be a secret. */
@@ -63,7 +63,7 @@ function fieldsOf(schema: unknown): Readonly<Record<string, z.core.$ZodType>> {
   return schema instanceof z.ZodObject ? schema.shape : {}
 }
 
-function unknownFault(key: string, { shape }: z.ZodObject, name: string, whose: string): string {
+function unknownKeyError(key: string, { shape }: z.ZodObject, name: string, whose: string): string {
   const path = name === '' ? '' : `${name}.`
   // The key may have been given one level too high, such as `port` for `listen.port`.
   const outer = Object.keys(shape).find((field) => Object.hasOwn(fieldsOf(shape[field]), key))

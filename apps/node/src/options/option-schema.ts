@@ -18,8 +18,8 @@ export function whole(least: number, most: number): z.ZodType {
   return z.int().min(least).max(most).describe(`a whole number from ${least} to ${most}`)
 }
 
-export function oneOf(words: readonly string[]): z.ZodType {
-  return z.enum(words).describe(words.join(', ').replace(/, (?=[^,]*$)/, ' or '))
+export function oneOf(choices: readonly string[]): z.ZodType {
+  return z.enum(choices).describe(choices.join(', ').replace(/, (?=[^,]*$)/, ' or '))
 }
 
 const each = (keys: object, schema: z.ZodType): z.ZodObject =>
@@ -72,12 +72,12 @@ function isStore(value: unknown): boolean {
   return typeof description === 'string' && [check, read, swap, close].every(option.callback)
 }
 
-const place = z.strictObject({ host: text, port }).partial()
+const endpoint = z.strictObject({ host: text, port }).partial()
 
 export const optionFields: Fields<NodeOptions> = {
   name,
   cluster: name,
-  listen: place,
+  listen: endpoint,
   socketPath: text,
   advertise: text,
   peers: z.array(peerSchema).describe('a list'),
@@ -108,7 +108,7 @@ export const optionFields: Fields<NodeOptions> = {
   clientLimits: each(CLIENT_LIMITS, amount).partial(),
   transport: callback,
   fence: callback,
-  http: place,
+  http: endpoint,
   onEvent: callback,
 }
 

@@ -8,20 +8,20 @@ import { z } from 'zod'
 import { NodeError } from '../options/errors.ts'
 import { type JsonFile, parseJson } from '../options/json-text.ts'
 import { optionFields } from '../options/option-schema.ts'
-import { countSlip, patternDoubt, patternSlip, tokenSlip, type Written } from './slips.ts'
+import { countTypo, patternTypo, patternWarning, type SourceValue, tokenTypo } from './slips.ts'
 import type { UserEntry } from './user.ts'
 
 /** Bounded because the node tries every token when a client connects. */
 const TOKENS_MAX = 2_000
 /** Enough for that many users with a kilobyte each. */
 const FILE_BYTES_MAX = 2 * 1_024 * 1_024
-const FAULTS_SHOWN_MAX = 5
+const ERRORS_SHOWN_MAX = 5
 /** Locating an error's line blocks the event loop, which delays heartbeats. */
-const FAULTS_SOUGHT_MAX = 20
+const ERRORS_LOCATED_MAX = 20
 /** A longer key may be a token. */
 const KEY_SHOWN_MAX = 15
 
-const must = (words: string): { readonly error: string } => ({ error: `must be ${words}` })
+const must = (message: string): { readonly error: string } => ({ error: `must be ${message}` })
 
 const isToken = (value: unknown): boolean => optionFields.clientToken.safeParse(value).success
 const isName = (value: unknown): boolean =>
@@ -70,9 +70,9 @@ const schema = z.strictObject(
 
 type Path = readonly PropertyKey[]
 
-interface Fault {
+interface LineError {
   readonly line: number
-  readonly words: string
+  readonly message: string
 }
 
 /** Rejects for a file that is too large, before anything is parsed. */
@@ -85,29 +85,30 @@ export function readUsers(file: JsonFile, taken: readonly string[] = []): readon
   const body = parseJson(file)
   if (typeof body === 'string') throw new NodeError(body, { code: 'bad-options' })
   const { data, error } = schema.safeParse(evaluate(body), { jitless: true })
-  const faults = [
+  const errors = [
     ...repeatedKeys(body),
-    ...(error?.issues ?? []).slice(0, FAULTS_SOUGHT_MAX).flatMap((issue) => faultsOf(issue, body)),
+    ...(error?.issues ?? []).slice(0, ERRORS_LOCATED_MAX).flatMap((issue) => errorsOf(issue, body)),
     ...conflicts(data?.users ?? [], taken, body),
-    ...slips(data?.users ?? [], body, file.text, valuesOf),
+    ...findTypos(data?.users ?? [], body, file.text, valuesOf),
   ]
-  if (data === undefined || faults.length > 0)
-    throw new NodeError(inWords(file, faults), { code: 'bad-options' })
-  const doubts = [...slips(data.users, body, file.text, patternsOf)]
-  if (doubts.length > 0) process.emitWarning(visible(inWords(file, doubts)), 'HoldfastWarning')
+  if (data === undefined || errors.length > 0)
+    throw new NodeError(formatErrors(file, errors), { code: 'bad-options' })
+  const warnings = [...findTypos(data.users, body, file.text, patternsOf)]
+  if (warnings.length > 0)
+    process.emitWarning(visible(formatErrors(file, warnings)), 'HoldfastWarning')
   return data.users
 }
 
-function inWords(file: JsonFile, faults: readonly Fault[]): string {
-  const sentences = faults
+function formatErrors(file: JsonFile, errors: readonly LineError[]): string {
+  const sentences = errors
     .toSorted((a, b) => a.line - b.line)
-    .slice(0, FAULTS_SHOWN_MAX)
-    .map(({ line, words }) => `line ${line}: ${words}`)
+    .slice(0, ERRORS_SHOWN_MAX)
+    .map(({ line, message }) => `line ${line}: ${message}`)
   return `the file ${file.name}, ${sentences.join('; ')}`
 }
 
 /** The first validation error of a user entry that is not in a file yet. */
-export function userFault(entry: UserEntry): string | undefined {
+export function userError(entry: UserEntry): string | undefined {
   const [issue] = user.safeParse(entry, { jitless: true }).error?.issues ?? []
   return issue && `${z.core.toDotPath(issue.path)} ${issue.message}`
 }
@@ -124,24 +125,24 @@ function keyOf({ name }: MemberNode): string {
   return name.type === 'String' ? name.value : name.name
 }
 
-function faultAt(body: ValueNode, path: Path, words: string): Fault {
+function errorAt(body: ValueNode, path: Path, message: string): LineError {
   const value = valueAt(body, path)
   const { line } = (value ?? valueAt(body, path.slice(0, -1)) ?? body).loc.start
   const name = z.core.toDotPath(path) || 'the content'
-  return { line, words: `${name} ${value === undefined ? 'is missing: it ' : ''}${words}` }
+  return { line, message: `${name} ${value === undefined ? 'is missing: it ' : ''}${message}` }
 }
 
-function faultsOf(issue: z.core.$ZodIssue, body: ValueNode): readonly Fault[] {
+function errorsOf(issue: z.core.$ZodIssue, body: ValueNode): readonly LineError[] {
   const { path } = issue
-  if (issue.code !== 'unrecognized_keys') return [faultAt(body, path, issue.message)]
+  if (issue.code !== 'unrecognized_keys') return [errorAt(body, path, issue.message)]
   const inner = path.at(-1) === 'quota' ? quota : user
   const known = Object.keys((path.length === 0 ? schema : inner).shape)
-  return issue.keys.slice(0, FAULTS_SHOWN_MAX).map((key) => {
+  return issue.keys.slice(0, ERRORS_SHOWN_MAX).map((key) => {
     const nearest = nearestName(key, known)
     const advice =
       nearest === undefined ? `there are ${known.join(', ')}` : `did you mean ${nearest}?`
-    const { line } = faultAt(body, [...path, key], '')
-    return { line, words: `${shown(key)} is unknown here: ${advice}` }
+    const { line } = errorAt(body, [...path, key], '')
+    return { line, message: `${shown(key)} is unknown here: ${advice}` }
   })
 }
 
@@ -150,52 +151,52 @@ function shown(key: string): string {
 }
 
 /** Duplicate keys are errors: a reviewer might read one value while the node uses the other. */
-function repeatedKeys(body: ValueNode): readonly Fault[] {
-  const faults: Fault[] = []
+function repeatedKeys(body: ValueNode): readonly LineError[] {
+  const errors: LineError[] = []
   traverse(body, {
     enter(visited) {
       const node = visited as ValueNode
       const seen = new Set<string>()
       for (const member of node.type === 'Object' ? node.members : []) {
         const [key, { line }] = [keyOf(member), member.loc.start]
-        if (seen.has(key)) faults.push({ line, words: `${shown(key)} is given twice: keep one` })
+        if (seen.has(key)) errors.push({ line, message: `${shown(key)} is given twice: keep one` })
         seen.add(key)
       }
     },
   })
-  return faults
+  return errors
 }
 
 /** The values of a user, each with its check. */
-type Checked = Iterable<[Path, (value: Written) => string | undefined]>
+type Checked = Iterable<[Path, (value: SourceValue) => string | undefined]>
 
-function* slips(
+function* findTypos(
   users: readonly UserEntry[],
   body: ValueNode,
   text: string,
   checksOf: (entry: UserEntry) => Checked,
-): Iterable<Fault> {
+): Iterable<LineError> {
   for (const [at, entry] of users.entries()) {
-    for (const [end, slipOf] of checksOf(entry)) {
+    for (const [end, typoOf] of checksOf(entry)) {
       const path = ['users', at, ...end]
       const node = valueAt(body, path)
-      const words =
-        node && slipOf({ node, source: text.slice(node.loc.start.offset, node.loc.end.offset) })
-      if (words !== undefined) yield faultAt(body, path, words)
+      const message =
+        node && typoOf({ node, source: text.slice(node.loc.start.offset, node.loc.end.offset) })
+      if (message !== undefined) yield errorAt(body, path, message)
     }
   }
 }
 
 function* valuesOf({ tokens, lock = [], read = [] }: UserEntry): Checked {
-  for (const place of tokens.keys()) yield [['tokens', place], tokenSlip]
-  for (const place of lock.keys()) yield [['lock', place], patternSlip]
-  for (const place of read.keys()) yield [['read', place], patternSlip]
-  for (const key of ['sessions', 'locks']) yield [['quota', key], countSlip]
+  for (const index of tokens.keys()) yield [['tokens', index], tokenTypo]
+  for (const index of lock.keys()) yield [['lock', index], patternTypo]
+  for (const index of read.keys()) yield [['read', index], patternTypo]
+  for (const key of ['sessions', 'locks']) yield [['quota', key], countTypo]
 }
 
 function* patternsOf({ lock = [], read = [] }: UserEntry): Checked {
-  for (const place of lock.keys()) yield [['lock', place], patternDoubt]
-  for (const place of read.keys()) yield [['read', place], patternDoubt]
+  for (const index of lock.keys()) yield [['lock', index], patternWarning]
+  for (const index of read.keys()) yield [['read', index], patternWarning]
 }
 
 /** Programs and nodes read the same variable, so a node may have got a user's token by mistake. */
@@ -206,20 +207,21 @@ function* conflicts(
   users: readonly UserEntry[],
   taken: readonly string[],
   body: ValueNode,
-): Iterable<Fault> {
+): Iterable<LineError> {
   const names = new Set<string>()
   const owners = new Map<string, string>()
   for (const [at, { name, tokens }] of users.entries()) {
-    if (names.has(name)) yield faultAt(body, ['users', at, 'name'], 'is that of an earlier user')
+    if (names.has(name)) yield errorAt(body, ['users', at, 'name'], 'is that of an earlier user')
     names.add(name)
-    for (const [place, token] of tokens.entries()) {
-      const fault = (words: string): Fault => faultAt(body, ['users', at, 'tokens', place], words)
-      if (taken.includes(token)) yield fault(OF_THE_NODE)
+    for (const [index, token] of tokens.entries()) {
+      const tokenError = (message: string): LineError =>
+        errorAt(body, ['users', at, 'tokens', index], message)
+      if (taken.includes(token)) yield tokenError(OF_THE_NODE)
       else if (owners.has(token))
-        yield fault(`is a token of ${owners.get(token)} already: make a new one`)
+        yield tokenError(`is a token of ${owners.get(token)} already: make a new one`)
       owners.set(token, `users[${at}]`)
       if (owners.size > taken.length + TOKENS_MAX) {
-        yield fault(`is one more than ${TOKENS_MAX} tokens`)
+        yield tokenError(`is one more than ${TOKENS_MAX} tokens`)
         return
       }
     }

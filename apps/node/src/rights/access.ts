@@ -14,7 +14,7 @@ import {
   applyUsers,
   createGuard,
   type Guard,
-  GuardedDesk,
+  GuardedDispatcher,
   type GuardedNode,
 } from './guarded-desk.ts'
 import { Users } from './users.ts'
@@ -34,7 +34,7 @@ export class Access {
   /** The content or error from the last read. */
   #seen: string | undefined
   /** Serializes reads, so that older content never replaces newer. */
-  #looking: Promise<unknown> = Promise.resolve()
+  #refreshing: Promise<unknown> = Promise.resolve()
   #timer: NodeJS.Timeout | undefined
   #isClosed = false
 
@@ -60,14 +60,14 @@ export class Access {
     const guard = createGuard(node, () => this.#users)
     this.#guard = guard
     return ({ tokenName }) => {
-      const desk = new GuardedDesk(guard, tokenName)
-      return { desk, onSession: (news) => node.tell({ ...news, ...desk.login }) }
+      const dispatcher = new GuardedDispatcher(guard, tokenName)
+      return { dispatcher, onSession: (event) => node.notify({ ...event, ...dispatcher.login }) }
     }
   }
 
   /** Reads the file now. Rejects with `NodeError` (`bad-options`), and then keeps the old rights. */
   reload(): Promise<void> {
-    return this.#look(true)
+    return this.#refresh(true)
   }
 
   close(): void {
@@ -79,24 +79,24 @@ export class Access {
     if (this.#isClosed) return
     const poll = async (): Promise<void> => {
       // The `access-refused` event has already reported the error.
-      await this.#look(false).catch(() => undefined)
+      await this.#refresh(false).catch(() => undefined)
       this.#pollLater()
     }
     this.#timer = setTimeout(poll, POLL_MS).unref()
   }
 
-  #look(isOrdered: boolean): Promise<void> {
-    const look = this.#looking.then(async () => {
+  #refresh(isForced: boolean): Promise<void> {
+    const refresh = this.#refreshing.then(async () => {
       const before = this.#seen
       const text = await this.#read()
-      if (this.#isClosed || (this.#seen === before && !isOrdered)) return
+      if (this.#isClosed || (this.#seen === before && !isForced)) return
       await this.#apply(text).catch((error: unknown) => {
         this.#options.onEvent?.({ kind: 'access-refused', reason: messageOf(error) })
         throw error
       })
     })
-    this.#looking = look.catch(() => undefined)
-    return look
+    this.#refreshing = refresh.catch(() => undefined)
+    return refresh
   }
 
   async #read(): Promise<string | NodeError> {

@@ -65,7 +65,7 @@ const rules: { readonly [Kind in SessionCall['kind']]: Rule<CallOf<Kind>> } = {
 const ruleOfKind = new Map(Object.entries(rules)) as ReadonlyMap<string, Rule<SessionCall>>
 
 /** Returns `undefined` when the user may make the call. */
-export function decide(caller: Caller, call: SessionCall): Forbidden | undefined {
+export function authorize(caller: Caller, call: SessionCall): Forbidden | undefined {
   const rule = ruleOfKind.get(call.kind)
   if (rule !== undefined) return rule(caller, call)
   return { reason: `user ${caller.user.name} has no right to a call that this node does not know` }
@@ -73,8 +73,8 @@ export function decide(caller: Caller, call: SessionCall): Forbidden | undefined
 
 /** The user may have lost the right since the request. */
 function toConvert(caller: Caller, { lock }: CallOf<'convert'>): Forbidden | undefined {
-  const place = caller.placeOf(lock)
-  return place && toLock(caller.user, place.space)
+  const lockInfo = caller.placeOf(lock)
+  return lockInfo && toLock(caller.user, lockInfo.space)
 }
 
 export function toLock(user: User, space: string): Forbidden | undefined {

@@ -6,7 +6,7 @@ import type { ValueNode } from '@humanwhocodes/momoa'
 import { randomToken } from '../host/client-token.ts'
 import { messageOf, NodeError } from '../options/errors.ts'
 import { type JsonFile, parseJson } from '../options/json-text.ts'
-import { readAccessText, readUsers, userFault, valueAt } from './access-file.ts'
+import { readAccessText, readUsers, userError, valueAt } from './access-file.ts'
 import type { UserEntry } from './user.ts'
 import { tokenIdOf } from './users.ts'
 
@@ -50,8 +50,8 @@ export function accessFileAt(path: string): AccessFile {
       withNewToken(path, (file, token) => {
         const entry = { name, tokens: [token], ...rights }
         const isKnown = readUsers(file).some((user) => user.name === name)
-        const fault = isKnown ? `${path} has a user ${name} already` : userFault(entry)
-        if (fault !== undefined) throw new NodeError(fault, { code: 'bad-options' })
+        const problem = isKnown ? `${path} has a user ${name} already` : userError(entry)
+        if (problem !== undefined) throw new NodeError(problem, { code: 'bad-options' })
         return appended(
           file,
           ['users'],
@@ -65,8 +65,8 @@ export function accessFileAt(path: string): AccessFile {
     async removeToken(name, tokenId) {
       const text = await rewrite(path, (file) => {
         const { at, tokenIds } = userIn(file, name)
-        const place = tokenIds.indexOf(tokenId)
-        if (place !== -1) return without(file, ['users', at, 'tokens'], place)
+        const index = tokenIds.indexOf(tokenId)
+        if (index !== -1) return without(file, ['users', at, 'tokens'], index)
         // The error does not repeat the id, because somebody may have typed the token itself.
         const known = tokenIds.length === 0 ? 'it has none' : `give one of ${tokenIds.join(', ')}`
         throw new NodeError(`${name} has no token with that id: ${known}`, { code: 'bad-options' })
@@ -97,13 +97,13 @@ function listAt(
 const COMMA = /^((?:\s|\/\/.*\n|\/\*(?:[^*]|\*(?!\/))*\*\/)*), */
 
 /** The text without one item of a list, and without one comma beside it. So plain JSON stays plain JSON. */
-function without(file: JsonFile, path: readonly PropertyKey[], place: number): string {
+function without(file: JsonFile, path: readonly PropertyKey[], index: number): string {
   const { text } = file
   const { elements } = listAt(file, path)
-  const { start, end } = (elements[place] as (typeof elements)[number]).value.loc
+  const { start, end } = (elements[index] as (typeof elements)[number]).value.loc
   const behind = text.slice(end.offset)
   if (COMMA.test(behind)) return text.slice(0, start.offset) + behind.replace(COMMA, '$1')
-  const from = elements[place - 1]?.value.loc.end.offset ?? start.offset
+  const from = elements[index - 1]?.value.loc.end.offset ?? start.offset
   return text.slice(0, from) + text.slice(from, start.offset).replace(COMMA, '$1') + behind
 }
 

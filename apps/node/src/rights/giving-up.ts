@@ -10,7 +10,7 @@ import {
   endOf,
   isSameRange,
   keyOf,
-  type LockPlace,
+  type LockSummary,
   startOf,
   valueMove,
 } from '@holdfast/lock-engine/internal'
@@ -20,10 +20,14 @@ export type Convert = Extract<LockCall, { readonly kind: 'convert' }>
 type Request = Extract<LockCall, { readonly kind: 'request' }>
 
 /** The locks of one owner in the caller's session. */
-export type LocksOf = (owner: string) => readonly LockPlace[]
+export type LocksOf = (owner: string) => readonly LockSummary[]
 
 /** Returns the conversion without any value block read, or `undefined` if it is not a downgrade or merge. */
-export function asGivingUp(call: Convert, from: LockPlace, locksOf: LocksOf): Convert | undefined {
+export function asDowngrade(
+  call: Convert,
+  from: LockSummary,
+  locksOf: LocksOf,
+): Convert | undefined {
   const { mode, range = from.range } = call
   if (hasAlternate(call) || (mode === from.granted && isSameRange(range, from.range)))
     return undefined
@@ -49,7 +53,7 @@ function hasAlternate({ alternatePR, alternateCW }: Convert | Request): boolean 
 }
 
 /** True if these locks cover every byte of the claim, in its mode or a stronger one. */
-function isWithin({ mode, range }: Claim, locks: readonly LockPlace[]): boolean {
+function isWithin({ mode, range }: Claim, locks: readonly LockSummary[]): boolean {
   const isEnough = (granted: LockMode | undefined): boolean =>
     granted !== undefined && commonMode(granted, mode) === mode
   const parts = locks.filter(({ granted }) => isEnough(granted)).map((lock) => lock.range)

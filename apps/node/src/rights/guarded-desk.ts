@@ -7,41 +7,46 @@ import type { Millis } from '@holdfast/primitives'
 import { type SessionCall, type SessionEvent, textOfName } from '@holdfast/session'
 import { refusalOf, visible } from '@holdfast/session/internal'
 import { clearTimeout, queueMicrotask, setTimeout } from '@holdfast/transport/timers'
-import type { ClientDesk, OnEvents, Pace, SessionLabel } from '../gateway/front-desk.ts'
+import type {
+  ClientDispatcher,
+  FlowControl,
+  OnEvents,
+  SessionLabel,
+} from '../gateway/front-desk.ts'
 import type { NodeInput, SessionNumber } from '../machine/index.ts'
 import type { NodeEvent } from '../options/events.ts'
-import { type Caller, decide, type Forbidden } from './decide.ts'
-import { type LosingSession, LostRights } from './lost-rights.ts'
-import { Seat, whyNoRoom } from './seats.ts'
-import { ShownToken } from './shown-token.ts'
+import { authorize, type Caller, type Forbidden } from './decide.ts'
+import { LostRights, type RestrictedSession } from './lost-rights.ts'
+import { QuotaSlot, quotaExceededMessage } from './seats.ts'
+import { PresentedToken } from './shown-token.ts'
 import { User } from './user.ts'
 import type { Login, Users } from './users.ts'
 import { type Viewer, visibleTo, withoutHiddenSearch } from './visible.ts'
 
 /** The parts of an incarnation that access control depends on. */
 export interface GuardedNode {
-  readonly desk: ClientDesk
+  readonly dispatcher: ClientDispatcher
   put(input: NodeInput): void
   engine(): Pick<LockEngine, 'placeOf' | 'placesOf'> | undefined
-  tell(event: NodeEvent): void
+  notify(event: NodeEvent): void
 }
 
 /** State shared by all guarded connections. */
 export interface Guard extends GuardedNode {
   users(): Users
-  readonly open: Set<GuardedDesk>
+  readonly open: Set<GuardedDispatcher>
   /** The connections of each user, by its name. */
-  readonly seats: Map<string, Set<Seat>>
+  readonly slots: Map<string, Set<QuotaSlot>>
 }
 
 export function createGuard(node: GuardedNode, users: () => Users): Guard {
-  return { ...node, users, open: new Set(), seats: new Map() }
+  return { ...node, users, open: new Set(), slots: new Map() }
 }
 
 /** Applies a new version of the access file to all open connections. */
 export function applyUsers(guard: Guard): void {
   guard.put({ kind: 'access-read', digest: guard.users().digest })
-  for (const desk of guard.open) desk.onUsersChanged()
+  for (const dispatcher of guard.open) dispatcher.onUsersChanged()
 }
 
 /** The dispatcher never assigns this session number, and ignores calls for it. */
@@ -61,16 +66,16 @@ interface Waiting {
   readonly calls: Map<string, SessionCall>
 }
 
-export class GuardedDesk implements ClientDesk, LosingSession, Viewer {
+export class GuardedDispatcher implements ClientDispatcher, RestrictedSession, Viewer {
   user: User
   readonly #guard: Guard
   /** `undefined` if the token was removed from the file during the handshake. */
-  readonly #token: ShownToken | undefined
+  readonly #token: PresentedToken | undefined
   #session = NO_SESSION
   #program: SessionLabel = { label: '' }
   /** `undefined` once closed. */
   #onEvents: OnEvents | undefined
-  #seat: Seat | undefined
+  #slot: QuotaSlot | undefined
   #waiting: Waiting | undefined
   /** Created once the session might hold something in a lockspace that its user may not lock. */
   #lost: LostRights | undefined
@@ -78,7 +83,7 @@ export class GuardedDesk implements ClientDesk, LosingSession, Viewer {
   constructor(guard: Guard, tokenName: string | undefined) {
     const login = guard.users().loginOf(tokenName)
     this.#guard = guard
-    this.#token = login && new ShownToken(tokenName ?? '', login)
+    this.#token = login && new PresentedToken(tokenName ?? '', login)
     this.user = new User({ name: login?.user ?? '' })
   }
 
@@ -87,8 +92,8 @@ export class GuardedDesk implements ClientDesk, LosingSession, Viewer {
   }
 
   /** The session may open later, so the other methods ignore the number that they get. */
-  open(program: SessionLabel, onEvents: OnEvents, pace?: Pace): SessionNumber {
-    const { open, seats, users } = this.#guard
+  open(program: SessionLabel, onEvents: OnEvents, flowControl?: FlowControl): SessionNumber {
+    const { open, slots, users } = this.#guard
     const user = this.userOf(this.user.name)
     this.#program = program
     this.#onEvents = onEvents
@@ -98,46 +103,53 @@ export class GuardedDesk implements ClientDesk, LosingSession, Viewer {
     }
     this.user = user
     this.#token?.compare(users())
-    const others = seats.get(user.name) ?? new Set()
-    seats.set(user.name, others)
+    const others = slots.get(user.name) ?? new Set()
+    slots.set(user.name, others)
     open.add(this)
-    this.#seat = new Seat(others)
-    const fault = this.#seat.begin(user)
-    if (fault !== undefined) this.#turnAway(fault)
-    else if (this.#seat.isAdmitted) this.#openSession(pace)
+    this.#slot = new QuotaSlot(others)
+    const refusal = this.#slot.begin(user)
+    if (refusal !== undefined) this.#turnAway(refusal)
+    else if (this.#slot.isAdmitted) this.#openSession(flowControl)
     else {
-      const timer = setTimeout(() => this.#turnAway(whyNoRoom(user)), FIRST_CALL_MS).unref()
-      this.#waiting = { open: () => this.#openSession(pace), timer, calls: new Map() }
+      const timer = setTimeout(
+        () => this.#turnAway(quotaExceededMessage(user)),
+        FIRST_CALL_MS,
+      ).unref()
+      this.#waiting = { open: () => this.#openSession(flowControl), timer, calls: new Map() }
     }
     return this.#session
   }
 
-  #openSession(pace: Pace | undefined): void {
+  #openSession(flowControl: FlowControl | undefined): void {
     const program = { ...this.#program, ...(this.login && { login: this.login }) }
-    this.#session = this.#guard.desk.open(program, (events) => this.#show(events), pace)
+    this.#session = this.#guard.dispatcher.open(
+      program,
+      (events) => this.#show(events),
+      flowControl,
+    )
     if (Number.isFinite(this.user.locksMax)) this.#putQuota()
   }
 
   call(_: SessionNumber, call: SessionCall): void {
-    const fault = this.#seat?.hear(call, this.user)
-    if (fault !== undefined) this.#turnAway(fault)
-    else if (this.#waiting === undefined) this.#judge(call)
+    const refusal = this.#slot?.onCall(call, this.user)
+    if (refusal !== undefined) this.#turnAway(refusal)
+    else if (this.#waiting === undefined) this.#authorize(call)
     else this.#onFirstCall(this.#waiting, call)
   }
 
   #onFirstCall({ open, timer, calls }: Waiting, call: SessionCall): void {
     calls.set(call.kind, call)
-    if (this.#seat?.isAdmitted !== true) return
+    if (this.#slot?.isAdmitted !== true) return
     clearTimeout(timer)
     this.#waiting = undefined
     open()
-    for (const one of calls.values()) this.#judge(one)
+    for (const one of calls.values()) this.#authorize(one)
   }
 
-  #judge(call: SessionCall): void {
+  #authorize(call: SessionCall): void {
     if (this.#session === NO_SESSION || this.#lost?.takeWithheld(call) === true) return
     if (call.kind === 'ping' && call.tokenDigest !== undefined) this.#onToken(call.tokenDigest)
-    const forbidden = decide(this, call)
+    const forbidden = authorize(this, call)
     if (forbidden === undefined) {
       this.#logAction(call)
       this.pass(withoutHiddenSearch(this.user, call))
@@ -146,14 +158,14 @@ export class GuardedDesk implements ClientDesk, LosingSession, Viewer {
     this.#lost ??= new LostRights(this)
     if (this.#lost.takeForbidden(call, forbidden)) return
     this.#logRefusal(call.kind, forbidden)
-    this.tell(refusalOf(call, forbidden.reason, 'forbidden'))
+    this.notify(refusalOf(call, forbidden.reason, 'forbidden'))
   }
 
   pass(call: SessionCall): void {
-    this.#guard.desk.call(this.#session, call)
+    this.#guard.dispatcher.call(this.#session, call)
   }
 
-  tell(event: SessionEvent): void {
+  notify(event: SessionEvent): void {
     this.#onEvents?.([event])
   }
 
@@ -165,12 +177,12 @@ export class GuardedDesk implements ClientDesk, LosingSession, Viewer {
 
   gone(): void {
     this.#leave()
-    this.#guard.desk.gone(this.#session)
+    this.#guard.dispatcher.gone(this.#session)
   }
 
   abandon(): void {
     this.#leave()
-    this.#guard.desk.abandon(this.#session)
+    this.#guard.dispatcher.abandon(this.#session)
   }
 
   /**
@@ -183,7 +195,7 @@ export class GuardedDesk implements ClientDesk, LosingSession, Viewer {
     this.user = user ?? new User({ name: before.name })
     this.#token?.compare(this.#guard.users())
     // Otherwise a removed token could begin a session later.
-    const hasNoSession = this.#waiting !== undefined || this.#seat?.isSpare === true
+    const hasNoSession = this.#waiting !== undefined || this.#slot?.isStandby === true
     if (hasNoSession && this.#token?.isRemoved === true) this.#turnAway(NO_TOKEN)
     else if (user === undefined) {
       const detail = `the access file has no user ${before.name} any more`
@@ -203,7 +215,7 @@ export class GuardedDesk implements ClientDesk, LosingSession, Viewer {
     return this.#guard.engine()?.placeOf(this.#session, lock)
   }
 
-  placesOf(owner?: string): ReturnType<LosingSession['placesOf']> {
+  placesOf(owner?: string): ReturnType<RestrictedSession['placesOf']> {
     return this.#guard.engine()?.placesOf(this.#session, owner) ?? []
   }
 
@@ -230,13 +242,13 @@ export class GuardedDesk implements ClientDesk, LosingSession, Viewer {
   #show(given: readonly SessionEvent[]): void {
     const lost = this.#lost
     const events = lost === undefined ? given : given.flatMap((event) => lost.eventsFor(event))
-    this.#onEvents?.(visibleTo(this, this.#withQuestion(events)))
+    this.#onEvents?.(visibleTo(this, this.#withTokenRequest(events)))
     if (events.at(-1)?.kind === 'closed') this.#leave()
   }
 
-  #withQuestion(events: readonly SessionEvent[]): readonly SessionEvent[] {
+  #withTokenRequest(events: readonly SessionEvent[]): readonly SessionEvent[] {
     const pong = events.find((event) => event.kind === 'pong')
-    if (pong === undefined || this.#token?.takeQuestion() !== true) return events
+    if (pong === undefined || this.#token?.takeTokenRequest() !== true) return events
     return events.map((event) => (event === pong ? { ...pong, wantsToken: true } : event))
   }
 
@@ -244,7 +256,7 @@ export class GuardedDesk implements ClientDesk, LosingSession, Viewer {
   #turnAway(detail: string): void {
     const onEvents = this.#onEvents
     const client = this.user.name || this.#program.label
-    this.#guard.tell({ kind: 'client-turned-away', client, reason: detail })
+    this.#guard.notify({ kind: 'client-turned-away', client, reason: detail })
     this.gone()
     this.#session = NO_SESSION
     queueMicrotask(() => onEvents?.([{ kind: 'closed', reason: 'refused', detail }]))
@@ -252,21 +264,21 @@ export class GuardedDesk implements ClientDesk, LosingSession, Viewer {
 
   #leave(): void {
     this.#guard.open.delete(this)
-    this.#seat?.leave()
+    this.#slot?.leave()
     clearTimeout(this.#waiting?.timer)
-    this.#seat = undefined
+    this.#slot = undefined
     this.#waiting = undefined
     this.#onEvents = undefined
   }
 
   #logRefusal(call: SessionCall['kind'], forbidden: Forbidden): void {
-    this.#guard.tell({ kind: 'forbidden', ...this.#who(), call, ...forbidden })
+    this.#guard.notify({ kind: 'forbidden', ...this.#who(), call, ...forbidden })
   }
 
   #logAction(call: SessionCall): void {
     const action = actionOf(call)
     if (action === undefined) return
-    this.#guard.tell({ kind: 'operator-action', ...this.#who(), action: visible(action) })
+    this.#guard.notify({ kind: 'operator-action', ...this.#who(), action: visible(action) })
   }
 
   #who(): Login & { readonly from?: string } {

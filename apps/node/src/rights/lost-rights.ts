@@ -7,22 +7,22 @@
  *     failover        drops these locks, because a master cannot verify a reclaim after a takeover
  */
 import type { LockEngine } from '@holdfast/lock-engine'
-import type { LockPlace } from '@holdfast/lock-engine/internal'
+import type { LockSummary } from '@holdfast/lock-engine/internal'
 import type { SessionCall, SessionEvent } from '@holdfast/session'
 import { refusalOf } from '@holdfast/session/internal'
 import { type Caller, type Forbidden, toLock } from './decide.ts'
-import { asGivingUp, asSplit, type Convert } from './giving-up.ts'
+import { asDowngrade, asSplit, type Convert } from './giving-up.ts'
 
 type Reclaim = Extract<SessionCall, { readonly kind: 'reclaim' }>
 type Completion = Extract<SessionEvent, { readonly kind: 'completion' }>
 
 /** The session whose user has lost a right. */
-export interface LosingSession extends Caller {
+export interface RestrictedSession extends Caller {
   placesOf(owner?: string): ReturnType<LockEngine['placesOf']>
   /** Forwards a call to the node. */
   pass(call: SessionCall): void
   /** Sends an event to the client. */
-  tell(event: SessionEvent): void
+  notify(event: SessionEvent): void
   withhold(locks: readonly number[], forbidden: Forbidden): void
 }
 
@@ -36,27 +36,27 @@ const CLOSED =
   'the session has lost this lockspace in a move, without the right to it: leave it, and open it again'
 
 export class LostRights {
-  readonly #session: LosingSession
+  readonly #session: RestrictedSession
   /** The reason for each call that the node cancels, by the number of that call. */
   readonly #cancelled = new Map<number, string>()
   /**
    * The state of each lock after its in-flight conversion or unlock, which the engine may not have processed
    * yet.
    */
-  readonly #lowered = new Map<number, LockPlace & { readonly call: number }>()
+  readonly #lowered = new Map<number, LockSummary & { readonly call: number }>()
   /** The locks dropped in the current failover, and the open lockspaces that were dropped. */
   readonly #withheld = new Set<number>()
   readonly #closedSpaces = new Set<string>()
 
-  constructor(session: LosingSession) {
+  constructor(session: RestrictedSession) {
     this.#session = session
   }
 
   /** Call this when the user loses access to a lockspace. */
   onLoss(): void {
-    for (const [lock, place] of [...this.#session.placesOf()]) {
-      this.#cancel(lock, place)
-      for (const event of this.#endOfKeeping(lock, place)) this.#session.tell(event)
+    for (const [lock, lockInfo] of [...this.#session.placesOf()]) {
+      this.#cancel(lock, lockInfo)
+      for (const event of this.#endOfKeeping(lock, lockInfo)) this.#session.notify(event)
     }
   }
 
@@ -79,12 +79,12 @@ export class LostRights {
     if (call.kind === 'open-space' && this.#session.user.mayLock(call.space))
       this.#closedSpaces.delete(call.space)
     if (call.kind === 'leave-space' && this.#closedSpaces.delete(call.space)) {
-      this.#session.tell({ kind: 'space', call: call.call, space: call.space, outcome: 'left' })
+      this.#session.notify({ kind: 'space', call: call.call, space: call.space, outcome: 'left' })
       return true
     }
     if (call.kind === 'unlock' && call.subtree !== 'below') this.#noteUnlock(call)
     if ('lock' in call && 'resource' in call && this.#closedSpaces.has(call.resource.space)) {
-      this.#session.tell(refusalOf(call, CLOSED, 'forbidden'))
+      this.#session.notify(refusalOf(call, CLOSED, 'forbidden'))
       return true
     }
     // The client fails its calls on such a lock itself when it is notified of the loss.
@@ -92,9 +92,9 @@ export class LostRights {
   }
 
   #noteUnlock({ call, lock }: { readonly call: number; readonly lock: number }): void {
-    const place = this.#session.placeOf(lock)
-    if (place === undefined || this.#session.user.mayLock(place.space)) return
-    this.#lowered.set(lock, { ...place, granted: undefined, call })
+    const lockInfo = this.#session.placeOf(lock)
+    if (lockInfo === undefined || this.#session.user.mayLock(lockInfo.space)) return
+    this.#lowered.set(lock, { ...lockInfo, granted: undefined, call })
   }
 
   /**
@@ -104,7 +104,7 @@ export class LostRights {
     if (event.kind === 'queued') this.#cancel(event.lock, this.#session.placeOf(event.lock))
     // A route accepts no cancel while reclaiming, so repeat them now.
     if (event.kind === 'resumed')
-      for (const [lock, place] of [...this.#session.placesOf()]) this.#cancel(lock, place)
+      for (const [lock, lockInfo] of [...this.#session.placesOf()]) this.#cancel(lock, lockInfo)
     return event.kind === 'completion' ? this.#onCompletion(event) : [event]
   }
 
@@ -120,9 +120,9 @@ export class LostRights {
     return [event, ...this.#endOfKeeping(lock, this.#session.placeOf(lock))]
   }
 
-  #cancel(lock: number, place: LockPlace | undefined): void {
-    const forbidden = place && toLock(this.#session.user, place.space)
-    const call = place?.pendingCall
+  #cancel(lock: number, lockInfo: LockSummary | undefined): void {
+    const forbidden = lockInfo && toLock(this.#session.user, lockInfo.space)
+    const call = lockInfo?.pendingCall
     if (forbidden === undefined || call === undefined) return
     this.#cancelled.set(call, forbidden.reason)
     this.#session.pass({ kind: 'cancel', call: OWN_CANCEL, lock })
@@ -132,9 +132,9 @@ export class LostRights {
    * Synthesizes a blocking callback, which makes a client of any release unlock a kept lock after its current
    * use.
    */
-  #endOfKeeping(lock: number, place: LockPlace | undefined): readonly SessionEvent[] {
-    const isKept = place?.isKept === true && place.granted !== undefined
-    if (!isKept || this.#session.user.mayLock(place.space)) return []
+  #endOfKeeping(lock: number, lockInfo: LockSummary | undefined): readonly SessionEvent[] {
+    const isKept = lockInfo?.isKept === true && lockInfo.granted !== undefined
+    if (!isKept || this.#session.user.mayLock(lockInfo.space)) return []
     return [{ kind: 'blocking', lock, mode: 'EX' }]
   }
 
@@ -144,12 +144,15 @@ export class LostRights {
     return call.kind === 'reclaim' ? this.#withhold(call, forbidden) : undefined
   }
 
-  readonly #locksOf = (owner: string): readonly LockPlace[] =>
-    Array.from(this.#session.placesOf(owner), ([lock, place]) => this.#lowered.get(lock) ?? place)
+  readonly #locksOf = (owner: string): readonly LockSummary[] =>
+    Array.from(
+      this.#session.placesOf(owner),
+      ([lock, lockInfo]) => this.#lowered.get(lock) ?? lockInfo,
+    )
 
   #lower(call: Convert): Convert | undefined {
     const from = this.#lowered.get(call.lock) ?? this.#session.placeOf(call.lock)
-    const allowed = from && asGivingUp(call, from, this.#locksOf)
+    const allowed = from && asDowngrade(call, from, this.#locksOf)
     if (from === undefined || allowed === undefined) return undefined
     const { mode: granted, range = from.range } = call
     this.#lowered.set(call.lock, { ...from, granted, range, call: call.call })

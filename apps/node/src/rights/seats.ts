@@ -10,15 +10,15 @@ import type { User } from './user.ts'
 const CONNECTIONS_PER_SESSION = 64
 
 /** One connection of a user. */
-export class Seat {
+export class QuotaSlot {
   /** A new connection counts as a session until its first calls reveal its purpose. */
   #kind: 'new' | 'spare' | 'attached' | 'branch' | 'listed' = 'new'
   #secret: string | undefined
   #isAdmitted = false
-  readonly #all: Set<Seat>
+  readonly #all: Set<QuotaSlot>
 
   /** `all`: the other connections of the user. */
-  constructor(all: Set<Seat>) {
+  constructor(all: Set<QuotaSlot>) {
     this.#all = all.add(this)
   }
 
@@ -35,7 +35,7 @@ export class Seat {
     const most = sessionsMax * CONNECTIONS_PER_SESSION
     if (this.#all.size > most)
       return `user ${name} has ${most} connections to this node: close some`
-    this.#isAdmitted = this.#hasRoom(sessionsMax)
+    this.#isAdmitted = this.#isUnderQuota(sessionsMax)
     return undefined
   }
 
@@ -43,7 +43,7 @@ export class Seat {
    * Classifies the connection by a call. Returns an error message if the call starts a session beyond the
    * quota.
    */
-  hear(call: SessionCall, user: User): string | undefined {
+  onCall(call: SessionCall, user: User): string | undefined {
     const before = this.#kind
     if (before === 'listed' || before === 'branch') return undefined
     if (call.kind === 'attach') this.#secret ??= call.secret
@@ -51,14 +51,15 @@ export class Seat {
     this.#kind = this.#kindAfter(call)
     if (this.#kind === before) return undefined
     // Enforce the quota at `attach`: after `confirm` the client relies on this route's lease alone.
-    const hasPlace = before === 'attached' || (before === 'new' && this.#isAdmitted)
+    const isCounted = before === 'attached' || (before === 'new' && this.#isAdmitted)
     const needsNone = this.#kind === 'spare' || this.#kind === 'branch'
-    if (!(hasPlace || needsNone || this.#hasRoom(user.sessionsMax))) return whyNoRoom(user)
+    if (!(isCounted || needsNone || this.#isUnderQuota(user.sessionsMax)))
+      return quotaExceededMessage(user)
     this.#isAdmitted = true
     return undefined
   }
 
-  get isSpare(): boolean {
+  get isStandby(): boolean {
     return this.#kind === 'spare'
   }
 
@@ -73,19 +74,19 @@ export class Seat {
     return kind === 'spare' && this.#kind === 'new' ? 'spare' : 'listed'
   }
 
-  #hasRoom(sessionsMax: number): boolean {
+  #isUnderQuota(sessionsMax: number): boolean {
     if (this.#all.size <= sessionsMax) return true
     const others = new Set<unknown>()
-    for (const seat of this.#all) {
-      const counts = seat.#isAdmitted && (seat.#kind === 'new' || seat.#kind === 'listed')
-      if (counts) others.add(seat.#secret ?? seat)
+    for (const slot of this.#all) {
+      const counts = slot.#isAdmitted && (slot.#kind === 'new' || slot.#kind === 'listed')
+      if (counts) others.add(slot.#secret ?? slot)
     }
     others.delete(this.#secret ?? this)
     return others.size < sessionsMax
   }
 }
 
-export function whyNoRoom({ name, sessionsMax }: User): string {
+export function quotaExceededMessage({ name, sessionsMax }: User): string {
   const quota = `user ${name} has used up its quota of sessions at this node (${sessionsMax})`
   return `${quota}: close one, or ask an operator for a higher quota`
 }

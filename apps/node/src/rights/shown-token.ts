@@ -9,7 +9,7 @@ import type { Login, Users } from './users.ts'
 /** Exponential backoff between requests, because the client may fetch its token from a remote service. */
 const PAUSE_MS = { first: 500, most: 10_000 }
 
-export class ShownToken {
+export class PresentedToken {
   login: Login
   isRemoved = false
   #digest: string
@@ -41,7 +41,7 @@ export class ShownToken {
   }
 
   /** True when this pong should ask for the token. */
-  takeQuestion(): boolean {
+  takeTokenRequest(): boolean {
     if (this.#isNewest || performance.now() < this.#askAt) return false
     this.#askAt = performance.now() + this.#pauseMs
     this.#pauseMs = Math.min(PAUSE_MS.most, 2 * this.#pauseMs)

@@ -15,12 +15,12 @@ const UNFILLED = 'looks like a template that nobody has filled in'
 const OWN_QUOTES = 'give each lockspace its own quotes, as in ["a", "b"]'
 
 /** A value, and its text in the file. */
-export interface Written {
+export interface SourceValue {
   readonly node: ValueNode
   readonly source: string
 }
 
-export function tokenSlip({ node }: Written): string | undefined {
+export function tokenTypo({ node }: SourceValue): string | undefined {
   const token = node.type === 'String' ? node.value : ''
   if (QUOTED.test(token)) return 'has quotes within its quotes: remove them'
   const isUnfilled = [PLACEHOLDER, BARE_PLACEHOLDER, REFERENCE].some((form) => form.test(token))
@@ -28,7 +28,7 @@ export function tokenSlip({ node }: Written): string | undefined {
 }
 
 /** Checks the source text, so that an escape such as `\u002c` marks a character as intended. */
-export function patternSlip({ node, source }: Written): string | undefined {
+export function patternTypo({ node, source }: SourceValue): string | undefined {
   const pattern = node.type === 'String' ? node.value : ''
   if (/, |,.*\*|\*.*,/.test(source))
     return `has ",": ${OWN_QUOTES}, or write \\u002c for that sign in a name`
@@ -40,7 +40,7 @@ export function patternSlip({ node, source }: Written): string | undefined {
 }
 
 /** Only warns: these may be typos, or real lockspace names that an earlier release accepted. */
-export function patternDoubt({ source }: Written): string | undefined {
+export function patternWarning({ source }: SourceValue): string | undefined {
   if (/[,;|]| .*\*/.test(source)) return `is taken as one name: if it is a list, ${OWN_QUOTES}`
   const text = source.slice(1, -1)
   return /\?|\$[A-Z]/.test(text) || BARE_PLACEHOLDER.test(text)
@@ -48,7 +48,7 @@ export function patternDoubt({ source }: Written): string | undefined {
     : undefined
 }
 
-export function countSlip({ node, source }: Written): string | undefined {
+export function countTypo({ node, source }: SourceValue): string | undefined {
   if (node.type !== 'Number' || !/\.\d{3}$/.test(source)) return undefined
   return `may mean ${node.value} or ${source.replace('.', '')}: write it without a point`
 }

@@ -36,7 +36,7 @@ export class Users {
     for (const token of entries.flatMap(({ tokens }) => tokens.slice(-1)).concat(clientTokens))
       this.#newest.add(digestOf(token))
     this.tokenNames = tokenNames
-    this.digest = digestOf(entries.map(plainForm).sort().join('\n'))
+    this.digest = digestOf(entries.map(canonicalForm).sort().join('\n'))
   }
 
   get(name: string): User | undefined {
@@ -68,7 +68,7 @@ function digestOf(text: string): string {
   return createHash('sha256').update(text).digest('hex')
 }
 
-function plainForm({
+function canonicalForm({
   name,
   tokens,
   lock = [],

@@ -19,8 +19,8 @@ import { messageOf, NodeError } from '../options/errors.ts'
 import type { NodeOptions, NodeTls, StoreNodeOptions } from '../options/options.ts'
 import type { Access } from '../rights/access.ts'
 import { registerOf, withName } from './on-store.ts'
-import { beginStart, type Start, type StartEnd } from './start.ts'
-import { renewTls, type StartOptions } from './way-in.ts'
+import { type RunningIncarnation, type StartEnd, startIncarnation } from './start.ts'
+import { type IncarnationOptions, renewTls } from './way-in.ts'
 
 /** A node that runs in this process. */
 export interface Node extends AsyncDisposable {
@@ -135,17 +135,17 @@ function withTally(options: NodeOptions): NodeOptions & { readonly tally?: Tally
 
 class RunningNode implements DaemonNode {
   readonly name: NodeName
-  #options: StartOptions
+  #options: IncarnationOptions
   readonly #store: RecordStore
   readonly #over = Promise.withResolvers<StartEnd>()
-  #start: Start | undefined
-  #beginning: Promise<Start> | undefined
+  #incarnation: RunningIncarnation | undefined
+  #beginning: Promise<RunningIncarnation> | undefined
   #address = ''
   #http: HttpServer | undefined
   #isOver = false
   #closing: Promise<void> | undefined
 
-  constructor(options: StartOptions, store: RecordStore) {
+  constructor(options: IncarnationOptions, store: RecordStore) {
     this.name = options.name
     this.#options = options
     this.#store = store
@@ -166,7 +166,7 @@ class RunningNode implements DaemonNode {
   }
 
   rowCount(): number {
-    return this.#start?.running?.machine.engine.rowCount ?? 0
+    return this.#incarnation?.running?.machine.engine.rowCount ?? 0
   }
 
   async openHttp(): Promise<void> {
@@ -179,7 +179,7 @@ class RunningNode implements DaemonNode {
       tally,
       isOver: () => this.#isOver,
       status: () => this.status(),
-      running: () => this.#start?.running,
+      running: () => this.#incarnation?.running,
       readableBy: (token) => {
         const { access } = this.#options
         const user = access?.users.withToken(token)
@@ -193,14 +193,14 @@ class RunningNode implements DaemonNode {
     await this.#http?.close()
   }
 
-  async begin(): Promise<Start> {
-    this.#beginning ??= beginStart(this.#options, this.#store)
-    const start = await this.#beginning
+  async begin(): Promise<RunningIncarnation> {
+    this.#beginning ??= startIncarnation(this.#options, this.#store)
+    const incarnation = await this.#beginning
     this.#beginning = undefined
-    this.#start = start
-    this.#address = start.address
-    void start.ended.then((end) => this.#onEnded(end))
-    return start
+    this.#incarnation = incarnation
+    this.#address = incarnation.address
+    void incarnation.ended.then((end) => this.#onEnded(end))
+    return incarnation
   }
 
   connect(options: LocalConnectOptions = {}): Promise<Cluster> {
@@ -208,8 +208,8 @@ class RunningNode implements DaemonNode {
     return createCluster({
       ...options,
       openPort: async () => {
-        const { desk, engineNow } = await this.#running()
-        return createLocalPort(desk, engineNow)
+        const { dispatcher, engineNow } = await this.#running()
+        return createLocalPort(dispatcher, engineNow)
       },
       ...(clientLimits === undefined ? {} : { limits: clientLimits }),
     })
@@ -230,9 +230,10 @@ class RunningNode implements DaemonNode {
   }
 
   async leave({ permanent = false } = {}): Promise<void> {
-    const start = this.#start
-    if (start === undefined) throw new NodeError(`${this.name} does not run`, { code: 'stopped' })
-    start.leave(permanent)
+    const incarnation = this.#incarnation
+    if (incarnation === undefined)
+      throw new NodeError(`${this.name} does not run`, { code: 'stopped' })
+    incarnation.leave(permanent)
     const { why, reason } = await this.stopped
     if (why !== 'left')
       throw new NodeError(`${this.name} did not leave: ${reason}`, { code: 'stopped' })
@@ -247,27 +248,28 @@ class RunningNode implements DaemonNode {
     return this.close()
   }
 
-  async #running(): Promise<Start> {
+  async #running(): Promise<RunningIncarnation> {
     for (;;) {
-      const start = this.#start ?? (await this.#beginning)
-      if (start === undefined) throw new NodeError(`${this.name} has stopped`, { code: 'stopped' })
-      if (!start.isOver) return start
+      const incarnation = this.#incarnation ?? (await this.#beginning)
+      if (incarnation === undefined)
+        throw new NodeError(`${this.name} has stopped`, { code: 'stopped' })
+      if (!incarnation.isOver) return incarnation
       // This incarnation is stopping. Whether another follows, as after an eviction, is known once it has
       // ended.
-      await start.ended
+      await incarnation.ended
     }
   }
 
   async #close(): Promise<void> {
-    const start = this.#start ?? (await this.#beginning?.catch(() => undefined))
+    const incarnation = this.#incarnation ?? (await this.#beginning?.catch(() => undefined))
     this.#over.resolve({ why: 'closed', reason: 'closed by this process' })
-    await start?.close()
+    await incarnation?.close()
     await this.closeHttp()
     await this.#store.close()
   }
 
   #onEnded(end: StartEnd): void {
-    this.#start = undefined
+    this.#incarnation = undefined
     if (this.#closing !== undefined) return
     const { onEvent } = this.#options
     if (end.why === 'evicted') {

@@ -9,7 +9,7 @@ import { PEER_LIMITS } from '@holdfast/driver'
 import { ORDERED_PROMISE_MAX, TIMING_DEFAULT, type View } from '@holdfast/membership'
 import type { Millis } from '@holdfast/primitives'
 import { loopbackMarksKeptMs } from '@holdfast/transport-ws/internal'
-import { takesMarks } from '../host/saved-mark.ts'
+import { canWriteMarkers } from '../host/saved-mark.ts'
 import { timingOf } from '../options/check-options.ts'
 import type { NodeOptions } from '../options/options.ts'
 
@@ -26,10 +26,10 @@ import type { NodeOptions } from '../options/options.ts'
  * marker file reveals those (`restart-marker.ts`). It does wait in a new container, which has lost the
  * markers, and on a read-only root, which cannot store them.
  */
-export async function listenMsOf(options: NodeOptions): Promise<Millis> {
+export async function bootstrapDelayMs(options: NodeOptions): Promise<Millis> {
   const { peers = [], peerToken, transport, tls, quickStart = false } = options
   const isAlone = peers.length === 0 && (peerToken ?? transport ?? tls) === undefined
-  if (isAlone && !(await mayMissMark(options))) return 0
+  if (isAlone && !(await mayMissMarker(options))) return 0
   const { heartbeatMs, promiseMs, rho } = timingOf(options) ?? TIMING_DEFAULT
   if (quickStart) return Math.max(2 * PEER_LIMITS.redialMs, heartbeatMs)
   return (Math.max(promiseMs, ORDERED_PROMISE_MAX) * (1 + rho)) / (1 - rho)
@@ -39,9 +39,9 @@ export async function listenMsOf(options: NodeOptions): Promise<Millis> {
  * True if the node saves locks, and the marker directories are missing or younger than the longest saved
  * lease.
  */
-async function mayMissMark({ dataDir, limits, quickStart }: NodeOptions): Promise<boolean> {
+async function mayMissMarker({ dataDir, limits, quickStart }: NodeOptions): Promise<boolean> {
   if (dataDir === undefined || limits?.restartMs === 0 || quickStart === true) return false
-  return !(await takesMarks()) || (await loopbackMarksKeptMs()) < ORDERED_PROMISE_MAX
+  return !(await canWriteMarkers()) || (await loopbackMarksKeptMs()) < ORDERED_PROMISE_MAX
 }
 
 /**

@@ -7,7 +7,7 @@ import { timingOf } from '../options/check-options.ts'
 import type { NodeOptions } from '../options/options.ts'
 
 /** The per-incarnation values that supplement the node's options. */
-interface OfStart {
+interface IncarnationState {
   readonly incarnation: Incarnation
   readonly address: string
   readonly record: unknown
@@ -18,7 +18,10 @@ interface OfStart {
  * The options of the membership state machine. With a store, any voter record in the data directory is
  * ignored.
  */
-export function membershipOptions(options: NodeOptions, start: OfStart): MembershipOptions {
+export function membershipOptions(
+  options: NodeOptions,
+  start: IncarnationState,
+): MembershipOptions {
   const { name, cluster = 'holdfast', votes = 1, weight = 1, peers = [], join = false } = options
   const self = { node: name, incarnation: start.incarnation, address: start.address, votes, weight }
   const always = {

@@ -6,7 +6,7 @@ import type { Channel, PeerIdentity } from '@holdfast/transport'
 import { isLoopback, type RenewableTransport } from '@holdfast/transport/socket-options'
 import { NodeError } from '../options/errors.ts'
 import type { NodeOptions, StoreNodeOptions } from '../options/options.ts'
-import { bothProtocols, type StartOptions, transportOptions } from './way-in.ts'
+import { bothProtocols, type IncarnationOptions, transportOptions } from './way-in.ts'
 
 const PORT_DEFAULT = 7400
 
@@ -22,7 +22,7 @@ export async function registerOf({
   onEvent,
 }: NodeOptions): Promise<HostRegister | undefined> {
   if (store === undefined) return undefined
-  const onPlace = (place: string): void => onEvent?.({ kind: 'store-found', store: place })
+  const onPlace = (location: string): void => onEvent?.({ kind: 'store-found', store: location })
   try {
     return await openRegister(store, cluster, { startsWithoutClients: true, onPlace })
   } catch (cause) {
@@ -40,13 +40,13 @@ export class StoreTransport implements RenewableTransport {
   /** The address that other nodes dial. */
   peerAddress = ''
   readonly local: PeerIdentity
-  readonly #options: StartOptions
+  readonly #options: IncarnationOptions
   readonly #register: HostRegister
   #ofPeers: RenewableTransport
   #ofClients: RenewableTransport | undefined
   #accept: (channel: Channel) => void = () => undefined
 
-  constructor(options: StartOptions, register: HostRegister, identity: PeerIdentity) {
+  constructor(options: IncarnationOptions, register: HostRegister, identity: PeerIdentity) {
     this.local = identity
     this.#options = options
     this.#register = register

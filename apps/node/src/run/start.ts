@@ -26,7 +26,7 @@ import {
 import { SHARED_FRAME_BYTES } from '@holdfast/transport/internal'
 import { setImmediate, timeOfDay } from '@holdfast/transport/timers'
 import { acceptChannel } from '../gateway/accept-channel.ts'
-import { createFrontDesk, type FrontDesk } from '../gateway/front-desk.ts'
+import { createSessionDispatcher, type SessionDispatcher } from '../gateway/front-desk.ts'
 import { createGateway, GATEWAY_LIMITS, type Gateway } from '../gateway/gateway.ts'
 import { hotMessages } from '../gateway/hot-messages.ts'
 import type { EngineNow } from '../gateway/local-port.ts'
@@ -36,7 +36,7 @@ import { watchLongWaits } from '../host/long-waits.ts'
 import { watchMemory } from '../host/memory.ts'
 import type { RecordStore } from '../host/record-store.ts'
 import { releaseOfNode } from '../host/release.ts'
-import { markSaved, timeOfMark } from '../host/saved-mark.ts'
+import { restartMarkerTime, setRestartMarker } from '../host/saved-mark.ts'
 import type { Running } from '../http/metrics.ts'
 import {
   createNodeMachine,
@@ -51,10 +51,10 @@ import { timingOf } from '../options/check-options.ts'
 import { messageOf } from '../options/errors.ts'
 import type { NodeEvent } from '../options/events.ts'
 import { EarlyChannels } from './early-channels.ts'
-import { listenMsOf, unlistedVoters } from './listen-first.ts'
+import { bootstrapDelayMs, unlistedVoters } from './listen-first.ts'
 import { membershipOptions } from './membership-options.ts'
 import { StoreTransport } from './on-store.ts'
-import { defaultTransport, listen, publishToken, type StartOptions } from './way-in.ts'
+import { defaultTransport, type IncarnationOptions, listen, publishToken } from './way-in.ts'
 
 /** Why a node stopped. `reason` is human-readable. */
 export interface StartEnd {
@@ -63,7 +63,10 @@ export interface StartEnd {
 }
 
 /** Starts an incarnation. Rejects with `NodeError`: `listen-failed`, `store-unusable`. */
-export async function beginStart(options: StartOptions, store: RecordStore): Promise<Start> {
+export async function startIncarnation(
+  options: IncarnationOptions,
+  store: RecordStore,
+): Promise<RunningIncarnation> {
   const incarnation = randomBytes(8).toString('hex')
   const cluster = options.cluster ?? 'holdfast'
   const identity: PeerIdentity = { cluster, node: options.name, incarnation, role: 'peer' }
@@ -75,7 +78,7 @@ export async function beginStart(options: StartOptions, store: RecordStore): Pro
     const hasPeerAddress = transport instanceof StoreTransport
     const address = hasPeerAddress ? listened : (options.advertise ?? listened)
     const withdrawToken = await publishToken(options, listened)
-    const start = new Start({
+    const start = new RunningIncarnation({
       options,
       store,
       transport,
@@ -83,9 +86,9 @@ export async function beginStart(options: StartOptions, store: RecordStore): Pro
       address,
       peerAddress: hasPeerAddress ? transport.peerAddress : address,
       listened,
-      markedAt: await timeOfMark(listened),
+      markedAt: await restartMarkerTime(listened),
       withdrawToken,
-      listenMs: await listenMsOf(options),
+      listenMs: await bootstrapDelayMs(options),
     })
     start.run()
     early.passTo((channel) => start.accept(channel))
@@ -97,7 +100,7 @@ export async function beginStart(options: StartOptions, store: RecordStore): Pro
   }
 }
 
-function webSockets(options: StartOptions, identity: PeerIdentity): Transport {
+function webSockets(options: IncarnationOptions, identity: PeerIdentity): Transport {
   const { register } = options
   return register === undefined
     ? defaultTransport(options, identity)
@@ -105,7 +108,7 @@ function webSockets(options: StartOptions, identity: PeerIdentity): Transport {
 }
 
 interface Parts {
-  readonly options: StartOptions
+  readonly options: IncarnationOptions
   readonly store: RecordStore
   readonly transport: Transport
   readonly incarnation: Incarnation
@@ -120,16 +123,16 @@ interface Parts {
 }
 
 /** One incarnation of a node: its state machine, clock, sockets and disk. */
-export class Start {
+export class RunningIncarnation {
   /** The address that others dial. */
   readonly address: string
-  readonly desk: FrontDesk
+  readonly dispatcher: SessionDispatcher
   readonly #parts: Parts
   readonly #gateway: Gateway
   readonly #peers: PeerDirectory
   readonly #over = Promise.withResolvers<StartEnd>()
   readonly #clock = createSystemClock()
-  readonly #peerWatch = new PeerWatch((news) => this.#tell(news), this.#clock.now)
+  readonly #peerWatch = new PeerWatch((event) => this.#notify(event), this.#clock.now)
   #driver: Driver<NodeInput> | undefined
   #machine: NodeMachine | undefined
   #closing: Promise<void> | undefined
@@ -142,18 +145,19 @@ export class Start {
     const { options, transport } = parts
     this.address = parts.address
     this.#parts = parts
-    this.desk = createFrontDesk((input) => this.put(input))
+    this.dispatcher = createSessionDispatcher((input) => this.put(input))
     this.#gateway = createGateway({
-      desk: this.desk,
+      dispatcher: this.dispatcher,
       frameBytesMax: Math.min(transport.limits.frameBytesMax, SHARED_FRAME_BYTES),
       limits: { ...GATEWAY_LIMITS, allUnreadMax: memoryForUnread(), ...options.limits },
-      onTurnedAway: (client, reason) => this.#tell({ kind: 'client-turned-away', client, reason }),
-      onSession: (news) => this.#tell(news),
+      onTurnedAway: (client, reason) =>
+        this.#notify({ kind: 'client-turned-away', client, reason }),
+      onSession: (event) => this.#notify(event),
       forUser: options.access?.guard({
-        desk: this.desk,
+        dispatcher: this.dispatcher,
         put: (input) => this.put(input),
         engine: () => this.#machine?.engine,
-        tell: (event) => this.#tell(event),
+        notify: (event) => this.#notify(event),
       }),
     })
     const { frameBytesMax } = transport.limits
@@ -191,7 +195,7 @@ export class Start {
   run(): void {
     const { options, store, incarnation, peerAddress: address, listenMs } = this.#parts
     const { value: record, notice } = store
-    if (notice !== undefined) this.#tell({ kind: 'store-repaired', reason: notice })
+    if (notice !== undefined) this.#notify({ kind: 'store-repaired', reason: notice })
     const machine = createNodeMachine({
       membership: membershipOptions(options, { incarnation, address, record, listenMs }),
       storeName: options.store?.description,
@@ -214,11 +218,11 @@ export class Start {
     if (options.access) this.put({ kind: 'access-read', digest: options.access.users.digest })
     this.#endMemoryWatch = watchMemory({
       put: (input) => this.put(input),
-      tell: (event) => this.#tell(event),
+      notify: (event) => this.#notify(event),
     })
-    const { onEvent: tell } = options
+    const { onEvent: notify } = options
     const watch = { engine: machine.engine, now: this.#clock.now, isOver: () => this.isOver }
-    if (tell !== undefined) void watchLongWaits({ ...watch, tell })
+    if (notify !== undefined) void watchLongWaits({ ...watch, notify })
   }
 
   accept(channel: Channel): void {
@@ -241,7 +245,7 @@ export class Start {
 
   #hasRoom(session: number | undefined): void {
     if (session === undefined) this.#takesPackets = true
-    else this.desk.hasRoom(session)
+    else this.dispatcher.hasRoom(session)
   }
 
   /** The state of the node and its cluster, as this incarnation sees it. */
@@ -279,7 +283,7 @@ export class Start {
       events.push(output.event)
       const next = outputs[at + 1]
       if (next?.kind === 'session' && next.session === output.session) continue
-      this.desk.deliver(output.session, events)
+      this.dispatcher.deliver(output.session, events)
       events = []
     }
   }
@@ -301,7 +305,7 @@ export class Start {
       case 'observed':
         if (output.fact.kind === 'membership') this.#peerWatch.onFact(output.fact.fact)
         if (output.fact.kind === 'installed') this.#onInstalled()
-        this.#tell(output.fact)
+        this.#notify(output.fact)
         break
       case 'stopped':
         this.#closing ??= this.#close({ why: output.why, reason: output.reason })
@@ -317,7 +321,7 @@ export class Start {
     if (this.#isOutgrown) return
     const voters = unlistedVoters(this.#parts.options, this.#machine?.view)
     this.#isOutgrown = voters.length > 0
-    if (this.#isOutgrown) this.#tell({ kind: 'outgrown', voters })
+    if (this.#isOutgrown) this.#notify({ kind: 'outgrown', voters })
   }
 
   /**
@@ -338,11 +342,11 @@ export class Start {
   async #store({ write, record, hasSaved }: Extract<NodeOutput, { kind: 'store' }>): Promise<void> {
     try {
       await this.#parts.store.write(record)
-      if (hasSaved !== undefined) await markSaved(this.#parts.listened, hasSaved)
+      if (hasSaved !== undefined) await setRestartMarker(this.#parts.listened, hasSaved)
       this.put({ kind: 'stored', write, timeOfDay: timeOfDay() })
     } catch (error) {
       const reason = messageOf(error)
-      this.#tell({ kind: 'store-failed', reason })
+      this.#notify({ kind: 'store-failed', reason })
       this.put({ kind: 'store-failed', write, reason })
     }
   }
@@ -353,7 +357,7 @@ export class Start {
       this.put({ kind: 'fenced', node, incarnation, withClients: fenced === 'node-and-clients' })
     } catch (error) {
       const reason = messageOf(error)
-      this.#tell({ kind: 'fence-failed', node, reason })
+      this.#notify({ kind: 'fence-failed', node, reason })
       this.put({ kind: 'fence-failed', node, incarnation })
     }
   }
@@ -364,7 +368,7 @@ export class Start {
     // The last messages to sessions and peers were queued in this turn, and need an event loop iteration to
     // be flushed.
     await new Promise((resolve) => setImmediate(resolve))
-    this.desk.closeAll()
+    this.dispatcher.closeAll()
     await new Promise((resolve) => setImmediate(resolve))
     this.#peers.close()
     await this.#parts.transport.close()
@@ -378,10 +382,10 @@ export class Start {
     if (fact.kind === 'dial-failed') {
       this.put({ kind: 'peer-down', node: fact.node, reason: fact.reason })
     }
-    this.#tell({ kind: 'peer', fact })
+    this.#notify({ kind: 'peer', fact })
   }
 
-  #tell(event: NodeEvent): void {
+  #notify(event: NodeEvent): void {
     this.#parts.options.onEvent?.(event)
   }
 }

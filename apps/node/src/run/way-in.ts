@@ -14,7 +14,7 @@ import { messageOf, NodeError } from '../options/errors.ts'
 import type { NodeOptions, NodeTls } from '../options/options.ts'
 import type { Access } from '../rights/access.ts'
 
-export type StartOptions = NodeOptions & {
+export type IncarnationOptions = NodeOptions & {
   readonly clientToken: string
   readonly tally?: Tally
   readonly register?: HostRegister | undefined
@@ -25,7 +25,7 @@ export type StartOptions = NodeOptions & {
  * Creates the transport from the configured address and credentials. If no peer has a WebSocket address, the
  * node advertises a plain one too.
  */
-export function defaultTransport(options: StartOptions, identity: PeerIdentity): Transport {
+export function defaultTransport(options: IncarnationOptions, identity: PeerIdentity): Transport {
   const { peers = [] } = options
   const isPlain = peers.length > 0 && !peers.some(({ address }) => /^ws/i.test(address))
   return bothProtocols(transportOptions(options, identity), isPlain)
@@ -43,7 +43,7 @@ export function bothProtocols(
 }
 
 export function transportOptions(
-  options: StartOptions,
+  options: IncarnationOptions,
   identity: PeerIdentity,
 ): SocketTransportOptions {
   const { host = '127.0.0.1', port = 7400 } = options.listen ?? {}
@@ -89,13 +89,14 @@ export function renewTls(transport: Transport | RenewableTransport, tls: NodeTls
 
 /** Lets programs of the same user on this machine find the client token. */
 export async function publishToken(
-  { transport, socketPath, clientToken, onEvent }: StartOptions,
+  { transport, socketPath, clientToken, onEvent }: IncarnationOptions,
   address: string,
 ): Promise<() => Promise<void>> {
   const withdrawals: (() => Promise<void>)[] = []
-  for (const place of transport === undefined ? [loopbackPort(address), socketPath] : []) {
+  for (const endpoint of transport === undefined ? [loopbackPort(address), socketPath] : []) {
     try {
-      if (place !== undefined) withdrawals.push(await publishLoopbackToken(place, clientToken))
+      if (endpoint !== undefined)
+        withdrawals.push(await publishLoopbackToken(endpoint, clientToken))
     } catch (error) {
       // Not fatal: clients can still be given the token as an option.
       onEvent?.({ kind: 'token-not-published', reason: messageOf(error) })

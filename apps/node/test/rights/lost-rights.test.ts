@@ -215,7 +215,7 @@ function losingSession() {
     user: new User(after),
     placesOf: () => [[1, { space: 'lost', pendingCall: 2 }]],
     pass: (call) => passed.push(call),
-    tell: (event) => told.push(event),
+    notify: (event) => told.push(event),
   }
   return { session, passed, told, lost: new LostRights(session) }
 }

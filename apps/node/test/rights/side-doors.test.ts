@@ -3,7 +3,7 @@ import { ForbiddenError } from '@holdfast/client'
 import { leaderElection, runOnce, semaphore } from '@holdfast/client/recipes'
 import { webLocks } from '@holdfast/client/web-locks'
 import { expect, test } from 'vitest'
-import { decide } from '../../src/rights/decide.ts'
+import { authorize } from '../../src/rights/decide.ts'
 import { User } from '../../src/rights/user.ts'
 import { visibleTo } from '../../src/rights/visible.ts'
 import { attachRaw } from '../raw-client.ts'
@@ -167,7 +167,7 @@ test.for(['payroll', 'billing/x'])('a deadlock through %s hides that part', asyn
 
 test.for(['shutdown', 'constructor', '__proto__'])('the unknown call %s is forbidden', (kind) => {
   const caller = { user: new User(ops), placeOf: () => undefined }
-  expect(decide(caller, { kind, call: 1 })?.reason).toMatch(/^user ops has no right/)
+  expect(authorize(caller, { kind, call: 1 })?.reason).toMatch(/^user ops has no right/)
 })
 
 test.for([

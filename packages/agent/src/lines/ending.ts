@@ -1,9 +1,9 @@
 import type { CompletionEvent } from '@holdfast/session'
 import { hexOfBytes } from './hex.ts'
-import type { Ending } from './words.ts'
+import type { CallResult } from './words.ts'
 
 /** Converts a completion event to the fields of a protocol line. */
-export function endingOf(completion: CompletionEvent): Ending {
+export function callResultOf(completion: CompletionEvent): CallResult {
   const { outcome, mode, token, range, value, demoted, alternate, reason, code } = completion
   return {
     outcome,

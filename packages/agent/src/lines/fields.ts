@@ -4,27 +4,27 @@ import { lockModes } from '@holdfast/session'
 export interface Field {
   readonly is: (value: unknown) => boolean
   /** Ends the sentence "… must be". */
-  readonly words: string
+  readonly expected: string
 }
 
 const isText = (value: unknown): value is string => typeof value === 'string'
 export const isCount = (value: unknown): value is number =>
   Number.isSafeInteger(value) && (value as number) >= 0
 
-const count: Field = { is: isCount, words: 'a whole number from 0 to 2^53 - 1' }
-const text: Field = { is: isText, words: 'a text' }
-const flag: Field = { is: (value) => typeof value === 'boolean', words: 'true or false' }
+const count: Field = { is: isCount, expected: 'a whole number from 0 to 2^53 - 1' }
+const text: Field = { is: isText, expected: 'a text' }
+const flag: Field = { is: (value) => typeof value === 'boolean', expected: 'true or false' }
 const hex: Field = {
   is: (value) => isText(value) && value.length <= 2_048 && /^([\da-f]{2})*$/i.test(value),
-  words: 'a text of two hexadecimal digits for each byte, and at most 1,024 bytes',
+  expected: 'a text of two hexadecimal digits for each byte, and at most 1,024 bytes',
 }
-const place: Field = {
+const offset: Field = {
   is: (value) => isText(value) && /^\d{1,20}$/.test(value) && BigInt(value) < 1n << 64n,
-  words: 'a decimal text from "0" to 2^64 - 1',
+  expected: 'a decimal text from "0" to 2^64 - 1',
 }
 const oneOf = (...all: readonly string[]): Field => ({
   is: (value) => isText(value) && all.includes(value),
-  words: `one of ${all.join(', ')}`,
+  expected: `one of ${all.join(', ')}`,
 })
 
 const onLock = { call: count, lock: count }
@@ -42,9 +42,9 @@ const first = {
   notify: flag,
   persistent: flag,
 }
-const terms = {
-  start: place,
-  end: place,
+const params = {
+  start: offset,
+  end: offset,
   noQueue: flag,
   timeoutMs: count,
   priority: count,
@@ -83,7 +83,7 @@ export const FORMS: ReadonlyMap<unknown, Form> = new Map(
     heard: form(['recall'], { recall: count }),
     request: form(NUMBERS, {
       ...first,
-      ...terms,
+      ...params,
       alone: flag,
       label: text,
       expedite: flag,
@@ -92,7 +92,7 @@ export const FORMS: ReadonlyMap<unknown, Form> = new Map(
     adopt: form(NUMBERS, first),
     convert: form([...NUMBERS, 'mode'], {
       ...onLock,
-      ...terms,
+      ...params,
       ...write,
       mode,
       useValue: flag,

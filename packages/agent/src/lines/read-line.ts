@@ -10,7 +10,7 @@ type Fields = Record<string, unknown>
 const KEY_SHOWN_MAX = 20
 const KINDS = [...FORMS.keys()].join(', ')
 /** Fields that are converted or renumbered for the session, instead of being passed through. */
-const NO_TERMS: ReadonlySet<string> = new Set(
+const TRANSLATED_FIELDS: ReadonlySet<string> = new Set(
   'kind call lock parent space spaceHex name nameHex start end value'.split(' '),
 )
 
@@ -55,7 +55,7 @@ function checked(given: Fields, form: Form): Fields {
     const [value, field] = [given[key], form.fields.get(key)]
     if (value === null) continue
     if (field === undefined) throw new TypeError(unknownField(key, `${given['kind']}`, form))
-    if (!field.is(value)) throw new TypeError(`${key} must be ${field.words}`)
+    if (!field.is(value)) throw new TypeError(`${key} must be ${field.expected}`)
     fields[key] = value
   }
   for (const key of form.needs)
@@ -74,11 +74,11 @@ function callOf(fields: Fields): CallLine {
   const [space, name] = [nameIn(fields, 'space', 'spaceHex'), nameIn(fields, 'name', 'nameHex')]
   if (name === undefined && (kind === 'request' || kind === 'adopt'))
     throw new TypeError(`${kind} needs the field name, or nameHex`)
-  const terms: Fields = {}
-  for (const key in fields) if (!NO_TERMS.has(key)) terms[key] = fields[key]
-  if (fields['value'] !== undefined) terms['value'] = bytesOfHex(fields['value'] as string)
-  if ((fields['start'] ?? fields['end']) !== undefined) terms['range'] = rangeIn(fields)
-  return { kind, call, lock, parent, space, name, terms }
+  const params: Fields = {}
+  for (const key in fields) if (!TRANSLATED_FIELDS.has(key)) params[key] = fields[key]
+  if (fields['value'] !== undefined) params['value'] = bytesOfHex(fields['value'] as string)
+  if ((fields['start'] ?? fields['end']) !== undefined) params['range'] = rangeIn(fields)
+  return { kind, call, lock, parent, space, name, params }
 }
 
 function nameIn(fields: Fields, textKey: string, hexKey: string): string | undefined {

@@ -20,11 +20,11 @@ export interface CallLine {
   readonly parent: number | undefined
   readonly space: string | undefined
   readonly name: string | undefined
-  readonly terms: Readonly<Record<string, unknown>>
+  readonly params: Readonly<Record<string, unknown>>
 }
 
 /** An invalid line, with whichever ids could be parsed. */
-export interface WrongLine {
+export interface InvalidLine {
   readonly kind: 'wrong'
   readonly reason: string
   readonly call?: number | undefined
@@ -36,10 +36,10 @@ export type ProgramLine =
   | { readonly kind: 'ping'; readonly sent: number }
   | { readonly kind: 'heard'; readonly recall: number }
   | CallLine
-  | WrongLine
+  | InvalidLine
 
 /** How a call has ended. A field that is `undefined` is not written. */
-export interface Ending {
+export interface CallResult {
   readonly outcome: Outcome | 'done'
   readonly mode?: LockMode | undefined
   readonly token?: string | undefined
@@ -55,7 +55,7 @@ export interface Ending {
 }
 
 /** Why a lock was lost, or why the agent stopped serving a program. */
-export interface Why {
+export interface EndCause {
   readonly reason: string
   readonly detail?: string | undefined
 }
@@ -68,9 +68,9 @@ export type AgentLine =
       readonly kind: 'completion'
       readonly call: number
       readonly lock: number | undefined
-    } & Ending)
+    } & CallResult)
   | { readonly kind: 'blocking'; readonly lock: number; readonly mode: LockMode }
-  | ({ readonly kind: 'lost'; readonly lock: number } & Why)
+  | ({ readonly kind: 'lost'; readonly lock: number } & EndCause)
   | { readonly kind: 'recall'; readonly recall: number }
   | { readonly kind: 'refused'; readonly reason: string }
-  | ({ readonly kind: 'closed' } & Why)
+  | ({ readonly kind: 'closed' } & EndCause)

@@ -20,16 +20,16 @@
 import { earliestOf, type Instant, type Machine, type Millis } from '@holdfast/primitives'
 import {
   type AgentLine,
-  type Ending,
+  type CallResult,
+  type EndCause,
   type Hello,
+  type InvalidLine,
   PROTOCOL_VERSION,
   type ProgramLine,
-  type Why,
-  type WrongLine,
 } from '../lines/words.ts'
 import { Calls, DEFAULT_SPACE } from './calls.ts'
 import { Gate } from './gate.ts'
-import { Loan } from './loan.ts'
+import { Sublease } from './loan.ts'
 import type { SpaceCounts } from './space-counts.ts'
 import type { AgentInput, AgentOutput, OpenCall } from './words.ts'
 
@@ -42,23 +42,23 @@ const FINAL_ENDS: readonly string[] = ['revoked', 'refused']
 export class AgentMachine<Port> implements Machine<AgentInput<Port>, AgentOutput<Port>> {
   readonly #put = (output: AgentOutput<Port>): void => void this.#outputs.push(output)
   readonly #write = (line: AgentLine): void => this.#put({ kind: 'write', line })
-  readonly #loan = new Loan(this.#write)
-  readonly #gate = new Gate<Port>(this.#loan, this.#put)
+  readonly #sublease = new Sublease(this.#write)
+  readonly #gate = new Gate<Port>(this.#sublease, this.#put)
   readonly #calls = new Calls(this.#put)
   readonly #counts: SpaceCounts
   #outputs: AgentOutput<Port>[] = []
   #phase: 'new' | 'connecting' | 'serving' | 'closed' | 'finished' = 'new'
-  #heardAt: Instant
+  #lastLineAt: Instant
   #hello: Hello | undefined
 
   constructor(counts: SpaceCounts, now: Instant) {
     this.#counts = counts
-    this.#heardAt = now
+    this.#lastLineAt = now
   }
 
   handle(input: AgentInput<Port>, now: Instant): void {
     if (input.kind === 'trust') {
-      this.#loan.trustedUntil = input.until
+      this.#sublease.trustedUntil = input.until
       return
     }
     if (input.kind === 'program-gone') this.#onProgramGone()
@@ -67,7 +67,7 @@ export class AgentMachine<Port> implements Machine<AgentInput<Port>, AgentOutput
       this.#review(now)
       this.#gate.put(input, now)
     } else if (!this.#isOver) this.#take(input, now)
-    this.#judge(now)
+    this.#checkDeadlines(now)
   }
 
   drain(): readonly AgentOutput<Port>[] {
@@ -77,7 +77,7 @@ export class AgentMachine<Port> implements Machine<AgentInput<Port>, AgentOutput
   }
 
   deadline(): Instant | undefined {
-    const own = this.#phase === 'closed' ? this.#loan.doubtUntil : this.#silentAt
+    const own = this.#phase === 'closed' ? this.#sublease.doubtUntil : this.#silentAt
     return earliestOf(own, this.#gate.deadline())
   }
 
@@ -90,37 +90,39 @@ export class AgentMachine<Port> implements Machine<AgentInput<Port>, AgentOutput
   }
 
   get #silentAt(): Instant | undefined {
-    if (this.#phase === 'new') return this.#heardAt + HELLO_MS
+    if (this.#phase === 'new') return this.#lastLineAt + HELLO_MS
     if (!this.#holds) return undefined
-    return Math.max(this.#loan.until, this.#heardAt + SILENCE_MS) + (this.#hello?.mayBlockMs ?? 0) // A4
+    return (
+      Math.max(this.#sublease.until, this.#lastLineAt + SILENCE_MS) + (this.#hello?.mayBlockMs ?? 0)
+    ) // A4
   }
 
   #review(now: Instant): void {
-    if (this.#holds) this.#loan.review(true, now)
+    if (this.#holds) this.#sublease.review(true, now)
   }
 
-  #judge(now: Instant): void {
+  #checkDeadlines(now: Instant): void {
     if (now >= (this.#silentAt ?? Number.POSITIVE_INFINITY)) {
-      const seconds = ((now - this.#heardAt) / 1_000).toFixed(1)
+      const seconds = ((now - this.#lastLineAt) / 1_000).toFixed(1)
       this.#close({ reason: 'stalled', detail: `this program sent no line for ${seconds} s` })
     }
     this.#review(now)
     if (!this.#gate.isEmpty) this.#gate.release(now)
-    if (!this.#gate.isEmpty && this.#phase === 'serving') this.#loan.recall()
-    if (this.#phase !== 'closed' || now < this.#loan.doubtUntil) return
+    if (!this.#gate.isEmpty && this.#phase === 'serving') this.#sublease.recall()
+    if (this.#phase !== 'closed' || now < this.#sublease.doubtUntil) return
     this.#phase = 'finished'
     this.#put({ kind: 'finished' })
   }
 
   #take(input: AgentInput<Port>, now: Instant): void {
     if (input.kind === 'line') this.#onLine(input.line, now)
-    else if (input.kind === 'completed') this.#onCompleted(input.open, input.ending, now)
+    else if (input.kind === 'completed') this.#onCompleted(input.open, input.result, now)
     else if (input.kind === 'unlocked') this.#calls.forget(input.lock)
     else if (input.kind === 'blocking')
       this.#write({ kind: 'blocking', lock: input.lock.own, mode: input.mode })
     else if (input.kind === 'lost') {
       this.#calls.forget(input.lock)
-      this.#loan.onLoss()
+      this.#sublease.onLoss()
       this.#write({ kind: 'lost', lock: input.lock.own, ...input.why })
     } else if (input.kind === 'connected') {
       this.#phase = 'serving'
@@ -131,18 +133,18 @@ export class AgentMachine<Port> implements Machine<AgentInput<Port>, AgentOutput
   }
 
   #onLine(line: ProgramLine, now: Instant): void {
-    this.#heardAt = now
+    this.#lastLineAt = now
     if (this.#phase === 'new') this.#onFirstLine(line)
     else if (line.kind === 'wrong') this.#refuse(line)
-    else if (line.kind === 'ping') this.#loan.onPing(line.sent, this.#holds, now)
-    else if (line.kind === 'heard') this.#loan.onHeard(line.recall)
+    else if (line.kind === 'ping') this.#sublease.onPing(line.sent, this.#holds, now)
+    else if (line.kind === 'heard') this.#sublease.onHeard(line.recall)
     else if (line.kind === 'hello') this.#refuse({ reason: 'a connection has only one hello' })
     else if (this.#phase === 'connecting')
       this.#refuse({ ...line, reason: 'wait for the answer to hello' })
     else if (line.kind === 'count')
       this.#calls.answer(
         line,
-        this.#counts.change(this.#hello?.token, line.space ?? DEFAULT_SPACE, line.terms['change']),
+        this.#counts.change(this.#hello?.token, line.space ?? DEFAULT_SPACE, line.params['change']),
       )
     else this.#calls.add(line)
   }
@@ -154,33 +156,33 @@ export class AgentMachine<Port> implements Machine<AgentInput<Port>, AgentOutput
       this.#put({ kind: 'connect', hello: line })
       return
     }
-    const fault = line.kind === 'wrong' ? `: ${line.reason}` : ''
-    this.#close({ reason: 'refused', detail: `the first line must be a hello${fault}` })
+    const problem = line.kind === 'wrong' ? `: ${line.reason}` : ''
+    this.#close({ reason: 'refused', detail: `the first line must be a hello${problem}` })
   }
 
-  #refuse({ call, lock, reason }: Omit<WrongLine, 'kind'>): void {
+  #refuse({ call, lock, reason }: Omit<InvalidLine, 'kind'>): void {
     if (call === undefined) this.#write({ kind: 'refused', reason })
     else this.#calls.answer({ call, lock }, { outcome: 'refused', reason })
   }
 
-  #onCompleted(open: OpenCall, ending: Ending, now: Instant): void {
-    if (ending.outcome === 'granted') this.#loan.review(this.#holds, now) // A2
-    this.#calls.onCompleted(open, ending)
+  #onCompleted(open: OpenCall, result: CallResult, now: Instant): void {
+    if (result.outcome === 'granted') this.#sublease.review(this.#holds, now) // A2
+    this.#calls.onCompleted(open, result)
   }
 
-  #onSessionEnded(why: Why): void {
+  #onSessionEnded(why: EndCause): void {
     if (this.#calls.mayRenew && !FINAL_ENDS.includes(why.reason)) this.#calls.renew()
     else this.#close(why)
   }
 
   #onProgramGone(): void {
     this.#close({ reason: 'asked' })
-    this.#loan.forgive()
+    this.#sublease.clearOutstanding()
   }
 
-  #close(why: Why): void {
+  #close(why: EndCause): void {
     if (this.#isOver) return
-    if (this.#holds) this.#loan.onLoss() // A3
+    if (this.#holds) this.#sublease.onLoss() // A3
     this.#phase = 'closed'
     this.#write({ kind: 'closed', ...why })
     this.#put({ kind: 'close-session' })

@@ -1,11 +1,11 @@
 /** The locks and open calls of a program. Each call ends in one completion, unless the program gets `closed`. */
-import type { CallLine, Ending } from '../lines/words.ts'
+import type { CallLine, CallResult } from '../lines/words.ts'
 import type { CallOutput, OpenCall, ProgramLock } from './words.ts'
 
 const OPEN_CALLS_MAX = 10_000
 export const DEFAULT_SPACE = 'default'
 
-const refused = (reason: string): Ending => ({ outcome: 'refused', reason })
+const refused = (reason: string): CallResult => ({ outcome: 'refused', reason })
 const isFirst = ({ kind }: CallLine): boolean => kind === 'request' || kind === 'adopt'
 
 export class Calls {
@@ -25,9 +25,9 @@ export class Calls {
   }
 
   add(line: CallLine): void {
-    const fault = this.#faultOf(line)
-    if (fault === undefined) this.#begin(this.#newCall(line))
-    else this.answer(line, fault)
+    const problem = this.#refusalOf(line)
+    if (problem === undefined) this.#begin(this.#newCall(line))
+    else this.answer(line, problem)
   }
 
   #newCall(line: CallLine): OpenCall {
@@ -40,16 +40,16 @@ export class Calls {
   }
 
   /** Ends a call that was never open. */
-  answer({ call, lock }: Pick<CallLine, 'call' | 'lock'>, ending: Ending): void {
-    this.#put({ kind: 'write', line: { kind: 'completion', call, lock, ...ending } })
+  answer({ call, lock }: Pick<CallLine, 'call' | 'lock'>, result: CallResult): void {
+    this.#put({ kind: 'write', line: { kind: 'completion', call, lock, ...result } })
   }
 
-  #faultOf(line: CallLine): Ending | undefined {
+  #refusalOf(line: CallLine): CallResult | undefined {
     const { kind, lock, parent } = line
     const known = this.#locks.get(lock ?? -1)
     // Unlock and cancel are exempt from the quota, but only for a few open calls per lock.
-    const isWayOut = (kind === 'unlock' || kind === 'cancel') && (known?.calls ?? 0) < 4
-    if (this.#open.size >= OPEN_CALLS_MAX && !isWayOut)
+    const isRelease = (kind === 'unlock' || kind === 'cancel') && (known?.calls ?? 0) < 4
+    if (this.#open.size >= OPEN_CALLS_MAX && !isRelease)
       return { ...refused(`${OPEN_CALLS_MAX} calls are open: let some of them end`), code: 'quota' }
     if (lock === undefined) return undefined
     if (!isFirst(line)) return known ? undefined : refused(`there is no lock ${lock} any more`)
@@ -83,8 +83,8 @@ export class Calls {
    * calls wait behind it.
    */
   #follow(first: OpenCall, open: OpenCall): void {
-    const { kind, terms } = open.line
-    if (kind === 'convert' || terms['subtree'] === 'below') return
+    const { kind, params } = open.line
+    if (kind === 'convert' || params['subtree'] === 'below') return
     const outcome = kind === 'cancel' ? 'cancelled' : 'unlocked'
     const others = first.lock?.calls === 2 ? [first, open] : this.#openOn(first.lock)
     for (const one of others) this.#end(one, { outcome })
@@ -105,25 +105,25 @@ export class Calls {
     for (const open of this.#open) if (!open.isSent) this.#begin(open)
   }
 
-  onCompleted(open: OpenCall, ending: Ending): void {
+  onCompleted(open: OpenCall, result: CallResult): void {
     const { lock } = open
     const isPlain = lock?.first === open && lock.calls === 1 && lock.parent === undefined
-    if (ending.code === 'leaving' && isPlain) {
+    if (result.code === 'leaving' && isPlain) {
       // The request goes to the session's next node.
       open.isSent = false
       this.#findSession()
-    } else this.#end(open, ending)
+    } else this.#end(open, result)
   }
 
-  #end(open: OpenCall, ending: Ending): void {
+  #end(open: OpenCall, result: CallResult): void {
     if (!this.#open.delete(open)) return
     const { line, lock } = open
     if (lock !== undefined) lock.calls -= 1
-    if (lock?.first === open) this.#onFirstEnded(lock, ending)
-    this.answer(line, ending)
+    if (lock?.first === open) this.#onFirstEnded(lock, result)
+    this.answer(line, result)
   }
 
-  #onFirstEnded(lock: ProgramLock, { outcome }: Ending): void {
+  #onFirstEnded(lock: ProgramLock, { outcome }: CallResult): void {
     lock.first = undefined
     lock.isHeld = outcome === 'granted'
     if (lock.isHeld) this.heldCount += 1
@@ -141,9 +141,9 @@ export class Calls {
    * a lasting effect.
    */
   get mayRenew(): boolean {
-    const mayLast = ({ line: { kind, terms }, lock, isSent }: OpenCall): boolean =>
+    const mayLast = ({ line: { kind, params }, lock, isSent }: OpenCall): boolean =>
       isSent &&
-      (kind === 'adopt' || kind === 'purge' || terms['persistent'] === true || !!lock?.parent)
+      (kind === 'adopt' || kind === 'purge' || params['persistent'] === true || !!lock?.parent)
     return this.heldCount === 0 && ![...this.#open].some(mayLast)
   }
 

@@ -15,16 +15,16 @@
  * keep the session alive.
  */
 import type { Instant } from '@holdfast/primitives'
-import type { Loan } from './loan.ts'
-import type { PortOrder } from './words.ts'
+import type { Sublease } from './loan.ts'
+import type { PortCommand } from './words.ts'
 
 export class Gate<Port> {
-  readonly #loan: Loan
-  readonly #pass: (order: PortOrder<Port>) => void
-  readonly #held = new Map<Port, PortOrder<Port>[]>()
+  readonly #sublease: Sublease
+  readonly #pass: (command: PortCommand<Port>) => void
+  readonly #held = new Map<Port, PortCommand<Port>[]>()
 
-  constructor(loan: Loan, pass: (order: PortOrder<Port>) => void) {
-    this.#loan = loan
+  constructor(sublease: Sublease, pass: (command: PortCommand<Port>) => void) {
+    this.#sublease = sublease
     this.#pass = pass
   }
 
@@ -32,12 +32,12 @@ export class Gate<Port> {
     return this.#held.size === 0
   }
 
-  put(order: PortOrder<Port>, now: Instant): void {
-    const queue = this.#held.get(order.port)
-    if (order.kind === 'send' && order.call.kind === 'ping') this.#pass(order)
-    else if (queue !== undefined) queue.push(order)
-    else if (now >= this.#dueAt(order)) this.#pass(order)
-    else this.#held.set(order.port, [order])
+  put(command: PortCommand<Port>, now: Instant): void {
+    const queue = this.#held.get(command.port)
+    if (command.kind === 'send' && command.call.kind === 'ping') this.#pass(command)
+    else if (queue !== undefined) queue.push(command)
+    else if (now >= this.#dueAt(command)) this.#pass(command)
+    else this.#held.set(command.port, [command])
   }
 
   /** Forwards all held commands that are due. */
@@ -45,18 +45,18 @@ export class Gate<Port> {
     for (const [port, queue] of [...this.#held]) {
       if (now < this.#dueAt(queue[0])) continue
       this.#held.delete(port)
-      for (const order of queue) this.put(order, now)
+      for (const command of queue) this.put(command, now)
     }
   }
 
   deadline(): Instant | undefined {
     if (this.isEmpty) return undefined
-    return Math.min(...[...this.#held.values()].map(([order]) => this.#dueAt(order)))
+    return Math.min(...[...this.#held.values()].map(([command]) => this.#dueAt(command)))
   }
 
-  #dueAt(order: PortOrder<Port> | undefined): Instant {
-    const kind = order?.kind === 'send' ? order.call.kind : undefined
-    const { doubtUntil, staleUntil, trustedUntil } = this.#loan
+  #dueAt(command: PortCommand<Port> | undefined): Instant {
+    const kind = command?.kind === 'send' ? command.call.kind : undefined
+    const { doubtUntil, staleUntil, trustedUntil } = this.#sublease
     if (kind === 'give-up' || kind === 'close') return doubtUntil
     if (kind !== 'confirm') return Number.NEGATIVE_INFINITY
     return staleUntil > trustedUntil ? Math.max(doubtUntil, staleUntil) : doubtUntil

@@ -12,12 +12,12 @@ import type { AgentLine } from '../lines/words.ts'
  * Agent and program share a host, so a time daemon slews both clocks alike. Beyond that, each may drift by 1
  * %.
  */
-const CLOCK_SHARE = 0.99 / 1.01
+const DRIFT_FACTOR = 0.99 / 1.01
 /** Unsolicited extensions are sent only within this time of a ping, so a frozen program gets no more time. */
 const AWAKE_MS: Millis = 1_000
 const NEVER: Instant = Number.NEGATIVE_INFINITY
 
-export class Loan {
+export class Sublease {
   /** When the session lease expires. */
   trustedUntil: Instant = NEVER
   /** The deadline of the last pong is no later than this, by the agent's clock. */
@@ -42,17 +42,17 @@ export class Loan {
 
   onPing(sent: number, holds: boolean, now: Instant): void {
     this.#ping = { sent, at: now }
-    this.#lend(holds)
+    this.#sendPong(holds)
   }
 
   /** Shortens a deadline that the session lease no longer covers, and extends one that is running low. */
   review(holds: boolean, now: Instant): void {
     const isAwake = now - (this.#ping?.at ?? NEVER) <= AWAKE_MS
     const isLow = this.trustedUntil > now && this.until - now < (this.trustedUntil - now) / 2
-    if (this.until > this.trustedUntil || (isAwake && isLow)) this.#lend(holds)
+    if (this.until > this.trustedUntil || (isAwake && isLow)) this.#sendPong(holds)
   }
 
-  #lend(holds: boolean): void {
+  #sendPong(holds: boolean): void {
     if (this.#ping === undefined) return
     const { sent, at } = this.#ping
     if (holds && this.until > this.trustedUntil) {
@@ -60,7 +60,7 @@ export class Loan {
       this.#awaited = undefined
     }
     this.until = this.trustedUntil
-    const trustMs = Math.max(0, Math.floor((this.until - at) * CLOCK_SHARE))
+    const trustMs = Math.max(0, Math.floor((this.until - at) * DRIFT_FACTOR))
     this.#write({ kind: 'pong', sent, trustMs })
   }
 
@@ -79,11 +79,11 @@ export class Loan {
   }
 
   onHeard(recall: number): void {
-    if (recall === this.#awaited) this.forgive()
+    if (recall === this.#awaited) this.clearOutstanding()
   }
 
   /** Call when the program has acknowledged all lines so far, or no longer relies on any lock. */
-  forgive(): void {
+  clearOutstanding(): void {
     this.staleUntil = NEVER
     this.doubtUntil = NEVER
   }

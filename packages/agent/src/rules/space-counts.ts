@@ -1,4 +1,4 @@
-import type { Ending } from '../lines/words.ts'
+import type { CallResult } from '../lines/words.ts'
 
 const SPACES_MAX = 4_096
 
@@ -10,7 +10,7 @@ export class SpaceCounts {
   readonly #byToken = new Map<string | undefined, Map<string, number>>()
 
   /** The result carries the count before the change. */
-  change(token: string | undefined, space: string, change: unknown): Ending {
+  change(token: string | undefined, space: string, change: unknown): CallResult {
     const counts = this.#byToken.get(token) ?? new Map<string, number>()
     this.#byToken.set(token, counts)
     const count = counts.get(space) ?? 0

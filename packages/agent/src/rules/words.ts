@@ -1,7 +1,14 @@
 /** Inputs and outputs of the state machine that serves one program. */
 import type { Instant } from '@holdfast/primitives'
 import type { LockMode, ResourceName, SessionCall } from '@holdfast/session'
-import type { AgentLine, CallLine, Ending, Hello, ProgramLine, Why } from '../lines/words.ts'
+import type {
+  AgentLine,
+  CallLine,
+  CallResult,
+  EndCause,
+  Hello,
+  ProgramLine,
+} from '../lines/words.ts'
 
 /** A lock of the program, from its request until it is gone. */
 export interface ProgramLock {
@@ -27,7 +34,7 @@ export interface OpenCall {
 }
 
 /** A command from the session to one of its node connections, identified by `port`. */
-export type PortOrder<Port> =
+export type PortCommand<Port> =
   | { readonly kind: 'send'; readonly port: Port; readonly call: SessionCall }
   | { readonly kind: 'hang-up'; readonly port: Port; readonly reason: string }
 
@@ -37,20 +44,20 @@ export type AgentInput<Port> =
   /** The program has closed its connection, or has died. Never report this when the agent closed it. */
   | { readonly kind: 'program-gone' }
   /** The agent stops, or the nodes refuse the program. */
-  | { readonly kind: 'stop'; readonly why: Why }
+  | { readonly kind: 'stop'; readonly why: EndCause }
   /** Answers `connect`. */
   | { readonly kind: 'connected' }
   /** Answers `find-session`: the session takes requests. */
   | { readonly kind: 'session-ready' }
   /** Precedes the session's `close`, and replaces the individual events for its locks and calls. */
-  | { readonly kind: 'session-ended'; readonly why: Why }
+  | { readonly kind: 'session-ended'; readonly why: EndCause }
   /** The expiry of the session lease. When it has changed, this precedes any other input. */
   | { readonly kind: 'trust'; readonly until: Instant }
-  | { readonly kind: 'completed'; readonly open: OpenCall; readonly ending: Ending }
+  | { readonly kind: 'completed'; readonly open: OpenCall; readonly result: CallResult }
   | { readonly kind: 'blocking'; readonly lock: ProgramLock; readonly mode: LockMode }
   | { readonly kind: 'unlocked'; readonly lock: ProgramLock }
-  | { readonly kind: 'lost'; readonly lock: ProgramLock; readonly why: Why }
-  | PortOrder<Port>
+  | { readonly kind: 'lost'; readonly lock: ProgramLock; readonly why: EndCause }
+  | PortCommand<Port>
 
 export type CallOutput =
   | { readonly kind: 'write'; readonly line: AgentLine }
@@ -66,4 +73,4 @@ export type AgentOutput<Port> =
   | { readonly kind: 'close-session' }
   /** The program no longer relies on any lock, and the last line is written. Close its connection. */
   | { readonly kind: 'finished' }
-  | PortOrder<Port>
+  | PortCommand<Port>

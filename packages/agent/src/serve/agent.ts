@@ -1,5 +1,5 @@
 import type { Readable, Writable } from 'node:stream'
-import type { Why } from '../lines/words.ts'
+import type { EndCause } from '../lines/words.ts'
 import { SpaceCounts } from '../rules/space-counts.ts'
 import { type AgentOptions, ServedProgram } from './served-program.ts'
 import { StreamWire } from './stream-wire.ts'
@@ -16,8 +16,11 @@ export interface Agent extends AsyncDisposable {
 }
 
 const PROGRAMS_MAX = 4_096
-const STOPPED: Why = { reason: 'agent-stopped', detail: 'the agent was stopped' }
-const FULL: Why = { reason: 'refused', detail: `the agent serves ${PROGRAMS_MAX} programs already` }
+const STOPPED: EndCause = { reason: 'agent-stopped', detail: 'the agent was stopped' }
+const FULL: EndCause = {
+  reason: 'refused',
+  detail: `the agent serves ${PROGRAMS_MAX} programs already`,
+}
 
 /** Creates an agent. It connects to a node when a program says hello. */
 export function createAgent(options: AgentOptions): Agent {

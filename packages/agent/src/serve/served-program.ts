@@ -2,7 +2,7 @@
 import { ConnectError, type ConnectOptions, SessionClosedError } from '@holdfast/client'
 import {
   type Alarm,
-  connectForAnother,
+  connectOnBehalf,
   createAlarm,
   type Session,
   type Sessions,
@@ -12,7 +12,7 @@ import type { Instant } from '@holdfast/primitives'
 import { messageOf } from '@holdfast/primitives/internal'
 import type { SessionCall, SessionPort, SessionPortEvents } from '@holdfast/session'
 import { delay } from '@holdfast/transport/timers'
-import type { Hello, ProgramLine, Why } from '../lines/words.ts'
+import type { EndCause, Hello, ProgramLine } from '../lines/words.ts'
 import { AgentMachine } from '../rules/agent-machine.ts'
 import type { SpaceCounts } from '../rules/space-counts.ts'
 import type { AgentInput, AgentOutput } from '../rules/words.ts'
@@ -47,7 +47,7 @@ export class ServedProgram {
   #sessions: Sessions | undefined
   /** The session that holds the program's locks. Cleared when its end is reported to the state machine. */
   #session: Session | undefined
-  #trustedUntil: Instant | undefined
+  #leaseUntil: Instant | undefined
   #isExecuting = false
 
   constructor(wire: Wire, options: AgentOptions, counts: SpaceCounts) {
@@ -63,7 +63,7 @@ export class ServedProgram {
   /** Takes the next line of the program. */
   onLine(line: ProgramLine): void {
     // Make the session check for a clock jump before the agent passes its lease on.
-    if (line.kind === 'ping') this.#session?.trusted()
+    if (line.kind === 'ping') this.#session?.isLeaseValid()
     this.#put({ kind: 'line', line })
   }
 
@@ -73,7 +73,7 @@ export class ServedProgram {
   }
 
   /** Notifies the program that its locks are lost, and frees them once it can no longer rely on them. */
-  stop(why: Why): void {
+  stop(why: EndCause): void {
     this.#put({ kind: 'stop', why })
   }
 
@@ -83,9 +83,9 @@ export class ServedProgram {
   #put(input: AgentInput<SessionPort>, from?: Session): void {
     const [machine, now] = [this.#machine, this.#now()]
     const { ended, trustedUntil = Number.NEGATIVE_INFINITY } = this.#session ?? {}
-    if (trustedUntil !== this.#trustedUntil)
+    if (trustedUntil !== this.#leaseUntil)
       machine.handle({ kind: 'trust', until: trustedUntil }, now)
-    this.#trustedUntil = trustedUntil
+    this.#leaseUntil = trustedUntil
     if (ended !== undefined) {
       this.#session = undefined
       machine.handle({ kind: 'session-ended', why: ended }, now)
@@ -127,11 +127,14 @@ export class ServedProgram {
       if (requireToken === true && token === undefined)
         throw new TypeError('this agent serves only programs that give a token of their own')
       const own = { ...options, name, signal, ...(token !== undefined && { token }) }
-      this.#sessions = await connectForAnother(addresses, own, (port) => this.#gated(port, hello))
+      this.#sessions = await connectOnBehalf(addresses, own, (port) => this.#gated(port, hello))
       if (signal.aborted) await this.#sessions.close()
       this.#put({ kind: 'connected' })
     } catch (error) {
-      this.stop({ reason: mayPass(error) ? 'unreachable' : 'refused', detail: messageOf(error) })
+      this.stop({
+        reason: isTransient(error) ? 'unreachable' : 'refused',
+        detail: messageOf(error),
+      })
     }
   }
 
@@ -154,7 +157,7 @@ export class ServedProgram {
       this.#session = await this.#sessions?.next(signal)
       this.#session?.onEnd(this.#tick)
     } catch (error) {
-      if (!mayPass(error)) throw error
+      if (!isTransient(error)) throw error
       await delay(RETRY_MS, undefined, { signal })
     }
   }
@@ -183,13 +186,13 @@ export class ServedProgram {
       ...events,
       onEvents: (all) => {
         events.onEvents?.(all)
-        if (this.#session?.trustedUntil !== this.#trustedUntil) this.#tick()
+        if (this.#session?.trustedUntil !== this.#leaseUntil) this.#tick()
       },
     }
   }
 }
 
-function mayPass(error: unknown): boolean {
+function isTransient(error: unknown): boolean {
   if (SessionClosedError.is(error)) return error.reason !== 'refused'
   return ConnectError.is(error) && error.attempts.some((one) => one.mayPass)
 }

@@ -2,11 +2,11 @@
 import { SessionClosedError } from '@holdfast/client'
 import type { Session } from '@holdfast/client/internal'
 import type { LockCall } from '@holdfast/session'
-import { endingOf } from '../lines/ending.ts'
-import type { Ending } from '../lines/words.ts'
+import { callResultOf } from '../lines/ending.ts'
+import type { CallResult } from '../lines/words.ts'
 import type { AgentInput, OpenCall, ProgramLock } from '../rules/words.ts'
 
-type Tell = (input: AgentInput<never>) => void
+type Emit = (input: AgentInput<never>) => void
 
 /** The fields that a session needs, and that a line may leave out. */
 const DEFAULTS: Readonly<Record<string, object>> = {
@@ -16,9 +16,9 @@ const DEFAULTS: Readonly<Record<string, object>> = {
 }
 
 /** `emit` receives the call's completion, and later events of the lock that it grants. */
-export function makeCall(session: Session, open: OpenCall, tell: Tell): void {
+export function makeCall(session: Session, open: OpenCall, emit: Emit): void {
   const { lock } = open
-  const end = (ending: Ending): void => tell({ kind: 'completed', open, ending })
+  const end = (result: CallResult): void => emit({ kind: 'completed', open, result })
   if (lock === undefined) {
     void askNode(session, open).then(end)
     return
@@ -27,27 +27,27 @@ export function makeCall(session: Session, open: OpenCall, tell: Tell): void {
     lockCallOf(open, lock, session.nextNumber()),
     {
       resource: lock.resource,
-      heardBlocking: (mode) => tell({ kind: 'blocking', lock, mode }),
-      heardUnlocked: () => tell({ kind: 'unlocked', lock }),
-      heardLost: (why) => tell({ kind: 'lost', lock, why }),
+      heardBlocking: (mode) => emit({ kind: 'blocking', lock, mode }),
+      heardUnlocked: () => emit({ kind: 'unlocked', lock }),
+      heardLost: (why) => emit({ kind: 'lost', lock, why }),
     },
-    (completion) => end(endingOf(completion)),
+    (completion) => end(callResultOf(completion)),
   )
 }
 
 function lockCallOf(open: OpenCall, lock: ProgramLock, call: number): LockCall {
-  const { kind, terms } = open.line
+  const { kind, params } = open.line
   const { number, resource, parent } = lock
-  const place = lock.first === open && { resource, ...(parent && { parent: parent.number }) }
-  return { kind, call, lock: number, ...DEFAULTS[kind], ...place, ...terms } as LockCall
+  const target = lock.first === open && { resource, ...(parent && { parent: parent.number }) }
+  return { kind, call, lock: number, ...DEFAULTS[kind], ...target, ...params } as LockCall
 }
 
 /** Never rejects. */
-async function askNode(session: Session, { line }: OpenCall): Promise<Ending> {
-  const { kind, space, terms } = line
+async function askNode(session: Session, { line }: OpenCall): Promise<CallResult> {
+  const { kind, space, params } = line
   try {
     if (kind === 'back-up') return { outcome: (await session.backUp()) ? 'done' : 'denied' }
-    const { count } = await session.ask({ ...terms, kind: 'purge', ...(space && { space }) })
+    const { count } = await session.ask({ ...params, kind: 'purge', ...(space && { space }) })
     return { outcome: 'done', count }
   } catch (error) {
     if (SessionClosedError.is(error)) return { outcome: 'unknown', reason: error.message }

@@ -44,7 +44,7 @@ export class StreamWire implements Wire {
     this.#output.on('error', () => undefined)
     this.#input.on('data', (chunk: Buffer) => {
       this.#reader.add(chunk)
-      if (chunk.length > BYTES_PER_TURN) this.#goOnLater()
+      if (chunk.length > BYTES_PER_TURN) this.#resumeLater()
       else if (!this.#isBehind) this.#read()
     })
   }
@@ -64,25 +64,25 @@ export class StreamWire implements Wire {
       }
       if (line !== 'blank') this.#program?.onLine(line)
     }
-    this.#goOnLater()
+    this.#resumeLater()
   }
 
   #onAllRead(): void {
     if (this.#hasEnded) this.#program?.onGone()
     const wasBehind = this.#isBehind
     this.#isBehind = false
-    if (this.#output.writableNeedDrain) this.#goOnLater()
+    if (this.#output.writableNeedDrain) this.#resumeLater()
     else if (wasBehind) this.#input.resume()
   }
 
-  #goOnLater(): void {
+  #resumeLater(): void {
     this.#isBehind = true
     this.#input.pause()
-    const goOn = (): void => {
-      this.#output.off('drain', goOn).off('close', goOn)
+    const resume = (): void => {
+      this.#output.off('drain', resume).off('close', resume)
       setImmediate(this.#read)
     }
-    if (this.#output.writableNeedDrain) this.#output.on('drain', goOn).on('close', goOn)
+    if (this.#output.writableNeedDrain) this.#output.on('drain', resume).on('close', resume)
     else setImmediate(this.#read)
   }
 

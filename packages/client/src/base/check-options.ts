@@ -3,8 +3,8 @@ import { type Check, optionFaults, worded } from '@holdfast/primitives/internal'
 
 /** Throws `TypeError` for an unknown option, or one of a wrong type. `whose` names the call. */
 export function assertOptions(check: Check, options: unknown, whose: string): void {
-  const faults = optionFaults(check, options, whose)
-  if (faults.length > 0) throw new TypeError(faults.join('; '))
+  const errors = optionFaults(check, options, whose)
+  if (errors.length > 0) throw new TypeError(errors.join('; '))
 }
 
 export const isSignal: Check<AbortSignal> = worded('an AbortSignal', isAbortSignal)
@@ -28,10 +28,10 @@ export function assertSignal(signal: AbortSignal | undefined): void {
 }
 
 /** Throws `TypeError` if the body is not a function. Called before the lock is taken. */
-export function assertWork(body: unknown, place: string): void {
+export function assertWork(body: unknown, argumentName: string): void {
   if (typeof body === 'function') return
   throw new TypeError(
-    `${place} must be a function, which runs under the lock; options come after it`,
+    `${argumentName} must be a function, which runs under the lock; options come after it`,
   )
 }
 

@@ -1,6 +1,6 @@
 import { type Check, isShape } from '@holdfast/primitives/internal'
 import { isSignal, isTimeLeft } from './check-options.ts'
-import { limitClock } from './limit-clock.ts'
+import { timeoutClock } from './limit-clock.ts'
 
 /** Timeout and cancellation for a whole call, even if it waits several times. */
 export interface WaitOptions {
@@ -21,10 +21,10 @@ export const TIME_IS_UP = 1
 
 /** Returns a function that gives the options for the next step of a call, with the remaining time. */
 export function deadline({ signal, timeoutMs }: WaitOptions): () => WaitOptions {
-  const start = timeoutMs === undefined ? 0 : limitClock.now()
+  const start = timeoutMs === undefined ? 0 : timeoutClock.now()
   const signals = signal === undefined ? {} : { signal }
   return () => {
     if (timeoutMs === undefined) return signals
-    return { ...signals, timeoutMs: Math.max(TIME_IS_UP, timeoutMs - (limitClock.now() - start)) }
+    return { ...signals, timeoutMs: Math.max(TIME_IS_UP, timeoutMs - (timeoutClock.now() - start)) }
   }
 }

@@ -41,7 +41,7 @@ export function countingJumps(
   }
 }
 
-export function tellEvents(receiver: SessionPortEvents, events: readonly SessionEvent[]): void {
+export function deliverEvents(receiver: SessionPortEvents, events: readonly SessionEvent[]): void {
   if (receiver.onEvents !== undefined) receiver.onEvents(events)
   else for (const event of events) receiver.onEvent(event)
 }

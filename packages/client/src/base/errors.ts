@@ -31,8 +31,8 @@ function isObject(value: unknown): value is Partial<Error> {
 }
 
 function textOfEnd({ reason, detail }: LockEnd | SessionEnd): string {
-  const words = detail ?? (reason === 'asked' ? 'this program has called `close`' : undefined)
-  return words === undefined ? reason : `${reason} (${words})`
+  const explanation = detail ?? (reason === 'asked' ? 'this program has called `close`' : undefined)
+  return explanation === undefined ? reason : `${reason} (${explanation})`
 }
 
 /** The common part of all errors about one lock. */

@@ -8,23 +8,23 @@ import type { Wait } from '@holdfast/transport'
 import { waitByTimer } from '@holdfast/transport/internal'
 import { performance } from '@holdfast/transport/timers'
 
-interface LimitClock {
+interface TimeoutClock {
   now(): Instant
   readonly wait: Wait
 }
 
-const realClock: LimitClock = { now: () => performance.now(), wait: waitByTimer }
+const realClock: TimeoutClock = { now: () => performance.now(), wait: waitByTimer }
 /** The clocks of the open test clusters. The newest one is used. */
-const borrowed: LimitClock[] = []
+const borrowed: TimeoutClock[] = []
 
-export const limitClock: LimitClock & { isReal(): boolean } = {
+export const timeoutClock: TimeoutClock & { isReal(): boolean } = {
   isReal: () => borrowed.length === 0,
   now: () => (borrowed.at(-1) ?? realClock).now(),
   wait: (ms, task) => (borrowed.at(-1) ?? realClock).wait(ms, task),
 }
 
 /** Returns the function that ends the use of that clock. */
-export function useLimitClock(clock: LimitClock): () => void {
+export function useTimeoutClock(clock: TimeoutClock): () => void {
   borrowed.push(clock)
   return () => void borrowed.splice(borrowed.indexOf(clock), 1)
 }

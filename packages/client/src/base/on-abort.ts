@@ -17,7 +17,7 @@ export function onAbort(signal: AbortSignal | undefined, listener: AbortListener
     return
   }
   listenersOf.set(signal, new Set([listener]))
-  signal.addEventListener('abort', tellListeners)
+  signal.addEventListener('abort', notifyListeners)
 }
 
 /** Removes the listener. After the last one, the signal has no listener of this package. */
@@ -25,10 +25,10 @@ export function offAbort(signal: AbortSignal | undefined, listener: AbortListene
   const listeners = signal && listenersOf.get(signal)
   if (signal === undefined || listeners?.delete(listener) !== true || listeners.size > 0) return
   listenersOf.delete(signal)
-  signal.removeEventListener('abort', tellListeners)
+  signal.removeEventListener('abort', notifyListeners)
 }
 
-function tellListeners(this: AbortSignal): void {
+function notifyListeners(this: AbortSignal): void {
   // Any code can dispatch an event of that name.
   if (!this.aborted) return
   for (const listener of listenersOf.get(this) ?? []) {

@@ -10,7 +10,7 @@ export const SEARCH_PAUSE_MS = 100
  * Exponential backoff: at least `firstMs` in round 0, doubling each round. Jitter keeps clients from retrying
  * together.
  */
-export function growingPauseMs(firstMs: Millis, round: number, roundMax: number): Millis {
+export function backoffMs(firstMs: Millis, round: number, roundMax: number): Millis {
   return randomInt(firstMs, 2 * firstMs) * 2 ** Math.min(round, roundMax)
 }
 

@@ -6,14 +6,14 @@ import { CallRefusedError, SessionClosedError } from '../base/errors.ts'
 import { type Name, nameOf } from '../base/name.ts'
 import { inContext } from '../base/tell-callback.ts'
 import type { DialBranch } from '../connection/direct.ts'
-import { SessionKeeper } from '../keeper/session-keeper.ts'
+import { SessionManager } from '../keeper/session-keeper.ts'
 import { type Lockspace, NamedLockspace, type PurgeOptions } from '../lockspace/lockspace.ts'
 import {
   type OpenLockspace,
   type OpenLockspaceOptions,
   openLockspace,
 } from '../lockspace/open-lockspace.ts'
-import { askAny } from '../session/ask-any.ts'
+import { queryAny } from '../session/ask-any.ts'
 import type { ClusterOptions, LeavingNode } from '../session/cluster-options.ts'
 import { pagesOf } from '../session/lists.ts'
 import { type LockQuery, listLocks } from './lock-list.ts'
@@ -107,46 +107,46 @@ export async function openCluster(
   checkNodeVersion(process.versions.node)
   const { onCallbackError } = options
   const bound = onCallbackError === undefined ? {} : { onCallbackError: inContext(onCallbackError) }
-  const keeper = new SessionKeeper({ ...options, ...bound }, signal, dialBranch)
-  await keeper.openFirst(signal)
-  return new ConnectedCluster(keeper)
+  const manager = new SessionManager({ ...options, ...bound }, signal, dialBranch)
+  await manager.openFirst(signal)
+  return new ConnectedCluster(manager)
 }
 
 class ConnectedCluster implements Cluster {
-  readonly #keeper: SessionKeeper
+  readonly #manager: SessionManager
   readonly #leaving: Removers = new Map()
   readonly #closed: Removers = new Map()
-  readonly #anySession = (): ReturnType<SessionKeeper['any']> => this.#keeper.any(undefined)
+  readonly #anySession = (): ReturnType<SessionManager['any']> => this.#manager.any(undefined)
 
-  constructor(keeper: SessionKeeper) {
-    this.#keeper = keeper
+  constructor(manager: SessionManager) {
+    this.#manager = manager
   }
 
   get node(): NodeName | undefined {
-    return this.#keeper.node
+    return this.#manager.node
   }
 
   get canGrant(): boolean {
-    return this.#keeper.current !== undefined
+    return this.#manager.current !== undefined
   }
 
   lockspace(name: Name): Lockspace {
-    return new NamedLockspace({ keeper: this.#keeper, space: nameOf(name) })
+    return new NamedLockspace({ manager: this.#manager, space: nameOf(name) })
   }
 
   async openLockspace(name: Name, options: OpenLockspaceOptions = {}): Promise<OpenLockspace> {
-    return openLockspace(this.#keeper, nameOf(name), options)
+    return openLockspace(this.#manager, nameOf(name), options)
   }
 
   async ready(signal?: AbortSignal): Promise<void> {
-    await this.#keeper.next(signal)
+    await this.#manager.next(signal)
   }
 
   async status({ counts = false } = {}): Promise<NodeStatus> {
     const query = { kind: 'query', what: 'status' } as const
-    const plain = (): ReturnType<typeof askAny> => askAny(this.#anySession, query)
+    const plain = (): ReturnType<typeof queryAny> => queryAny(this.#anySession, query)
     const { status } = await (counts
-      ? askAny(this.#anySession, { ...query, scope: 'cluster' }).catch((error: unknown) => {
+      ? queryAny(this.#anySession, { ...query, scope: 'cluster' }).catch((error: unknown) => {
           // A node of an older release has no counts.
           if (CallRefusedError.is(error)) return plain()
           throw error
@@ -176,7 +176,7 @@ class ConnectedCluster implements Cluster {
   }
 
   async purge(options: PurgeOptions = {}): Promise<number> {
-    const session = await this.#keeper.next(undefined)
+    const session = await this.#manager.next(undefined)
     const { count } = await session.ask({ ...options, kind: 'purge' })
     return count
   }
@@ -187,15 +187,15 @@ class ConnectedCluster implements Cluster {
   }
 
   onLeaving(callback: (leaving: LeavingNode) => unknown): () => void {
-    return listen(this.#leaving, callback, (bound) => this.#keeper.onLeaving(bound))
+    return listen(this.#leaving, callback, (bound) => this.#manager.onLeaving(bound))
   }
 
   onClosed(callback: (end: SessionEnd) => void): () => void {
-    return listen(this.#closed, callback, (bound) => this.#keeper.onClosed(bound))
+    return listen(this.#closed, callback, (bound) => this.#manager.onClosed(bound))
   }
 
   close(): Promise<void> {
-    return this.#keeper.close()
+    return this.#manager.close()
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -213,10 +213,10 @@ class ConnectedCluster implements Cluster {
 type Removers = Map<unknown, () => void>
 
 /** Registers a callback, bound to the current async context. A callback registered twice runs once. */
-function listen<News>(
+function listen<Payload>(
   removers: Removers,
-  callback: (news: News) => unknown,
-  add: (bound: (news: News) => unknown) => () => void,
+  callback: (payload: Payload) => unknown,
+  add: (bound: (payload: Payload) => unknown) => () => void,
 ): () => void {
   if (!removers.has(callback)) removers.set(callback, add(inContext(callback)))
   return () => {

@@ -5,7 +5,7 @@ import { isAddress, readAddresses } from '../connection/addresses.ts'
 import { createPortOpener, dialOnce, OUTLIVE_MS } from '../connection/dial.ts'
 import { createBranchDial } from '../connection/direct.ts'
 import { createThreadDial } from '../connection/thread/dial-in-thread.ts'
-import { SessionKeeper } from '../keeper/session-keeper.ts'
+import { SessionManager } from '../keeper/session-keeper.ts'
 import type { ClusterOptions } from '../session/cluster-options.ts'
 import { createOtherNodes } from '../session/other-nodes.ts'
 import type { Session } from '../session/session.ts'
@@ -88,16 +88,16 @@ export interface Sessions {
  * them early, and no direct sessions (branches) are opened. `wrap` gets each port before the session does.
  * Rejects like `connect`.
  */
-export async function connectForAnother(
+export async function connectOnBehalf(
   addresses: readonly string[],
   options: Pick<ConnectOptions, 'cluster' | 'token' | 'tls' | 'clock' | 'name' | 'signal'>,
   wrap: (port: SessionPort) => SessionPort,
 ): Promise<Sessions> {
   const plain = clusterOptionsOf(addresses, { ...options, outliveMs: OUTLIVE_MS })
   const openPort: ClusterOptions['openPort'] = (...how) => plain.openPort(...how).then(wrap)
-  const keeper = new SessionKeeper({ ...plain, openPort }, options.signal)
-  await keeper.openFirst(options.signal)
-  return keeper
+  const manager = new SessionManager({ ...plain, openPort }, options.signal)
+  await manager.openFirst(options.signal)
+  return manager
 }
 
 function clusterOptionsOf(list: readonly string[], options: ConnectOptions): ClusterOptions {

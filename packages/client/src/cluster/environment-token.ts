@@ -6,7 +6,7 @@ import { readClientSettings, tokenSourceOf } from '@holdfast/driver/internal'
 import { readPlain, readVariables } from '@holdfast/primitives/internal'
 import { readLoopbackToken } from '@holdfast/transport-ws/internal'
 import { ConnectError } from '../base/errors.ts'
-import { isAddress, isHere, readAddresses } from '../connection/addresses.ts'
+import { isAddress, isLocalAddress, readAddresses } from '../connection/addresses.ts'
 import type { Cluster } from './cluster.ts'
 import type { ConnectOptions } from './connect-options.ts'
 import { warnOfSettings } from './settings.ts'
@@ -55,15 +55,15 @@ function otherPurpose(
   if (named !== undefined && readPlain(named) !== cluster)
     return `HOLDFAST_CLUSTER names another cluster than "${cluster}"`
   if (list === undefined) return undefined
-  const meant = readAddresses(list).filter(isAddress).map(placeOf)
-  const stranger = addresses.filter(isAddress).find((one) => !meant.includes(placeOf(one)))
-  return stranger && `HOLDFAST_ADDRESS does not name ${stranger}`
+  const meant = readAddresses(list).filter(isAddress).map(endpointOf)
+  const unlisted = addresses.filter(isAddress).find((one) => !meant.includes(endpointOf(one)))
+  return unlisted && `HOLDFAST_ADDRESS does not name ${unlisted}`
 }
 
 /** Omits the scheme, because a node accepts all protocols on one port. */
-function placeOf(address: string): string {
+function endpointOf(address: string): string {
   const { protocol, hostname, port, pathname } = new URL(address)
-  const host = isHere(address) ? '' : hostname
+  const host = isLocalAddress(address) ? '' : hostname
   return `${host}:${port || (protocol === 'ws:' ? 80 : 443)}${pathname.replace(/\/$/, '')}`
 }
 

@@ -17,12 +17,12 @@ export function readAddresses(given: string | readonly string[]): readonly strin
   if (!Array.isArray(typed) || !typed.every((one) => typeof one === 'string')) {
     throw new TypeError('addresses are a text such as "localhost:7400", or a list of such texts')
   }
-  const words = typed.map((one) => one.trim()).filter((one) => one !== '')
-  const isElsewhere = (address: string): boolean => isAddress(address) && !isHere(address)
+  const entries = typed.map((one) => one.trim()).filter((one) => one !== '')
+  const isElsewhere = (address: string): boolean => isAddress(address) && !isLocalAddress(address)
   // In `n1:7400,7401` the number may be a port of n1 or of this machine.
-  const isStrayPort = (word: string, at: number): boolean =>
-    /^:?\d+$/.test(word) && words.slice(0, at).map(completed).some(isElsewhere)
-  return words.map((word, at) => (isStrayPort(word, at) ? word : completed(word)))
+  const isStrayPort = (entry: string, at: number): boolean =>
+    /^:?\d+$/.test(entry) && entries.slice(0, at).map(completed).some(isElsewhere)
+  return entries.map((entry, at) => (isStrayPort(entry, at) ? entry : completed(entry)))
 }
 
 const SOCKET_NAME = /\.sock(et)?$/i
@@ -33,11 +33,11 @@ const SURELY_ADDRESS = /^["'[]*(\w*:|[\w.-]+:\d|localhost\b|\d+\.\d+\.\d+\.\d+)/
 function split(text: string): readonly string[] {
   const hasSeparators = /[,;"']/.test(text)
   // NUL cannot occur in a path, so it serves as a placeholder for spaces while the list is split.
-  const join = (before: string, word: string, at: number, words: readonly string[]): string => {
+  const join = (before: string, entry: string, at: number, entries: readonly string[]): string => {
     const path = /unix:(\/\S*[^\s'])$/i.exec(before)?.[1]?.replaceAll('\0', ' ')
-    const mayGoOn = path !== undefined && !isSocket(path) && !SURELY_ADDRESS.test(word.trim())
-    const goesOn = mayGoOn && (hasSeparators || leadsOn(path, words.slice(at)))
-    return before + (goesOn ? word.replaceAll(' ', '\0') : word)
+    const mayContinue = path !== undefined && !isSocket(path) && !SURELY_ADDRESS.test(entry.trim())
+    const continues = mayContinue && (hasSeparators || continuesPath(path, entries.slice(at)))
+    return before + (continues ? entry.replaceAll(' ', '\0') : entry)
   }
   const kept = text.replace(/\bunix:\/[^,;"\r\n]*[^,;"\s]/gi, (rest) =>
     rest.split(/(?<=\S)(?= )/).reduce(join),
@@ -49,12 +49,12 @@ function split(text: string): readonly string[] {
  * True if the next entries extend the path to another directory or to a socket. Otherwise they may be host
  * names.
  */
-function leadsOn(path: string, words: readonly string[]): boolean {
+function continuesPath(path: string, entries: readonly string[]): boolean {
   let more = ''
-  for (const word of words) {
-    if (word.includes(':')) return false
-    more += word
-    if (word.includes('/') || isSocket(path + more)) return true
+  for (const entry of entries) {
+    if (entry.includes(':')) return false
+    more += entry
+    if (entry.includes('/') || isSocket(path + more)) return true
   }
   return false
 }
@@ -70,8 +70,8 @@ function completed(given: string): string {
   if (scheme !== undefined) return `${scheme}://${plain}:${itsPort}`.toLowerCase()
   if (/^\w+:\/\//.test(given))
     return given.replace(/^(?:http|ws)(s?):/i, (_, s: string) => (s === '' ? 'ws:' : 'wss:'))
-  const [, place = '', path = ''] = /^([^/]*)(.*)$/s.exec(given) ?? []
-  const typed = place.replace(/^:?(\d+)$/, 'localhost:$1')
+  const [, hostAndPort = '', path = ''] = /^([^/]*)(.*)$/s.exec(given) ?? []
+  const typed = hostAndPort.replace(/^:?(\d+)$/, 'localhost:$1')
   // An IPv6 address without brackets has no port: its last part would look like one.
   const [, host = `[${typed}]`, port = PORT] = /^(\[[^\]]+\]|[\w.-]+)(?::(\d+))?$/.exec(typed) ?? []
   const address = `${isLoopback(host) ? 'ws' : 'wss'}://${host}:${port}${path === '/' ? '' : path}`
@@ -99,7 +99,7 @@ function hasOddNumbers(address: string): boolean {
 }
 
 /** True for an address on this machine. */
-export function isHere(address: string | { readonly href: string }): boolean {
+export function isLocalAddress(address: string | { readonly href: string }): boolean {
   const { protocol, hostname } = new URL(typeof address === 'string' ? address : address.href)
   return protocol === 'unix:' || isLoopback(hostname)
 }

@@ -8,7 +8,7 @@ import {
 } from '@holdfast/session/wire'
 import type { Channel } from '@holdfast/transport'
 import { queueMicrotask, setImmediate } from '@holdfast/transport/timers'
-import { tellEvents } from '../base/deprecated.ts'
+import { deliverEvents } from '../base/deprecated.ts'
 
 /** How many calls the port writes before it checks again whether the channel is full. */
 const CALLS_AT_ONCE = 1_024
@@ -16,7 +16,7 @@ const CALLS_AT_ONCE = 1_024
  * When a program makes this many calls in one turn, they are flushed early, so the node works while the
  * program makes the rest. Each further batch of the turn is twice as large, because each costs a write.
  */
-const FIRST_PORTION = 64
+const FIRST_BATCH_SIZE = 64
 /**
  * After a turn with this many calls, the next write waits until the event loop has read all sockets: their
  * answers trigger more calls.
@@ -54,7 +54,7 @@ export function createChannelPort(
           if (closed) return
           const read = reader.decode(frame)
           if (!read.ok) return fail(read.reason)
-          tellEvents(given, read.items)
+          deliverEvents(given, read.items)
         },
         onWritable: () => calls.resume(),
         onDrain: () => calls.resume(),
@@ -84,7 +84,7 @@ class CallQueue {
   readonly #writer: ReturnType<typeof createCallWriter>
   readonly #fail: (reason: string) => void
   #waiting: SessionCall[] = []
-  #portion = FIRST_PORTION
+  #batchSize = FIRST_BATCH_SIZE
   #isBusy = false
   #isFull = false
   #isRefused = false
@@ -103,8 +103,8 @@ class CallQueue {
     const count = this.#waiting.push(call)
     if (call.kind === 'ping') queueMicrotask(this.#endTurn)
     else if (count === 1) (this.#isBusy ? setImmediate : queueMicrotask)(this.#endTurn)
-    if (count !== this.#portion) return
-    this.#portion *= 2
+    if (count !== this.#batchSize) return
+    this.#batchSize *= 2
     this.#flush()
   }
 
@@ -125,8 +125,8 @@ class CallQueue {
   }
 
   readonly #endTurn = (): void => {
-    this.#isBusy = this.#waiting.length >= BUSY_CALLS || this.#portion > FIRST_PORTION
-    this.#portion = FIRST_PORTION
+    this.#isBusy = this.#waiting.length >= BUSY_CALLS || this.#batchSize > FIRST_BATCH_SIZE
+    this.#batchSize = FIRST_BATCH_SIZE
     this.#flush()
   }
 

@@ -12,13 +12,13 @@ import { type TlsSettings, webSocketTransport } from '@holdfast/transport-ws'
 import { readLoopbackToken, tokenFolders } from '@holdfast/transport-ws/internal'
 import type { DeprecatedDialOptions } from '../base/deprecated.ts'
 import { type ConnectAttempt, ConnectError } from '../base/errors.ts'
-import { growingPauseMs } from '../base/retry.ts'
+import { backoffMs } from '../base/retry.ts'
 import { TaskQueue } from '../base/task-queue.ts'
-import { isAddress, isHere } from './addresses.ts'
+import { isAddress, isLocalAddress } from './addresses.ts'
 import { createChannelPort } from './channel-port.ts'
 import { firstToAnswer } from './first-to-answer.ts'
 import { freshToken, type TokenSource } from './fresh-token.ts'
-import { withTokenNews } from './token-news.ts'
+import { withTokenReporting } from './token-news.ts'
 
 export interface DialOptions {
   /** The name of the cluster. Default `holdfast`. */
@@ -51,7 +51,7 @@ export interface DialOptions {
   readonly outliveMs?: Millis
 }
 
-const PATIENCE_MS = 5_000
+const RETRY_BUDGET_MS = 5_000
 export const OUTLIVE_MS = 10_000
 /**
  * `outliveMs` caps the session lease, and a lease shorter than this would be unusable. Smaller values count
@@ -79,12 +79,12 @@ export function createPortOpener(
     ...fixed,
     cluster: options.cluster ?? 'holdfast',
   }
-  const { patienceMs = PATIENCE_MS } = options
+  const { patienceMs = RETRY_BUDGET_MS } = options
   let inOrder = options.order === 'random' ? shuffled(addresses) : addresses
   let hasConnected = false
   return async (signal, tokens = new Map(), onFailed = undefined, isMoving = false) => {
-    const patience = { patienceMs, isUrgent: hasConnected || isMoving, signal, onFailed }
-    const { port, at, tried } = await dialUntilPatienceEnds(async () => {
+    const retryOptions = { patienceMs, isUrgent: hasConnected || isMoving, signal, onFailed }
+    const { port, at, tried } = await dialWithRetries(async () => {
       const token = typeof source === 'function' ? await freshToken(source, signal) : source
       const mayChange = typeof source === 'function' && (hasConnected || isMoving)
       // More nodes may be discovered between retries.
@@ -95,10 +95,10 @@ export function createPortOpener(
       ]
       const dialed = await dial(tried, { ...dialing, token, mayChange, tokens, isMoving }, signal)
       return { ...dialed, tried }
-    }, patience)
+    }, retryOptions)
     hasConnected = true
     inOrder = [...tried.slice(at + 1), ...tried.slice(0, at + 1)]
-    return withTokenNews(port, source)
+    return withTokenReporting(port, source)
   }
 }
 
@@ -162,7 +162,7 @@ export type Dial = (
   signal: AbortSignal | undefined,
 ) => Promise<Dialed>
 
-interface Patience {
+interface RetryOptions {
   readonly patienceMs: Millis
   /** True when locks may depend on the next session, so that the first pauses must be short. */
   readonly isUrgent: boolean
@@ -171,9 +171,9 @@ interface Patience {
 }
 
 /** Retries the dial while a failure is transient and the retry budget lasts. */
-async function dialUntilPatienceEnds<Result extends Dialed>(
+async function dialWithRetries<Result extends Dialed>(
   dial: () => Promise<Result>,
-  { patienceMs, isUrgent, signal, onFailed }: Patience,
+  { patienceMs, isUrgent, signal, onFailed }: RetryOptions,
 ): Promise<Result> {
   const since = performance.now()
   for (let round = 0; ; round += 1) {
@@ -186,7 +186,7 @@ async function dialUntilPatienceEnds<Result extends Dialed>(
     const leftMs = since + patienceMs - performance.now()
     if (leftMs <= 0 || !outcome.attempts.some(({ mayPass }) => mayPass)) throw outcome
     const isHurried = isUrgent && performance.now() - since < HURRY_MS
-    const waitMs = Math.min(leftMs, growingPauseMs(50, round, isHurried ? 2 : 4))
+    const waitMs = Math.min(leftMs, backoffMs(50, round, isHurried ? 2 : 4))
     // Only the signal ends the pause early, and the next line checks it.
     await delay(waitMs, undefined, signal && { signal }).catch(() => undefined)
     signal?.throwIfAborted()
@@ -216,7 +216,7 @@ async function dialOne(
   signal: AbortSignal | undefined,
 ): Promise<SessionPort | ConnectAttempt> {
   const { cluster, token: forAll, tokens, tls, outliveMs } = dialing
-  const wrong = mistakeIn(address, cluster)
+  const wrong = validationErrorOf(address, cluster)
   if (wrong !== undefined) return finalFailure(address, wrong)
   const token = forAll?.trim() ?? tokens.get(address) ?? (await readLoopbackToken(address))
   if (token === undefined) return noToken(address)
@@ -267,7 +267,7 @@ function attemptOf(error: TransportError, address: string, dialing: Dialing): Co
 
 /** Only a direct connection on loopback ends with its program. A tunnel may break while both sides live. */
 function endsWithProgram(address: string, { isDirect }: Channel): boolean {
-  return isDirect === true && isHere(address)
+  return isDirect === true && isLocalAddress(address)
 }
 
 /** System errors that are transient: the node is not up yet, or is full. */
@@ -294,7 +294,7 @@ function mayPass({ code, cause }: TransportError): boolean {
   return TEMPORARY_ERRORS.has(String(cause.code))
 }
 
-function mistakeIn(address: string, cluster: string): string | undefined {
+function validationErrorOf(address: string, cluster: string): string | undefined {
   if (!isNodeName(cluster))
     return 'the name of a cluster has 1 to 64 characters of a-z A-Z 0-9 . _ -'
   if (isAddress(address)) return undefined
@@ -304,8 +304,8 @@ function mistakeIn(address: string, cluster: string): string | undefined {
 
 function noToken(address: string): ConnectAttempt {
   const here = `no node of this user runs there: none has left its token in ${tokenFolders().join(' or ')}. For the node of another user, give its token (the command has --token-file): it is in the file client-token of its data folder`
-  const detail = `${address}: ${isHere(address) ? here : 'a node on another machine wants a token'}`
-  return { address, code: 'failed', detail, mayPass: isHere(address) }
+  const detail = `${address}: ${isLocalAddress(address) ? here : 'a node on another machine wants a token'}`
+  return { address, code: 'failed', detail, mayPass: isLocalAddress(address) }
 }
 
 function finalFailure(address: string, detail: string): ConnectAttempt {

@@ -4,9 +4,9 @@
  */
 import type { NodeName } from '@holdfast/primitives'
 import type { NodeStatus, SessionPort } from '@holdfast/session'
-import { isHere } from './addresses.ts'
+import { isLocalAddress } from './addresses.ts'
 import { createPortOpener, type DialOptions } from './dial.ts'
-import { addressFor, isSamePlace, textOfAddress } from './member-addresses.ts'
+import { addressFor, isSameEndpoint, textOfAddress } from './member-addresses.ts'
 
 /** Rejects when that node is not directly reachable. */
 export type DialBranch = (
@@ -38,14 +38,14 @@ function directAddress(
   const givenFor = (member: NodeName): URL | undefined =>
     urls.find((url) => {
       const announced = addressFor(url, status, member)
-      return announced !== undefined && isSamePlace(announced, url)
+      return announced !== undefined && isSameEndpoint(announced, url)
     })
   const own = givenFor(status.node) ?? status.members.map((one) => givenFor(one.node)).find(Boolean)
   if (own === undefined) return undefined
   const target = givenFor(node) ?? (follows ? addressFor(own, status, node) : undefined)
   // Only a local node frees a killed program's locks at once, so a program on a local node uses only local
   // nodes.
-  if (target === undefined || isHere(target) !== isHere(own)) return undefined
+  if (target === undefined || isLocalAddress(target) !== isLocalAddress(own)) return undefined
   // A node accepts both protocols on one port.
   const isAlike = isSecure(target) === isSecure(own) && !urls.includes(target)
   return textOfAddress(target, isAlike ? own.protocol : target.protocol)

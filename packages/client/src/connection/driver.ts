@@ -5,7 +5,7 @@
  */
 import type { Instant, Machine, Millis } from '@holdfast/primitives'
 import type { SessionEvent, SessionPort, SessionPortEvents } from '@holdfast/session'
-import type { Connection, LineInput, LineOutput } from '@holdfast/session/internal'
+import type { Connection, ConnectionInput, ConnectionOutput } from '@holdfast/session/internal'
 import { type Alarm, createAlarm } from '../base/alarm.ts'
 import type { CountingClock } from '../base/deprecated.ts'
 
@@ -36,7 +36,7 @@ export abstract class Driver<Input, Output extends { readonly kind: string }> {
   protected jumps: number
   /** The total length of those jumps. */
   #lostMs: Millis
-  readonly #machine: Machine<Input | LineInput, Output | LineOutput>
+  readonly #machine: Machine<Input | ConnectionInput, Output | ConnectionOutput>
   readonly #dial: DialNext | undefined
   readonly #ports = new Map<number, SessionPort>()
   readonly #closing = new AbortController()
@@ -45,7 +45,7 @@ export abstract class Driver<Input, Output extends { readonly kind: string }> {
   #isExecuting = false
 
   constructor(
-    machine: Machine<Input | LineInput, Output | LineOutput>,
+    machine: Machine<Input | ConnectionInput, Output | ConnectionOutput>,
     { port, clock, dial }: DriverOptions,
   ) {
     this.#machine = machine
@@ -79,7 +79,7 @@ export abstract class Driver<Input, Output extends { readonly kind: string }> {
     this.#machine.handle({ kind: 'clock-jumped', lostMs }, now)
   }
 
-  protected put(input: Input | LineInput): void {
+  protected put(input: Input | ConnectionInput): void {
     const now = this.clock.now()
     this.catchUp(now)
     this.#machine.handle(input, now)
@@ -91,13 +91,13 @@ export abstract class Driver<Input, Output extends { readonly kind: string }> {
     if (this.#isExecuting) return
     this.#isExecuting = true
     for (let outputs = this.#machine.drain(); outputs.length > 0; outputs = this.#machine.drain())
-      for (const output of outputs) this.#carryOut(output as LineOutput)
+      for (const output of outputs) this.#carryOut(output as ConnectionOutput)
     this.#isExecuting = false
     // Between two connections nothing else keeps the process alive.
     this.#alarm.set(this.#machine.deadline(), this.#ports.size === 0)
   }
 
-  #carryOut(output: LineOutput): void {
+  #carryOut(output: ConnectionOutput): void {
     if (output.kind === 'send') this.#ports.get(output.connection)?.send(output.call)
     else if (output.kind === 'hang-up') this.#hangUp(output.connection)
     else if (output.kind === 'dial') void this.#dialNext()

@@ -1,7 +1,7 @@
 /** Reads the addresses that the members announce, for a client. */
 import type { NodeName } from '@holdfast/primitives'
 import type { NodeStatus } from '@holdfast/session'
-import { isHere } from './addresses.ts'
+import { isLocalAddress } from './addresses.ts'
 
 /**
  * A member's address for a client that was configured with `own`. Nodes on a store without user-supplied
@@ -12,7 +12,7 @@ export function addressFor(own: URL, status: NodeStatus, member: NodeName): URL 
   const announcedBy = (name: NodeName): URL | undefined =>
     URL.parse(status.members.find(({ node }) => node === name)?.address ?? '') ?? undefined
   const [url, home] = [announcedBy(member), announcedBy(status.node)]
-  const isPlain = isHere(own) && /^(ws|tcp):$/.test(own.protocol)
+  const isPlain = isLocalAddress(own) && /^(ws|tcp):$/.test(own.protocol)
   const needsSecret = home?.protocol === 'wss:' && home.port === own.port
   if (status.store === undefined || !isPlain || !needsSecret) return url
   const runsHere = url?.hostname === home.hostname
@@ -27,12 +27,12 @@ export function loopbackOfSocket(status: NodeStatus): string | undefined {
   const home = URL.parse(status.members.find(({ node }) => node === status.node)?.address ?? '')
   if (home === null) return undefined
   if (status.store !== undefined && home.protocol === 'wss:') return `tcp://127.0.0.1:${home.port}`
-  return isHere(home) ? textOfAddress(home) : undefined
+  return isLocalAddress(home) ? textOfAddress(home) : undefined
 }
 
-export function isSamePlace(url: URL, own: URL): boolean {
+export function isSameEndpoint(url: URL, own: URL): boolean {
   const isNamed = own.hostname === 'localhost' || url.hostname === 'localhost'
-  const isByName = isNamed && isHere(own) && isHere(url) && url.port === own.port
+  const isByName = isNamed && isLocalAddress(own) && isLocalAddress(url) && url.port === own.port
   return pathOf(url) === pathOf(own) && (url.host === own.host || isByName)
 }
 

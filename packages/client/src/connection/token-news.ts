@@ -4,11 +4,14 @@
  */
 import { createHash } from 'node:crypto'
 import type { SessionEvent, SessionPort } from '@holdfast/session'
-import { tellEvents } from '../base/deprecated.ts'
+import { deliverEvents } from '../base/deprecated.ts'
 import { freshToken, type TokenSource } from './fresh-token.ts'
 
 /** The next ping carries the answer. A port with `lasts` is left alone: its connection thread answers. */
-export function withTokenNews(port: SessionPort, source: TokenSource | undefined): SessionPort {
+export function withTokenReporting(
+  port: SessionPort,
+  source: TokenSource | undefined,
+): SessionPort {
   if (typeof source !== 'function' || port.lasts === true) return port
   let tokenDigest: string | undefined
   const note = (token: string): void => {
@@ -25,7 +28,7 @@ export function withTokenNews(port: SessionPort, source: TokenSource | undefined
       const onEvents = (events: readonly SessionEvent[]): void => {
         // When the function fails, the node asks again.
         if (events.some(wantsToken)) freshToken(source, undefined).then(note, () => undefined)
-        tellEvents(given, events)
+        deliverEvents(given, events)
       }
       port.receive({ onEvents, onClose: (reason, isOwn) => given.onClose(reason, isOwn) })
     },

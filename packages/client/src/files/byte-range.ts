@@ -59,6 +59,6 @@ export function lockedRangeOf(mode: FileLockMode, range: LockRange | undefined):
   return { mode, start: offsetOf(start), length: offsetOf(end - start + 1n) }
 }
 
-function offsetOf(place: bigint): number | bigint {
-  return place <= NUMBER_MAX ? Number(place) : place
+function offsetOf(position: bigint): number | bigint {
+  return position <= NUMBER_MAX ? Number(position) : position
 }

@@ -4,7 +4,7 @@ import { delay } from '@holdfast/transport/timers'
 import { abortable } from '../base/abortable.ts'
 import type { WaitOptions } from '../base/deadline.ts'
 import { CallRefusedError, LockTimeoutError } from '../base/errors.ts'
-import { limitClock } from '../base/limit-clock.ts'
+import { timeoutClock } from '../base/limit-clock.ts'
 import { type ResourceAddress, resourceOf } from '../base/name.ts'
 import { eitherSignal } from '../base/on-abort.ts'
 import type { Cluster } from '../cluster/cluster.ts'
@@ -17,7 +17,7 @@ const PAUSE_MS = 20
 /** Extra time for a healthy node to answer, in ms, as in `acquire`. */
 const LAG_MS = 250
 
-interface Question {
+interface ConflictQuery {
   readonly resource: ResourceAddress
   readonly span: Span
   readonly owner: string
@@ -25,22 +25,22 @@ interface Question {
 
 export async function findConflict(
   cluster: Pick<Cluster, 'locks'>,
-  question: Question,
+  query: ConflictQuery,
   { signal: given, timeoutMs }: WaitOptions,
 ): Promise<FileLockConflict | undefined> {
   const over = new AbortController()
   const signal = timeoutMs === undefined ? given : eitherSignal(given, over.signal)
   const end = (): void => {
     const subject = {
-      resource: resourceOf(question.resource),
-      mode: engineModes[question.span.mode],
+      resource: resourceOf(query.resource),
+      mode: engineModes[query.span.mode],
     }
     over.abort(new LockTimeoutError(subject, 'no node could tell who has the range'))
   }
-  const stop = timeoutMs === undefined ? undefined : limitClock.wait(timeoutMs + LAG_MS, end)
+  const stop = timeoutMs === undefined ? undefined : timeoutClock.wait(timeoutMs + LAG_MS, end)
   try {
     for (;;) {
-      const holder = await abortable(ask(cluster, question), signal)
+      const holder = await abortable(ask(cluster, query), signal)
       if (holder !== 'later') return holder && conflictOf(holder)
       await abortable(delay(PAUSE_MS), signal)
     }
@@ -52,7 +52,7 @@ export async function findConflict(
 /** The conflicting lock that starts first. `later`: the answer may lack locks. */
 async function ask(
   cluster: Pick<Cluster, 'locks'>,
-  { resource, span: { mode, start, end }, owner }: Question,
+  { resource, span: { mode, start, end }, owner }: ConflictQuery,
 ): Promise<LockReport | undefined | 'later'> {
   const inTheWayOf = { mode: engineModes[mode], range: { start, end }, owner, anyOrder: true }
   let first: LockReport | undefined

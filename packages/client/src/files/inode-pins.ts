@@ -19,7 +19,7 @@ const canPin = process.platform === 'linux' && !('Deno' in globalThis || 'Bun' i
 /** The limit on remembered paths, and on descriptors used for pins. */
 const PINS_MAX = 500
 
-interface Place {
+interface FileLocation {
   readonly ino: bigint
   readonly path: string | URL
 }
@@ -28,26 +28,26 @@ interface Place {
 type Unpin = () => Promise<void>
 
 /** Where `fileIdentity` has found its latest names. The oldest comes first. */
-const places = new Map<Name, Place>()
+const locations = new Map<Name, FileLocation>()
 /** A program need not close a file that holds nothing. */
 const forgotten = new FinalizationRegistry<number>((descriptor) => void unpin(descriptor))
 let pins = 0
 
-export function notePath(name: string, place: Place): void {
+export function notePath(name: string, location: FileLocation): void {
   if (!canPin) return
-  places.delete(name)
-  places.set(name, place)
-  const [oldest = name] = places.keys()
-  if (places.size > PINS_MAX) places.delete(oldest)
+  locations.delete(name)
+  locations.set(name, location)
+  const [oldest = name] = locations.keys()
+  if (locations.size > PINS_MAX) locations.delete(oldest)
 }
 
 /** Pins the inode for `user`, if the name is from `fileIdentity` and its file is still there. Locks work without a pin, too. */
 export async function pinInode(name: Name, user: object): Promise<Unpin | undefined> {
-  const place = places.get(name)
-  if (place === undefined || pins >= PINS_MAX) return undefined
+  const location = locations.get(name)
+  if (location === undefined || pins >= PINS_MAX) return undefined
   pins += 1
-  const descriptor = await promisify(open)(place.path, O_PATH).catch(() => undefined)
-  if (descriptor === undefined || (await inodeOf(descriptor)) !== place.ino) {
+  const descriptor = await promisify(open)(location.path, O_PATH).catch(() => undefined)
+  if (descriptor === undefined || (await inodeOf(descriptor)) !== location.ino) {
     await unpin(descriptor)
     return undefined
   }

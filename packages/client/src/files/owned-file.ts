@@ -97,13 +97,13 @@ export class OwnedFile implements OpenFile {
   }
 
   get held(): readonly LockedRange[] {
-    this.#pieces.checkTrust()
+    this.#pieces.checkLease()
     if (this.#end.signal.aborted) return []
     return this.#pieces.all().map((piece) => lockedRangeOf(piece.mode, piece))
   }
 
   get signal(): AbortSignal {
-    this.#pieces.checkTrust()
+    this.#pieces.checkLease()
     return this.#loss.signal
   }
 
@@ -172,7 +172,7 @@ export class OwnedFile implements OpenFile {
   }
 
   #assertUsable(): void {
-    this.#pieces.checkTrust()
+    this.#pieces.checkLease()
     this.#end.signal.throwIfAborted()
   }
 

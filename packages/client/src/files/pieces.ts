@@ -18,7 +18,7 @@ import type { LockRange } from '@holdfast/session'
 import type { WaitOptions } from '../base/deadline.ts'
 import { LockTimeoutError } from '../base/errors.ts'
 import { outcomeError } from '../base/outcome-error.ts'
-import { convertInTime } from '../lock/convert-in-time.ts'
+import { convertWithTimeout } from '../lock/convert-in-time.ts'
 import type { Lock } from '../lock/lock.ts'
 import type { LockRecord } from '../lock/lock-record.ts'
 import { engineModes, type FileLockMode, type Span } from './byte-range.ts'
@@ -57,7 +57,7 @@ export class Pieces {
   }
 
   /** Checks the session lease, so that `loss` has aborted if it has expired. */
-  checkTrust(): void {
+  checkLease(): void {
     void this.#sorted.first?.lock.held
   }
 
@@ -165,7 +165,7 @@ function carryOut({ piece, kept }: Step): Promise<void> | undefined {
 async function convert(piece: Piece, to: Span, limits: WaitOptions = {}): Promise<void> {
   const record = recordOf(piece.lock)
   const subject = { resource: record.resource, mode: engineModes[to.mode] }
-  const completion = await convertInTime(record, subject.mode, {
+  const completion = await convertWithTimeout(record, subject.mode, {
     ...limits,
     range: to,
     noQueue: true,

@@ -22,8 +22,8 @@ export class SortedRanges<Item extends LockRange> {
     const found: Item[] = []
     for (let at = this.#chunkFor(from); at < this.#chunks.length; at += 1) {
       const chunk = this.#chunks[at] as Item[]
-      for (let place = placeIn(chunk, from); place < chunk.length; place += 1) {
-        const item = chunk[place] as Item
+      for (let position = indexIn(chunk, from); position < chunk.length; position += 1) {
+        const item = chunk[position] as Item
         if (item.start > to) return found
         found.push(item)
       }
@@ -39,7 +39,7 @@ export class SortedRanges<Item extends LockRange> {
       this.#chunks.push([item])
       return
     }
-    chunk.splice(placeIn(chunk, item.start), 0, item)
+    chunk.splice(indexIn(chunk, item.start), 0, item)
     if (chunk.length > CHUNK_MAX) this.#chunks.splice(at + 1, 0, chunk.splice(CHUNK_MAX / 2))
   }
 
@@ -47,20 +47,23 @@ export class SortedRanges<Item extends LockRange> {
   delete(item: Item): void {
     const at = this.#chunkFor(item.start)
     const chunk = this.#chunks[at] as Item[]
-    chunk.splice(placeIn(chunk, item.start), 1)
+    chunk.splice(indexIn(chunk, item.start), 1)
     if (chunk.length === 0) this.#chunks.splice(at, 1)
   }
 
   /** The first chunk that ends at or after the position, or else the last one. */
-  #chunkFor(place: bigint): number {
+  #chunkFor(position: bigint): number {
     const chunks = this.#chunks
-    return firstOf(chunks.length - 1, (at) => ((chunks[at] as Item[]).at(-1) as Item).end >= place)
+    return firstOf(
+      chunks.length - 1,
+      (at) => ((chunks[at] as Item[]).at(-1) as Item).end >= position,
+    )
   }
 }
 
 /** The index of the first item that ends at or after the position. */
-function placeIn(chunk: readonly LockRange[], place: bigint): number {
-  return firstOf(chunk.length, (at) => (chunk[at] as LockRange).end >= place)
+function indexIn(chunk: readonly LockRange[], position: bigint): number {
+  return firstOf(chunk.length, (at) => (chunk[at] as LockRange).end >= position)
 }
 
 /** A binary search below `count`. Returns `count` when the test is never true. */

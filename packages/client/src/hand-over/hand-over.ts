@@ -13,7 +13,7 @@ import {
   type LockSubject,
   OrphanNotFoundError,
 } from '../base/errors.ts'
-import { growingPauseMs } from '../base/retry.ts'
+import { backoffMs } from '../base/retry.ts'
 import type { UnlockOptions } from '../lock/granted-lock-options.ts'
 import { GrantedLock, type Lock } from '../lock/lock.ts'
 import { LockRecord } from '../lock/lock-record.ts'
@@ -59,18 +59,18 @@ export async function handOver(lock: Lock, options: HandOverOptions = {}): Promi
   const { home, resource } = record
   lock.assertHeld()
   // The end of the session shows as the loss of the lock.
-  await assertKnown(home, record.subject()).finally(() => lock.assertHeld())
+  await assertTicketsSupported(home, record.subject()).finally(() => lock.assertHeld())
   // Another call may have begun an unlock meanwhile.
   lock.assertHeld()
-  const fault = faultOf(record)
-  if (fault !== undefined) throw new LockRefusedError(record.subject(), fault)
-  const terms = {
+  const refusal = refusalOf(record)
+  if (refusal !== undefined) throw new LockRefusedError(record.subject(), refusal)
+  const params = {
     id: randomBytes(16).toString('base64url'),
     forMs: Math.ceil(options.withinMs ?? WITHIN_MS),
   }
-  const ticket = textOfTicket({ ...resource, ...terms, mode: lock.mode })
+  const ticket = textOfTicket({ ...resource, ...params, mode: lock.mode })
   const { opened } = home
-  await lock.unlock({ orphan: true, handOver: terms } as UnlockOptions)
+  await lock.unlock({ orphan: true, handOver: params } as UnlockOptions)
   // A session failover completes that call without the node's answer.
   const isSure = home.opened === opened && !home.isBetweenNodes
   // Another node may get the ticket next, so the master must know of it.
@@ -78,7 +78,7 @@ export async function handOver(lock: Lock, options: HandOverOptions = {}): Promi
   if (isSure && home.branchOf === undefined) return ticket
   // The orphan ends with its node, and that must not be one which only routing has chosen.
   const first = home.branchOf ?? home
-  const again = await takeBack(first, record, terms.id)
+  const again = await takeBack(first, record, params.id)
   if (again !== undefined) return await handOver(again, options).finally(() => again.release())
   if (first.ended !== undefined) throw new LockLostError(record.subject(), lock.token, first.ended)
   if (isSure) return ticket
@@ -99,7 +99,7 @@ export async function redeem(
   options: RedeemOptions = {},
 ): Promise<Lock> {
   assertOptions(isRedeemOptions, options, '`redeem`')
-  const { space: own, name, mode, ...terms } = ticketOf(ticket)
+  const { space: own, name, mode, ...params } = ticketOf(ticket)
   const context = NamedLockspace.contextOf(space)
   if (context === undefined) throw new TypeError('`redeem` needs a lockspace of a cluster')
   if (context.space !== own)
@@ -108,13 +108,13 @@ export async function redeem(
   const prepare = (signal: AbortSignal | undefined): Promise<void> =>
     abortable(
       repeatInAnySession(
-        () => context.keeper.next(signal),
-        (one) => assertKnown(one, subject),
+        () => context.manager.next(signal),
+        (one) => assertTicketsSupported(one, subject),
       ),
       signal,
     )
   const bytes = Uint8Array.from(Buffer.from(name, 'latin1'))
-  const adopting = NamedLockspace.redeem(context, bytes, { ...options, mode }, { terms, prepare })
+  const adopting = NamedLockspace.redeem(context, bytes, { ...options, mode }, { params, prepare })
   return await adopting.catch((error: unknown) => {
     if (OrphanNotFoundError.is(error)) error.message += `: ${VOID}`
     throw error
@@ -123,13 +123,13 @@ export async function redeem(
 
 const VOID = 'the ticket was redeemed, or its time is over, or the node that kept the lock has died'
 
-function faultOf({ resource, pendingConversions }: LockRecord): string | undefined {
+function refusalOf({ resource, pendingConversions }: LockRecord): string | undefined {
   if (resource.path !== undefined) return 'a lock below a parent cannot be handed over'
   return pendingConversions > 0 ? 'await the conversion before the hand-over' : undefined
 }
 
 /** A node of an earlier release would end the session at such a call, or keep the orphan for ever. */
-async function assertKnown(session: Session, subject: LockSubject): Promise<void> {
+async function assertTicketsSupported(session: Session, subject: LockSubject): Promise<void> {
   const { directory } = await session.ask({ kind: 'query', what: 'status' })
   if (directory !== undefined) return
   throw new LockRefusedError(subject, 'a node is of a release without tickets: upgrade all nodes')
@@ -141,12 +141,12 @@ async function takeBack(
   { resource, lastMode: mode }: LockRecord,
   redeem: string,
 ): Promise<Lock | undefined> {
-  const terms = { resource, mode, redeem, useValue: false, notify: false }
+  const params = { resource, mode, redeem, useValue: false, notify: false }
   for (let tries = 0; ; tries += 1) {
     const lock = new LockRecord(home, resource, mode)
-    lock.enqueue({ kind: 'adopt', call: home.nextNumber(), lock: lock.number, ...terms }, {})
+    lock.enqueue({ kind: 'adopt', call: home.nextNumber(), lock: lock.number, ...params }, {})
     const { outcome, reason } = await lock.completion
     if (reason !== orphanNotReady) return outcome === 'granted' ? new GrantedLock(lock) : undefined
-    await delay(growingPauseMs(5, tries, 5))
+    await delay(backoffMs(5, tries, 5))
   }
 }

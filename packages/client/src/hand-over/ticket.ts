@@ -1,9 +1,9 @@
 /** A ticket is text, so that it fits into a queue, a URL or a column. Programs store tickets, so a new format needs a new prefix. */
-import { type HandOverTerms, isHandOverTerms, lockModes } from '@holdfast/lock-engine/internal'
+import { type HandOverParams, isHandOverParams, lockModes } from '@holdfast/lock-engine/internal'
 import { hasShape, isOneOf, isText } from '@holdfast/primitives/internal'
 import type { LockMode } from '@holdfast/session'
 
-export interface Ticket extends HandOverTerms {
+export interface Ticket extends HandOverParams {
   readonly space: string
   readonly name: string
   readonly mode: LockMode
@@ -11,7 +11,7 @@ export interface Ticket extends HandOverTerms {
 
 const PREFIX = 'hf1_'
 const LENGTH_MAX = 4_096
-const isOfLock = hasShape<Omit<Ticket, keyof HandOverTerms>>(
+const isOfLock = hasShape<Omit<Ticket, keyof HandOverParams>>(
   { space: isText(255), name: isText(255), mode: isOneOf(lockModes) },
   {},
 )
@@ -25,7 +25,7 @@ export function ticketOf(given: unknown): Ticket {
   const text = typeof given === 'string' && given.length <= LENGTH_MAX ? given.trim() : ''
   const [space, name, mode, id, forMs] = text.startsWith(PREFIX) ? fieldsIn(text) : []
   const ticket = { space, name, mode, id, forMs }
-  if (isOfLock(ticket) && isHandOverTerms(ticket)) return ticket as Ticket
+  if (isOfLock(ticket) && isHandOverParams(ticket)) return ticket as Ticket
   throw new TypeError(`a ticket is the whole text from \`handOver\`, which begins with ${PREFIX}`)
 }
 

@@ -12,7 +12,7 @@ import type { NodeStatus, SessionEnd, SessionPort } from '@holdfast/session'
 import type { AnswerTo } from '@holdfast/session/internal'
 import { clearTimeout, setTimeout } from '@holdfast/transport/timers'
 import type { CallOrder } from '../session/call-order.ts'
-import type { JointParty } from '../session/joint-party.ts'
+import type { SharedDeadlockParty } from '../session/joint-party.ts'
 import type { Session } from '../session/session.ts'
 
 type Report = AnswerTo<{ readonly kind: 'query' }>
@@ -20,7 +20,7 @@ type Report = AnswerTo<{ readonly kind: 'query' }>
 export interface BranchesContext {
   readonly first: Session
   readonly order: CallOrder
-  readonly party: JointParty
+  readonly party: SharedDeadlockParty
   now(): Instant
   /** Rejects when that node is not directly reachable. */
   open(node: NodeName, status: NodeStatus): Promise<Session>
@@ -35,7 +35,7 @@ const BUSY = { requests: 64, withinMs: 10_000, staysMs: 30_000 }
 const MISSES_MIN = 8
 const BRANCHES_MAX = 15
 /** How often the member list is refreshed and unneeded branches are closed. */
-const LOOK_MS: Millis = 5_000
+const REFRESH_MS: Millis = 5_000
 /** Backoff after a failed dial. */
 const PAUSE_MS = { first: 1_000, most: 60_000 }
 /** `outliveMs` caps each lease, and a failover needs as much as the fastest timing gives. */
@@ -118,18 +118,18 @@ export class Branches {
     this.#countedAt = now
     if (!isBusy) return
     this.#busyAt = now
-    if (this.#timer === undefined) this.#look()
+    if (this.#timer === undefined) this.#refresh()
   }
 
-  #look(): void {
+  #refresh(): void {
     const { first, order, party, now } = this.#context
     const isBusy = now() - this.#busyAt <= BUSY.staysMs
     for (const branch of this.#sessions.slice(1)) {
       const isWanted = isBusy && this.#sessionAt(branch.opened.node) === branch
       if (!isWanted && branch.isIdle && !order.hasWaiting) branch.close()
     }
-    const goesOn = isBusy || this.#sessions.length > 1
-    this.#timer = goesOn ? setTimeout(() => this.#look(), LOOK_MS).unref() : undefined
+    const continues = isBusy || this.#sessions.length > 1
+    this.#timer = continues ? setTimeout(() => this.#refresh(), REFRESH_MS).unref() : undefined
     if (!isBusy) this.#directory = []
     if (!isBusy && !party.isJoint) return
     void reportOf(first).then((report) => {
@@ -155,8 +155,8 @@ export class Branches {
     target.misses += 1
     if (target.misses < MISSES_MIN) return
     target.misses = 0
-    const hasRoom = this.#sessions.length <= BRANCHES_MAX
-    if (hasRoom && this.#context.now() >= target.dialAt) void this.#open(target)
+    const hasCapacity = this.#sessions.length <= BRANCHES_MAX
+    if (hasCapacity && this.#context.now() >= target.dialAt) void this.#open(target)
   }
 
   async #open(target: Target): Promise<void> {
@@ -175,7 +175,7 @@ export class Branches {
     order.start()
     this.#sessions = [...this.#sessions, branch]
     branch.onEnd((end) => this.#onEnd(branch, end))
-    if (this.#timer === undefined) this.#look()
+    if (this.#timer === undefined) this.#refresh()
   }
 
   #onEnd(branch: Session, end: SessionEnd): void {

@@ -5,9 +5,9 @@
  */
 import type { NodeStatus } from '@holdfast/session'
 import { delay, setImmediate } from '@holdfast/transport/timers'
-import { askAny } from '../session/ask-any.ts'
+import { queryAny } from '../session/ask-any.ts'
 import { textOfStoreWait } from '../session/store-wait.ts'
-import type { SessionKeeper } from './session-keeper.ts'
+import type { SessionManager } from './session-keeper.ts'
 
 /** Fails one call. `reason` explains why no node has granted the lock. */
 type EndCall = (reason: string) => void
@@ -18,33 +18,33 @@ type EndCall = (reason: string) => void
  */
 const REASON_MS = 145
 /** How many calls end in one turn of the event loop. */
-const PORTION = 500
+const BATCH_SIZE = 500
 
 /** The calls that wait for the status query in flight. */
-const waiting = new WeakMap<SessionKeeper, EndCall[]>()
+const waiting = new WeakMap<SessionManager, EndCall[]>()
 
-export function endOverdue(keeper: SessionKeeper, end: EndCall): void {
-  const calls = waiting.get(keeper)
-  if (calls === undefined) void endAll(keeper, [end])
+export function endOverdue(manager: SessionManager, end: EndCall): void {
+  const calls = waiting.get(manager)
+  if (calls === undefined) void endAll(manager, [end])
   else calls.push(end)
 }
 
-async function endAll(keeper: SessionKeeper, calls: EndCall[]): Promise<void> {
-  waiting.set(keeper, calls)
-  const reason = await findReason(keeper)
-  waiting.delete(keeper)
+async function endAll(manager: SessionManager, calls: EndCall[]): Promise<void> {
+  waiting.set(manager, calls)
+  const reason = await findReason(manager)
+  waiting.delete(manager)
   for (const [at, end] of calls.entries()) {
-    if (at % PORTION === PORTION - 1) await new Promise((resolve) => setImmediate(resolve))
+    if (at % BATCH_SIZE === BATCH_SIZE - 1) await new Promise((resolve) => setImmediate(resolve))
     end(reason)
   }
 }
 
-async function findReason(keeper: SessionKeeper): Promise<string> {
+async function findReason(manager: SessionManager): Promise<string> {
   const over = delay(REASON_MS, undefined)
-  const asking = askAny(() => keeper.any(undefined), { kind: 'query', what: 'status' })
+  const asking = queryAny(() => manager.any(undefined), { kind: 'query', what: 'status' })
   const answered = await Promise.race([asking.catch(() => over), over])
   const status = answered?.status
-  if (status === undefined) return refusalIn(keeper) ?? 'no node has answered'
+  if (status === undefined) return refusalIn(manager) ?? 'no node has answered'
   const trouble = textOfStoreWait(status) ?? troubleIn(status)
   if (trouble !== undefined) return trouble
   // A healthy node may still complete the call itself, and it knows who holds the lock.
@@ -53,7 +53,7 @@ async function findReason(keeper: SessionKeeper): Promise<string> {
 }
 
 /** A node that is up may turn the program away, as after a change of the token. */
-function refusalIn({ failure }: SessionKeeper): string | undefined {
+function refusalIn({ failure }: SessionManager): string | undefined {
   return failure?.attempts.find(({ code, mayPass }) => code === 'refused' || !mayPass)?.detail
 }
 

@@ -13,20 +13,20 @@ import type { Branches } from './branches.ts'
 import { OpenSpaces } from './open-spaces.ts'
 import { SessionOpener } from './session-opener.ts'
 import { SessionSearch } from './session-search.ts'
-import { YoungCalls } from './young-calls.ts'
+import { LazyTimeouts } from './young-calls.ts'
 
 /**
  * Maintains one session for new calls, on a node that can grant. That session fails over by itself. When it
  * is lost, the next call opens another one. The manager decides when a session is needed, and `SessionOpener`
  * opens it.
  */
-export class SessionKeeper {
+export class SessionManager {
   readonly reconnect: boolean
   readonly backUpFirst: boolean
   readonly onCallbackError: (error: unknown) => void
   readonly openSpaces: OpenSpaces = new OpenSpaces()
   readonly kept: KeptLocks = new KeptLocks()
-  readonly young: YoungCalls = new YoungCalls()
+  readonly lazyTimeouts: LazyTimeouts = new LazyTimeouts()
   /** The direct sessions (branches) that belong to the current session. */
   branches: Branches | undefined
   readonly #options: ClusterOptions
@@ -48,10 +48,10 @@ export class SessionKeeper {
     this.#options = options
     this.reconnect = options.reconnect ?? true
     this.backUpFirst = options.backUpFirst ?? false
-    const tell = options.onCallbackError ?? warn
+    const report = options.onCallbackError ?? warn
     // The callback may throw to terminate the program. It is deferred, so that it cannot interrupt the
     // delivery of other events.
-    this.onCallbackError = (error) => queueMicrotask(() => tell(error))
+    this.onCallbackError = (error) => queueMicrotask(() => report(error))
     this.#opener = new SessionOpener(options, signal, {
       reconnect: this.reconnect,
       dialBranch,
@@ -84,7 +84,7 @@ export class SessionKeeper {
 
   /** The node that answers queries, whether or not it can grant. */
   get node(): NodeName | undefined {
-    return (this.#present ?? this.#search?.spare)?.opened.node
+    return (this.#present ?? this.#search?.standby)?.opened.node
   }
 
   async openFirst(signal: AbortSignal | undefined): Promise<void> {
@@ -120,7 +120,7 @@ export class SessionKeeper {
     if (this.#present !== undefined) return this.#present
     // Later calls get the reason when no session can be opened.
     this.next(undefined).catch(() => undefined)
-    const last = this.#search?.spare ?? this.#newest
+    const last = this.#search?.standby ?? this.#newest
     if (last === undefined) throw new SessionClosedError({ reason: 'refused' })
     return last
   }
@@ -144,7 +144,7 @@ export class SessionKeeper {
     clearTimeout(this.#learnTimer)
     // The primary session closes last, so that it still sends the calls that wait for a branch.
     for (const session of [...this.#open].reverse()) session.close()
-    this.young.close()
+    this.lazyTimeouts.close()
     await this.#opening?.catch(() => undefined)
   }
 
@@ -268,7 +268,7 @@ export class SessionKeeper {
     // The manager itself has closed a session that it no longer needs.
     if (end.reason === 'asked' && !this.#opener.isClosed) return
     // A graceful shutdown would have ended any session, so it does not count towards the backoff.
-    if (end.reason !== 'node-stopped') this.#opener.pace.ended(lastedMs)
+    if (end.reason !== 'node-stopped') this.#opener.backoff.ended(lastedMs)
     for (const callback of this.#closedCallbacks) {
       runCallbackSafely(() => callback(end), this.onCallbackError)
     }

@@ -7,15 +7,15 @@ import type { DialBranch } from '../connection/direct.ts'
 import type { DialNext } from '../connection/driver.ts'
 import { CallOrder } from '../session/call-order.ts'
 import type { ClusterOptions } from '../session/cluster-options.ts'
-import { JointParty } from '../session/joint-party.ts'
+import { SharedDeadlockParty } from '../session/joint-party.ts'
 import { type OpenSessionOptions, openSession, type Session } from '../session/session.ts'
 import { newSecret, type SessionClock } from '../session/session-driver.ts'
 import { systemClock } from '../session/system-clock.ts'
 import { Branches, type BranchesContext, outlivesNode } from './branches.ts'
-import { ReopenPace } from './reopen-pace.ts'
+import { ReopenBackoff } from './reopen-pace.ts'
 
 /** What the opener needs from the session manager. */
-interface Keeper {
+interface ManagerHooks {
   readonly reconnect: boolean
   readonly dialBranch: DialBranch | undefined
   readonly onCallbackError: (error: unknown) => void
@@ -35,11 +35,11 @@ type OwnOptions = Pick<
 /** Opens the sessions of one cluster. The opener dials, tries the next node after a failure, and pauses between attempts. */
 export class SessionOpener {
   readonly clock: SessionClock
-  readonly pace: ReopenPace = new ReopenPace()
+  readonly backoff: ReopenBackoff = new ReopenBackoff()
   /** Why the last dial has found no node; `undefined` once a dial has found one. */
   failure: ConnectError | undefined
   readonly #options: ClusterOptions
-  readonly #keeper: Keeper
+  readonly #manager: ManagerHooks
   readonly #limits: ClientLimits
   readonly #closing = new AbortController()
   readonly #branches = new WeakMap<Session, Branches>()
@@ -47,9 +47,13 @@ export class SessionOpener {
   #openSignal: AbortSignal | undefined
   #isClosed = false
 
-  constructor(options: ClusterOptions, firstSignal: AbortSignal | undefined, keeper: Keeper) {
+  constructor(
+    options: ClusterOptions,
+    firstSignal: AbortSignal | undefined,
+    manager: ManagerHooks,
+  ) {
     this.#options = options
-    this.#keeper = keeper
+    this.#manager = manager
     this.#limits = clientLimits(options.limits)
     this.clock = options.clock ?? systemClock()
     this.#openSignal = firstSignal
@@ -82,7 +86,7 @@ export class SessionOpener {
 
   /** Opens a session on the next node that accepts it. */
   async openAny(addresses: number): Promise<Session> {
-    if (this.pace.pauseMs > 0) await this.pause(this.pace.pauseMs)
+    if (this.backoff.pauseMs > 0) await this.pause(this.backoff.pauseMs)
     const since = this.clock.now()
     for (let failures = 1; ; failures += 1) {
       try {
@@ -101,9 +105,12 @@ export class SessionOpener {
   }
 
   async #openOne(): Promise<Session> {
-    const { dialBranch, learn } = this.#keeper
+    const { dialBranch, learn } = this.#manager
     const port = await this.#dial(eitherSignal(this.#openSignal, this.closing))
-    const shared = { order: new CallOrder(dialBranch !== undefined), party: new JointParty() }
+    const shared = {
+      order: new CallOrder(dialBranch !== undefined),
+      party: new SharedDeadlockParty(),
+    }
     const own = { ...shared, secret: newSecret() }
     let branches: Branches | undefined
     const isRelied = (): boolean => (branches?.inUse.length ?? 0) > 0
@@ -135,7 +142,7 @@ export class SessionOpener {
   }
 
   async #openOn(port: SessionPort, own: OwnOptions): Promise<Session> {
-    const { onCallbackError, learn } = this.#keeper
+    const { onCallbackError, learn } = this.#manager
     const { name, backUpFirst = false } = this.#options
     const shared = { limits: this.#limits, clock: this.clock, numbers: this.#numbers }
     const session = await openSession({
@@ -149,7 +156,7 @@ export class SessionOpener {
       backUpFirst,
       signal: this.closing,
     })
-    this.#keeper.onOpened(session)
+    this.#manager.onOpened(session)
     return session
   }
 
@@ -169,7 +176,7 @@ export class SessionOpener {
    * which fails over by itself.
    */
   #dialForMoves({ shortcut, readNews, lasts }: SessionPort): DialNext | undefined {
-    if (!this.#keeper.reconnect || (shortcut ?? readNews) !== undefined || lasts) return undefined
+    if (!this.#manager.reconnect || (shortcut ?? readNews) !== undefined || lasts) return undefined
     return (signal, onFailed) => this.#dial(signal, onFailed)
   }
 }

@@ -7,7 +7,7 @@
  */
 
 import { delay } from '@holdfast/transport/timers'
-import { growingPauseMs } from '../base/retry.ts'
+import { backoffMs } from '../base/retry.ts'
 import type { Session } from '../session/session.ts'
 
 const PAUSE_MS_MAX = 2_000
@@ -29,7 +29,7 @@ export class SessionSearch {
   readonly #found = Promise.withResolvers<Session>()
   #answer = newAnswer()
   #isAnswered = false
-  #spare: Session | undefined
+  #standby: Session | undefined
   #isOver = false
 
   constructor(options: SessionSearchOptions) {
@@ -48,8 +48,8 @@ export class SessionSearch {
   }
 
   /** An open session on a node that cannot grant yet. */
-  get spare(): Session | undefined {
-    return this.#isSpareOpen ? this.#spare : undefined
+  get standby(): Session | undefined {
+    return this.#isStandbyOpen ? this.#standby : undefined
   }
 
   async #run(): Promise<void> {
@@ -58,7 +58,7 @@ export class SessionSearch {
       try {
         this.#take(await this.#options.open())
       } catch (error) {
-        if (signal.aborted || !this.#isSpareOpen) this.#fail(error)
+        if (signal.aborted || !this.#isStandbyOpen) this.#fail(error)
       }
       if (tried >= addresses && !this.#isOver) await this.#pause(tried - addresses)
     }
@@ -70,16 +70,16 @@ export class SessionSearch {
     this.#answer.reject(error)
   }
 
-  get #isSpareOpen(): boolean {
-    const spare = this.#spare
-    return spare !== undefined && spare.ended === undefined
+  get #isStandbyOpen(): boolean {
+    const standby = this.#standby
+    return standby !== undefined && standby.ended === undefined
   }
 
   #take(session: Session): void {
     if (session.canGrant) this.#end(session)
-    else if (this.#isSpareOpen) session.close()
+    else if (this.#isStandbyOpen) session.close()
     else {
-      this.#spare = session
+      this.#standby = session
       session.onEnd(() => this.#forgetAnswer(session))
 
       void session.authorityOrEnd.then(() => {
@@ -89,8 +89,8 @@ export class SessionSearch {
   }
 
   /** The standby has lost its connection. A caller that is still waiting gets the next standby. */
-  #forgetAnswer(spare: Session): void {
-    if (spare !== this.#spare || this.#isOver || !this.#isAnswered) return
+  #forgetAnswer(standby: Session): void {
+    if (standby !== this.#standby || this.#isOver || !this.#isAnswered) return
     this.#isAnswered = false
     this.#answer = newAnswer()
   }
@@ -100,7 +100,7 @@ export class SessionSearch {
     if (this.#isOver) session.close()
     else {
       this.#isOver = true
-      if (this.#spare !== session) this.spare?.close()
+      if (this.#standby !== session) this.standby?.close()
       this.#found.resolve(session)
       this.#answer.resolve(session)
     }
@@ -108,17 +108,17 @@ export class SessionSearch {
 
   async #pause(round: number): Promise<void> {
     const { signal } = this.#options
-    const spare = this.#spare
-    if (spare === undefined) return
-    const end = spare.authorityOrEnd
+    const standby = this.#standby
+    if (standby === undefined) return
+    const end = standby.authorityOrEnd
     // A node that has just started can grant within moments. Waiting hides that transient state from the
     // program.
     if (round === 0) await Promise.race([end, delay(START_MS)])
-    if (this.#isOver || !this.#isSpareOpen) return
+    if (this.#isOver || !this.#isStandbyOpen) return
     this.#isAnswered = true
-    this.#answer.resolve(spare)
+    this.#answer.resolve(standby)
     // Also a single address may lead to another node next time.
-    const pauseMs = Math.min(PAUSE_MS_MAX, growingPauseMs(50, round, 6))
+    const pauseMs = Math.min(PAUSE_MS_MAX, backoffMs(50, round, 6))
     await Promise.race([end, delay(pauseMs, undefined, { signal }).catch(() => undefined)])
   }
 }

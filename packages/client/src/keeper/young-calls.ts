@@ -6,26 +6,26 @@ import type { Millis } from '@holdfast/primitives'
 import { Queue, type Queued } from '@holdfast/primitives/internal'
 import { waitByTimer } from '@holdfast/transport/internal'
 
-export interface YoungCall extends Queued<YoungCall> {
+export interface LazilyTimedCall extends Queued<LazilyTimedCall> {
   /** The call removes itself from the queue, and sets its own timer. */
-  growUp(): void
+  armTimer(): void
 }
 
 /** No client-side timeout expires sooner. */
-const YOUNG_MS: Millis = 50
+const SHARED_TIMER_MS: Millis = 50
 /** How many calls arm their timers in one turn of the event loop. */
-const PORTION = 2_000
+const BATCH_SIZE = 2_000
 
-export class YoungCalls {
-  readonly #calls = new Queue<YoungCall>()
+export class LazyTimeouts {
+  readonly #calls = new Queue<LazilyTimedCall>()
   #stop: (() => void) | undefined
 
-  add(call: YoungCall): void {
+  add(call: LazilyTimedCall): void {
     this.#calls.addLast(call)
-    this.#stop ??= waitByTimer(YOUNG_MS, this.#onTime)
+    this.#stop ??= waitByTimer(SHARED_TIMER_MS, this.#onTime)
   }
 
-  remove(call: YoungCall): void {
+  remove(call: LazilyTimedCall): void {
     this.#calls.remove(call)
   }
 
@@ -37,8 +37,8 @@ export class YoungCalls {
   }
 
   readonly #onTime = (): void => {
-    for (let left = Math.min(PORTION, this.#calls.size); left > 0; left -= 1)
-      this.#calls.first?.growUp()
+    for (let left = Math.min(BATCH_SIZE, this.#calls.size); left > 0; left -= 1)
+      this.#calls.first?.armTimer()
     this.#stop = this.#calls.size > 0 ? waitByTimer(0, this.#onTime) : undefined
   }
 }

@@ -10,7 +10,7 @@ import { type Claim, givesUp } from '@holdfast/lock-engine/internal'
 import type { Instant } from '@holdfast/primitives'
 import type { LockMode, Outcome } from '@holdfast/session'
 import { LockInDoubtError } from '../base/errors.ts'
-import { limitClock } from '../base/limit-clock.ts'
+import { timeoutClock } from '../base/limit-clock.ts'
 import { rangeOf } from '../base/name.ts'
 import { untilAbort } from '../base/on-abort.ts'
 import type { ConvertFlags, ConvertOptions } from './granted-lock-options.ts'
@@ -26,12 +26,12 @@ const ANSWER_MS = 150
 const abandoned = new WeakMap<LockRecord, Set<Promise<boolean>>>()
 
 /** Resolves with `undefined` when the node has not answered in time, and the lock keeps its mode. */
-export async function convertInTime(
+export async function convertWithTimeout(
   lock: LockRecord,
   mode: LockMode,
   { signal, ...flags }: ConvertFlags & Pick<ConvertOptions, 'signal'>,
 ): Promise<Completion | undefined> {
-  const endsAt = limitClock.now() + (flags.timeoutMs ?? Infinity) + CANCEL_AFTER_MS
+  const endsAt = timeoutClock.now() + (flags.timeoutMs ?? Infinity) + CANCEL_AFTER_MS
   for (const earlier of abandoned.get(lock) ?? []) {
     if ((await raceDeadline(endsAt, earlier, signal)) === undefined) return
     lock.assertHeld()
@@ -46,7 +46,7 @@ export async function convertInTime(
     lock.pendingConversions === 1 && flags.value === undefined && !givesUp(from, { mode, range })
   // Later conversions wait from now on, because the undoing would take their grants back, too.
   const end = holdBackConversions(lock)
-  const late = await raceDeadline(limitClock.now() + ANSWER_MS, converting)
+  const late = await raceDeadline(timeoutClock.now() + ANSWER_MS, converting)
   if (late !== undefined) {
     end()
     const isTimedOut = late.outcome === 'cancelled' && signal?.aborted !== true
@@ -98,7 +98,9 @@ function raceDeadline<Value>(
   if (endsAt === Infinity && signal === undefined) return promise
   const limit = untilAbort([signal], (end) => {
     void promise.then(end)
-    return endsAt === Infinity ? () => undefined : limitClock.wait(endsAt - limitClock.now(), end)
+    return endsAt === Infinity
+      ? () => undefined
+      : timeoutClock.wait(endsAt - timeoutClock.now(), end)
   })
   return Promise.race([promise, limit.then(() => undefined)])
 }

@@ -120,7 +120,7 @@ export class KeptLock implements KeptLockLink {
     const uses = this.#uses
     if (uses?.isReady !== true || mode !== this.#mode) return undefined
     // If the session lease has expired, this check calls `heardLost` before it returns.
-    if (!this.#home.trustedInTurn()) return undefined
+    if (!this.#home.mayReuseKeptLock()) return undefined
     this.#use = new LockRecord(this.#home, this.resource, mode, this.#number)
     this.#use.useKept(this, uses.next())
     return this.#use

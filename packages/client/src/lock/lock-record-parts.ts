@@ -13,7 +13,7 @@ import { runCallbackSafely } from '../base/tell-callback.ts'
 import type { Session } from '../session/session.ts'
 import type { Conversions } from './conversions.ts'
 import type { Completion } from './lock-handle.ts'
-import type { TreePlace } from './tree-place.ts'
+import type { LockTreeNode } from './tree-place.ts'
 
 /** The callbacks that a program gives to `enqueue`. */
 export interface HandleCallbacks {
@@ -28,7 +28,7 @@ export type FirstCall = Extract<LockCall, { readonly kind: 'request' | 'adopt' }
 export interface Extras {
   owner?: string | undefined
   /** Absent while the lock has no parent and never had a child. */
-  place?: TreePlace
+  treeNode?: LockTreeNode
   range?: LockRange | undefined
   value?: ValueBlock | undefined
   completion?: Promise<Completion>

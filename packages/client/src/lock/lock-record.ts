@@ -28,7 +28,7 @@ import type {
 } from './lock-record-parts.ts'
 import { newerToken, runLockCallback } from './lock-record-parts.ts'
 import { traceEnd } from './traces.ts'
-import { TreePlace, willBeRefused } from './tree-place.ts'
+import { LockTreeNode, willBeRefused } from './tree-place.ts'
 
 /** The state behind each lock. `enqueue` returns it as a `LockHandle`, and `acquire` wraps it in a `Lock`. */
 export class LockRecord implements LockHandle, LockListener {
@@ -55,8 +55,8 @@ export class LockRecord implements LockHandle, LockListener {
     const { space, name: own, path = [] } = this.resource
     const child = new LockRecord(this.home, { space, name, path: [...path, own] }, mode)
     this.leaveKept()
-    this.#ensureExtras().place ??= new TreePlace(this)
-    child.#ensureExtras().place = new TreePlace(child, this.#ensureExtras().place)
+    this.#ensureExtras().treeNode ??= new LockTreeNode(this)
+    child.#ensureExtras().treeNode = new LockTreeNode(child, this.#ensureExtras().treeNode)
     return child
   }
 
@@ -99,7 +99,7 @@ export class LockRecord implements LockHandle, LockListener {
     if (this.#kept === undefined) {
       if (!this.home.freeNow(this.number)) return false
     } else {
-      if (!this.home.trusted() || !this.#kept.endUse()) return false
+      if (!this.home.isLeaseValid() || !this.#kept.endUse()) return false
       // The lock gets a new number for its next use, so that late calls on this handle cannot change that use.
       this.#kept = undefined
       this.number = this.home.nextNumber()
@@ -134,7 +134,7 @@ export class LockRecord implements LockHandle, LockListener {
   }
 
   get parentNumber(): number | undefined {
-    return this.#extras?.place?.parent
+    return this.#extras?.treeNode?.parent
   }
 
   get owner(): string | undefined {
@@ -172,12 +172,12 @@ export class LockRecord implements LockHandle, LockListener {
   }
 
   get held(): boolean {
-    return this.#phase === 'granted' && !this.#isUnlocking && this.home.trusted()
+    return this.#phase === 'granted' && !this.#isUnlocking && this.home.isLeaseValid()
   }
 
   /** True while an unlock of this lock, or of a subtree that has it, waits for its answer. */
   get #isUnlocking(): boolean {
-    return this.#unlocksPending > 0 || this.#extras?.place?.isUnlockingAbove === true
+    return this.#unlocksPending > 0 || this.#extras?.treeNode?.isUnlockingAbove === true
   }
 
   get signal(): AbortSignal {
@@ -202,7 +202,7 @@ export class LockRecord implements LockHandle, LockListener {
     const controller = this.#extras?.controller
     if (controller === undefined || controller.signal.aborted) return
     const isFreedAbove =
-      this.#phase === 'freed-above' || this.#extras?.place?.isUnlockingAbove === true
+      this.#phase === 'freed-above' || this.#extras?.treeNode?.isUnlockingAbove === true
     const lost = this.lostError()
     if (lost !== undefined) controller.abort(lost)
     else if (isFreedAbove) controller.abort(new LockUnlockedError(this.subject()))
@@ -260,7 +260,7 @@ export class LockRecord implements LockHandle, LockListener {
     extras.onBlocking ??= new Map()
     extras.onBlocking.set(callback, inContext(callback))
     const wanted = extras.blockedMode
-    if (wanted !== undefined) queueMicrotask(() => this.#tellBlocking(callback, wanted))
+    if (wanted !== undefined) queueMicrotask(() => this.#runBlockingCallback(callback, wanted))
     return () => void extras.onBlocking?.delete(callback)
   }
 
@@ -304,7 +304,8 @@ export class LockRecord implements LockHandle, LockListener {
   ): void {
     const freesSubtree =
       call.kind === 'unlock' && call.subtree !== undefined && !willBeRefused(call)
-    const finish = (freesSubtree ? this.#extras?.place?.beginUnlock(settle) : undefined) ?? settle
+    const finish =
+      (freesSubtree ? this.#extras?.treeNode?.beginUnlock(settle) : undefined) ?? settle
     this.home.call(call, to, finish)
   }
 
@@ -335,7 +336,7 @@ export class LockRecord implements LockHandle, LockListener {
   #applyCompletion(call: LockCall, event: CompletionEvent): void {
     if (event.outcome === 'granted') this.#applyGrant(call, event)
     else if (this.#phase !== 'requested') this.#applyFailure(event)
-    else if (call.kind === 'request' || call.kind === 'adopt') this.#extras?.place?.leave()
+    else if (call.kind === 'request' || call.kind === 'adopt') this.#extras?.treeNode?.leave()
   }
 
   /** A conversion may fail after it has given up its old mode, or after a lost master has carried it out. */
@@ -370,7 +371,7 @@ export class LockRecord implements LockHandle, LockListener {
     const wasGranted = this.#phase === 'granted'
     // A program that unlocked this lock itself needs no notification.
     this.#phase = this.#unlocksPending > 0 ? 'unlocked' : 'freed-above'
-    this.#extras?.place?.leave()
+    this.#extras?.treeNode?.leave()
     if (wasGranted) traceEnd(this, this.#mode)
     this.abortSignal()
   }
@@ -379,7 +380,7 @@ export class LockRecord implements LockHandle, LockListener {
     const wasGranted = this.#phase === 'granted'
     // After `leave` with `discard` the session reports the loss twice. The first reason stays.
     if (typeof this.#phase === 'string') this.#phase = end
-    this.#extras?.place?.leave()
+    this.#extras?.treeNode?.leave()
     if (wasGranted) traceEnd(this, this.#mode, end)
     this.abortSignal()
   }
@@ -387,10 +388,10 @@ export class LockRecord implements LockHandle, LockListener {
   heardBlocking(wanted: LockMode): void {
     this.#ensureExtras().blockedMode = wanted
     for (const [callback] of this.#ensureExtras().onBlocking ?? [])
-      this.#tellBlocking(callback, wanted)
+      this.#runBlockingCallback(callback, wanted)
   }
 
-  #tellBlocking(callback: unknown, wanted: LockMode): void {
+  #runBlockingCallback(callback: unknown, wanted: LockMode): void {
     runLockCallback(this, () => this.#extras?.onBlocking?.get(callback)?.(wanted))
   }
 }

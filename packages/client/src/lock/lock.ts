@@ -15,7 +15,7 @@ import { outcomeError } from '../base/outcome-error.ts'
 import { busyError } from '../session/who-has.ts'
 import { type BackUpOptions, backUp } from './back-up.ts'
 import { backupWait } from './back-up-first.ts'
-import { convertInTime } from './convert-in-time.ts'
+import { convertWithTimeout } from './convert-in-time.ts'
 import type { ConvertOptions, UnlockOptions } from './granted-lock-options.ts'
 import type { LockHandle } from './lock-handle.ts'
 import type { LockRecord } from './lock-record.ts'
@@ -139,7 +139,7 @@ export class GrantedLock implements Lock {
     const wait = this.handle.home.backUpFirst ? backupWait(options) : undefined
     const useValue =
       value !== undefined || (this.value !== undefined && !writesValue(this.mode, mode))
-    const completion = await convertInTime(this.handle, mode, { ...options, useValue })
+    const completion = await convertWithTimeout(this.handle, mode, { ...options, useValue })
     const { resource } = this
     if (completion === undefined) {
       signal?.throwIfAborted()

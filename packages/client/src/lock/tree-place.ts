@@ -9,15 +9,15 @@ import type { LockCall } from '@holdfast/session'
 import { callFault } from '@holdfast/session/internal'
 import { queueMicrotask } from '@holdfast/transport/timers'
 
-export class TreePlace {
+export class LockTreeNode {
   /** The session's id for the parent lock. */
   readonly parent: number | undefined
-  readonly #above: TreePlace | undefined
-  #below: Set<TreePlace> | undefined
-  readonly #lock: PlacedLock
+  readonly #above: LockTreeNode | undefined
+  #below: Set<LockTreeNode> | undefined
+  readonly #lock: TreeLock
   #unlocksAbove = 0
 
-  constructor(lock: PlacedLock, above?: TreePlace) {
+  constructor(lock: TreeLock, above?: LockTreeNode) {
     this.#lock = lock
     this.#above = above
     if (above === undefined) return
@@ -41,26 +41,26 @@ export class TreePlace {
    * Pass the answer to the returned function, which forwards it to `settle`.
    */
   beginUnlock<Answer>(settle: (answer: Answer) => void): (answer: Answer) => void {
-    const freed = new Set<TreePlace>()
+    const freed = new Set<LockTreeNode>()
 
-    for (const place of this.#addBelow(freed)) place.#lock.abortSignal()
+    for (const treeNode of this.#addBelow(freed)) treeNode.#lock.abortSignal()
     // An abort listener may have asked for another lock below.
-    for (const place of this.#addBelow(freed)) queueMicrotask(() => place.#lock.abortSignal())
+    for (const treeNode of this.#addBelow(freed)) queueMicrotask(() => treeNode.#lock.abortSignal())
     return (answer) => {
-      for (const place of freed) place.#unlocksAbove -= 1
+      for (const treeNode of freed) treeNode.#unlocksAbove -= 1
       settle(answer)
     }
   }
 
   /** Adds all descendants to the set, and returns those that are new to it. */
-  #addBelow(freed: Set<TreePlace>): readonly TreePlace[] {
+  #addBelow(freed: Set<LockTreeNode>): readonly LockTreeNode[] {
     const all = [...(this.#below ?? [])]
     // The array grows during this loop.
-    for (const place of all) for (const one of place.#below ?? []) all.push(one)
-    const added = all.filter((place) => !freed.has(place))
-    for (const place of added) {
-      freed.add(place)
-      place.#unlocksAbove += 1
+    for (const treeNode of all) for (const one of treeNode.#below ?? []) all.push(one)
+    const added = all.filter((treeNode) => !freed.has(treeNode))
+    for (const treeNode of added) {
+      freed.add(treeNode)
+      treeNode.#unlocksAbove += 1
     }
     return added
   }
@@ -71,7 +71,7 @@ export function willBeRefused(call: Extract<LockCall, { readonly kind: 'unlock' 
   return call.value !== undefined || call.invalidate === true || callFault(call) !== undefined
 }
 
-interface PlacedLock {
+interface TreeLock {
   readonly number: number
   abortSignal(): void
 }

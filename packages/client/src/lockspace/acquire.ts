@@ -7,19 +7,19 @@
  * 4. The request is sent in the next session, if there is none now or the current one ends before the grant.
  */
 
-import { type HandOverTerms, isPlainLimit, orphanNotReady } from '@holdfast/lock-engine/internal'
+import { type HandOverParams, isPlainTimeout, orphanNotReady } from '@holdfast/lock-engine/internal'
 import type { Instant } from '@holdfast/primitives'
 import type { CompletionEvent, SessionEnd } from '@holdfast/session'
 import { delay } from '@holdfast/transport/timers'
 import { abortable } from '../base/abortable.ts'
 import { assertObject, assertSignal } from '../base/check-options.ts'
 import { LockDeniedError } from '../base/errors.ts'
-import { limitClock } from '../base/limit-clock.ts'
+import { timeoutClock } from '../base/limit-clock.ts'
 import { type Name, nameOf } from '../base/name.ts'
 import { offAbort, onAbort } from '../base/on-abort.ts'
 import { outcomeError } from '../base/outcome-error.ts'
-import { growingPauseMs, isNoNodeUp, SEARCH_PAUSE_MS } from '../base/retry.ts'
-import type { YoungCall } from '../keeper/young-calls.ts'
+import { backoffMs, isNoNodeUp, SEARCH_PAUSE_MS } from '../base/retry.ts'
+import type { LazilyTimedCall } from '../keeper/young-calls.ts'
 import { checkKeep, KeptLock } from '../lock/kept-locks.ts'
 import { GrantedLock, type Lock } from '../lock/lock.ts'
 import { LockRecord } from '../lock/lock-record.ts'
@@ -29,21 +29,21 @@ import type { Session } from '../session/session.ts'
 import { busyError, WITHOUT_HOLDER } from '../session/who-has.ts'
 import { firstCall, newLock, parentOf, type WantedLock } from './first-call.ts'
 import { type LockspaceContext, nextSession } from './lockspace-context.ts'
-import { beginLimit } from './time-limit.ts'
+import { startTimeout } from './time-limit.ts'
 
 interface Acquisition extends WantedLock {
   readonly options: AcquireOptions
   /** How often an adoption has found its orphan not ready. */
   readonly tries?: number
   /** The hand-over that an adoption takes. */
-  readonly handOver?: HandOverTerms
+  readonly handOver?: HandOverParams
   /** Until when this request may still be queued in a lost session, too. */
   readonly duplicateUntil?: Instant
 }
 
 /** The adoption of a hand-over. `prepare` runs first, subject to the call's timeout and signal. */
 export interface Redemption {
-  readonly terms: HandOverTerms
+  readonly params: HandOverParams
   prepare(signal: AbortSignal | undefined): Promise<void>
 }
 
@@ -51,18 +51,19 @@ export function acquire(
   context: LockspaceContext,
   name: Name,
   options: AcquireOptions,
-  get: typeof ask = ask,
+  get: typeof requestLock = requestLock,
 ): Promise<Lock> {
   assertObject(options, 'a lock', 'mode: "PR"')
   assertSignal(options.signal)
   const { timeoutMs, parent } = options
   if (timeoutMs === undefined) return get(context, name, options)
   // Such a call is sent at once, and gets its timer only if it has to wait.
-  const isYoung = get === ask && parent === undefined && context.keeper.current !== undefined
+  const canDeferTimer =
+    get === requestLock && parent === undefined && context.manager.current !== undefined
   // The timer reads the options later, when the program may have changed them.
-  if (isYoung && isPlainLimit(timeoutMs) && limitClock.isReal())
-    return ask(context, name, { ...options }, true)
-  return askInTime(context, name, options, get)
+  if (canDeferTimer && isPlainTimeout(timeoutMs) && timeoutClock.isReal())
+    return requestLock(context, name, { ...options }, true)
+  return requestWithTimeout(context, name, options, get)
 }
 
 export function acquireOrphan(
@@ -79,7 +80,7 @@ export function acquireHandOver(
   context: LockspaceContext,
   name: Name,
   options: AcquireOptions,
-  { terms: handOver, prepare }: Redemption,
+  { params: handOver, prepare }: Redemption,
 ): Promise<Lock> {
   const redeeming = { ...options, redeem: handOver.id }
   return acquire(context, name, redeeming, async (_, __, limited) => {
@@ -101,45 +102,47 @@ async function adopt(
 /** Repeats an adoption whose orphan was not ready. */
 async function adoptAgain(context: LockspaceContext, wanted: Acquisition): Promise<Lock> {
   const { tries = 0, options } = wanted
-  await abortable(delay(growingPauseMs(5, tries, 5)), options.signal)
+  await abortable(delay(backoffMs(5, tries, 5)), options.signal)
   return acquireLater(context, { ...wanted, tries: tries + 1 })
 }
 
-async function askInTime(
+async function requestWithTimeout(
   context: LockspaceContext,
   name: Name,
   options: AcquireOptions,
-  get: typeof ask,
+  get: typeof requestLock,
 ): Promise<Lock> {
   options.signal?.throwIfAborted()
-  const { signal, stop } = beginLimit(context, name, options, 0)
+  const { signal, stop } = startTimeout(context, name, options, 0)
   try {
     const asked = { ...options, signal }
     // An adoption never queues at the node, so the node needs no timeout.
-    if (get !== ask) delete asked.timeoutMs
+    if (get !== requestLock) delete asked.timeoutMs
     return await get(context, name, asked)
   } finally {
     stop()
   }
 }
 
-function ask(
+function requestLock(
   context: LockspaceContext,
   name: Name,
   options: AcquireOptions,
-  needsLimit = false,
+  needsTimeout = false,
 ): Promise<Lock> {
   try {
     options.signal?.throwIfAborted()
     context.assertOpen?.()
     const lock = (options.keep === true ? useKept : grantByShortcut)(context, name, options)
     if (lock !== undefined) return Promise.resolve(new GrantedLock(lock))
-    const { current } = context.keeper
+    const { current } = context.manager
     const wanted: Acquisition = { kind: 'request', name, options, notify: true, alone: true }
     if (current !== undefined && options.parent === undefined)
-      return acquireIn(context, branchFor(context, wanted) ?? current, wanted, needsLimit)
+      return acquireIn(context, branchFor(context, wanted) ?? current, wanted, needsTimeout)
     // The lease check for a kept lock may have ended the session.
-    return needsLimit ? askInTime(context, name, options, ask) : acquireLater(context, wanted)
+    return needsTimeout
+      ? requestWithTimeout(context, name, options, requestLock)
+      : acquireLater(context, wanted)
   } catch (error) {
     return Promise.reject(error)
   }
@@ -150,13 +153,13 @@ export const IN_FIRST_SESSION: unique symbol = Symbol('in the first session')
 
 /** Locks with an owner, persistent locks, and locks of an open lockspace stay in the primary session. */
 function branchFor(
-  { keeper, space, owner }: LockspaceContext,
+  { manager, space, owner }: LockspaceContext,
   { name, options }: Acquisition,
 ): Session | undefined {
   const isOfFirst = (owner ?? options.owner) !== undefined || options.persistent === true
-  if (keeper.branches === undefined || isOfFirst || keeper.openSpaces.has(space)) return undefined
+  if (manager.branches === undefined || isOfFirst || manager.openSpaces.has(space)) return undefined
   if (IN_FIRST_SESSION in options) return undefined
-  return keeper.branches.sessionFor(space, nameOf(name))
+  return manager.branches.sessionFor(space, nameOf(name))
 }
 
 function useKept(
@@ -165,7 +168,7 @@ function useKept(
   options: AcquireOptions,
 ): LockRecord | undefined {
   checkKeep(options, context.owner)
-  return context.keeper.kept.findByGivenName(context.space, name)?.next(options.mode ?? 'EX')
+  return context.manager.kept.findByGivenName(context.space, name)?.next(options.mode ?? 'EX')
 }
 
 /** The options that an embedded node supports for a synchronous grant. */
@@ -183,10 +186,10 @@ function grantByShortcut(
   name: Name,
   options: AcquireOptions,
 ): LockRecord | undefined {
-  const { current } = context.keeper
+  const { current } = context.manager
   if (current?.grantsNow !== true || context.owner !== undefined) return undefined
   for (const option in options) if (!SHORTCUT_OPTIONS.has(option)) return undefined
-  if (!isPlainLimit(options.timeoutMs)) return undefined
+  if (!isPlainTimeout(options.timeoutMs)) return undefined
   const resource = { space: context.space, name: nameOf(name) }
   const lock = new LockRecord(current, resource, options.mode ?? 'EX')
   return lock.grantNow(options.notify ?? true, options.label) ? lock : undefined
@@ -220,10 +223,10 @@ function acquireIn(
   context: LockspaceContext,
   session: Session,
   wanted: Acquisition,
-  needsLimit = false,
+  needsTimeout = false,
 ): Promise<Lock> {
   return new Promise((resolve, reject) => {
-    session.inTurn(new WaitingAcquire({ context, session, wanted, resolve, reject }, needsLimit))
+    session.inTurn(new WaitingAcquire({ context, session, wanted, resolve, reject }, needsTimeout))
   })
 }
 
@@ -236,27 +239,27 @@ interface AcquireCall {
 }
 
 /** A call of `acquire` that waits. It has few fields, because a program may ask for 100,000 locks at once. */
-class WaitingAcquire implements Turn, YoungCall {
-  before: YoungCall | undefined
-  behind: YoungCall | undefined
+class WaitingAcquire implements Turn, LazilyTimedCall {
+  before: LazilyTimedCall | undefined
+  behind: LazilyTimedCall | undefined
   #call: AcquireCall
   #signal: AbortSignal | undefined
   #lock: LockRecord | undefined
   #kept: KeptLock | undefined
   /** The start time of a call that has a timeout, but no timer yet. */
-  #youngSince: Instant | undefined
+  #deferredSince: Instant | undefined
 
-  constructor(call: AcquireCall, needsLimit: boolean) {
+  constructor(call: AcquireCall, needsTimeout: boolean) {
     this.#call = call
     this.#signal = call.wanted.options.signal
     // The signal may have aborted while a session was opened.
     this.#signal?.throwIfAborted()
     // A wrong name must throw here, and not in the shared timer.
-    if (needsLimit) nameOf(call.wanted.name)
+    if (needsTimeout) nameOf(call.wanted.name)
     onAbort(this.#signal, this)
-    if (!needsLimit) return
-    this.#youngSince = limitClock.now()
-    call.context.keeper.young.add(this)
+    if (!needsTimeout) return
+    this.#deferredSince = timeoutClock.now()
+    call.context.manager.lazyTimeouts.add(this)
   }
 
   get sender(): Session {
@@ -264,16 +267,16 @@ class WaitingAcquire implements Turn, YoungCall {
   }
 
   /** Gives the call its timer. From now on it is like a call that began with one. */
-  growUp(): void {
-    const since = this.#youngSince
+  armTimer(): void {
+    const since = this.#deferredSince
     if (since === undefined) return
     const { context, wanted, resolve } = this.#call
     this.#stopListening()
-    const { signal, stop } = beginLimit(
+    const { signal, stop } = startTimeout(
       context,
       wanted.name,
       wanted.options,
-      limitClock.now() - since,
+      timeoutClock.now() - since,
     )
     const { promise, ...ends } = Promise.withResolvers<Lock>()
     resolve(promise.finally(stop))
@@ -285,8 +288,8 @@ class WaitingAcquire implements Turn, YoungCall {
 
   #stopListening(): void {
     offAbort(this.#signal, this)
-    if (this.#youngSince !== undefined) this.#call.context.keeper.young.remove(this)
-    this.#youngSince = undefined
+    if (this.#deferredSince !== undefined) this.#call.context.manager.lazyTimeouts.remove(this)
+    this.#deferredSince = undefined
   }
 
   /** Called when the turn of this call has come. */
@@ -296,7 +299,7 @@ class WaitingAcquire implements Turn, YoungCall {
     try {
       const lock = newLock(context, session, wanted)
       const call = firstCall(context, lock, wanted)
-      if (wanted.options.keep === true) this.#kept = new KeptLock(context.keeper.kept, lock)
+      if (wanted.options.keep === true) this.#kept = new KeptLock(context.manager.kept, lock)
       this.#lock = lock
       lock.begin(call, (completion) => this.#settle(lock, completion), this.#kept)
     } catch (error) {
@@ -330,7 +333,7 @@ class WaitingAcquire implements Turn, YoungCall {
   #settle(lock: LockRecord, completion: CompletionEvent): void {
     const { outcome, token } = completion
     // The request may be retried in another session, and must keep its timeout.
-    if (outcome === 'lost' || outcome === 'refused') this.growUp()
+    if (outcome === 'lost' || outcome === 'refused') this.armTimer()
     const { context, wanted, resolve, reject } = this.#call
     const { ended } = lock.home
     this.#stopListening()
@@ -341,7 +344,7 @@ class WaitingAcquire implements Turn, YoungCall {
     if (this.#signal?.aborted === true) return
     const namesHolder = outcome === 'denied' && !(WITHOUT_HOLDER in wanted.options)
     // The session granted nothing, so another session can safely ask again.
-    if (context.keeper.reconnect && mayAskElsewhere(completion, wanted, ended)) {
+    if (context.manager.reconnect && mayRetryElsewhere(completion, wanted, ended)) {
       resolve(acquireLater(context, repeatOf(wanted, lock.home)))
     } else if (mayBeFalseDeadlock(completion, wanted)) {
       resolve(acquireLater(context, wanted))
@@ -360,7 +363,7 @@ class WaitingAcquire implements Turn, YoungCall {
 /** A node ends a silent session after one lease. The second lease is for freeing its locks. */
 function repeatOf(wanted: Acquisition, { ended, opened }: Session): Acquisition {
   if (ended === undefined) return wanted
-  return { ...wanted, duplicateUntil: limitClock.now() + 2 * opened.leaseMs }
+  return { ...wanted, duplicateUntil: timeoutClock.now() + 2 * opened.leaseMs }
 }
 
 /** A request and its duplicate have one owner. So they form a cycle with any request that is queued between them. */
@@ -368,14 +371,16 @@ function mayBeFalseDeadlock(
   { outcome }: CompletionEvent,
   { duplicateUntil }: Acquisition,
 ): boolean {
-  return outcome === 'deadlock' && duplicateUntil !== undefined && limitClock.now() < duplicateUntil
+  return (
+    outcome === 'deadlock' && duplicateUntil !== undefined && timeoutClock.now() < duplicateUntil
+  )
 }
 
 /**
  * True when another session should ask again: the session ended although the program did not close it, or its
  * node leaves.
  */
-function mayAskElsewhere(
+function mayRetryElsewhere(
   { outcome, code }: CompletionEvent,
   { options }: Acquisition,
   ended: SessionEnd | undefined,

@@ -27,13 +27,13 @@ export function newLock(
   session: Session,
   wanted: WantedLock,
 ): LockRecord {
-  const { space, keeper } = context
+  const { space, manager } = context
   const { mode = 'EX', parent: above } = wanted.options
   const parent = parentOf(context, above)
   const name = nameOf(wanted.name)
   if (parent !== undefined) return parent.newChild(name, mode)
   // A kept lock that no task uses must not block this request.
-  keeper.kept.find(space, name)?.unlockIdle()
+  manager.kept.find(space, name)?.unlockIdle()
   return new LockRecord(session, { space, name }, mode)
 }
 
@@ -85,13 +85,13 @@ export function firstCall(
 
 /** The granted lock above the new one. `undefined` when the options name none. */
 export function parentOf(
-  { keeper, space }: LockspaceContext,
+  { manager, space }: LockspaceContext,
   lock: Lock | LockHandle | undefined,
 ): LockRecord | undefined {
   if (lock === undefined) return undefined
   const parent = recordOf(lock)
   if (parent === undefined) throw new TypeError('a parent is a lock that this package gave')
-  if (!keeper.isOwn(parent.home)) {
+  if (!manager.isOwn(parent.home)) {
     throw new TypeError('the parent is a lock of another connection: acquire it on this one')
   }
   if (parent.resource.space === space) return parent

@@ -3,7 +3,7 @@
  * one's NL locks at once. So the client checks the locks of all sessions at one instant, and no later call or
  * grant changes the decision.
  */
-import { leaveFault } from '@holdfast/lock-engine/internal'
+import { leaveError } from '@holdfast/lock-engine/internal'
 import { CallRefusedError } from '../base/errors.ts'
 import type { Session } from '../session/session.ts'
 
@@ -19,8 +19,8 @@ export async function leaveTogether(
     const live = sessions.filter(({ ended }) => ended === undefined)
     const uses = live.map(({ holdings }) => holdings.useOf(space))
     const sum = (count: 'all' | 'used'): number => uses.reduce((all, use) => all + use[count], 0)
-    const fault = leaveFault(force, sum('all'), sum('used'))
-    if (fault !== undefined) throw new CallRefusedError('leave-space', fault)
+    const refusal = leaveError(force, sum('all'), sum('used'))
+    if (refusal !== undefined) throw new CallRefusedError('leave-space', refusal)
     await Promise.all(live.map(leaveIn))
   } finally {
     for (const resume of resumes) resume()

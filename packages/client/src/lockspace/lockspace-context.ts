@@ -1,9 +1,9 @@
-import type { SessionKeeper } from '../keeper/session-keeper.ts'
+import type { SessionManager } from '../keeper/session-keeper.ts'
 import type { Session } from '../session/session.ts'
 
 /** A lockspace with the program's options for it, and its session manager. */
 export interface LockspaceContext {
-  readonly keeper: SessionKeeper
+  readonly manager: SessionManager
   /** The name as bytes. */
   readonly space: string
   /** The owner of all locks that name no other one. */
@@ -18,7 +18,7 @@ export async function nextSession(
   signal: AbortSignal | undefined,
 ): Promise<Session> {
   context.assertOpen?.()
-  const session = await context.keeper.next(signal)
+  const session = await context.manager.next(signal)
   // The lockspace may have failed to open in the new session.
   context.assertOpen?.()
   return session

@@ -106,7 +106,9 @@ export class NamedLockspace implements Lockspace {
     if (!(#context in one && #context in other)) return one === other
     const [a, b] = [one.#context, other.#context]
     return (
-      a.keeper === b.keeper && a.space === b.space && (a.owner === undefined || a.owner !== b.owner)
+      a.manager === b.manager &&
+      a.space === b.space &&
+      (a.owner === undefined || a.owner !== b.owner)
     )
   }
 
@@ -133,7 +135,7 @@ export class NamedLockspace implements Lockspace {
     const granting = isTraced()
       ? traceAcquire(this.name, name, options, () => acquire(this.#context, name, options))
       : acquire(this.#context, name, options)
-    return this.#context.keeper.backUpFirst ? newWithBackup(granting, options) : granting
+    return this.#context.manager.backUpFirst ? newWithBackup(granting, options) : granting
   }
 
   async tryAcquire(
@@ -154,10 +156,10 @@ export class NamedLockspace implements Lockspace {
   async whoHas(name: Name, wanted?: AcquireOptions): Promise<string | undefined> {
     const { mode = 'EX', range } = wanted ?? {}
     const owner = wanted && this.#context.owner
-    const { keeper, space } = this.#context
+    const { manager, space } = this.#context
     const resource = { space, name: nameOf(name) }
     return repeatInAnySession(
-      () => keeper.any(undefined),
+      () => manager.any(undefined),
       (session) => whoHas({ session, resource, mode, range, owner }),
     )
   }
@@ -202,7 +204,7 @@ export class NamedLockspace implements Lockspace {
     assertCallback('onCompletion', options.onCompletion)
     const notify = options.onBlocking !== undefined
     const wanted = { kind, name: options.name, options, notify, alone: false }
-    const lock = newLock(context, context.keeper.last(), wanted)
+    const lock = newLock(context, context.manager.last(), wanted)
     const call = firstCall(context, lock, wanted)
     lock.enqueue(call, options)
     if (isTraced()) traceEnqueued(lock, options.mode)
@@ -212,7 +214,7 @@ export class NamedLockspace implements Lockspace {
   async purge(options: PurgeOptions = {}): Promise<number> {
     const session = await nextSession(this.#context, undefined)
     // An earlier unlock on a branch may make an orphan.
-    await this.#context.keeper.branches?.settled(this.#context.space)
+    await this.#context.manager.branches?.settled(this.#context.space)
     const { count } = await session.ask({ ...options, kind: 'purge', space: this.#context.space })
     return count
   }
@@ -225,13 +227,13 @@ export class NamedLockspace implements Lockspace {
 const NO_OPTIONS = {}
 
 function adopting(
-  { space, keeper }: LockspaceContext,
+  { space, manager }: LockspaceContext,
   name: Name,
   options: AcquireOptions,
   adopt: () => Promise<Lock>,
 ): Promise<Lock> {
   const granting = isTraced() ? traceAcquire(textOfName(space), name, options, adopt) : adopt()
-  return keeper.backUpFirst ? withBackup(granting, options) : granting
+  return manager.backUpFirst ? withBackup(granting, options) : granting
 }
 
 /** A body may unlock the lock itself, but must not succeed after the lock was lost. */

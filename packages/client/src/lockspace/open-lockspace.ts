@@ -14,14 +14,14 @@ import { eitherSignal } from '../base/on-abort.ts'
 import { inContext, runCallbackSafely } from '../base/tell-callback.ts'
 import type { ReopenableSpace } from '../keeper/open-spaces.ts'
 import { endOverdue } from '../keeper/overdue.ts'
-import type { SessionKeeper } from '../keeper/session-keeper.ts'
+import type { SessionManager } from '../keeper/session-keeper.ts'
 import { repeatInAnySession } from '../session/ask-any.ts'
 import type { Session } from '../session/session.ts'
 import { leaveTogether } from './leave-together.ts'
 import { type Lockspace, NamedLockspace } from './lockspace.ts'
 
 /** A session's next node may lag behind the previous one by this many recovery events. */
-const RECENT_NEWS_MAX = 32
+const RECENT_EVENTS_MAX = 32
 
 /** How to open a lockspace, and which of its events to receive. */
 export interface OpenLockspaceOptions {
@@ -85,7 +85,7 @@ export interface OpenLockspace extends Lockspace, AsyncDisposable {
  * session ends meanwhile.
  */
 export async function openLockspace(
-  keeper: SessionKeeper,
+  manager: SessionManager,
   space: string,
   { signal, timeoutMs, ...options }: OpenLockspaceOptions,
 ): Promise<OpenLockspace> {
@@ -95,46 +95,46 @@ export async function openLockspace(
   const refuse = (reason: string): void =>
     limit.abort(new CallRefusedError('open-space', `not opened within ${timeoutMs} ms: ${reason}`))
   const stop =
-    timeoutMs === undefined ? undefined : waitByTimer(timeoutMs, () => endOverdue(keeper, refuse))
+    timeoutMs === undefined ? undefined : waitByTimer(timeoutMs, () => endOverdue(manager, refuse))
   const end = eitherSignal(signal, limit.signal)
-  return await openUntil(keeper, space, options, end).finally(stop)
+  return await openUntil(manager, space, options, end).finally(stop)
 }
 
 async function openUntil(
-  keeper: SessionKeeper,
+  manager: SessionManager,
   space: string,
   options: OpenLockspaceOptions,
   end: AbortSignal,
 ): Promise<OpenLockspace> {
-  if (keeper.openSpaces.has(space)) {
+  if (manager.openSpaces.has(space)) {
     throw new CallRefusedError('open-space', `${textOfName(space)} is open here already`)
   }
-  const spaceKeeper = new SpaceKeeper(keeper, space, options)
-  const next = (): Promise<Session> => keeper.next(end)
+  const spaceManager = new LockspaceManager(manager, space, options)
+  const next = (): Promise<Session> => manager.next(end)
   const open = (session: Session): Promise<Session> =>
-    spaceKeeper.openIn(session, options).then(() => session)
+    spaceManager.openIn(session, options).then(() => session)
   // A second attempt with `new` could meet the lockspace that the first one has created.
   const session = await (options.create === 'new'
     ? open(await next())
     : repeatInAnySession(next, open))
-  keeper.openSpaces.add(space, spaceKeeper, session)
+  manager.openSpaces.add(space, spaceManager, session)
   // The other sessions get no further request of this lockspace. But they may have earlier locks, which count when the program leaves.
-  const attributes = spaceKeeper.attributes
-  const others = keeper.othersInUse.filter((one) => one !== session)
-  await Promise.allSettled(others.map((one) => spaceKeeper.openIn(one, { attributes })))
+  const attributes = spaceManager.attributes
+  const others = manager.othersInUse.filter((one) => one !== session)
+  await Promise.allSettled(others.map((one) => spaceManager.openIn(one, { attributes })))
   // Another session may have replaced that one meanwhile. If it ends, too, the next one opens all lockspaces.
-  if (keeper.present !== session) {
-    await keeper
+  if (manager.present !== session) {
+    await manager
       .next(end)
-      .then((next) => keeper.openSpaces.reopenIn(next))
+      .then((next) => manager.openSpaces.reopenIn(next))
       .catch(() => undefined)
   }
-  return new OpenedLockspace(spaceKeeper)
+  return new OpenedLockspace(spaceManager)
 }
 
 /** Keeps a lockspace open from session to session. */
-class SpaceKeeper implements ReopenableSpace {
-  readonly keeper: SessionKeeper
+class LockspaceManager implements ReopenableSpace {
+  readonly manager: SessionManager
   readonly space: string
   readonly #onRecovery: OpenLockspaceOptions['onRecovery']
   /**
@@ -143,13 +143,13 @@ class SpaceKeeper implements ReopenableSpace {
    */
   #sessions: readonly Session[] = []
   #attributes: SpaceAttributes | undefined
-  #fault: Error | undefined
+  #reopenError: Error | undefined
   #isLeft = false
   /** Recent recovery events, for deduplication: the session may receive them again after a failover. */
-  #recentNews: readonly string[] = []
+  #recentEvents: readonly string[] = []
 
-  constructor(keeper: SessionKeeper, space: string, { onRecovery }: OpenLockspaceOptions) {
-    this.keeper = keeper
+  constructor(manager: SessionManager, space: string, { onRecovery }: OpenLockspaceOptions) {
+    this.manager = manager
     this.space = space
     this.#onRecovery = onRecovery && inContext(onRecovery)
   }
@@ -180,7 +180,7 @@ class SpaceKeeper implements ReopenableSpace {
 
   async reopenIn(session: Session): Promise<void> {
     // The epochs may have begun anew since the last session.
-    this.#recentNews = []
+    this.#recentEvents = []
     try {
       await this.openIn(session, { attributes: this.attributes })
       if (this.#isLeft) await this.#leaveIn(session, {})
@@ -188,15 +188,15 @@ class SpaceKeeper implements ReopenableSpace {
       if (!CallRefusedError.is(error) && !ForbiddenError.is(error)) throw error
       if (this.#isLeft) return
 
-      this.#fault = error
+      this.#reopenError = error
       this.#end()
     }
   }
 
   async leave(options: LeaveOptions = {}): Promise<void> {
     if (this.#isLeft) return
-    this.keeper.kept.unlockIdle(this.space)
-    const { present } = this.keeper
+    this.manager.kept.unlockIdle(this.space)
+    const { present } = this.manager
     const earlier = this.#sessions.filter((one) => one !== present && one.ended === undefined)
     const all = present === undefined ? earlier : [...earlier, present]
     const { force = 'unused' } = options
@@ -211,7 +211,7 @@ class SpaceKeeper implements ReopenableSpace {
   }
 
   async #leaveIn(session: Session, { force = 'unused', ...others }: LeaveOptions): Promise<void> {
-    this.keeper.kept.unlockIdle(this.space)
+    this.manager.kept.unlockIdle(this.space)
     try {
       await session.ask({ ...others, kind: 'leave-space', space: this.space, force })
       session.offRecovery(this.#passOnRecovery)
@@ -224,43 +224,43 @@ class SpaceKeeper implements ReopenableSpace {
 
   #end(): void {
     this.#isLeft = true
-    this.keeper.openSpaces.delete(this.space)
+    this.manager.openSpaces.delete(this.space)
   }
 
   #leftError(): Error {
-    const cause = this.#fault === undefined ? {} : { cause: this.#fault }
+    const cause = this.#reopenError === undefined ? {} : { cause: this.#reopenError }
     return new LockspaceLeftError(textOfName(this.space), cause)
   }
 
-  readonly #passOnRecovery = ({ kind: _, space, ...news }: RecoveryEvent): void => {
+  readonly #passOnRecovery = ({ kind: _, space, ...event }: RecoveryEvent): void => {
     const callback = this.#onRecovery
     if (callback === undefined || space !== this.space || this.#isLeft) return
-    const text = `${news.epoch} ${news.phase} ${news.lost.toSorted()}`
-    if (this.#recentNews.includes(text)) return
-    this.#recentNews = [text, ...this.#recentNews.slice(0, RECENT_NEWS_MAX)]
-    runCallbackSafely(() => callback(news), this.keeper.onCallbackError)
+    const text = `${event.epoch} ${event.phase} ${event.lost.toSorted()}`
+    if (this.#recentEvents.includes(text)) return
+    this.#recentEvents = [text, ...this.#recentEvents.slice(0, RECENT_EVENTS_MAX)]
+    runCallbackSafely(() => callback(event), this.manager.onCallbackError)
   }
 }
 
 class OpenedLockspace extends NamedLockspace implements OpenLockspace {
-  readonly #spaceKeeper: SpaceKeeper
+  readonly #spaceManager: LockspaceManager
 
-  constructor(spaceKeeper: SpaceKeeper) {
-    const { keeper, space } = spaceKeeper
-    super({ keeper, space, assertOpen: () => spaceKeeper.assertOpen() })
-    this.#spaceKeeper = spaceKeeper
+  constructor(spaceManager: LockspaceManager) {
+    const { manager, space } = spaceManager
+    super({ manager, space, assertOpen: () => spaceManager.assertOpen() })
+    this.#spaceManager = spaceManager
   }
 
   get attributes(): SpaceAttributes {
-    return this.#spaceKeeper.attributes
+    return this.#spaceManager.attributes
   }
 
   leave(options?: LeaveOptions): Promise<void> {
-    return this.#spaceKeeper.leave(options)
+    return this.#spaceManager.leave(options)
   }
 
   /** Never rejects, because its error would hide that of the block which it ends. */
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.leave().catch((error: unknown) => this.#spaceKeeper.keeper.onCallbackError(error))
+    await this.leave().catch((error: unknown) => this.#spaceManager.manager.onCallbackError(error))
   }
 }

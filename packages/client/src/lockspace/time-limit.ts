@@ -3,7 +3,7 @@
  */
 import type { Millis } from '@holdfast/primitives'
 import { LockTimeoutError } from '../base/errors.ts'
-import { limitClock } from '../base/limit-clock.ts'
+import { timeoutClock } from '../base/limit-clock.ts'
 import { type Name, nameOf } from '../base/name.ts'
 import { offAbort, onAbort } from '../base/on-abort.ts'
 import { endOverdue } from '../keeper/overdue.ts'
@@ -17,7 +17,7 @@ const TIMER_LAG_MS = 100
  * Returns a signal that aborts on timeout, or with the program's signal. Call `stop` when the call has
  * completed.
  */
-export function beginLimit(
+export function startTimeout(
   context: LockspaceContext,
   name: Name,
   { signal, mode = 'EX', timeoutMs = Number.POSITIVE_INFINITY }: AcquireOptions,
@@ -32,7 +32,7 @@ export function beginLimit(
   const passOn = (): void => limit.abort(signal?.reason)
   onAbort(signal, passOn)
   const leftMs = timeoutMs + TIMER_LAG_MS - passedMs
-  const stopTimer = limitClock.wait(leftMs, () => endOverdue(context.keeper, endWait))
+  const stopTimer = timeoutClock.wait(leftMs, () => endOverdue(context.manager, endWait))
   const stop = (): void => {
     isSettled = true
     stopTimer()

@@ -13,7 +13,7 @@ import { delay } from '@holdfast/transport/timers'
 import { assertOptions, assertWork, isSignal, isTimeLeft } from '../base/check-options.ts'
 import { deadline, type WaitOptions } from '../base/deadline.ts'
 import { LockTimeoutError } from '../base/errors.ts'
-import { limitClock } from '../base/limit-clock.ts'
+import { timeoutClock } from '../base/limit-clock.ts'
 import { type Name, nameOf, resourceOf } from '../base/name.ts'
 import { abortWith, eitherSignal } from '../base/on-abort.ts'
 import type { Lock } from '../lock/lock.ts'
@@ -70,7 +70,7 @@ export async function acquireAll(
   const lost = new AbortController()
   const end = eitherSignal(signal, lost.signal)
   const sorted = [...byBytes].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, name]) => name)
-  const terms = (): AcquireOptions => ({ ...timeLeft(), mode, signal: end })
+  const params = (): AcquireOptions => ({ ...timeLeft(), mode, signal: end })
   const add = (lock: Lock): void => {
     held.set(lock.resource.name, lock)
     abortWith(lost, lock.signal)
@@ -81,9 +81,9 @@ export async function acquireAll(
     for (let size = sorted.length; held.size < sorted.length; ) {
       const from = held.size
       const round = sorted.slice(from, from + size)
-      if (round.length > 1) await takeFree(lockspace, round, terms(), add)
+      if (round.length > 1) await takeFree(lockspace, round, params(), add)
       const busy = round[held.size - from]
-      if (busy !== undefined) add(await acquireNested(lockspace, busy, terms()))
+      if (busy !== undefined) add(await acquireNested(lockspace, busy, params()))
       size = 2 * (held.size - from)
     }
     lost.signal.throwIfAborted()
@@ -133,16 +133,16 @@ async function tryAll(
   { timeoutMs = Number.POSITIVE_INFINITY, signal, mode = 'EX' }: AcquireOptions,
 ): Promise<readonly PromiseSettledResult<Lock | undefined>[]> {
   const over = new AbortController()
-  const terms = { mode, signal: eitherSignal(signal, over.signal) }
+  const params = { mode, signal: eitherSignal(signal, over.signal) }
   const open = new Set(names)
-  const stop = limitClock.wait(timeoutMs + GRACE_MS, () => {
+  const stop = timeoutClock.wait(timeoutMs + GRACE_MS, () => {
     const [name = ''] = open
     const resource = resourceOf({ space: lockspace.name, name })
     const why = `no node has answered for ${open.size} of the locks`
     over.abort(new LockTimeoutError({ resource, mode }, why))
   })
   const tryOne = (name: Name): Promise<Lock | undefined> =>
-    lockspace.tryAcquire(name, terms).finally(() => open.delete(name))
+    lockspace.tryAcquire(name, params).finally(() => open.delete(name))
   return await Promise.allSettled(names.map(tryOne)).finally(stop)
 }
 

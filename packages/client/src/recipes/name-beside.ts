@@ -7,8 +7,8 @@ const NAME_BYTES_MAX = 255
  * The name of a recipe's auxiliary lock, such as `nightly/ran`. If that would be too long, a digest replaces
  * the base name.
  */
-export function nameBeside(name: Name, ending: string): Name {
-  const whole = Buffer.concat([Buffer.from(name), Buffer.from(`/${ending}`)])
+export function derivedName(name: Name, suffix: string): Name {
+  const whole = Buffer.concat([Buffer.from(name), Buffer.from(`/${suffix}`)])
   if (whole.length <= NAME_BYTES_MAX) return whole
-  return `${createHash('sha256').update(name).digest('hex')}/${ending}`
+  return `${createHash('sha256').update(name).digest('hex')}/${suffix}`
 }

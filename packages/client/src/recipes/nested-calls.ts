@@ -106,8 +106,8 @@ export async function waitUnlessSelfBlocked(
 ): Promise<Lock> {
   const outer = runningBodies()
   if (Number.isFinite(timeoutMs) || locksFor(wanted, outer).length === 0) return await wait({})
-  const circle = new AbortController()
-  const waiting = wait({ signal: eitherSignal(signal, circle.signal) })
+  const deadlock = new AbortController()
+  const waiting = wait({ signal: eitherSignal(signal, deadlock.signal) })
   try {
     for (let ms = FIRST_PAUSE_MS; ; ms = Math.min(2 * ms, PAUSE_MS_MAX)) {
       const lock = await Promise.race([waiting, delay(ms, undefined, { ref: false })])
@@ -117,7 +117,7 @@ export async function waitUnlessSelfBlocked(
       if (error === undefined) continue
       // The next call in the wait cycle must not fail, too.
       awaiting.delete(wanted)
-      circle.abort(error)
+      deadlock.abort(error)
     }
   } finally {
     awaiting.delete(wanted)

@@ -29,14 +29,14 @@ export interface ReadWriteLock {
 export function readWriteLock(lockspace: Lockspace, name: Name): ReadWriteLock {
   return {
     async read(body, options) {
-      const terms = termsOf(READ, options)
+      const params = paramsOf(READ, options)
       assertWork(body, 'the first argument of `read`')
-      return await runAndUnlock(lockspace, await acquireNested(lockspace, name, terms), body)
+      return await runAndUnlock(lockspace, await acquireNested(lockspace, name, params), body)
     },
     async write(body, options) {
-      const terms = termsOf({ mode: 'EX' }, options)
+      const params = paramsOf({ mode: 'EX' }, options)
       assertWork(body, 'the first argument of `write`')
-      return await runAndUnlock(lockspace, await acquireNested(lockspace, name, terms), body)
+      return await runAndUnlock(lockspace, await acquireNested(lockspace, name, params), body)
     },
   }
 }
@@ -44,8 +44,8 @@ export function readWriteLock(lockspace: Lockspace, name: Name): ReadWriteLock {
 const READ: AcquireOptions = { mode: 'PR', keep: true }
 
 /** Most reads have no options, and then need no check and no copy. */
-function termsOf(terms: AcquireOptions, options: WaitOptions | undefined): AcquireOptions {
-  if (options === undefined) return terms
+function paramsOf(params: AcquireOptions, options: WaitOptions | undefined): AcquireOptions {
+  if (options === undefined) return params
   assertOptions(isWaitOptions, options, 'a read-write lock')
-  return { ...options, ...terms }
+  return { ...options, ...params }
 }

@@ -13,9 +13,9 @@ import { backupWait } from '../lock/back-up-first.ts'
 import type { Lock } from '../lock/lock.ts'
 import { INNER_TRY } from '../lock/traces.ts'
 import type { Lockspace } from '../lockspace/lockspace.ts'
-import { nameBeside } from './name-beside.ts'
+import { derivedName } from './name-beside.ts'
 
-export class RunMark implements AsyncDisposable {
+export class RunMarker implements AsyncDisposable {
   /** The marker lock, once this program has set it. */
   lock: Lock | undefined
   readonly #lockspace: Lockspace
@@ -25,7 +25,7 @@ export class RunMark implements AsyncDisposable {
   /** With `forMs` 0 there is no marker. */
   constructor(lockspace: Lockspace, job: Name, dueAt: number, forMs: number) {
     this.#lockspace = lockspace
-    this.#name = nameBeside(job, 'ran')
+    this.#name = derivedName(job, 'ran')
     const start = Math.floor(dueAt)
     const end = Math.min(start + Math.ceil(forMs) - 1, Number.MAX_SAFE_INTEGER)
     this.#range = forMs > 0 ? { start, end } : undefined
@@ -40,9 +40,9 @@ export class RunMark implements AsyncDisposable {
     await look.unlock()
     // Usually no earlier run has left a marker. A failure is harmless, because an old marker blocks no other
     // interval.
-    const terms = { ...limits(), persistent: false, [INNER_TRY]: true }
+    const params = { ...limits(), persistent: false, [INNER_TRY]: true }
     await this.#lockspace
-      .acquireOrphan(this.#name, terms)
+      .acquireOrphan(this.#name, params)
       .then((earlier) => earlier.unlock())
       .catch(() => undefined)
     return false

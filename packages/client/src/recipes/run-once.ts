@@ -13,7 +13,7 @@ import { performance, timeOfDay } from '@holdfast/transport/timers'
 import { assertOptions, assertWork, isSignal, isTimeLeft } from '../base/check-options.ts'
 import { deadline, type WaitOptions } from '../base/deadline.ts'
 import { LockTimeoutError } from '../base/errors.ts'
-import { limitClock } from '../base/limit-clock.ts'
+import { timeoutClock } from '../base/limit-clock.ts'
 import { type Name, resourceOf } from '../base/name.ts'
 import { eitherSignal, untilAbort } from '../base/on-abort.ts'
 import type { Lock } from '../lock/lock.ts'
@@ -21,7 +21,7 @@ import type { AcquireOptions } from '../lock/request-options.ts'
 import { bytes } from '../lock/values.ts'
 import type { LockBody, Lockspace } from '../lockspace/lockspace.ts'
 import { acquireNested, runInsideRecipe } from './nested-calls.ts'
-import { RunMark } from './run-mark.ts'
+import { RunMarker } from './run-mark.ts'
 
 /** How long other programs are kept from starting a job. */
 export interface RunOnceOptions {
@@ -99,8 +99,8 @@ export async function runOnce(
   const early = returnEarly ? Promise.withResolvers<true>() : undefined
   const reachMs = timeToReach(dueAt, atLeastMs)
   const call = { lockspace, name, timeLeft: deadline(options), reachMs, early }
-  const mark = new RunMark(lockspace, name, dueAt, leaveMark ? atLeastMs : 0)
-  const whole = runAndStay(call, job, mark, options)
+  const marker = new RunMarker(lockspace, name, dueAt, leaveMark ? atLeastMs : 0)
+  const whole = runAndStay(call, job, marker, options)
   // After an early answer the race drops a failure of the rest. The job has ended, whatever becomes of its lock.
   return await (early === undefined ? whole : Promise.race([early.promise, whole]))
 }
@@ -109,7 +109,7 @@ export async function runOnce(
 async function runAndStay(
   call: Call,
   job: LockBody<unknown>,
-  unsetMark: RunMark,
+  unsetMarker: RunMarker,
   { atLeastMs, takeOver = false, signal }: RunOnceOptions,
 ): Promise<boolean> {
   const { lockspace, timeLeft, early } = call
@@ -117,17 +117,17 @@ async function runAndStay(
   if (lock === undefined) return false
   const end = eitherSignal(signal, lock.signal)
   const limits = (): WaitOptions => ({ ...timeLeft(), signal: end })
-  await using mark = unsetMark
-  if (await mark.isSet(limits)) return false
-  if (!takeOver) await mark.set(limits())
+  await using marker = unsetMarker
+  if (await marker.isSet(limits)) return false
+  if (!takeOver) await marker.set(limits())
   lock.assertHeld()
   signal?.throwIfAborted()
-  const since = limitClock.now()
-  const leftMs = (): number => atLeastMs - (limitClock.now() - since)
+  const since = timeoutClock.now()
+  const leftMs = (): number => atLeastMs - (timeoutClock.now() - since)
   try {
     await runInsideRecipe(lockspace, [lock], () => job(lock))
     if (!lock.held) lock.signal.throwIfAborted()
-    if (takeOver) await markDone(call, lock, mark, end)
+    if (takeOver) await markDone(call, lock, marker, end)
     if (leftMs() > 0) early?.resolve(true)
   } catch (error) {
     if (leftMs() > 0) early?.reject(error)
@@ -135,7 +135,7 @@ async function runAndStay(
   } finally {
     await keep(lock, leftMs, signal)
     // The marker may outlive the lock.
-    if (!lock.held && mark.lock !== undefined) await keep(mark.lock, leftMs, signal)
+    if (!lock.held && marker.lock !== undefined) await keep(marker.lock, leftMs, signal)
   }
   if (takeOver && lock.held && lock.mode !== 'CR') await lock.unlock({ value: JOB_DONE })
   return true
@@ -144,13 +144,18 @@ async function runAndStay(
 /** Waits until the time is over, the lock is lost, or the signal aborts. */
 async function keep(lock: Lock, leftMs: () => number, signal?: AbortSignal): Promise<void> {
   if (!lock.held || leftMs() <= 0) return
-  await untilAbort([lock.signal, signal], (stop) => limitClock.wait(leftMs(), stop))
+  await untilAbort([lock.signal, signal], (stop) => timeoutClock.wait(leftMs(), stop))
 }
 
 /** With `takeOver`, only a job that is done keeps the others away. It stays done when a step here fails. */
-async function markDone(call: Call, lock: Lock, mark: RunMark, signal: AbortSignal): Promise<void> {
+async function markDone(
+  call: Call,
+  lock: Lock,
+  marker: RunMarker,
+  signal: AbortSignal,
+): Promise<void> {
   if (signal.aborted) return
-  await mark.set({ signal }).catch(() => undefined)
+  await marker.set({ signal }).catch(() => undefined)
   if (call.early === undefined) return
   // Callers with `returnEarly` wait for PW, so CR lets them read the value at once. It keeps all other callers out.
   await lock.convert('CR', { value: JOB_DONE }).catch(() => undefined)
@@ -177,13 +182,13 @@ function timeToReach(dueAt: number, atLeastMs: number): () => number {
 }
 
 /** The lock, if it is free and the call is not too late for it. */
-async function tryInTime(call: Call, terms: AcquireOptions = {}): Promise<Lock | undefined> {
+async function tryInTime(call: Call, params: AcquireOptions = {}): Promise<Lock | undefined> {
   const { lockspace, name, timeLeft, reachMs } = call
   if (reachMs() <= 0) throw tooLate(call)
   const limits = timeLeft()
   const timeoutMs = Math.min(limits.timeoutMs ?? Number.POSITIVE_INFINITY, reachMs())
   const limit = Number.isFinite(timeoutMs) ? { timeoutMs } : {}
-  const lock = await lockspace.tryAcquire(name, { ...terms, ...limits, ...limit })
+  const lock = await lockspace.tryAcquire(name, { ...params, ...limits, ...limit })
   // After a stall, a process receives its grant before its timers fire.
   if (lock === undefined || reachMs() > 0) return lock
   lock.release()

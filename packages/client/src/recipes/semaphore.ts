@@ -19,7 +19,7 @@ import { eitherSignal } from '../base/on-abort.ts'
 import type { Lock } from '../lock/lock.ts'
 import { INNER_TRY, traceFailure } from '../lock/traces.ts'
 import type { LockBody, Lockspace } from '../lockspace/lockspace.ts'
-import { nameBeside } from './name-beside.ts'
+import { derivedName } from './name-beside.ts'
 import { runAndUnlock, waitUnlessSelfBlocked } from './nested-calls.ts'
 
 /** The size of a semaphore. */
@@ -75,7 +75,7 @@ export function semaphore(lockspace: Lockspace, name: string, size: SemaphoreOpt
   }
   const waitInTurn = async (options: WaitOptions): Promise<Lock> => {
     const timeLeft = deadline(options)
-    const turn = await lockspace.acquire(nameBeside(name, `turn-of-${slots}`), timeLeft())
+    const turn = await lockspace.acquire(derivedName(name, `turn-of-${slots}`), timeLeft())
     try {
       return (
         (await findFree(timeLeft, TRIES_MAX)) ??
@@ -118,11 +118,11 @@ async function acquireAny(
 ): Promise<Lock> {
   const others = new AbortController()
   const signal = eitherSignal(options.signal, others.signal)
-  const terms = { ...options, signal, noDeadlockWait: true, [INNER_TRY]: true }
+  const params = { ...options, signal, noDeadlockWait: true, [INNER_TRY]: true }
   const granted: Lock[] = []
   const waits = await Promise.allSettled(
     names.map(async (name) => {
-      const lock = await lockspace.acquire(name, terms)
+      const lock = await lockspace.acquire(name, params)
       if (granted.push(lock) === 1) others.abort()
       else lock.release()
     }),

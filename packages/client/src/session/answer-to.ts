@@ -6,7 +6,7 @@ import { callError, SessionClosedError } from '../base/errors.ts'
 export type OnAnswer = (answer: Answer | undefined) => void
 
 /** The calls whose effect outlives their session. The client does not repeat them, because the first one may still take effect later. */
-const DOUBTS: Partial<Record<PlainCall['kind'], string>> = {
+const IN_DOUBT_MESSAGES: Partial<Record<PlainCall['kind'], string>> = {
   purge: 'the node may have freed the orphans: list the locks, or purge again',
   revoke: 'the node may have taken the locks: list them, or revoke again',
   order: 'the cluster may have carried out the order: ask for its status',
@@ -20,7 +20,10 @@ export async function answerTo<Call extends Pick<PlainCall, 'kind'>>(
 ): Promise<AnswerTo<Call>> {
   const answer = await new Promise<Answer | undefined>(send)
   if (answer === undefined)
-    throw new SessionClosedError(session.ended ?? { reason: 'connection-lost' }, DOUBTS[kind])
+    throw new SessionClosedError(
+      session.ended ?? { reason: 'connection-lost' },
+      IN_DOUBT_MESSAGES[kind],
+    )
   if (answer.kind === 'refused') throw callError(kind, answer.reason, answer.code)
   // The machine accepts no other kind of answer for this call.
   return answer as AnswerTo<Call>

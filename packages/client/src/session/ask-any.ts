@@ -31,6 +31,6 @@ export async function repeatInAnySession<Result>(
 }
 
 /** A query is read-only, so it is safe to retry. Rejects like `any`, or with `CallRefusedError`. */
-export function askAny(any: AnySession, query: Query<'status'>): Promise<Report> {
+export function queryAny(any: AnySession, query: Query<'status'>): Promise<Report> {
   return repeatInAnySession(any, (session) => session.ask(query))
 }

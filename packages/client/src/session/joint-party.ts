@@ -37,17 +37,17 @@ type Asking = Extract<LockCall, { readonly kind: 'request' | 'convert' }>
  * How many locks per resource and session are checked for one call. The cluster's deadlock detection checks
  * all.
  */
-const LOOKS_MAX = 1_000
+const SCAN_MAX = 1_000
 const UNSEARCHED =
   'the call has waited for long, and a node of an earlier release cannot tell whether on a cycle: unlock its parents, and begin again'
 
-export class JointParty {
+export class SharedDeadlockParty {
   #first: Member | undefined
   /** Empty until a branch has a lock of the party. */
   readonly #members = new Set<Member>()
   /** The members' locks below a parent, by resource. Only these can be of the party in two sessions. */
   readonly #children = new Map<string, Map<Member, Set<number>>>()
-  #doubted: ReadonlySet<AskedOfLock> = new Set()
+  #suspects: ReadonlySet<AskedOfLock> = new Set()
 
   get isJoint(): boolean {
     return this.#members.size > 1
@@ -101,14 +101,14 @@ export class JointParty {
    */
   endLongWaits(): void {
     const active = [...this.#members].filter(({ holdings }) => holdings.hasParty)
-    const earlier = this.#doubted
-    const doubted = new Set<AskedOfLock>()
-    this.#doubted = doubted
+    const earlier = this.#suspects
+    const suspects = new Set<AskedOfLock>()
+    this.#suspects = suspects
     for (const member of active.length > 1 ? active : []) {
       for (const asked of member.holdings.partyWaits().filter(({ call }) => mayWait(call))) {
         if (earlier.has(asked))
           member.deny(asked, UNSEARCHED) // J3
-        else doubted.add(asked)
+        else suspects.add(asked)
       }
     }
   }
@@ -138,13 +138,13 @@ function blockerAmong(
   holdings: Holdings,
   wanted: Claim,
 ): string | undefined {
-  let looks = 0
+  let scanned = 0
   for (const lock of locks) {
     const own = holdings.partyLock(lock)
     const isBlocking = own?.isSeen === true && !isCompatible(own.mode, wanted.mode)
     if (isBlocking && overlaps(own.range, wanted.range)) return `lock ${lock} holds in ${own.mode}`
-    looks += 1
-    if (looks === LOOKS_MAX) break
+    scanned += 1
+    if (scanned === SCAN_MAX) break
   }
   return undefined
 }
@@ -157,6 +157,6 @@ function mayWait(call: LockCall): boolean {
 
 /** The same call, which the master denies instead of queuing it. It may still get an alternate mode. */
 export function withoutWait(call: LockCall): LockCall {
-  const { atHead: _, demote: __, ...terms } = call as Extract<LockCall, { kind: 'convert' }>
-  return { ...terms, noQueue: true }
+  const { atHead: _, demote: __, ...params } = call as Extract<LockCall, { kind: 'convert' }>
+  return { ...params, noQueue: true }
 }

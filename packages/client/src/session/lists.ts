@@ -10,7 +10,7 @@ import type { Session } from './session.ts'
  * How long a partial page is retried. A cluster-wide lock list is retried indefinitely, just as it waits for
  * a quorum.
  */
-const PATIENCE_MS: Millis = 10_000
+const RETRY_BUDGET_MS: Millis = 10_000
 
 /** The pages of a list, as far as the caller reads. All come from the session that gave the first one. */
 export async function* pagesOf<What extends keyof Items>(
@@ -40,7 +40,7 @@ async function retryWhilePartial<What extends keyof Items>(
   session: Session,
   query: Query<What>,
 ): Promise<Page<Items[What]>> {
-  const until = query.scope === 'cluster' ? Infinity : performance.now() + PATIENCE_MS
+  const until = query.scope === 'cluster' ? Infinity : performance.now() + RETRY_BUDGET_MS
   for (let round = 0; ; round += 1) {
     const page = await (query.what === 'sessions' ? asOnePage(session, query) : session.page(query))
     if (!page.isPartial || performance.now() >= until) return page

@@ -5,11 +5,11 @@
 import type { NodeStatus } from '@holdfast/session'
 import { readLoopbackToken } from '@holdfast/transport-ws/internal'
 import { introductionOf } from '../base/introduction.ts'
-import { isHere } from '../connection/addresses.ts'
+import { isLocalAddress } from '../connection/addresses.ts'
 import { createPortOpener, type DialOptions } from '../connection/dial.ts'
 import {
   addressFor,
-  isSamePlace,
+  isSameEndpoint,
   loopbackOfSocket,
   textOfAddress,
 } from '../connection/member-addresses.ts'
@@ -68,20 +68,20 @@ export function createOtherNodes(given: string, options: FollowOptions): OtherNo
       const chosen = [...new Set([...known, ...others])].slice(0, OTHERS_MAX)
       const dialings = await Promise.all(chosen.map(note))
       onChange?.()
-      const trials = chosen.map(async (address, at) => {
+      const probes = chosen.map(async (address, at) => {
         const dialing = dialings[at]
         if (known.has(address)) return
         if (dialing === undefined) throw new Error(`there is no token for ${address}`)
-        await tryOut(address, dialing, signal).catch((error: unknown) => {
+        await probe(address, dialing, signal).catch((error: unknown) => {
           tokens.delete(address)
           onChange?.()
           throw error
         })
       })
-      await Promise.any(trials).catch(() => undefined)
+      await Promise.any(probes).catch(() => undefined)
       if (hasWarned || tokens.size > 0 || signal.aborted || !isOneOfSeveral(given, status)) return
       hasWarned = true
-      process.emitWarning(aloneWith(status.node), 'HoldfastOneNodeWarning')
+      process.emitWarning(noFailoverWarning(status.node), 'HoldfastOneNodeWarning')
     },
   }
 }
@@ -106,11 +106,11 @@ function behindSocket(given: string, options: FollowOptions): OthersIn {
   return async (status, known, signal) => {
     // While the program knows no other address, its session is at the socket's node.
     if (known.length === 0 && status.members.length > 1) {
-      isDirect ??= await tryOut(given, options, signal).catch(() => undefined)
+      isDirect ??= await probe(given, options, signal).catch(() => undefined)
       home = isDirect === true ? loopbackOfSocket(status) : undefined
     }
     const near = home === undefined ? [] : otherAddresses(home, status, known)
-    const far = otherAddresses(given, status, known).filter((one) => !isHere(one) || !home)
+    const far = otherAddresses(given, status, known).filter((one) => !isLocalAddress(one) || !home)
     return [...new Set([...near, ...far])]
   }
 }
@@ -123,10 +123,10 @@ function isOneOfSeveral(given: string, status: NodeStatus): boolean {
   if (given.startsWith('unix:')) return status.members.length > 1
   if (status.store === undefined || status.members.length < 2) return false
   const own = new URL(given)
-  return addressesFor(own, status).some((url) => isSamePlace(url, own))
+  return addressesFor(own, status).some((url) => isSameEndpoint(url, own))
 }
 
-const aloneWith = (node: string): string =>
+const noFailoverWarning = (node: string): string =>
   `This program can reach no other node than ${node}, so it loses its locks when that node stops. ` +
   'Run a second node on its machine, or give all nodes certificates and one client token.'
 
@@ -146,10 +146,10 @@ export function otherAddresses(
 ): readonly string[] {
   const own = new URL(given)
   const all = addressesFor(own, status)
-  const isOwn = (url: URL): boolean => isSamePlace(url, own)
-  const isLocal = (isHere(own) && all.some(isOwn)) || known.some(isHere)
+  const isOwn = (url: URL): boolean => isSameEndpoint(url, own)
+  const isLocal = (isLocalAddress(own) && all.some(isOwn)) || known.some(isLocalAddress)
   return all
-    .filter((url) => !isOwn(url) && (isLocal || !isHere(url)))
+    .filter((url) => !isOwn(url) && (isLocal || !isLocalAddress(url)))
     .map((url) => textOfAddress(url))
 }
 
@@ -158,7 +158,7 @@ export function otherAddresses(
  * unreachable, and a session search that dialed it would use up the time of a graceful shutdown. The result
  * is true for a local connection without a tunnel or a proxy.
  */
-async function tryOut(
+async function probe(
   address: string,
   options: FollowOptions,
   signal: AbortSignal,

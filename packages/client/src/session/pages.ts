@@ -3,7 +3,7 @@ import type { Millis } from '@holdfast/primitives'
 import { Fifo } from '@holdfast/primitives/internal'
 import type { Answer, LockReport, PlainCall, SessionReport } from '@holdfast/session'
 import { setImmediate, setTimeout } from '@holdfast/transport/timers'
-import { growingPauseMs } from '../base/retry.ts'
+import { backoffMs } from '../base/retry.ts'
 import type { OnAnswer } from './answer-to.ts'
 
 export type Query<What> = Omit<Extract<PlainCall, { readonly kind: 'query' }>, 'call' | 'what'> & {
@@ -29,7 +29,7 @@ const IN_FLIGHT_MAX = 32
 
 /** The backoff before a query is repeated: from 10 ms to 320 ms. */
 export function retryPauseMs(round: number): Millis {
-  return growingPauseMs(10, round, 4)
+  return backoffMs(10, round, 4)
 }
 
 export function pageOf<What extends keyof Items>(

@@ -124,7 +124,7 @@ class ToolSession extends SessionDriver implements RawSession {
     return call.call
   }
 
-  protected hear(output: SubclassOutput): void {
+  protected handleOutput(output: SubclassOutput): void {
     if (this.#early === undefined) this.#execute(output)
     else this.#early.push(output)
   }

@@ -16,16 +16,16 @@ export function textOfStoreWait({ store, trouble }: NodeStatus): string | undefi
 }
 
 /** Each session's status query in flight. Many calls may time out at once, so they share it. */
-const questions = new WeakMap<Session, Promise<string | undefined>>()
+const pendingQueries = new WeakMap<Session, Promise<string | undefined>>()
 
 /** Never rejects. */
-export function askStoreWait(session: Session): Promise<string | undefined> {
-  const known = questions.get(session)
+export function queryStoreWait(session: Session): Promise<string | undefined> {
+  const known = pendingQueries.get(session)
   if (known !== undefined) return known
   const answer = statusAt(session)
     .then(textOfStoreWait, () => undefined)
-    .finally(() => questions.delete(session))
+    .finally(() => pendingQueries.delete(session))
   const text = Promise.race([answer, delay(ANSWER_MS, undefined, { ref: false })])
-  questions.set(session, text)
+  pendingQueries.set(session, text)
   return text
 }

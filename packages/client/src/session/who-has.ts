@@ -9,14 +9,14 @@ import { busyReason, LockDeniedError, type LockSubject, LockTimeoutError } from 
 import { type RangeLike, rangeOf } from '../base/name.ts'
 import { retryPauseMs } from './pages.ts'
 import type { Session } from './session.ts'
-import { askStoreWait } from './store-wait.ts'
+import { queryStoreWait } from './store-wait.ts'
 
 /** How many pages are read for an error. A master of an older release sends all locks of the resource. */
 const PAGES_MAX = 4
 /** The longest wait for the description, in ms. */
 const ANSWER_MS = 250
 /** The limit on pending holder queries per session. The errors of further calls name no holder. */
-const QUESTIONS_MAX = 256
+const QUERIES_MAX = 256
 
 const LAST_UNIT = 2n ** 64n - 1n
 
@@ -122,7 +122,7 @@ export async function busyError(
 ): Promise<Error> {
   const [locks, wait] = await Promise.all([
     sharedList(blocked),
-    outcome === 'timed-out' ? askStoreWait(blocked.session) : undefined,
+    outcome === 'timed-out' ? queryStoreWait(blocked.session) : undefined,
   ])
   const holder = textOfHolder(locks, blocked) ?? textOfWaiter(locks, blocked)
   if (outcome === 'denied') return new LockDeniedError(blocked, busyReason(holder))
@@ -131,22 +131,22 @@ export async function busyError(
 }
 
 /** Each session's queries in flight, keyed by their parameters. */
-const questions = new WeakMap<Session, Map<string, Promise<readonly LockReport[]>>>()
+const pendingQueries = new WeakMap<Session, Map<string, Promise<readonly LockReport[]>>>()
 
 /**
  * The blocking locks; empty without a timely answer. Many calls may time out at once, so they share queries.
  */
 function sharedList(blocked: BlockedCall): Promise<readonly LockReport[]> {
   const { session, resource } = blocked
-  const open = questions.get(session) ?? new Map<string, Promise<readonly LockReport[]>>()
-  questions.set(session, open)
+  const open = pendingQueries.get(session) ?? new Map<string, Promise<readonly LockReport[]>>()
+  pendingQueries.set(session, open)
   const { mode, range, anyOrder } = blocked
   // Transactions that want the whole resource share a query. An owner has many locks on one name only with
   // ranges.
   const owner = range && blocked.owner
   const key = JSON.stringify([resource, mode, `${range?.start}-${range?.end}`, owner, anyOrder])
   const known = open.get(key)
-  if (known !== undefined || open.size >= QUESTIONS_MAX) return known ?? Promise.resolve([])
+  if (known !== undefined || open.size >= QUERIES_MAX) return known ?? Promise.resolve([])
   // An error only names what is in the way, so a partial list will do.
   const answer = locksFor({ ...blocked, owner }, PAGES_MAX)
     .then(

@@ -1,6 +1,6 @@
 import { setImmediate } from '@holdfast/transport/timers'
 import { textOfResource } from '../base/errors.ts'
-import { useLimitClock } from '../base/limit-clock.ts'
+import { useTimeoutClock } from '../base/limit-clock.ts'
 import { type Name, resourceOf } from '../base/name.ts'
 import { type Cluster, createCluster } from '../cluster/cluster.ts'
 import type { Lock } from '../lock/lock.ts'
@@ -53,7 +53,7 @@ export async function testCluster(options: TestProgramOptions = {}): Promise<Tes
     connect(options),
     connect({ name: 'another program' }),
   ])
-  closers.push(useLimitClock({ now: () => globalThis.performance.now(), wait: waitAsProgram }))
+  closers.push(useTimeoutClock({ now: () => globalThis.performance.now(), wait: waitAsProgram }))
   return Object.assign(cluster, {
     connect,
     async makeBusy(space: Name, name: Name, wanted: BusyOptions = {}): Promise<Lock> {

@@ -22,7 +22,7 @@ import {
   setTimeout,
 } from '@holdfast/transport/timers'
 import { RisingTokens } from './rising-tokens.ts'
-import { TimeLimits } from './time-limits.ts'
+import { CallTimeouts } from './time-limits.ts'
 
 const NODE = 'test'
 /** The sessions' clock is frozen, so any duration will do. */
@@ -44,15 +44,15 @@ const STATUS: NodeStatus = {
   members: [{ node: NODE, id: 1, joined: 1, address: 'this process', votes: 1, state: 'member' }],
 }
 
-interface Line {
+interface Connection {
   readonly events: SessionPortEvents
-  readonly limits: TimeLimits
+  readonly limits: CallTimeouts
 }
 
 export class TestNode {
   readonly #engine = createLockEngine()
   readonly #tokens = new RisingTokens()
-  readonly #lines = new Map<number, Line>()
+  readonly #connections = new Map<number, Connection>()
   /** The programs of all sessions so far, because orphans name theirs. */
   readonly #programs = new Map<number, Program>()
   readonly #outbox: [session: number, SessionEvent][] = []
@@ -73,13 +73,13 @@ export class TestNode {
   openPort(): SessionPort {
     this.#sessions += 1
     const session = this.#sessions
-    const limits = new TimeLimits((call) => this.#put({ kind: 'call', session, call }))
+    const limits = new CallTimeouts((call) => this.#put({ kind: 'call', session, call }))
     this.#put({ kind: 'session-opened', session, label: `session ${session}` })
     return {
       receive: (events) => {
-        this.#lines.set(session, { events, limits })
+        this.#connections.set(session, { events, limits })
         const name = `${NODE}/${session}`
-        this.#tell(session, { kind: 'opened', session: name, leaseMs: LEASE_MS, node: NODE })
+        this.#emit(session, { kind: 'opened', session: name, leaseMs: LEASE_MS, node: NODE })
       },
       send: (call) => this.#take(session, limits.begin(call)),
       close: () => this.#end(session),
@@ -90,28 +90,28 @@ export class TestNode {
   revoke(session: number, locks: readonly number[]): void {
     for (let from = 0; from < locks.length; from += REVOKED_MAX) {
       const some = locks.slice(from, from + REVOKED_MAX)
-      this.#tell(session, { kind: 'revoking', locks: some, detail: 'taken by the test' })
+      this.#emit(session, { kind: 'revoking', locks: some, detail: 'taken by the test' })
     }
   }
 
   #take(session: number, call: SessionCall): void {
-    if (call.kind === 'ping') this.#tell(session, { ...call, kind: 'pong', authorityMs: LEASE_MS })
+    if (call.kind === 'ping') this.#emit(session, { ...call, kind: 'pong', authorityMs: LEASE_MS })
     else if (call.kind === 'introduce') this.#programs.set(session, { name: call.name })
     else if (call.kind === 'close') this.#end(session)
     else if (call.kind === 'give-up')
       this.#put({ kind: 'locks-revoked', session, locks: call.locks })
     else if (call.kind === 'query' && call.what === 'status') {
-      this.#tell(session, { kind: 'report', call: call.call, status: STATUS, directory: [] })
+      this.#emit(session, { kind: 'report', call: call.call, status: STATUS, directory: [] })
     } else if (call.kind === 'query' && call.what === 'sessions') {
-      this.#tell(session, { kind: 'report', call: call.call, sessions: this.#reports() })
+      this.#emit(session, { kind: 'report', call: call.call, sessions: this.#reports() })
     } else if (isForEngine(call)) this.#put({ kind: 'call', session, call })
     else if (call.kind !== 'ticket') {
-      this.#tell(session, refusalOf(call, 'a cluster for tests has no operators: use `createNode`'))
+      this.#emit(session, refusalOf(call, 'a cluster for tests has no operators: use `createNode`'))
     }
   }
 
   #reports(): readonly SessionReport[] {
-    return [...this.#lines.keys()].map((session) => {
+    return [...this.#connections.keys()].map((session) => {
       const { held, waiting } = this.#engine.countsOf(session)
       const program = this.#programs.get(session) ?? { name: NODE }
       return { node: NODE, session: `${session}`, program, forMs: 0, silentMs: 0, held, waiting }
@@ -119,8 +119,8 @@ export class TestNode {
   }
 
   #end(session: number): void {
-    this.#lines.get(session)?.limits.stop()
-    if (this.#lines.delete(session)) this.#put({ kind: 'session-closed', session })
+    this.#connections.get(session)?.limits.stop()
+    if (this.#connections.delete(session)) this.#put({ kind: 'session-closed', session })
   }
 
   /** Runs the engine until it has nothing to do now. Its own deadlines, as for the deadlock search, are in real time. */
@@ -130,25 +130,25 @@ export class TestNode {
     while ((engine.deadline() ?? Infinity) <= performance.now()) this.#turn({ kind: 'tick' })
     clearTimeout(this.#timer)
     const deadline = engine.deadline()
-    if (deadline === undefined || this.#lines.size === 0) return
+    if (deadline === undefined || this.#connections.size === 0) return
     const inMs = Math.min(TIMER_MS_MAX, Math.max(0, deadline - performance.now()))
     this.#timer = setTimeout(() => this.#put({ kind: 'tick' }), inMs)
     // Only a waiting call can be in a deadlock, and the test awaits its end.
-    if (![...this.#lines.values()].some(({ limits }) => limits.isWaiting)) this.#timer.unref()
+    if (![...this.#connections.values()].some(({ limits }) => limits.isWaiting)) this.#timer.unref()
   }
 
   /** The engine does one chunk of long-running work per `drain`. */
   #turn(input: EngineInput): void {
     this.#engine.handle(input, performance.now())
     for (const output of this.#engine.drain()) {
-      if (output.kind === 'event') this.#tell(output.session, output.event)
+      if (output.kind === 'event') this.#emit(output.session, output.event)
     }
   }
 
   /** No event may come during `send`. */
-  #tell(session: number, event: SessionEvent): void {
-    const told = this.#lines.get(session)?.limits.end(this.#forPrograms(event))
-    if (told === undefined || this.#outbox.push([session, told]) > 1) return
+  #emit(session: number, event: SessionEvent): void {
+    const outgoing = this.#connections.get(session)?.limits.end(this.#forPrograms(event))
+    if (outgoing === undefined || this.#outbox.push([session, outgoing]) > 1) return
     if (this.#deliveries === 0) setImmediate(() => this.#onTurn())
     this.#deliveries += 1
     if (this.#deliveries <= DELIVERIES_MAX) queueMicrotask(() => this.#deliver())
@@ -161,7 +161,7 @@ export class TestNode {
 
   #deliver(): void {
     for (const [session, event] of this.#outbox.splice(0)) {
-      this.#lines.get(session)?.events.onEvents([event])
+      this.#connections.get(session)?.events.onEvents([event])
     }
   }
 

@@ -18,7 +18,7 @@ export function waitAsProgram(ms: Millis, task: () => void): () => void {
 }
 
 /** The timeouts of one session's calls. */
-export class TimeLimits {
+export class CallTimeouts {
   readonly #put: (cancel: LockCall) => void
   /** For each request or conversion without an answer, the function that stops its timer. */
   readonly #waiting = new Map<number, (() => void) | undefined>()

@@ -38,8 +38,8 @@ export function readRequest(givenName: unknown, others: readonly unknown[]): Loc
     throw new TypeError('request needs a function to run under the lock, as its last argument')
   }
   const request = { name, ...options, callback: callback as LockRequest['callback'] }
-  const fault = faultIn(request)
-  if (fault !== undefined) throw new DOMException(fault, 'NotSupportedError')
+  const problem = findUnsupported(request)
+  if (problem !== undefined) throw new DOMException(problem, 'NotSupportedError')
   options.signal?.throwIfAborted()
   return request
 }
@@ -69,7 +69,13 @@ function readMode(given: unknown): LockMode {
   throw new TypeError(`the mode of request is "exclusive" or "shared", not "${mode}"`)
 }
 
-function faultIn({ name, mode, ifAvailable, steal, signal }: LockRequest): string | undefined {
+function findUnsupported({
+  name,
+  mode,
+  ifAvailable,
+  steal,
+  signal,
+}: LockRequest): string | undefined {
   if (name.startsWith('-')) return 'a name must not begin with "-"'
   if (steal && ifAvailable) return 'steal does not go with ifAvailable'
   if (steal && mode !== 'exclusive') return 'steal needs the mode "exclusive"'

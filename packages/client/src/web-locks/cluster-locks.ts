@@ -6,7 +6,7 @@ import { type LockRequest, readRequest } from './arguments.ts'
 import { LockTree } from './lock-tree.ts'
 import { joinPieces } from './long-names.ts'
 import { nameOf, reportedName } from './resource-name.ts'
-import { runCallback, runUnder } from './run-under.ts'
+import { runCallback, runUnderLock } from './run-under.ts'
 import { asInterface } from './web-idl.ts'
 import type { LockManagerSnapshot } from './web-locks-api.ts'
 
@@ -31,7 +31,7 @@ export class ClusterLocks {
     try {
       const lock = await this.#take(request)
       if (lock === undefined) return await runCallback(request, null)
-      return await runUnder(lock, request, {
+      return await runUnderLock(lock, request, {
         thief: () => (this.#namesBeingStolen.includes(request.name) ? this.#tree.turn : undefined),
         query: () => this.#tree.lastQuery,
       })

@@ -94,7 +94,7 @@ export class LockTree {
       } catch (error) {
         if (LockDeniedError.is(error)) return undefined
         // A `steal` request waits for a node here, outside its turn, so that it does not hold up queries.
-        const isAgain = this.#rootsLeft !== before || (request.steal && mayPass(error))
+        const isAgain = this.#rootsLeft !== before || (request.steal && isTransient(error))
         if (!isAgain || request.signal?.aborted === true) throw error
       }
     }
@@ -152,7 +152,7 @@ export class LockTree {
       try {
         return await this.#unlessStuck(this.#root, isWaiting())
       } catch (error) {
-        if (!(mayPass(error) && isWaiting())) throw error
+        if (!(isTransient(error) && isWaiting())) throw error
       }
     }
   }
@@ -197,7 +197,7 @@ export class LockTree {
       root.signal.addEventListener('abort', () => this.#leaveRoot())
       return root
     } catch (error) {
-      if (mayPass(error)) await delay(SEARCH_PAUSE_MS)
+      if (isTransient(error)) await delay(SEARCH_PAUSE_MS)
       this.#root = undefined
       throw error
     }
@@ -205,7 +205,7 @@ export class LockTree {
 
   /** The locks and requests of all programs. Earlier requests of this program are included, and later ones are not. */
   report(): Promise<TreeReport> {
-    const withoutRoot = (): Promise<TreeReport> => this.#unlessStuck(this.#readPatiently(), false)
+    const withoutRoot = (): Promise<TreeReport> => this.#unlessStuck(this.#readWithRetries(), false)
     const ifRefused = (error: unknown): Promise<TreeReport> => {
       this.#onlyReads = ForbiddenError.is(error)
       if (!ForbiddenError.is(error) && !LockQuotaError.is(error)) throw error
@@ -213,7 +213,7 @@ export class LockTree {
     }
     const report = this.#onlyReads
       ? this.#turn.then(withoutRoot)
-      : this.#rootInTurn(() => false).then((root) => this.#readPatiently(root), ifRefused)
+      : this.#rootInTurn(() => false).then((root) => this.#readWithRetries(root), ifRefused)
     const end = (): void => {
       if (this.lastQuery === over) this.lastQuery = undefined
     }
@@ -223,7 +223,7 @@ export class LockTree {
     return report
   }
 
-  async #readPatiently(root?: Lock): Promise<TreeReport> {
+  async #readWithRetries(root?: Lock): Promise<TreeReport> {
     for (let tries = 1; tries <= QUERY_TRIES_MAX; tries += 1) {
       try {
         const { isPartial, ...report } = await this.#read(root)
@@ -253,6 +253,6 @@ export class LockTree {
 }
 
 /** True when no node is up or none can grant, and that may change. */
-function mayPass(error: unknown): boolean {
+function isTransient(error: unknown): boolean {
   return LockTimeoutError.is(error) || isNoNodeUp(error)
 }

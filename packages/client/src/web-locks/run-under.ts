@@ -48,7 +48,7 @@ interface EarlierCalls {
  * Runs the callback, and gives the lock back when it has ended. Rejects at once when the lock is lost or
  * stolen; `lock.signal` tells the callback.
  */
-export async function runUnder(
+export async function runUnderLock(
   held: Lock,
   request: LockRequest,
   earlier: EarlierCalls,

@@ -6,23 +6,23 @@ import { invariant } from '@holdfast/primitives/internal'
 import { type LockId, lockKey } from '../model/lock-id.ts'
 import {
   blockersPerWaitMax,
-  blockerWordsMax,
-  callsPerAskMax,
+  blockerTextMax,
+  callsPerRequestMax,
   type DeadlockMessage,
-  itemsPerToldMax,
-  type ToldWait,
-  toldBytesMax,
+  itemsPerReplyMax,
+  type ReportedWait,
+  replyBytesMax,
   waitsPerMessageMax,
-  waitWordsMax,
+  waitTextMax,
 } from '../protocol/deadlock-messages.ts'
 import type { Blocker, Member, Party, QueuedCall, Wait } from '../protocol/waits.ts'
 import { bytesOf } from './cycle-words.ts'
-import { crowdMark, type WaitFound, type WaitGraph } from './graph.ts'
+import { groupPrefix, type WaitFound, type WaitGraph } from './graph.ts'
 
-type Ask = Extract<DeadlockMessage, { readonly kind: 'deadlock-ask' }>
-type Told = Extract<DeadlockMessage, { readonly kind: 'deadlock-told' }>
+type GraphRequest = Extract<DeadlockMessage, { readonly kind: 'deadlock-ask' }>
+type Reply = Extract<DeadlockMessage, { readonly kind: 'deadlock-told' }>
 type Check = Extract<DeadlockMessage, { readonly kind: 'deadlock-check' }>
-type Send = (told: Told) => void
+type Send = (reported: Reply) => void
 
 export function changedOf(graph: WaitGraph, { locks }: Check): readonly LockId[] {
   return locks
@@ -36,102 +36,107 @@ export function changedOf(graph: WaitGraph, { locks }: Check): readonly LockId[]
  */
 export class Answer {
   readonly #graph: WaitGraph
-  readonly #ask: Ask
+  readonly #ask: GraphRequest
   readonly #now: Instant
   readonly #send: Send
   #page = new Page()
   #calls: QueuedCall[] = []
-  #callsTold = 0
+  #callsSent = 0
   #busy: number[] = []
   #isIncomplete = false
   /** The blocker groups already sent, keyed by their lock lists. */
-  readonly #crowds = new Map<readonly Blocker[], Blocker>()
+  readonly #groups = new Map<readonly Blocker[], Blocker>()
 
-  constructor(graph: WaitGraph, ask: Ask, now: Instant, send: Send) {
+  constructor(graph: WaitGraph, ask: GraphRequest, now: Instant, send: Send) {
     this.#graph = graph
     this.#ask = ask
     this.#now = Math.floor(now)
     this.#send = send
   }
 
-  *tell(): Generator<undefined, void> {
+  *respond(): Generator<undefined, void> {
     const { waits, parties, fresh } = this.#ask
     for (const found of this.#graph.waits(waits)) {
       yield undefined
-      if (found !== undefined) yield* this.#tellWait(found)
+      if (found !== undefined) yield* this.#reportWait(found)
     }
-    for (const party of parties) yield* this.#tellParty(party)
-    for (const [place, party] of fresh.entries()) {
+    for (const party of parties) yield* this.#reportParty(party)
+    for (const [index, party] of fresh.entries()) {
       yield undefined
       if (this.#graph.hasOneLock(party)) continue
-      this.#busy.push(place)
-      yield* this.#tellParty(party)
+      this.#busy.push(index)
+      yield* this.#reportParty(party)
     }
-    this.#turnPage(true)
+    this.#flushPage(true)
   }
 
-  *#tellWait({ wait, blockers, crowd, isIncomplete }: WaitFound): Generator<undefined, void> {
+  *#reportWait({
+    wait,
+    blockers,
+    blockerGroup,
+    isIncomplete,
+  }: WaitFound): Generator<undefined, void> {
     const near: Blocker[] = []
     for (const blocker of blockers) {
       yield undefined
       if (blocker !== undefined && blocker.party !== wait.party) near.push(blocker)
     }
-    const all = crowd.length > blockersPerWaitMax / 4 ? near : [...near, ...crowd]
-    const told = all.length < blockersPerWaitMax ? [...all] : [yield* this.#tellCrowd(all)]
-    if (all === near) told.push(yield* this.#tellCrowd(crowd))
-    this.#add(withinBounds(wait), told.map(asTold))
+    const all = blockerGroup.length > blockersPerWaitMax / 4 ? near : [...near, ...blockerGroup]
+    const reported = all.length < blockersPerWaitMax ? [...all] : [yield* this.#reportGroup(all)]
+    if (all === near) reported.push(yield* this.#reportGroup(blockerGroup))
+    this.#add(withinBounds(wait), reported.map(truncateBlocker))
     if (isIncomplete()) this.#isIncomplete = true
   }
 
   /** Encodes a blocker group as the calls of a synthetic party, each waiting for some of its locks. */
-  *#tellCrowd(crowd: readonly Blocker[]): Generator<undefined, Blocker> {
-    const known = this.#crowds.get(crowd)
+  *#reportGroup(blockerGroup: readonly Blocker[]): Generator<undefined, Blocker> {
+    const known = this.#groups.get(blockerGroup)
     if (known !== undefined) return known
-    const party = `${crowdMark}${this.#ask.ask}/${this.#crowds.size}`
+    const party = `${groupPrefix}${this.#ask.ask}/${this.#groups.size}`
     const name = { holder: 0, lock: 0, version: 0, party, words: '' }
-    this.#crowds.set(crowd, { ...name, held: true })
-    for (let at = 0; at < crowd.length; at += blockersPerWaitMax) {
-      const some = crowd.slice(at, at + blockersPerWaitMax).map(asTold)
+    this.#groups.set(blockerGroup, { ...name, held: true })
+    for (let at = 0; at < blockerGroup.length; at += blockersPerWaitMax) {
+      const some = blockerGroup.slice(at, at + blockersPerWaitMax).map(truncateBlocker)
       this.#add({ ...name, lock: at, priority: 0, waitedMs: 0, isDue: false }, some)
       for (const _ of some) yield undefined
     }
     return { ...name, held: true }
   }
 
-  *#tellParty(asked: Party): Generator<undefined, void> {
+  *#reportParty(asked: Party): Generator<undefined, void> {
     for (const found of this.#graph.membersOf(asked)) {
       if (found === undefined) {
         yield undefined
         continue
       }
       const { party, joint } = found
-      if (joint !== undefined) this.#turnPage(false, { party, joint })
-      yield* this.#tellCalls(party)
+      if (joint !== undefined) this.#flushPage(false, { party, joint })
+      yield* this.#reportCalls(party)
     }
   }
 
-  *#tellCalls(party: Party): Generator<undefined, void> {
+  *#reportCalls(party: Party): Generator<undefined, void> {
     for (const call of this.#graph.waitsOf(party)) {
       yield undefined
       if (call === undefined) continue
-      if (this.#callsTold === callsPerAskMax) {
+      if (this.#callsSent === callsPerRequestMax) {
         this.#isIncomplete = true
         return
       }
-      if (this.#page.waits.length > 0) this.#turnPage(false)
-      this.#callsTold += 1
+      if (this.#page.waits.length > 0) this.#flushPage(false)
+      this.#callsSent += 1
       this.#calls.push({ lock: call.lock, master: call.master })
-      if (this.#calls.length === itemsPerToldMax) this.#turnPage(false)
+      if (this.#calls.length === itemsPerReplyMax) this.#flushPage(false)
     }
   }
 
   #add(wait: Wait, blockers: readonly Blocker[]): void {
     if (this.#page.tryAdd(wait, blockers)) return
-    this.#turnPage(false)
+    this.#flushPage(false)
     invariant(this.#page.tryAdd(wait, blockers), 'one wait fits into a message')
   }
 
-  #turnPage(last: boolean, member?: Member): void {
+  #flushPage(last: boolean, member?: Member): void {
     const { waits, blockers } = this.#page
     const found = {
       waits,
@@ -157,28 +162,28 @@ export class Answer {
 
 /** The encoded size of field names and numbers, excluding strings. */
 const waitBytes = 140
-const placeBytes = 3
+const indexBytes = 3
 const blockerBytes = 82
 
 /** The calls of one message. Each lock that blocks them is listed once. One call always fits. */
 class Page {
-  readonly waits: ToldWait[] = []
+  readonly waits: ReportedWait[] = []
   readonly blockers: Blocker[] = []
-  readonly #places = new Map<string, number>()
+  readonly #indexes = new Map<string, number>()
   #bytes = 0
 
   tryAdd(wait: Wait, blockers: readonly Blocker[]): boolean {
-    const fresh = blockers.filter((blocker) => !this.#places.has(nameOf(blocker)))
+    const fresh = blockers.filter((blocker) => !this.#indexes.has(nameOf(blocker)))
     const bytes = this.#bytes + sizeOf(wait, blockers.length, fresh)
-    const isFull = this.blockers.length + fresh.length > itemsPerToldMax
+    const isFull = this.blockers.length + fresh.length > itemsPerReplyMax
     const isLong = this.waits.length === waitsPerMessageMax
-    if (bytes > toldBytesMax || isFull || isLong) return false
+    if (bytes > replyBytesMax || isFull || isLong) return false
     this.#bytes = bytes
     for (const blocker of fresh) {
-      this.#places.set(nameOf(blocker), this.blockers.length)
+      this.#indexes.set(nameOf(blocker), this.blockers.length)
       this.blockers.push(blocker)
     }
-    const by = blockers.flatMap((blocker) => this.#places.get(nameOf(blocker)) ?? [])
+    const by = blockers.flatMap((blocker) => this.#indexes.get(nameOf(blocker)) ?? [])
     this.waits.push({ ...wait, by })
     return true
   }
@@ -191,10 +196,10 @@ function nameOf(blocker: Blocker): string {
 
 function sizeOf(
   { party, words, space = '' }: Wait,
-  places: number,
+  indexCount: number,
   fresh: readonly Blocker[],
 ): number {
-  let bytes = waitBytes + bytesOf(party) + bytesOf(words) + bytesOf(space) + placeBytes * places
+  let bytes = waitBytes + bytesOf(party) + bytesOf(words) + bytesOf(space) + indexBytes * indexCount
   for (const blocker of fresh) {
     bytes += blockerBytes + bytesOf(blocker.party) + bytesOf(blocker.words)
   }
@@ -202,11 +207,11 @@ function sizeOf(
 }
 
 function withinBounds(wait: Wait): Wait {
-  return { ...wait, words: shortened(wait.words, waitWordsMax) }
+  return { ...wait, words: shortened(wait.words, waitTextMax) }
 }
 
-function asTold(blocker: Blocker): Blocker {
-  return { ...blocker, words: shortened(blocker.words, blockerWordsMax) }
+function truncateBlocker(blocker: Blocker): Blocker {
+  return { ...blocker, words: shortened(blocker.words, blockerTextMax) }
 }
 
 function shortened(text: string, lengthMax: number): string {

@@ -21,14 +21,14 @@ import {
   waitsPerMessageMax,
 } from '../protocol/deadlock-messages.ts'
 import type { LockVersion } from '../protocol/waits.ts'
-import { stepsOfCycle, wordsOfCycle } from './cycle-words.ts'
+import { formatCycle, stepsOfCycle } from './cycle-words.ts'
 import { type Deadlock, findCycles } from './cycles.ts'
 import type { Suspect } from './graph.ts'
 import { findOwnWaits } from './joint.ts'
-import { Reading } from './reading.ts'
+import { CollectedGraph } from './reading.ts'
 import type { SearchLimits } from './search-limits.ts'
 
-type Told = Extract<DeadlockMessage, { readonly kind: 'deadlock-told' }>
+type Reply = Extract<DeadlockMessage, { readonly kind: 'deadlock-told' }>
 type Checked = Extract<DeadlockMessage, { readonly kind: 'deadlock-checked' }>
 type Ended = Extract<DeadlockMessage, { readonly kind: 'deadlock-ended' }>
 type Question = Extract<
@@ -36,7 +36,7 @@ type Question = Extract<
   { readonly kind: 'deadlock-ask' | 'deadlock-check' | 'deadlock-victim' }
 >
 
-export interface BatchWorld {
+export interface BatchContext {
   readonly members: readonly NodeId[]
   readonly limits: SearchLimits
   /** Allocates a request id. */
@@ -55,8 +55,8 @@ export interface BatchTally {
 }
 
 export class Batch {
-  readonly #world: BatchWorld
-  readonly #reading: Reading
+  readonly #context: BatchContext
+  readonly #collected: CollectedGraph
   /** Requests still awaiting a complete reply. */
   readonly #awaited = new Map<number, { readonly to: NodeId; readonly question: Question }>()
   #phase: 'read' | 'check' | 'end' | 'over' = 'read'
@@ -67,10 +67,10 @@ export class Batch {
   #victims = 0
   #cut = false
 
-  constructor(world: BatchWorld, start: Iterable<Suspect>) {
-    this.#world = world
-    this.#reading = new Reading(world.members, world.limits)
-    for (const suspect of start) this.#reading.addSuspect(suspect)
+  constructor(context: BatchContext, start: Iterable<Suspect>) {
+    this.#context = context
+    this.#collected = new CollectedGraph(context.members, context.limits)
+    for (const suspect of start) this.#collected.addSuspect(suspect)
     this.#read()
   }
 
@@ -80,17 +80,17 @@ export class Batch {
 
   get tally(): BatchTally {
     const { read, check, end } = this.#rounds
-    const cut = this.#cut || this.#reading.cut
-    return { ...this.#reading.size, rounds: read + check + end, victims: this.#victims, cut }
+    const cut = this.#cut || this.#collected.cut
+    return { ...this.#collected.size, rounds: read + check + end, victims: this.#victims, cut }
   }
 
   // --- answers ----------------------------------------------------------------------------------
 
-  onTold(from: NodeId, told: Told, now: Instant): void {
-    const question = this.#questionOf(from, told.ask)
+  onReply(from: NodeId, reply: Reply, now: Instant): void {
+    const question = this.#questionOf(from, reply.ask)
     if (question?.kind !== 'deadlock-ask') return
-    this.#reading.learn(from, question, told, now)
-    if (told.last) this.#noteAnswered(told.ask)
+    this.#collected.learn(from, question, reply, now)
+    if (reply.last) this.#noteAnswered(reply.ask)
   }
 
   onChecked(from: NodeId, { ask, changed }: Checked): void {
@@ -105,7 +105,7 @@ export class Batch {
     this.#changed.add(lockKey(question.wait))
     if (denied) {
       this.#victims += 1
-      this.#reading.remove(question.wait)
+      this.#collected.remove(question.wait)
     }
     this.#noteAnswered(ask)
   }
@@ -120,18 +120,18 @@ export class Batch {
     if (this.#awaited.size > 0) return // B1
     if (this.#phase === 'read') this.#read()
     else if (this.#phase === 'check') this.#end()
-    else this.#goOn()
+    else this.#proceed()
   }
 
   // --- the phases -------------------------------------------------------------------------------
 
   #read(): void {
     this.#phase = 'read'
-    const questions = this.#reading.takeQuestions()
-    const isLast = this.#rounds.read === this.#world.limits.roundsPerBatchMax
+    const questions = this.#collected.takeQuestions()
+    const isLast = this.#rounds.read === this.#context.limits.roundsPerBatchMax
     if (isLast && questions.size > 0) this.#cut = true
     if (isLast || questions.size === 0) {
-      this.#world.later(this.#check())
+      this.#context.later(this.#check())
       return
     }
     this.#rounds.read += 1
@@ -149,19 +149,19 @@ export class Batch {
   }
 
   #question(): Extract<DeadlockMessage, { readonly kind: 'deadlock-ask' }> {
-    const ask = this.#world.nextAsk()
+    const ask = this.#context.nextAsk()
     return { kind: 'deadlock-ask', ask, waits: [], parties: [], fresh: [] }
   }
 
   *#check(): Generator<undefined, void> {
-    const { waits } = this.#reading
+    const { waits } = this.#collected
     const own = yield* findOwnWaits(waits)
     this.#deadlocks = own.length > 0 ? own : yield* findCycles(waits)
     if (this.#deadlocks.length === 0) {
       this.#phase = 'over'
       return
     }
-    if (this.#rounds.check === this.#world.limits.roundsPerBatchMax) {
+    if (this.#rounds.check === this.#context.limits.roundsPerBatchMax) {
       this.#cut = true
       this.#phase = 'over'
       return
@@ -170,7 +170,7 @@ export class Batch {
     this.#rounds.check += 1
     for (const [master, locks] of locksByMaster(this.#deadlocks)) {
       for (const page of pages(locks, locksPerCheckMax)) {
-        this.#ask(master, { kind: 'deadlock-check', ask: this.#world.nextAsk(), locks: page })
+        this.#ask(master, { kind: 'deadlock-check', ask: this.#context.nextAsk(), locks: page })
       }
     }
   }
@@ -178,15 +178,15 @@ export class Batch {
   #end(): void {
     const whole = this.#deadlocks.filter((deadlock) => !this.#hasChanged(deadlock))
     if (whole.length === 0) {
-      this.#goOn()
+      this.#proceed()
       return
     }
     this.#phase = 'end'
     this.#rounds.end += 1
     for (const { cycle } of whole) {
       const { wait, master } = cycle[0].read
-      const ask = this.#world.nextAsk()
-      const words = wordsOfCycle(cycle)
+      const ask = this.#context.nextAsk()
+      const words = formatCycle(cycle)
       const steps = stepsOfCycle(cycle)
       this.#ask(master, {
         kind: 'deadlock-victim',
@@ -198,25 +198,25 @@ export class Batch {
     }
   }
 
-  #hasChanged({ grounds }: Deadlock): boolean {
-    return grounds.some(({ read, blocker }) => {
+  #hasChanged({ evidence }: Deadlock): boolean {
+    return evidence.some(({ read, blocker }) => {
       return this.#changed.has(lockKey(read.wait)) || this.#changed.has(lockKey(blocker))
     })
   }
 
-  #goOn(): void {
-    this.#world.later(this.#readAgain())
+  #proceed(): void {
+    this.#context.later(this.#readAgain())
   }
 
   *#readAgain(): Generator<undefined, void> {
-    yield* this.#reading.readAgain(this.#changed)
+    yield* this.#collected.readAgain(this.#changed)
     this.#changed = new Set()
     this.#read()
   }
 
   #ask(to: NodeId, question: Question): void {
     this.#awaited.set(question.ask, { to, question })
-    this.#world.send(to, question)
+    this.#context.send(to, question)
   }
 }
 
@@ -229,7 +229,7 @@ function locksByMaster(
   deadlocks: readonly Deadlock[],
 ): ReadonlyMap<NodeId, readonly LockVersion[]> {
   const found = new Map<NodeId, Map<string, LockVersion>>()
-  for (const { read, blocker } of deadlocks.flatMap(({ grounds }) => grounds)) {
+  for (const { read, blocker } of deadlocks.flatMap(({ evidence }) => evidence)) {
     const locks = found.get(read.master) ?? new Map<string, LockVersion>()
     found.set(read.master, locks)
     for (const lock of [read.wait, blocker]) locks.set(nameOfVersion(lock), versionOf(lock))

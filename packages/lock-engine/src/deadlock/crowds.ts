@@ -11,10 +11,10 @@ import { alternateOf } from '../model/conversion.ts'
 import { flag, has } from '../model/flags.ts'
 import { isCompatible } from '../model/lock-mode.ts'
 import type { Blocker, Party } from '../protocol/waits.ts'
-import { blockerOf, isBlockSeen, partyOf } from './seen.ts'
+import { blockerOf, countsAsBlocker, partyOf } from './seen.ts'
 import { walk } from './walk.ts'
 
-export class Crowd {
+export class BlockerGroup {
   /** One lock of each party. The others of the party are not needed. */
   readonly #holders = new Map<Party, MasterCopy>()
   readonly blockers: Blocker[] = []
@@ -42,10 +42,10 @@ export class Crowd {
   }
 }
 
-export class Crowds {
-  readonly #shared = new Map<string, Crowd>();
+export class BlockerGroups {
+  readonly #shared = new Map<string, BlockerGroup>();
 
-  *blockersOf(waiter: WantingCopy): Generator<undefined, Crowd> {
+  *blockersOf(waiter: WantingCopy): Generator<undefined, BlockerGroup> {
     // The call may be granted before all holders are read, but other calls still need the group.
     const waiterSnapshot = { ...waiter }
     const want = nameOfWant(waiter)
@@ -57,20 +57,20 @@ export class Crowds {
     return shared.hasOwnerOf(waiter) ? yield* this.#read(waiter, waiterSnapshot) : shared
   }
 
-  *#read(waiter: WantingCopy, waiterSnapshot: WantingCopy): Generator<undefined, Crowd> {
-    const crowd = new Crowd()
+  *#read(waiter: WantingCopy, waiterSnapshot: WantingCopy): Generator<undefined, BlockerGroup> {
+    const blockerGroup = new BlockerGroup()
     const { resource } = waiter
     const visit = (holder: MasterCopy): void => {
-      if (holder !== waiter && isCounted(holder, waiterSnapshot)) crowd.add(holder)
+      if (holder !== waiter && isCounted(holder, waiterSnapshot)) blockerGroup.add(holder)
     }
     const isAll =
       (yield* walk(resource.granted, visit)) && (yield* walk(resource.converting, visit))
-    if (!isAll) crowd.isIncomplete = true
+    if (!isAll) blockerGroup.isIncomplete = true
     for (const holder of blockingParts(waiterSnapshot)) {
       visit(holder)
       yield undefined
     }
-    return crowd
+    return blockerGroup
   }
 }
 
@@ -94,7 +94,7 @@ function nameOfWant({ resource, wanted, granted = 'NL' }: WantingCopy): string |
 /** A granted lock with the flag `alone` waits for nothing, so it cannot be on a cycle. */
 function isCounted(holder: MasterCopy, waiter: WantingCopy): boolean {
   if (holder.queue === 'granted' && has(holder.traits, flag.alone)) return false
-  return isBlockSeen(holder) && isBlocking(holder, waiter) && blocksAlternate(holder, waiter)
+  return countsAsBlocker(holder) && isBlocking(holder, waiter) && blocksAlternate(holder, waiter)
 }
 
 /** False when the call can get its alternate mode beside this holder. */

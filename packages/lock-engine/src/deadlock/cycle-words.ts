@@ -1,16 +1,16 @@
 import type { CycleStep } from '../model/events.ts'
 import { cycleBytesMax, stepBytesMax, stepsMax } from '../protocol/deadlock-messages.ts'
 import type { Step } from './cycles.ts'
-import { wordsOfParty } from './graph.ts'
+import { formatParty } from './graph.ts'
 
 /** Separates the lines of a cycle's description. */
-export const cycleJoint = '; '
+export const cycleSeparator = '; '
 
 /** Bytes that are reserved for the last line. */
 const restBytes = 40
 
 /** Describes a cycle, one step in each line. The last line counts the steps that do not fit. */
-export function wordsOfCycle(steps: readonly Step[]): readonly string[] {
+export function formatCycle(steps: readonly Step[]): readonly string[] {
   const lines = linesThatFit(steps)
   const rest = steps.length - lines.length
   return rest === 0 ? lines : [...lines, `and ${rest} more waits back to the first`]
@@ -19,10 +19,10 @@ export function wordsOfCycle(steps: readonly Step[]): readonly string[] {
 /** The offset of each wait in the joined lines, and its lockspace. */
 export function stepsOfCycle(steps: readonly Step[]): readonly CycleStep[] {
   let start = 0
-  return linesThatFit(steps).map((line, place) => {
-    const { party, space } = (steps[place] as Step).read.wait
-    const at = start + Math.min(wordsOfParty(party).length, line.length)
-    start += line.length + cycleJoint.length
+  return linesThatFit(steps).map((line, index) => {
+    const { party, space } = (steps[index] as Step).read.wait
+    const at = start + Math.min(formatParty(party).length, line.length)
+    start += line.length + cycleSeparator.length
     return space === undefined ? { at } : { at, space }
   })
 }
@@ -31,21 +31,21 @@ function linesThatFit(steps: readonly Step[]): readonly string[] {
   const lines: string[] = []
   let bytes = 0
   for (const step of steps) {
-    const line = cut(wordsOfStep(step), stepBytesMax)
-    bytes += bytesOf(line) + cycleJoint.length
+    const line = truncate(formatStep(step), stepBytesMax)
+    bytes += bytesOf(line) + cycleSeparator.length
     if (bytes > cycleBytesMax - restBytes || lines.length === stepsMax - 1) break
     lines.push(line)
   }
   return lines
 }
 
-function wordsOfStep({ read, blocker }: Step): string {
+function formatStep({ read, blocker }: Step): string {
   const { party, words } = read.wait
-  return `${wordsOfParty(party)} waits for ${words}, which ${wordsOfParty(blocker.party)} ${blocker.words}`
+  return `${formatParty(party)} waits for ${words}, which ${formatParty(blocker.party)} ${blocker.words}`
 }
 
 /** Truncates a string to a number of UTF-8 bytes. */
-function cut(text: string, bytesMax: number): string {
+function truncate(text: string, bytesMax: number): string {
   if (bytesOf(text) <= bytesMax) return text
   let end = 0
   for (let bytes = 3; bytes <= bytesMax; end += 1) bytes += bytesAt(text, end)

@@ -3,7 +3,7 @@ import type { Instant, NodeId } from '@holdfast/primitives'
 import { invariant } from '@holdfast/primitives/internal'
 import type { Blocker, Party, Wait } from '../protocol/waits.ts'
 import { stronglyConnected } from './components.ts'
-import { isCrowd } from './graph.ts'
+import { isBlockerGroup } from './graph.ts'
 
 /** A queued call as its master described it. */
 export interface ReadWait {
@@ -31,7 +31,7 @@ export type Cycle = readonly [Step, ...Step[]]
 export interface Deadlock {
   readonly cycle: Cycle
   /** The edges that justify the choice of victim: the cycle, and a blocking lock of the victim's party. */
-  readonly grounds: readonly Step[]
+  readonly evidence: readonly Step[]
 }
 
 /**
@@ -44,11 +44,11 @@ export interface Deadlock {
  */
 export function* findCycles(reads: readonly ReadWait[]): Generator<undefined, readonly Deadlock[]> {
   const all = yield* graphOf(reads, false)
-  const knots = yield* all.knots()
-  if (knots.length === 0) return []
+  const components = yield* all.components()
+  if (components.length === 0) return []
   const held = yield* graphOf(reads, true)
-  const cycles = yield* cyclesIn(held, yield* held.knots())
-  return cycles.length > 0 ? cycles : yield* cyclesIn(all, knots)
+  const cycles = yield* cyclesIn(held, yield* held.components())
+  return cycles.length > 0 ? cycles : yield* cyclesIn(all, components)
 }
 
 function* graphOf(
@@ -65,11 +65,11 @@ function* graphOf(
 
 function* cyclesIn(
   graph: PartyGraph,
-  knots: readonly ReadonlySet<Party>[],
+  components: readonly ReadonlySet<Party>[],
 ): Generator<undefined, readonly Deadlock[]> {
   const cycles: Deadlock[] = []
-  for (const knot of knots) {
-    const cycle = yield* graph.cycleIn(knot)
+  for (const component of components) {
+    const cycle = yield* graph.cycleIn(component)
     if (cycle !== undefined) cycles.push(cycle)
   }
   return cycles
@@ -99,7 +99,7 @@ class PartyGraph {
   }
 
   /** The strongly connected components: sets of parties that wait for each other. */
-  knots(): Generator<undefined, readonly ReadonlySet<Party>[]> {
+  components(): Generator<undefined, readonly ReadonlySet<Party>[]> {
     return stronglyConnected(this.#waitsOf.keys(), (party) => this.#successors(party))
   }
 
@@ -119,31 +119,31 @@ class PartyGraph {
     }
   }
 
-  *cycleIn(knot: ReadonlySet<Party>): Generator<undefined, Deadlock | undefined> {
+  *cycleIn(component: ReadonlySet<Party>): Generator<undefined, Deadlock | undefined> {
     // A cycle of young calls may end by itself. If it lasts, the call that closed it starts another search.
-    if (!this.#isDue(knot)) return undefined
-    const holding = yield* this.#holdingIn(knot)
-    const first = yield* this.#firstToLose(holding.size > 0 ? holding.keys() : knot, knot)
-    const cycle = first === undefined ? undefined : yield* this.#cycleThrough(first, knot)
+    if (!this.#isDue(component)) return undefined
+    const holding = yield* this.#holdingIn(component)
+    const first = yield* this.#firstToLose(holding.size > 0 ? holding.keys() : component, component)
+    const cycle = first === undefined ? undefined : yield* this.#cycleThrough(first, component)
     if (cycle === undefined) return undefined
     const held = cycle.at(-1)?.blocker.held ? undefined : holding.get(cycle[0].read.wait.party)
-    return { cycle, grounds: held === undefined ? cycle : [...cycle, held] }
+    return { cycle, evidence: held === undefined ? cycle : [...cycle, held] }
   }
 
-  #isDue(knot: ReadonlySet<Party>): boolean {
-    for (const party of knot) {
+  #isDue(component: ReadonlySet<Party>): boolean {
+    for (const party of component) {
       if (this.#waitsOf.get(party)?.some(({ wait }) => wait.isDue) === true) return true
     }
     return false
   }
 
   /** The parties whose granted modes block others of the set, each with one such edge. */
-  *#holdingIn(knot: ReadonlySet<Party>): Generator<undefined, ReadonlyMap<Party, Step>> {
+  *#holdingIn(component: ReadonlySet<Party>): Generator<undefined, ReadonlyMap<Party, Step>> {
     const holding = new Map<Party, Step>()
-    for (const party of knot) {
+    for (const party of component) {
       for (const step of this.#steps(party)) {
         const { blocker } = step
-        if (blocker.held && knot.has(blocker.party)) holding.set(blocker.party, step)
+        if (blocker.held && component.has(blocker.party)) holding.set(blocker.party, step)
         yield undefined
       }
     }
@@ -152,14 +152,14 @@ class PartyGraph {
 
   *#firstToLose(
     parties: Iterable<Party>,
-    knot: ReadonlySet<Party>,
+    component: ReadonlySet<Party>,
   ): Generator<undefined, ReadWait | undefined> {
     let first: ReadWait | undefined
     for (const party of parties) {
-      if (isCrowd(party)) continue
+      if (isBlockerGroup(party)) continue
       for (const { read, blocker } of this.#steps(party)) {
         yield undefined
-        if (!knot.has(blocker.party)) continue
+        if (!component.has(blocker.party)) continue
         if (first === undefined || losesBefore(read, first)) first = read
       }
     }
@@ -169,24 +169,24 @@ class PartyGraph {
   /** Walks breadth-first from the locks that block the call, back to its party. */
   *#cycleThrough(
     first: ReadWait,
-    knot: ReadonlySet<Party>,
+    component: ReadonlySet<Party>,
   ): Generator<undefined, Cycle | undefined> {
     const home = first.wait.party
     const cameBy = new Map<Party, Step>()
     const queue: Party[] = []
     const reach = (step: Step): void => {
       const { party } = step.blocker
-      if (!knot.has(party) || cameBy.has(party)) return
+      if (!component.has(party) || cameBy.has(party)) return
       // A party can be in the group that blocks its own call. That does not close a cycle.
       const before = cameBy.get(step.read.wait.party)?.read.wait.party
-      if (party === home && isCrowd(step.read.wait.party) && before === home) return
+      if (party === home && isBlockerGroup(step.read.wait.party) && before === home) return
       cameBy.set(party, step)
       queue.push(party)
     }
     for (const step of this.#steps(home)) if (step.read === first) reach(step)
     // The queue grows during this loop.
     for (const party of queue) {
-      if (party === home) return wayBack(home, cameBy)
+      if (party === home) return tracePath(home, cameBy)
       for (const step of this.#steps(party)) {
         reach(step)
         yield undefined
@@ -196,7 +196,7 @@ class PartyGraph {
   }
 }
 
-function wayBack(home: Party, cameBy: ReadonlyMap<Party, Step>): Cycle {
+function tracePath(home: Party, cameBy: ReadonlyMap<Party, Step>): Cycle {
   const steps: Step[] = []
   let party = home
   do {
@@ -204,7 +204,7 @@ function wayBack(home: Party, cameBy: ReadonlyMap<Party, Step>): Cycle {
     invariant(step !== undefined, 'each party on the way was reached from the one before')
     const after = steps.at(-1)
     // A blocker group is not a real party, so link the call that waits for it to the next lock on the path.
-    if (after !== undefined && isCrowd(after.read.wait.party)) {
+    if (after !== undefined && isBlockerGroup(after.read.wait.party)) {
       steps[steps.length - 1] = { read: step.read, blocker: after.blocker }
     } else steps.push(step)
     party = step.read.wait.party

@@ -23,7 +23,7 @@ export interface SearchFact extends BatchTally {
   readonly looks: number
 }
 
-export interface SearchOrders {
+export interface SearchOutputs {
   /** Sends to a member or to this node itself. The message is handled after the current input. */
   send(to: NodeId, message: DeadlockMessage): void
   observe(fact: SearchFact): void
@@ -32,7 +32,7 @@ export interface SearchOrders {
 /** How many `due` messages of one node may be unanswered. */
 const dueMessagesMax = 16
 
-interface Named {
+interface DueReport {
   readonly by: NodeId
   readonly suspects: readonly Suspect[]
 }
@@ -44,7 +44,7 @@ type Question = Extract<
 
 export class DeadlockSearch {
   readonly #graph: WaitGraph
-  readonly #orders: SearchOrders
+  readonly #outputs: SearchOutputs
   readonly #limits: SearchLimits
   #self: NodeId = 0
   #members: readonly NodeId[] = []
@@ -54,23 +54,23 @@ export class DeadlockSearch {
    * The parties that this node has reported and the searcher has not finished with. One list per message,
    * oldest first.
    */
-  #named: (readonly Suspect[])[] = []
+  #reported: (readonly Suspect[])[] = []
   /** At the searcher: the messages waiting for a batch, oldest first, and those of the current batch. */
-  #queued: Named[] = []
-  #started: Named[] = []
+  #queued: DueReport[] = []
+  #started: DueReport[] = []
   #batch: Batch | undefined
   /** Background jobs, oldest first, and when the first began. */
   #work: Iterator<undefined, void>[] = []
   #workSince: Instant = 0
   /** How many items this node has visited since the last batch. */
-  #looks = 0
+  #visits = 0
   /** The earliest times for the next `due` message and for the next batch. */
   #nextDueAt: Instant = 0
   #nextBatchAt: Instant = 0
 
-  constructor(graph: WaitGraph, orders: SearchOrders, limits: Partial<SearchLimits> = {}) {
+  constructor(graph: WaitGraph, outputs: SearchOutputs, limits: Partial<SearchLimits> = {}) {
     this.#graph = graph
-    this.#orders = orders
+    this.#outputs = outputs
     this.#limits = { ...defaultSearchLimits, ...limits }
   }
 
@@ -83,48 +83,48 @@ export class DeadlockSearch {
     this.#started = []
     this.#batch = undefined
     this.#work = []
-    for (const suspects of this.#named) this.#graph.dueAgain(suspects)
-    this.#named = []
+    for (const suspects of this.#reported) this.#graph.dueAgain(suspects)
+    this.#reported = []
     this.#graph.onView()
   }
 
   /** Does nothing before the deadline. */
   tick(now: Instant): void {
-    if (this.#canName && now >= this.#nextDueAt) this.#nameDue(now)
-    this.#goOn(now)
+    if (this.#canReport && now >= this.#nextDueAt) this.#reportDue(now)
+    this.#proceed(now)
     this.#doWork()
-    this.#goOn(now)
+    this.#proceed(now)
   }
 
   /** When the next tick is needed: a party is due, a batch can start, or work is left. */
   deadline(): Instant | undefined {
     if (this.#work.length > 0) return this.#workSince
-    const due = this.#canName ? this.#graph.deadline() : undefined
+    const due = this.#canReport ? this.#graph.deadline() : undefined
     const dueAt = due === undefined ? undefined : Math.max(due, this.#nextDueAt)
     if (this.#batch !== undefined || this.#queued.length === 0) return dueAt
     return Math.min(this.#nextBatchAt, dueAt ?? this.#nextBatchAt)
   }
 
-  get #canName(): boolean {
-    return this.#searcher !== undefined && this.#named.length < dueMessagesMax
+  get #canReport(): boolean {
+    return this.#searcher !== undefined && this.#reported.length < dueMessagesMax
   }
 
   /**
    * Reports due parties in one message. The next follows immediately if this one was full, otherwise after a
    * pause.
    */
-  #nameDue(now: Instant): void {
+  #reportDue(now: Instant): void {
     const half = Math.ceil(this.#limits.partiesPerBatchMax / 2)
     const limit = Math.min(partiesPerMessageMax, half)
     const suspects = this.#graph.due(now, limit)
     if (suspects.length < limit) this.#nextDueAt = now + this.#limits.pauseMs
     if (this.#searcher === undefined || suspects.length === 0) return
-    this.#named.push(suspects)
+    this.#reported.push(suspects)
     const parties = new Set<Party>()
     const fresh = new Set<Party>()
     for (const { party, isNew } of suspects) (isNew ? fresh : parties).add(party)
     const named = { parties: [...parties], fresh: [...fresh] }
-    this.#orders.send(this.#searcher, { kind: 'deadlock-due', ...named })
+    this.#outputs.send(this.#searcher, { kind: 'deadlock-due', ...named })
   }
 
   /** Takes a message of a member that has installed the same view. */
@@ -142,7 +142,7 @@ export class DeadlockSearch {
         if (from === this.#searcher) this.#answer(from, message, now)
         break
       case 'deadlock-told':
-        this.#batch?.onTold(from, message, now)
+        this.#batch?.onReply(from, message, now)
         break
       case 'deadlock-checked':
         this.#batch?.onChecked(from, message)
@@ -153,25 +153,27 @@ export class DeadlockSearch {
       default:
         unreachable(message)
     }
-    this.#goOn(now)
+    this.#proceed(now)
   }
 
   #onLooked(cut: boolean): void {
-    const suspects = this.#named.shift()
+    const suspects = this.#reported.shift()
     if (suspects !== undefined && cut) this.#graph.dueAgain(suspects)
   }
 
   #answer(to: NodeId, question: Question, now: Instant): void {
     const { ask } = question
     if (question.kind === 'deadlock-ask') {
-      const answer = new Answer(this.#graph, question, now, (told) => this.#orders.send(to, told))
-      this.#later(answer.tell(), now)
+      const answer = new Answer(this.#graph, question, now, (reply) =>
+        this.#outputs.send(to, reply),
+      )
+      this.#later(answer.respond(), now)
     } else if (question.kind === 'deadlock-check') {
       const changed = changedOf(this.#graph, question)
-      this.#orders.send(to, { kind: 'deadlock-checked', ask, changed })
+      this.#outputs.send(to, { kind: 'deadlock-checked', ask, changed })
     } else {
       const denied = this.#graph.deny(question.wait, question.cycle, question.steps)
-      this.#orders.send(to, { kind: 'deadlock-ended', ask, denied })
+      this.#outputs.send(to, { kind: 'deadlock-ended', ask, denied })
     }
   }
 
@@ -194,7 +196,7 @@ export class DeadlockSearch {
   }
 
   /** Ends a batch that is over. Starts the next one, if it is time and there are messages for it. */
-  #goOn(now: Instant): void {
+  #proceed(now: Instant): void {
     if (this.#batch?.isOver === true) this.#endBatch(this.#batch, now)
     if (this.#batch !== undefined || this.#queued.length === 0 || now < this.#nextBatchAt) return
     this.#started = this.#takeQueued()
@@ -203,7 +205,7 @@ export class DeadlockSearch {
         members: this.#members,
         limits: this.#limits,
         nextAsk: () => this.#nextAsk(),
-        send: (to, message) => this.#orders.send(to, message),
+        send: (to, message) => this.#outputs.send(to, message),
         later: (work) => this.#later(work, now),
       },
       this.#started.flatMap(({ suspects }) => suspects),
@@ -211,24 +213,24 @@ export class DeadlockSearch {
   }
 
   #endBatch({ tally }: Batch, now: Instant): void {
-    this.#orders.observe({ kind: 'deadlock-search', ...tally, looks: this.#looks })
+    this.#outputs.observe({ kind: 'deadlock-search', ...tally, looks: this.#visits })
     for (const { by } of this.#started) {
-      this.#orders.send(by, { kind: 'deadlock-looked', cut: tally.cut })
+      this.#outputs.send(by, { kind: 'deadlock-looked', cut: tally.cut })
     }
     this.#started = []
     this.#batch = undefined
-    const rest = this.#looks * this.#limits.restPerLookMs
+    const rest = this.#visits * this.#limits.restPerLookMs
     this.#nextBatchAt = now + Math.max(this.#limits.pauseMs, rest)
-    this.#looks = 0
+    this.#visits = 0
   }
 
   /**
    * Takes messages until they name half of the parties that a batch may have. The other half is for the parties
    * that those wait for.
    */
-  #takeQueued(): Named[] {
+  #takeQueued(): DueReport[] {
     let count = 0
-    const isEnough = ({ suspects }: Named): boolean => {
+    const isEnough = ({ suspects }: DueReport): boolean => {
       count += suspects.length
       return count > this.#limits.partiesPerBatchMax / 2
     }
@@ -252,7 +254,7 @@ export class DeadlockSearch {
     for (let looks = 0; looks < this.#limits.looksPerTurnMax; looks += 1) {
       const [first] = this.#work
       if (first === undefined) return
-      this.#looks += 1
+      this.#visits += 1
       // Remove the work after its last step, because that step may have added more.
       if (first.next().done === true) this.#work.shift()
     }

@@ -15,7 +15,7 @@ export interface Suspect {
 }
 
 /** The results of a search that yields after each item visited. `undefined` is a step without a result. */
-export type Looked<Item> = Iterable<Item | undefined>
+export type Incremental<Item> = Iterable<Item | undefined>
 
 export interface WaitFound {
   readonly wait: Wait
@@ -24,12 +24,12 @@ export interface WaitFound {
    * the call has alternate modes, these locks block all of its modes. Not every earlier call is here, but each
    * one that is left out blocks one that is here.
    */
-  readonly blockers: Looked<Blocker>
+  readonly blockers: Incremental<Blocker>
   /**
    * More locks that have to go first. They block other calls too, so all these calls share one list. The call's
    * own party is not in it.
    */
-  readonly crowd: readonly Blocker[]
+  readonly blockerGroup: readonly Blocker[]
   /**
    * Call this after reading. Returns true when the tables have changed meanwhile, so that some locks may be
    * missing.
@@ -50,19 +50,21 @@ export interface WaitGraph {
   onView(): void
   deadline(): Instant | undefined
   /** The pending calls of this party, if a master was asked. The master may not have queued them yet. */
-  waitsOf(party: Party): Looked<QueuedCall>
+  waitsOf(party: Party): Incremental<QueuedCall>
   /**
    * The sessions of this node that have calls of this party: the party itself, or the members of a joint party. A session
    * that is in a joint party comes with that one's name.
    */
-  membersOf(party: Party): Looked<{ readonly party: Party; readonly joint?: Party | undefined }>
+  membersOf(
+    party: Party,
+  ): Incremental<{ readonly party: Party; readonly joint?: Party | undefined }>
   /** True for a session of this node that has at most one lock, and is in no joint party. */
   hasOneLock(party: Party): boolean
   /**
    * Finds the calls that are queued here and wait. Leaves out calls with `noDeadlockWait`, calls in a lockspace
    * without search, and calls on a resource that cannot grant now. Ends a call that waits for its own session.
    */
-  waits(locks: readonly LockId[]): Looked<WaitFound>
+  waits(locks: readonly LockId[]): Incremental<WaitFound>
   /** True when this node masters the lock, and it still has that version. */
   isUnchanged(lock: LockVersion): boolean
   /**
@@ -78,24 +80,24 @@ export function nodeOfParty(party: Party): NodeId | undefined {
   return party.startsWith('=') || isJoint(party) ? undefined : Number.parseInt(party, 10)
 }
 
-export function wordsOfParty(party: Party): string {
+export function formatParty(party: Party): string {
   if (isJoint(party)) return `program ${party.slice(1, 9)}`
   return party.startsWith('=') ? `owner ${party.slice(1)}` : `n${party}`
 }
 
 /** The name prefix of a joint party (`joint-parties.ts`). */
-export const jointMark = '&'
+export const jointPrefix = '&'
 
 export function isJoint(party: Party): boolean {
-  return party.startsWith(jointMark)
+  return party.startsWith(jointPrefix)
 }
 
 /**
  * The name prefix of a blocker group, a synthetic party that stands for many locks: calls wait for it, and it
  * waits for the locks.
  */
-export const crowdMark = '*'
+export const groupPrefix = '*'
 
-export function isCrowd(party: Party): boolean {
-  return party.startsWith(crowdMark)
+export function isBlockerGroup(party: Party): boolean {
+  return party.startsWith(groupPrefix)
 }

@@ -5,7 +5,7 @@
 import { lockKey } from '../model/lock-id.ts'
 import type { Blocker, Party } from '../protocol/waits.ts'
 import type { Deadlock, ReadWait } from './cycles.ts'
-import { isCrowd, isJoint } from './graph.ts'
+import { isBlockerGroup, isJoint } from './graph.ts'
 
 /** The call and its blockers, with each session under the name of its joint party. */
 export function withJointParties(read: ReadWait, joints: ReadonlyMap<Party, Party>): ReadWait {
@@ -21,19 +21,21 @@ export function withJointParties(read: ReadWait, joints: ReadonlyMap<Party, Part
 export function* findOwnWaits(reads: readonly ReadWait[]): Generator<undefined, Deadlock[]> {
   const joint = reads.filter(({ wait }) => isJoint(wait.party))
   if (joint.length === 0) return []
-  const crowds = Map.groupBy(reads, ({ wait }) => (isCrowd(wait.party) ? wait.party : undefined))
+  const groups = Map.groupBy(reads, ({ wait }) =>
+    isBlockerGroup(wait.party) ? wait.party : undefined,
+  )
   const found: Deadlock[] = []
   for (const read of joint) {
     const isOwn = (lock: Blocker): boolean =>
       lock.held && lock.party === read.wait.party && lockKey(lock) !== lockKey(read.wait)
     for (const { blockers } of [
       read,
-      ...read.blockers.flatMap(({ party }) => crowds.get(party) ?? []),
+      ...read.blockers.flatMap(({ party }) => groups.get(party) ?? []),
     ]) {
       yield undefined
       const blocker = blockers.find(isOwn)
       if (blocker === undefined) continue
-      found.push({ cycle: [{ read, blocker }], grounds: [{ read, blocker }] })
+      found.push({ cycle: [{ read, blocker }], evidence: [{ read, blocker }] })
       break
     }
   }

@@ -17,11 +17,11 @@ import { alternateOf } from '../model/conversion.ts'
 import { flag, has } from '../model/flags.ts'
 import type { LockMode } from '../model/lock-mode.ts'
 import type { Blocker } from '../protocol/waits.ts'
-import type { Looked } from './graph.ts'
-import { blockerOf, isBlockSeen, isWaitSeen, partyOf } from './seen.ts'
+import type { Incremental } from './graph.ts'
+import { blockerOf, countsAsBlocker, countsAsWaiter, partyOf } from './seen.ts'
 import { walk } from './walk.ts'
 
-interface Place {
+interface QueueEntry {
   readonly copy: MasterCopy
   readonly queue: MasterCopy['queue']
   readonly order: number
@@ -29,8 +29,8 @@ interface Place {
   aloneBehind?: MasterCopy
 }
 
-export class Line {
-  readonly #places: Place[] = []
+export class QueueOrder {
+  readonly #entries: QueueEntry[] = []
   readonly #firstAlone = new Map<LockMode, MasterCopy>()
   /** True if the queue changed while it was being read, so some calls may be missing. */
   isIncomplete = false;
@@ -43,68 +43,68 @@ export class Line {
 
   #note(copy: MasterCopy): void {
     const { wanted, traits, granted } = copy
-    if (!isBlockSeen(copy) || wanted === undefined) return
+    if (!countsAsBlocker(copy) || wanted === undefined) return
     if (granted === undefined && has(traits, flag.alone)) {
-      if (!isWaitSeen(copy)) return
+      if (!countsAsWaiter(copy)) return
       if (wanted.range === undefined && alternateOf(wanted) === undefined) {
         this.#noteAlone(copy, wanted.mode)
         return
       }
     }
-    this.#places.push(placeOf(copy))
+    this.#entries.push(entryOf(copy))
   }
 
   #noteAlone(copy: MasterCopy, mode: LockMode): void {
     if (!this.#firstAlone.has(mode)) this.#firstAlone.set(mode, copy)
-    const last = this.#places.at(-1)
+    const last = this.#entries.at(-1)
     if (last !== undefined && keepsOrder(copy)) last.aloneBehind ??= copy
   }
 
   /** The earlier calls that block this one purely by queue order. */
-  *before(waiter: MasterCopy): Looked<Blocker> {
+  *before(waiter: MasterCopy): Incremental<Blocker> {
     if (!keepsOrder(waiter)) return
     const end = this.#countBefore(waiter)
     for (let at = end - 1; at >= 0; at -= 1) {
-      const { copy, aloneBehind } = this.#places[at] as Place
-      yield told(copy, waiter)
+      const { copy, aloneBehind } = this.#entries[at] as QueueEntry
+      yield blockerIfAhead(copy, waiter)
       if (aloneBehind !== undefined && partyOf(copy) === partyOf(waiter))
-        yield told(aloneBehind, waiter)
-      if (isBefore(copy, waiter) && isWaitSeen(copy) && keepsOrder(copy)) break
+        yield blockerIfAhead(aloneBehind, waiter)
+      if (isBefore(copy, waiter) && countsAsWaiter(copy) && keepsOrder(copy)) break
     }
     for (let distance = 2; distance <= end; distance *= 2) {
-      yield told((this.#places[end - distance] as Place).copy, waiter)
+      yield blockerIfAhead((this.#entries[end - distance] as QueueEntry).copy, waiter)
     }
     for (const copy of this.#firstAlone.values()) {
       if (!copy.placed) this.isIncomplete = true
-      yield told(copy, waiter)
+      yield blockerIfAhead(copy, waiter)
     }
   }
 
   /** Counts the earlier calls by a binary search, because they are sorted. */
   #countBefore(waiter: MasterCopy): number {
-    let [low, high] = [0, this.#places.length]
+    let [low, high] = [0, this.#entries.length]
     while (low < high) {
       const middle = (low + high) >> 1
-      if (isPlaceBefore(this.#places[middle] as Place, waiter)) low = middle + 1
+      if (isEntryBefore(this.#entries[middle] as QueueEntry, waiter)) low = middle + 1
       else high = middle
     }
     return low
   }
 }
 
-function told(copy: MasterCopy, waiter: MasterCopy): Blocker | undefined {
+function blockerIfAhead(copy: MasterCopy, waiter: MasterCopy): Blocker | undefined {
   return isBefore(copy, waiter) ? blockerOf(copy, false) : undefined
 }
 
 function isBefore(copy: MasterCopy, waiter: MasterCopy): boolean {
-  return copy.placed && copy !== waiter && isPlaceBefore(placeOf(copy), waiter)
+  return copy.placed && copy !== waiter && isEntryBefore(entryOf(copy), waiter)
 }
 
-function placeOf(copy: MasterCopy): Place {
+function entryOf(copy: MasterCopy): QueueEntry {
   return { copy, queue: copy.queue, order: orderOf(copy) }
 }
 
-function isPlaceBefore({ copy, queue, order }: Place, waiter: MasterCopy): boolean {
+function isEntryBefore({ copy, queue, order }: QueueEntry, waiter: MasterCopy): boolean {
   if (queue === 'granted') return false
   if (queue !== waiter.queue) return queue === 'converting'
   if (order !== orderOf(waiter)) return order < orderOf(waiter)

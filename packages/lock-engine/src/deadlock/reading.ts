@@ -4,11 +4,11 @@ import { type LockId, lockKey } from '../model/lock-id.ts'
 import type { DeadlockMessage } from '../protocol/deadlock-messages.ts'
 import type { Party } from '../protocol/waits.ts'
 import type { ReadWait } from './cycles.ts'
-import { isCrowd, nodeOfParty, type Suspect } from './graph.ts'
+import { isBlockerGroup, nodeOfParty, type Suspect } from './graph.ts'
 import { withJointParties } from './joint.ts'
 import type { SearchLimits } from './search-limits.ts'
 
-type Told = Extract<DeadlockMessage, { readonly kind: 'deadlock-told' }>
+type Reply = Extract<DeadlockMessage, { readonly kind: 'deadlock-told' }>
 
 export interface MasteredLock extends LockId {
   readonly master: NodeId
@@ -36,7 +36,7 @@ interface KnownWait extends ReadWait {
 }
 
 /** The edges that a batch has collected, and the requests still to send. */
-export class Reading {
+export class CollectedGraph {
   readonly #limits: SearchLimits
   readonly #members: readonly NodeId[]
   readonly #waits = new Map<string, KnownWait>()
@@ -95,7 +95,7 @@ export class Reading {
   }
 
   #addParty(party: Party): void {
-    if (this.#parties.has(party) || isCrowd(party)) return
+    if (this.#parties.has(party) || isBlockerGroup(party)) return
     if (this.#parties.size >= this.#limits.partiesPerBatchMax) {
       this.cut = true
       return
@@ -119,29 +119,29 @@ export class Reading {
   }
 
   /** Adds the answer of a node. Ignores what the node was not asked. */
-  learn(from: NodeId, question: Question, told: Told, now: Instant): void {
+  learn(from: NodeId, question: Question, reply: Reply, now: Instant): void {
     const asked = new Set(question.waits.map(lockKey))
     // The answer has all calls of these parties, so they need no further question.
-    for (const place of told.busy) {
-      const party = question.fresh[place]
+    for (const index of reply.busy) {
+      const party = question.fresh[index]
       if (party !== undefined) this.#parties.add(party)
     }
-    const clock = this.#clockOf(from, now - told.now)
-    for (const { by, ...wait } of told.waits) {
-      const isOfCrowd = isCrowd(wait.party)
-      if (!isOfCrowd && !asked.has(lockKey(wait))) continue
-      const blockers = by.flatMap((place) => told.blockers[place] ?? [])
-      const key = isOfCrowd ? `${wait.party}.${wait.lock}` : lockKey(wait)
-      const since = told.now - wait.waitedMs
+    const clock = this.#clockOf(from, now - reply.now)
+    for (const { by, ...wait } of reply.waits) {
+      const isOfGroup = isBlockerGroup(wait.party)
+      if (!isOfGroup && !asked.has(lockKey(wait))) continue
+      const blockers = by.flatMap((index) => reply.blockers[index] ?? [])
+      const key = isOfGroup ? `${wait.party}.${wait.lock}` : lockKey(wait)
+      const since = reply.now - wait.waitedMs
       this.#waits.set(key, { wait, master: from, blockers, since, clock })
       // The call's own party is asked for only if another call waits for it.
       for (const { party } of blockers) this.#addParty(party)
     }
-    for (const { lock, master } of told.calls) this.#addCall({ holder: from, lock, master })
-    if (told.cut) this.cut = true
-    if (told.member === undefined || nodeOfParty(told.member.party) !== from) return
-    this.#joints.set(told.member.party, told.member.joint)
-    this.#addParty(told.member.joint)
+    for (const { lock, master } of reply.calls) this.#addCall({ holder: from, lock, master })
+    if (reply.cut) this.cut = true
+    if (reply.member === undefined || nodeOfParty(reply.member.party) !== from) return
+    this.#joints.set(reply.member.party, reply.member.joint)
+    this.#addParty(reply.member.joint)
   }
 
   #clockOf(master: NodeId, behindBy: number): MasterClock {
@@ -159,20 +159,20 @@ export class Reading {
   *readAgain(changed: ReadonlySet<string>): Generator<undefined, void> {
     const isChanged = ({ blockers }: ReadWait): boolean =>
       blockers.some((lock) => changed.has(lockKey(lock)))
-    const crowds = new Set<Party>()
+    const groups = new Set<Party>()
     for (const read of this.#waits.values()) {
       yield undefined
-      if (isCrowd(read.wait.party) && isChanged(read)) crowds.add(read.wait.party)
+      if (isBlockerGroup(read.wait.party) && isChanged(read)) groups.add(read.wait.party)
     }
     for (const [key, read] of this.#waits) {
       yield undefined
       const { wait, master, blockers } = read
-      if (isCrowd(wait.party)) {
-        if (crowds.has(wait.party)) this.#waits.delete(key)
+      if (isBlockerGroup(wait.party)) {
+        if (groups.has(wait.party)) this.#waits.delete(key)
         continue
       }
       const isStale = changed.has(key) || isChanged(read)
-      if (!isStale && !blockers.some(({ party }) => crowds.has(party))) continue
+      if (!isStale && !blockers.some(({ party }) => groups.has(party))) continue
       this.#waits.delete(key)
       this.#askAbout({ ...wait, master })
     }

@@ -15,7 +15,7 @@ export function partyOf(copy: MasterCopy): Party {
 }
 
 /** True when the call is queued and counts as waiting. */
-export function isWaitSeen(copy: MasterCopy): copy is WantingCopy {
+export function countsAsWaiter(copy: MasterCopy): copy is WantingCopy {
   const { placed, wanted, resource } = copy
   if (!placed || wanted === undefined || resource.tree.state !== 'open') return false
   const { flags, deadlockMs = deadlockMsDefault } = wanted
@@ -26,22 +26,24 @@ export function isWaitSeen(copy: MasterCopy): copy is WantingCopy {
  * True if the lock counts as a blocker. A failed node's (stranded) lock does not, because recovery resolves
  * it.
  */
-export function isBlockSeen(copy: MasterCopy): boolean {
+export function countsAsBlocker(copy: MasterCopy): boolean {
   return !(isStranded(copy) || has(copy.traits, flag.noDeadlockBlock))
 }
 
 export function blockerOf(copy: MasterCopy, held: boolean): Blocker {
   const { holder, lock, version } = copy
-  const words = held ? holdingWords(copy) : queuedWords(copy)
+  const words = held ? describeHolder(copy) : describeQueued(copy)
   return { holder, lock, version, party: partyOf(copy), held, words }
 }
 
-function holdingWords({ granted, wanted }: MasterCopy): string {
+function describeHolder({ granted, wanted }: MasterCopy): string {
   return wanted === undefined
     ? `holds in ${granted}`
     : `holds in ${granted} and wants in ${wanted.mode}`
 }
 
-function queuedWords(copy: MasterCopy): string {
-  return copy.granted === undefined ? `wants in ${copy.wanted?.mode} before it` : holdingWords(copy)
+function describeQueued(copy: MasterCopy): string {
+  return copy.granted === undefined
+    ? `wants in ${copy.wanted?.mode} before it`
+    : describeHolder(copy)
 }

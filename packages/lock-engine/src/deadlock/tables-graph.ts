@@ -5,29 +5,29 @@ import type { HeldLock } from '../holder/lock.ts'
 import type { LockRegistry, SessionLocks } from '../holder/registry.ts'
 import type { MasterTable } from '../master/master-table.ts'
 import type { MasterCopy, Resource, WantingCopy } from '../master/resource.ts'
-import { wordsOfOwnLock } from '../master/self-wait.ts'
+import { describeSelfDeadlock } from '../master/self-wait.ts'
 import type { CycleStep } from '../model/events.ts'
 import { flag, has } from '../model/flags.ts'
 import { deadlockMsDefault } from '../model/limits.ts'
 import type { LockId } from '../model/lock-id.ts'
 import { showKey, spaceOf } from '../model/resource-key.ts'
-import { partyLengthMax, unknownCycle, waitWordsMax } from '../protocol/deadlock-messages.ts'
-import { wordsLengthMax } from '../protocol/lock-messages.ts'
+import { partyLengthMax, unknownCycle, waitTextMax } from '../protocol/deadlock-messages.ts'
+import { reasonLengthMax } from '../protocol/lock-messages.ts'
 import type { LockVersion, Party, QueuedCall, Wait } from '../protocol/waits.ts'
 import type { ClusterView, Services } from '../services/services.ts'
-import { Crowds } from './crowds.ts'
-import { cycleJoint } from './cycle-words.ts'
+import { BlockerGroups } from './crowds.ts'
+import { cycleSeparator } from './cycle-words.ts'
 import {
+  type Incremental,
   isJoint,
-  jointMark,
-  type Looked,
+  jointPrefix,
   nodeOfParty,
   type Suspect,
   type WaitFound,
   type WaitGraph,
 } from './graph.ts'
-import { Line } from './line.ts'
-import { isWaitSeen, partyOf } from './seen.ts'
+import { QueueOrder } from './line.ts'
+import { countsAsWaiter, partyOf } from './seen.ts'
 
 /** A lock at one end of a new edge. */
 interface Watched extends Omit<Suspect, 'party'> {
@@ -61,7 +61,7 @@ export class TablesGraph implements WaitGraph {
     if (waitMs === undefined) return
     // A lock on a closed tree got its edges earlier, in an unknown order.
     const isNew = queue === 'waiting' && behind === undefined && resource.tree.state === 'open'
-    if (isNew && (has(traits, flag.alone) || !isWaitSeen(copy))) return
+    if (isNew && (has(traits, flag.alone) || !countsAsWaiter(copy))) return
     const watched = { copy, wanted, isNew: isNew && owner === undefined }
     this.#watched.add(watched, this.#engine.now + waitMs)
   }
@@ -70,7 +70,7 @@ export class TablesGraph implements WaitGraph {
   join(session: number, program: string): void {
     const entry = this.#registry.sessions.get(session)
     if (entry === undefined || entry.joint !== undefined) return
-    entry.joint = `${jointMark}${program}`.slice(0, partyLengthMax)
+    entry.joint = `${jointPrefix}${program}`.slice(0, partyLengthMax)
     this.#joined.add({ party: entry.joint, isNew: false }, this.#engine.now)
   }
 
@@ -86,7 +86,7 @@ export class TablesGraph implements WaitGraph {
 
   due(now: Instant, limit: number): readonly Suspect[] {
     const due: Suspect[] = []
-    for (let looks = 0; looks < limit; looks += 1) {
+    for (let visits = 0; visits < limit; visits += 1) {
       const joined = this.#joined.takeDue(now)
       if (joined !== undefined) {
         due.push(joined)
@@ -138,7 +138,7 @@ export class TablesGraph implements WaitGraph {
     return isOwn ? this.#registry.sessions.get(session) : undefined
   }
 
-  *waitsOf(party: Party): Looked<QueuedCall> {
+  *waitsOf(party: Party): Incremental<QueuedCall> {
     for (const { pending, sentTo, unlock, number } of this.#locksOf(party)) {
       const isAsked = pending !== undefined && sentTo !== undefined && unlock === undefined
 
@@ -169,31 +169,31 @@ export class TablesGraph implements WaitGraph {
   }
 
   /** Within one reply, calls that want the same mode and range share a blocker group. */
-  *waits(locks: readonly LockId[]): Looked<WaitFound> {
-    const crowds = new Crowds()
-    const lines = new Map<Resource, Line>()
+  *waits(locks: readonly LockId[]): Incremental<WaitFound> {
+    const groups = new BlockerGroups()
+    const queueOrders = new Map<Resource, QueueOrder>()
     for (const { holder, lock } of locks) {
       const copy = this.#masters.copies.get(holder, lock)
       yield undefined
-      if (copy === undefined || !isWaitSeen(copy)) continue
+      if (copy === undefined || !countsAsWaiter(copy)) continue
       const { resource } = copy
-      const line = lines.get(resource) ?? new Line()
-      if (!lines.has(resource)) {
-        lines.set(resource, line)
-        yield* line.read(resource)
+      const queueOrder = queueOrders.get(resource) ?? new QueueOrder()
+      if (!queueOrders.has(resource)) {
+        queueOrders.set(resource, queueOrder)
+        yield* queueOrder.read(resource)
         // A long queue takes several turns, so the call may have been granted meanwhile.
-        if (!isWaitSeen(copy)) continue
+        if (!countsAsWaiter(copy)) continue
       }
-      const crowd = yield* crowds.blockersOf(copy)
-      const own = crowd.ownOf(copy)
-      if (!isWaitSeen(copy)) continue
-      if (own !== undefined) this.#masters.denyDeadlock(copy, wordsOfOwnLock(copy, own))
+      const blockerGroup = yield* groups.blockersOf(copy)
+      const own = blockerGroup.ownOf(copy)
+      if (!countsAsWaiter(copy)) continue
+      if (own !== undefined) this.#masters.denyDeadlock(copy, describeSelfDeadlock(copy, own))
       else {
-        const isIncomplete = (): boolean => line.isIncomplete || crowd.isIncomplete
+        const isIncomplete = (): boolean => queueOrder.isIncomplete || blockerGroup.isIncomplete
         yield {
           wait: this.#waitOf(copy),
-          blockers: line.before(copy),
-          crowd: crowd.blockers,
+          blockers: queueOrder.before(copy),
+          blockerGroup: blockerGroup.blockers,
           isIncomplete,
         }
       }
@@ -202,7 +202,7 @@ export class TablesGraph implements WaitGraph {
 
   #waitOf(copy: WantingCopy): Wait {
     const { holder, lock, version, priority, wanted, resource, since } = copy
-    const words = `${wanted.mode} on ${showKey(resource.key)}`.slice(0, waitWordsMax)
+    const words = `${wanted.mode} on ${showKey(resource.key)}`.slice(0, waitTextMax)
     const waitedMs = Math.max(0, Math.floor(this.#engine.now) - Math.floor(since))
     const isDue = this.#engine.now - since >= (deadlockMsOf(copy) ?? Number.POSITIVE_INFINITY)
     const [party, space] = [partyOf(copy), spaceOf(resource.key)]
@@ -220,7 +220,7 @@ export class TablesGraph implements WaitGraph {
   ): boolean {
     const copy = this.#masters.copies.get(holder, lock)
     if (copy?.version !== version || copy.wanted === undefined || !copy.placed) return false
-    this.#masters.denyDeadlock(copy, cycle.join(cycleJoint).slice(0, wordsLengthMax), steps)
+    this.#masters.denyDeadlock(copy, cycle.join(cycleSeparator).slice(0, reasonLengthMax), steps)
     return true
   }
 }

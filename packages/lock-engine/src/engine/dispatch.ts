@@ -47,7 +47,7 @@ export function dispatch(tables: LockTables, { from, epoch, message }: Delivery)
       holders.onAdopted(message.lock)
       break
     case 'heard':
-      masters.trees.onHeard(from, message)
+      masters.trees.onDenialAck(from, message)
       break
     case 'let-go':
       tables.endedAdopters.onLetGo(from, message.lock)

@@ -57,7 +57,7 @@ import { atOrBelow } from '../holder/subtree.ts'
 import { type Census, takeCensus } from '../inspect/census.ts'
 import { checkTables } from '../inspect/invariants.ts'
 import { findLongWaits, type LongWait } from '../inspect/long-waits.ts'
-import { type LockPlace, placeOf, placesOf } from '../inspect/places.ts'
+import { type LockSummary, summariesOf, summaryOf } from '../inspect/places.ts'
 import {
   countsOf,
   describeTables,
@@ -91,7 +91,7 @@ import type { SavedLock, SavedRequest, SavedSession, SavedValue } from './saved/
 import { restoreValue, saveValues } from './saved/values.ts'
 import { SessionInputs } from './session-inputs.ts'
 import { noView, Tables } from './tables.ts'
-import { WholeSteps } from './whole-steps.ts'
+import { UnchunkedSteps } from './whole-steps.ts'
 
 /** The settings of one engine. */
 export interface LockEngineOptions {
@@ -115,12 +115,12 @@ export function createLockEngine(options: LockEngineOptions = {}): LockEngine {
 class Engine implements LockEngine {
   readonly #tables: Tables
   readonly #sessions: SessionInputs
-  readonly #steps: WholeSteps
+  readonly #steps: UnchunkedSteps
 
   constructor(tables: Tables) {
     this.#tables = tables
     this.#sessions = new SessionInputs(tables)
-    this.#steps = new WholeSteps(tables)
+    this.#steps = new UnchunkedSteps(tables)
   }
 
   // --- the state machine -----------------------------------------------------------------------
@@ -147,7 +147,7 @@ class Engine implements LockEngine {
 
   #tick(now: Instant): void {
     const { longWork, queries, lone, masters, holders, search } = this.#tables
-    longWork.goOn(() => this.#tables.handleOwnMessages())
+    longWork.proceed(() => this.#tables.handleOwnMessages())
     queries.tick()
     lone.tick()
     masters.trees.retireIdle()
@@ -183,21 +183,21 @@ class Engine implements LockEngine {
   }
 
   onMemory(isShort: boolean): void {
-    const { room, holders, masters } = this.#tables
-    room.onMemory(isShort, holders.registry.lockCount, masters.copies.size)
+    const { capacity, holders, masters } = this.#tables
+    capacity.onMemory(isShort, holders.registry.lockCount, masters.copies.size)
   }
 
   hasRoomFor(locks: number): boolean {
-    const { room, holders, limits } = this.#tables
+    const { capacity, holders, limits } = this.#tables
     return (
       locks <= limits.locksPerSessionMax &&
-      (locks <= 0 || holders.lockCount + locks <= room.locksMax)
+      (locks <= 0 || holders.lockCount + locks <= capacity.locksMax)
     )
   }
 
   get memoryFault(): string | undefined {
-    const { room, holders } = this.#tables
-    return room.isMemoryShort ? room.fault(holders.registry.lockCount) : undefined
+    const { capacity, holders } = this.#tables
+    return capacity.isMemoryShort ? capacity.error(holders.registry.lockCount) : undefined
   }
 
   /** Ends an event-loop turn, which resets the budget for background work. */
@@ -363,12 +363,12 @@ class Engine implements LockEngine {
     return countsOf(this.#tables.holders.registry.sessions.get(session))
   }
 
-  placeOf(session: number, lock: number): LockPlace | undefined {
-    return placeOf(this.#tables.holders.registry.sessions.get(session), lock)
+  placeOf(session: number, lock: number): LockSummary | undefined {
+    return summaryOf(this.#tables.holders.registry.sessions.get(session), lock)
   }
 
-  placesOf(session: number, owner?: string): Iterable<readonly [number, LockPlace]> {
-    return placesOf(this.#tables.holders.registry, session, owner)
+  placesOf(session: number, owner?: string): Iterable<readonly [number, LockSummary]> {
+    return summariesOf(this.#tables.holders.registry, session, owner)
   }
 
   subtreeOf(session: number, lock: number): readonly number[] {

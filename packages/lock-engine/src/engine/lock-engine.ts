@@ -5,7 +5,7 @@ import type { SearchFact } from '../deadlock/deadlock-search.ts'
 import type { SessionQuota } from '../holder/quotas.ts'
 import type { Census } from '../inspect/census.ts'
 import type { LongWait } from '../inspect/long-waits.ts'
-import type { LockPlace } from '../inspect/places.ts'
+import type { LockSummary } from '../inspect/places.ts'
 import type { EngineLockReport, HeldReport, SessionCounts } from '../inspect/reports.ts'
 import type { EngineCall, EngineEvent, LockCall, ResourceName } from '../model/messages.ts'
 import type { LedgerEntry, LedgerPlace, Route } from '../model/route.ts'
@@ -234,12 +234,12 @@ export interface LockEngine extends Machine<EngineInput, EngineOutput> {
   /** How many locks a session has been granted, and how many new ones it waits for. */
   countsOf(session: number): SessionCounts
   /** The lockspace and the granted mode of a session's lock. `undefined` when the session has no such lock. */
-  placeOf(session: number, lock: number): LockPlace | undefined
+  placeOf(session: number, lock: number): LockSummary | undefined
   /**
    * Summaries of a session's locks by number, or only of one owner's. Plain granted locks may be omitted, and
    * locks being unlocked always are.
    */
-  placesOf(session: number, owner?: string): Iterable<readonly [number, LockPlace]>
+  placesOf(session: number, owner?: string): Iterable<readonly [number, LockSummary]>
   /**
    * A lock of a session and the locks below it, by the session's own numbers. Empty when the session has no such
    * lock.

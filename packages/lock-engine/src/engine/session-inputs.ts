@@ -45,7 +45,7 @@ export class SessionInputs {
       this.#wait(input)
       return
     }
-    const job = this.#carryOut(input)
+    const job = this.#execute(input)
     if (job === undefined) return
     const later = new Fifo<SessionInput>()
     this.#waiting.set(input.session, later)
@@ -66,7 +66,7 @@ export class SessionInputs {
     for (let input = later.take(); input !== undefined; input = later.take()) {
       yield
       if (input.kind === 'locks-revoked' && this.#hasOthersBelow(session, input.locks)) continue
-      yield* this.#carryOut(input) ?? []
+      yield* this.#execute(input) ?? []
     }
     this.#waiting.delete(session)
   }
@@ -80,7 +80,7 @@ export class SessionInputs {
   }
 
   /** Returns the job of a call that takes long. */
-  #carryOut(input: SessionInput): Job | undefined {
+  #execute(input: SessionInput): Job | undefined {
     const { session } = input
     const { reclaims } = this.#tables
     if (input.kind === 'session-replaced') return reclaims.forget(session)

@@ -24,21 +24,21 @@ import type { EngineView } from '../model/view.ts'
 import type { DeadlockMessage } from '../protocol/deadlock-messages.ts'
 import type { QueryMessage } from '../protocol/query-messages.ts'
 import type { RouteMessage } from '../protocol/route-messages.ts'
-import { LocksHere } from '../queries/locks-here.ts'
+import { MasteredLocks } from '../queries/locks-here.ts'
 import { Queries } from '../queries/queries.ts'
 import { Reclaims } from '../reclaim/reclaims.ts'
 import { Activity, type MasteryTuning } from '../remastering/activity.ts'
 import { createLockTimes, type LockTimes } from '../services/lock-times.ts'
 import { LongWork } from '../services/long-work.ts'
 import { Proposals } from '../services/proposals.ts'
-import { Room } from '../services/room.ts'
+import { Capacity } from '../services/room.ts'
 import type { EngineFact, EngineMessage } from '../services/services.ts'
 import { Spaces } from '../spaces/spaces.ts'
 import { CurrentTakeovers } from '../takeover/current-takeovers.ts'
 import { DirectoryTakeover } from '../takeover/directory-takeover.ts'
 import type { EndedAdopters } from '../takeover/ended-adopters.ts'
 import { HolderTakeover } from '../takeover/holder-takeover.ts'
-import { LeftOrphans } from '../takeover/left-orphans.ts'
+import { InheritedOrphans } from '../takeover/left-orphans.ts'
 import type { LockTables } from '../takeover/lock-tables.ts'
 import { LoneTakeover } from '../takeover/lone-takeover.ts'
 import { MasterTakeover } from '../takeover/master-takeover.ts'
@@ -64,13 +64,13 @@ interface Takeovers {
   readonly holder: HolderTakeover
   readonly directory: DirectoryTakeover
   readonly lone: LoneTakeover
-  readonly orphans: LeftOrphans
+  readonly orphans: InheritedOrphans
 }
 
 /** Puts the tables of one engine together, and gives them their services. */
 export class Tables implements MasterServices, LockTables {
   readonly limits: EngineLimits
-  readonly room: Room
+  readonly capacity: Capacity
   now: Instant = 0
   view: EngineView = noView
   readonly masters: MasterTable
@@ -81,7 +81,7 @@ export class Tables implements MasterServices, LockTables {
   readonly search: DeadlockSearch
   readonly spaces: Spaces
   readonly activity: Activity
-  readonly locks: LocksHere
+  readonly locks: MasteredLocks
   readonly queries: Queries
 
   readonly takeover: Takeovers
@@ -100,7 +100,7 @@ export class Tables implements MasterServices, LockTables {
 
   constructor(limits: EngineLimits, { search, mastery, loneLocks = true }: TableOptions) {
     this.limits = limits
-    this.room = new Room(limits.locksMax)
+    this.capacity = new Capacity(limits.locksMax)
     this.activity = new Activity(mastery)
     this.longWork = new LongWork(limits.portion)
     this.masters = new MasterTable(this)
@@ -117,12 +117,12 @@ export class Tables implements MasterServices, LockTables {
       holder: new HolderTakeover(this, this.holders),
       directory: new DirectoryTakeover(this, this.directory, this.lone),
       lone: new LoneTakeover(this.lone),
-      orphans: new LeftOrphans(this),
+      orphans: new InheritedOrphans(this),
     }
     this.#graph = new TablesGraph(this, this.masters, this.holders.registry)
     this.search = new DeadlockSearch(this.#graph, this, search)
     this.spaces = new Spaces(this)
-    this.locks = new LocksHere(this.masters, this.lone.reader)
+    this.locks = new MasteredLocks(this.masters, this.lone.reader)
     this.queries = new Queries(this, this.locks, this.holders.calls)
     this.holders.openSession(internalSession, 'lockspaces')
   }
@@ -190,7 +190,7 @@ export class Tables implements MasterServices, LockTables {
     this.masters.passes.add(resource, freed)
   }
 
-  countLooks(calls: number): void {
+  countVisits(calls: number): void {
     this.longWork.spend(calls)
   }
 
@@ -198,8 +198,8 @@ export class Tables implements MasterServices, LockTables {
     this.masters.copies.delete(copy)
   }
 
-  awaitHeard(copy: MasterCopy): void {
-    this.masters.trees.awaitHeard(copy)
+  awaitDenialAck(copy: MasterCopy): void {
+    this.masters.trees.awaitDenialAck(copy)
   }
 
   noteUse(key: ResourceKey, by: NodeId): void {
@@ -210,11 +210,11 @@ export class Tables implements MasterServices, LockTables {
     return this.activity.isUsedOnlyElsewhere(key) && this.attributesOf(key).mastering !== 'hash'
   }
 
-  drewToken(counter: number): void {
+  onTokenIssued(counter: number): void {
     const { tokensPerView } = this.limits
     // A new view restarts recovery. So until the cooldown has passed, use half of the token reserve before
     // requesting one.
-    const from = this.proposals.hasRested(this.now)
+    const from = this.proposals.hasCooledDown(this.now)
       ? tokensPerView
       : (tokensPerView + counterMax) / 2
     if (counter >= from) this.proposals.renewTokens()

@@ -21,11 +21,11 @@ import { noView, type Tables } from './tables.ts'
 /**
  * One item of a recovery step builds or drops all state of a lock, so it costs this many ordinary work steps.
  */
-const pieceWeight = 4
+const itemWeight = 4
 
 export class TakeoverSteps {
   readonly #tables: Tables
-  readonly #portion: number
+  readonly #chunkSize: number
 
   /** The records of locks and moved trees that recovery has not taken yet. The next one is last. */
   #lockTransfers: Transfer[] = []
@@ -36,7 +36,7 @@ export class TakeoverSteps {
   constructor(tables: Tables) {
     this.#tables = tables
 
-    this.#portion = Math.ceil(tables.limits.portion / pieceWeight)
+    this.#chunkSize = Math.ceil(tables.limits.portion / itemWeight)
   }
 
   /** True while the tables are halfway through a step (S1). */
@@ -71,10 +71,10 @@ export class TakeoverSteps {
   }
 
   transfers(): Portion {
-    const transfers = this.#lockTransfers.splice(-this.#portion).reverse()
+    const transfers = this.#lockTransfers.splice(-this.#chunkSize).reverse()
     if (this.#lockTransfers.length > 0) return { transfers, hasMoreLocks: true, isOver: false }
     for (
-      let left = pieceWeight * this.#portion;
+      let left = itemWeight * this.#chunkSize;
       left > 0 && this.#entries !== undefined;
       left -= 1
     ) {
@@ -147,18 +147,18 @@ export class TakeoverSteps {
 
   /** Runs the first chunk of a step. */
   begin(step: Job, now: Instant): Rest {
-    this.#goOn(step, now)
+    this.#proceed(step, now)
     return this.#hasRest ? this.#restOf(step) : undefined
   }
 
   *#restOf(step: Job): NonNullable<Rest> {
-    while (this.#hasRest) this.#goOn(step, yield)
+    while (this.#hasRest) this.#proceed(step, yield)
   }
 
-  #goOn(step: Job, now: Instant): void {
+  #proceed(step: Job, now: Instant): void {
     this.#tables.now = now
     this.#hasRest = true
-    for (let left = this.#portion; left > 0 && this.#hasRest; left -= 1)
+    for (let left = this.#chunkSize; left > 0 && this.#hasRest; left -= 1)
       this.#hasRest = step.next().done !== true
   }
 }

@@ -10,26 +10,26 @@ import { TakeoverSteps } from './takeover-steps.ts'
 
 type Job = ReturnType<TakeoverSteps['install']>
 
-export class WholeSteps extends TakeoverSteps {
-  #isWhole = false
+export class UnchunkedSteps extends TakeoverSteps {
+  #isUnchunked = false
 
   override install(view: GivenView): Job {
-    this.#isWhole = view.lastActive === undefined
+    this.#isUnchunked = view.lastActive === undefined
     return super.install({ ...view, lastActive: view.lastActive ?? view.settled })
   }
 
   override begin(job: Job, now: Instant): Rest {
     const rest = super.begin(job, now)
-    if (!this.#isWhole) return rest
+    if (!this.#isUnchunked) return rest
     while (rest?.next(now).done === false);
     return undefined
   }
 
   override transfers(): Portion & readonly Transfer[] {
-    const portions = [super.transfers()]
-    if (!this.#isWhole) return portions[0] as Portion & readonly Transfer[]
-    while (portions.at(-1)?.isOver === false) portions.push(super.transfers())
-    const transfers = portions.flatMap((portion) => portion.transfers)
+    const chunks = [super.transfers()]
+    if (!this.#isUnchunked) return chunks[0] as Portion & readonly Transfer[]
+    while (chunks.at(-1)?.isOver === false) chunks.push(super.transfers())
+    const transfers = chunks.flatMap((chunk) => chunk.transfers)
     return Object.assign([...transfers], { transfers, hasMoreLocks: false, isOver: true })
   }
 }

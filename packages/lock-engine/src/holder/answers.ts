@@ -9,7 +9,7 @@ import { unknownCycle } from '../protocol/deadlock-messages.ts'
 import type { Held, MasterMessage } from '../protocol/lock-messages.ts'
 import type { Reclaimed } from '../protocol/route-messages.ts'
 import type { Services } from '../services/services.ts'
-import { type Details, endCancel, endCancelInVain, endPending, endUnlock } from './completions.ts'
+import { type Details, endCancel, endCancelAsNoOp, endPending, endUnlock } from './completions.ts'
 import { type HeldLock, noteAdopted, noValue, type Pending, seenValue } from './lock.ts'
 
 /** All messages of a master but `adopted`, which answers no attempt. */
@@ -51,14 +51,14 @@ export function isAnswerToLast(lock: HeldLock, answer: Answer): boolean {
 export function onGranted(engine: Services, lock: HeldLock, granted: Granted): void {
   const { pending } = lock
   if (pending === undefined) return
-  if (granted.demoted === true) goDown(lock)
+  if (granted.demoted === true) demoteToNull(lock)
   const before = lock.granted
   lock.granted = granted.mode
   if (pending.kind === 'convert') lock.grantedCall = pending.call ?? lock.grantedCall
   lock.grantedAt = Math.floor(engine.now)
   lock.range = granted.range
   lock.token = canWrite(granted.mode) ? granted.token : undefined
-  takeTerms(lock, pending)
+  applyParams(lock, pending)
   if (granted.adopted !== undefined) {
     noteAdopted(lock, granted.adopted.from)
     lock.priority = granted.adopted.priority ?? priorityDefault
@@ -67,7 +67,7 @@ export function onGranted(engine: Services, lock: HeldLock, granted: Granted): v
   noteValue(lock, granted, useValue ? newBytes(pending, before, granted) : undefined)
   const details = granted.alternate === true ? { alternate: true } : undefined
   endPending(engine, lock, 'granted', useValue ? { ...details, value: seenValue(lock) } : details)
-  endCancelInVain(engine, lock)
+  endCancelAsNoOp(engine, lock)
 }
 
 /** Notes the answer's state of the value block, and the bytes if there are new ones. */
@@ -109,13 +109,13 @@ export function takeReclaimed(lock: HeldLock, master: NodeId, answer: Reclaimed)
 }
 
 /** The pending conversion has demoted the lock to NL. */
-function goDown(lock: HeldLock): void {
+function demoteToNull(lock: HeldLock): void {
   lock.demoted = true
   lock.granted = 'NL'
   lock.token = undefined
 }
 
-function takeTerms(lock: HeldLock, { flags, priority = priorityDefault }: Pending): void {
+function applyParams(lock: HeldLock, { flags, priority = priorityDefault }: Pending): void {
   lock.traits = flags & traits
   lock.priority = priority
 }
@@ -135,8 +135,8 @@ export function onQueued(engine: Services, lock: HeldLock, { order, demoted, hel
   takeHeld(lock, held)
   lock.pending.order = order
   lock.pending.queuedAt ??= engine.now
-  takeTerms(lock, lock.pending)
-  if (demoted === true) goDown(lock)
+  applyParams(lock, lock.pending)
+  if (demoted === true) demoteToNull(lock)
 }
 
 export function onDenied(
@@ -145,7 +145,7 @@ export function onDenied(
   { why, words, demoted, held, isFull, cycle = unknownCycle }: Denied,
 ): void {
   takeHeld(lock, held)
-  if (demoted === true) goDown(lock)
+  if (demoted === true) demoteToNull(lock)
   const details: Details = words === undefined ? {} : { reason: words }
   switch (why) {
     case 'busy':
@@ -171,20 +171,20 @@ export function onDenied(
       break
     }
   }
-  endCancelInVain(engine, lock)
+  endCancelAsNoOp(engine, lock)
 }
 
 /** The last answer about a lock. Its pending call ends too. */
 export function onUnlocked(engine: Services, lock: HeldLock): void {
   endPending(engine, lock, 'unlocked')
-  endCancelInVain(engine, lock)
+  endCancelAsNoOp(engine, lock)
   endUnlock(engine, lock)
 }
 
 export function onCancelDone(engine: Services, lock: HeldLock, answer: CancelDone): void {
   const { cancelled, demoted, held } = answer
   takeHeld(lock, held)
-  if (demoted === true) goDown(lock)
+  if (demoted === true) demoteToNull(lock)
   const outcome = lock.cancel?.outcome ?? 'cancelled'
   if (cancelled) endPending(engine, lock, outcome)
   endCancel(engine, lock, cancelled ? 'cancelled' : 'nothing-to-cancel')

@@ -4,7 +4,7 @@ import { type Draft, defined } from '@holdfast/primitives/internal'
 import type { CycleStep, Noted } from '../model/events.ts'
 import { flag, has } from '../model/flags.ts'
 import type { EngineEvent, Outcome, RefusalCode, ValueBlock } from '../model/messages.ts'
-import { ownRange } from '../model/range.ts'
+import { copyRange } from '../model/range.ts'
 import type { Services } from '../services/services.ts'
 import type { Group, HeldLock } from './lock.ts'
 import { noValue, type Pending } from './lock.ts'
@@ -40,7 +40,7 @@ export function complete(
   const event: Draft<EngineEvent> = { kind: 'completion', call, lock: sessionLock, outcome }
   if (granted !== undefined && !isOver) {
     event.mode = granted
-    if (range !== undefined) event.range = ownRange(range)
+    if (range !== undefined) event.range = copyRange(range)
     if (token !== undefined) event.token = token
   }
   engine.event(session, details === undefined ? event : { ...event, ...details })
@@ -86,8 +86,8 @@ function withNoted(
   const isAdoption = has(flags, flag.adopt)
   if ((lock.value === noValue && !isAdoption) || !engine.hasRoute(lock.session)) return details
   const { sequence, valid } = lock.value
-  const terms = isAdoption ? { owner: lock.owner, priority: lock.priority } : {}
-  return { ...details, noted: defined<Noted>({ sequence, valid, ...terms }) }
+  const params = isAdoption ? { owner: lock.owner, priority: lock.priority } : {}
+  return { ...details, noted: defined<Noted>({ sequence, valid, ...params }) }
 }
 
 /**
@@ -108,7 +108,7 @@ export function endCancel(engine: Services, lock: HeldLock, outcome: Outcome): v
  * Completes a cancel whose target call has already ended. Does not wait for the master's reply, which could
  * otherwise be mistaken for the reply to the lock's next cancel.
  */
-export function endCancelInVain(engine: Services, lock: HeldLock): void {
+export function endCancelAsNoOp(engine: Services, lock: HeldLock): void {
   endCancel(engine, lock, 'nothing-to-cancel')
 }
 

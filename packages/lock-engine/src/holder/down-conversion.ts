@@ -26,10 +26,10 @@ export function finishDown(engine: Services, lock: HeldLock, pending: Pending): 
 
 /** Mirrors the master's handling of the conversion, so that both arrive at the same sequence number. */
 function writeValue(lock: HeldLock, { flags, value }: Pending): void {
-  const isSpoilt = has(flags, flag.invalidate)
-  const bytes = isSpoilt ? lock.value.block?.bytes : value
-  if (!isSpoilt && (!has(flags, flag.useValue) || bytes === undefined)) return
-  const state = { sequence: lock.value.sequence + 1, valid: !isSpoilt }
+  const isInvalidated = has(flags, flag.invalidate)
+  const bytes = isInvalidated ? lock.value.block?.bytes : value
+  if (!isInvalidated && (!has(flags, flag.useValue) || bytes === undefined)) return
+  const state = { sequence: lock.value.sequence + 1, valid: !isInvalidated }
   const block = bytes === undefined ? undefined : { bytes, ...state }
   lock.value = { ...state, block, isUnconfirmed: true }
 }

@@ -47,7 +47,7 @@ import { LoneIndex } from './lone-index.ts'
 import { LockRegistry } from './registry.ts'
 import { lookUp, sendFollowUps, sendPending } from './requests.ts'
 import { SessionCalls } from './session-calls.ts'
-import { WaitClocks } from './wait-clocks.ts'
+import { WaitTimeouts } from './wait-clocks.ts'
 
 /** Reads the master table of the same engine. Returns nothing when this node does not master the tree. */
 type MasteryOf = (root: ResourceKey) => Mastery | undefined
@@ -60,7 +60,7 @@ export class HolderTable {
   readonly registry: LockRegistry
   readonly calls: SessionCalls
   readonly lone: LoneIndex
-  readonly #clocks = new WaitClocks()
+  readonly #timeouts = new WaitTimeouts()
   /** Trees whose last lookups found no master, and when to look them up again. */
   readonly #paused = new Map<KnownTree, Instant>()
 
@@ -153,7 +153,7 @@ export class HolderTable {
     const { granted, pending, cancel, unlock, tree } = lock
     const isOver = granted === undefined && pending === undefined
     if (isOver && cancel === undefined && unlock === undefined) {
-      this.#clocks.forget(lock)
+      this.#timeouts.forget(lock)
       if (this.registry.remove(lock)) this.#paused.delete(tree)
     }
     this.#onAnswered(lock)
@@ -164,8 +164,8 @@ export class HolderTable {
   /** The tree that a lookup was for; `undefined` when no lookup for that lock is in flight. */
   lookupKey(from: NodeId, number: number): ResourceKey | undefined {
     const lock = this.registry.locks.get(number)
-    const isUnderWay = lock !== undefined && lock.tree.lookup === lock && lock.sentTo === from
-    return isUnderWay ? lock.tree.key : undefined
+    const isInFlight = lock !== undefined && lock.tree.lookup === lock && lock.sentTo === from
+    return isInFlight ? lock.tree.key : undefined
   }
 
   /** The directory has answered the lookup for a lock. */
@@ -188,8 +188,8 @@ export class HolderTable {
     if (mastery === undefined) return
     for (const lock of locks) {
       const isOutdated = lock.sentTo === mastery.master && lock.sentFor !== mastery.takenOver
-      const isAskedInVain = isOutdated && lock.pending !== undefined && !isConfirmed(lock)
-      if (lock !== lookup && (isAskedInVain || unsent.has(lock))) sendPending(this.#engine, lock)
+      const needsResend = isOutdated && lock.pending !== undefined && !isConfirmed(lock)
+      if (lock !== lookup && (needsResend || unsent.has(lock))) sendPending(this.#engine, lock)
     }
   }
 
@@ -209,7 +209,7 @@ export class HolderTable {
       lock.sentFor = answer.takenOver
     }
     this.#answer(lock, answer, epoch)
-    if (lock.pending === undefined) this.#clocks.forget(lock)
+    if (lock.pending === undefined) this.#timeouts.forget(lock)
     sendFollowUps(this.#engine, lock)
     if (mastery?.master !== tree.mastery?.master) this.#masterKnown(tree)
     this.removeIfOver(lock)
@@ -246,7 +246,7 @@ export class HolderTable {
 
   #onQueued(lock: HeldLock, answer: Extract<Answer, { readonly kind: 'queued' }>): void {
     onQueued(this.#engine, lock, answer)
-    this.#clocks.start(lock, this.#engine.now)
+    this.#timeouts.start(lock, this.#engine.now)
     const { session, sessionLock, pending } = lock
     if (pending?.call === undefined || !this.#engine.hasRoute(session)) return
     this.#engine.event(session, {
@@ -300,7 +300,7 @@ export class HolderTable {
     const { takenOver, order } = reclaimed
     noteMaster(tree, { master, takenOver })
     takeReclaimed(lock, master, reclaimed)
-    if (pending?.order !== undefined) this.#clocks.start(lock, this.#engine.now)
+    if (pending?.order !== undefined) this.#timeouts.start(lock, this.#engine.now)
     if (order !== undefined)
       this.#onQueued(lock, { kind: 'queued', lock: number, ask, order, takenOver })
     else if (pending !== undefined) sendPending(this.#engine, lock)
@@ -319,7 +319,7 @@ export class HolderTable {
   forget(lock: HeldLock): void {
     const { tree } = lock
     lock.pending = undefined
-    this.#clocks.forget(lock)
+    this.#timeouts.forget(lock)
     if (this.registry.remove(lock)) this.#paused.delete(tree)
     if (tree.lookup !== lock) return
     tree.lookup = undefined
@@ -341,7 +341,7 @@ export class HolderTable {
   // --- time -------------------------------------------------------------------------------------
 
   deadline(): Instant | undefined {
-    let earliest = earliestOf(this.#clocks.deadline(), this.registry.handOvers.deadline())
+    let earliest = earliestOf(this.#timeouts.deadline(), this.registry.handOvers.deadline())
     for (const at of this.#paused.values()) earliest = Math.min(at, earliest ?? at)
     return earliest
   }
@@ -354,7 +354,7 @@ export class HolderTable {
       this.#lookUpFor(tree)
     }
     const { now, limits } = this.#engine
-    for (const lock of this.#clocks.takeDue(now, limits.portion)) this.#timeOut(lock)
+    for (const lock of this.#timeouts.takeDue(now, limits.portion)) this.#timeOut(lock)
     this.calls.endHandOvers()
   }
 
@@ -370,13 +370,13 @@ export class HolderTable {
   pause(): void {
     this.registry.forgetMasters()
     this.#paused.clear()
-    this.#clocks.stop(this.#engine.now)
+    this.#timeouts.stop(this.#engine.now)
     this.registry.handOvers.isRunning = false
   }
 
   /** Every member has sent its transfers, so timeouts resume. */
   open(): void {
-    this.#clocks.goOn(this.#engine.now)
+    this.#timeouts.proceed(this.#engine.now)
     this.registry.handOvers.isRunning = true
   }
 

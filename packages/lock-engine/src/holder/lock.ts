@@ -5,13 +5,13 @@ import type { LockId } from '../model/lock-id.ts'
 import type { LockMode } from '../model/lock-mode.ts'
 import type { LockRange, Outcome, ValueBlock } from '../model/messages.ts'
 import type { ResourceKey } from '../model/resource-key.ts'
-import type { Terms } from '../model/terms.ts'
-import { emptyValue, ownBytes } from '../model/value-block.ts'
+import type { LockParams } from '../model/terms.ts'
+import { copyBytes, emptyValue } from '../model/value-block.ts'
 import type { Mastery } from '../model/view.ts'
 import type { SmallSet } from '../services/small-set.ts'
 
 /** A request or conversion that the master has not answered finally. */
-export interface Pending extends Terms {
+export interface Pending extends LockParams {
   readonly kind: 'request' | 'convert'
   /** Absent once the session has been notified that the call is lost. */
   call: number | undefined
@@ -192,7 +192,7 @@ export function seenValue({ value }: HeldLock): ValueBlock {
   const { block = emptyValue, valid, sequence } = value
   // Another lock may have written since these bytes were read.
   const isCurrent = block.valid && block.sequence === sequence
-  return { bytes: ownBytes(block.bytes), valid: valid && isCurrent, sequence }
+  return { bytes: copyBytes(block.bytes), valid: valid && isCurrent, sequence }
 }
 
 /**

@@ -56,7 +56,7 @@ export class LoneIndex {
     const entry = this.#registry.sessions.get(session)
     if (entry === undefined) return undefined
     if (entry.lone.has(lock) || entry.locks.has(lock)) return undefined
-    return this.#calls.roomFault(entry) === undefined ? entry : undefined
+    return this.#calls.capacityError(entry) === undefined ? entry : undefined
   }
 
   add(entry: SessionLocks, lone: LoneLock): void {

@@ -3,9 +3,9 @@ import type { Draft } from '@holdfast/primitives/internal'
 import { flag, flagsOf, has, traits } from '../model/flags.ts'
 import { deadlockMsDefault, priorityDefault } from '../model/limits.ts'
 import type { EngineCall, LockRange, SpaceAttributes } from '../model/messages.ts'
-import { ownRange, partOrWhole } from '../model/range.ts'
+import { copyRange, partOrWhole } from '../model/range.ts'
 import type { ResourceKey } from '../model/resource-key.ts'
-import { ownBytes } from '../model/value-block.ts'
+import { copyBytes } from '../model/value-block.ts'
 import { type HeldLock, type KnownTree, noValue, type Pending } from './lock.ts'
 
 export type NewLockCall = Extract<EngineCall, { readonly kind: 'request' | 'adopt' }>
@@ -61,7 +61,7 @@ export function newLock(fields: NewLock): HeldLock {
 
 /** A conversion with all parameters filled in. Those that the call omits are inherited from the lock. */
 export function newConversion(lock: HeldLock, call: Convert, attributes: SpaceAttributes): Pending {
-  const unchanged = lock.traits & (flag.notify | flag.alone | flag.keep | flagsLeftOpen(call))
+  const unchanged = lock.traits & (flag.notify | flag.alone | flag.keep | inheritedFlags(call))
   const flags = flagsOf(call as unknown as Readonly<Record<string, unknown>>) | unchanged
   const { priority = lock.priority } = call
   const range = call.range === undefined ? lock.range : rangeOf(call)
@@ -70,11 +70,11 @@ export function newConversion(lock: HeldLock, call: Convert, attributes: SpaceAt
 
 function rangeOf({ range }: Pick<Convert, 'range'>): LockRange | undefined {
   const part = partOrWhole(range)
-  return part === undefined ? undefined : ownRange(part)
+  return part === undefined ? undefined : copyRange(part)
 }
 
 /** The flags that the conversion could set or clear, but leaves unspecified. */
-function flagsLeftOpen({ persistent, noDeadlockBlock }: Convert): number {
+function inheritedFlags({ persistent, noDeadlockBlock }: Convert): number {
   const stays = persistent === undefined ? flag.persistent : 0
   return stays | (noDeadlockBlock === undefined ? flag.noDeadlockBlock : 0)
 }
@@ -85,7 +85,7 @@ function flagsOfNew(call: NewLockCall, { mastering }: SpaceAttributes): number {
   return named | hashed | (call.kind === 'adopt' ? flag.adopt : 0)
 }
 
-interface CallTerms extends Pick<Pending, 'attempt' | 'flags'> {
+interface CallParams extends Pick<Pending, 'attempt' | 'flags'> {
   readonly range: LockRange | undefined
   readonly priority: number
 }
@@ -93,16 +93,16 @@ interface CallTerms extends Pick<Pending, 'attempt' | 'flags'> {
 /** Leaves out defaults, so that they cost nothing in messages. */
 function pendingOf(
   call: NewLockCall | Convert,
-  terms: CallTerms,
+  params: CallParams,
   { deadlockMs }: SpaceAttributes,
 ): Pending {
-  const { attempt, flags, range, priority } = terms
+  const { attempt, flags, range, priority } = params
   const kind = call.kind === 'convert' ? 'convert' : 'request'
   const pending: Draft<Pending> = { kind, call: call.call, attempt, mode: call.mode, flags }
   if (range !== undefined) pending.range = range
   if (priority !== priorityDefault) pending.priority = priority
   if (deadlockMs !== deadlockMsDefault) pending.deadlockMs = deadlockMs
-  if (call.kind === 'convert' && call.value !== undefined) pending.value = ownBytes(call.value)
+  if (call.kind === 'convert' && call.value !== undefined) pending.value = copyBytes(call.value)
   if (call.kind === 'adopt' && call.redeem !== undefined) pending.redeem = call.redeem
   if (call.kind !== 'adopt' && call.timeoutMs !== undefined) {
     pending.clock = { leftMs: call.timeoutMs, endsAt: undefined }

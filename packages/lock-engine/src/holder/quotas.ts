@@ -31,7 +31,7 @@ export class Quota {
    * How many new locks are certain to fit. Locks are recounted only when this runs out, so unlocks cost
    * nothing.
    */
-  #room = 0
+  #headroom = 0
   #sweepAt = sweepMin
 
   constructor(user: string, registry: LockRegistry) {
@@ -42,15 +42,15 @@ export class Quota {
   add(session: number, locksMax: number): void {
     this.#sessions.add(session)
     this.#locksMax = locksMax
-    this.#room = 0
+    this.#headroom = 0
     if (this.#sessions.size >= this.#sweepAt) this.#count()
   }
 
   /** Call before each new lock. Returns an error message if the quota is used up. */
   take(): string | undefined {
-    if (this.#room <= 0) this.#room = this.#locksMax - this.#count()
-    this.#room -= 1
-    if (this.#room >= 0) return undefined
+    if (this.#headroom <= 0) this.#headroom = this.#locksMax - this.#count()
+    this.#headroom -= 1
+    if (this.#headroom >= 0) return undefined
     const quota = `user ${this.#user} has used up its quota of locks at this node (${this.#locksMax})`
     return `${quota}: unlock some, purge orphans, or ask an operator for a higher quota`
   }

@@ -3,14 +3,14 @@
 import type { Epoch } from '@holdfast/primitives'
 import type { Draft } from '@holdfast/primitives/internal'
 import { flag } from '../model/flags.ts'
-import { termsAt } from '../model/hand-over.ts'
-import type { Terms } from '../model/terms.ts'
+import { handOverParamsAt } from '../model/hand-over.ts'
+import type { LockParams } from '../model/terms.ts'
 import type { HolderMessage, RequestFields } from '../protocol/lock-messages.ts'
 import type { ClusterView, Services } from '../services/services.ts'
 import { forgetSending, type HeldLock, type KnownTree, type Pending } from './lock.ts'
 
 /** Leaves out defaults. Sets the fields one by one, because this runs for each call. */
-function addTerms(fields: Draft<Terms>, pending: Pending): void {
+function addParams(fields: Draft<LockParams>, pending: Pending): void {
   const { range, priority, deadlockMs, value } = pending
   if (range !== undefined) fields.range = range
   if (priority !== undefined) fields.priority = priority
@@ -43,7 +43,7 @@ function requestFrom<Kind extends 'request' | 'lookup'>(
   if (label !== undefined) fields.label = label
   if (parent !== undefined) fields.parent = parent.sessionLock
   if (pending.redeem !== undefined) fields.redeem = pending.redeem
-  addTerms(fields, pending)
+  addParams(fields, pending)
   return fields
 }
 
@@ -63,7 +63,7 @@ function conversionFrom(
     flags,
   }
   if (pending.call !== undefined && engine.hasRoute(lock.session)) fields.call = pending.call
-  addTerms(fields, pending)
+  addParams(fields, pending)
   return fields
 }
 
@@ -123,8 +123,10 @@ export function sendFollowUps(engine: Services, lock: HeldLock): void {
   }
   if (survival?.orphan === 'unsent') {
     survival.orphan = 'sent'
-    const terms = survival.handOver && { handOver: termsAt(survival.handOver, engine.now) }
-    send({ kind: 'orphan', lock: number, takenOver, ask: attempt, ...terms })
+    const params = survival.handOver && {
+      handOver: handOverParamsAt(survival.handOver, engine.now),
+    }
+    send({ kind: 'orphan', lock: number, takenOver, ask: attempt, ...params })
   }
   if (unlock !== undefined && !unlock.sent) {
     unlock.sent = true

@@ -6,7 +6,7 @@ import type { HeldLock, WaitClock } from './lock.ts'
  * The timeouts of lock calls. A timeout runs only while its call is queued at a master that can grant: it
  * starts with the `queued` reply, pauses at a view change, and resumes when granting does.
  */
-export class WaitClocks {
+export class WaitTimeouts {
   readonly #ends = new Schedule<{ readonly lock: HeldLock; readonly clock: WaitClock }>(
     ({ lock, clock }) => lock.pending?.clock === clock,
   )
@@ -38,7 +38,7 @@ export class WaitClocks {
   }
 
   /** A call that is not queued any more starts its clock when it is queued again. */
-  goOn(now: Instant): void {
+  proceed(now: Instant): void {
     const stopped = this.#stopped
     this.#stopped = []
     for (const lock of stopped) if (lock.pending?.order !== undefined) this.start(lock, now)

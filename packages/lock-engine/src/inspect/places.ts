@@ -8,7 +8,7 @@ import type { LockRange } from '../model/messages.ts'
 import { type ResourceKey, spaceOf } from '../model/resource-key.ts'
 
 /** An uncontended lock in compact form (lone lock) has only the first two fields. */
-export interface LockPlace {
+export interface LockSummary {
   readonly space: string
   readonly granted: LockMode | undefined
   readonly key?: ResourceKey
@@ -19,26 +19,29 @@ export interface LockPlace {
   readonly pendingCall?: number | undefined
 }
 
-export function placeOf(session: SessionLocks | undefined, lock: number): LockPlace | undefined {
+export function summaryOf(
+  session: SessionLocks | undefined,
+  lock: number,
+): LockSummary | undefined {
   const lone = session?.lone.get(lock)
   if (lone !== undefined) return { space: lone.common.space, granted: modeOf(lone) }
   const held = session?.locks.get(lock)
-  return held && placeOfHeld(held)
+  return held && summaryOfHeld(held)
 }
 
-export function* placesOf(
+export function* summariesOf(
   registry: LockRegistry,
   session: number,
   owner: string | undefined,
-): Iterable<readonly [number, LockPlace]> {
+): Iterable<readonly [number, LockSummary]> {
   const all = owner === undefined ? registry.locksOfSession(session) : registry.locksOfOwner(owner)
   for (const held of all) {
     if (held.unlock === undefined && registry.lockOf(session, held.sessionLock) === held)
-      yield [held.sessionLock, placeOfHeld(held)]
+      yield [held.sessionLock, summaryOfHeld(held)]
   }
 }
 
-function placeOfHeld({ key, granted, range, owner, traits, pending }: HeldLock): LockPlace {
+function summaryOfHeld({ key, granted, range, owner, traits, pending }: HeldLock): LockSummary {
   const isKept = has(traits, flag.keep)
   return { space: spaceOf(key), granted, key, range, owner, isKept, pendingCall: pending?.call }
 }

@@ -12,18 +12,18 @@ import type { LockRange, ResourceName } from '../model/messages.ts'
 import { intersection } from '../model/range.ts'
 import { nameOf, showKey } from '../model/resource-key.ts'
 import type { LockFacts } from '../protocol/query-messages.ts'
-import type { LocksHere } from '../queries/locks-here.ts'
+import type { MasteredLocks } from '../queries/locks-here.ts'
 import { factsOf } from '../queries/told-lock.ts'
 import { conversionInFlight } from '../takeover/lock-records.ts'
 import type { LockTables } from '../takeover/lock-tables.ts'
 
 interface AllLocks extends LockTables {
   readonly lone: LoneLocks
-  readonly locks: LocksHere
+  readonly locks: MasteredLocks
 }
 
 /** The most resources and locks that one report looks at, so that it cannot block the event loop. */
-const looksMax = 100_000
+const visitsMax = 100_000
 
 /** One lock at its master. */
 export interface EngineLockReport extends LockFacts {
@@ -89,11 +89,11 @@ export function lockReports(
   }: { withUnlisted?: boolean; onlyContended?: boolean },
 ): readonly EngineLockReport[] {
   const reports: EngineLockReport[] = []
-  let looks = 0
+  let visits = 0
   const copies = onlyContended ? locks.findContended() : locks.findWithUnlisted({ details: false })
   for (const copy of copies) {
-    looks += 1
-    if (looks > looksMax || reports.length >= limit) break
+    visits += 1
+    if (visits > visitsMax || reports.length >= limit) break
     if (copy === undefined) continue
     if (locks.isListed(copy)) reports.push(reportOf(copy))
     else if (withUnlisted) reports.push({ ...reportOf(copy), isUnlisted: true })

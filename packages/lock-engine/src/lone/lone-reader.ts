@@ -4,7 +4,7 @@ import type { MasterTable } from '../master/master-table.ts'
 import { type MasterCopy, Tree } from '../master/resource.ts'
 import { keyOfLone, type LoneLock } from '../model/lone-lock.ts'
 import { hasInName, nameOf, type ResourceKey } from '../model/resource-key.ts'
-import type { AskedFilter } from '../protocol/query-messages.ts'
+import type { QueryFilter } from '../protocol/query-messages.ts'
 import type { ClusterView, Services } from '../services/services.ts'
 import { masterCopyOf } from './lone-copy.ts'
 import type { LoneTable } from './lone-table.ts'
@@ -47,7 +47,7 @@ export class LoneReader {
    * `newest`.
    */
   *find(
-    { holder, session }: Pick<AskedFilter, 'holder' | 'session'>,
+    { holder, session }: Pick<QueryFilter, 'holder' | 'session'>,
     newest: number,
   ): Generator<MasterCopy | undefined, void> {
     const { self } = this.#engine.view

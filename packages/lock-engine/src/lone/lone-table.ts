@@ -2,7 +2,7 @@ import type { Epoch } from '@holdfast/primitives'
 import { eraOf } from '../model/fencing-tokens.ts'
 import { counterOf, type LoneLock, type SharedFields } from '../model/lone-lock.ts'
 import type { EngineView } from '../model/view.ts'
-import { presentIn } from '../services/present.ts'
+import { iterateBounded } from '../services/present.ts'
 
 /** Bounds the cache of shared objects. Otherwise lockspaces that are used once would leak memory. */
 const COMMONS_MAX = 4_096
@@ -49,7 +49,7 @@ export class LoneTable {
   }
 
   /** Gives the lock the next token of its name. Returns the counter of the token. */
-  drawToken(view: EngineView, lone: LoneLock): number {
+  issueToken(view: EngineView, lone: LoneLock): number {
     const era = eraOf(view)
     lone.counter = counterOf(view, lone) + 1
     if (lone.common.era !== era) lone.common = this.share({ ...lone.common, era })
@@ -82,6 +82,7 @@ export class LoneTable {
 
   /** Tolerates concurrent changes. A lock that exists throughout is yielded exactly once. */
   *[Symbol.iterator](): Generator<LoneLock, void> {
-    for (const names of [...this.#spaces.values()]) yield* presentIn(names.values(), names.size)
+    for (const names of [...this.#spaces.values()])
+      yield* iterateBounded(names.values(), names.size)
   }
 }

@@ -51,7 +51,7 @@ export class Adoptions {
   }
 
   /** The adopter of an orphan, while its holder may not know of the grant. */
-  unsureAdopterOf(former: MasterCopy): MasterCopy | undefined {
+  unconfirmedAdopterOf(former: MasterCopy): MasterCopy | undefined {
     const adoption = this.#adoptionByFormer.get(former)
     return adoption?.isDurable === true ? adoption.adopter : undefined
   }
@@ -78,11 +78,11 @@ export class Adoptions {
   /** Step 2. Also call this when the new holder is known to have stopped. */
   onTook(adopter: MasterCopy): void {
     const former = this.#formerByAdopter.get(adopter)
-    if (former !== undefined) this.askToLetGo(former)
+    if (former !== undefined) this.requestRelease(former)
   }
 
   /** Step 3. */
-  askToLetGo(former: MasterCopy): void {
+  requestRelease(former: MasterCopy): void {
     const adoption = this.#adoptionByFormer.get(former)
     if (adoption !== undefined) adoption.isDurable = false
     if (isStranded(former)) return

@@ -1,7 +1,7 @@
 /** Which locks block a queued call, and which queued calls a lock blocks. */
 import { flag, has } from '../model/flags.ts'
 import { isCompatible } from '../model/lock-mode.ts'
-import type { SupposedRequest } from '../model/messages.ts'
+import type { HypotheticalRequest } from '../model/messages.ts'
 import { overlaps } from '../model/range.ts'
 import { haveSameOwner } from './claims.ts'
 import { isBlocking } from './grant-test.ts'
@@ -22,13 +22,16 @@ export function blockingHolders(copy: MasterCopy): ReadonlySet<MasterCopy> {
 }
 
 /** Small enough to always fit in one reply. */
-const inTheWayMax = 16
+const blockersMax = 16
 
 /** The first locks that such a request would wait for: conflicting holders, and then queued calls. */
-export function locksInTheWay(resource: Resource, request: SupposedRequest): readonly MasterCopy[] {
+export function blockersOfRequest(
+  resource: Resource,
+  request: HypotheticalRequest,
+): readonly MasterCopy[] {
   const { mode, range, owner, anyOrder } = request
   const found = new Set<MasterCopy>()
-  const isLast = (copy: MasterCopy): boolean => found.add(copy).size === inTheWayMax
+  const isLast = (copy: MasterCopy): boolean => found.add(copy).size === blockersMax
   for (const holder of resource.wholeHolders()) {
     if (isCompatible(holder.granted, mode) || haveSameOwner(holder, { owner })) continue
     if (overlaps(holder.range, range) && isLast(holder)) return [...found]

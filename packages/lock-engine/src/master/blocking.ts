@@ -16,7 +16,7 @@ import { haveSameOwner } from './claims.ts'
 import type { Notified } from './copy-fields.ts'
 import { isBlocking } from './grant-test.ts'
 import type { MasterServices } from './master-services.ts'
-import type { CrowdCall } from './notices.ts'
+import type { BulkNotice } from './notices.ts'
 import type { MasterCopy, Resource, WantingCopy } from './resource.ts'
 import { isStranded } from './survival.ts'
 
@@ -35,7 +35,7 @@ export function notifyHolders(master: MasterServices, resource: Resource): void 
   else notifyByMode(master, resource, bits)
   if (notices.hasLostWaiter && notices.converting !== undefined) {
     for (const copy of notices.converting) lowerNotified(copy)
-    master.countLooks(notices.converting.size)
+    master.countVisits(notices.converting.size)
   }
   notices.noteNotified(bits)
 }
@@ -62,15 +62,15 @@ function notifyAll(
   holders: Holders,
   mode: LockMode | undefined,
 ): void {
-  if (holders.size >= crowdMin) notifyLater(master, resource, { mode: 'EX', isDenied: false })
+  if (holders.size >= bulkMin) notifyLater(master, resource, { mode: 'EX', isDenied: false })
   else for (const copy of holders) notify(master, copy, mode)
 }
 
 function notifyByLock(master: MasterServices, resource: Resource): void {
   const { changedWants = [], listeners, granted = [] } = resource.notices
   for (const { copy: waiter, mode, range } of changedWants) {
-    const holders = listeners?.conflicting(mode, range, crowdMin) ?? []
-    if (holders.length === crowdMin) notifyLater(master, resource, { mode, range, isDenied: false })
+    const holders = listeners?.conflicting(mode, range, bulkMin) ?? []
+    if (holders.length === bulkMin) notifyLater(master, resource, { mode, range, isDenied: false })
     else
       for (const copy of holders.filter((holder) => !haveSameOwner(holder, waiter)))
         notify(master, copy, highestBlocked(copy))
@@ -84,9 +84,9 @@ function notifyGranted(master: MasterServices, copy: MasterCopy, mode: LockMode 
 
 function notify(master: MasterServices, copy: MasterCopy, mode: LockMode | undefined): void {
   if (!has(copy.traits, flag.notify) || isStranded(copy)) return
-  const isNews = mode !== undefined && isHigher(mode, copy.notified?.ofWaiter)
+  const shouldNotify = mode !== undefined && isHigher(mode, copy.notified?.ofWaiter)
   noteWaiter(copy, mode)
-  if (isNews) master.send(copy.holder, { kind: 'blocking', lock: copy.lock, mode })
+  if (shouldNotify) master.send(copy.holder, { kind: 'blocking', lock: copy.lock, mode })
 }
 
 /** Most locks are notified only of waiters. Those locks share these objects, so that a notice allocates none. */
@@ -132,10 +132,10 @@ function highestBlocked(copy: MasterCopy): LockMode | undefined {
 export function notifyBlockers(master: MasterServices, waiter: WantingCopy): void {
   const { resource, wanted } = waiter
   const { mode, range } = wanted
-  const listening = resource.notices.listeners?.conflicting(mode, range, crowdMin) ?? []
-  if (listening.length === crowdMin)
+  const listening = resource.notices.listeners?.conflicting(mode, range, bulkMin) ?? []
+  if (listening.length === bulkMin)
     notifyLater(master, resource, { mode, range, owner: waiter.owner, isDenied: true })
-  master.countLooks(resource.converting.size)
+  master.countVisits(resource.converting.size)
   for (const copy of [...listening, ...resource.converting]) {
     if (!isHigher(mode, copy.notified?.ofWaiter) || !isBlocking(copy, waiter)) continue
     if (has(copy.traits, flag.notify)) notifyOfDenied(master, copy, mode)
@@ -157,14 +157,14 @@ function notifyOnce(master: MasterServices, copy: MasterCopy, mode: LockMode): v
  * Notifies the holders of kept locks (`keep`) of a denied call. Otherwise a try-lock would never get a lock
  * that is cached but unused. Examines the first `selfWaitLookMax` holders. A kept lock never has a range.
  */
-export function notifyKeepers(master: MasterServices, { resource, wanted }: WantingCopy): void {
+export function notifyKeptLocks(master: MasterServices, { resource, wanted }: WantingCopy): void {
   const { listeners } = resource.notices
   if (listeners === undefined) return
-  let looksLeft = master.limits.selfWaitLookMax
+  let visitsLeft = master.limits.selfWaitLookMax
   for (const other of conflictsWith(wanted.mode)) {
     for (const copy of listeners.whole(other)) {
-      if (looksLeft === 0) return
-      looksLeft -= 1
+      if (visitsLeft === 0) return
+      visitsLeft -= 1
       if (has(copy.traits, flag.keep)) notifyOfDenied(master, copy, wanted.mode)
     }
   }
@@ -173,32 +173,32 @@ export function notifyKeepers(master: MasterServices, { resource, wanted }: Want
 // --- bulk notification -----------------------------------------------------------------------
 
 /** From this many holders on, the master notifies them in chunks. */
-const crowdMin = 65
+const bulkMin = 65
 /**
  * Maximum pending bulk notifications per resource. Further ones drop their range and owner, so that they
  * coalesce.
  */
-const crowdCallsMax = 64
+const bulkNoticesMax = 64
 
 /**
  * Notifies many holders in a background job. Each resource has one job, which coalesces equal notifications,
  * so no backlog builds up.
  */
-function notifyLater(master: MasterServices, resource: Resource, crowdCall: CrowdCall): void {
+function notifyLater(master: MasterServices, resource: Resource, notice: BulkNotice): void {
   const { notices } = resource
-  const calls = notices.crowds ?? new Map<string, CrowdCall>()
-  const { mode, isDenied } = crowdCall
-  const call = calls.size < crowdCallsMax ? crowdCall : { mode, isDenied }
+  const calls = notices.bulkNotices ?? new Map<string, BulkNotice>()
+  const { mode, isDenied } = notice
+  const call = calls.size < bulkNoticesMax ? notice : { mode, isDenied }
   calls.set([mode, isDenied, call.range?.start, call.range?.end, call.owner].join(), call)
-  if (notices.crowds !== undefined) return
-  notices.crowds = calls
-  master.begin(notifyCrowds(master, resource, calls))
+  if (notices.bulkNotices !== undefined) return
+  notices.bulkNotices = calls
+  master.begin(notifyInBulk(master, resource, calls))
 }
 
-function* notifyCrowds(
+function* notifyInBulk(
   master: MasterServices,
   { notices, tree }: Resource,
-  calls: Map<string, CrowdCall>,
+  calls: Map<string, BulkNotice>,
 ): Job {
   for (const [key, call] of calls) {
     calls.delete(key)
@@ -208,14 +208,14 @@ function* notifyCrowds(
       yield notifyInTurn(master, copy, call)
     }
   }
-  notices.crowds = undefined
+  notices.bulkNotices = undefined
 }
 
 /** Re-evaluates a holder when the job reaches it, because what it blocks may have changed. */
 function notifyInTurn(
   master: MasterServices,
   copy: MasterCopy,
-  { mode, range, owner, isDenied }: CrowdCall,
+  { mode, range, owner, isDenied }: BulkNotice,
 ): void {
   if (!isDenied) notifyGranted(master, copy, highestBlocked(copy))
   else if (

@@ -8,7 +8,7 @@ import type { Instant } from '@holdfast/primitives'
 import type { LockId } from '../model/lock-id.ts'
 import type { LockMode } from '../model/lock-mode.ts'
 import type { LockRange } from '../model/messages.ts'
-import type { Terms } from '../model/terms.ts'
+import type { LockParams } from '../model/terms.ts'
 import type { Survivor } from './survival.ts'
 
 /** The fields that a lock has all its life. */
@@ -52,7 +52,7 @@ export interface Notified {
 
 /** From a request or a conversion to its answer. */
 interface Call {
-  wanted: Terms | undefined
+  wanted: LockParams | undefined
   pending: PendingCall | undefined
 }
 
@@ -72,7 +72,7 @@ export interface PendingCall {
  */
 export type DueWrite = 'due' | 'maybe' | 'done'
 
-interface Place {
+interface QueueState {
   queue: 'granted' | 'converting' | 'waiting'
   /** True while the lock is in that queue. */
   placed: boolean
@@ -84,7 +84,7 @@ interface Place {
   version: number
 }
 
-export interface CopyFields extends Identity, Grant, Call, Place, Survivor {}
+export interface CopyFields extends Identity, Grant, Call, QueueState, Survivor {}
 
 /** The lock is granted or converting. */
 export interface Holding {
@@ -93,7 +93,7 @@ export interface Holding {
 
 /** A request or conversion of the lock is being evaluated, or is queued. */
 export interface Wanting {
-  readonly wanted: Terms
+  readonly wanted: LockParams
 }
 
 export function isWanting<Copy extends CopyFields>(copy: Copy): copy is Copy & Wanting {
@@ -103,7 +103,7 @@ export function isWanting<Copy extends CopyFields>(copy: Copy): copy is Copy & W
 /** Begins a request or a conversion of a lock that is in no queue. */
 export function beginCall<Copy extends CopyFields>(
   copy: Copy,
-  wanted: Terms,
+  wanted: LockParams,
 ): asserts copy is Copy & Wanting {
   copy.wanted = wanted
 }

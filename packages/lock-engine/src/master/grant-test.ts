@@ -89,7 +89,7 @@ export function isConversionDeadlock(resource: Resource, copy: WantingCopy): boo
 }
 
 /** A human-readable description of the earlier conversion that waits for this lock. */
-export function wordsOfConversionDeadlock(resource: Resource, copy: MasterCopy): string {
+export function describeConversionDeadlock(resource: Resource, copy: MasterCopy): string {
   const ahead = resource.converting.find((other) => isBlocking(copy, other))
   const name = showKey(resource.key)
   if (ahead === undefined) return `a conversion on ${name} is ahead and waits for this lock`

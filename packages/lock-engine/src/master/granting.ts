@@ -10,7 +10,7 @@ import { flag, has, traits } from '../model/flags.ts'
 import { priorityDefault } from '../model/limits.ts'
 import { canWrite, type LockMode } from '../model/lock-mode.ts'
 import type { LockRange } from '../model/messages.ts'
-import type { Terms } from '../model/terms.ts'
+import type { LockParams } from '../model/terms.ts'
 import { invalidated, valueMove, written } from '../model/value-block.ts'
 import type { DenialReason, MasterMessage } from '../protocol/lock-messages.ts'
 import { notifyHolders } from './blocking.ts'
@@ -39,7 +39,7 @@ export function grant(master: MasterServices, copy: MasterCopy, mode: LockMode):
   copy.token = canWrite(mode) ? nextToken(master, resource, wanted.flags) : undefined
   copy.grantedAttempt = copy.attempt
   copy.grantedCall = wanted.call ?? copy.grantedCall
-  takeTerms(copy, wanted)
+  applyParams(copy, wanted)
   placeGranted(master, copy, mode, wanted.range)
   const withValue = useValue && (move === 'read' || copy.pending?.inDoubt !== undefined)
   // A later call of the same session has so far waited only on queue order, which is not a deadlock.
@@ -63,7 +63,7 @@ export function watchHolder(master: MasterServices, copy: MasterCopy): void {
 }
 
 /** Changes the value block as a conversion does where `valueMove` says "write". */
-export function write(resource: Resource, { flags, value }: Terms): void {
+export function write(resource: Resource, { flags, value }: LockParams): void {
   if (has(flags, flag.invalidate)) resource.value = invalidated(resource.value)
   else if (has(flags, flag.useValue) && value !== undefined) {
     resource.value = written(resource.value, value)
@@ -71,7 +71,7 @@ export function write(resource: Resource, { flags, value }: Terms): void {
 }
 
 /** An old master may have written the value already, and granted other writers since. */
-function writeOnce({ resource, pending }: MasterCopy, wanted: Terms): void {
+function writeOnce({ resource, pending }: MasterCopy, wanted: LockParams): void {
   const state = pending?.inDoubt ?? 'due'
   if (state === 'due') write(resource, wanted)
   const { value: bytes, flags } = wanted
@@ -89,12 +89,15 @@ export function nextToken(master: MasterServices, { tree }: Resource, flags: num
   tree.counter += 1
   const token = tokenOf(eraOf(master.view), tree.counter)
   if (has(flags, flag.keep)) tree.counter += usesFrom(token) - 1
-  master.drewToken(tree.counter)
+  master.onTokenIssued(tree.counter)
   return token
 }
 
 /** Gives the lock the lasting flags (`traits`) and the priority of a call. Call this unless the call is refused. */
-export function takeTerms(copy: MasterCopy, { flags, priority = priorityDefault }: Terms): void {
+export function applyParams(
+  copy: MasterCopy,
+  { flags, priority = priorityDefault }: LockParams,
+): void {
   copy.traits = flags & traits
   copy.priority = priority
 }
@@ -168,7 +171,7 @@ export function deny(master: MasterServices, copy: MasterCopy, denial: Denial): 
   keepGranted(master, copy)
   const { takenOver } = resource.tree
   const wasQueued = copy.granted === undefined && copy.pending !== undefined
-  if (wasQueued) master.awaitHeard(copy)
+  if (wasQueued) master.awaitDenialAck(copy)
   const details = { ...denial, ...correctionsOf(copy), ...(wasQueued && { wasQueued }) }
   master.send(holder, { kind: 'denied', lock, ask: attempt, ...details, takenOver })
   forgetPending(copy)
@@ -195,7 +198,7 @@ export function pass(master: MasterServices, resource: Resource, freed: Freed[])
 /** Maximum grants in one step where the rules call for granting everything. Later passes grant the rest. */
 export const grantsMax = 2_000
 /** Each conversion with `anyOrder` visits all the others. After this many visits, a later pass continues. */
-const looksMax = 16_000
+const visitsMax = 16_000
 
 /** Returns false when there may be more to grant. */
 export function grantConversions(
@@ -217,15 +220,15 @@ function grantAll(
   queue: 'converting' | 'waiting',
   freed: Freed[],
 ): boolean {
-  let looked = 0
+  let visited = 0
   for (let left = master.limits.portion; left > 0; left -= 1) {
     const head = resource[queue].first
     if (head !== undefined && grantIfPossible(master, head, freed)) continue
-    const { isGranted, looks } = grantAnyOrder(master, resource, queue, freed)
+    const { isGranted, visits } = grantAnyOrder(master, resource, queue, freed)
     if (!isGranted) return true
     // Leave the next scan of a long queue to the next pass.
-    looked += looks
-    if (looks >= grantsMax || looked >= looksMax) break
+    visited += visits
+    if (visits >= grantsMax || visited >= visitsMax) break
   }
   return false
 }
@@ -239,21 +242,21 @@ function grantAnyOrder(
   resource: Resource,
   queue: 'converting' | 'waiting',
   freed: Freed[],
-): { readonly isGranted: boolean; readonly looks: number } {
+): { readonly isGranted: boolean; readonly visits: number } {
   const calls = resource.anyOrderCalls?.[queue]
-  if (calls === undefined || calls.size === 0) return { isGranted: false, looks: 0 }
+  if (calls === undefined || calls.size === 0) return { isGranted: false, visits: 0 }
   const found = new Set<MasterCopy>()
   for (const part of freed) {
     if (part !== 'nothing') for (const copy of calls.overlapping(part)) found.add(copy)
   }
-  master.countLooks(found.size)
+  master.countVisits(found.size)
   const grantsAllowed = queue === 'converting' ? 1 : grantsMax
   let grants = 0
   for (const copy of [...found].sort((a, b) => orderOf(a) - orderOf(b))) {
     if (grantIfPossible(master, copy, freed)) grants += 1
     if (grants === grantsAllowed) break
   }
-  return { isGranted: grants > 0, looks: found.size }
+  return { isGranted: grants > 0, visits: found.size }
 }
 
 function grantIfPossible(master: MasterServices, copy: MasterCopy, freed: Freed[]): boolean {

@@ -173,20 +173,20 @@ function balanced<Item>(root: Node<Item>): Node<Item> {
   const { left, right } = root
   if (left !== undefined && left.height > heightOf(right) + 1) {
     const low = left.right
-    if (low === undefined || low.height <= heightOf(left.left)) return turnedRight(root, left)
-    return turnedRight(root, turnedLeft(left, low))
+    if (low === undefined || low.height <= heightOf(left.left)) return rotateRight(root, left)
+    return rotateRight(root, rotateLeft(left, low))
   }
   if (right !== undefined && right.height > heightOf(left) + 1) {
     const low = right.left
-    if (low === undefined || low.height <= heightOf(right.right)) return turnedLeft(root, right)
-    return turnedLeft(root, turnedRight(right, low))
+    if (low === undefined || low.height <= heightOf(right.right)) return rotateLeft(root, right)
+    return rotateLeft(root, rotateRight(right, low))
   }
   summarize(root)
   return root
 }
 
 /** Makes `top`, the left child of `root`, the new root. */
-function turnedRight<Item>(root: Node<Item>, top: Node<Item>): Node<Item> {
+function rotateRight<Item>(root: Node<Item>, top: Node<Item>): Node<Item> {
   root.left = top.right
   top.right = root
   summarize(root)
@@ -195,7 +195,7 @@ function turnedRight<Item>(root: Node<Item>, top: Node<Item>): Node<Item> {
 }
 
 /** Makes `top`, the right child of `root`, the new root. */
-function turnedLeft<Item>(root: Node<Item>, top: Node<Item>): Node<Item> {
+function rotateLeft<Item>(root: Node<Item>, top: Node<Item>): Node<Item> {
   root.right = top.left
   top.left = root
   summarize(root)

@@ -10,15 +10,15 @@ export interface MasterServices extends Services, ClusterView {
   /** To the master table: a grant pass reached its work limit. `freed`: the released ranges. */
   passAgain(resource: Resource, freed: readonly Freed[]): void
   /** To `LongWork`: charges this many visited calls against the turn's budget. */
-  countLooks(calls: number): void
+  countVisits(calls: number): void
   /** To the master table: a request was refused during a pass, so its copy is gone. */
   forgetCopy(copy: MasterCopy): void
   /** To the trees: a queued request is denied, and its holder does not know that yet. */
-  awaitHeard(copy: MasterCopy): void
+  awaitDenialAck(copy: MasterCopy): void
   /** To `remastering/`: a node used a tree that this node masters. */
   noteUse(root: ResourceKey, by: NodeId): void
   /** To `remastering/`: another node should master this tree, which has no locks. */
   isUsedOnlyElsewhere(root: ResourceKey): boolean
   /** To the proposals: the newest token of a tree has this counter. See `model/fencing-tokens.ts`. */
-  drewToken(counter: number): void
+  onTokenIssued(counter: number): void
 }

@@ -17,7 +17,7 @@ export interface Want<Item> {
  * A notification for too many holders to send in one step. `isDenied`: the blocked call was denied instead of
  * queued.
  */
-export interface CrowdCall {
+export interface BulkNotice {
   readonly mode: LockMode
   readonly range?: LockRange | undefined
   readonly owner?: string | undefined
@@ -42,7 +42,7 @@ export class Notices<Item extends CopyFields> {
   /** Modes that began or ceased to be wanted. */
   changedWants: Want<Item>[] | undefined
   /** The pending bulk notifications. Present while their job runs. */
-  crowds: Map<string, CrowdCall> | undefined
+  bulkNotices: Map<string, BulkNotice> | undefined
   /** How many locks and calls have only a part of the resource, or an owner. */
   #withRangeOrOwner = 0
   /** A lock had a range or an owner since the last notices. Then modes alone do not tell who blocks whom. */

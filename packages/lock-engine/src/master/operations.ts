@@ -5,18 +5,19 @@ import type { CycleStep } from '../model/events.ts'
 import { flag, has } from '../model/flags.ts'
 import { canWrite, canWriteValue, type LockMode, lockModes } from '../model/lock-mode.ts'
 import { orphanNotReady } from '../model/orphan-not-ready.ts'
-import type { Terms } from '../model/terms.ts'
+import type { LockParams } from '../model/terms.ts'
 import { invalidated, valueMove, written } from '../model/value-block.ts'
 import type { HolderMessage, RequestFields } from '../protocol/lock-messages.ts'
-import { notifyBlockers, notifyKeepers } from './blocking.ts'
+import { notifyBlockers, notifyKeptLocks } from './blocking.ts'
 import { beginCall } from './copy-fields.ts'
 import {
+  describeConversionDeadlock,
   grantableMode,
   isBlocking,
   isConversionDeadlock,
-  wordsOfConversionDeadlock,
 } from './grant-test.ts'
 import {
+  applyParams,
   type Denial,
   deny,
   forgetNotified,
@@ -29,7 +30,6 @@ import {
   noteHeld,
   pass,
   placeGranted,
-  takeTerms,
   watchHolder,
   write,
 } from './granting.ts'
@@ -83,7 +83,7 @@ function isRefused(master: MasterServices, copy: WantingCopy): boolean {
   const { flags } = copy.wanted
   if (denial.why === 'busy') {
     if (has(flags, flag.tellHolders)) notifyBlockers(master, copy)
-    else notifyKeepers(master, copy)
+    else notifyKeptLocks(master, copy)
   }
   deny(master, copy, denial)
   return true
@@ -111,7 +111,7 @@ export function repeatAnswer(
   else repeatGrant(master, copy, fields)
 }
 
-function repeatGrant(master: MasterServices, copy: MasterCopy, { mode, flags }: Terms): void {
+function repeatGrant(master: MasterServices, copy: MasterCopy, { mode, flags }: LockParams): void {
   master.send(copy.holder, grantedMessage(copy, has(flags, flag.useValue), copy.granted !== mode))
   // A notice that followed the lost answer is lost too.
   forgetNotified(copy)
@@ -122,7 +122,7 @@ function repeatGrant(master: MasterServices, copy: MasterCopy, { mode, flags }: 
 export function convert(master: MasterServices, copy: MasterCopy, message: Convert): void {
   const { resource, granted, range } = copy
   if (granted === undefined || copy.queue !== 'granted') return
-  const wanted: Terms = message
+  const wanted: LockParams = message
   copy.attempt = message.ask
   if (message.call !== undefined && message.call <= copy.grantedCall) {
     // The master does not remember whether the conversion demoted the lock to NL.
@@ -156,7 +156,7 @@ export function convert(master: MasterServices, copy: MasterCopy, message: Conve
 /** Denies a conversion that closed a conversion deadlock. The lock keeps its granted mode. */
 function loseConversion(master: MasterServices, copy: MasterCopy): void {
   const { resource } = copy
-  const words = wordsOfConversionDeadlock(resource, copy)
+  const words = describeConversionDeadlock(resource, copy)
   resource.remove(copy)
   deny(master, copy, { why: 'deadlock', words, cycle: [] })
   master.observe({ kind: 'deadlock', key: resource.key, words })
@@ -196,7 +196,7 @@ function demote(master: MasterServices, copy: WantingCopy): void {
 }
 
 /** The holder has done this conversion already, so the master neither refuses nor answers it. */
-export function convertDown(master: MasterServices, copy: MasterCopy, wanted: Terms): void {
+export function convertDown(master: MasterServices, copy: MasterCopy, wanted: LockParams): void {
   const { resource, range } = copy
   if (valueMove(copy.granted, wanted.mode) === 'write') write(resource, wanted)
   noteHeld(master, copy)
@@ -205,22 +205,22 @@ export function convertDown(master: MasterServices, copy: MasterCopy, wanted: Te
   copy.grantedCall = wanted.call ?? copy.grantedCall
   // The conversion may drop `noDeadlockBlock`. Then the deadlock search must look at the lock.
   if (has(copy.traits, flag.noDeadlockBlock)) watchHolder(master, copy)
-  takeTerms(copy, wanted)
+  applyParams(copy, wanted)
   placeGranted(master, copy, wanted.mode, wanted.range)
   pass(master, resource, [range])
 }
 
 function enqueue(master: MasterServices, copy: WantingCopy, queue: 'converting' | 'waiting'): void {
   const { resource, wanted } = copy
-  const place = has(wanted.flags, flag.atHead) ? 'head' : 'tail'
-  takeTerms(copy, wanted)
+  const position = has(wanted.flags, flag.atHead) ? 'head' : 'tail'
+  applyParams(copy, wanted)
   copy.queue = queue
   copy.since = master.now
-  noteOrder(copy, resource.takePlace(place))
-  resource.insert(copy, place)
+  noteOrder(copy, resource.takePosition(position))
+  resource.insert(copy, position)
   sendQueued(master, copy)
   master.watch(copy)
-  const isNewHead = queue === 'converting' && place === 'head'
+  const isNewHead = queue === 'converting' && position === 'head'
   // With `anyOrder` a call may be queued although nothing conflicts with it.
   const own: Freed = has(wanted.flags, flag.anyOrder) ? wanted.range : 'nothing'
   pass(master, resource, isNewHead ? [own, ...endDeadlocksBehind(master, copy)] : [own])
@@ -234,7 +234,7 @@ function enqueue(master: MasterServices, copy: WantingCopy, queue: 'converting' 
  */
 function endDeadlocksBehind(master: MasterServices, head: MasterCopy): readonly Freed[] {
   const freed: Freed[] = []
-  master.countLooks(head.resource.converting.size)
+  master.countVisits(head.resource.converting.size)
   for (const copy of [...head.resource.converting]) {
     const isStuck = isBlocking(copy, head) && !isBlocking(head, copy)
     const { flags } = copy.wanted
@@ -332,11 +332,11 @@ export function adopt(
   redeem: string | undefined,
 ): MasterCopy | undefined {
   const { resource } = copy
-  const whose = wantedBy(copy, redeem)
-  const orphan = resource.orphans?.oldest(mode, whose)
+  const selector = wantedBy(copy, redeem)
+  const orphan = resource.orphans?.oldest(mode, selector)
 
   if (orphan === undefined) {
-    const others = lockModes.some((other) => resource.orphans?.oldest(other, whose))
+    const others = lockModes.some((other) => resource.orphans?.oldest(other, selector))
     if (resource.orphans?.hasUnready())
       deny(master, copy, { why: 'no-orphan', words: orphanNotReady })
     else deny(master, copy, { why: others ? 'other-orphan' : 'no-orphan' })

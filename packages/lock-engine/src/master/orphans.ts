@@ -16,20 +16,20 @@ export interface Adoptable extends Survivor {
 export const firstTakenSession = 2_000_000_000
 
 /** Whose orphan an adoption wants: that of `anybody`, of an owner, of none (undefined), or a hand-over. */
-type Whose = typeof anybody | string | undefined | Pick<HandOver, 'id'>
+type OrphanSelector = typeof anybody | string | undefined | Pick<HandOver, 'id'>
 const anybody: unique symbol = Symbol('anybody')
 
 export function wantedBy(
   { owner, parent }: { readonly owner: string | undefined; readonly parent: number | undefined },
   redeem: string | undefined,
-): Whose {
+): OrphanSelector {
   if (redeem !== undefined) return { id: redeem }
   // A lock and its parent have the same owner, or both have none.
   return owner === undefined && parent === undefined ? anybody : owner
 }
 
 /** The selectors that match this lock. */
-function takersOf({ owner, survival }: Adoptable): readonly Whose[] {
+function selectorsOf({ owner, survival }: Adoptable): readonly OrphanSelector[] {
   return survival?.handOver === undefined ? [anybody, owner] : [survival.handOver]
 }
 
@@ -45,18 +45,18 @@ export class Orphans<Item extends Adoptable> {
     const { granted } = item
     if (granted === undefined) return
     if (!isOrphan(item)) this.#unready.add(item)
-    for (const whose of takersOf(item)) this.#add(item, granted, whose)
+    for (const selector of selectorsOf(item)) this.#add(item, granted, selector)
   }
 
-  #add(item: Item, mode: LockMode, whose: Whose): void {
-    const kind = kindOf(mode, whose)
+  #add(item: Item, mode: LockMode, selector: OrphanSelector): void {
+    const kind = kindOf(mode, selector)
     const orphans = this.#byKind.get(kind) ?? orphansIn<Item>(mode)
     orphans.add(item, item.serial)
     this.#byKind.set(kind, orphans)
   }
 
-  oldest(mode: LockMode, whose: Whose): Item | undefined {
-    return this.#byKind.get(kindOf(mode, whose))?.peek()
+  oldest(mode: LockMode, selector: OrphanSelector): Item | undefined {
+    return this.#byKind.get(kindOf(mode, selector))?.peek()
   }
 
   /** True while an adopter that is becoming an orphan again still waits for the former holder. */
@@ -74,7 +74,7 @@ export class Orphans<Item extends Adoptable> {
     const { granted } = item
     this.#unready.delete(item)
     if (granted === undefined) return
-    for (const kind of takersOf(item).map((whose) => kindOf(granted, whose))) {
+    for (const kind of selectorsOf(item).map((selector) => kindOf(granted, selector))) {
       const orphans = this.#byKind.get(kind)
       if (orphans !== undefined && orphans.peek() === undefined) this.#byKind.delete(kind)
     }
@@ -87,8 +87,8 @@ function orphansIn<Item extends Adoptable>(mode: LockMode): Schedule<Item> {
   )
 }
 
-function kindOf(mode: LockMode, whose: Whose): string {
-  if (whose === anybody) return mode
-  if (typeof whose === 'object') return `${mode}#${whose.id}`
-  return whose === undefined ? `${mode}-` : `${mode}=${whose}`
+function kindOf(mode: LockMode, selector: OrphanSelector): string {
+  if (selector === anybody) return mode
+  if (typeof selector === 'object') return `${mode}#${selector.id}`
+  return selector === undefined ? `${mode}-` : `${mode}=${selector}`
 }

@@ -93,7 +93,7 @@ export class Tree {
 export interface TreeFields extends Pick<Tree, 'key' | 'takenOver' | 'entryAt' | 'counter'> {}
 
 /** The first queue position. Later ones count down from it at the head, and up at the tail. */
-const firstPlace = 2 ** 40
+const firstPosition = 2 ** 40
 
 export class Resource {
   readonly key: ResourceKey
@@ -104,8 +104,8 @@ export class Resource {
   readonly parts: Queue<HoldingCopy> = new Queue()
   readonly converting: Queue<HoldingCopy & Wanting> = new Queue()
   readonly waiting: Queue<WantingCopy> = new Queue()
-  nextPlace: number = firstPlace
-  headPlace: number = firstPlace - 1
+  nextPosition: number = firstPosition
+  headPosition: number = firstPosition - 1
   /** The granted modes and ranges of all locks, converting ones included. */
   readonly held: Claims<MasterCopy> = new Claims()
   /** The wanted modes and ranges of all queued calls, and of conversions alone. */
@@ -157,11 +157,11 @@ export class Resource {
   }
 
   /** Puts a copy at an end of its queue, or before another copy. Its modes and ranges must not change there. */
-  insert(copy: MasterCopy, place: 'head' | 'tail' | MasterCopy = 'tail'): void {
+  insert(copy: MasterCopy, position: 'head' | 'tail' | MasterCopy = 'tail'): void {
     const queue = this.#queueOf(copy)
-    if (place === 'tail') queue.addLast(copy)
-    else if (place === 'head') queue.addFirst(copy)
-    else queue.addBefore(copy, place)
+    if (position === 'tail') queue.addLast(copy)
+    else if (position === 'head') queue.addFirst(copy)
+    else queue.addBefore(copy, position)
     copy.placed = true
     copy.version = this.tree.nextVersion()
     if (copy.granted !== undefined) this.held.add(copy, copy.granted, copy.range)
@@ -231,13 +231,13 @@ export class Resource {
   }
 
   /** Allocates the `order` of a call inserted at that end of its queue. */
-  takePlace(place: 'head' | 'tail'): number {
-    if (place === 'tail') {
-      this.nextPlace += 1
-      return this.nextPlace - 1
+  takePosition(position: 'head' | 'tail'): number {
+    if (position === 'tail') {
+      this.nextPosition += 1
+      return this.nextPosition - 1
     }
-    this.headPlace -= 1
-    return this.headPlace + 1
+    this.headPosition -= 1
+    return this.headPosition + 1
   }
 
   #queueOf(copy: MasterCopy): Queue<MasterCopy> {

@@ -8,32 +8,32 @@ import { isOrphan } from './survival.ts'
  * Detects a self-deadlock: returns a description of a lock of the same session that blocks the call. Ignores
  * calls and locks with an owner. Visits at most `visitMax` locks with a range, and as many without.
  */
-export function ownBlockingLock(waiter: WantingCopy, lookMax: number): string | undefined {
+export function ownBlockingLock(waiter: WantingCopy, visitMax: number): string | undefined {
   if (!isOfSession(waiter)) return undefined
-  const own = findOwn(waiter, lookMax)
-  return own === undefined ? undefined : wordsOfOwnLock(waiter, own)
+  const own = findOwn(waiter, visitMax)
+  return own === undefined ? undefined : describeSelfDeadlock(waiter, own)
 }
 
-export function wordsOfOwnLock(waiter: WantingCopy, own: MasterCopy): string {
+export function describeSelfDeadlock(waiter: WantingCopy, own: MasterCopy): string {
   const { mode } = waiter.wanted
   const name = showKey(waiter.resource.key)
   return `the session waits for ${mode} on ${name}, which its own lock ${own.sessionLock} holds in ${own.granted}`
 }
 
-function findOwn(waiter: WantingCopy, lookMax: number): MasterCopy | undefined {
+function findOwn(waiter: WantingCopy, visitMax: number): MasterCopy | undefined {
   const { resource, wanted } = waiter
   const { mode, range } = wanted
   let found: MasterCopy | undefined
-  let looked = 0
+  let visited = 0
   /** Returns true to stop the search. */
   const visit = (holder: MasterCopy): boolean => {
     if (isOwn(holder, waiter)) found = holder
-    looked += 1
-    return found !== undefined || looked >= lookMax
+    visited += 1
+    return found !== undefined || visited >= visitMax
   }
   resource.held.somePart(mode, range, visit)
   if (found !== undefined) return found
-  looked = 0
+  visited = 0
   for (const holder of resource.wholeHolders()) if (visit(holder)) break
   return found
 }

@@ -4,7 +4,7 @@
  */
 
 import type { Instant } from '@holdfast/primitives'
-import { type HandOver, type HandOverTerms, handOverFrom } from '../model/hand-over.ts'
+import { type HandOver, type HandOverParams, handOverFrom } from '../model/hand-over.ts'
 import type { LockId } from '../model/lock-id.ts'
 import type { Adopted } from '../protocol/lock-messages.ts'
 
@@ -41,8 +41,8 @@ export function isStranded({ survival }: Survivor): boolean {
   return survival?.stranded === true
 }
 
-export function noteSurvival(copy: Survivor, news: Partial<Survival>): void {
-  const next = { ...(copy.survival ?? ordinary), ...news }
+export function noteSurvival(copy: Survivor, changes: Partial<Survival>): void {
+  const next = { ...(copy.survival ?? ordinary), ...changes }
   if ((next.adopted ?? next.handOver) !== undefined || (next.orphan && next.stranded))
     copy.survival = next
   else if (next.orphan) copy.survival = plainOrphan
@@ -51,13 +51,13 @@ export function noteSurvival(copy: Survivor, news: Partial<Survival>): void {
 
 export function noteHandOverAt(
   copy: Survivor,
-  terms: HandOverTerms | undefined,
+  params: HandOverParams | undefined,
   now: Instant,
 ): void {
-  if (terms !== undefined) noteSurvival(copy, { handOver: handOverFrom(terms, now) })
+  if (params !== undefined) noteSurvival(copy, { handOver: handOverFrom(params, now) })
 }
 
-interface Terms {
+interface AdoptedParams {
   readonly owner: string | undefined
   readonly priority: number
 }
@@ -66,7 +66,10 @@ interface Terms {
  * Records what the adopter's grant reports: the id, owner and priority of the former lock. Once that lock is
  * gone, a repeated grant has no id, and the adopter's own owner and priority.
  */
-export function noteAdopted(adopter: Survivor & Terms, former: (LockId & Terms) | undefined): void {
+export function noteAdopted(
+  adopter: Survivor & AdoptedParams,
+  former: (LockId & AdoptedParams) | undefined,
+): void {
   const { owner, priority } = former ?? adopter
   const from = former && { from: { holder: former.holder, lock: former.lock } }
   const adopted = { ...from, ...(owner !== undefined && { owner }), priority }

@@ -5,7 +5,7 @@
  * Each call on a lock ends in exactly one `completion`: see `events.ts`.
  */
 import type { NodeName } from '@holdfast/primitives'
-import type { HandOverTerms } from './hand-over.ts'
+import type { HandOverParams } from './hand-over.ts'
 import type { LockMode } from './lock-mode.ts'
 import type { SpaceAttributes } from './space-attributes.ts'
 
@@ -179,7 +179,7 @@ export type EngineCall =
        * With `orphan`: only an adoption with this id can take the orphan, and its node frees it when the TTL
        * expires.
        */
-      readonly handOver?: HandOverTerms
+      readonly handOver?: HandOverParams
     }
   /** Ends a waiting request or conversion. Its pending call ends `cancelled`, or `granted` if that came first. */
   | {
@@ -285,11 +285,11 @@ export interface LockFilter {
    * With `resource`, and without `below`: only locks that such a request would wait for, at most 16. Holders come first.
    * A master of an older release ignores this field.
    */
-  readonly inTheWayOf?: SupposedRequest
+  readonly inTheWayOf?: HypotheticalRequest
 }
 
 /** The parameters that determine which locks a request would wait for. */
-export interface SupposedRequest extends Pick<GrantTerms, 'range' | 'anyOrder'> {
+export interface HypotheticalRequest extends Pick<GrantTerms, 'range' | 'anyOrder'> {
   readonly mode: LockMode
   readonly owner?: string
 }

@@ -4,7 +4,7 @@ import { flag, has } from './flags.ts'
 import { canWriteValue, isDownConversion, type LockMode, rankOf } from './lock-mode.ts'
 import type { LockRange } from './messages.ts'
 import { covers, isSame } from './range.ts'
-import type { Terms } from './terms.ts'
+import type { LockParams } from './terms.ts'
 
 /** The mode and the part of a resource that a lock has or wants. */
 export interface Claim {
@@ -29,7 +29,10 @@ export function neverWaits(from: Claim, to: Claim): boolean {
  * False when the conversion writes a value block that other locks can write, too. Only the master can number such a
  * write.
  */
-export function isSilent(from: Claim & { readonly owner: string | undefined }, to: Terms): boolean {
+export function isSilent(
+  from: Claim & { readonly owner: string | undefined },
+  to: LockParams,
+): boolean {
   if (!isDown(from, to)) return false
   const isOnlyWriter = from.range === undefined && from.owner === undefined
   return (
@@ -57,14 +60,14 @@ export function forgetsWhatItBlocks(
  * The mode that a call takes when its own mode cannot be granted. With both flags that is PR, unless the call
  * asked for PR (Linux fs/dlm, `can_be_granted`).
  */
-export function alternateOf({ mode, flags }: Terms): LockMode | undefined {
+export function alternateOf({ mode, flags }: LockParams): LockMode | undefined {
   if (mode !== 'PR' && has(flags, flag.alternatePR)) return 'PR'
   return mode !== 'CW' && has(flags, flag.alternateCW) ? 'CW' : undefined
 }
 
 /** The mode that the lock is guaranteed once its call is granted, with or without the alternate. */
-export function leastMode(terms: Terms): LockMode {
-  return commonMode(terms.mode, alternateOf(terms) ?? terms.mode)
+export function leastMode(params: LockParams): LockMode {
+  return commonMode(params.mode, alternateOf(params) ?? params.mode)
 }
 
 /** The strongest mode that both allow: for PR and CW that is CR. */

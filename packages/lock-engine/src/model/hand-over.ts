@@ -6,7 +6,7 @@ import type { Instant, Millis } from '@holdfast/primitives'
 import { type Check, hasShape, isText, isUint } from '@holdfast/primitives/internal'
 
 /** A hand-over in a call, a message or a record. */
-export interface HandOverTerms {
+export interface HandOverParams {
   /** 1 to 64 characters that no other hand-over of the resource has. */
   readonly id: string
   /** The orphan's remaining TTL. */
@@ -24,16 +24,16 @@ export const handOverMsMax: Millis = 30 * 24 * 3_600_000
 
 export const isHandOverId: Check<string> = isText(64)
 /** Validates untrusted hand-over parameters. */
-export const isHandOverTerms: Check<HandOverTerms> = hasShape<HandOverTerms>(
+export const isHandOverParams: Check<HandOverParams> = hasShape<HandOverParams>(
   { id: isHandOverId, forMs: isUint(handOverMsMax) },
   {},
 )
 
-export function handOverFrom({ id, forMs }: HandOverTerms, now: Instant): HandOver {
+export function handOverFrom({ id, forMs }: HandOverParams, now: Instant): HandOver {
   return { id, endsAt: now + forMs }
 }
 
 /** Rounds the remaining TTL up, so that moving a hand-over never makes it expire early. */
-export function termsAt({ id, endsAt }: HandOver, now: Instant): HandOverTerms {
+export function handOverParamsAt({ id, endsAt }: HandOver, now: Instant): HandOverParams {
   return { id, forMs: Math.min(handOverMsMax, Math.max(0, Math.ceil(endsAt - now))) }
 }

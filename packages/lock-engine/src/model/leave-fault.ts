@@ -6,7 +6,7 @@ type Force = Extract<EngineCall, { readonly kind: 'leave-space' }>['force']
  * An error message if the session may not leave a lockspace in which it has `all` locks, `used` of them above
  * NL.
  */
-export function leaveFault(force: Force, all: number, used: number): string | undefined {
+export function leaveError(force: Force, all: number, used: number): string | undefined {
   switch (force) {
     case 'unused':
       return all === 0 ? undefined : `the session has ${count(all)} in this lockspace`

@@ -46,7 +46,7 @@ export function keyOfLone({ name, common }: LoneLock): ResourceKey {
   return keyOf({ space: common.space, name })
 }
 
-export function termsOf(mode: LockMode, notify: boolean, alone: boolean): number {
+export function packModeAndFlags(mode: LockMode, notify: boolean, alone: boolean): number {
   return rankOf(mode) | (notify ? flag.notify : 0) | (alone ? flag.alone : 0)
 }
 

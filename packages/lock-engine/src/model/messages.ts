@@ -5,11 +5,11 @@
 export type {
   EngineCall,
   GrantTerms,
+  HypotheticalRequest,
   LockCall,
   LockFilter,
   LockRange,
   ResourceName,
-  SupposedRequest,
 } from './calls.ts'
 export type {
   EngineEvent,

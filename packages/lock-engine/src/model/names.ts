@@ -39,7 +39,7 @@ export function nameOfBytes(bytes: Uint8Array): string {
  * Characters that a terminal interprets instead of printing: control characters, line separators and
  * bidirectional marks.
  */
-const commands = /[\p{Cc}\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069]/gu
+const controlCharacters = /[\p{Cc}\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069]/gu
 
 /**
  * Formats a name for display. Valid UTF-8 is decoded; otherwise bytes outside printable ASCII appear as
@@ -48,7 +48,9 @@ const commands = /[\p{Cc}\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069]/gu
 export function textOfName(name: string): string {
   if (isPlain(name)) return name
   const text = textOfUtf8(name)
-  return text?.replace(commands, (command) => escaped(nameOfText(command))) ?? escaped(name)
+  return (
+    text?.replace(controlCharacters, (command) => escaped(nameOfText(command))) ?? escaped(name)
+  )
 }
 
 function escaped(name: string): string {

@@ -6,7 +6,7 @@ import { isUint } from '@holdfast/primitives/internal'
 import { labelLengthMax } from './limits.ts'
 import { lockModes } from './lock-mode.ts'
 import type { LockCall } from './messages.ts'
-import { nameFault } from './resource-key.ts'
+import { nameError } from './resource-key.ts'
 
 export type PlainRequest = Extract<LockCall, { readonly kind: 'request' }>
 /** The fields of a plain request that the tables need. */
@@ -28,7 +28,7 @@ export function isPlainRequest(call: PlainRequest): boolean {
     lockModes.includes(mode) &&
     typeof resource?.space === 'string' &&
     typeof resource.name === 'string' &&
-    isPlainLimit(timeoutMs) &&
+    isPlainTimeout(timeoutMs) &&
     isPlainLabel(label)
   )
 }
@@ -54,7 +54,7 @@ function isPlainField(field: keyof PlainRequest): boolean {
 }
 
 /** True if the timeout is absent or valid. */
-export function isPlainLimit(timeoutMs: unknown): boolean {
+export function isPlainTimeout(timeoutMs: unknown): boolean {
   if (timeoutMs === undefined) return true
   return typeof timeoutMs === 'number' && timeoutMs > 0 && timeoutMs <= Number.MAX_SAFE_INTEGER
 }
@@ -80,5 +80,5 @@ export function isPlainCall(call: LockCall): boolean {
   const { resource } = call
   if (!isPlainRequest(call)) return false
   for (const field in resource) if (field !== 'space' && field !== 'name') return false
-  return nameFault(resource) === undefined
+  return nameError(resource) === undefined
 }

@@ -43,7 +43,7 @@ export function intersection(a: Part, b: Part): Part | 'nothing' {
 }
 
 /** Validates a caller's range. Returns an error message or `undefined`. */
-export function rangeFault(range: Part): string | undefined {
+export function rangeError(range: Part): string | undefined {
   if (range === undefined) return undefined
   const { start, end } = range ?? {}
   if (typeof start !== 'bigint' || typeof end !== 'bigint') {
@@ -64,7 +64,7 @@ export const isRange: Check<LockRange> = (value) =>
   hasUnits(value) && (value as LockRange).start <= (value as LockRange).end
 
 /** A defensive copy of a range passed to or from a session, which may mutate its own. */
-export function ownRange(range: LockRange): LockRange {
+export function copyRange(range: LockRange): LockRange {
   return { start: range.start, end: range.end }
 }
 

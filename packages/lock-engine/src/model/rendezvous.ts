@@ -19,9 +19,9 @@ export function possibleMasters(view: Pick<EngineView, 'members'>): readonly Eng
 /** The nodes that can get names and resources. Nodes without weight get none, unless all are without. */
 export function candidatesOf(view: Pick<EngineView, 'members'>): readonly Candidate[] {
   const masters = possibleMasters(view)
-  const weighty = masters.filter(({ weight }) => weight > 0)
-  if (weighty.length === 0) return masters.map(({ id }) => ({ id, weight: 1 }))
-  return weighty.map(({ id, weight }) => ({ id, weight }))
+  const weighted = masters.filter(({ weight }) => weight > 0)
+  if (weighted.length === 0) return masters.map(({ id }) => ({ id, weight: 1 }))
+  return weighted.map(({ id, weight }) => ({ id, weight }))
 }
 
 /**

@@ -89,21 +89,21 @@ export function isKey(value: unknown): value is ResourceKey {
 /**
  * Checks only the shape of a call's `resource`, not the names in it. Returns an error message or `undefined`.
  */
-export function resourceFault(resource: unknown): string | undefined {
+export function resourceError(resource: unknown): string | undefined {
   const { space, name } = (resource ?? {}) as Partial<ResourceName>
   if (typeof space === 'string' && typeof name === 'string') return undefined
   return 'resource: give the names of the lockspace and of the resource, as text'
 }
 
 /** Validates a name. Returns an error message or `undefined`. */
-export function nameFault(resource: ResourceName): string | undefined {
-  return bytesFault('lockspace name', resource.space) ?? bytesFault('resource name', resource.name)
+export function nameError(resource: ResourceName): string | undefined {
+  return bytesError('lockspace name', resource.space) ?? bytesError('resource name', resource.name)
 }
 
 /** Validates the name of a child of `parent`. Returns an error message or `undefined`. */
-export function nameBelowFault(parent: ResourceKey, name: string): string | undefined {
-  const fault = bytesFault('resource name', name)
-  if (fault !== undefined) return fault
+export function childNameError(parent: ResourceKey, name: string): string | undefined {
+  const error = bytesError('resource name', name)
+  if (error !== undefined) return error
   const names = namesIn(parent)
   if (names.length > levelsMax) return `a resource tree has at most ${levelsMax} levels`
   if (names.join('').length + name.length > pathBytesMax) {
@@ -112,7 +112,7 @@ export function nameBelowFault(parent: ResourceKey, name: string): string | unde
   return undefined
 }
 
-function bytesFault(what: string, name: string): string | undefined {
+function bytesError(what: string, name: string): string | undefined {
   if (name.length === 0) return `a ${what} is empty: it needs 1 to ${nameBytesMax} bytes`
   if (name.length > nameBytesMax) {
     return `a ${what} has at most ${nameBytesMax} bytes, this one ${name.length}`

@@ -18,11 +18,11 @@ export interface Route {
 }
 
 type Request = Extract<LockCall, { readonly kind: 'request' }>
-type Place = 'lock' | 'resource' | 'parent' | 'mode' | 'range' | 'owner' | 'label' | 'priority'
+type LockFields = 'lock' | 'resource' | 'parent' | 'mode' | 'range' | 'owner' | 'label' | 'priority'
 type Traits = 'notify' | 'noDeadlockBlock' | 'persistent' | 'alone' | 'keep'
 
 /** A granted lock, as last reported to its client. */
-export interface LedgerEntry extends Pick<Request, Place | Traits> {
+export interface LedgerEntry extends Pick<Request, LockFields | Traits> {
   readonly token?: bigint
   /** How long the lock has had its mode. */
   readonly heldMs?: Millis

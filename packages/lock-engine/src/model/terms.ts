@@ -3,7 +3,7 @@ import type { LockRange } from './calls.ts'
 import type { LockMode } from './lock-mode.ts'
 
 /** The parameters of a request or conversion. */
-export interface Terms {
+export interface LockParams {
   readonly mode: LockMode
   readonly flags: number
   /** Absent: all of the resource. */

@@ -36,7 +36,7 @@ export function valueMove(before: LockMode | undefined, after: LockMode): ValueM
 export const emptyValue: ValueBlock = { bytes: new Uint8Array(0), sequence: 0, valid: true }
 
 /** A defensive copy of bytes passed to or from a session, which may mutate its own. */
-export function ownBytes(bytes: Uint8Array): Uint8Array {
+export function copyBytes(bytes: Uint8Array): Uint8Array {
   return new Uint8Array(bytes)
 }
 

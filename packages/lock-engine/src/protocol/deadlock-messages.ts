@@ -30,14 +30,14 @@ export const locksPerCheckMax = 512
 /** Maximum blockers listed for one queued call. More are sent as a blocker group. */
 export const blockersPerWaitMax = 64
 /** The most blockers in one `told`, and the most calls of the parties that were asked for. */
-export const itemsPerToldMax = 1_000
-export const callsPerAskMax = 16_000
+export const itemsPerReplyMax = 1_000
+export const callsPerRequestMax = 16_000
 /** An upper bound for the bytes of the calls and blockers in one `told`. */
-export const toldBytesMax = 48_000
+export const replyBytesMax = 48_000
 
 export const partyLengthMax = 65
-export const waitWordsMax = 160
-export const blockerWordsMax = 60
+export const waitTextMax = 160
+export const blockerTextMax = 60
 /** The bytes of one line of a cycle, and of all lines, in UTF-8. */
 export const stepBytesMax = 500
 export const cycleBytesMax = 2_000
@@ -47,7 +47,7 @@ export const stepsMax = 32
 export const unknownCycle: readonly CycleStep[] = [{ at: 0 }]
 
 /** A queued call. `by`: indexes into the message's `blockers`. */
-export interface ToldWait extends Wait {
+export interface ReportedWait extends Wait {
   readonly by: readonly number[]
 }
 
@@ -77,7 +77,7 @@ export type DeadlockMessage =
   | {
       readonly kind: 'deadlock-told'
       readonly ask: number
-      readonly waits: readonly ToldWait[]
+      readonly waits: readonly ReportedWait[]
       readonly blockers: readonly Blocker[]
       readonly calls: readonly QueuedCall[]
       /** Indexes into the request's `fresh`: the parties that have another lock. */
@@ -122,18 +122,18 @@ const version = { ...ref, version: number }
 const isRef = hasShape<LockId>(ref, {})
 const isVersion = hasShape<LockVersion>(version, {})
 const isBlocker = hasShape<Blocker>(
-  { ...version, party, held: isFlag, words: isText(blockerWordsMax) },
+  { ...version, party, held: isFlag, words: isText(blockerTextMax) },
   {},
 )
-const isWait = hasShape<ToldWait>(
+const isWait = hasShape<ReportedWait>(
   {
     ...version,
     party,
     priority: isUint(255),
     waitedMs: number,
     isDue: isFlag,
-    words: isText(waitWordsMax),
-    by: isListOf(isUint(itemsPerToldMax - 1), blockersPerWaitMax),
+    words: isText(waitTextMax),
+    by: isListOf(isUint(itemsPerReplyMax - 1), blockersPerWaitMax),
   },
   { space },
 )
@@ -150,8 +150,8 @@ const isMessage = isOpenUnion<DeadlockMessage>({
     {
       ask: number,
       waits: isListOf(isWait, waitsPerMessageMax),
-      blockers: isListOf(isBlocker, itemsPerToldMax),
-      calls: isListOf(isQueuedCall, itemsPerToldMax),
+      blockers: isListOf(isBlocker, itemsPerReplyMax),
+      calls: isListOf(isQueuedCall, itemsPerReplyMax),
       busy: isListOf(isUint(partiesPerMessageMax - 1), partiesPerMessageMax),
       now: number,
       last: isFlag,

@@ -26,17 +26,17 @@ import {
 import type { CycleStep } from '../model/events.ts'
 import { counterMax } from '../model/fencing-tokens.ts'
 import { flagsMax } from '../model/flags.ts'
-import { type HandOverTerms, isHandOverId, isHandOverTerms } from '../model/hand-over.ts'
+import { type HandOverParams, isHandOverId, isHandOverParams } from '../model/hand-over.ts'
 import { labelLengthMax, ownerLengthMax, priorityMax, valueBytesMax } from '../model/limits.ts'
 import type { LockId } from '../model/lock-id.ts'
 import { type LockMode, lockModes } from '../model/lock-mode.ts'
 import type { LockRange } from '../model/messages.ts'
 import { isRange } from '../model/range.ts'
 import { isKey, type ResourceKey } from '../model/resource-key.ts'
-import type { Terms } from '../model/terms.ts'
+import type { LockParams } from '../model/terms.ts'
 import { isCycleSteps } from './deadlock-messages.ts'
 
-export interface RequestFields extends Terms {
+export interface RequestFields extends LockParams {
   readonly lock: number
   /** The epoch in which the receiver took over as master: see `HolderMessage`. */
   readonly takenOver: Epoch
@@ -80,7 +80,7 @@ export type DirectoryMessage =
  */
 export type HolderMessage =
   | ({ readonly kind: 'request' } & RequestFields)
-  | ({ readonly kind: 'convert' } & HolderFields & Terms)
+  | ({ readonly kind: 'convert' } & HolderFields & LockParams)
   | ({
       readonly kind: 'unlock'
       readonly value?: Uint8Array
@@ -93,7 +93,7 @@ export type HolderMessage =
     } & HolderFields)
   | ({ readonly kind: 'cancel' } & HolderFields)
   /** The session has ended, and the lock stays. */
-  | ({ readonly kind: 'orphan'; readonly handOver?: HandOverTerms } & HolderFields)
+  | ({ readonly kind: 'orphan'; readonly handOver?: HandOverParams } & HolderFields)
   /** Acknowledges an adoption, so that the former holder can release its lock. */
   | ({ readonly kind: 'took' } & HolderFields)
 
@@ -191,14 +191,14 @@ export interface Adopted {
 /**
  * Acknowledgements that let the receiver discard state. No call waits for them, and older releases send none.
  */
-export type Receipt =
+export type Acknowledgement =
   /** The holder has received the denial of its queued request. */
   | { readonly kind: 'heard'; readonly lock: number; readonly ask: number }
   /** Former holder to the adopter's node: the adopted lock has been released. */
   | { readonly kind: 'let-go'; readonly lock: number }
 
 /** A message about one lock between its holder, its master and the directory node. */
-export type LockMessage = DirectoryMessage | HolderMessage | MasterMessage | Receipt
+export type LockMessage = DirectoryMessage | HolderMessage | MasterMessage | Acknowledgement
 
 export const isMode: Check<LockMode> = isOneOf(lockModes)
 export const isValue: Check<Uint8Array> = isBytes(valueBytesMax)
@@ -207,20 +207,20 @@ export const isLabel: Check<string> = isText(labelLengthMax)
 export const isPriority: Check<number> = isUint(priorityMax)
 const number = isUint()
 const isCounter: Check<number> = isUint(counterMax)
-export const wordsLengthMax = 4_096
+export const reasonLengthMax = 4_096
 
-const [terms, optionalTerms]: Shape<Terms> = [
+const [params, optionalParams]: Shape<LockParams> = [
   { mode: isMode, flags: isUint(flagsMax) },
   { range: isRange, priority: isPriority, deadlockMs: number, value: isValue, call: number },
 ]
-export const termShape: Shape<Terms> = [terms, optionalTerms]
+export const paramsShape: Shape<LockParams> = [params, optionalParams]
 
 const holder = { lock: number, takenOver: number, ask: number }
 export const isLockId: Check<LockId> = hasShape<LockId>({ holder: number, lock: number }, {})
 
 const request: Shape<RequestFields> = [
-  { ...holder, ...terms, session: number, sessionLock: number, key: isKey },
-  { ...optionalTerms, owner: isOwner, label: isLabel, parent: number, redeem: isHandOverId },
+  { ...holder, ...params, session: number, sessionLock: number, key: isKey },
+  { ...optionalParams, owner: isOwner, label: isLabel, parent: number, redeem: isHandOverId },
 ]
 const answer = { lock: number, ask: number }
 
@@ -246,13 +246,13 @@ const isMessage = isOpenUnion<LockMessage>({
   retire: [{ key: isKey, counter: isCounter }, {}],
   retired: [{ key: isKey }, {}],
   request,
-  convert: [{ ...holder, ...terms }, optionalTerms],
+  convert: [{ ...holder, ...params }, optionalParams],
   unlock: [
     { ...holder, invalidate: isFlag },
     { value: isValue, ended: isFlag },
   ],
   cancel: [holder, {}],
-  orphan: [holder, { handOver: isHandOverTerms }],
+  orphan: [holder, { handOver: isHandOverParams }],
   took: [holder, {}],
   granted: [
     { ...answer, mode: isMode, valid: isFlag, sequence: number, takenOver: number },
@@ -274,7 +274,7 @@ const isMessage = isOpenUnion<LockMessage>({
     {
       demoted: isFlag,
       held: isHeld,
-      words: isText(wordsLengthMax),
+      words: isText(reasonLengthMax),
       cycle: isCycleSteps,
       wasQueued: isFlag,
       isFull: isFlag,

@@ -20,7 +20,7 @@ import {
 } from '@holdfast/primitives/internal'
 import { nameBytesMax } from '../model/limits.ts'
 import type { LockMode } from '../model/lock-mode.ts'
-import type { LockCounts, LockRange, SupposedRequest, ValueBlock } from '../model/messages.ts'
+import type { HypotheticalRequest, LockCounts, LockRange, ValueBlock } from '../model/messages.ts'
 import { isRange } from '../model/range.ts'
 import { isKey, type ResourceKey } from '../model/resource-key.ts'
 import { isLabel, isMode, isOwner, isPriority, isValue } from './lock-messages.ts'
@@ -28,12 +28,12 @@ import { isLabel, isMode, isOwner, isPriority, isValue } from './lock-messages.t
 /** Locks of one page, and of one answer. */
 export const pageLocksMax = 1_000
 /** An upper bound for the bytes of one answer's locks. A single lock may exceed it. */
-export const toldBytesMax = 40_000
+export const replyBytesMax = 40_000
 /** The length of each of the two lists of blockers in a lock's details. */
 export const namesMax = 64
 
 /** Chooses locks. All given fields must match. */
-export interface AskedFilter {
+export interface QueryFilter {
   readonly key?: ResourceKey
   /** Also the resources below that key. */
   readonly below?: boolean
@@ -43,7 +43,7 @@ export interface AskedFilter {
   readonly contended?: boolean
   readonly search?: string
   readonly details: boolean
-  readonly inTheWayOf?: SupposedRequest
+  readonly inTheWayOf?: HypotheticalRequest
 }
 
 export type Queue = 'granted' | 'converting' | 'waiting'
@@ -65,25 +65,25 @@ export interface LockFacts {
   readonly parent?: number
 }
 
-export interface ToldLock extends LockFacts {
+export interface LockInfo extends LockFacts {
   readonly key: ResourceKey
   readonly holder: NodeId
   readonly session: number
   readonly lock: number
   readonly forMs: Millis
   readonly position?: number
-  readonly details?: ToldDetails
+  readonly details?: LockInfoDetails
 }
 
-export interface ToldDetails extends LockCounts {
+export interface LockInfoDetails extends LockCounts {
   readonly value: ValueBlock
-  readonly blockedBy: readonly ToldName[]
+  readonly blockedBy: readonly LockInfoRef[]
   readonly moreBlockedBy: boolean
-  readonly blocks: readonly ToldName[]
+  readonly blocks: readonly LockInfoRef[]
   readonly moreBlocks: boolean
 }
 
-export interface ToldName {
+export interface LockInfoRef {
   readonly holder: NodeId
   readonly session: number
   readonly lock: number
@@ -96,7 +96,7 @@ export type QueryMessage =
   | {
       readonly kind: 'query-ask'
       readonly ask: number
-      readonly filter: AskedFilter
+      readonly filter: QueryFilter
       /** The scan to continue. Absent: start at the first lock. */
       readonly scan?: number
       readonly limit: number
@@ -104,7 +104,7 @@ export type QueryMessage =
   | {
       readonly kind: 'query-told'
       readonly ask: number
-      readonly locks: readonly ToldLock[]
+      readonly locks: readonly LockInfo[]
       /**
        * The id with which to continue the scan, if there may be more locks. Each reply has a new id, valid
        * once.
@@ -121,12 +121,12 @@ export type QueryMessage =
 const number = isUint()
 const queue = isWord<Queue>({ granted: true, converting: true, waiting: true })
 
-export const isSupposedRequest: Check<SupposedRequest> = hasShape<SupposedRequest>(
+export const isHypotheticalRequest: Check<HypotheticalRequest> = hasShape<HypotheticalRequest>(
   { mode: isMode },
   { range: isRange, owner: isOwner, anyOrder: isFlag },
 )
 
-const isFilter = hasShape<AskedFilter>(
+const isFilter = hasShape<QueryFilter>(
   { details: isFlag },
   {
     key: isKey,
@@ -136,16 +136,16 @@ const isFilter = hasShape<AskedFilter>(
     lock: number,
     contended: isFlag,
     search: isText(nameBytesMax),
-    inTheWayOf: isSupposedRequest,
+    inTheWayOf: isHypotheticalRequest,
   },
 )
 
-const isName = hasShape<ToldName>(
+const isName = hasShape<LockInfoRef>(
   { holder: number, session: number, lock: number, queue, mode: isMode, forMs: number },
   {},
 )
 
-const isDetails = hasShape<ToldDetails>(
+const isDetails = hasShape<LockInfoDetails>(
   {
     value: hasShape<ValueBlock>({ bytes: isValue, sequence: number, valid: isFlag }, {}),
     granted: number,
@@ -161,7 +161,7 @@ const isDetails = hasShape<ToldDetails>(
   {},
 )
 
-const isTold = hasShape<ToldLock>(
+const isLockInfo = hasShape<LockInfo>(
   {
     key: isKey,
     holder: number,
@@ -193,7 +193,7 @@ const isLimit: Check<number> = (value) => value !== 0 && isUint(pageLocksMax)(va
 const isMessage = isOpenUnion<QueryMessage>({
   'query-ask': [{ ask: number, filter: isFilter, limit: isLimit }, { scan: number }],
   'query-told': [
-    { ask: number, locks: isListOf(isTold, pageLocksMax) },
+    { ask: number, locks: isListOf(isLockInfo, pageLocksMax) },
     { scan: number, gone: isFlag, partial: isFlag },
   ],
   'purge-ask': [{ ask: number }, { space: isText(nameBytesMax) }],

@@ -15,14 +15,14 @@ import {
   isUint,
 } from '@holdfast/primitives/internal'
 import { flagsMax } from '../model/flags.ts'
-import { type HandOverTerms, isHandOverTerms } from '../model/hand-over.ts'
+import { type HandOverParams, isHandOverParams } from '../model/hand-over.ts'
 import type { LockId } from '../model/lock-id.ts'
 import type { LockMode } from '../model/lock-mode.ts'
 import type { LockRange, ValueBlock } from '../model/messages.ts'
 import { isRange } from '../model/range.ts'
 import { isKey, type ResourceKey } from '../model/resource-key.ts'
 import type { Route } from '../model/route.ts'
-import type { Terms } from '../model/terms.ts'
+import type { LockParams } from '../model/terms.ts'
 import type { Mastery } from '../model/view.ts'
 import {
   isLabel,
@@ -31,7 +31,7 @@ import {
   isOwner,
   isPriority,
   isValue,
-  termShape,
+  paramsShape,
 } from './lock-messages.ts'
 
 /** A piece of lock state that one node sends to another after a view change. */
@@ -63,7 +63,7 @@ export type TransferRecord =
       readonly demoted?: boolean
       readonly unlock?: UnlockInFlight
       readonly orphan?: boolean
-      readonly handOver?: HandOverTerms
+      readonly handOver?: HandOverParams
       /** The former lock that this lock has adopted. Its holder may not know that, and report it too. */
       readonly adopted?: LockId
       /** For an orphan that its master has inherited: its adopter. */
@@ -141,7 +141,7 @@ export interface WriterName {
 
 export type LockRecord = Extract<TransferRecord, { readonly kind: 'lock' }>
 
-export interface QueuedRecord extends Terms {
+export interface QueuedRecord extends LockParams {
   readonly order: number
   /** How long the holder has known that the call is queued. The call keeps its age. */
   readonly waitedMs: number
@@ -187,11 +187,11 @@ export function entryFor(
 export const valueWritersMax = 64
 
 const number = isUint()
-const [terms, optionalTerms] = termShape
+const [params, optionalParams] = paramsShape
 
 const isQueued = hasShape<QueuedRecord>(
-  { ...terms, order: number, waitedMs: number },
-  optionalTerms,
+  { ...params, order: number, waitedMs: number },
+  optionalParams,
 )
 
 const isConversion = hasShape<ConversionInFlight>(
@@ -242,7 +242,7 @@ const isRecord = isOpenUnion<TransferRecord>({
       demoted: isFlag,
       unlock: isUnlock,
       orphan: isFlag,
-      handOver: isHandOverTerms,
+      handOver: isHandOverParams,
       adopted: isLockId,
       partner: isLockId,
       value: isValueBlock,

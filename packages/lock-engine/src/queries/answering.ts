@@ -3,35 +3,35 @@ import type { Instant, NodeId } from '@holdfast/primitives'
 import type { MasterCopy, Resource } from '../master/resource.ts'
 import { internalSession } from '../model/lock-id.ts'
 import {
-  type AskedFilter,
+  type LockInfo,
+  type QueryFilter,
   type QueryMessage,
-  type ToldLock,
-  toldBytesMax,
+  replyBytesMax,
 } from '../protocol/query-messages.ts'
 import type { ClusterView, Services } from '../services/services.ts'
-import { isChosen, type LocksHere } from './locks-here.ts'
+import { isChosen, type MasteredLocks } from './locks-here.ts'
 import { Scan, Scans } from './scans.ts'
-import { sizeOf, tellLock } from './told-lock.ts'
+import { describeLock, sizeOf } from './told-lock.ts'
 
-type Ask = Extract<QueryMessage, { readonly kind: 'query-ask' }>
+type QueryRequest = Extract<QueryMessage, { readonly kind: 'query-ask' }>
 
 /** Maximum queued requests. A further one is answered as if its scan had been dropped. */
-const asksMax = 1_024
+const requestsMax = 1_024
 
 /**
  * Finding a lock costs one visit. Describing it and sending it to the session costs one more per this many
  * bytes.
  */
-const bytesPerLook = 8
+const bytesPerVisit = 8
 
-export class Answering {
+export class QueryResponder {
   readonly #engine: Services & ClusterView
-  readonly #locks: LocksHere
+  readonly #locks: MasteredLocks
   readonly #scans: Scans
-  #asks: { readonly from: NodeId; readonly ask: Ask }[] = []
+  #requests: { readonly from: NodeId; readonly ask: QueryRequest }[] = []
   #left = 0
 
-  constructor(engine: Services & ClusterView, locks: LocksHere) {
+  constructor(engine: Services & ClusterView, locks: MasteredLocks) {
     this.#engine = engine
     this.#locks = locks
     this.#left = engine.limits.queryLookMax
@@ -40,7 +40,7 @@ export class Answering {
 
   /** A view change drops all requests and scans. */
   install(): void {
-    this.#asks = []
+    this.#requests = []
     this.#scans.clear()
   }
 
@@ -48,42 +48,42 @@ export class Answering {
   tick(): void {
     const { queryLookMax } = this.#engine.limits
     this.#left = Math.min(queryLookMax, this.#left + queryLookMax)
-    this.#goOn()
+    this.#proceed()
   }
 
   deadline(): Instant | undefined {
-    return this.#asks.length === 0 ? undefined : this.#engine.now
+    return this.#requests.length === 0 ? undefined : this.#engine.now
   }
 
-  onAsk(from: NodeId, ask: Ask): void {
-    if (this.#asks.length >= asksMax) this.#giveUp(from, ask)
-    else this.#asks.push({ from, ask })
-    this.#goOn()
+  onAsk(from: NodeId, ask: QueryRequest): void {
+    if (this.#requests.length >= requestsMax) this.#giveUp(from, ask)
+    else this.#requests.push({ from, ask })
+    this.#proceed()
   }
 
   /** Serves queued requests while budget remains. */
-  #goOn(): void {
+  #proceed(): void {
     while (this.#left > 0) {
-      const next = this.#asks.shift()
+      const next = this.#requests.shift()
       if (next === undefined) return
       this.#answer(next.from, next.ask)
     }
   }
 
-  #giveUp(to: NodeId, { ask }: Ask): void {
+  #giveUp(to: NodeId, { ask }: QueryRequest): void {
     this.#engine.send(to, { kind: 'query-told', ask, locks: [], gone: true })
   }
 
-  #answer(to: NodeId, ask: Ask): void {
+  #answer(to: NodeId, ask: QueryRequest): void {
     const scan =
       ask.scan === undefined ? new Scan(this.#locks, ask.filter) : this.#scans.take(ask.scan)
     if (scan === undefined) {
       this.#giveUp(to, ask)
       return
     }
-    const { locks, isOver } = this.#tell(scan, ask.limit)
+    const { locks, isOver } = this.#collectPage(scan, ask.limit)
     // Charged only now, so that a reply, once started, is as full as possible.
-    for (const told of locks) this.#left -= sizeOf(told) / bytesPerLook
+    for (const info of locks) this.#left -= sizeOf(info) / bytesPerVisit
     this.#engine.send(to, {
       kind: 'query-told',
       ask: ask.ask,
@@ -93,12 +93,12 @@ export class Answering {
     })
   }
 
-  #tell(
+  #collectPage(
     scan: Scan,
     locksMax: number,
-  ): { readonly locks: readonly ToldLock[]; readonly isOver: boolean } {
-    const locks: ToldLock[] = []
-    const places = new Places()
+  ): { readonly locks: readonly LockInfo[]; readonly isOver: boolean } {
+    const locks: LockInfo[] = []
+    const positions = new QueuePositions()
     let bytes = 0
     while (locks.length < locksMax && this.#left > 0) {
       const { value: found, done } = scan.next()
@@ -106,28 +106,28 @@ export class Answering {
       this.#left -= 1
       const copy = found === undefined ? undefined : this.#locks.findAgain(found)
       if (copy === undefined || !isAskedFor(copy, scan.filter)) continue
-      const told = this.#tellOne(copy, scan.filter, places)
-      bytes += sizeOf(told)
-      if (locks.length > 0 && bytes > toldBytesMax) {
+      const info = this.#describeOne(copy, scan.filter, positions)
+      bytes += sizeOf(info)
+      if (locks.length > 0 && bytes > replyBytesMax) {
         scan.putBack(copy)
         break
       }
-      locks.push(told)
+      locks.push(info)
     }
     return { locks, isOver: false }
   }
 
-  #tellOne(copy: MasterCopy, { details }: AskedFilter, places: Places): ToldLock {
+  #describeOne(copy: MasterCopy, { details }: QueryFilter, positions: QueuePositions): LockInfo {
     const { now } = this.#engine
-    const position = places.of(copy)
-    if (!details) return tellLock(copy, { now, position })
+    const position = positions.of(copy)
+    if (!details) return describeLock(copy, { now, position })
     // The details of a lock cost up to one visit per lock on its resource.
     this.#left -= copy.resource.size
-    return tellLock(copy, { now, position, masters: this.#locks.masters })
+    return describeLock(copy, { now, position, masters: this.#locks.masters })
   }
 }
 
-function isAskedFor(copy: MasterCopy, filter: AskedFilter): boolean {
+function isAskedFor(copy: MasterCopy, filter: QueryFilter): boolean {
   const { holder, session, lock } = filter
   if (copy.session === internalSession || !isChosen(copy.resource, filter)) return false
   if (holder !== undefined && copy.holder !== holder) return false
@@ -136,26 +136,26 @@ function isAskedFor(copy: MasterCopy, filter: AskedFilter): boolean {
 }
 
 /** The positions of locks in their queues. Counts a resource once, because nothing changes during an answer. */
-class Places {
+class QueuePositions {
   readonly #known = new Map<Resource, ReadonlyMap<MasterCopy, number>>()
 
   of(copy: MasterCopy): number | undefined {
     if (copy.queue === 'granted') return undefined
     const { resource } = copy
-    const known = this.#known.get(resource) ?? placesIn(resource)
+    const known = this.#known.get(resource) ?? positionsIn(resource)
     this.#known.set(resource, known)
     return known.get(copy)
   }
 }
 
-function placesIn({ converting, waiting }: Resource): ReadonlyMap<MasterCopy, number> {
-  const places = new Map<MasterCopy, number>()
+function positionsIn({ converting, waiting }: Resource): ReadonlyMap<MasterCopy, number> {
+  const positions = new Map<MasterCopy, number>()
   for (const queue of [converting, waiting]) {
-    let place = 0
+    let position = 0
     for (const copy of queue) {
-      places.set(copy, place)
-      place += 1
+      positions.set(copy, position)
+      position += 1
     }
   }
-  return places
+  return positions
 }

@@ -3,26 +3,26 @@
 import type { NodeId } from '@holdfast/primitives'
 import { type LockReport, refusalOf } from '../model/messages.ts'
 import { rootOf } from '../model/resource-key.ts'
-import type { QueryMessage, ToldLock } from '../protocol/query-messages.ts'
+import type { LockInfo, QueryMessage } from '../protocol/query-messages.ts'
 import type { ClusterView, Services } from '../services/services.ts'
 import { reportOf } from './lock-report.ts'
 import type { NodeNames } from './node-names.ts'
 import {
+  type Cursor,
   changedSince,
-  type Place,
+  encodeCursor,
+  type ParsedQuery,
   type QueryCall,
   readQuery,
-  type Wanted,
-  writePlace,
 } from './query-call.ts'
 import { sizeOf } from './told-lock.ts'
 
-type Told = Extract<QueryMessage, { readonly kind: 'query-told' }>
+type Reply = Extract<QueryMessage, { readonly kind: 'query-told' }>
 
 interface Pending {
   readonly session: number
   readonly call: QueryCall
-  readonly wanted: Wanted
+  readonly wanted: ParsedQuery
   readonly locks: LockReport[]
   /** An upper bound for the size of these locks. */
   bytes: number
@@ -40,12 +40,12 @@ const endless =
   'a node answers again and again that it has found nothing yet: query the others by name'
 const scanGone = 'the node has given this scan up, or it was gone on with before: begin again'
 
-export class Asking {
+export class QueryRequester {
   readonly #engine: Services & ClusterView
   readonly #names: NodeNames
   readonly #pending = new Map<number, Pending>()
   #members: readonly NodeId[] = []
-  #asks = 0
+  #lastRequestId = 0
 
   constructor(engine: Services & ClusterView, names: NodeNames) {
     this.#engine = engine
@@ -95,8 +95,8 @@ export class Asking {
   }
 
   #refuse({ session, call }: Pick<Pending, 'session' | 'call'>, reason: string): void {
-    const mayPass = reason === changedSince || reason === scanGone
-    this.#engine.event(session, refusalOf(call, reason, mayPass ? 'changed' : undefined))
+    const isRetryable = reason === changedSince || reason === scanGone
+    this.#engine.event(session, refusalOf(call, reason, isRetryable ? 'changed' : undefined))
   }
 
   /** The first member with that id or a higher one. */
@@ -105,8 +105,8 @@ export class Asking {
   }
 
   #ask(pending: Pending, scan: number): void {
-    this.#asks += 1
-    const ask = this.#asks
+    this.#lastRequestId += 1
+    const ask = this.#lastRequestId
     const { member, wanted, locks } = pending
     this.#pending.set(ask, pending)
     this.#engine.send(member, {
@@ -118,7 +118,7 @@ export class Asking {
     })
   }
 
-  onTold(from: NodeId, { ask, locks, scan, gone, partial }: Told): void {
+  onReply(from: NodeId, { ask, locks, scan, gone, partial }: Reply): void {
     const pending = this.#pending.get(ask)
     if (pending === undefined || pending.member !== from) return
     this.#pending.delete(ask)
@@ -131,27 +131,27 @@ export class Asking {
       this.#refuse(pending, endless)
       return
     }
-    const room = pending.wanted.limit - pending.locks.length
-    for (const told of locks.slice(0, room)) {
-      pending.locks.push(this.#report(from, told))
-      pending.bytes += sizeOf(told)
+    const capacity = pending.wanted.limit - pending.locks.length
+    for (const info of locks.slice(0, capacity)) {
+      pending.locks.push(this.#report(from, info))
+      pending.bytes += sizeOf(info)
     }
     if (partial === true) pending.partial = true
-    this.#goOn(pending, this.#nextPlace(pending, scan))
+    this.#proceed(pending, this.#nextCursor(pending, scan))
   }
 
-  #nextPlace({ member, wanted }: Pending, scan: number | undefined): Place | undefined {
+  #nextCursor({ member, wanted }: Pending, scan: number | undefined): Cursor | undefined {
     if (scan !== undefined) return { member, scan }
     if (wanted.isHere) return undefined
     const next = this.#memberFrom(member + 1)
     return next === undefined ? undefined : { member: next, scan: 0 }
   }
 
-  #goOn(pending: Pending, place: Place | undefined): void {
+  #proceed(pending: Pending, cursor: Cursor | undefined): void {
     const { session, call, wanted, locks, partial } = pending
-    if (place !== undefined && locks.length < wanted.limit && pending.bytes < pageBytes) {
-      pending.member = place.member
-      this.#ask(pending, place.scan)
+    if (cursor !== undefined && locks.length < wanted.limit && pending.bytes < pageBytes) {
+      pending.member = cursor.member
+      this.#ask(pending, cursor.scan)
       return
     }
     const { epoch } = this.#engine.view
@@ -159,14 +159,14 @@ export class Asking {
       kind: 'report',
       call: call.call,
       locks,
-      ...(place === undefined ? {} : { next: writePlace(epoch, place) }),
+      ...(cursor === undefined ? {} : { next: encodeCursor(epoch, cursor) }),
       ...(partial ? { partial } : {}),
     })
   }
 
-  #report(from: NodeId, told: ToldLock): LockReport {
+  #report(from: NodeId, info: LockInfo): LockReport {
     const master = this.#names.nameOf(from)
-    const directory = this.#names.nameOf(this.#engine.directoryOf(rootOf(told.key)))
-    return reportOf(told, { master, directory }, this.#names)
+    const directory = this.#names.nameOf(this.#engine.directoryOf(rootOf(info.key)))
+    return reportOf(info, { master, directory }, this.#names)
   }
 }

@@ -1,23 +1,23 @@
 import type { NodeName } from '@holdfast/primitives'
 import type { LockDetails, LockName, LockReport } from '../model/messages.ts'
-import { ownRange } from '../model/range.ts'
+import { copyRange } from '../model/range.ts'
 import { nameOf } from '../model/resource-key.ts'
-import { ownBytes } from '../model/value-block.ts'
-import type { ToldDetails, ToldLock, ToldName } from '../protocol/query-messages.ts'
+import { copyBytes } from '../model/value-block.ts'
+import type { LockInfo, LockInfoDetails, LockInfoRef } from '../protocol/query-messages.ts'
 import type { NodeNames } from './node-names.ts'
 
 /** Turns a lock as its master sent it into the report for a session. */
 export function reportOf(
-  told: ToldLock,
+  info: LockInfo,
   where: { readonly master: NodeName; readonly directory: NodeName },
   names: NodeNames,
 ): LockReport {
-  const { key, holder, session, details, range, wantedRange, ...facts } = told
+  const { key, holder, session, details, range, wantedRange, ...facts } = info
   return {
     ...facts,
     ...where,
-    ...(range === undefined ? {} : { range: ownRange(range) }),
-    ...(wantedRange === undefined ? {} : { wantedRange: ownRange(wantedRange) }),
+    ...(range === undefined ? {} : { range: copyRange(range) }),
+    ...(wantedRange === undefined ? {} : { wantedRange: copyRange(wantedRange) }),
     resource: nameOf(key),
     node: names.nameOf(holder),
     session: String(session),
@@ -25,10 +25,10 @@ export function reportOf(
   }
 }
 
-function detailsOf(details: ToldDetails, names: NodeNames): LockDetails {
+function detailsOf(details: LockInfoDetails, names: NodeNames): LockDetails {
   const { value, blockedBy, blocks, moreBlockedBy, moreBlocks, ...counts } = details
   return {
-    value: { ...value, bytes: ownBytes(value.bytes) },
+    value: { ...value, bytes: copyBytes(value.bytes) },
     counts,
     blockedBy: blockedBy.map((one) => lockName(one, names)),
     blocks: blocks.map((one) => lockName(one, names)),
@@ -37,6 +37,6 @@ function detailsOf(details: ToldDetails, names: NodeNames): LockDetails {
   }
 }
 
-function lockName({ holder, session, ...facts }: ToldName, names: NodeNames): LockName {
+function lockName({ holder, session, ...facts }: LockInfoRef, names: NodeNames): LockName {
   return { ...facts, node: names.nameOf(holder), session: String(session) }
 }

@@ -1,12 +1,12 @@
 import type { LoneReader } from '../lone/lone-reader.ts'
-import { locksInTheWay } from '../master/blockers.ts'
+import { blockersOfRequest } from '../master/blockers.ts'
 import type { MasterTable } from '../master/master-table.ts'
 import type { MasterCopy, Resource } from '../master/resource.ts'
 import { hasInName, nameOf, type ResourceKey } from '../model/resource-key.ts'
-import type { AskedFilter } from '../protocol/query-messages.ts'
+import type { QueryFilter } from '../protocol/query-messages.ts'
 
 /** Iterates over all locks that this node masters, in full or in compact (lone) form. */
-export class LocksHere {
+export class MasteredLocks {
   /** The table that has the details of a lock. */
   readonly masters: MasterTable
   readonly #lone: LoneReader
@@ -26,7 +26,7 @@ export class LocksHere {
    * Finds locks, tolerating concurrent changes: one that exists throughout is yielded exactly once. Yields
    * `undefined` for a step without a result. Omits adopted orphans.
    */
-  *find(filter: AskedFilter): Generator<MasterCopy | undefined, void> {
+  *find(filter: QueryFilter): Generator<MasterCopy | undefined, void> {
     for (const copy of this.findWithUnlisted(filter)) {
       yield copy !== undefined && this.isListed(copy) ? copy : undefined
     }
@@ -37,12 +37,12 @@ export class LocksHere {
     return !this.masters.adoptions.isAdopted(copy)
   }
 
-  *findWithUnlisted(filter: AskedFilter): Generator<MasterCopy | undefined, void> {
+  *findWithUnlisted(filter: QueryFilter): Generator<MasterCopy | undefined, void> {
     const { key, below, inTheWayOf } = filter
     const { trees } = this.masters
     if (key !== undefined && inTheWayOf !== undefined) {
       const resource = trees.get(key) ?? this.#lone.copyAt(key)?.resource
-      if (resource !== undefined) yield* locksInTheWay(resource, inTheWayOf)
+      if (resource !== undefined) yield* blockersOfRequest(resource, inTheWayOf)
       return
     }
     if (key !== undefined) {
@@ -51,11 +51,11 @@ export class LocksHere {
       if (below === true) yield* this.#copiesBelow(key)
       return
     }
-    const isChoosy = filter.contended === true || filter.search !== undefined
-    yield* isChoosy ? this.#findChosen(filter) : this.#findAll(filter)
+    const isSelective = filter.contended === true || filter.search !== undefined
+    yield* isSelective ? this.#findChosen(filter) : this.#findAll(filter)
   }
 
-  *#findAll(filter: AskedFilter): Generator<MasterCopy | undefined, void> {
+  *#findAll(filter: QueryFilter): Generator<MasterCopy | undefined, void> {
     const { holder } = filter
     // An unfolded lone lock gets a new copy. So leave out copies that are newer than this search.
     const newest = this.masters.trees.newestSerial
@@ -76,7 +76,7 @@ export class LocksHere {
    * Reads lone locks first, because one may be unfolded meanwhile. Does not snapshot them, so an abandoned
    * scan costs little.
    */
-  *#findChosen(filter: AskedFilter): Generator<MasterCopy | undefined, void> {
+  *#findChosen(filter: QueryFilter): Generator<MasterCopy | undefined, void> {
     const seen = new Set<string>()
     for (const copy of filter.contended === true ? [] : this.#lone.search(filter.search ?? '')) {
       if (copy !== undefined) seen.add(idOf(copy))
@@ -106,7 +106,7 @@ export class LocksHere {
 }
 
 /** True when the resource matches `contended` and `search`. */
-export function isChosen(resource: Resource, { contended, search }: AskedFilter): boolean {
+export function isChosen(resource: Resource, { contended, search }: QueryFilter): boolean {
   if (contended === true && resource.waiting.size + resource.converting.size === 0) return false
   return search === undefined || hasInName(nameOf(resource.key), search)
 }

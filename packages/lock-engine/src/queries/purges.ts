@@ -13,8 +13,8 @@ import type { QueryMessage } from '../protocol/query-messages.ts'
 import type { ClusterView, Services } from '../services/services.ts'
 
 export type PurgeCall = Extract<EngineCall, { readonly kind: 'purge' }>
-type Ask = Extract<QueryMessage, { readonly kind: 'purge-ask' }>
-type Told = Extract<QueryMessage, { readonly kind: 'purge-told' }>
+type PurgeRequest = Extract<QueryMessage, { readonly kind: 'purge-ask' }>
+type Reply = Extract<QueryMessage, { readonly kind: 'purge-told' }>
 
 interface Pending {
   readonly session: number
@@ -30,10 +30,10 @@ export class Purges {
   readonly #engine: Services & ClusterView
   readonly #calls: SessionCalls
   readonly #pending = new Map<number, Pending>()
-  #asks = 0
+  #lastRequestId = 0
   /** The purged orphans of this node that are not gone yet, and the answers that wait for them. */
-  readonly #going = new Set<HeldLock>()
-  #answers: { readonly to: NodeId; readonly told: Told }[] = []
+  readonly #releasing = new Set<HeldLock>()
+  #answers: { readonly to: NodeId; readonly reply: Reply }[] = []
 
   constructor(engine: Services & ClusterView, calls: SessionCalls) {
     this.#engine = engine
@@ -59,8 +59,8 @@ export class Purges {
     const { purgesMax } = this.#engine.limits
     const members = this.#engine.view.members.map(({ id }) => id)
     const asked = node === undefined ? members : members.filter((id) => id === node)
-    const fault = spaceFault(space)
-    if (fault !== undefined) this.#engine.event(session, refusalOf(call, fault))
+    const error = spaceError(space)
+    if (error !== undefined) this.#engine.event(session, refusalOf(call, error))
     else if (asked.length === 0) {
       const reason = `node ${node} is no member, so it holds no orphans: list the locks to see which node holds them`
       this.#engine.event(session, refusalOf(call, reason))
@@ -68,8 +68,8 @@ export class Purges {
       const reason = `this node makes ${purgesMax} purges already: try again later`
       this.#engine.event(session, refusalOf(call, reason))
     } else {
-      this.#asks += 1
-      const ask = this.#asks
+      this.#lastRequestId += 1
+      const ask = this.#lastRequestId
       this.#pending.set(ask, { session, call, waitsFor: new Set(asked), count: 0 })
       for (const to of asked) {
         this.#engine.send(to, { kind: 'purge-ask', ask, ...(space === undefined ? {} : { space }) })
@@ -77,25 +77,25 @@ export class Purges {
     }
   }
 
-  onAsk(from: NodeId, { ask, space }: Ask): void {
+  onAsk(from: NodeId, { ask, space }: PurgeRequest): void {
     const { left, count } = this.#calls.purge(space)
-    for (const lock of left) this.#going.add(lock)
-    this.#answers.push({ to: from, told: { kind: 'purge-told', ask, count } })
+    for (const lock of left) this.#releasing.add(lock)
+    this.#answers.push({ to: from, reply: { kind: 'purge-told', ask, count } })
     this.#answerIfGone()
   }
 
   /** The master of a lock has answered, or the lock is gone. */
   onAnswered(lock: HeldLock): void {
-    if (this.#going.size === 0 || isGrantedOrPending(lock)) return
-    if (this.#going.delete(lock)) this.#answerIfGone()
+    if (this.#releasing.size === 0 || isGrantedOrPending(lock)) return
+    if (this.#releasing.delete(lock)) this.#answerIfGone()
   }
 
   #answerIfGone(): void {
-    if (this.#going.size > 0) return
-    for (const { to, told } of this.#answers.splice(0)) this.#engine.send(to, told)
+    if (this.#releasing.size > 0) return
+    for (const { to, reply } of this.#answers.splice(0)) this.#engine.send(to, reply)
   }
 
-  onTold(from: NodeId, { ask, count }: Told): void {
+  onReply(from: NodeId, { ask, count }: Reply): void {
     const pending = this.#pending.get(ask)
     if (pending?.waitsFor.delete(from) !== true) return
     pending.count += count
@@ -106,7 +106,7 @@ export class Purges {
   }
 }
 
-function spaceFault(space: string | undefined): string | undefined {
+function spaceError(space: string | undefined): string | undefined {
   if (space === undefined || (space.length > 0 && space.length <= nameBytesMax)) return undefined
   return `a lockspace name has 1 to ${nameBytesMax} bytes`
 }

@@ -13,9 +13,9 @@ import type { HeldLock } from '../holder/lock.ts'
 import type { SessionCalls } from '../holder/session-calls.ts'
 import type { QueryMessage } from '../protocol/query-messages.ts'
 import type { ClusterView, Services } from '../services/services.ts'
-import { Answering } from './answering.ts'
-import { Asking } from './asking.ts'
-import type { LocksHere } from './locks-here.ts'
+import { QueryResponder } from './answering.ts'
+import { QueryRequester } from './asking.ts'
+import type { MasteredLocks } from './locks-here.ts'
 import { NodeNames } from './node-names.ts'
 import { type PurgeCall, Purges } from './purges.ts'
 import type { QueryCall } from './query-call.ts'
@@ -23,34 +23,34 @@ import type { QueryCall } from './query-call.ts'
 export class Queries {
   readonly #engine: Services & ClusterView
   readonly #names = new NodeNames()
-  readonly #answering: Answering
-  readonly #asking: Asking
+  readonly #responder: QueryResponder
+  readonly #requester: QueryRequester
   readonly #purges: Purges
 
-  constructor(engine: Services & ClusterView, locks: LocksHere, calls: SessionCalls) {
+  constructor(engine: Services & ClusterView, locks: MasteredLocks, calls: SessionCalls) {
     this.#engine = engine
-    this.#answering = new Answering(engine, locks)
-    this.#asking = new Asking(engine, this.#names)
+    this.#responder = new QueryResponder(engine, locks)
+    this.#requester = new QueryRequester(engine, this.#names)
     this.#purges = new Purges(engine, calls)
   }
 
   install(): void {
     this.#names.install(this.#engine.view)
-    this.#answering.install()
-    this.#asking.install()
+    this.#responder.install()
+    this.#requester.install()
     this.#purges.install()
   }
 
   tick(): void {
-    this.#answering.tick()
+    this.#responder.tick()
   }
 
   deadline(): Instant | undefined {
-    return this.#answering.deadline()
+    return this.#responder.deadline()
   }
 
   call(session: number, call: QueryCall | PurgeCall): void {
-    if (call.kind === 'query') this.#asking.call(session, call)
+    if (call.kind === 'query') this.#requester.call(session, call)
     else this.#purges.call(session, call)
   }
 
@@ -59,7 +59,7 @@ export class Queries {
   }
 
   sessionEnded(session: number): void {
-    this.#asking.sessionEnded(session)
+    this.#requester.sessionEnded(session)
     this.#purges.sessionEnded(session)
   }
 
@@ -67,16 +67,16 @@ export class Queries {
   onMessage(from: NodeId, message: QueryMessage): void {
     switch (message.kind) {
       case 'query-ask':
-        this.#answering.onAsk(from, message)
+        this.#responder.onAsk(from, message)
         break
       case 'query-told':
-        this.#asking.onTold(from, message)
+        this.#requester.onReply(from, message)
         break
       case 'purge-ask':
         this.#purges.onAsk(from, message)
         break
       case 'purge-told':
-        this.#purges.onTold(from, message)
+        this.#purges.onReply(from, message)
         break
       default:
         unreachable(message)

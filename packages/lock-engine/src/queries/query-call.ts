@@ -5,33 +5,37 @@ import { defined } from '@holdfast/primitives/internal'
 import { nameBytesMax } from '../model/limits.ts'
 import type { EngineCall, LockFilter } from '../model/messages.ts'
 import { isKey, keyOfPath } from '../model/resource-key.ts'
-import { type AskedFilter, isSupposedRequest, pageLocksMax } from '../protocol/query-messages.ts'
+import {
+  isHypotheticalRequest,
+  pageLocksMax,
+  type QueryFilter,
+} from '../protocol/query-messages.ts'
 import type { NodeNames } from './node-names.ts'
 
 export type QueryCall = Extract<EngineCall, { readonly kind: 'query' }>
 
 /** Where a page begins: at a member, and there at a scan, or at the first lock (scan 0). */
-export interface Place {
+export interface Cursor {
   readonly member: NodeId
   readonly scan: number
 }
 
-export interface Wanted {
+export interface ParsedQuery {
   /** True when only this node is asked. */
   readonly isHere: boolean
-  readonly filter: AskedFilter
+  readonly filter: QueryFilter
   /** Absent: at the first member. */
-  readonly after?: Place
+  readonly after?: Cursor
   readonly limit: number
 }
 
 /** The cursor includes the epoch, because a query can continue only in the epoch in which it began. */
-export function writePlace(epoch: Epoch, { member, scan }: Place): string {
+export function encodeCursor(epoch: Epoch, { member, scan }: Cursor): string {
   return `${epoch}-${member}-${scan}`
 }
 
 /** Returns the parsed query, or an error message. */
-export function readQuery(call: QueryCall, epoch: Epoch, names: NodeNames): Wanted | string {
+export function readQuery(call: QueryCall, epoch: Epoch, names: NodeNames): ParsedQuery | string {
   const { scope, filter = {}, after, limit = pageLocksMax } = call
   const isHere = scope !== 'cluster'
   if (isHere && call.filter !== undefined) {
@@ -44,71 +48,79 @@ export function readQuery(call: QueryCall, epoch: Epoch, names: NodeNames): Want
   if (typeof asked === 'string' || after === undefined) {
     return typeof asked === 'string' ? asked : { isHere, filter: asked, limit }
   }
-  const place = readPlace(after, epoch)
-  return typeof place === 'string' ? place : { isHere, filter: asked, after: place, limit }
+  const cursor = decodeCursor(after, epoch)
+  return typeof cursor === 'string' ? cursor : { isHere, filter: asked, after: cursor, limit }
 }
 
 export const changedSince = 'the cluster has changed since this query began: begin again'
 
-function readPlace(after: string, epoch: Epoch): Place | string {
+function decodeCursor(after: string, epoch: Epoch): Cursor | string {
   const [, began, member, scan] = /^(\d{1,15})-(\d{1,15})-(\d{1,15})$/.exec(after) ?? []
   if (began === undefined) return '`after` is not the `next` of a report'
   if (Number(began) !== epoch) return changedSince
   return { member: Number(member), scan: Number(scan) }
 }
 
-function readFilter(filter: LockFilter, names: NodeNames): AskedFilter | string {
+function readFilter(filter: LockFilter, names: NodeNames): QueryFilter | string {
   const { resource, below = false, session, lock, node, details = false } = filter
   const key = resource === undefined ? undefined : keyOfPath(resource)
   if (key !== undefined && !isKey(key)) return '`resource` has a bad name: names are 1 to 255 bytes'
   if (key === undefined && below) return '`below` says what else to tell: give the `resource`'
-  const whose: Whose | string = session === undefined ? {} : readSession(session)
-  if (typeof whose === 'string') return whose
-  const fault = holderFault(filter, whose, names) ?? requestFault(filter) ?? searchFault(filter)
-  if (fault !== undefined) return fault
-  const holder = names.idOf(node ?? whose.node ?? '')
-  const asked = { key, below: below || undefined, holder, session: whose.number, lock, details }
+  const sessionRef: SessionRef | string = session === undefined ? {} : readSession(session)
+  if (typeof sessionRef === 'string') return sessionRef
+  const error =
+    holderError(filter, sessionRef, names) ?? requestError(filter) ?? searchError(filter)
+  if (error !== undefined) return error
+  const holder = names.idOf(node ?? sessionRef.node ?? '')
+  const asked = {
+    key,
+    below: below || undefined,
+    holder,
+    session: sessionRef.number,
+    lock,
+    details,
+  }
   const { contended, search, inTheWayOf } = filter
-  return defined<AskedFilter>({ ...asked, contended, search, inTheWayOf })
+  return defined<QueryFilter>({ ...asked, contended, search, inTheWayOf })
 }
 
-function searchFault({ search = '' }: LockFilter): string | undefined {
+function searchError({ search = '' }: LockFilter): string | undefined {
   return search.length > nameBytesMax ? `\`search\` has at most ${nameBytesMax} bytes` : undefined
 }
 
-function requestFault({ inTheWayOf, resource, below }: LockFilter): string | undefined {
+function requestError({ inTheWayOf, resource, below }: LockFilter): string | undefined {
   if (inTheWayOf === undefined) return undefined
   if (resource === undefined || below === true) {
     return '`inTheWayOf` is for one resource: give the `resource`, and leave out `below`'
   }
-  if (isSupposedRequest(inTheWayOf)) return undefined
+  if (isHypotheticalRequest(inTheWayOf)) return undefined
   return '`inTheWayOf` has a mode, a range or an owner that no request can have'
 }
 
-function holderFault(
+function holderError(
   { session, lock, node }: LockFilter,
-  whose: Whose,
+  sessionRef: SessionRef,
   names: NodeNames,
 ): string | undefined {
   if (lock !== undefined && session === undefined) {
     return '`lock` is the number that a session gave it: say which `session`'
   }
-  for (const name of [node, whose.node]) {
+  for (const name of [node, sessionRef.node]) {
     if (name !== undefined && names.idOf(name) === undefined) {
       return `no node ${name} is or was a member of the cluster while this one was`
     }
   }
-  const differ = node !== undefined && whose.node !== undefined && node !== whose.node
+  const differ = node !== undefined && sessionRef.node !== undefined && node !== sessionRef.node
   return differ ? `session ${session} is not on node ${node}` : undefined
 }
 
-interface Whose {
+interface SessionRef {
   readonly node?: string
   readonly number?: number
 }
 
 /** `n1/3`, or `3`. */
-function readSession(text: string): Whose | string {
+function readSession(text: string): SessionRef | string {
   const [, node, digits] = /^(?:(.*)\/)?(\d{1,15})$/s.exec(text) ?? []
   if (digits === undefined) return `session ${text} is not named as \`opened\` names one: n1/3`
   return { ...(node === undefined ? {} : { node }), number: Number(digits) }

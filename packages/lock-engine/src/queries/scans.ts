@@ -1,23 +1,23 @@
 import type { MasterCopy } from '../master/resource.ts'
-import type { AskedFilter } from '../protocol/query-messages.ts'
-import type { LocksHere } from './locks-here.ts'
+import type { QueryFilter } from '../protocol/query-messages.ts'
+import type { MasteredLocks } from './locks-here.ts'
 
 /** A search for locks that another node reads page by page. */
 export class Scan {
-  readonly filter: AskedFilter
-  readonly #looks: Iterator<MasterCopy | undefined>
+  readonly filter: QueryFilter
+  readonly #iterator: Iterator<MasterCopy | undefined>
   /** A lock that did not fit in the last reply. */
   #held: MasterCopy | undefined
 
-  constructor(locks: LocksHere, filter: AskedFilter) {
+  constructor(locks: MasteredLocks, filter: QueryFilter) {
     this.filter = filter
-    this.#looks = locks.find(filter)
+    this.#iterator = locks.find(filter)
   }
 
   /** Yields `undefined` for a step that found no lock. */
   next(): IteratorResult<MasterCopy | undefined, void> {
     const value = this.#held
-    if (value === undefined) return this.#looks.next()
+    if (value === undefined) return this.#iterator.next()
     this.#held = undefined
     return { value, done: false }
   }

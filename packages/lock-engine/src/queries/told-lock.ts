@@ -10,10 +10,10 @@ import { flag, has } from '../model/flags.ts'
 import type { LockMode } from '../model/lock-mode.ts'
 import {
   type LockFacts,
+  type LockInfo,
+  type LockInfoDetails,
+  type LockInfoRef,
   namesMax,
-  type ToldDetails,
-  type ToldLock,
-  type ToldName,
 } from '../protocol/query-messages.ts'
 import { wholeMs } from '../services/lock-times.ts'
 
@@ -39,7 +39,7 @@ export function factsOf(copy: MasterCopy): LockFacts {
   })
 }
 
-export interface TellOptions {
+export interface DescribeOptions {
   readonly now: Instant
   /** The lock's position in its queue, from 0; `undefined` when granted. */
   readonly position: number | undefined
@@ -47,7 +47,10 @@ export interface TellOptions {
   readonly masters?: MasterTable
 }
 
-export function tellLock(copy: MasterCopy, { now, position, masters }: TellOptions): ToldLock {
+export function describeLock(
+  copy: MasterCopy,
+  { now, position, masters }: DescribeOptions,
+): LockInfo {
   const { resource, holder, session, sessionLock, since } = copy
   return {
     key: resource.key,
@@ -61,7 +64,7 @@ export function tellLock(copy: MasterCopy, { now, position, masters }: TellOptio
   }
 }
 
-function detailsOf(copy: MasterCopy, masters: MasterTable, now: Instant): ToldDetails {
+function detailsOf(copy: MasterCopy, masters: MasterTable, now: Instant): LockInfoDetails {
   const { resource } = copy
   const { bytes, sequence, valid } = resource.value
   const before = firstNames(blockersOf(copy), now)
@@ -100,8 +103,8 @@ function* blockedBy(copy: MasterCopy): Iterable<Named> {
 function firstNames(
   all: Iterable<Named>,
   now: Instant,
-): { readonly names: readonly ToldName[]; readonly more: boolean } {
-  const names: ToldName[] = []
+): { readonly names: readonly LockInfoRef[]; readonly more: boolean } {
+  const names: LockInfoRef[] = []
   for (const { copy, mode } of all) {
     if (names.length === namesMax) return { names, more: true }
     const { holder, session, sessionLock, queue, since } = copy
@@ -112,7 +115,7 @@ function firstNames(
 }
 
 /** An upper bound for the lock's bytes in a message. A number counts 9 bytes. */
-export function sizeOf({ key, owner = '', label = '', details }: ToldLock): number {
+export function sizeOf({ key, owner = '', label = '', details }: LockInfo): number {
   const own = 300 + 2 * key.length + 3 * (owner.length + label.length)
   if (details === undefined) return own
   const { value, blockedBy: before, blocks } = details

@@ -63,12 +63,12 @@ function accept(
 ): MasterCopy | undefined {
   if ((record.granted ?? record.queued) === undefined) return undefined
   const reported = copyOf(tables, record)
-  const rivals = rivalsOf(rebuilt, newCopy(rebuilt.resource, from, record, 0), record).filter(
+  const conflicts = conflictsOf(rebuilt, newCopy(rebuilt.resource, from, record, 0), record).filter(
     (one) => one !== reported,
   )
   // The former holder may not know of the adoption, and still report the orphan. Both are the same lock.
-  const former = wasOrphan === true ? rivals.find(isOrphan) : undefined
-  if (rivals.some((one) => one !== former)) return undefined
+  const former = wasOrphan === true ? conflicts.find(isOrphan) : undefined
+  if (conflicts.some((one) => one !== former)) return undefined
   const adopted = former
     ? { holder: former.holder, lock: former.lock }
     : reported?.survival?.adopted?.from
@@ -85,7 +85,7 @@ function accept(
 /**
  * The locks that conflict with this one even under the most favourable outcome of the conversions in flight.
  */
-function rivalsOf(
+function conflictsOf(
   { resource, locks }: RebuiltResource,
   copy: MasterCopy,
   record: LockRecord,
@@ -94,13 +94,13 @@ function rivalsOf(
   if (granted === undefined || unlock !== undefined || !resource.isBlocked(copy, granted, range))
     return []
   const others = [...resource.copies()].filter((other) => !haveSameOwner(copy, other))
-  const rivals = claimsOf(record, conversion).map((own) =>
+  const conflicts = claimsOf(record, conversion).map((own) =>
     others.filter(
       (other) =>
         !claimsOf(other, locks.get(other)?.conversion).some((claim) => mayCoexist(own, claim)),
     ),
   )
-  return rivals.sort((a, b) => a.length - b.length)[0] ?? []
+  return conflicts.sort((a, b) => a.length - b.length)[0] ?? []
 }
 
 function claimsOf(

@@ -12,7 +12,7 @@
  */
 import type { NodeId } from '@holdfast/primitives'
 import { defined, isToken } from '@holdfast/primitives/internal'
-import { newLockFault, widestAttributes } from '../holder/check-call.ts'
+import { newLockError, widestAttributes } from '../holder/check-call.ts'
 import { type HeldLock, noValue } from '../holder/lock.ts'
 import { newLock } from '../holder/new-lock.ts'
 import type { SessionLocks } from '../holder/registry.ts'
@@ -27,7 +27,7 @@ import {
   showKey,
 } from '../model/resource-key.ts'
 import { type LedgerEntry, type LedgerPlace, ledgerNumberMax } from '../model/route.ts'
-import { ownBytes } from '../model/value-block.ts'
+import { copyBytes } from '../model/value-block.ts'
 import type { Reclaim, ReclaimAnswer } from '../protocol/route-messages.ts'
 import type { Job } from '../services/long-work.ts'
 import { lockRecord } from '../takeover/lock-records.ts'
@@ -35,10 +35,10 @@ import { overlaps } from './overlap.ts'
 import type { ReclaimTables } from './tables.ts'
 
 /** State carried over from the replies that redirected a reclaim. */
-type Way = Pick<Reclaim, 'takenOver' | 'isRefuted' | 'counter'>
+type Redirect = Pick<Reclaim, 'takenOver' | 'isRefuted' | 'counter'>
 
 /** Creating a holder's record costs about as much as visiting this many queue entries. */
-const looksPerEntry = 48
+const visitsPerEntry = 48
 
 export class HolderReclaims {
   readonly #tables: ReclaimTables
@@ -63,7 +63,7 @@ export class HolderReclaims {
   take(session: number, entries: readonly LedgerEntry[], places: readonly LedgerPlace[]): void {
     const locks = this.#replaying(session)
     if (locks === undefined) return
-    this.#tables.countLooks(entries.length * looksPerEntry)
+    this.#tables.countVisits(entries.length * visitsPerEntry)
     for (const entry of entries) {
       const lock = this.#hold(session, locks, entry)
       if (typeof lock === 'string') this.#fail(session, `lock ${entry.lock} of the ledger: ${lock}`)
@@ -94,7 +94,7 @@ export class HolderReclaims {
     const locks = this.#tables.holders.registry.sessions.get(session)
     const lock = locks && this.#hold(session, locks, entry)
     if (typeof lock !== 'object') return undefined
-    this.#ask(lock)
+    this.#sendReclaim(lock)
     return lock
   }
 
@@ -108,17 +108,17 @@ export class HolderReclaims {
       adopted,
       value,
       noted = value,
-      ...terms
+      ...params
     } = entry
-    const call = { ...terms, kind: 'request', call: 0, noQueue: false, useValue: false } as const
+    const call = { ...params, kind: 'request', call: 0, noQueue: false, useValue: false } as const
     const parent = entry.parent === undefined ? undefined : locks.locks.get(entry.parent)
     const key =
       parent === undefined ? keyOfPath(entry.resource) : keyBelow(parent.key, entry.resource.name)
     const attributes = this.#tables.attributesOf(key)
-    const fault =
-      entryFault(entry, locks, key) ??
-      newLockFault({ call, parent, attributes: widestAttributes }, false)
-    if (fault !== undefined) return fault
+    const error =
+      entryError(entry, locks, key) ??
+      newLockError({ call, parent, attributes: widestAttributes }, false)
+    if (error !== undefined) return error
     lone.unfoldKey(rootOf(key))
     const [number, tree] = [holders.registry.nextNumber(), holders.registry.treeFor(rootOf(key))]
     const lock = newLock({ call, session, number, key, tree, parent, attributes })
@@ -129,7 +129,7 @@ export class HolderReclaims {
     lock.grantedAt = Math.floor(now - Math.min(heldMs, ledgerNumberMax))
     lock.grantedCall = grantedCall
     lock.isReclaiming = true
-    const block = value && { ...value, bytes: ownBytes(value.bytes) }
+    const block = value && { ...value, bytes: copyBytes(value.bytes) }
     lock.value =
       noted === undefined
         ? noValue
@@ -147,7 +147,7 @@ export class HolderReclaims {
     // A repeated request for a free name was granted here at once, so no master has to answer for it.
     const unanswered = new Set([...locks.locks.values()].filter(({ isReclaiming }) => isReclaiming))
     this.#unanswered.set(session, unanswered)
-    this.#tables.begin(this.#askAll(session, unanswered))
+    this.#tables.begin(this.#sendReclaims(session, unanswered))
   }
 
   /**
@@ -155,7 +155,7 @@ export class HolderReclaims {
    */
   install(): void {
     for (const [session, locks] of this.#unanswered)
-      this.#tables.later(this.#askAll(session, locks))
+      this.#tables.later(this.#sendReclaims(session, locks))
   }
 
   /** The session has ended or migrated again. */
@@ -163,18 +163,18 @@ export class HolderReclaims {
     this.#unanswered.delete(session)
   }
 
-  *#askAll(session: number, locks: ReadonlySet<HeldLock>): Job {
+  *#sendReclaims(session: number, locks: ReadonlySet<HeldLock>): Job {
     const { epoch } = this.#tables.view
     this.#endIfDone(session)
     for (const lock of locks) {
       if (this.#tables.view.epoch !== epoch || !this.#unanswered.has(session)) return
-      this.#ask(lock)
-      this.#tables.countLooks(looksPerEntry)
+      this.#sendReclaim(lock)
+      this.#tables.countVisits(visitsPerEntry)
       yield
     }
   }
 
-  #ask(lock: HeldLock, to?: NodeId, way: Way = {}): void {
+  #sendReclaim(lock: HeldLock, to?: NodeId, redirect: Redirect = {}): void {
     const { holders, masters, view, now } = this.#tables
     const { pending, tree } = lock
     lock.attemptCount += 1
@@ -187,9 +187,9 @@ export class HolderReclaims {
       record: lockRecord(lock, holders.registry.routeOf(lock), now),
       converts: pending?.kind === 'convert' ? pending.call : undefined,
       wasOrphan: this.#formerOrphans.has(lock) || undefined,
-      ...way,
+      ...redirect,
     })
-    const isHere = masters.masteryOf(tree.key) !== undefined && way.isRefuted !== true
+    const isHere = masters.masteryOf(tree.key) !== undefined && redirect.isRefuted !== true
     this.#tables.send(to ?? (isHere ? view.self : this.#tables.directoryOf(tree.key)), message)
   }
 
@@ -198,9 +198,12 @@ export class HolderReclaims {
     const lock = holders.registry.locks.get(answer.lock)
     if (lock?.isReclaiming !== true || !holders.getsEvents(lock.session)) return
     if (answer.kind === 'reclaim-at')
-      this.#ask(lock, answer.master, { takenOver: answer.takenOver, counter: answer.counter ?? 0 })
+      this.#sendReclaim(lock, answer.master, {
+        takenOver: answer.takenOver,
+        counter: answer.counter ?? 0,
+      })
     else if (answer.kind === 'reclaim-not-here')
-      this.#ask(lock, undefined, { isRefuted: true, counter: answer.counter ?? 0 })
+      this.#sendReclaim(lock, undefined, { isRefuted: true, counter: answer.counter ?? 0 })
     else if (
       answer.kind === 'reclaim-gone' &&
       lock.granted !== undefined &&
@@ -230,7 +233,7 @@ export class HolderReclaims {
 }
 
 /** The checks on a ledger entry that request validation does not cover. */
-function entryFault(
+function entryError(
   { lock, value, noted, token = 0n }: LedgerEntry,
   { locks, lone }: SessionLocks,
   key: ResourceKey,

@@ -17,7 +17,7 @@ import { neverWaits } from '../model/conversion.ts'
 import { traits } from '../model/flags.ts'
 import { canWriteValue } from '../model/lock-mode.ts'
 import { isSame } from '../model/range.ts'
-import type { Terms } from '../model/terms.ts'
+import type { LockParams } from '../model/terms.ts'
 import type { Reclaim, Reclaimed } from '../protocol/route-messages.ts'
 import type { LockRecord } from '../protocol/transfer.ts'
 import type { ReclaimTables } from './tables.ts'
@@ -29,12 +29,15 @@ export function reclaimInOpenTree(tables: ReclaimTables, from: NodeId, reclaim: 
     tables.send(from, { kind: 'reclaim-gone', lock: record.lock })
     return
   }
-  const isHeard = record.granted !== undefined
+  const clientKnowsGrant = record.granted !== undefined
   rebind(tables, copy, from, record)
-  if (isHeard) tables.masters.adoptions.onTook(copy)
+  if (clientKnowsGrant) tables.masters.adoptions.onTook(copy)
   tables.send(
     from,
-    reclaimed(copy, isHeard ? { held: heldOf(copy), adopted: copy.survival?.adopted?.from } : {}),
+    reclaimed(
+      copy,
+      clientKnowsGrant ? { held: heldOf(copy), adopted: copy.survival?.adopted?.from } : {},
+    ),
   )
   // A blocking notification may have been lost with the previous node, and the deadlock search knew the lock
   // under another party.
@@ -97,7 +100,11 @@ function applyLostDownConversions(
     resource.value =
       value?.sequence === known ? value : { ...resource.value, sequence: known, valid: false }
   }
-  convertDown(tables, copy, defined<Terms>({ mode, range, flags: flags & traits, priority, call }))
+  convertDown(
+    tables,
+    copy,
+    defined<LockParams>({ mode, range, flags: flags & traits, priority, call }),
+  )
 }
 
 /** Rebinds the copy to its new holder. The lock keeps its queue position, token and age. */
@@ -109,8 +116,8 @@ export function rebind(
 ): void {
   const { resource } = copy
   // A stranded lock is not indexed for blocking callbacks, so reinsert it.
-  const isDeaf = isStranded(copy) && copy.placed && copy.queue === 'granted'
-  if (isDeaf) resource.remove(copy)
+  const needsReinsert = isStranded(copy) && copy.placed && copy.queue === 'granted'
+  if (needsReinsert) resource.remove(copy)
   masters.copies.delete(copy)
   noteSurvival(copy, { stranded: false })
   copy.holder = holder
@@ -120,7 +127,7 @@ export function rebind(
   copy.grantedAttempt = copy.grantedCall > (record.call ?? 0) ? record.ask : 0
   copy.version = resource.tree.nextVersion()
   masters.copies.add(copy)
-  if (isDeaf) resource.insert(copy)
+  if (needsReinsert) resource.insert(copy)
 }
 
 export function reclaimed(

@@ -7,7 +7,7 @@
  * serialize such calls (C5 in `moves.md`), except those before 0.2.0. The original outcome is then unknown,
  * so the session must end.
  */
-import { writerFault } from '../holder/check-call.ts'
+import { writerError } from '../holder/check-call.ts'
 import type { HeldLock } from '../holder/lock.ts'
 import { atOrBelow } from '../holder/subtree.ts'
 import type { LockCall } from '../model/messages.ts'
@@ -21,5 +21,5 @@ export function overlaps(lock: HeldLock, call: LockCall): boolean {
   if (call.subtree === 'below') return below.some(({ sessionLock }) => sessionLock > call.call)
   if (below.some(({ granted }) => granted === undefined)) return true
   const writes = call.value !== undefined || call.invalidate === true
-  return writes && call.orphan !== true && writerFault(lock) !== undefined
+  return writes && call.orphan !== true && writerError(lock) !== undefined
 }

@@ -17,7 +17,7 @@ import { sweep } from './sweep.ts'
 import type { ReclaimTables } from './tables.ts'
 
 /** Unfolding and dropping a lock costs about as much as visiting this many queue entries. */
-const looksPerLock = 48
+const visitsPerLock = 48
 
 export class Reclaims {
   readonly holder: HolderReclaims
@@ -67,7 +67,7 @@ export class Reclaims {
         lone.unfoldOne(session, lock)
         const held = entry.locks.get(lock)
         if (held !== undefined) this.#forgetLock(held)
-        this.#tables.countLooks(looksPerLock)
+        this.#tables.countVisits(visitsPerLock)
         yield
       }
     }

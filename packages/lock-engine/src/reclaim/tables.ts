@@ -2,7 +2,7 @@
 import type { LoneLocks } from '../lone/lone-locks.ts'
 import type { MasterServices } from '../master/master-services.ts'
 import type { CurrentTakeovers } from '../takeover/current-takeovers.ts'
-import type { LeftOrphans } from '../takeover/left-orphans.ts'
+import type { InheritedOrphans } from '../takeover/left-orphans.ts'
 import type { LockTables } from '../takeover/lock-tables.ts'
 import type { MasterTakeover } from '../takeover/master-takeover.ts'
 
@@ -24,7 +24,7 @@ export interface ReclaimTables extends LockTables, MasterServices {
   readonly takeover: {
     readonly current: CurrentTakeovers
     readonly master: MasterTakeover
-    readonly orphans: LeftOrphans
+    readonly orphans: InheritedOrphans
   }
   /** Runs a long job in chunks, starting in the next turn. */
   later(job: Iterator<unknown>): void

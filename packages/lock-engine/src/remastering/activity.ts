@@ -99,7 +99,7 @@ export class Activity {
   /** Trees that other nodes used in this period. */
   readonly #touched = new Set<Tree>()
   /** Recently moved trees, and when their cooldown ends. Earliest first. */
-  readonly #rests = new Map<ResourceKey, Instant>()
+  readonly #cooldowns = new Map<ResourceKey, Instant>()
   #weights: ReadonlyMap<NodeId, number> = new Map()
   #candidates: readonly Candidate[] = []
   /** Busy trees that only their directory nodes use, and when they may be proposed. */
@@ -122,12 +122,12 @@ export class Activity {
     this.#candidates = candidatesOf(view)
     this.#weights = new Map(this.#candidates.map(({ id, weight }) => [id, weight]))
     this.#isLeaving = members.some(({ id, eligible }) => id === self && !eligible)
-    this.#endRests(now)
+    this.#expireCooldowns(now)
     for (const move of notes.map(moveIn)) {
       if (move === undefined) continue
       this.forget(move.key)
-      this.#rests.delete(move.key)
-      this.#rests.set(move.key, now + this.#tuning.restMs)
+      this.#cooldowns.delete(move.key)
+      this.#cooldowns.set(move.key, now + this.#tuning.restMs)
     }
   }
 
@@ -223,13 +223,13 @@ export class Activity {
   #earlyMoves(now: Instant, interest: InterestIn): readonly Move[] {
     if (this.#early.size === 0 || now < this.#earlyAt) return []
     const { movesMax, locksMax } = this.#tuning
-    this.#endRests(now)
+    this.#expireCooldowns(now)
     const trees = this.#isLeaving ? [] : [...this.#early].slice(0, movesMax)
     this.#early.clear()
     this.#earlyAt = now + earlyPauseMs
     return trees.flatMap((tree) => {
       const { key, lastUser: to } = tree
-      const isDue = !this.#rests.has(key) && this.#isUsedByDirectory(tree)
+      const isDue = !this.#cooldowns.has(key) && this.#isUsedByDirectory(tree)
       const found = isDue ? interest(key, locksMax) : undefined
       return found?.soleHolder === to ? [{ key, from: this.#self, to }] : []
     })
@@ -238,7 +238,7 @@ export class Activity {
   /** Call this at the end of a period. Returns the trees that should move, up to `movesMax`. */
   propose(now: Instant, interest: InterestIn): readonly Move[] {
     if (this.#periodEnds === undefined || now < this.#periodEnds) return []
-    this.#endRests(now)
+    this.#expireCooldowns(now)
     const moves = this.#isLeaving ? [] : this.#moves(interest)
     const { periodMs } = this.#tuning
     this.#period += 1 + Math.floor((now - this.#periodEnds) / periodMs)
@@ -252,14 +252,14 @@ export class Activity {
     const moves: Move[] = []
     for (const tree of this.#touched) {
       if (moves.length >= this.#tuning.movesMax) break
-      const to = this.#isRipe(tree) ? this.#betterMaster(tree, interest) : undefined
+      const to = this.#mayMove(tree) ? this.#betterMaster(tree, interest) : undefined
       if (to !== undefined) moves.push({ key: tree.key, from: this.#self, to })
     }
     return moves
   }
 
-  #isRipe(tree: Tree): boolean {
-    return tree.since < this.#period && !this.#rests.has(tree.key)
+  #mayMove(tree: Tree): boolean {
+    return tree.since < this.#period && !this.#cooldowns.has(tree.key)
   }
 
   #betterMaster(tree: Tree, interest: InterestIn): NodeId | undefined {
@@ -290,10 +290,10 @@ export class Activity {
     return busiest
   }
 
-  #endRests(now: Instant): void {
-    for (const [key, until] of this.#rests) {
+  #expireCooldowns(now: Instant): void {
+    for (const [key, until] of this.#cooldowns) {
       if (until > now) return
-      this.#rests.delete(key)
+      this.#cooldowns.delete(key)
     }
   }
 

@@ -81,7 +81,7 @@ const notify: Word<boolean> = {
 
 const useValue = flagOff('use-value', 'reads or writes the value block (VALBLK)')
 
-const grantTerms: Fields<GrantTerms> = {
+const grantParams: Fields<GrantTerms> = {
   range: named('range', rangeKind, 'a part of the resource, both ends included'),
   noQueue: flagOff('no-queue', 'does not wait: the call ends as `denied` (NOQUEUE)'),
   tellHolders: flag(
@@ -122,7 +122,7 @@ const request: Fields<FieldsOf<'request'>> = {
   lock: newLock,
   resource,
   mode: mode(3),
-  ...grantTerms,
+  ...grantParams,
   useValue,
   notify,
   expedite: flag('expedite', 'grants an NL lock past all queues (EXPEDITE)'),
@@ -155,7 +155,7 @@ const adopt: Fields<FieldsOf<'adopt'>> = {
 const convert: Fields<FieldsOf<'convert'>> = {
   lock: ownLock,
   mode: mode(2),
-  ...grantTerms,
+  ...grantParams,
   queueFair: flagOff('queue-fair', 'waits behind other conversions (QUECVT)'),
   demote: flag(
     'demote',
@@ -240,10 +240,10 @@ const leaveSpace: Fields<FieldsOf<'leave-space'>> = {
   },
 }
 
-type CallWords = { readonly [Name in CallKind]: Fields<FieldsOf<Name>> }
+type CallSyntax = { readonly [Name in CallKind]: Fields<FieldsOf<Name>> }
 
 /** The parameters of each call. A new call or field without an entry fails to compile. */
-export const callWords: CallWords = {
+export const callSyntax: CallSyntax = {
   request,
   adopt,
   convert,

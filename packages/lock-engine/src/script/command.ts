@@ -1,4 +1,4 @@
-import { type CallKind, callWords } from './call-words.ts'
+import { type CallKind, callSyntax } from './call-words.ts'
 import { type EventTable, type EventWords, eventTable, wordsOfEvent } from './event-words.ts'
 import { Fault } from './fault.ts'
 import { carrierOf, outcomeKind, type Subject, subjectKind } from './heard.ts'
@@ -38,7 +38,7 @@ export function meaningOf({ word, fields }: Command, given: Given, names: Names)
   return { kind: word, ...assemble<object>(fields as Fields<object>, given, names) }
 }
 
-const callAbouts: Readonly<Record<CallKind, string>> = {
+const callDescriptions: Readonly<Record<CallKind, string>> = {
   request: 'requests a new lock',
   adopt: 'adopts an orphan with this name and mode',
   convert: 'changes the mode or the range of a granted lock',
@@ -50,11 +50,11 @@ const callAbouts: Readonly<Record<CallKind, string>> = {
 }
 
 /** The calls on locks and lockspaces. */
-export const callCommands: readonly Command[] = (Object.keys(callWords) as CallKind[]).map(
+export const callCommands: readonly Command[] = (Object.keys(callSyntax) as CallKind[]).map(
   (word) => ({
     word,
-    about: callAbouts[word],
-    fields: callWords[word] as AnyFields,
+    about: callDescriptions[word],
+    fields: callSyntax[word] as AnyFields,
     isOfSession: true,
   }),
 )

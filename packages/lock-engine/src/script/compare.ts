@@ -69,13 +69,13 @@ function isLeftOut(word: string, heard: string): boolean {
 }
 
 /** These fields are sentences, so a substring match suffices. */
-const PARTLY: readonly string[] = ['reason', 'detail']
+const SUBSTRING_FIELDS: readonly string[] = ['reason', 'detail']
 
 function isWordMet(word: string, expected: string, heard: string | undefined): boolean {
   if (expected === 'any') return heard !== undefined
   if (expected === 'none') return heard === undefined
   // An event leaves out a switch that is off.
   if (expected === 'no' && heard === undefined) return true
-  if (PARTLY.includes(word)) return heard?.includes(expected) === true
+  if (SUBSTRING_FIELDS.includes(word)) return heard?.includes(expected) === true
   return heard === expected
 }

@@ -14,7 +14,7 @@ import {
   valueKind,
   wholeKind,
 } from './kind.ts'
-import { inLineWords } from './line-words.ts'
+import { formatReason } from './line-words.ts'
 import { type Fields, named, type Word, wordsOf } from './word.ts'
 
 type EventKind = Exclude<EngineEvent['kind'], 'report' | 'inherited' | 'continued' | 'queued'>
@@ -85,7 +85,7 @@ const numbers = (word: string, about: string): Word<readonly number[]> => ({
 
 const reasonWord: Word<string> = named(
   'reason',
-  { ...textKind('TEXT', 'a text'), write: inLineWords },
+  { ...textKind('TEXT', 'a text'), write: formatReason },
   'the reason; `expect` needs only a part of it',
 )
 const modeWord = { word: 'mode', kind: modeKind }
@@ -182,17 +182,17 @@ export function wordsOfEvent({ fields }: EventWords): readonly Word<unknown>[] {
 }
 
 /** A field of an event: its parameter definition and its value. */
-export interface Said {
+export interface EventValue {
   readonly word: Word<unknown>
   readonly value: unknown
 }
 
-export function saidIn(fields: AnyEventFields, event: object): readonly Said[] {
+export function valuesIn(fields: AnyEventFields, event: object): readonly EventValue[] {
   const values = event as Readonly<Record<string, unknown>>
   return Object.entries(fields).flatMap(([name, field]) => {
     const value = values[name]
     if (value === undefined) return []
-    if ('fields' in field) return saidIn(field.fields, value as object)
+    if ('fields' in field) return valuesIn(field.fields, value as object)
     if (!('sides' in field)) return [{ word: field, value }]
     return field.sides
       .map(({ word, of }) => ({ word, value: of(value as never) }))

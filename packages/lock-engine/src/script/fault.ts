@@ -4,7 +4,7 @@ import { PlainError } from '@holdfast/primitives/internal'
 export class Fault extends PlainError {
   override readonly name = 'Fault'
   /** The offending token; `undefined` if the error concerns the whole line. */
-  readonly word: FaultyWord | undefined
+  readonly word: SourceToken | undefined
 
   constructor(sentence: string, options: FaultOptions = {}) {
     super(sentence, options)
@@ -19,17 +19,17 @@ export class Fault extends PlainError {
 
 /** The offending token, and the error's cause. */
 export interface FaultOptions extends ErrorOptions {
-  readonly word?: FaultyWord | undefined
+  readonly word?: SourceToken | undefined
 }
 
-export interface FaultyWord {
+export interface SourceToken {
   readonly text: string
   /** The token's offset in the line, in characters from 0. Absent in JSON. */
   readonly at?: number
 }
 
 /** The line, with carets under the offending token. */
-export function pointAt(line: string, { text, at }: FaultyWord): string | undefined {
+export function pointAt(line: string, { text, at }: SourceToken): string | undefined {
   if (at === undefined) return undefined
   return `  ${line}\n  ${' '.repeat(at)}${'^'.repeat(Math.max(1, text.length))}`
 }

@@ -1,5 +1,5 @@
 /** Prepares the events that a script's sessions receive for printing and matching. */
-import { type EventTable, type EventWords, type Said, saidIn } from './event-words.ts'
+import { type EventTable, type EventValue, type EventWords, valuesIn } from './event-words.ts'
 import { type Kind, oneOf } from './kind.ts'
 import type { Names } from './names.ts'
 import { quoted } from './typed-words.ts'
@@ -32,7 +32,7 @@ export interface Heard<Event = object> {
   /** The stream within which the event is ordered: one for replies, and one per kind of callback. */
   readonly stream: string
   readonly event: Event
-  readonly said: readonly Said[]
+  readonly said: readonly EventValue[]
   /** The names of locks at the time of the event. */
   readonly names: Names
 }
@@ -54,7 +54,12 @@ export function hear<Event extends AnyEvent>(
   const words = table[event.kind]
   if (words === undefined) throw new TypeError(`there are no words for ${event.kind}`)
   const outcome = event.outcome ?? event.kind
-  return { ...heard, outcome, stream: streamOf(outcome, words), said: saidIn(words.fields, event) }
+  return {
+    ...heard,
+    outcome,
+    stream: streamOf(outcome, words),
+    said: valuesIn(words.fields, event),
+  }
 }
 
 /** The stream of an outcome: `answers`, or one of its own for each kind of callback. */

@@ -20,7 +20,7 @@ export interface Kind<Value> {
   choices?(names: Names): readonly string[]
 }
 
-function wrong(text: string, hint: string): Fault {
+function invalidValue(text: string, hint: string): Fault {
   return new Fault(`"${text}" is not right here: ${hint}`)
 }
 
@@ -38,7 +38,7 @@ export function oneOf<Word extends string>(
       const found = known.find((word) => word.toLowerCase() === text.toLowerCase())
       if (found !== undefined) return found
       const nearest = nearestName(text, known)
-      throw wrong(text, nearest === undefined ? hint : `${hint}; did you mean ${nearest}?`)
+      throw invalidValue(text, nearest === undefined ? hint : `${hint}; did you mean ${nearest}?`)
     },
     write: (value) => value,
     choices: () => known,
@@ -60,7 +60,7 @@ export const switchKind: Kind<boolean> = {
   hint: 'yes or no; the word alone means yes',
   read(text) {
     const isOn = readSwitch(text)
-    if (isOn === undefined) throw wrong(text, switchKind.hint)
+    if (isOn === undefined) throw invalidValue(text, switchKind.hint)
     return isOn
   },
   write: (value) => (value ? 'yes' : 'no'),
@@ -76,7 +76,7 @@ export function wholeKind(form: string, hint = 'a whole number'): Kind<number> {
     read(text) {
       const number = /^\d+$/.test(text) ? Number(text) : Number.NaN
       if (Number.isSafeInteger(number)) return number
-      throw wrong(text, hint)
+      throw invalidValue(text, hint)
     },
     write: String,
     toJson: (value) => value,
@@ -89,7 +89,7 @@ export const bigKind: Kind<bigint> = {
   hint: 'a whole number',
   read(text) {
     if (/^\d+$/.test(text)) return BigInt(text)
-    throw wrong(text, bigKind.hint)
+    throw invalidValue(text, bigKind.hint)
   },
   write: String,
 }
@@ -108,7 +108,7 @@ export const timeKind: Kind<number> = {
   hint: 'a length of time: 500 or 500ms, 2s, 1.5s, 3m, 12h, 30d',
   read(text) {
     const ms = readDuration(text, 'ms')
-    if (ms === undefined) throw wrong(text, timeKind.hint)
+    if (ms === undefined) throw invalidValue(text, timeKind.hint)
     return ms
   },
   write: (value) => `${value}ms`,
@@ -120,9 +120,9 @@ const END = 2n ** 64n - 1n
 /** Reads a range. Throws a `Fault` unless both ends are present and below 2^64. */
 export function readRange(text: string): LockRange {
   const [, from, to] = /^(\d+|0x[\da-f]+)-(\d+|0x[\da-f]+|max)$/i.exec(text) ?? []
-  if (from === undefined || to === undefined) throw wrong(text, rangeKind.hint)
+  if (from === undefined || to === undefined) throw invalidValue(text, rangeKind.hint)
   const range = { start: BigInt(from), end: to.toLowerCase() === 'max' ? END : BigInt(to) }
-  if (range.start > END || range.end > END) throw wrong(text, rangeKind.hint)
+  if (range.start > END || range.end > END) throw invalidValue(text, rangeKind.hint)
   return range
 }
 
@@ -161,7 +161,7 @@ export function textKind(form: string, hint: string): Kind<string> {
 /** A name that the user of the shell gives to a lock or a session. */
 export function readLabel(text: string): string {
   if (/^[a-z][\w.-]{0,31}$/i.test(text)) return text
-  throw wrong(text, 'a name of up to 32 letters, digits and . _ -, beginning with a letter')
+  throw invalidValue(text, 'a name of up to 32 letters, digits and . _ -, beginning with a letter')
 }
 
 /** The value type of references to an existing lock, by name. */

@@ -1,6 +1,6 @@
 import { nearestName } from '@holdfast/primitives/internal'
 import { type Command, wordsAfter } from './command.ts'
-import { Fault, type FaultyWord } from './fault.ts'
+import { Fault, type SourceToken } from './fault.ts'
 import { splitWords, type TypedWord } from './typed-words.ts'
 import { type Given, type GivenWord, isNeeded, type Word } from './word.ts'
 
@@ -48,7 +48,7 @@ export function isPrefix({ text, quotedFrom }: TypedWord): boolean {
 export function commandNamed<Known extends Command>(
   name: string,
   commands: readonly Known[],
-  word?: FaultyWord,
+  word?: SourceToken,
 ): Known {
   const command = commands.find((one) => one.word === name)
   if (command !== undefined) return command
@@ -128,7 +128,7 @@ function readBare(
 export function unknownWord(
   command: Command,
   words: readonly Word<unknown>[],
-  typed: FaultyWord,
+  typed: SourceToken,
 ): Fault {
   const known = words.filter(({ place }) => place === undefined).map(({ word }) => word)
   const [name = ''] = typed.text.split('=')

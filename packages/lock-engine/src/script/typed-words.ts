@@ -23,14 +23,14 @@ export function splitWords(line: string): readonly TypedWord[] {
       continue
     }
     if (line.charAt(at) === '#') return words
-    const { word, end } = readTyped(line, at)
+    const { word, end } = readToken(line, at)
     words.push(word)
     at = end
   }
   return words
 }
 
-function readTyped(line: string, at: number): { readonly word: TypedWord; readonly end: number } {
+function readToken(line: string, at: number): { readonly word: TypedWord; readonly end: number } {
   let text = ''
   let quotedFrom: number | undefined
   let end = at

@@ -1,4 +1,4 @@
-import { Fault, type FaultyWord } from './fault.ts'
+import { Fault, type SourceToken } from './fault.ts'
 import type { Kind } from './kind.ts'
 import type { Names } from './names.ts'
 
@@ -48,7 +48,7 @@ export function wordsOf(fields: AnyFields): readonly Word<unknown>[] {
   const words = Object.values(fields).flatMap((field) =>
     'fields' in field ? wordsOf(field.fields) : [field],
   )
-  return words.toSorted((a, b) => placeOf(a) - placeOf(b))
+  return words.toSorted((a, b) => positionOf(a) - positionOf(b))
 }
 
 /** Pairs each field name with its parameter name. */
@@ -58,7 +58,7 @@ export function namedFields(fields: AnyFields): readonly (readonly [string, stri
   )
 }
 
-function placeOf({ place = Number.POSITIVE_INFINITY }: Word<unknown>): number {
+function positionOf({ place = Number.POSITIVE_INFINITY }: Word<unknown>): number {
   // Named parameters have position Infinity, and Infinity - Infinity would break the sort.
   return Math.min(place, 99)
 }
@@ -67,7 +67,7 @@ function placeOf({ place = Number.POSITIVE_INFINITY }: Word<unknown>): number {
 export type Given = ReadonlyMap<string, GivenWord>
 
 /** An argument: its token and its value. */
-export interface GivenWord extends FaultyWord {
+export interface GivenWord extends SourceToken {
   /** The value as text. */
   readonly value: string
 }

@@ -8,14 +8,14 @@ export type Job<Result = void> = Generator<void, Result>
  * The tables may change between steps, so each step must revalidate its objects first.
  */
 export class LongWork {
-  readonly #portion: number
+  readonly #chunkSize: number
   readonly #jobs: Iterator<unknown>[] = []
   /** The steps left in this turn's budget. */
   #left: number
 
-  constructor(portion: number) {
-    this.#portion = portion
-    this.#left = portion
+  constructor(chunkSize: number) {
+    this.#chunkSize = chunkSize
+    this.#left = chunkSize
   }
 
   get isOver(): boolean {
@@ -24,7 +24,7 @@ export class LongWork {
 
   /** Starts a job immediately. A short one finishes before this returns; others continue in `proceed`. */
   begin(job: Iterator<unknown>): void {
-    if (!this.#advance(job, piecesAtATime)) this.#jobs.push(job)
+    if (!this.#advance(job, stepsAtATime)) this.#jobs.push(job)
   }
 
   /** Queues a job for `proceed` without starting it. */
@@ -38,36 +38,36 @@ export class LongWork {
   }
 
   /** Charges the budget for scanning a long queue, which costs as much as many steps. */
-  spend(looks: number): void {
-    this.#left -= Math.floor(looks / looksPerPiece)
+  spend(visits: number): void {
+    this.#left -= Math.floor(visits / visitsPerStep)
   }
 
   newTurn(): void {
-    this.#left = this.#portion
+    this.#left = this.#chunkSize
   }
 
   /**
    * Runs the jobs round-robin, so that a short one does not wait for a long one. `afterStep` handles a step's
    * effects, so that their cost is charged before the next step.
    */
-  goOn(afterPiece: () => void): void {
+  proceed(afterStep: () => void): void {
     while (this.#left > 0) {
       const job = this.#jobs.shift()
       if (job === undefined) break
-      if (!this.#advance(job, piecesAtATime, afterPiece)) this.#jobs.push(job)
+      if (!this.#advance(job, stepsAtATime, afterStep)) this.#jobs.push(job)
     }
   }
 
   /** Runs some steps of a job. Returns true when it has finished. */
-  #advance(job: Iterator<unknown>, piecesMax: number, afterPiece?: () => void): boolean {
-    for (let pieces = 0; pieces < piecesMax && this.#left > 0; pieces += 1) {
+  #advance(job: Iterator<unknown>, stepsMax: number, afterStep?: () => void): boolean {
+    for (let steps = 0; steps < stepsMax && this.#left > 0; steps += 1) {
       this.#left -= 1
       if (job.next().done === true) return true
-      afterPiece?.()
+      afterStep?.()
     }
     return false
   }
 }
 
-const piecesAtATime = 64
-const looksPerPiece = 16
+const stepsAtATime = 64
+const visitsPerStep = 16

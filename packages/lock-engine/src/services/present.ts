@@ -2,7 +2,10 @@
  * Iterates over a map that may grow meanwhile, and terminates however fast it grows. An entry that exists
  * throughout is yielded exactly once. Entries added later may be yielded too.
  */
-export function* presentIn<Entry>(entries: Iterable<Entry>, size: number): Generator<Entry, void> {
+export function* iterateBounded<Entry>(
+  entries: Iterable<Entry>,
+  size: number,
+): Generator<Entry, void> {
   let left = size
   for (const entry of entries) {
     if (left === 0) return

@@ -13,7 +13,7 @@ export class Proposals {
   #moves: readonly string[] = []
   #wantsTokens = false
   #installedAt: Instant = 0
-  #restsUntil: Instant = 0
+  #cooldownUntil: Instant = 0
 
   constructor(propose: (notes: readonly string[]) => void) {
     this.#propose = propose
@@ -37,16 +37,16 @@ export class Proposals {
     this.#moves = []
     this.#wantsTokens = false
     this.#installedAt = now
-    this.#restsUntil = Number.POSITIVE_INFINITY
+    this.#cooldownUntil = Number.POSITIVE_INFINITY
   }
 
   onOpen(now: Instant): void {
-    this.#restsUntil = now + (now - this.#installedAt)
+    this.#cooldownUntil = now + (now - this.#installedAt)
   }
 
   /** True when the tables have been open for as long as their recovery took. */
-  hasRested(now: Instant): boolean {
-    return now >= this.#restsUntil
+  hasCooledDown(now: Instant): boolean {
+    return now >= this.#cooldownUntil
   }
 
   #proposeAll(): void {

@@ -2,7 +2,7 @@
  * Admission control: limits the number of locks on this node. Under memory pressure the limit drops slightly
  * below the current count, so programs must release some locks before new ones are granted.
  */
-export class Room {
+export class Capacity {
   readonly #limit: number
   #locksMax: number
   #isShort = false
@@ -23,7 +23,7 @@ export class Room {
   }
 
   /** True if the node caches too many idle names. They are then retired immediately, not after `idleMs`. */
-  isCrowdedBy(idleNames: number): boolean {
+  hasTooManyIdle(idleNames: number): boolean {
     return this.#isShort || idleNames > this.#limit
   }
 
@@ -43,7 +43,7 @@ export class Room {
   }
 
   /** An actionable error message if there is no capacity for another lock. */
-  fault(locks: number): string | undefined {
+  error(locks: number): string | undefined {
     if (locks < this.#locksMax) return undefined
     const why = this.#isShort
       ? `the memory of this node is short, and ${locks} locks are in it`

@@ -10,7 +10,7 @@ import type { LockMessage } from '../protocol/lock-messages.ts'
 import type { QueryMessage } from '../protocol/query-messages.ts'
 import type { RouteMessage } from '../protocol/route-messages.ts'
 import type { LockTimes } from './lock-times.ts'
-import type { Room } from './room.ts'
+import type { Capacity } from './room.ts'
 
 /** A message from the engine of one node to that of another. */
 export type EngineMessage = LockMessage | DeadlockMessage | QueryMessage | RouteMessage
@@ -28,7 +28,7 @@ export type EngineFact =
 /** Time, limits, and the functions by which a table sends messages and events. */
 export interface Services {
   readonly limits: EngineLimits
-  readonly room: Room
+  readonly capacity: Capacity
   readonly times: LockTimes
   readonly now: Instant
   /** Runs a long job in chunks, starting immediately. */

@@ -8,12 +8,12 @@ const masterings: readonly SpaceAttributes['mastering'][] = ['directory', 'hash'
 const names = ['valueBytes', 'deadlockMs', 'mastering'] as const
 
 /** Validates requested attributes. Returns an error message or `undefined`. */
-export function attributesFault(asked: Partial<SpaceAttributes>): string | undefined {
+export function attributesError(asked: Partial<SpaceAttributes>): string | undefined {
   const { valueBytes = 0, deadlockMs = 0, mastering = 'directory' } = asked
-  if (!isWhole(valueBytes, valueBytesMax)) {
+  if (!isIntegerUpTo(valueBytes, valueBytesMax)) {
     return `valueBytes is a whole number from 0 to ${valueBytesMax}, not ${valueBytes}`
   }
-  if (!isWhole(deadlockMs, deadlockMsMax)) {
+  if (!isIntegerUpTo(deadlockMs, deadlockMsMax)) {
     return `deadlockMs is a whole number from 0 to ${deadlockMsMax}, not ${deadlockMs}`
   }
   if (!masterings.includes(mastering)) {
@@ -22,7 +22,7 @@ export function attributesFault(asked: Partial<SpaceAttributes>): string | undef
   return undefined
 }
 
-function isWhole(value: number, max: number): boolean {
+function isIntegerUpTo(value: number, max: number): boolean {
   return Number.isInteger(value) && value >= 0 && value <= max
 }
 
@@ -40,10 +40,10 @@ export function differences(
   asked: Partial<SpaceAttributes>,
   actual: SpaceAttributes,
 ): string | undefined {
-  const words = names
+  const messages = names
     .filter((name) => asked[name] !== undefined && asked[name] !== actual[name])
     .map((name) => `${name} is ${actual[name]}, not ${asked[name]}`)
-  return words.length === 0 ? undefined : words.join('; ')
+  return messages.length === 0 ? undefined : messages.join('; ')
 }
 
 /**
@@ -78,6 +78,6 @@ export function decodeAttributes(bytes: Uint8Array): SpaceAttributes | string {
   const mastering = masterings[view.getUint8(7)]
   if (mastering === undefined) return 'its attributes name an unknown mastering'
   const attributes = { valueBytes: view.getUint16(1), deadlockMs: view.getUint32(3), mastering }
-  const fault = attributesFault(attributes)
-  return fault === undefined ? attributes : `its attributes are out of bounds: ${fault}`
+  const error = attributesError(attributes)
+  return error === undefined ? attributes : `its attributes are out of bounds: ${error}`
 }

@@ -2,7 +2,7 @@
 import type { HolderTable } from '../holder/holder-table.ts'
 import type { SessionLocks } from '../holder/registry.ts'
 import type { LoneLocks } from '../lone/lone-locks.ts'
-import { leaveFault } from '../model/leave-fault.ts'
+import { leaveError } from '../model/leave-fault.ts'
 import { modeOf } from '../model/lone-lock.ts'
 import { nameOf } from '../model/resource-key.ts'
 import type { Job } from '../services/long-work.ts'
@@ -31,7 +31,7 @@ export function* discardLocks(
 ): Job<string | undefined> {
   const { holders } = tables
   const entry = holders.registry.sessions.get(session)
-  if (entry === undefined) return leaveFault(force, 0, 0)
+  if (entry === undefined) return leaveError(force, 0, 0)
   const byLevel: number[][] = []
   const pending: number[] = []
   let [all, used] = [0, 0]
@@ -47,8 +47,8 @@ export function* discardLocks(
   }
   // A pending call may be granted at any time, so check these locks and mark them lost without yielding.
   const unused = pending.filter((lock) => !isUsed(entry, lock))
-  const fault = leaveFault(force, all, used + pending.length - unused.length)
-  if (fault !== undefined) return fault
+  const error = leaveError(force, all, used + pending.length - unused.length)
+  if (error !== undefined) return error
   for (const lock of unused.flatMap((number) => entry.locks.get(number) ?? [])) {
     if (holders.getsEvents(session)) holders.calls.markLost(lock)
   }

@@ -2,9 +2,9 @@ import type { EngineEvent } from '../model/messages.ts'
 
 type RecoveryEvent = Extract<EngineEvent, { readonly kind: 'recovery' }>
 /** A `recovery` event without its lockspace. */
-export type LifecycleNews = Pick<RecoveryEvent, 'phase' | 'epoch' | 'members' | 'lost'>
+export type LifecycleEvent = Pick<RecoveryEvent, 'phase' | 'epoch' | 'members' | 'lost'>
 /** The fields of a view that `recovery` events report. */
-export type SpaceView = Omit<LifecycleNews, 'phase'>
+export type SpaceView = Omit<LifecycleEvent, 'phase'>
 
 /**
  * Generates one node's `recovery` events, which let file systems and similar programs follow each view change
@@ -22,37 +22,37 @@ export class Lifecycle {
     return this.#isRunning
   }
 
-  installed({ epoch, members, lost }: SpaceView): LifecycleNews {
+  installed({ epoch, members, lost }: SpaceView): LifecycleEvent {
     this.#view = { epoch, members }
     this.#isRunning = true
     this.#going = union(this.#going, lost)
-    return this.#news('stopped', lost)
+    return this.#event('stopped', lost)
   }
 
-  activated(): LifecycleNews | undefined {
+  activated(): LifecycleEvent | undefined {
     const lost = this.#going
     if (lost.length === 0) return undefined
     this.#gone = union(this.#gone, lost)
     this.#going = []
-    return this.#news('lost', lost)
+    return this.#event('lost', lost)
   }
 
-  opened(): LifecycleNews | undefined {
+  opened(): LifecycleEvent | undefined {
     if (!this.#isRunning) return undefined
     const lost = this.#gone
     this.#isRunning = false
     this.#gone = []
-    return this.#news('resumed', lost)
+    return this.#event('resumed', lost)
   }
 
   /** The events that a new listener has missed. */
-  soFar(): readonly LifecycleNews[] {
+  soFar(): readonly LifecycleEvent[] {
     if (!this.#isRunning) return []
-    const stopped = this.#news('stopped', union(this.#gone, this.#going))
-    return this.#gone.length === 0 ? [stopped] : [stopped, this.#news('lost', this.#gone)]
+    const stopped = this.#event('stopped', union(this.#gone, this.#going))
+    return this.#gone.length === 0 ? [stopped] : [stopped, this.#event('lost', this.#gone)]
   }
 
-  #news(phase: LifecycleNews['phase'], lost: readonly number[]): LifecycleNews {
+  #event(phase: LifecycleEvent['phase'], lost: readonly number[]): LifecycleEvent {
     return { phase, ...this.#view, lost }
   }
 }

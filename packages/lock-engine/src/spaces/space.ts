@@ -121,11 +121,11 @@ export class Space {
     if (call.again === true) this.#openers.unshift({ session, call })
     else this.#openers.push({ session, call })
     if (this.#state === 'open') this.#admitAll()
-    else this.goOn()
+    else this.proceed()
   }
 
   /** Call this at the end of a recovery. */
-  goOn(): void {
+  proceed(): void {
     if (this.#state !== 'closed') return
     if (this.#openers.length === 0) this.#host.closed(this)
     else if (!this.#host.isRecovering() || this.#returning().length > 0) this.#create() // O4
@@ -134,7 +134,7 @@ export class Space {
   leave(session: number, call: number): void {
     const wasMember = this.#members.delete(session)
     if (!wasMember) this.sessionEnded(session)
-    if (!wasMember || this.#members.size > 0) this.#sayLeft(session, call)
+    if (!wasMember || this.#members.size > 0) this.#reportLeft(session, call)
     else {
       this.#leavers.push({ session, call })
       this.#release()
@@ -149,7 +149,7 @@ export class Space {
     if (wasMember && this.#members.size === 0) this.#release()
   }
 
-  #sayLeft(session: number, call: number): void {
+  #reportLeft(session: number, call: number): void {
     this.#host.event(session, { kind: 'space', call, space: this.name, outcome: 'left' })
   }
 
@@ -159,10 +159,10 @@ export class Space {
     const { outcome, value } = completion
     const isGranted = outcome === 'granted'
     if (this.#state === 'releasing') this.#onReleased()
-    else if (this.#state === 'creating' && isGranted) this.#onAlone()
+    else if (this.#state === 'creating' && isGranted) this.#onExclusive()
     else if (this.#state === 'creating' && outcome === 'denied') this.#join()
     else if (this.#state === 'joining' && isGranted) this.#onJoined(value)
-    else if (this.#state === 'repairing' && isGranted) this.#onAlone()
+    else if (this.#state === 'repairing' && isGranted) this.#onExclusive()
     else if (this.#state === 'repairing' && outcome === 'deadlock') this.#release()
     else if (this.#state === 'writing' && isGranted) this.#onWritten()
     else this.#onFailed(completion)
@@ -196,7 +196,7 @@ export class Space {
     })
   }
 
-  #onAlone(): void {
+  #onExclusive(): void {
     this.#refuseExisting()
     this.#creator = this.#openers.shift()
     if (this.#creator === undefined)
@@ -266,9 +266,9 @@ export class Space {
 
   #onReleased(): void {
     this.#state = 'closed'
-    for (const { session, call } of this.#leavers) this.#sayLeft(session, call)
+    for (const { session, call } of this.#leavers) this.#reportLeft(session, call)
     this.#leavers = []
-    this.goOn()
+    this.proceed()
   }
 
   // --- admission -------------------------------------------------------------------------------

@@ -16,9 +16,9 @@ import {
 } from '../model/messages.ts'
 import { defaultAttributes } from '../model/space-attributes.ts'
 import type { Job } from '../services/long-work.ts'
-import { attributesFault } from './attributes.ts'
+import { attributesError } from './attributes.ts'
 import { discardLocks, type SessionTables } from './leaving.ts'
-import { Lifecycle, type LifecycleNews, type SpaceView } from './lifecycle.ts'
+import { Lifecycle, type LifecycleEvent, type SpaceView } from './lifecycle.ts'
 import { type LeaveCall, type OpenCall, Space, type SpaceHost } from './space.ts'
 
 /** Lockspaces that sessions of this node have open, are opening or are leaving. */
@@ -49,7 +49,7 @@ export class Spaces {
       call: (space, call) => this.#callFor(space, call),
       event: (session, event) => this.#tables.event(session, event),
       listens: (session, space) => {
-        for (const news of this.#lifecycle.soFar()) this.#tell(session, space, news)
+        for (const update of this.#lifecycle.soFar()) this.#notify(session, space, update)
       },
       isRecovering: () => this.#lifecycle.isRunning,
       closed: ({ name }) => this.#spaces.delete(name),
@@ -65,16 +65,16 @@ export class Spaces {
   /** Answers with one event, `space` or `refused`, now or later. */
   open(session: number, call: OpenCall): void {
     const space = this.#spaces.get(call.space) ?? new Space(call.space, this.#host)
-    const fault = openFault(call) ?? this.#roomFault(space)
-    if (fault !== undefined) {
-      this.#tables.event(session, refusalOf(call, fault))
+    const error = openError(call) ?? this.#capacityError(space)
+    if (error !== undefined) {
+      this.#tables.event(session, refusalOf(call, error))
       return
     }
     this.#spaces.set(call.space, space)
     space.open(session, call)
   }
 
-  #roomFault({ name, openerCount }: Space): string | undefined {
+  #capacityError({ name, openerCount }: Space): string | undefined {
     if (!this.#spaces.has(name) && this.#spaces.size >= spacesMax) {
       return `the sessions of this node have ${spacesMax} lockspaces open, and that is the limit`
     }
@@ -92,9 +92,9 @@ export class Spaces {
       this.#tables.event(session, refusalOf(call, reason))
       return
     }
-    const fault = yield* discardLocks(this.#tables, session, call)
-    if (fault === undefined) space.leave(session, call.call)
-    else this.#tables.event(session, refusalOf(call, fault))
+    const error = yield* discardLocks(this.#tables, session, call)
+    if (error === undefined) space.leave(session, call.call)
+    else this.#tables.event(session, refusalOf(call, error))
   }
 
   /** The session has ended. The holder table frees its locks. */
@@ -128,40 +128,40 @@ export class Spaces {
 
   /** A view is installed. Resources of lost nodes grant nothing from now on. */
   onInstalled(view: SpaceView): void {
-    this.#tellAll(this.#lifecycle.installed(view))
+    this.#notifyAll(this.#lifecycle.installed(view))
   }
 
   /** The installed view is active, so failed nodes are guaranteed to have stopped. */
   onActivated(): void {
-    this.#tellAll(this.#lifecycle.activated())
+    this.#notifyAll(this.#lifecycle.activated())
   }
 
   /** All transfers have come, so all resources grant again. */
   onOpened(): void {
-    this.#tellAll(this.#lifecycle.opened())
-    for (const space of [...this.#spaces.values()]) space.goOn()
+    this.#notifyAll(this.#lifecycle.opened())
+    for (const space of [...this.#spaces.values()]) space.proceed()
   }
 
-  #tellAll(news: LifecycleNews | undefined): void {
-    if (news === undefined) return
+  #notifyAll(update: LifecycleEvent | undefined): void {
+    if (update === undefined) return
     for (const space of this.#spaces.values()) {
-      for (const session of space.listeners()) this.#tell(session, space, news)
+      for (const session of space.listeners()) this.#notify(session, space, update)
     }
   }
 
-  #tell(session: number, { name }: Space, news: LifecycleNews): void {
-    this.#tables.event(session, { kind: 'recovery', space: name, ...news })
+  #notify(session: number, { name }: Space, update: LifecycleEvent): void {
+    this.#tables.event(session, { kind: 'recovery', space: name, ...update })
   }
 }
 
 /** Validates an `open-space` call. Returns an error message or `undefined`. */
-function openFault({ space, create, attributes = {} }: OpenCall): string | undefined {
+function openError({ space, create, attributes = {} }: OpenCall): string | undefined {
   if (!isName(space))
     return `a lockspace is named by 1 to ${nameBytesMax} bytes, each as one character`
   if (create !== undefined && create !== 'new' && create !== 'existing') {
     return `${create} is no way to open a lockspace: create is new or existing`
   }
-  return attributesFault(attributes)
+  return attributesError(attributes)
 }
 
 function isName(space: string): boolean {

@@ -25,7 +25,7 @@ import type { Claim } from '../model/conversion.ts'
 import { lockKey } from '../model/lock-id.ts'
 import { canWrite, canWriteValue } from '../model/lock-mode.ts'
 import type { ConversionInFlight, WriterRecord } from '../protocol/transfer.ts'
-import { whichMovedOn } from './fitting-claims.ts'
+import { inferConverted } from './fitting-claims.ts'
 import type { RebuiltLock, RebuiltResource } from './rebuild-state.ts'
 import { hasWholeResource } from './surviving-value.ts'
 
@@ -47,12 +47,12 @@ export function resolveConversions(master: MasterServices, rebuilt: RebuiltResou
   const named = handedOver && [...handedOver.writers, ...handedOver.adopted]
   const writers = named && new Map(named.map((one) => [lockKey(one), one]))
   const unresolved = all.filter((one) => !writers || !resolveByHandover(master, one, writers))
-  const movedOn = whichMovedOn(
+  const converted = inferConverted(
     resource,
     new Map(unresolved.map((one) => [one.copy, newClaimOf(one)])),
   )
   for (const one of unresolved)
-    if (one.conversion.demote || movedOn.has(one.copy)) complete(master, one)
+    if (one.conversion.demote || converted.has(one.copy)) complete(master, one)
   // `complete` has put each queued conversion at the tail.
   if (all.length > 0) restoreOrder(resource)
   for (const { copy, lock } of all) {
@@ -114,17 +114,17 @@ function renewToken(master: MasterServices, copy: MasterCopy): void {
 /** Restores the old master's queue order, from the queue position in each record. */
 export function restoreOrder(resource: Resource): void {
   for (const queue of [resource.converting, resource.waiting]) {
-    const inOrder = [...queue].sort(byPlace)
+    const inOrder = [...queue].sort(byPosition)
     for (const copy of inOrder) {
       resource.remove(copy)
       resource.insert(copy)
-      resource.nextPlace = Math.max(resource.nextPlace, orderOf(copy) + 1)
-      resource.headPlace = Math.min(resource.headPlace, orderOf(copy) - 1)
+      resource.nextPosition = Math.max(resource.nextPosition, orderOf(copy) + 1)
+      resource.headPosition = Math.min(resource.headPosition, orderOf(copy) - 1)
     }
   }
 }
 
 /** The order of a queue. */
-function byPlace(a: MasterCopy, b: MasterCopy): number {
+function byPosition(a: MasterCopy, b: MasterCopy): number {
   return orderOf(a) - orderOf(b) || a.holder - b.holder || a.lock - b.lock
 }

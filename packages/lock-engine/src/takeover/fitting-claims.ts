@@ -16,19 +16,19 @@ import { overlaps } from '../model/range.ts'
 type Claims = ReadonlyMap<MasterCopy, Claim>
 
 /** Returns the locks that must get their new claims, so that no two locks conflict. */
-export function whichMovedOn(resource: Resource, newClaims: Claims): ReadonlySet<MasterCopy> {
+export function inferConverted(resource: Resource, newClaims: Claims): ReadonlySet<MasterCopy> {
   const blocked = [...newClaims.keys()].filter(
     (copy) => copy.granted !== undefined && resource.isBlocked(copy, copy.granted, copy.range),
   )
-  const movedOn = new Set<MasterCopy>()
-  if (blocked.length === 0) return movedOn
+  const converted = new Set<MasterCopy>()
+  if (blocked.length === 0) return converted
   const options = new Options(resource, newClaims)
   for (const first of blocked) {
     for (const [copy, claim] of options.decide(first)) {
-      if (claim === newClaims.get(copy)) movedOn.add(copy)
+      if (claim === newClaims.get(copy)) converted.add(copy)
     }
   }
-  return movedOn
+  return converted
 }
 
 /** The claims that the locks on one resource may have. */
@@ -75,15 +75,15 @@ class Options {
     const forced = new Map([[first, claim]])
     for (const [copy, own] of forced) {
       const isStuck = ({ copy: other }: { readonly copy: MasterCopy }): boolean => {
-        if (areFriends(copy, other)) return false
+        if (neverConflict(copy, other)) return false
         const decided = forced.get(other)
         const open = decided === undefined ? this.#of(other) : [decided]
         const fitting = open.find((one) => mayCoexist(own, one))
         if (fitting !== undefined && open.length > 1) forced.set(other, fitting)
         return fitting === undefined
       }
-      const rivals = conflictsWith(own.mode).map((mode) => this.#byMode.get(mode))
-      if (rivals.some((tree) => tree?.some(own.range, isStuck))) return undefined
+      const conflicting = conflictsWith(own.mode).map((mode) => this.#byMode.get(mode))
+      if (conflicting.some((tree) => tree?.some(own.range, isStuck))) return undefined
     }
     return forced
   }
@@ -94,7 +94,7 @@ export function mayCoexist(a: Claim, b: Claim): boolean {
 }
 
 /** True for copies that never conflict: those of one owner, and an adopter with its former lock. */
-function areFriends(a: MasterCopy, b: MasterCopy): boolean {
+function neverConflict(a: MasterCopy, b: MasterCopy): boolean {
   return a === b || haveSameOwner(a, b) || hasAdopted(a, b) || hasAdopted(b, a)
 }
 

@@ -84,11 +84,11 @@ export class HolderTakeover {
       for (const lock of [...tree.locks]) yield this.#resend(lock)
     }
     this.#moved = []
-    for (const tree of this.#table.registry.trees.values()) yield this.#askAgain(tree)
+    for (const tree of this.#table.registry.trees.values()) yield this.#resendRequests(tree)
   }
 
   /** Resends the requests that `install` marked as unsent. */
-  #askAgain(tree: KnownTree): void {
+  #resendRequests(tree: KnownTree): void {
     if (tree.unsent.size === 0) return
     for (const lock of [...tree.unsent]) this.#endIfAnswered(lock)
     this.#table.findMaster(tree)

@@ -39,7 +39,7 @@ interface TakenSession {
   readonly locks: Map<number, HeldLock>
 }
 
-export class LeftOrphans {
+export class InheritedOrphans {
   readonly #tables: OrphanTables
   #sessions = 0
 
@@ -52,7 +52,7 @@ export class LeftOrphans {
     // If the session's attachment to that node (route) has not ended, its client may still reclaim its
     // persistent locks.
     const isLeft = (copy: MasterCopy): boolean =>
-      copy.route?.isOver !== false && this.#isLeftOrphan(copy)
+      copy.route?.isOver !== false && this.#isInheritable(copy)
     yield* this.hold(this.#tables.masters.copies.ofHolder(from), isLeft)
   }
 
@@ -76,12 +76,12 @@ export class LeftOrphans {
    * An adopted lock normally survives through its adopter. But an adopter that has not received its grant
    * reports nothing to a new master, so its former lock must stay (W1).
    */
-  #isLeftOrphan(copy: MasterCopy): boolean {
+  #isInheritable(copy: MasterCopy): boolean {
     const { resource, placed, granted, traits } = copy
     const { adoptions } = this.#tables.masters
     if (!placed || granted === undefined || resource.tree.state !== 'open') return false
 
-    if (adoptions.isAdopted(copy)) return adoptions.unsureAdopterOf(copy) !== undefined
+    if (adoptions.isAdopted(copy)) return adoptions.unconfirmedAdopterOf(copy) !== undefined
     const waiting = adoptions.waitingOf(copy).map(({ message }) => message.kind)
     if (waiting.includes('unlock')) return false
     return isOrphan(copy) || waiting.includes('orphan') || has(traits, flag.persistent)
@@ -102,7 +102,7 @@ export class LeftOrphans {
     const tree = holders.registry.treeFor(rootOf(key))
     tree.mastery = { master: view.self, takenOver }
     const { adopted, handOver } = copy.survival ?? {}
-    const other = masters.adoptions.unsureAdopterOf(copy)
+    const other = masters.adoptions.unconfirmedAdopterOf(copy)
     const lock: HeldLock = {
       number: holders.registry.nextNumber(),
       session,

@@ -9,7 +9,7 @@ import { defined } from '@holdfast/primitives/internal'
 import type { HeldLock, KnownTree, Pending } from '../holder/lock.ts'
 import { givesUp, leastMode } from '../model/conversion.ts'
 import { flag, has } from '../model/flags.ts'
-import { termsAt } from '../model/hand-over.ts'
+import { handOverParamsAt } from '../model/hand-over.ts'
 import { priorityDefault } from '../model/limits.ts'
 import { canWriteValue } from '../model/lock-mode.ts'
 import type { Route } from '../model/route.ts'
@@ -106,7 +106,7 @@ export function lockRecord(lock: HeldLock, route: Route | undefined, now: Instan
     demoted: lock.demoted || undefined,
     unlock: unlockInFlight(lock),
     orphan: survival?.orphan && true,
-    handOver: survival?.handOver && termsAt(survival.handOver, now),
+    handOver: survival?.handOver && handOverParamsAt(survival.handOver, now),
     adopted: survival?.adopted,
     partner,
     known: value.sequence,

@@ -59,7 +59,7 @@ export class MasterTakeover {
     this.#finalWrites = this.#finalWrites.filter(
       ({ takenOver }) => !this.#master.isSuperseded(takenOver),
     )
-    trees.forgetUnheard(change.lost)
+    trees.forgetUnackedDenials(change.lost)
     for (const transfer of yield* this.movedTrees.install(change)) transfers.push(transfer)
     for (const tree of trees) {
       yield

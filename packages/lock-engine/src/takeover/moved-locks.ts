@@ -39,7 +39,7 @@ export function moveTree(tree: KnownTree, change: ViewChange): boolean {
     forgetLostHolders(lock, (node) => change.lost.has(node))
     if (lock.sentTo === undefined) continue
     if (moves && next !== undefined) noteNewMaster(lock, next)
-    else if (isCertain ? change.lost.has(lock.sentTo) : mustAskAgain(lock, change)) unsend(lock)
+    else if (isCertain ? change.lost.has(lock.sentTo) : mustResend(lock, change)) unsend(lock)
   }
   return moves
 }
@@ -48,7 +48,7 @@ export function moveTree(tree: KnownTree, change: ViewChange): boolean {
  * True if a lock without a confirmed master must be resent. A granted lock lacks one only during its unlock;
  * it keeps waiting for the same master unless the takeover rule moves the tree.
  */
-function mustAskAgain({ granted, tree, sentTo, sentFor }: HeldLock, change: ViewChange): boolean {
+function mustResend({ granted, tree, sentTo, sentFor }: HeldLock, change: ViewChange): boolean {
   if (granted === undefined || sentTo === undefined) return true
   const asked = { master: sentTo, takenOver: sentFor }
   return change.apply(tree.key, asked) !== asked

@@ -27,9 +27,9 @@ export function joinPairs(
   ended: readonly Ended[],
 ): void {
   const { resource } = rebuilt
-  const leftOrphans = pairByNames(table, rebuilt)
+  const inheritedOrphans = pairByNames(table, rebuilt)
 
-  const formerByEnded = formersOfEnded(table, rebuilt, ended, leftOrphans)
+  const formerByEnded = formersOfEnded(table, rebuilt, ended, inheritedOrphans)
   for (const former of formerByEnded.values()) adoptAgain(table, rebuilt, former, undefined)
   for (const adopter of resource.allCopies()) {
     const from = adopter.survival?.adopted?.from
@@ -46,12 +46,12 @@ function formersOfEnded(
   { copies }: MasterTable,
   { resource }: RebuiltResource,
   ended: readonly Ended[],
-  leftOrphans: ReadonlyMap<string, MasterCopy>,
+  inheritedOrphans: ReadonlyMap<string, MasterCopy>,
 ): ReadonlyMap<string, MasterCopy> {
   const formers = new Map<string, MasterCopy>()
   for (const lock of ended) {
     const names = [lock, lock.adopted ?? lock]
-    const [orphan] = names.flatMap((name) => leftOrphans.get(lockKey(name)) ?? [])
+    const [orphan] = names.flatMap((name) => inheritedOrphans.get(lockKey(name)) ?? [])
     const former = orphan ?? copies.on(resource, lock.adopted)
     if (former !== undefined) formers.set(lockKey(lock), former)
   }
@@ -73,16 +73,16 @@ function pairByNames(
     if (named !== undefined) naming.push([copy, named])
     else if (from !== undefined) adopters.set(lockKey(from), copy)
   }
-  const leftOrphans = new Map<string, MasterCopy>()
+  const inheritedOrphans = new Map<string, MasterCopy>()
   for (const [orphan, named] of naming) {
-    leftOrphans.set(lockKey(named), orphan)
+    inheritedOrphans.set(lockKey(named), orphan)
     const adopter = adopters.get(lockKey(named)) ?? copies.on(resource, named)
     // An adopter that has got another orphan keeps that one.
     const former = copies.on(resource, adopter?.survival?.adopted?.from)
     if (adopter !== undefined && (former === undefined || !isOrphan(former)))
       noteAdopted(adopter, orphan)
   }
-  return leftOrphans
+  return inheritedOrphans
 }
 
 /**
@@ -97,7 +97,7 @@ function adoptAgain(
 ): void {
   adoptions.begin(former, adopter)
 
-  adoptions.askToLetGo(former)
+  adoptions.requestRelease(former)
   const lock = locks.get(former)
   if (lock === undefined) return
   lock.value = undefined

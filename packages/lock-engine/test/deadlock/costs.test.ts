@@ -24,8 +24,15 @@ interface Crowd {
 }
 
 /** Starts one node with a session for each lock. Then half a minute passes without calls. */
-function costOf(crowd: Crowd): Cost {
-  const { holders, holding, waiters, isBusy = false, isAlone = false, hasOwners = false } = crowd
+function costOf(blockerGroup: Crowd): Cost {
+  const {
+    holders,
+    holding,
+    waiters,
+    isBusy = false,
+    isAlone = false,
+    hasOwners = false,
+  } = blockerGroup
   const engine = createLockEngine()
   openFirstView(engine)
   let calls = 0
@@ -77,8 +84,8 @@ function looksIn(sum: number, output: EngineOutput): number {
 
 describe('calls that wait in peace', () => {
   test('of parties that have nothing else cost nothing', () => {
-    const crowd = { holders: 1, holding: 'EX', waiters: 10_000, isAlone: true } as const
-    expect(costOf(crowd)).toEqual({ looks: 0, turns: 0 })
+    const blockerGroup = { holders: 1, holding: 'EX', waiters: 10_000, isAlone: true } as const
+    expect(costOf(blockerGroup)).toEqual({ looks: 0, turns: 0 })
   })
 
   test('of sessions that have nothing else are asked for once', () => {

@@ -21,7 +21,7 @@ test.each([128, 192, 256])('a cycle through one of %s parties in the way is foun
 /** A cycle of two calls that are due half a second apart, among others that wait on no cycle and in no order. */
 function victimsBesideCrowd(waitsPerBatchMax: number): number {
   const parties = new Parties({ nodes: 2, search: { waitsPerBatchMax, pauseMs: 100 } })
-  const crowd = (node: number): void => {
+  const blockerGroup = (node: number): void => {
     for (let session = 1; session <= 7; session += 1) {
       parties.request(`${node}/${session}`, `${node}/busy`, 'EX', { anyOrder: true })
     }
@@ -29,10 +29,10 @@ function victimsBesideCrowd(waitsPerBatchMax: number): number {
   for (const node of [1, 2]) parties.request(`${node}/900`, `${node}/busy`, 'EX')
   parties.request('1/100', '1/a', 'EX')
   parties.request('2/100', '2/b', 'EX')
-  crowd(1)
+  blockerGroup(1)
   parties.request('1/100', '2/b', 'EX')
   parties.world.pass(500)
-  crowd(2)
+  blockerGroup(2)
   parties.request('2/100', '1/a', 'EX')
   parties.world.pass(60_000)
   return parties.victims.length

@@ -67,7 +67,7 @@ describe('cycles among parties', () => {
     // The lock of b may be gone by now. Then b only stands in a queue, and must not lose.
     const ring = [waitOf('a', ['c']), waitOf('b', ['a', '<d'], 1), waitOf('c', ['<b'])]
     const [found] = toEnd(findCycles([...ring, waitOf('d', ['<e']), waitOf('e', ['b'])]))
-    const edges = found?.grounds.map(({ read, blocker }) => read.wait.party + blocker.party)
+    const edges = found?.evidence.map(({ read, blocker }) => read.wait.party + blocker.party)
     expect(edges).toEqual(['ba', 'ac', 'cb', 'eb'])
   })
 
@@ -83,10 +83,10 @@ describe('cycles among parties', () => {
   })
 
   test('through a crowd lead from a waiting party to a holder, and not to itself', () => {
-    const crowd = { ...waitOf('*1/0', ['a', 'b', 'c']) }
+    const blockerGroup = { ...waitOf('*1/0', ['a', 'b', 'c']) }
     const waits = [waitOf('a', ['*1/0']), waitOf('b', ['a'])]
-    expect(partiesOf([crowd, ...waits])).toEqual([['b', 'a']])
-    expect(partiesOf([crowd, waitOf('a', ['*1/0'])])).toEqual([])
+    expect(partiesOf([blockerGroup, ...waits])).toEqual([['b', 'a']])
+    expect(partiesOf([blockerGroup, waitOf('a', ['*1/0'])])).toEqual([])
   })
 
   test('of any length are found without recursion', () => {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { wordsOfCycle } from '../../src/deadlock/cycle-words.ts'
+import { formatCycle } from '../../src/deadlock/cycle-words.ts'
 import type { Cycle } from '../../src/deadlock/cycles.ts'
 import { DeadlockSearch } from '../../src/deadlock/deadlock-search.ts'
 import type { WaitGraph } from '../../src/deadlock/graph.ts'
@@ -118,7 +118,7 @@ describe('a message fits into a frame', () => {
     Array.from({ length: count }, (_, index) => {
       return { holder: index, lock: 1, version, party: owner(index + 1), held: false, words }
     })
-  const crowd = others(3_000)
+  const blockerGroup = others(3_000)
 
   /** Every text has its greatest length, and every call waits behind thousands of others. */
   const graph: WaitGraph = {
@@ -145,7 +145,7 @@ describe('a message fits into a frame', () => {
           isDue: true,
           words,
         }
-        yield { wait, blockers: others(100), crowd, isIncomplete: () => false }
+        yield { wait, blockers: others(100), blockerGroup, isIncomplete: () => false }
       }
     },
     isUnchanged: () => false,
@@ -194,7 +194,7 @@ describe('a message fits into a frame', () => {
     }
     for (const words of ['EX on a', 'EX on '.padEnd(160, 'a'), '‱'.repeat(160)]) {
       for (const steps of [2, 6, 40, 5_000]) {
-        const lines = wordsOfCycle(cycleOf(steps, words))
+        const lines = formatCycle(cycleOf(steps, words))
         expect(new TextEncoder().encode(lines.join('; ')).length).toBeLessThanOrEqual(2_000)
         expect(longestString(lines)).toBeLessThanOrEqual(500)
         expect(lines[0]).toMatch(/^n1\/0 waits for /)

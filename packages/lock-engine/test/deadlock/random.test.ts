@@ -1,7 +1,7 @@
 /** Random waits that change while searches run, against an onlooker who sees all tables at once. */
 import { createRandom, type Random } from '@holdfast/primitives'
 import { afterEach, describe, expect, test, vi } from 'vitest'
-import { Line } from '../../src/deadlock/line.ts'
+import { QueueOrder } from '../../src/deadlock/line.ts'
 import { TablesGraph } from '../../src/deadlock/tables-graph.ts'
 import { MasterTable } from '../../src/master/master-table.ts'
 import type { MasterCopy } from '../../src/master/resource.ts'
@@ -173,7 +173,7 @@ describe('a planted bug is found:', () => {
   })
 
   test('edges of the order in a queue left out', () => {
-    vi.spyOn(Line.prototype, 'before').mockReturnValue([])
+    vi.spyOn(QueueOrder.prototype, 'before').mockReturnValue([])
     expect(isFound('a cycle lasted')).toBe(true)
   })
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { LockRange } from '../../src/model/messages.ts'
-import { covers, intersection, isSame, overlaps, rangeFault } from '../../src/model/range.ts'
+import { covers, intersection, isSame, overlaps, rangeError } from '../../src/model/range.ts'
 
 const last = 2n ** 64n - 1n
 const whole = { start: 0n, end: last }
@@ -69,7 +69,7 @@ test.each([
   [{ start: 0n, end: '9' }, /bigint/],
   [{ start: 0n }, /bigint/],
 ])('what is wrong with %o: %o', (range, fault) => {
-  const found = rangeFault(range as LockRange | undefined)
+  const found = rangeError(range as LockRange | undefined)
   if (fault === undefined) expect(found).toBeUndefined()
   else expect(found).toMatch(fault)
 })

@@ -4,10 +4,10 @@
  */
 import type { RegisterAnswer } from '../model/inputs.ts'
 import { type SharedRecord, serialOf, sharedRecordRefusal } from '../model/shared-record.ts'
-import { beatMs, requestMs } from '../model/store-timing.ts'
+import { keepaliveMs, requestMs } from '../model/store-timing.ts'
 import { isMember, type View } from '../model/view.ts'
-import { haltUnlessGiven } from '../rules/agreed-timing.ts'
-import { learnWithActive, loseSeat } from '../rules/installation.ts'
+import { haltOnTimingMismatch } from '../rules/agreed-timing.ts'
+import { learnWithActive, loseMembership } from '../rules/installation.ts'
 import { compareProtocol } from '../rules/protocol.ts'
 import { sendView } from '../rules/spread.ts'
 import { epochOf, halt, isSelfMember, learnAddress, peersOf } from '../rules/state.ts'
@@ -15,18 +15,18 @@ import { noteDeaths } from './deaths.ts'
 import { forgetCluster, isVacant } from './entry.ts'
 import { noteWrite, outageOf } from './outage.ts'
 import { isRival, mustYieldTo } from './rival-record.ts'
-import { answerKnocks, isOlder, isOnCopy, lacks, mayPutBack, noteSight } from './sight.ts'
+import { answerProbes, isOlder, isOnCopy, lacks, mayPutBack, noteVisibility } from './sight.ts'
 import {
   BEHIND,
-  type Known,
-  noSight,
+  initialVisibility,
+  type KnownWrite,
   type OpenRequest,
   type StoreState,
   storeTiming,
 } from './store-state.ts'
 import { noteTimeline } from './timeline.ts'
 
-export function onAnswer(state: StoreState, answer: RegisterAnswer): void {
+export function onResponse(state: StoreState, answer: RegisterAnswer): void {
   const { register } = state
   const { open } = register
   if (open?.number !== answer.request) return
@@ -47,11 +47,11 @@ export function onAnswer(state: StoreState, answer: RegisterAnswer): void {
 }
 
 /** Times out the pending request. If the store executes it later, a read will show that. */
-export function giveUpRequest(state: StoreState): void {
+export function timeOutRequest(state: StoreState): void {
   const { open } = state.register
   if (open === undefined || state.now < open.until) return
   const reason = `no answer within ${Math.round(requestMs(storeTiming(state)))} ms`
-  onAnswer(state, { kind: 'register-answer', request: open.number, outcome: 'unknown', reason })
+  onResponse(state, { kind: 'register-answer', request: open.number, outcome: 'unknown', reason })
 }
 
 function onFailure(state: StoreState, open: OpenRequest, reason: string): void {
@@ -59,35 +59,35 @@ function onFailure(state: StoreState, open: OpenRequest, reason: string): void {
   if (register.failure?.reason !== reason) state.out.observe({ kind: 'store-away', reason })
   if (register.failure === undefined) state.timers.set('heartbeat', now)
   register.failure = { reason, isOfWrite: open.next !== undefined, askedAt: register.askedAt }
-  register.notBefore = now + beatMs(storeTiming(state)) / 2
+  register.notBefore = now + keepaliveMs(storeTiming(state)) / 2
   // The reasons for the view may be gone when the store is back.
   register.proposal = undefined
-  state.line.outnumberedSince = undefined
+  state.succession.outnumberedSince = undefined
 }
 
 function onSwapped(state: StoreState, record: SharedRecord, open: OpenRequest): void {
   const { memory } = state
   const { view } = record
-  const { sentAt, knockers } = open
-  if (state.sight.behind !== undefined) state.out.observe({ kind: 'record-put-back' })
-  tellFounding(state, view)
+  const { sentAt, probers } = open
+  if (state.visibility.behind !== undefined) state.out.observe({ kind: 'record-put-back' })
+  reportBootstrap(state, view)
   noteRecord(state, record)
   if (state.life.ended) return
   setBehind(state, undefined)
-  state.sight.isProven = true
-  state.sight.serial = Math.max(state.sight.serial, serialOf(record) ?? 0)
+  state.visibility.isProven = true
+  state.visibility.serial = Math.max(state.visibility.serial, serialOf(record) ?? 0)
   const before = memory.view
-  const isNews = view.epoch > epochOf(state)
+  const isNew = view.epoch > epochOf(state)
   learnWithActive(state, view, record.active)
   const own = isSelfMember(state) ? memory.view : undefined
   if (sentAt !== undefined && own?.clusterId === view.clusterId) noteWrite(state, own, sentAt)
-  answerKnocks(state, knockers)
-  if (!isNews) return
+  answerProbes(state, probers)
+  if (!isNew) return
   const audience = [before ?? view, view].flatMap((one) => peersOf(one, state.self.node))
   for (const node of new Set(audience)) sendView(state, node)
 }
 
-function tellFounding(state: StoreState, view: View): void {
+function reportBootstrap(state: StoreState, view: View): void {
   const former = state.register.found?.record?.view
   if (former === undefined || former.clusterId === view.clusterId) return
   if (isSelfMember(state) || isVacant(former)) return
@@ -118,15 +118,15 @@ function onFound(
   noteRecord(state, record)
   if (state.life.ended) return
   if (memory.view !== undefined && isSelfMember(state)) {
-    const owed = state.sight.behind?.owed ?? known
+    const owed = state.visibility.behind?.owed ?? known
     if (owed !== undefined) setBehind(state, lacks(record, owed) ? (known ?? owed) : undefined)
-    checkSeat(state, memory.view, record)
+    checkMembership(state, memory.view, record)
   } else if (record !== undefined) {
-    const wasProven = state.sight.isProven
-    state.sight.isForeign = answer.isForeign === true
-    state.sight.isRival = answer.isRival === true
-    noteSight(state, record, before)
-    approach(state, record.view, !isSame || wasProven !== state.sight.isProven)
+    const wasProven = state.visibility.isProven
+    state.visibility.isForeign = answer.isForeign === true
+    state.visibility.isRival = answer.isRival === true
+    noteVisibility(state, record, before)
+    prepareJoin(state, record.view, !isSame || wasProven !== state.visibility.isProven)
   }
 }
 
@@ -141,18 +141,18 @@ function noteRecord(state: StoreState, record: SharedRecord | undefined): void {
   if (memory.view === undefined || !isSelfMember(state)) {
     forgetCluster(state)
     state.peers.addresses.clear()
-    state.sight = noSight()
+    state.visibility = initialVisibility()
   } else if (record && isRival(record, memory.view) && mustYieldTo(state, record, found?.record)) {
-    loseSeat(state, 'the store has the record of another cluster with this name')
+    loseMembership(state, 'the store has the record of another cluster with this name')
   }
 }
 
 /** `missed`: the write that the store lacks, if it lacks one. */
-function setBehind(state: StoreState, missed: Known | undefined): void {
-  const { sight, register, now } = state
-  const before = sight.behind
-  sight.behind = missed && { since: now, owed: missed, ...before, lacked: missed.serial }
-  if (before?.lacked !== sight.behind?.lacked) state.timers.set('heartbeat', now)
+function setBehind(state: StoreState, missed: KnownWrite | undefined): void {
+  const { visibility, register, now } = state
+  const before = visibility.behind
+  visibility.behind = missed && { since: now, owed: missed, ...before, lacked: missed.serial }
+  if (before?.lacked !== visibility.behind?.lacked) state.timers.set('heartbeat', now)
   if ((before === undefined) === (missed === undefined)) return
   register.proposal = undefined
   state.out.observe(missed ? { kind: 'store-away', reason: BEHIND } : { kind: 'store-answers' })
@@ -162,14 +162,14 @@ function setBehind(state: StoreState, missed: Known | undefined): void {
  * Stops this member if the record evicts it or its store stays behind. Stopping is always safe, so it needs
  * no write.
  */
-function checkSeat(state: StoreState, own: View, record: SharedRecord | undefined): void {
-  const { behind } = state.sight
+function checkMembership(state: StoreState, own: View, record: SharedRecord | undefined): void {
+  const { behind } = state.visibility
   if (behind !== undefined) {
     // Stop early: a joining node on the same store takes over after the full outage time.
     const isLate = state.now - behind.since >= outageOf(own) / 2
-    if (isLate && !mayPutBack(state, own)) loseSeat(state, BEHIND)
+    if (isLate && !mayPutBack(state, own)) loseMembership(state, BEHIND)
   } else if (record !== undefined && !isOlder(record, own) && !isMember(record.view, state.self)) {
-    loseSeat(state, `view ${record.view.epoch}: ${record.view.reason}`)
+    loseMembership(state, `view ${record.view.epoch}: ${record.view.reason}`)
   }
 }
 
@@ -177,11 +177,11 @@ function checkSeat(state: StoreState, own: View, record: SharedRecord | undefine
  * Learns where to send join requests. A process that is incompatible with the cluster halts before it writes
  * anything.
  */
-function approach(state: StoreState, view: View, isNews: boolean): void {
+function prepareJoin(state: StoreState, view: View, isNew: boolean): void {
   if (isVacant(view)) return
   compareProtocol(state, view)
-  if (!state.life.ended) haltUnlessGiven(state, view.timing)
+  if (!state.life.ended) haltOnTimingMismatch(state, view.timing)
   if (state.life.ended) return
   for (const { node, address } of view.members) learnAddress(state, node, address)
-  if (isNews) state.timers.set('join', state.now)
+  if (isNew) state.timers.set('join', state.now)
 }

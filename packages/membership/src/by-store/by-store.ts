@@ -20,14 +20,14 @@ import type { MembershipOptions } from '../model/options.ts'
 import { checkStoreTiming, storeTimingOf } from '../model/store-timing.ts'
 import { isMember, memberOf, type ProcessId, type View } from '../model/view.ts'
 import type { Agreement, HeartbeatPart } from '../rules/agreement.ts'
-import { hearsQuorum, review } from '../rules/review.ts'
-import { beginUnless, commonState } from '../rules/start.ts'
+import { reachesQuorum, review } from '../rules/review.ts'
+import { commonState, startUnlessInvalid } from '../rules/start.ts'
 import { isSelfMember, isWitness } from '../rules/state.ts'
-import { giveUpRequest, onAnswer } from './answers.ts'
+import { onResponse, timeOutRequest } from './answers.ts'
 import { forgetCluster } from './entry.ts'
 import { fitsConfirmation, watchFailover } from './failover.ts'
-import { awaitGhosts, noteInstalled, promisesToGhosts, watchGhosts } from './ghosts.ts'
-import { chooseLeader, hasOwnStore, lineOf, noteStoreOf } from './line.ts'
+import { awaitGhosts, grantsToGhosts, noteInstalled, watchGhosts } from './ghosts.ts'
+import { chooseLeader, hasOwnStore, noteStoreOf, successionOrder } from './line.ts'
 import {
   ageWrites,
   forgetWrites,
@@ -37,11 +37,11 @@ import {
   supportWithAge,
 } from './outage.ts'
 import { plan, propose } from './plan.ts'
-import { askStore } from './requests.ts'
-import { knockFirst, noteSightOf, screen } from './sight.ts'
-import { noSight, type StoreState } from './store-state.ts'
+import { sendDueRequest } from './requests.ts'
+import { noteVisibilityOf, probeFirst, screen } from './sight.ts'
+import { initialVisibility, type StoreState } from './store-state.ts'
 import { adoptTimeline, noteTimelineOf } from './timeline.ts'
-import { storeStatus, tellWait } from './waiting.ts'
+import { reportWait, storeStatus } from './waiting.ts'
 export function startByStore(options: MembershipOptions, now: Instant): StoreState {
   const memory = { storageId: undefined, promised: undefined, accepted: undefined, view: undefined }
   const state: StoreState = Object.assign(commonState(options, memory, undefined, now), {
@@ -56,7 +56,7 @@ export function startByStore(options: MembershipOptions, now: Instant): StoreSta
       failure: undefined,
       proposal: undefined,
     },
-    sight: noSight(),
+    visibility: initialVisibility(),
     deaths: { seen: new Map(), era: 0, hasOtherCluster: false, writtenAt: undefined },
     timeline: {
       seen: undefined,
@@ -67,20 +67,24 @@ export function startByStore(options: MembershipOptions, now: Instant): StoreSta
       warning: undefined,
     },
     outage: { writtenAt: undefined, ceiling: now },
-    line: { withoutStore: new Set<NodeName>(), outnumberedSince: undefined, rollCallAt: undefined },
+    succession: {
+      withoutStore: new Set<NodeName>(),
+      outnumberedSince: undefined,
+      polledAt: undefined,
+    },
     ghosts: {
       seenAt: new Map(),
-      promisedUntil: new Map(),
+      grantedUntil: new Map(),
       active: { epoch: 0, since: now },
       writeDueAt: undefined,
-      toldAt: Number.NEGATIVE_INFINITY,
+      reportedAt: Number.NEGATIVE_INFINITY,
     },
   })
   forgetWrites(state)
-  const faults = checkStoreTiming(state.given)
+  const errors = checkStoreTiming(state.given)
   if (options.genesis.length > 0 || isWitness(state))
-    faults.push('a cluster with a store has no voters')
-  beginUnless(state, faults)
+    errors.push('a cluster with a store has no voters')
+  startUnlessInvalid(state, errors)
   return state
 }
 
@@ -93,7 +97,7 @@ const byStore: Agreement<StoreState> = {
   role: (state) =>
     isSelfMember(state) && state.leader?.node === state.self.node ? 'leader' : 'follower',
   contacts: ({ register }) => (register.found?.record?.view.members ?? []).map(({ node }) => node),
-  holdsJoin: knockFirst,
+  holdsJoin: probeFirst,
   screen,
   status: storeStatus,
   plan,
@@ -108,42 +112,42 @@ const byStore: Agreement<StoreState> = {
   isSupporter,
   clusterId: ({ memory, register }) => (memory.view ?? register.found?.record?.view)?.clusterId,
   // The record decides between two clusters of one name.
-  onNamesake: () => undefined,
+  onSameNameCluster: () => undefined,
   receive,
   take(state, input) {
     if (state.life.ended) return
-    if (input.kind === 'register-answer') onAnswer(state, input)
+    if (input.kind === 'register-answer') onResponse(state, input)
     if (input.kind === 'clock-jumped') ageWrites(state, input.lostMs)
   },
   onTimer(state, timer) {
-    if (timer === 'register') giveUpRequest(state)
+    if (timer === 'register') timeOutRequest(state)
   },
   watch(state) {
     const { view } = state.memory
     if (view !== undefined && isSelfMember(state)) watchFailover(state, view)
     if (state.life.ended) return
-    if (view !== undefined && lineOf(state, view).length === 0) forgetCluster(state)
+    if (view !== undefined && successionOrder(state, view).length === 0) forgetCluster(state)
     else if (view !== undefined) {
-      if (hearsQuorum(state)) state.line.outnumberedSince = undefined
+      if (reachesQuorum(state)) state.succession.outnumberedSince = undefined
       chooseLeader(state, view)
       awaitGhosts(state, view)
       review(state)
     }
-    askStore(state)
-    tellWait(state)
+    sendDueRequest(state)
+    reportWait(state)
   },
 }
 
 function adopt(state: StoreState, before: View | undefined, view: View): void {
-  const { line, register } = state
+  const { succession, register } = state
   state.lease.onInstall(true, view.timing)
   shortenOutage(state, view)
   watchGhosts(state, view)
   adoptTimeline(state, view)
   register.proposal = undefined
-  line.outnumberedSince = undefined
-  line.rollCallAt = undefined
-  for (const names of [line.withoutStore, state.sight.lackedBy])
+  succession.outnumberedSince = undefined
+  succession.polledAt = undefined
+  for (const names of [succession.withoutStore, state.visibility.lackedBy])
     for (const node of names.keys()) if (memberOf(view, node) === undefined) names.delete(node)
   // With a store, new node names keep appearing and would fill the address table.
   for (const node of state.peers.addresses.keys()) {
@@ -153,13 +157,13 @@ function adopt(state: StoreState, before: View | undefined, view: View): void {
 }
 
 function heartbeatPart(state: StoreState, view: View): HeartbeatPart {
-  const { serial, behind } = state.sight
+  const { serial, behind } = state.visibility
   const { seen, confirmed } = state.timeline
   const fields = {
     serial,
     ...(seen !== undefined && { timeline: seen }),
     ...(confirmed && { confirmed: confirmed.id }),
-    ...(state.waits.activation !== undefined && { outstanding: promisesToGhosts(state, view) }),
+    ...(state.waits.activation !== undefined && { outstanding: grantsToGhosts(state, view) }),
     ...(!hasOwnStore(state) && { hasNoStore: true }),
     ...(behind && { lacked: behind.lacked }),
   }
@@ -173,7 +177,7 @@ function receive(state: StoreState, from: ProcessId, message: MembershipMessage)
   const { view } = state.memory
   if (message.epoch !== view?.epoch || !isMember(view, from)) return
   noteStoreOf(state, from, message)
-  noteSightOf(state, from, message)
+  noteVisibilityOf(state, from, message)
   noteTimelineOf(state, from, message)
   if (message.outstanding !== undefined) noteInstalled(state, view, from, message.outstanding)
 }

@@ -11,8 +11,8 @@ import type { Nearby } from '../model/inputs.ts'
 import type { SharedRecord } from '../model/shared-record.ts'
 import { waitMs } from '../model/timing.ts'
 import { type Ghost, type ProcessId, processKey, type View } from '../model/view.ts'
-import { longestPromiseMs, waitOutMs } from '../rules/agreed-timing.ts'
-import { type Found, type StoreState, termsOf } from './store-state.ts'
+import { longestLeaseMs, waitOutMs } from '../rules/agreed-timing.ts'
+import { type FoundRecord, type StoreState, storeParametersOf } from './store-state.ts'
 
 export function noteDeaths(state: StoreState, nearby: Nearby): void {
   const { dead, era, ageMs, hasOtherCluster = false } = nearby
@@ -29,15 +29,15 @@ export function noteDeaths(state: StoreState, nearby: Nearby): void {
 }
 
 /** How long to wait, on the local clock, until a lease granted now has expired. */
-export function promiseWaitMs(view: View): Millis {
-  return waitOutMs(view, longestPromiseMs(view))
+export function leaseWaitMs(view: View): Millis {
+  return waitOutMs(view, longestLeaseMs(view))
 }
 
 /** When the last client stops relying on that process. Infinity without proof of its death. */
 export function harmlessAt(state: StoreState, view: View, process: ProcessId): Instant {
   const death = state.deaths.seen.get(processKey(process))
   if (death === undefined) return Number.POSITIVE_INFINITY
-  return death.hadClients ? death.at + promiseWaitMs(view) : death.at
+  return death.hadClients ? death.at + leaseWaitMs(view) : death.at
 }
 
 /**
@@ -46,7 +46,7 @@ export function harmlessAt(state: StoreState, view: View, process: ProcessId): I
  */
 export function predecessorsOverAt(state: StoreState, view: View): Instant {
   const isExclusive = state.options.store?.exclusiveName === true
-  return isExclusive ? state.life.startedAt + promiseWaitMs(view) : Number.POSITIVE_INFINITY
+  return isExclusive ? state.life.startedAt + leaseWaitMs(view) : Number.POSITIVE_INFINITY
 }
 
 /**
@@ -60,13 +60,17 @@ export function isOutdated({ deaths }: StoreState, { view }: SharedRecord): bool
 /**
  * When all processes that could act under this record are harmless. Infinity while one of them may be alive.
  */
-export function allHarmlessAt(state: StoreState, record: SharedRecord, found: Found): Instant {
+export function allHarmlessAt(
+  state: StoreState,
+  record: SharedRecord,
+  found: FoundRecord,
+): Instant {
   const { view, active } = record
   if (isOutdated(state, record)) return Number.POSITIVE_INFINITY
-  const mayGhostsAct = active < view.epoch && termsOf(view).longestMs > 0
+  const mayGhostsAct = active < view.epoch && storeParametersOf(view).longestMs > 0
   const all: readonly Ghost[] = [...view.members, ...(mayGhostsAct ? view.ghosts : [])]
   const ends = all.map((one) => {
-    if (one.isReplaced === true) return found.since + promiseWaitMs(view)
+    if (one.isReplaced === true) return found.since + leaseWaitMs(view)
     const byName =
       one.node === state.self.node ? predecessorsOverAt(state, view) : Number.POSITIVE_INFINITY
     return Math.min(harmlessAt(state, view, one), byName)

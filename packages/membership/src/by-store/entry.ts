@@ -21,7 +21,7 @@
 import type { Epoch, Instant, Millis, NodeId } from '@holdfast/primitives'
 import { GHOSTS_MAX } from '../model/limits.ts'
 import type { SharedRecord } from '../model/shared-record.ts'
-import { beatMs, requestMs } from '../model/store-timing.ts'
+import { keepaliveMs, requestMs } from '../model/store-timing.ts'
 import { waitMs } from '../model/timing.ts'
 import {
   byNode,
@@ -38,22 +38,25 @@ import { weightOf } from '../rules/state.ts'
 import { allHarmlessAt, isOutdated, predecessorsOverAt } from './deaths.ts'
 import { lostWritesOverAt } from './failover.ts'
 import { outageOf, outwaitMs } from './outage.ts'
-import { withTerms } from './plan.ts'
-import { keepsAway } from './sight.ts'
-import { type Found, type StoreState, termsOf } from './store-state.ts'
+import { withStoreParameters } from './plan.ts'
+import { mayBeRelocatedCopy } from './sight.ts'
+import { type FoundRecord, type StoreState, storeParametersOf } from './store-state.ts'
 import { onTimeline } from './timeline.ts'
 
 /** The earliest instant at which this process may overwrite the record with a view that contains itself. */
-export function entryAt(state: StoreState, found: Found): Instant {
+export function entryAt(state: StoreState, found: FoundRecord): Instant {
   return Math.max(entryByRecordAt(state, found), lostWritesOverAt(state, found))
 }
 
-function entryByRecordAt(state: StoreState, found: Found): Instant {
+function entryByRecordAt(state: StoreState, found: FoundRecord): Instant {
   const { record, since } = found
   if (record === undefined) return since + putBackMs(state)
-  if (isVacant(record.view)) return isPresent(state, record) ? since : since + putBackMs(state)
-  const watchedAt = isPresent(state, record) ? since : since + watchMs(state)
-  const freeAt = Math.min(aloneAt(state, record, found), seatAt(state, record.view, since))
+  if (isVacant(record.view)) return isCurrent(state, record) ? since : since + putBackMs(state)
+  const watchedAt = isCurrent(state, record) ? since : since + watchMs(state)
+  const freeAt = Math.min(
+    soleMemberAt(state, record, found),
+    slotTakeoverAt(state, record.view, since),
+  )
   return Math.max(watchedAt, freeAt)
 }
 
@@ -61,15 +64,15 @@ function entryByRecordAt(state: StoreState, found: Found): Instant {
  * True when no cluster can have advanced past this record: a process on another host would still be watching
  * it.
  */
-function isPresent(state: StoreState, record: SharedRecord): boolean {
-  if (isOutdated(state, record) || keepsAway(state)) return false
+function isCurrent(state: StoreState, record: SharedRecord): boolean {
+  if (isOutdated(state, record) || mayBeRelocatedCopy(state)) return false
   const { writtenAt = Number.NEGATIVE_INFINITY } = state.deaths
-  return state.sight.isProven || state.now < writtenAt + watchMs(state)
+  return state.visibility.isProven || state.now < writtenAt + watchMs(state)
 }
 
 /** How long to watch the record. A running cluster rewrites a lost one within one keepalive interval. */
 function watchMs({ given, options }: StoreState): Millis {
-  return options.listenMs ?? 2 * beatMs(given)
+  return options.listenMs ?? 2 * keepaliveMs(given)
 }
 
 /**
@@ -77,15 +80,15 @@ function watchMs({ given, options }: StoreState): Millis {
  */
 function putBackMs(state: StoreState): Millis {
   const { timing, options } = state
-  const trustMs = waitMs(timing, timing.promiseMs + (timing.graceMs ?? 0))
-  return options.listenMs ?? Math.max(watchMs(state), trustMs)
+  const sessionLeaseMs = waitMs(timing, timing.promiseMs + (timing.graceMs ?? 0))
+  return options.listenMs ?? Math.max(watchMs(state), sessionLeaseMs)
 }
 
 /** When no process of the record can act any more. */
-function aloneAt(state: StoreState, record: SharedRecord, found: Found): Instant {
+function soleMemberAt(state: StoreState, record: SharedRecord, found: FoundRecord): Instant {
   const { view, active } = record
   // Until the view is active, a member or a ghost may act in an earlier view.
-  const earlierMs = active >= view.epoch ? 0 : termsOf(view).longestMs
+  const earlierMs = active >= view.epoch ? 0 : storeParametersOf(view).longestMs
   const outwaited = found.since + outwaitMs(view, Math.max(outageOf(view), earlierMs))
   return Math.min(outwaited, allHarmlessAt(state, record, found))
 }
@@ -94,12 +97,12 @@ function aloneAt(state: StoreState, record: SharedRecord, found: Found): Instant
  * A new cluster id would cost live members their locks. So until write visibility is proven, give them time
  * to write.
  */
-function seatAt(state: StoreState, view: View, since: Instant): Instant {
-  const { isProven, awaited, heardAt = since } = state.sight
-  if (ownSeat(state, view) === undefined) return Number.POSITIVE_INFINITY
+function slotTakeoverAt(state: StoreState, view: View, since: Instant): Instant {
+  const { isProven, awaited, heardAt = since } = state.visibility
+  if (ownSlot(state, view) === undefined) return Number.POSITIVE_INFINITY
   if (isProven) return since
-  if (awaited !== undefined || keepsAway(state)) return Number.POSITIVE_INFINITY
-  const quietAt = Math.max(since, heardAt) + requestMs(termsOf(view))
+  if (awaited !== undefined || mayBeRelocatedCopy(state)) return Number.POSITIVE_INFINITY
+  const quietAt = Math.max(since, heardAt) + requestMs(storeParametersOf(view))
   return Math.max(quietAt, predecessorsOverAt(state, view))
 }
 
@@ -108,28 +111,31 @@ export function isVacant({ members, ghosts }: View): boolean {
   return members.length + ghosts.length === 0
 }
 
-function ownSeat({ options, self }: StoreState, view: View): ViewMember | undefined {
+function ownSlot({ options, self }: StoreState, view: View): ViewMember | undefined {
   return options.store?.exclusiveName === true ? memberOf(view, self.node) : undefined
 }
 
 /** The view that this process writes at `entryAt`. */
-export function entryView(state: StoreState, found: Found): View {
+export function entryView(state: StoreState, found: FoundRecord): View {
   const { record } = found
   const base = record?.view ?? viewBeforeFirst(state)
   const isActive = (record?.active ?? 0) >= base.epoch
   const next = leapAfter(state, base, base.epoch + 1, isActive)
-  const seat = ownSeat(state, base)
-  if (seat === undefined || (record !== undefined && state.now >= aloneAt(state, record, found)))
-    return apart(state, alone(state, base, next))
-  const seated = onSeat(state, base, next, seat)
-  return state.sight.isProven ? seated : apart(state, seated)
+  const slot = ownSlot(state, base)
+  if (
+    slot === undefined ||
+    (record !== undefined && state.now >= soleMemberAt(state, record, found))
+  )
+    return withNewClusterId(state, soleMemberView(state, base, next))
+  const withSlot = slotTakeoverView(state, base, next, slot)
+  return state.visibility.isProven ? withSlot : withNewClusterId(state, withSlot)
 }
 
 /**
  * Moves the view to a new cluster, and drops the addresses at which members that use another store may be
  * running.
  */
-function apart({ random, self }: StoreState, view: View): View {
+function withNewClusterId({ random, self }: StoreState, view: View): View {
   return {
     ...view,
     clusterId: random.hex16() + random.hex16(),
@@ -140,7 +146,7 @@ function apart({ random, self }: StoreState, view: View): View {
   }
 }
 
-function alone(state: StoreState, base: View, next: View): View {
+function soleMemberView(state: StoreState, base: View, next: View): View {
   const { node } = state.self
   const known = base.names.find((name) => name.node === node)
   const id = known?.id ?? base.lastId + 1
@@ -151,7 +157,7 @@ function alone(state: StoreState, base: View, next: View): View {
     epoch: next.epoch,
   }))
   const carried = next.ghosts.filter((ghost) => !isMember(base, ghost))
-  const view = withTerms(state, base, {
+  const view = withStoreParameters(state, base, {
     ...next,
     members: [self],
     protocol: self.speaks,
@@ -163,23 +169,26 @@ function alone(state: StoreState, base: View, next: View): View {
     notes: [],
     reason: isVacant(base) ? `${node} began` : `${node} took over: no member wrote to the store`,
   })
-  return onTimeline({ ...view, store: { ...termsOf(view), longestMs: 0 } }, state.timeline.seen)
+  return onTimeline(
+    { ...view, store: { ...storeParametersOf(view), longestMs: 0 } },
+    state.timeline.seen,
+  )
 }
 
 /**
  * Replaces only the previous incarnation; the slot keeps its `since`. Waiting for that incarnation covers all
  * earlier ones.
  */
-function onSeat(state: StoreState, base: View, next: View, seat: ViewMember): View {
-  const { node, incarnation, id, since = seat.joined } = seat
+function slotTakeoverView(state: StoreState, base: View, next: View, slot: ViewMember): View {
+  const { node, incarnation, id, since = slot.joined } = slot
   const self = { ...asMember(state, id, next.epoch), since }
   const isCovered = (ghost: Ghost): boolean =>
-    isSameProcess(ghost, seat) || (ghost.node === node && ghost.isReplaced === true)
+    isSameProcess(ghost, slot) || (ghost.node === node && ghost.isReplaced === true)
   const isOver = state.now >= predecessorsOverAt(state, base)
   const predecessor = { node, incarnation, epoch: next.epoch, isReplaced: true, isOver }
-  return withTerms(state, base, {
+  return withStoreParameters(state, base, {
     ...next,
-    members: base.members.map((member) => (member === seat ? self : member)),
+    members: base.members.map((member) => (member === slot ? self : member)),
     ghosts: [...next.ghosts.filter((ghost) => !isCovered(ghost)), predecessor].sort(byNode),
     reason: `${node} started again`,
   })
@@ -187,9 +196,9 @@ function onSeat(state: StoreState, base: View, next: View, seat: ViewMember): Vi
 
 function asMember(state: StoreState, id: NodeId, joined: Epoch): ViewMember {
   const { options, self } = state
-  const place = { ...self, id, joined, address: options.self.address }
+  const identity = { ...self, id, joined, address: options.self.address }
   return {
-    ...place,
+    ...identity,
     votes: 0,
     weight: weightOf(options),
     speaks: protocolsOf(state).newest,

@@ -37,18 +37,18 @@ import { invariant } from '@holdfast/primitives/internal'
 import { byNode, type Ghost, isMember, type View, type ViewMember } from '../model/view.ts'
 import { waitOutMs } from '../rules/agreed-timing.ts'
 import { ERA_MS } from '../rules/era.ts'
-import { loseSeat } from '../rules/installation.ts'
-import { goodbyes } from '../rules/review.ts'
-import { promiseWaitMs } from './deaths.ts'
+import { loseMembership } from '../rules/installation.ts'
+import { finalLeavers } from '../rules/review.ts'
+import { leaseWaitMs } from './deaths.ts'
 import { outageOf, outwaitMs } from './outage.ts'
-import { withTerms } from './plan.ts'
+import { withStoreParameters } from './plan.ts'
 import { leapOverRecord, mayOverwrite } from './rival-record.ts'
-import { keepsAway } from './sight.ts'
-import { type Found, hasLease, type StoreState, termsOf } from './store-state.ts'
+import { mayBeRelocatedCopy } from './sight.ts'
+import { type FoundRecord, hasLease, type StoreState, storeParametersOf } from './store-state.ts'
 import { isFailingOver, isOffTimeline, onTimeline } from './timeline.ts'
 
 /** For a non-member: the instant from which nobody acts on writes that the store may have lost. */
-export function lostWritesOverAt(state: StoreState, found: Found): Instant {
+export function lostWritesOverAt(state: StoreState, found: FoundRecord): Instant {
   const { given, timing } = state
   const view = found.record?.view
   // Lost views may have had any members, so neither `aloneMs` nor a proof of death counts.
@@ -56,7 +56,12 @@ export function lostWritesOverAt(state: StoreState, found: Found): Instant {
   const longestMs =
     view === undefined
       ? ownMs + (timing.graceMs ?? 0)
-      : Math.max(ownMs, outageOf(view), termsOf(view).outageMs, termsOf(view).longestMs)
+      : Math.max(
+          ownMs,
+          outageOf(view),
+          storeParametersOf(view).outageMs,
+          storeParametersOf(view).longestMs,
+        )
   return lostBefore(state, found) + outwaitMs(view ?? { timing }, longestMs)
 }
 
@@ -64,13 +69,13 @@ export function lostWritesOverAt(state: StoreState, found: Found): Instant {
  * An upper bound on the time of any write that the store may have lost. -Infinity if there is no sign of a
  * loss.
  */
-function lostBefore(state: StoreState, { record, since }: Found): Instant {
-  if (state.sight.isRival) return since
+function lostBefore(state: StoreState, { record, since }: FoundRecord): Instant {
+  if (state.visibility.isRival) return since
   // Even the write that first named a timeline may be lost.
   if (record?.view.store?.timeline === undefined) return state.timeline.failoverAt
   // A cluster that ran on a copy has recorded the copy's timeline. Only the address reveals that the copy
   // replaced the original.
-  const isOtherHistory = isOffTimeline(state, record.view) || keepsAway(state)
+  const isOtherHistory = isOffTimeline(state, record.view) || mayBeRelocatedCopy(state)
   return isOtherHistory ? since : Number.NEGATIVE_INFINITY
 }
 
@@ -85,12 +90,12 @@ export function watchFailover(state: StoreState, view: View): void {
   if (!isFailingOver(state) || hasLease(state)) return
   // The clients have given up their locks by then, and this node's next incarnation can begin its wait.
   const since = timeline.confirmed?.at ?? timeline.since
-  if (now >= since + promiseWaitMs(view) + (view.timing.graceMs ?? 0))
-    loseSeat(state, 'the store has failed over, and may have lost a later view')
+  if (now >= since + leaseWaitMs(view) + (view.timing.graceMs ?? 0))
+    loseMembership(state, 'the store has failed over, and may have lost a later view')
 }
 
 function timelineOfMost({ timeline }: StoreState, view: View): string | undefined {
-  const own = termsOf(view).timeline
+  const own = storeParametersOf(view).timeline
   if (own === undefined) return undefined
   const others = [...timeline.reports.values()].map(({ seen }) => seen).filter((id) => id !== own)
   return others.find((id) => 2 * others.filter((one) => one === id).length > view.members.length)
@@ -98,7 +103,7 @@ function timelineOfMost({ timeline }: StoreState, view: View): string | undefine
 
 /** False for a view that is not on the timeline that this member has confirmed. */
 export function fitsConfirmation({ timeline: { confirmed } }: StoreState, view: View): boolean {
-  return confirmed === undefined || termsOf(view).timeline === confirmed.id
+  return confirmed === undefined || storeParametersOf(view).timeline === confirmed.id
 }
 
 /** True when this member may write the first view of the new timeline over the record that it has found. */
@@ -110,10 +115,11 @@ export function mayFailOver(state: StoreState, view: View): boolean {
   const missing = unconfirmed(state, view)
   if (missing.length === 0) return true
   // Nobody waits for a member that has sent its final leave message, so a lost view may be active without it.
-  if (state.life.saidGoodbye || missing.some(({ node }) => node === state.self.node)) return false
+  if (state.life.hasSentFinalLeave || missing.some(({ node }) => node === state.self.node))
+    return false
   if (2 * missing.length >= view.members.length) return false
   // Each ghost delays activation by the outage time, so give reachable members time to confirm.
-  const isLate = now >= confirmed.at + promiseWaitMs(view)
+  const isLate = now >= confirmed.at + leaseWaitMs(view)
   return isLate || missing.every(({ node }) => members.isSuspect(node))
 }
 
@@ -129,14 +135,14 @@ export function failoverView(state: StoreState, base: View): View {
   const epoch = base.epoch + 2 + Math.ceil(waitOutMs(base, state.now - writtenAt) / ERA_MS)
   const next = leapOverRecord(state, base, epoch)
   const missing = unconfirmed(state, base)
-  const departed = goodbyes(state, base)
+  const departed = finalLeavers(state, base)
   const evicted = missing.filter(({ node }) => !departed.includes(node))
   // The waits for earlier ghosts begin anew: a ghost may have written on a timeline that lost its eviction.
   const earlier = next.ghosts.filter((ghost) => !isMember(base, ghost))
   const ghosts = [...earlier, ...evicted].map(
     ({ node, incarnation }): Ghost => ({ node, incarnation, epoch, isUnconfirmed: true }),
   )
-  const view = withTerms(state, base, {
+  const view = withStoreParameters(state, base, {
     ...next,
     members: base.members.filter((member) => !missing.includes(member)),
     ghosts: ghosts.sort(byNode),

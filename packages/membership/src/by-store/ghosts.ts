@@ -31,15 +31,15 @@ import { waitOutMs } from '../rules/agreed-timing.ts'
 import { fenceGhosts } from '../rules/fencing.ts'
 import { outstandingFor } from '../rules/lease/supporter.ts'
 import { isLeader } from '../rules/state.ts'
-import { harmlessAt, promiseWaitMs } from './deaths.ts'
+import { harmlessAt, leaseWaitMs } from './deaths.ts'
 import { outwaitMs } from './outage.ts'
-import { type StoreState, termsOf } from './store-state.ts'
+import { type StoreState, storeParametersOf } from './store-state.ts'
 /** Call this with each view that this process learns. */
 export function watchGhosts(state: StoreState, view: View): void {
   const { ghosts, now } = state
   const known = ghosts.seenAt
   ghosts.seenAt = new Map(view.ghosts.map(evictionKey).map((key) => [key, known.get(key) ?? now]))
-  ghosts.promisedUntil.clear()
+  ghosts.grantedUntil.clear()
   if (!isMember(view, state.self) || state.activeEpoch >= view.epoch) return
   state.waits.activation = { since: now, installed: new Set(), ghostsUntil: new Map() }
 }
@@ -49,7 +49,7 @@ function evictionKey(ghost: Ghost): string {
 }
 
 /** This process's unexpired lease grants to the ghosts of its view. */
-export function promisesToGhosts(state: StoreState, view: View): Outstanding {
+export function grantsToGhosts(state: StoreState, view: View): Outstanding {
   const { everyoneMs, members } = state.supporter.outstanding(state.now)
   const isGhost = (process: ProcessId): boolean =>
     view.ghosts.some((ghost) => isSameProcess(ghost, process))
@@ -69,11 +69,11 @@ export function noteInstalled(
   const { activation } = state.waits
   if (activation === undefined || activation.installed.has(processKey(from))) return
   activation.installed.add(processKey(from))
-  const { promisedUntil } = state.ghosts
+  const { grantedUntil } = state.ghosts
   for (const ghost of view.ghosts) {
     const until = state.now + waitOutMs(view, outstandingFor(outstanding, ghost))
     const key = processKey(ghost)
-    promisedUntil.set(key, Math.max(promisedUntil.get(key) ?? until, until))
+    grantedUntil.set(key, Math.max(grantedUntil.get(key) ?? until, until))
   }
 }
 
@@ -92,17 +92,17 @@ export function awaitGhosts(state: StoreState, view: View): void {
 }
 
 function stopsAt(state: StoreState, view: View, ghost: Ghost): Instant {
-  const { seenAt, promisedUntil, active } = state.ghosts
+  const { seenAt, grantedUntil, active } = state.ghosts
   const seen = seenAt.get(evictionKey(ghost)) ?? state.now
-  const promiseMs = promiseWaitMs(view)
+  const promiseMs = leaseWaitMs(view)
   // The process has exited, but its clients and other members may still rely on leases that it granted.
   if (ghost.isReplaced === true) return ghost.isOver === true ? seen : seen + promiseMs
-  const outwaited = seen + outwaitMs(view, termsOf(view).longestMs)
+  const outwaited = seen + outwaitMs(view, storeParametersOf(view).longestMs)
   const slow = Math.min(untilWritten(state, view, outwaited), harmlessAt(state, view, ghost))
   if (ghost.isUnconfirmed === true) return slow
   if (!keepsHalf(view)) return slow
   const fullWait = active.since + promiseMs
-  return Math.min(slow, Math.max(fullWait, promisedUntil.get(processKey(ghost)) ?? state.now))
+  return Math.min(slow, Math.max(fullWait, grantedUntil.get(processKey(ghost)) ?? state.now))
 }
 
 /**
@@ -111,7 +111,7 @@ function stopsAt(state: StoreState, view: View, ghost: Ghost): Instant {
  */
 function untilWritten(state: StoreState, view: View, outwaited: Instant): Instant {
   const { ghosts, outage } = state
-  const { timeline, longestMs } = termsOf(view)
+  const { timeline, longestMs } = storeParametersOf(view)
   const isWritten = (outage.writtenAt ?? Number.NEGATIVE_INFINITY) >= outwaited
   if (timeline === undefined || longestMs === 0 || isWritten) return outwaited
   ghosts.writeDueAt = Math.min(ghosts.writeDueAt ?? outwaited, outwaited)
@@ -121,5 +121,5 @@ function untilWritten(state: StoreState, view: View, outwaited: Instant): Instan
 /** True when the view retains at least half of the member slots of each earlier view. */
 export function keepsHalf(view: View): boolean {
   const old = view.members.filter(({ since, joined }) => (since ?? joined) <= view.lastActive)
-  return 2 * old.length >= termsOf(view).widest
+  return 2 * old.length >= storeParametersOf(view).widest
 }

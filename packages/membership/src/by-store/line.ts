@@ -4,22 +4,24 @@
  */
 import type { Instant } from '@holdfast/primitives'
 import type { MessageOf } from '../model/messages.ts'
-import { beatMs } from '../model/store-timing.ts'
+import { keepaliveMs } from '../model/store-timing.ts'
 import { isSameProcess, type ProcessId, type View, type ViewMember } from '../model/view.ts'
 import { isLeader } from '../rules/state.ts'
-import { type StoreState, termsOf } from './store-state.ts'
+import { type StoreState, storeParametersOf } from './store-state.ts'
 import { isFailingOver } from './timeline.ts'
 
 /** The members that this process does not suspect, oldest first. */
-export function lineOf(state: StoreState, view: View): readonly ViewMember[] {
+export function successionOrder(state: StoreState, view: View): readonly ViewMember[] {
   return view.members
     .filter(({ node }) => !state.members.isSuspect(node))
     .sort((a, b) => a.joined - b.joined || a.id - b.id)
 }
 
 export function chooseLeader(state: StoreState, view: View): void {
-  const line = lineOf(state, view).filter((member) => !isDeaf(state, view, member))
-  const leader = (line.find((member) => hasStore(state, member)) ?? line[0])?.node
+  const succession = successionOrder(state, view).filter(
+    (member) => !suspectsMajority(state, view, member),
+  )
+  const leader = (succession.find((member) => hasStore(state, member)) ?? succession[0])?.node
   if (leader === state.leader?.node) return
   state.leader = leader === undefined ? undefined : { node: leader }
   state.evidence.badLinks.clear()
@@ -29,7 +31,7 @@ export function chooseLeader(state: StoreState, view: View): void {
 export function hasStore(state: StoreState, member: ViewMember): boolean {
   return isSameProcess(member, state.self)
     ? hasOwnStore(state)
-    : !state.line.withoutStore.has(member.node)
+    : !state.succession.withoutStore.has(member.node)
 }
 
 /**
@@ -37,19 +39,19 @@ export function hasStore(state: StoreState, member: ViewMember): boolean {
  * in flight, so the next writer is ordered after it.
  */
 export function hasOwnStore(state: StoreState): boolean {
-  const { register, sight } = state
-  if (register.failure !== undefined || sight.behind !== undefined || isFailingOver(state))
+  const { register, visibility } = state
+  if (register.failure !== undefined || visibility.behind !== undefined || isFailingOver(state))
     return false
   return register.open?.next !== undefined || !areMostBehind(state)
 }
 
 /** True when the stores of more than half of the members lack the newest write that this member knows of. */
-export function areMostBehind({ memory, sight, self, members }: StoreState): boolean {
-  if (sight.lackedBy.size === 0 && sight.behind === undefined) return false
+export function areMostBehind({ memory, visibility, self, members }: StoreState): boolean {
+  if (visibility.lackedBy.size === 0 && visibility.behind === undefined) return false
   const all = memory.view?.members ?? []
   const behind = all.filter(({ node }) => {
-    const lacked = node === self.node ? sight.behind?.lacked : sight.lackedBy.get(node)
-    return lacked !== undefined && lacked >= sight.serial && !members.isSuspect(node)
+    const lacked = node === self.node ? visibility.behind?.lacked : visibility.lackedBy.get(node)
+    return lacked !== undefined && lacked >= visibility.serial && !members.isSuspect(node)
   })
   return 2 * behind.length > all.length
 }
@@ -58,7 +60,7 @@ export function areMostBehind({ memory, sight, self, members }: StoreState): boo
  * True for another member that suspects a majority of the view that this process can reach. That member is
  * about to evict them, and would be left alone.
  */
-export function isDeaf(state: StoreState, view: View, member: ViewMember): boolean {
+export function suspectsMajority(state: StoreState, view: View, member: ViewMember): boolean {
   if (isSameProcess(member, state.self)) return false
   const suspects = state.evidence.reports.get(member.node)?.suspects ?? []
   return 2 * suspects.filter((node) => !state.members.isSuspect(node)).length > view.members.length
@@ -69,23 +71,27 @@ export function noteStoreOf(
   from: ProcessId,
   message: MessageOf<'heartbeat'>,
 ): void {
-  if (message.hasNoStore === true) state.line.withoutStore.add(from.node)
-  else state.line.withoutStore.delete(from.node)
+  if (message.hasNoStore === true) state.succession.withoutStore.add(from.node)
+  else state.succession.withoutStore.delete(from.node)
 }
 
 /**
  * When this member's next keepalive write is due. Followers write too if they learn of no write for a while.
  */
-export function beatAt(state: StoreState, view: View): Instant {
+export function keepaliveAt(state: StoreState, view: View): Instant {
   const { register, outage, timing } = state
-  const beat = beatMs(termsOf(view))
-  const place = lineOf(state, view).findIndex(({ node }) => node === state.self.node)
-  const patienceMs = Math.max(3 * beat, beat + 3 * timing.heartbeatMs) + place * timing.retryMs
-  const usualAt = (outage.writtenAt ?? state.life.startedAt) + (isLeader(state) ? beat : patienceMs)
+  const intervalMs = keepaliveMs(storeParametersOf(view))
+  const position = successionOrder(state, view).findIndex(({ node }) => node === state.self.node)
+  const followerTimeoutMs =
+    Math.max(3 * intervalMs, intervalMs + 3 * timing.heartbeatMs) + position * timing.retryMs
+  const usualAt =
+    (outage.writtenAt ?? state.life.startedAt) + (isLeader(state) ? intervalMs : followerTimeoutMs)
   const dueAt = Math.min(
     usualAt,
     (isLeader(state) ? state.ghosts.writeDueAt : undefined) ?? usualAt,
   )
   // Only a write of its own shows this process that the store is available again.
-  return register.failure === undefined ? dueAt : Math.min(dueAt, register.failure.askedAt + beat)
+  return register.failure === undefined
+    ? dueAt
+    : Math.min(dueAt, register.failure.askedAt + intervalMs)
 }

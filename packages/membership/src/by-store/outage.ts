@@ -13,16 +13,16 @@
  */
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { MessageOf } from '../model/messages.ts'
-import { LENGTH_MAX } from '../model/timing.ts'
+import { DURATION_MAX } from '../model/timing.ts'
 import { isMember, type ProcessId, type View } from '../model/view.ts'
-import { longestPromiseMs, waitOutMs } from '../rules/agreed-timing.ts'
-import { promiseSupport } from '../rules/heartbeat.ts'
+import { longestLeaseMs, waitOutMs } from '../rules/agreed-timing.ts'
+import { grantLease } from '../rules/heartbeat.ts'
 import { isSelfMember, send } from '../rules/state.ts'
-import { type StoreState, termsOf } from './store-state.ts'
+import { type StoreState, storeParametersOf } from './store-state.ts'
 /** The outage time of a view. It always outlasts a lease, on which the member's clients may still rely. */
 export function outageOf(view: View): Millis {
-  const { outageMs, aloneMs } = termsOf(view)
-  return Math.max(view.members.length === 1 ? aloneMs : outageMs, 2 * longestPromiseMs(view))
+  const { outageMs, aloneMs } = storeParametersOf(view)
+  return Math.max(view.members.length === 1 ? aloneMs : outageMs, 2 * longestLeaseMs(view))
 }
 
 /** How long this clock must wait until an outage time is over on any clock. */
@@ -82,11 +82,11 @@ export function supportWithAge(
   from: ProcessId,
   message: MessageOf<'heartbeat'>,
 ): void {
-  const support = isSelfMember(state) ? promiseSupport(state, from, message) : undefined
+  const support = isSelfMember(state) ? grantLease(state, from, message) : undefined
   if (support === undefined) return
   const { writtenAt = Number.NEGATIVE_INFINITY } = state.outage
   const writeAgeMs = state.now - writtenAt
-  send(state, from.node, writeAgeMs <= LENGTH_MAX ? { ...support, writeAgeMs } : support)
+  send(state, from.node, writeAgeMs <= DURATION_MAX ? { ...support, writeAgeMs } : support)
 }
 
 /**

@@ -1,15 +1,15 @@
 /** What the leader writes next, and when. Most rules here only spare the survivors the slow wait of `ghosts.ts`. */
 import type { NodeName } from '@holdfast/primitives'
-import { beatMs, requestMs } from '../model/store-timing.ts'
+import { keepaliveMs, requestMs } from '../model/store-timing.ts'
 import { type Ghost, isMember, type View, type ViewMember } from '../model/view.ts'
 import { membersToEvict } from '../rules/evidence.ts'
 import { nextView } from '../rules/next-view.ts'
-import { goodbyes } from '../rules/review.ts'
+import { finalLeavers } from '../rules/review.ts'
 import { isLeader } from '../rules/state.ts'
 import { keepsHalf } from './ghosts.ts'
-import { isDeaf } from './line.ts'
+import { suspectsMajority } from './line.ts'
 import { outageOf } from './outage.ts'
-import { hasLease, type StoreState, storeTiming, termsOf } from './store-state.ts'
+import { hasLease, type StoreState, storeParametersOf, storeTiming } from './store-state.ts'
 import { isFailingOver, nextTimeline, onTimeline } from './timeline.ts'
 
 export function plan(state: StoreState, base: View): View | undefined {
@@ -17,49 +17,55 @@ export function plan(state: StoreState, base: View): View | undefined {
   if (isFailingOver(state)) return undefined
   const evict = new Map(membersToEvict(state, base))
   for (const member of base.members) {
-    if (isDeaf(state, base, member)) evict.set(member.node, 'hears too few of the others')
+    if (suspectsMajority(state, base, member)) evict.set(member.node, 'hears too few of the others')
   }
-  const goodbye = new Set(mayGo(state, base, evict.size > 0))
+  const goodbye = new Set(removableLeavers(state, base, evict.size > 0))
   const next = nextView(state, base, { evict, goodbye, reason: reasonOfStore(state, base) })
   if (next === undefined) return undefined
   const isFresh = (ghost: Ghost): boolean => evict.has(ghost.node) && isMember(base, ghost)
   const ghosts = next.ghosts.map((ghost) =>
     isFresh(ghost) ? { ...ghost, epoch: next.epoch } : ghost,
   )
-  const members = next.members.map((member) => placed(state, member))
-  return onTimeline(withTerms(state, base, { ...next, members, ghosts }), nextTimeline(state, base))
+  const members = next.members.map((member) => withKnownAddress(state, member))
+  return onTimeline(
+    withStoreParameters(state, base, { ...next, members, ghosts }),
+    nextTimeline(state, base),
+  )
 }
 
 function reasonOfStore(state: StoreState, base: View): string | undefined {
-  const { outageMs, aloneMs, timeline } = termsOf(base)
+  const { outageMs, aloneMs, timeline } = storeParametersOf(base)
   if (outageMs !== state.given.outageMs || aloneMs !== state.given.aloneMs)
     return 'outage time changed'
   if (timeline !== nextTimeline(state, base))
     return timeline === undefined ? 'all members detect failovers' : 'a member detects no failovers'
-  const isPlaced = base.members.every((member) => placed(state, member) === member)
-  return isPlaced ? undefined : 'an address became known'
+  const areAddressesCurrent = base.members.every(
+    (member) => withKnownAddress(state, member) === member,
+  )
+  return areAddressesCurrent ? undefined : 'an address became known'
 }
 
 /**
  * The first view of a new cluster has only its writer's address (`bootstrap.ts`), yet other members may be
  * alive.
  */
-function placed({ self, options, peers }: StoreState, member: ViewMember): ViewMember {
+function withKnownAddress({ self, options, peers }: StoreState, member: ViewMember): ViewMember {
   const { node } = member
   const address = node === self.node ? options.self.address : peers.addresses.get(node)
-  const isNews = member.address === node && address !== undefined && address !== node
-  return isNews ? { ...member, address } : member
+  const isNew = member.address === node && address !== undefined && address !== node
+  return isNew ? { ...member, address } : member
 }
 
 /** Adds the store parameters to the view after `base`. Drops departed names to keep the record small. */
-export function withTerms(state: StoreState, base: View, next: View): View {
-  const carried = next.lastActive < base.epoch ? termsOf(base) : { widest: 0, longestMs: 0 }
+export function withStoreParameters(state: StoreState, base: View, next: View): View {
+  const carried =
+    next.lastActive < base.epoch ? storeParametersOf(base) : { widest: 0, longestMs: 0 }
   const widest = Math.max(carried.widest, base.members.length)
   const longestMs = Math.max(carried.longestMs, outageOf(base))
   const needed = new Set([...base.members, ...next.members, ...next.ghosts].map(({ node }) => node))
   const names = next.names.filter(({ node }) => needed.has(node))
   const store = { ...state.given, widest, longestMs }
-  return onTimeline({ ...next, names, store }, termsOf(base).timeline)
+  return onTimeline({ ...next, names, store }, storeParametersOf(base).timeline)
 }
 
 /**
@@ -67,13 +73,13 @@ export function withTerms(state: StoreState, base: View, next: View): View {
  * report its lease grants. So they stay until all others have responded since, and the ghosts' leases have
  * expired.
  */
-function mayGo(state: StoreState, view: View, evicts: boolean): readonly NodeName[] {
-  const { line, members, now } = state
-  const leaving = goodbyes(state, view)
+function removableLeavers(state: StoreState, view: View, evicts: boolean): readonly NodeName[] {
+  const { succession, members, now } = state
+  const leaving = finalLeavers(state, view)
   if (leaving.length === 0) return leaving
-  if (line.rollCallAt === undefined) state.timers.set('heartbeat', now)
-  line.rollCallAt ??= now
-  const sinceMs = now - line.rollCallAt
+  if (succession.polledAt === undefined) state.timers.set('heartbeat', now)
+  succession.polledAt ??= now
+  const sinceMs = now - succession.polledAt
   const haveAnswered = view.members.every(
     ({ node }) => leaving.includes(node) || members.silentMs(node, now) <= sinceMs,
   )
@@ -93,10 +99,12 @@ export function propose(state: StoreState, base: View, next: View): void {
  * briefly, to keep its locks. Without one it also gives the others time to notice that the store is back.
  */
 function mustYield(state: StoreState): boolean {
-  const { line, register, timing, now } = state
+  const { succession, register, timing, now } = state
   if (register.failure !== undefined) return true
-  line.outnumberedSince ??= now
-  const lengths = storeTiming(state)
-  const headStartMs = hasLease(state) ? 3 * timing.retryMs : requestMs(lengths) + beatMs(lengths)
-  return now - line.outnumberedSince < headStartMs
+  succession.outnumberedSince ??= now
+  const durations = storeTiming(state)
+  const headStartMs = hasLease(state)
+    ? 3 * timing.retryMs
+    : requestMs(durations) + keepaliveMs(durations)
+  return now - succession.outnumberedSince < headStartMs
 }

@@ -3,19 +3,19 @@
  */
 import type { Instant } from '@holdfast/primitives'
 import { SHARED_FORMAT, type SharedRecord, serialOf } from '../model/shared-record.ts'
-import { beatMs, requestMs } from '../model/store-timing.ts'
+import { keepaliveMs, requestMs } from '../model/store-timing.ts'
 import { isMember, type View } from '../model/view.ts'
 import { entryAt, entryView } from './entry.ts'
 import { failoverView, fitsConfirmation, mayFailOver } from './failover.ts'
-import { areMostBehind, beatAt } from './line.ts'
+import { areMostBehind, keepaliveAt } from './line.ts'
 import { outageOf } from './outage.ts'
 import { viewToPutBack } from './rival-record.ts'
-import { knownOf, lacks, mayPutBack } from './sight.ts'
-import { type Known, type StoreState, storeTiming } from './store-state.ts'
+import { knownWriteOf, lacks, mayPutBack } from './sight.ts'
+import { type KnownWrite, type StoreState, storeTiming } from './store-state.ts'
 import { isFailingOver, isOffTimeline } from './timeline.ts'
 
 /** How often a member that does not write reads within one outage time. */
-const LOOKS_PER_OUTAGE = 6
+const READS_PER_OUTAGE = 6
 
 /** The next request, and when it is due. Without a view it is a read. */
 interface Step {
@@ -24,7 +24,7 @@ interface Step {
 }
 
 /** Sends the request that is due, or sets the timer for it. Call this after each input. */
-export function askStore(state: StoreState): void {
+export function sendDueRequest(state: StoreState): void {
   const { register, timers, now } = state
   if (register.open === undefined) {
     const step = nextStep(state)
@@ -36,48 +36,49 @@ export function askStore(state: StoreState): void {
 }
 
 function nextStep(state: StoreState): Step {
-  const { register, sight, timing, now } = state
+  const { register, visibility, timing, now } = state
   const { found } = register
   if (found === undefined) return { at: now }
-  const read = { at: sight.readAt ?? register.askedAt + timing.heartbeatMs }
+  const read = { at: visibility.readAt ?? register.askedAt + timing.heartbeatMs }
   const { record } = found
   // A view that was only read may never have been acknowledged, so a failover could undo it. Writing it again
   // makes it durable.
   const isOnOwnStore = isFailingOver(state) || !areMostBehind(state)
-  if (record !== undefined && isNewSeat(state, record.view) && isOnOwnStore)
+  if (record !== undefined && isUninstalledOwnView(state, record.view) && isOnOwnStore)
     return { at: now, view: () => record.view }
-  const known = knownOf(state)
+  const known = knownWriteOf(state)
   if (known === undefined) {
     const at = entryAt(state, found)
     return at <= Math.max(now, read.at) ? { at, view: () => entryView(state, found) } : read
   }
-  return stepWithSeat(state, known, read)
+  return stepWhileMember(state, known, read)
 }
 
-function stepWithSeat(state: StoreState, known: Known, read: Step): Step {
-  const { sight, now } = state
+function stepWhileMember(state: StoreState, known: KnownWrite, read: Step): Step {
+  const { visibility, now } = state
   if (isFailingOver(state))
     return mayFailOver(state, known.view)
       ? { at: now, view: () => failoverView(state, known.view) }
       : read
-  if (sight.behind === undefined) return areMostBehind(state) ? read : stepOfMember(state, known)
+  if (visibility.behind === undefined)
+    return areMostBehind(state) ? read : steadyStateStep(state, known)
   // If the read was merely stale, the compare-and-swap fails.
   return mayPutBack(state, known.view)
     ? { at: now, view: () => viewToPutBack(state, known.view) }
     : read
 }
 
-function stepOfMember(state: StoreState, known: Known): Step {
-  const { register, sight, now } = state
+function steadyStateStep(state: StoreState, known: KnownWrite): Step {
+  const { register, visibility, now } = state
   const { found, proposal } = register
-  const isWanted = proposal !== undefined || sight.knockers.size > 0
-  const writeAt = isWanted ? now : beatAt(state, known.view)
+  const isWanted = proposal !== undefined || visibility.probers.size > 0
+  const writeAt = isWanted ? now : keepaliveAt(state, known.view)
   // The member that makes the keepalive writes needs no reads.
-  const lookMs = Math.max(
-    outageOf(known.view) / LOOKS_PER_OUTAGE,
-    1.25 * beatMs(storeTiming(state)),
+  const readIntervalMs = Math.max(
+    outageOf(known.view) / READS_PER_OUTAGE,
+    1.25 * keepaliveMs(storeTiming(state)),
   )
-  const readAt = sight.readAt ?? register.askedAt + lookMs
+  const readAt = visibility.readAt ?? register.askedAt + readIntervalMs
   // A compare-and-swap on an outdated record would succeed in a copy of the store, and fork the write
   // history.
   if (readAt < writeAt || lacks(found?.record, known)) return { at: Math.min(readAt, writeAt) }
@@ -85,7 +86,7 @@ function stepOfMember(state: StoreState, known: Known): Step {
 }
 
 /** True for a view with this process that it has not installed. */
-function isNewSeat(state: StoreState, view: View): boolean {
+function isUninstalledOwnView(state: StoreState, view: View): boolean {
   const own = state.memory.view
   const isNew = own === undefined || (view.clusterId === own.clusterId && view.epoch > own.epoch)
   const isOfThisHistory = !isOffTimeline(state, view) && fitsConfirmation(state, view)
@@ -93,17 +94,17 @@ function isNewSeat(state: StoreState, view: View): boolean {
 }
 
 function request(state: StoreState, view: View | undefined): void {
-  const { register, sight, self, now } = state
+  const { register, visibility, self, now } = state
   const next = view && recordOf(state, view)
   const withinMs = requestMs(storeTiming(state))
-  const known = knownOf(state)
-  const knockers = next === undefined ? [] : [...sight.knockers.values()]
-  if (next !== undefined) sight.knockers.clear()
-  sight.readAt = undefined
+  const known = knownWriteOf(state)
+  const probers = next === undefined ? [] : [...visibility.probers.values()]
+  if (next !== undefined) visibility.probers.clear()
+  visibility.readAt = undefined
   register.requests += 1
   register.askedAt = now
   const number = register.requests
-  register.open = { number, sentAt: now, until: now + withinMs, next, known, knockers }
+  register.open = { number, sentAt: now, until: now + withinMs, next, known, probers }
   const swap = next && {
     swap: { expected: register.found?.record?.stamp, next },
     timeline: state.timeline.seen,
@@ -129,6 +130,6 @@ function recordOf(state: StoreState, view: View): SharedRecord {
     memory.view?.clusterId === view.clusterId ? state.activeEpoch : 0,
   ]
   const active = Math.max(...known.filter((epoch) => epoch <= view.epoch), 0)
-  const serial = Math.max((before && serialOf(before)) ?? 0, state.sight.serial) + 1
+  const serial = Math.max((before && serialOf(before)) ?? 0, state.visibility.serial) + 1
   return { format: SHARED_FORMAT, stamp: random.hex16() + random.hex16() + serial, active, view }
 }

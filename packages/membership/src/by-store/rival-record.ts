@@ -11,11 +11,11 @@
 import type { Epoch } from '@holdfast/primitives'
 import { FOUNDED_MAX } from '../model/limits.ts'
 import type { SharedRecord } from '../model/shared-record.ts'
-import { beatMs } from '../model/store-timing.ts'
+import { keepaliveMs } from '../model/store-timing.ts'
 import { isMember, isSameProcess, type View } from '../model/view.ts'
 import { leapAfter } from '../rules/era.ts'
-import { withTerms } from './plan.ts'
-import { hasLease, type StoreState, termsOf } from './store-state.ts'
+import { withStoreParameters } from './plan.ts'
+import { hasLease, type StoreState, storeParametersOf } from './store-state.ts'
 
 export function isRival(record: SharedRecord | undefined, own: View): boolean {
   if (record === undefined) return false
@@ -30,7 +30,7 @@ export function mustYieldTo(
   before: SharedRecord | undefined,
 ): boolean {
   const isGhost = view.ghosts.some((ghost) => isSameProcess(ghost, state.self))
-  const isAwaited = isGhost && active < view.epoch && termsOf(view).longestMs > 0
+  const isAwaited = isGhost && active < view.epoch && storeParametersOf(view).longestMs > 0
   const isRunning = before?.view.clusterId === view.clusterId && before.stamp !== stamp
   return !hasLease(state) || isMember(view, state.self) || isAwaited || isRunning
 }
@@ -39,7 +39,9 @@ export function mustYieldTo(
 export function mayOverwrite({ register: { found }, now }: StoreState, own: View): boolean {
   if (found?.record === undefined || !isRival(found.record, own)) return true
   const { view } = found.record
-  return view.members.length === 0 || now >= found.since + 1.5 * beatMs(termsOf(view))
+  return (
+    view.members.length === 0 || now >= found.since + 1.5 * keepaliveMs(storeParametersOf(view))
+  )
 }
 
 /**
@@ -57,5 +59,5 @@ export function leapOverRecord(state: StoreState, own: View, epoch: Epoch): View
 export function viewToPutBack(state: StoreState, own: View): View {
   if (!isRival(state.register.found?.record, own)) return own
   const next = leapOverRecord(state, own, own.epoch + 1)
-  return withTerms(state, own, { ...next, reason: 'the store was replaced by a copy' })
+  return withStoreParameters(state, own, { ...next, reason: 'the store was replaced by a copy' })
 }

@@ -10,11 +10,11 @@ export interface StoreState extends State {
   readonly given: StoreTiming
   readonly register: Register
   readonly outage: Outage
-  readonly line: Line
+  readonly succession: Succession
   readonly ghosts: GhostWatch
   readonly deaths: Deaths
   readonly timeline: Timeline
-  sight: Sight
+  visibility: WriteVisibility
 }
 
 /** See `timeline.ts` and `failover.ts`. */
@@ -40,7 +40,7 @@ interface Register {
   askedAt: Instant
   /** The end of the backoff after a failed request. */
   notBefore: Instant
-  found: Found | undefined
+  found: FoundRecord | undefined
   /** `askedAt`: when the last failed request was sent. */
   failure:
     | { readonly reason: string; readonly isOfWrite: boolean; readonly askedAt: Instant }
@@ -57,21 +57,21 @@ export interface OpenRequest {
   /** `undefined` for a read. */
   readonly next: SharedRecord | undefined
   /** What this member knew to be written when it sent the request. `undefined` for a non-member. */
-  readonly known: Known | undefined
+  readonly known: KnownWrite | undefined
   /** The processes that wait for this write. */
-  readonly knockers: readonly Knocker[]
+  readonly probers: readonly Prober[]
 }
 
 /** A view of this member, and the sequence number of a write. */
-export interface Known {
+export interface KnownWrite {
   readonly view: View
   readonly serial: number
 }
 
-export type Knocker = ProcessId & { readonly address: string }
+export type Prober = ProcessId & { readonly address: string }
 
 /** See `write-visibility.ts`. All fields refer to one cluster. */
-interface Sight {
+interface WriteVisibility {
   /** True once this process has read a fresh write of the members, or has written a view with itself. */
   isProven: boolean
   /** The sequence number in the leader's reply to this process's probe. */
@@ -97,13 +97,13 @@ interface Sight {
    */
   readonly lackedBy: Map<NodeName, number>
   /** The processes that wait for the next write of this leader. */
-  readonly knockers: Map<NodeName, Knocker>
+  readonly probers: Map<NodeName, Prober>
 }
 
 interface Behind {
   readonly since: Instant
   /** The first write that the store lacked. A lagging store eventually returns it; a copy never does. */
-  readonly owed: Known
+  readonly owed: KnownWrite
   /** The sequence number of the latest write that this member failed to find. */
   readonly lacked: number
 }
@@ -112,7 +112,7 @@ interface Behind {
 export const BEHIND =
   "the store lacks the members' newest write, as a copy or a restored backup does"
 
-export function noSight(): Sight {
+export function initialVisibility(): WriteVisibility {
   return {
     isProven: false,
     isForeign: false,
@@ -124,7 +124,7 @@ export function noSight(): Sight {
     readAt: undefined,
     behind: undefined,
     lackedBy: new Map(),
-    knockers: new Map(),
+    probers: new Map(),
   }
 }
 
@@ -141,7 +141,7 @@ interface Deaths {
 }
 
 /** The record that this process has seen last. */
-export interface Found {
+export interface FoundRecord {
   readonly record: SharedRecord | undefined
   /** When this process first saw its stamp. */
   readonly since: Instant
@@ -157,13 +157,13 @@ interface Outage {
 }
 
 /** See `leader-choice.ts` and `plan.ts`. */
-interface Line {
+interface Succession {
   /** The members that have reported that their requests fail. */
   readonly withoutStore: Set<NodeName>
   /** Since when this leader would evict more than half of the members. */
   outnumberedSince: Instant | undefined
   /** When this leader saw the first final leave message in this view, and polled the members. */
-  rollCallAt: Instant | undefined
+  polledAt: Instant | undefined
 }
 
 /** See `ghosts.ts`. */
@@ -171,17 +171,17 @@ interface GhostWatch {
   /** When this process first saw each eviction. */
   seenAt: ReadonlyMap<string, Instant>
   /** When the reported lease grants to each ghost expire. */
-  readonly promisedUntil: Map<string, Instant>
+  readonly grantedUntil: Map<string, Instant>
   /** The newest epoch known to have been active, and when this process learned that. */
   active: { readonly epoch: Epoch; readonly since: Instant }
   /** Present while the view waits for a write that begins at this instant or later. */
   writeDueAt: Instant | undefined
   /** When this process last reported a long wait. */
-  toldAt: Instant
+  reportedAt: Instant
 }
 
 /** A view's store parameters. Validation of records and messages rejects views without them. */
-export function termsOf({ store }: View): StoreTerms {
+export function storeParametersOf({ store }: View): StoreTerms {
   invariant(store !== undefined, 'a view that a store has decided has its terms')
   return store
 }

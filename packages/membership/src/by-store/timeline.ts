@@ -12,7 +12,7 @@ import type { MessageOf } from '../model/messages.ts'
 import { waitMs } from '../model/timing.ts'
 import type { ProcessId, View } from '../model/view.ts'
 import { isSelfMember } from '../rules/state.ts'
-import { type StoreState, termsOf } from './store-state.ts'
+import { type StoreState, storeParametersOf } from './store-state.ts'
 
 const TWO_PRIMARIES =
   'other members still write to another server or copy than this node uses; ' +
@@ -20,7 +20,7 @@ const TWO_PRIMARIES =
 
 /** True when the view was decided on another timeline than the store is on now. */
 export function isOffTimeline({ timeline: { seen } }: StoreState, view: View): boolean {
-  const { timeline } = termsOf(view)
+  const { timeline } = storeParametersOf(view)
   return timeline !== undefined && seen !== undefined && timeline !== seen
 }
 
@@ -63,9 +63,9 @@ export function noteTimelineOf(
   { node }: ProcessId,
   { timeline: seen, confirmed }: MessageOf<'heartbeat'>,
 ): void {
-  const { timeline, sight, now } = state
+  const { timeline, visibility, now } = state
   const isNew = seen !== timeline.seen && seen !== timeline.reports.get(node)?.seen
-  if (isNew && seen !== undefined) sight.readAt = now
+  if (isNew && seen !== undefined) visibility.readAt = now
   timeline.reports.set(node, { seen, confirmed })
 }
 
@@ -89,10 +89,10 @@ export function nextTimeline({ timeline }: StoreState, base: View): string | und
   const seen = [...timeline.reports.values()].map((report) => report.seen)
   if (seen.includes(undefined)) return undefined
   const isAgreed = seen.filter((id) => id === timeline.seen).length === base.members.length
-  return termsOf(base).timeline ?? (isAgreed ? timeline.seen : undefined)
+  return storeParametersOf(base).timeline ?? (isAgreed ? timeline.seen : undefined)
 }
 
 export function onTimeline(view: View, id: string | undefined): View {
-  const { timeline: _, ...terms } = termsOf(view)
-  return { ...view, store: id === undefined ? terms : { ...terms, timeline: id } }
+  const { timeline: _, ...parameters } = storeParametersOf(view)
+  return { ...view, store: id === undefined ? parameters : { ...parameters, timeline: id } }
 }

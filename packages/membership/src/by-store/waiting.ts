@@ -1,6 +1,6 @@
 /** Reports the store's health to operators, and which nodes this process is waiting for. */
 import type { Instant, Millis, NodeName } from '@holdfast/primitives'
-import { beatMs } from '../model/store-timing.ts'
+import { keepaliveMs } from '../model/store-timing.ts'
 import type { ProcessId } from '../model/view.ts'
 import type { StoreStatus } from '../rules/agreement.ts'
 import { isSelfMember } from '../rules/state.ts'
@@ -8,32 +8,32 @@ import { entryAt } from './entry.ts'
 import { lostWritesOverAt } from './failover.ts'
 import { outageOf } from './outage.ts'
 import { isOnCopy } from './sight.ts'
-import { BEHIND, type StoreState, termsOf } from './store-state.ts'
+import { BEHIND, type StoreState, storeParametersOf } from './store-state.ts'
 
 /** The time between two reports of one wait. */
-const TELL_MS: Millis = 10_000
+const REPORT_INTERVAL_MS: Millis = 10_000
 
 export function storeStatus(state: StoreState, now: Instant): StoreStatus {
-  const { memory, outage, register, sight, given } = state
+  const { memory, outage, register, visibility, given } = state
   const wait = waitOf(state)
   return {
     writeAgeMs: outage.writtenAt === undefined ? undefined : Math.max(0, now - outage.writtenAt),
     outageMs: memory.view === undefined ? given.outageMs : outageOf(memory.view),
-    failure: register.failure?.reason ?? (sight.behind === undefined ? undefined : BEHIND),
+    failure: register.failure?.reason ?? (visibility.behind === undefined ? undefined : BEHIND),
     wait: wait && reportOf(state, wait, now),
   }
 }
 
 /** Reports a wait that is longer than the usual one for a dead member. */
-export function tellWait(state: StoreState): void {
+export function reportWait(state: StoreState): void {
   const { ghosts, register, timing, now } = state
-  const wait = now - ghosts.toldAt < TELL_MS ? undefined : waitOf(state)
+  const wait = now - ghosts.reportedAt < REPORT_INTERVAL_MS ? undefined : waitOf(state)
   if (wait === undefined || wait.until - now <= 1.5 * timing.promiseMs) return
   if (wait.nodes.length === 0 && wait.mayLackWrites !== true) return
   const hasJustAsked =
     !isSelfMember(state) && now - (register.found?.since ?? now) < timing.suspectMs
   if (hasJustAsked) return
-  ghosts.toldAt = now
+  ghosts.reportedAt = now
   state.out.observe({ kind: 'awaits', ...reportOf(state, wait, now) })
 }
 
@@ -75,7 +75,7 @@ function waitToEnter(state: StoreState): Wait | undefined {
   if (found.record === undefined) return { nodes: [], until, ...cause }
   const { view } = found.record
   const hearsMember = memory.view !== undefined
-  const seesWrites = found.isChange && now - found.since < 2 * beatMs(termsOf(view))
+  const seesWrites = found.isChange && now - found.since < 2 * keepaliveMs(storeParametersOf(view))
   if (hearsMember || seesWrites) return undefined
   return {
     nodes: namesIn([...view.members, ...(view.epoch > found.record.active ? view.ghosts : [])]),

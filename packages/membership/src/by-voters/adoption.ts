@@ -1,18 +1,18 @@
 /** Updates a voter's state when it learns a decided view. */
 
-import { givesWay } from '../model/cluster-order.ts'
+import { yieldsTo } from '../model/cluster-order.ts'
 import { isMember, isPeer, isSameElectorate, type View } from '../model/view.ts'
-import { longestPromiseMs, waitOutMs } from '../rules/agreed-timing.ts'
+import { longestLeaseMs, waitOutMs } from '../rules/agreed-timing.ts'
 import { forgetLeader, restartElectionTimer } from './leader-contact.ts'
 import { save, type VoterState } from './voter-state.ts'
 /**
  * True for another cluster's first view, which this node must not follow. A node that has accepted a first
  * view follows another one only if its own cluster would have to give way.
  */
-export function isForeignFounding(state: VoterState, view: View): boolean {
+export function isForeignBootstrap(state: VoterState, view: View): boolean {
   const { accepted } = state.memory
   if (state.memory.view !== undefined || accepted === undefined) return false
-  return accepted.view.clusterId !== view.clusterId && !givesWay(accepted.view, view)
+  return accepted.view.clusterId !== view.clusterId && !yieldsTo(accepted.view, view)
 }
 
 /**
@@ -21,7 +21,7 @@ export function isForeignFounding(state: VoterState, view: View): boolean {
  * the longest lease duration, on any clock.
  */
 export function startFullWait(state: VoterState, view: View): void {
-  state.waits.electorateChangedUntil = state.now + waitOutMs(view, longestPromiseMs(view))
+  state.waits.electorateChangedUntil = state.now + waitOutMs(view, longestLeaseMs(view))
 }
 
 export function adopt(state: VoterState, before: View | undefined, view: View): void {

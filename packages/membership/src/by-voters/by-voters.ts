@@ -15,11 +15,11 @@ import type { Agreement } from '../rules/agreement.ts'
 import { review } from '../rules/review.ts'
 import { sendView } from '../rules/spread.ts'
 import { halt, isVoter } from '../rules/state.ts'
-import { adopt, isForeignFounding, settle } from './adoption.ts'
+import { adopt, isForeignBootstrap, settle } from './adoption.ts'
 import { onInstalled } from './commit.ts'
 import { watchDisk } from './disk-watch.ts'
 import { electorate } from './electorate.ts'
-import { finishMove, onNamesake } from './namesakes.ts'
+import { finishMove, onSameNameCluster } from './namesakes.ts'
 import { onCommit, onPrepare, onPropose } from './paxos/acceptor.ts'
 import {
   onElectionTimeout,
@@ -31,9 +31,9 @@ import {
   onRetry,
 } from './paxos/leadership.ts'
 import { onAccepted } from './paxos/proposer.ts'
-import { plan, proposeAfterRollCall, resignWithoutQuorum } from './plan.ts'
+import { plan, proposeAfterPoll, resignWithoutQuorum } from './plan.ts'
 import { noteDisk } from './roll-call.ts'
-import { handOnLead } from './succession.ts'
+import { transferLeadership } from './succession.ts'
 import { answerHeartbeat, heartbeatPart } from './support.ts'
 import { isVoterMessage, type VoterState } from './voter-state.ts'
 export const byVoters: Agreement<VoterState> = {
@@ -48,8 +48,8 @@ export const byVoters: Agreement<VoterState> = {
   contacts: ({ options }) => [...options.seeds, ...options.genesis].map(({ node }) => node),
   plan,
   votersAfter: electorate,
-  propose: proposeAfterRollCall,
-  mayInstall: (state, view) => !isForeignFounding(state, view),
+  propose: proposeAfterPoll,
+  mayInstall: (state, view) => !isForeignBootstrap(state, view),
   adopt,
   settle,
   heartbeatPart,
@@ -57,8 +57,9 @@ export const byVoters: Agreement<VoterState> = {
   // the grant: the voter remembers it across epochs.
   isSupporter: (state, from, message) => isVoterMessage(state, from.node, message),
   clusterId: (state) => state.memory.view?.clusterId,
-  onNamesake(state, from, message) {
-    if (message.kind === 'view' || message.kind === 'commit') onNamesake(state, from, message)
+  onSameNameCluster(state, from, message) {
+    if (message.kind === 'view' || message.kind === 'commit')
+      onSameNameCluster(state, from, message)
     else sendView(state, from.node)
   },
   receive,
@@ -71,7 +72,7 @@ export const byVoters: Agreement<VoterState> = {
   watch(state) {
     watchDisk(state)
     review(state)
-    handOnLead(state)
+    transferLeadership(state)
   },
 }
 

@@ -54,8 +54,8 @@ interface Candidate {
 
 /** The prefix of the ranked candidates that tolerates the most crashes. */
 function bestVoters(state: VoterState, base: View): readonly ViewVoter[] {
-  const spare = (chosen: readonly ViewVoter[]): number =>
-    spareVoters({ ...base, voters: chosen }, staying)
+  const tolerance = (chosen: readonly ViewVoter[]): number =>
+    tolerableCrashes({ ...base, voters: chosen }, staying)
   const candidates = candidatesOf(state, base)
   const voters = candidates.map(({ voter }) => voter)
   const staying = candidates.filter(({ stays }) => stays).map(({ voter }) => voter.node)
@@ -65,26 +65,29 @@ function bestVoters(state: VoterState, base: View): readonly ViewVoter[] {
   if (!base.members.some((member) => isLeaving(state, member))) return best
   for (let length = most - 1; length >= Math.min(most, staying.length); length -= 1) {
     const fewer = voters.slice(0, length)
-    if (spare(fewer) > spare(best)) best = fewer
+    if (tolerance(fewer) > tolerance(best)) best = fewer
   }
   return best
 }
 
 function candidatesOf(state: VoterState, base: View): readonly Candidate[] {
   const members = candidateMembers(state, base)
-  const witnesses = askingWitnesses(state, base)
+  const witnesses = joiningWitnesses(state, base)
   const isListed = ({ node }: ViewVoter): boolean =>
     memberOf(base, node) !== undefined || witnesses.some(({ voter }) => voter.node === node)
   // The other voters are witnesses, or absent nodes that may come back.
-  const isAway = (node: NodeName): boolean => base.names.some((known) => known.node === node)
+  const isAbsent = (node: NodeName): boolean => base.names.some((known) => known.node === node)
   // A node that has left a moment ago is not suspected yet.
   const isBack = (node: NodeName): boolean =>
-    isLive(state, base, node) && (!isAway(node) || state.pending.joins.has(node))
+    isLive(state, base, node) && (!isAbsent(node) || state.pending.joins.has(node))
   const others = base.voters
     .filter((voter) => !isListed(voter))
     .map((voter) => ({ voter, hasVote: true, stays: isBack(voter.node) }))
-    .map((seat) => ({ ...seat, since: isAway(seat.voter.node) ? Number.POSITIVE_INFINITY : 0 }))
-  return [...members, ...witnesses, ...others].sort((a, b) => comparePlaces(state, base, a, b))
+    .map((candidate) => ({
+      ...candidate,
+      since: isAbsent(candidate.voter.node) ? Number.POSITIVE_INFINITY : 0,
+    }))
+  return [...members, ...witnesses, ...others].sort((a, b) => compareCandidates(state, base, a, b))
 }
 
 function candidateMembers(state: VoterState, base: View): readonly Candidate[] {
@@ -94,13 +97,14 @@ function candidateMembers(state: VoterState, base: View): readonly Candidate[] {
     const votes = isLeavingForGood(state, member) ? 0 : member.votes
     const hasVote = votesOf(base, node) > 0
     const stays = isClosing || !isLeaving(state, member)
-    const mayVote = hasVote || (stays && isLive(state, base, node) && isProven(state, node))
+    const mayVote =
+      hasVote || (stays && isLive(state, base, node) && hasPassedProbation(state, node))
     if (storageId === undefined || votes === 0 || !mayVote) return []
     return [{ voter: { node, storageId, votes, address }, hasVote, stays, since }]
   })
 }
 
-function askingWitnesses(state: VoterState, base: View): readonly Candidate[] {
+function joiningWitnesses(state: VoterState, base: View): readonly Candidate[] {
   return [...state.pending.joins.values()].flatMap(
     ({ role, process, storageId, votes, address, since }) => {
       const { node } = process
@@ -122,7 +126,7 @@ function askingWitnesses(state: VoterState, base: View): readonly Candidate[] {
  * because it has no effect without a vote. Then come the current voters, starting with the leader. Seniority
  * decides the rest.
  */
-function comparePlaces(state: VoterState, base: View, a: Candidate, b: Candidate): number {
+function compareCandidates(state: VoterState, base: View, a: Candidate, b: Candidate): number {
   const isLeader = ({ voter }: Candidate): boolean => voter.node === state.self.node
   const breaksTies = ({ voter }: Candidate): boolean => voter.node === base.tieBreaker
   return (
@@ -139,20 +143,20 @@ function isLeaving(state: VoterState, { node, incarnation, leaving }: ViewMember
 }
 
 function isLeavingForGood(state: VoterState, { node, incarnation }: ViewMember): boolean {
-  const wish = state.pending.leaves.get(node)
-  return wish?.incarnation === incarnation && wish.permanent
+  const leaveRequest = state.pending.leaves.get(node)
+  return leaveRequest?.incarnation === incarnation && leaveRequest.permanent
 }
 
 /**
  * How many of `names` may crash, the heaviest first, before the quorum is lost. -1 when there is no quorum
  * now.
  */
-function spareVoters(voting: VotingPart, names: readonly NodeName[]): number {
+function tolerableCrashes(voting: VotingPart, names: readonly NodeName[]): number {
   const weight = ({ node, votes }: ViewVoter): number =>
     node === voting.tieBreaker ? votes + 0.5 : votes
   const left = voting.voters.filter(({ node }) => names.includes(node))
   left.sort((a, b) => weight(a) - weight(b))
-  let spare = -1
+  let tolerance = -1
   while (
     isQuorum(
       voting,
@@ -160,9 +164,9 @@ function spareVoters(voting: VotingPart, names: readonly NodeName[]): number {
     )
   ) {
     left.pop()
-    spare += 1
+    tolerance += 1
   }
-  return spare
+  return tolerance
 }
 
 /**
@@ -184,7 +188,7 @@ function withoutIdleVote(voting: VotingPart): VotingPart {
  * True when the node has been a member for long enough to get a vote. Time in which it was silent does not
  * count.
  */
-function isProven(state: VoterState, node: NodeName): boolean {
+function hasPassedProbation(state: VoterState, node: NodeName): boolean {
   const isSelf = node === state.self.node
   return isSelf || state.members.heardForMs(node) >= probationMs(state, node)
 }

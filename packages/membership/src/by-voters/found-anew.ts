@@ -3,7 +3,7 @@ import type { Millis, NodeName } from '@holdfast/primitives'
 import { type DurableRecord, loadRecord } from '../model/durable-record.ts'
 import { ORDERED_PROMISE_MAX } from '../model/timing.ts'
 import type { View } from '../model/view.ts'
-import { longestPromiseMs, worstRho } from '../rules/agreed-timing.ts'
+import { longestLeaseMs, worstRho } from '../rules/agreed-timing.ts'
 import { successorOf } from './substitutes.ts'
 
 /** Options for re-bootstrapping a cluster: the record of a stopped node, and the new identity. */
@@ -50,7 +50,7 @@ export function foundAnew(
   const own = [...view.members, ...view.voters].find((peer) => peer.node === node)
   const voter = { node, storageId: rest.storageId, votes: 1, address: own?.address ?? '' }
   const { clusterId, founded, promiseMsMax = ORDERED_PROMISE_MAX } = options
-  const promiseMs = Math.max(promiseMsMax, longestPromiseMs(view))
+  const promiseMs = Math.max(promiseMsMax, longestLeaseMs(view))
   const former = { epoch: view.epoch, promiseMs, rho: worstRho(view) }
   const next = { ...successorOf(view, { clusterId, founded, voters: [voter] }), former }
   return { kind: 'ok', record: { ...rest, view: next }, before: view }

@@ -24,7 +24,7 @@ import type { Reply, VoterState } from './voter-state.ts'
  * True for the initial voter with the smallest name, which proposes the first view. All initial voters are
  * needed anyway, so a second proposer would gain nothing.
  */
-export function isFounder(state: VoterState): boolean {
+export function isBootstrapProposer(state: VoterState): boolean {
   const names = state.options.genesis.map(({ node }) => node).sort()
   return names[0] === state.self.node
 }
@@ -44,7 +44,7 @@ export function firstView(state: VoterState, promises: readonly Reply[]): View {
   )
   if (before !== undefined && isWhole === true) return before
   const fresh =
-    view === undefined ? foundingView(state, latest) : substitutesView(state, view, latest)
+    view === undefined ? bootstrapView(state, latest) : substitutesView(state, view, latest)
   return before === undefined ? fresh : inPlaceOf(before, fresh)
 }
 
@@ -81,7 +81,7 @@ function newClusterId({ random }: VoterState): string {
 }
 
 /** The view of all initial voters, with the properties that each last reported. */
-function foundingView(state: VoterState, latest: ReadonlyMap<NodeName, Reply>): View {
+function bootstrapView(state: VoterState, latest: ReadonlyMap<NodeName, Reply>): View {
   const listed = [...state.options.genesis].sort(byNode)
   const members: ViewMember[] = []
   const voters: ViewVoter[] = []

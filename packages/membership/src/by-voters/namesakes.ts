@@ -1,4 +1,10 @@
-import { givesWay, isKin, isOutranked, isReplaced, namesOf } from '../model/cluster-order.ts'
+import {
+  isOutranked,
+  isReplaced,
+  namesOf,
+  sharesNodeName,
+  yieldsTo,
+} from '../model/cluster-order.ts'
 import type { MembershipInput } from '../model/inputs.ts'
 import type { MessageOf } from '../model/messages.ts'
 import { isMember, isPeer, type ProcessId, type View } from '../model/view.ts'
@@ -12,7 +18,7 @@ import { save, type VoterState } from './voter-state.ts'
  * bootstrap while partitioned from the old cluster, or when nodes first ran as single-node clusters. The
  * nodes exchange their views, and one cluster yields.
  */
-export function onNamesake(
+export function onSameNameCluster(
   state: VoterState,
   from: ProcessId,
   message: MessageOf<'view'> | MessageOf<'commit'>,
@@ -24,16 +30,21 @@ export function onNamesake(
   // A sender that is not a member of its own view may have loaded it from the data directory of a long-dead
   // cluster.
   const isAlive = isMember(other, from)
-  if (givesWay(own, other)) {
+  if (yieldsTo(own, other)) {
     if (isAlive || isReplaced(own, other)) moveTo(state, other)
     return
   }
-  if (isAlive && state.life.joined === undefined && isKin(own, other) && !isReplaced(other, own)) {
+  if (
+    isAlive &&
+    state.life.joined === undefined &&
+    sharesNodeName(own, other) &&
+    !isReplaced(other, own)
+  ) {
     onOldRecord(state, own, other)
     return
   }
-  if (isOutranked(own, other) && !isKin(own, other) && isExpected(state, own, from)) {
-    halt(state, strangersText(state, own, from))
+  if (isOutranked(own, other) && !sharesNodeName(own, other) && isExpected(state, own, from)) {
+    halt(state, unrelatedClusterMessage(state, own, from))
     return
   }
   if (isOutranked(other, own)) sendView(state, from.node)
@@ -46,10 +57,10 @@ export function onNamesake(
 function onOldRecord(state: VoterState, own: View, other: View): void {
   if (isWitness(state) || state.memory.formerEra !== undefined) return
   if (state.options.inMemory === true) moveTo(state, other)
-  else halt(state, oldRecordText(own, other))
+  else halt(state, oldRecordMessage(own, other))
 }
 
-function oldRecordText(own: View, other: View): string {
+function oldRecordMessage(own: View, other: View): string {
   const [mine, running] = [own, other].map((view) => [...namesOf(view)].join(', '))
   return (
     `its data folder belongs to a cluster of ${mine}, but another cluster of that name runs on ${running}. ` +
@@ -66,7 +77,7 @@ function isExpected(state: VoterState, own: View, { node }: ProcessId): boolean 
   return own.lastId === 1 || state.options.seeds.some((seed) => seed.node === node)
 }
 
-function strangersText(state: VoterState, own: View, { node }: ProcessId): string {
+function unrelatedClusterMessage(state: VoterState, own: View, { node }: ProcessId): string {
   const members = [...namesOf(own)].sort().join(', ')
   return (
     `${node} belongs to another cluster called ${state.options.cluster}; this node's cluster has ${members}. ` +

@@ -3,23 +3,23 @@ import type { NodeName } from '@holdfast/primitives'
 import { isSameElectorate, isVoterOf, memberOf, type View } from '../model/view.ts'
 import { membersToEvict } from '../rules/evidence.ts'
 import { nextView } from '../rules/next-view.ts'
-import { goodbyes, hearsQuorum } from '../rules/review.ts'
+import { finalLeavers, reachesQuorum } from '../rules/review.ts'
 import { isLeader } from '../rules/state.ts'
 import { electorate } from './electorate.ts'
 import { forgetLeader, stepDown } from './leader-contact.ts'
-import { isFounding, propose } from './paxos/proposer.ts'
-import { hasAnsweredRollCall } from './roll-call.ts'
+import { isBootstrapping, propose } from './paxos/proposer.ts'
+import { hasAnsweredPoll } from './roll-call.ts'
 import { successor } from './succession.ts'
 import type { VoterState } from './voter-state.ts'
 export function plan(state: VoterState, view: View): View | undefined {
   const { current } = state.role
   if (current.kind !== 'leader' || current.proposal !== undefined) return
   const evict = membersToEvict(state, view)
-  const goodbye = new Set(goodbyes(state, view).filter((node) => !mustWait(state, view, node)))
+  const goodbye = new Set(finalLeavers(state, view).filter((node) => !mustWait(state, view, node)))
   const next = nextView(state, view, { evict, goodbye })
   // Voters that accept a proposal stop granting leases. Without a reachable quorum, the members would lose
   // theirs for nothing.
-  return hearsQuorum(state) ? next : undefined
+  return reachesQuorum(state) ? next : undefined
 }
 
 /**
@@ -38,16 +38,15 @@ function mustWait(state: VoterState, view: View, node: NodeName): boolean {
   return node === state.self.node && successor(state, view) !== undefined
 }
 
-export function proposeAfterRollCall(state: VoterState, base: View, next: View): void {
+export function proposeAfterPoll(state: VoterState, base: View, next: View): void {
   const { current } = state.role
   if (current.kind !== 'leader') return
-  if (isSameElectorate(base, next) || hasAnsweredRollCall(state, current, next))
-    propose(state, next)
+  if (isSameElectorate(base, next) || hasAnsweredPoll(state, current, next)) propose(state, next)
 }
 
 /** Steps down when no quorum is reachable, since the others may not be receiving from this leader either. */
 export function resignWithoutQuorum(state: VoterState): void {
-  if (!isLeader(state) || hearsQuorum(state) || isFounding(state)) return
+  if (!isLeader(state) || reachesQuorum(state) || isBootstrapping(state)) return
   stepDown(state)
   forgetLeader(state)
 }

@@ -8,14 +8,14 @@ import type { View } from '../model/view.ts'
 import { formerTimingOverAt } from '../rules/agreed-timing.ts'
 import { ERA_MS } from '../rules/era.ts'
 import { watchView } from '../rules/installation.ts'
-import { beginUnless, commonState } from '../rules/start.ts'
-import { isVoter, type Memory } from '../rules/state.ts'
+import { commonState, startUnlessInvalid } from '../rules/start.ts'
+import { type DurableState, isVoter } from '../rules/state.ts'
 import { startFullWait } from './adoption.ts'
 import { byVoters } from './by-voters.ts'
-import { isFounder } from './founding.ts'
+import { isBootstrapProposer } from './founding.ts'
 import { restartElectionTimer } from './leader-contact.ts'
 import { newStorageId } from './substitutes.ts'
-import { foundingOf, save, type VoterState } from './voter-state.ts'
+import { bootstrapFingerprint, save, type VoterState } from './voter-state.ts'
 
 /**
  * How long a sole voter waits before it leads. Its restart produces three views, whose eras must not overtake
@@ -34,12 +34,12 @@ export function startByVoters(options: MembershipOptions, now: Instant): VoterSt
       agreement: byVoters,
       role: { current: { kind: 'follower' } as const },
       election: { leaderHeardAt: undefined, roundSeen: 0 },
-      founding: foundingOf(options),
+      founding: bootstrapFingerprint(options),
     },
   )
   const ofRecord =
     loaded.kind === 'refused' ? [loaded.reason] : checkPeers(options, state.memory.view)
-  if (beginUnless(state, [...checkOptions(options), ...ofRecord])) begin(state, loaded)
+  if (startUnlessInvalid(state, [...checkOptions(options), ...ofRecord])) begin(state, loaded)
   return state
 }
 
@@ -63,7 +63,7 @@ function begin(state: VoterState, loaded: LoadedRecord): void {
     else restartElectionTimer(state)
     return
   }
-  if (!isVoter(state) || !isFounder(state)) return
+  if (!isVoter(state) || !isBootstrapProposer(state)) return
   const { listenMs = 0 } = state.options
   timers.set('election', now + listenMs)
 }
@@ -86,27 +86,27 @@ function checkPeers(options: MembershipOptions, view: View | undefined): string[
 }
 
 function checkOptions(options: MembershipOptions): string[] {
-  const faults: string[] = []
+  const errors: string[] = []
   const names = options.genesis.map(({ node }) => node)
-  if (new Set(names).size !== names.length) faults.push('a name is twice among the first voters')
+  if (new Set(names).size !== names.length) errors.push('a name is twice among the first voters')
   const listed = options.genesis.find(({ node }) => node === options.self.node)
   if (listed !== undefined && options.self.votes === 0) {
-    faults.push('a first voter needs a vote; to run this node without one, start it with `join`')
+    errors.push('a first voter needs a vote; to run this node without one, start it with `join`')
   }
   if (options.genesis.some(({ votes }) => !(votes >= 1))) {
-    faults.push('every first voter needs at least one vote')
+    errors.push('every first voter needs at least one vote')
   }
   if (options.tieBreaker !== undefined && options.genesis.length > 0) {
     if (!names.includes(options.tieBreaker))
-      faults.push('the tie breaker is none of the first voters')
+      errors.push('the tie breaker is none of the first voters')
   }
   if (options.joinAs === 'witness' && options.self.votes === 0) {
-    faults.push('a witness without votes has no purpose')
+    errors.push('a witness without votes has no purpose')
   }
-  return faults
+  return errors
 }
 
-function memoryFrom(options: MembershipOptions, loaded: LoadedRecord): Memory {
+function memoryFrom(options: MembershipOptions, loaded: LoadedRecord): DurableState {
   if (loaded.kind === 'record') {
     const { storageId, promised, accepted, view, formerEra } = loaded.record
     return { storageId, promised, accepted, view, formerEra }

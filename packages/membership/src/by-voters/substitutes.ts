@@ -19,32 +19,32 @@ import { type Electorate, isQuorum } from '../model/quorum.ts'
 import { isVoterOf, type View, type ViewVoter } from '../model/view.ts'
 
 /** What the responding nodes can do together: continue the cluster (`go on`), or bootstrap one (`found`). */
-export type Power = 'go on' | 'found'
+export type Capability = 'go on' | 'found'
 
 /** A node that responded to a pre-vote or a `prepare`. */
-export interface Voice {
+export interface Responder {
   readonly node: NodeName
   readonly storageId: string
 }
 
 /** What `responders` can do together; `undefined` when they are too few for either. */
-export function powerOf(
+export function capabilityOf(
   view: View | undefined,
-  firstVoters: Electorate['voters'],
-  voices: readonly Voice[],
-): Power | undefined {
+  initialVoters: Electorate['voters'],
+  responders: readonly Responder[],
+): Capability | undefined {
   if (view === undefined) {
-    const names = voices.map(({ node }) => node)
-    return isQuorum({ voters: firstVoters, unanimous: true }, names) ? 'found' : undefined
+    const names = responders.map(({ node }) => node)
+    return isQuorum({ voters: initialVoters, unanimous: true }, names) ? 'found' : undefined
   }
   if (
     isQuorum(
       view,
-      votersAmong(view, voices).map(({ node }) => node),
+      votersAmong(view, responders).map(({ node }) => node),
     )
   )
     return 'go on'
-  const newest = new Map(voices.map(({ node, storageId }) => [node, storageId]))
+  const newest = new Map(responders.map(({ node, storageId }) => [node, storageId]))
   const areSubstitutes = view.voters.every((voter) =>
     isSubstitute(view, voter, newest.get(voter.node)),
   )
@@ -52,8 +52,11 @@ export function powerOf(
 }
 
 /** The nodes that answered with the disk that the view lists. */
-export function votersAmong<T extends Voice>(view: View, voices: readonly T[]): readonly T[] {
-  return voices.filter(({ node, storageId }) => isVoterOf(view, node, storageId))
+export function votersAmong<T extends Responder>(
+  view: View,
+  responders: readonly T[],
+): readonly T[] {
+  return responders.filter(({ node, storageId }) => isVoterOf(view, node, storageId))
 }
 
 /**

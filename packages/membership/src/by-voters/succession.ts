@@ -1,7 +1,7 @@
 import type { NodeName } from '@holdfast/primitives'
 import { votesOf } from '../model/quorum.ts'
 import { memberOf, type View } from '../model/view.ts'
-import { isSelfMember, mayTell, send } from '../rules/state.ts'
+import { isSelfMember, passesRateLimit, send } from '../rules/state.ts'
 import type { VoterState } from './voter-state.ts'
 
 /** The target of a leadership transfer: a reachable voter that is not leaving. */
@@ -14,13 +14,13 @@ export function successor(state: VoterState, view: View): NodeName | undefined {
 }
 
 /** Asks another voter to lead when this leader is leaving and its view is active. */
-export function handOnLead(state: VoterState): void {
+export function transferLeadership(state: VoterState): void {
   const { current } = state.role
   const { view } = state.memory
   if (current.kind !== 'leader' || current.proposal !== undefined || view === undefined) return
   const isLeaving = memberOf(view, state.self.node)?.leaving === true && isSelfMember(state)
-  const isReady = state.activeEpoch >= view.epoch || state.life.saidGoodbye
-  if (isLeaving && isReady && mayTell(state, 'nominate')) nominate(state, view)
+  const isReady = state.activeEpoch >= view.epoch || state.life.hasSentFinalLeave
+  if (isLeaving && isReady && passesRateLimit(state, 'nominate')) nominate(state, view)
 }
 
 /** Asks another voter to lead at once, without an election timeout. */

@@ -8,17 +8,17 @@
  */
 import type { NodeName } from '@holdfast/primitives'
 import type { MessageOf } from '../model/messages.ts'
-import { FOUNDER_ID, type ProcessId, type View } from '../model/view.ts'
-import { longestPromiseMs } from '../rules/agreed-timing.ts'
+import { BOOTSTRAP_NODE_ID, type ProcessId, type View } from '../model/view.ts'
+import { longestLeaseMs } from '../rules/agreed-timing.ts'
 import type { HeartbeatPart } from '../rules/agreement.ts'
-import { promiseSupport } from '../rules/heartbeat.ts'
+import { grantLease } from '../rules/heartbeat.ts'
 import { isVoter, send } from '../rules/state.ts'
 import { noteLeader } from './leader-contact.ts'
 import { sendWhenStored, type VoterState } from './voter-state.ts'
 export function heartbeatPart(state: VoterState, view: View): HeartbeatPart {
   const { current } = state.role
   if (current.kind !== 'leader') return { fields: {}, alsoTo: [] }
-  return { fields: { leading: current.ballot }, alsoTo: mayFound(state, view) }
+  return { fields: { leading: current.ballot }, alsoTo: potentialBootstrappers(state, view) }
 }
 
 /**
@@ -26,9 +26,9 @@ export function heartbeatPart(state: VoterState, view: View): HeartbeatPart {
  * seeds. The leader sends them heartbeats while they are absent, so that they join this cluster if they
  * return without their disks.
  */
-function mayFound({ options }: VoterState, { names }: View): readonly NodeName[] {
-  const founders = names.filter(({ id }) => id === FOUNDER_ID)
-  return [...founders, ...options.seeds].map(({ node }) => node)
+function potentialBootstrappers({ options }: VoterState, { names }: View): readonly NodeName[] {
+  const bootstrapNodes = names.filter(({ id }) => id === BOOTSTRAP_NODE_ID)
+  return [...bootstrapNodes, ...options.seeds].map(({ node }) => node)
 }
 
 export function answerHeartbeat(
@@ -42,12 +42,12 @@ export function answerHeartbeat(
   // The grants that a voter reports with its acceptance must be its last ones in this epoch.
   const mayBeReplaced = accepted !== undefined
   if (!isVoter(state) || mayBeReplaced) return
-  const support = promiseSupport(state, from, message)
+  const support = grantLease(state, from, message)
   if (support === undefined) return
   // After a restart this voter assumes grants of the longest lease duration in its persisted view. So a
   // longer grant must wait until the new view is persisted.
   const onDisk = state.out.onDisk?.view
-  const isOnDisk = onDisk !== undefined && longestPromiseMs(onDisk) >= state.timing.promiseMs
+  const isOnDisk = onDisk !== undefined && longestLeaseMs(onDisk) >= state.timing.promiseMs
   if (isOnDisk) send(state, from.node, support)
   else sendWhenStored(state, from.node, support)
 }

@@ -16,7 +16,7 @@ import { RECORD_FORMAT } from '../model/record-formats.ts'
 import { TIMING_DEFAULT, timingText, withLegacyRho } from '../model/timing.ts'
 import { isVoterOf, type ProcessId, type View } from '../model/view.ts'
 import { destination, isVoter, type State, toMessage } from '../rules/state.ts'
-import type { Voice } from './substitutes.ts'
+import type { Responder } from './substitutes.ts'
 /** A voter's answer to `prepare` or `propose`. */
 export interface Reply {
   readonly node: NodeName
@@ -37,7 +37,7 @@ export interface Proposal {
 /** The election roles, as in Raft. The ballot is for the epoch after the current view. */
 export type Role =
   | { readonly kind: 'follower' }
-  | { readonly kind: 'pre-candidate'; readonly ballot: Ballot; readonly granted: Voice[] }
+  | { readonly kind: 'pre-candidate'; readonly ballot: Ballot; readonly granted: Responder[] }
   | { readonly kind: 'candidate'; readonly ballot: Ballot; readonly promises: Reply[] }
   | Leadership
 
@@ -46,7 +46,7 @@ export interface Leadership {
   readonly ballot: Ballot
   proposal: Proposal | undefined
   /** The disks that have responded, and until when their responses count: see `voter-poll.ts`. */
-  rollCall?: { readonly disks: Set<string | undefined>; readonly until: Instant }
+  poll?: { readonly disks: Set<string | undefined>; readonly until: Instant }
 }
 
 /** What this process has seen of leaders and their ballots. */
@@ -64,7 +64,7 @@ export interface VoterState extends State {
 }
 
 /** A fingerprint of the options that all initial voters must share. */
-export function foundingOf(options: MembershipOptions): string {
+export function bootstrapFingerprint(options: MembershipOptions): string {
   const voters = options.genesis.map(({ node, votes }) => `${node}:${votes}`).sort()
   const { cluster, tieBreaker, votersMax = VOTERS_DEFAULT } = options
   // An initial voter may run 0.2.0. All adopt the timing of the proposed first view.

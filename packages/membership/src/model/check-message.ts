@@ -17,8 +17,8 @@ import {
   isAddress,
   isBallot,
   isEpoch,
-  isFilled,
   isId,
+  isNonEmptyString,
   isProtocol,
   isUpTo,
   isView,
@@ -26,12 +26,12 @@ import {
   isWeight,
 } from './check-view.ts'
 import {
+  ADMIN_COMMAND_LENGTH_MAX,
+  ADMIN_COMMANDS_MAX,
   CLUSTER_LENGTH_MAX,
   LATENESS_MAX,
+  LEASE_GRANTS_MAX,
   MEMBERS_MAX,
-  ORDER_LENGTH_MAX,
-  ORDERS_MAX,
-  PROMISES_MAX,
   VOTERS_MAX,
 } from './limits.ts'
 import type {
@@ -44,20 +44,20 @@ import type {
 } from './messages.ts'
 
 const isEnvelope = hasShape<Envelope>(
-  { cluster: isFilled(CLUSTER_LENGTH_MAX), epoch: isEpoch, address: isAddress },
+  { cluster: isNonEmptyString(CLUSTER_LENGTH_MAX), epoch: isEpoch, address: isAddress },
   { clusterId: isId, storageId: isId },
 )
 
 const arePeers = isListOf<string>(isNodeName, MEMBERS_MAX + VOTERS_MAX)
 const isSerial = isUint(10 ** 14)
-const isLength = isUpTo(7_200_000)
+const isDuration = isUpTo(7_200_000)
 
-const isPromise = hasShape<Outstanding['members'][number]>(
-  { node: isNodeName, incarnation: isIncarnation, ms: isLength },
+const isLeaseGrant = hasShape<Outstanding['members'][number]>(
+  { node: isNodeName, incarnation: isIncarnation, ms: isDuration },
   {},
 )
 const outstanding = hasShape<Outstanding>(
-  { everyoneMs: isLength, members: isListOf(isPromise, PROMISES_MAX) },
+  { everyoneMs: isDuration, members: isListOf(isLeaseGrant, LEASE_GRANTS_MAX) },
   {},
 )
 
@@ -83,7 +83,7 @@ const bodies: Shapes<MessageBody> = {
   ],
   support: [
     { supported: isIncarnation, echo: isUint(), active: isEpoch },
-    { writeAgeMs: isLength },
+    { writeAgeMs: isDuration },
   ],
   'pre-vote': [{ ballot: isBallot }, { isUrgent: isFlag }],
   'pre-vote-granted': [{ ballot: isBallot }, {}],
@@ -110,7 +110,7 @@ const bodies: Shapes<MessageBody> = {
   heard: [{}, {}],
   leave: [{ stage: isOneOf(['leaving', 'goodbye']), permanent: isFlag }, {}],
   notes: [{ number: isUint(), notes: areNotes }, {}],
-  orders: [{ orders: isListOf(isText(ORDER_LENGTH_MAX), ORDERS_MAX) }, {}],
+  orders: [{ orders: isListOf(isText(ADMIN_COMMAND_LENGTH_MAX), ADMIN_COMMANDS_MAX) }, {}],
   nominate: [{}, {}],
 }
 

@@ -31,7 +31,7 @@ import {
 } from './limits.ts'
 import type { AcceptedView } from './messages.ts'
 import { checkStoreTiming } from './store-timing.ts'
-import { checkTiming, LENGTH_MAX, type MembershipTiming, RHO_MAX } from './timing.ts'
+import { checkTiming, DURATION_MAX, type MembershipTiming, RHO_MAX } from './timing.ts'
 import type {
   FormerTiming,
   Ghost,
@@ -43,28 +43,28 @@ import type {
 } from './view.ts'
 
 /** Accepts what `check` accepts, if it also satisfies `rule`. */
-function keeping<Value>(check: Check<Value>, rule: (value: Value) => boolean): Check<Value> {
+function refine<Value>(check: Check<Value>, rule: (value: Value) => boolean): Check<Value> {
   return (value) => check(value) && rule(value as Value)
 }
 
 /** A whole number from 1 to `max`. */
-const isCount = (max?: number): Check<number> => keeping(isUint(max), (count: number) => count > 0)
+const isCount = (max?: number): Check<number> => refine(isUint(max), (count: number) => count > 0)
 const isNumber: Check<number> = (value) => Number.isFinite(value)
 
 /** A number from 0 to `max`, fractions allowed. */
 export const isUpTo = (max: number): Check<number> =>
-  keeping(isNumber, (value: number) => value >= 0 && value <= max)
+  refine(isNumber, (value: number) => value >= 0 && value <= max)
 
 /** A string of 1 to `lengthMax` characters. */
-export const isFilled = (lengthMax: number): Check<string> =>
-  keeping(isText(lengthMax), (text: string) => text !== '')
+export const isNonEmptyString = (lengthMax: number): Check<string> =>
+  refine(isText(lengthMax), (text: string) => text !== '')
 
 export const isEpoch: Check<number> = isUint(ROUND_MAX)
 export const isAddress: Check<string> = isText(ADDRESS_LENGTH_MAX)
 export const isVotes: Check<number> = isUint(VOTES_MAX)
 export const isWeight: Check<number> = isUint(WEIGHT_MAX)
 export const isProtocol: Check<number> = isCount(1_000_000)
-export const isId: Check<string> = isFilled(64)
+export const isId: Check<string> = isNonEmptyString(64)
 export const isBallot: Check<Ballot> = hasShape<Ballot>(
   { round: isCount(ROUND_MAX), node: isNodeName },
   { incarnation: isIncarnation },
@@ -95,13 +95,13 @@ const isGhost = hasShape<Ghost>(
   { epoch: isEpoch, isReplaced: isFlag, isOver: isFlag, isUnconfirmed: isFlag },
 )
 
-const isStoreTerms = keeping(
+const isStoreTerms = refine(
   hasShape<StoreTerms>(
     {
       outageMs: isNumber,
       aloneMs: isNumber,
       widest: isUint(MEMBERS_MAX),
-      longestMs: isUpTo(2 * LENGTH_MAX),
+      longestMs: isUpTo(2 * DURATION_MAX),
     },
     { timeline: isId },
   ),
@@ -113,7 +113,7 @@ const isName = hasShape<View['names'][number]>(
   { address: isAddress },
 )
 
-const isTiming = keeping(
+const isTiming = refine(
   hasShape<MembershipTiming>(
     {
       heartbeatMs: isNumber,
@@ -133,15 +133,15 @@ const isTiming = keeping(
 )
 
 const isFormer = hasShape<FormerTiming>(
-  { epoch: isEpoch, promiseMs: isUpTo(LENGTH_MAX), rho: isUpTo(RHO_MAX) },
-  { graceMs: isUpTo(LENGTH_MAX) },
+  { epoch: isEpoch, promiseMs: isUpTo(DURATION_MAX), rho: isUpTo(RHO_MAX) },
+  { graceMs: isUpTo(DURATION_MAX) },
 )
 
 /** A lone surrogate is refused, because codecs change such text. */
-const isNote = keeping(isFilled(NOTE_LENGTH_MAX), (text: string) => text.isWellFormed())
+const isNote = refine(isNonEmptyString(NOTE_LENGTH_MAX), (text: string) => text.isWellFormed())
 
 /** The notes that one member may propose at once. A view may have no more characters than that in total. */
-export const areNotes: Check<readonly string[]> = keeping(isListOf(isNote, NOTES_MAX), fitsTogether)
+export const areNotes: Check<readonly string[]> = refine(isListOf(isNote, NOTES_MAX), fitsTogether)
 
 function fitsTogether(texts: readonly string[]): boolean {
   return texts.reduce((sum, text) => sum + text.length, 0) <= NOTES_LENGTH_MAX
@@ -152,7 +152,7 @@ function isListOfNodes<Item extends { readonly node: string }>(
   check: Check<Item>,
   lengthMax: number,
 ): Check<Item[]> {
-  return keeping(
+  return refine(
     isListOf(check, lengthMax),
     (items: readonly Pick<Ghost, 'node'>[]) =>
       new Set(items.map((item) => item.node)).size === items.length,
@@ -169,7 +169,7 @@ function hasItsNotes({ epoch, lastActive, notes }: View): boolean {
   return fitsTogether(notes.map(({ text }) => text))
 }
 
-export const isView: Check<View> = keeping(
+export const isView: Check<View> = refine(
   hasShape<Omit<View, 'settled'>>(
     {
       clusterId: isId,

@@ -5,15 +5,15 @@ import { type View, voterNames } from './view.ts'
  * grant every lock, so one yields when they meet. The result depends only on the two views, so all nodes of
  * both clusters agree on it.
  */
-export function givesWay(own: View, other: View): boolean {
-  return isKin(own, other) && isOutranked(own, other)
+export function yieldsTo(own: View, other: View): boolean {
+  return sharesNodeName(own, other) && isOutranked(own, other)
 }
 
 /**
  * True when the two clusters have a node name in common: a node that one still lists has bootstrapped the
  * other. A cluster without a common name has no claim on this one's nodes.
  */
-export function isKin(a: View, b: View): boolean {
+export function sharesNodeName(a: View, b: View): boolean {
   const known = namesOf(b)
   return [...namesOf(a)].some((node) => known.has(node))
 }

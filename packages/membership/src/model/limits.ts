@@ -18,8 +18,8 @@ export const NOTE_LENGTH_MAX = 640
 /** All notes of one proposal together, and of one view, in UTF-16 units. */
 export const NOTES_LENGTH_MAX = 16_384
 /** Pending admin commands per node, and the length of one in UTF-16 units. */
-export const ORDERS_MAX = 16
-export const ORDER_LENGTH_MAX = 512
+export const ADMIN_COMMANDS_MAX = 16
+export const ADMIN_COMMAND_LENGTH_MAX = 512
 export const ADDRESS_LENGTH_MAX = 256
 export const CLUSTER_LENGTH_MAX = 64
 export const REASON_LENGTH_MAX = 256
@@ -29,11 +29,11 @@ export const PENDING_JOINS_MAX = 128
 /** How many sent heartbeats are remembered, so that their echoes count. */
 export const SENDS_MAX = 64
 /** How many lease grants a voter tracks. At this limit it grants none to further processes. */
-export const PROMISES_MAX = 1024
+export const LEASE_GRANTS_MAX = 1024
 /** Messages that wait until a record is on the disk. */
 export const HELD_BACK_MAX = 1024
 /** How many addresses a process learns from messages. */
-export const ADDRESS_BOOK_MAX = 512
+export const ADDRESSES_MAX = 512
 /** The highest lateness score. 0 is a process that runs on time (Lifeguard has the same range). */
 export const LATENESS_MAX = 8
 export const ROUND_MAX: number = 2 ** 48

@@ -39,7 +39,7 @@ export function formatRefusal(record: unknown): string | undefined {
     )
   }
   const { view } = record
-  if (isFirstView(view) && foundedOf(view) > FOUNDED_MAX) {
+  if (isLegacyView(view) && foundedOf(view) > FOUNDED_MAX) {
     return `this release cannot give higher fencing tokens than view ${view.epoch} of 320cae5 gave; stay with 320cae5`
   }
   return undefined
@@ -51,27 +51,27 @@ export function formatRefusal(record: unknown): string | undefined {
 export function migrate(record: unknown, timing: MembershipTiming): unknown {
   if (!isObject(record)) return record
   const withView = (owner: Fields): Fields =>
-    isFirstView(owner['view']) ? { ...owner, view: migrateView(owner['view'], timing) } : owner
+    isLegacyView(owner['view']) ? { ...owner, view: migrateView(owner['view'], timing) } : owner
   const { accepted } = record
   return withView(isObject(accepted) ? { ...record, accepted: withView(accepted) } : record)
 }
 
 /** The parts of a legacy view that the migration reads. */
-interface FirstView {
+interface LegacyView {
   readonly epoch: number
   readonly settled: unknown
   readonly members: readonly Fields[]
   readonly voters: readonly unknown[]
 }
 
-function isFirstView(view: unknown): view is FirstView {
+function isLegacyView(view: unknown): view is LegacyView {
   if (!isObject(view) || !('settled' in view) || 'lastActive' in view) return false
   const { epoch, members, voters } = view
   return typeof epoch === 'number' && Array.isArray(members) && Array.isArray(voters)
 }
 
 /** All nodes get the same view, as they had the same timing. No lease rests on it, because its members have stopped. */
-function migrateView(view: FirstView, timing: MembershipTiming): Fields {
+function migrateView(view: LegacyView, timing: MembershipTiming): Fields {
   const { settled, members, ...rest } = view
   const voters = view.voters.length
   return {
@@ -89,7 +89,7 @@ function migrateView(view: FirstView, timing: MembershipTiming): Fields {
 /**
  * Starts the view's tokens above all that the legacy format could issue in it, regardless of the wall clock.
  */
-function foundedOf({ epoch }: FirstView): number {
+function foundedOf({ epoch }: LegacyView): number {
   return (epoch + 1) * ERAS_PER_EPOCH - epoch
 }
 

@@ -1,5 +1,5 @@
 import type { Millis } from '@holdfast/primitives'
-import { LENGTH_MAX } from './timing.ts'
+import { DURATION_MAX } from './timing.ts'
 /** The durations for agreement through a store, in milliseconds. */
 export interface StoreTiming {
   /**
@@ -18,19 +18,19 @@ export function storeTimingOf(given: Partial<StoreTiming>): StoreTiming {
 }
 
 /** The interval between keepalive writes. */
-export function beatMs({ aloneMs }: StoreTiming): Millis {
+export function keepaliveMs({ aloneMs }: StoreTiming): Millis {
   return Math.min(2_000, aloneMs / 5)
 }
 
 /** The timeout of a store request, after which its outcome is unknown. */
 export function requestMs(timing: StoreTiming): Millis {
-  return 1.5 * beatMs(timing)
+  return 1.5 * keepaliveMs(timing)
 }
 
 /** Validation errors for these durations; empty when they are valid. */
 export function checkStoreTiming({ outageMs, aloneMs }: StoreTiming): string[] {
-  if (!(outageMs > 0 && outageMs <= LENGTH_MAX)) {
-    return [`outageMs must be above 0 and at most ${LENGTH_MAX}, not ${outageMs}`]
+  if (!(outageMs > 0 && outageMs <= DURATION_MAX)) {
+    return [`outageMs must be above 0 and at most ${DURATION_MAX}, not ${outageMs}`]
   }
   if (aloneMs > 0 && aloneMs <= outageMs) return []
   return [`aloneMs must be above 0 and at most outageMs (${outageMs}), not ${aloneMs}`]

@@ -1,5 +1,5 @@
 import {
-  LENGTHS,
+  DURATION_FIELDS,
   type MembershipTiming,
   RHO_DEFAULT,
   RHO_LEGACY,
@@ -16,7 +16,7 @@ export const TIMINGS: Readonly<Record<'default' | 'fast' | 'wan', MembershipTimi
   wan: TIMING_WAN,
 }
 
-const FIELDS: readonly string[] = [...LENGTHS, 'rho', 'graceMs']
+const FIELDS: readonly string[] = [...DURATION_FIELDS, 'rho', 'graceMs']
 
 /** Formats a timing as the closest profile plus the fields that differ, as in `wan promiseMs=15000`. */
 export function nameTiming(timing: MembershipTiming): string {
@@ -32,21 +32,21 @@ export function nameTiming(timing: MembershipTiming): string {
  * The admin command that gives a 0.2.0 cluster the current bound on clock drift; `undefined` for other
  * clusters. It spells out `rho`, so that a 0.2.0 leader interprets it the same way.
  */
-export function driftUpgradeOrder(timing: MembershipTiming): string | undefined {
+export function driftUpgradeCommand(timing: MembershipTiming): string | undefined {
   if (timing.rho !== RHO_LEGACY) return undefined
   return `timing ${nameTiming({ ...timing, rho: RHO_DEFAULT })} rho=${RHO_DEFAULT}`
 }
 
 function differences(timing: MembershipTiming, from: MembershipTiming): readonly string[] {
-  const words = (of: MembershipTiming): readonly string[] => timingText(of).split(' ')
-  return words(timing).filter((word) => !words(from).includes(word))
+  const tokens = (of: MembershipTiming): readonly string[] => timingText(of).split(' ')
+  return tokens(timing).filter((token) => !tokens(from).includes(token))
 }
 
 /**
  * Parses a profile name and `field=value` overrides; `undefined` on a syntax error. `checkTiming` validates
  * the values.
  */
-export function readTiming([name = '', ...changes]: readonly string[]):
+export function parseTiming([name = '', ...changes]: readonly string[]):
   | MembershipTiming
   | undefined {
   const known = Object.hasOwn(TIMINGS, name) ? TIMINGS[name as keyof typeof TIMINGS] : undefined

@@ -136,10 +136,10 @@ export function waitMs(
 }
 
 /** The longest duration allowed in a timing: one hour. */
-export const LENGTH_MAX: Millis = 3_600_000
+export const DURATION_MAX: Millis = 3_600_000
 export const RHO_MAX = 0.1
 
-export const LENGTHS = [
+export const DURATION_FIELDS = [
   'heartbeatMs',
   'suspectMs',
   'promiseMs',
@@ -153,35 +153,35 @@ export const LENGTHS = [
 
 /** Validation errors for a timing; empty when it is valid. */
 export function checkTiming(timing: MembershipTiming): string[] {
-  const faults: string[] = []
-  for (const field of LENGTHS) {
+  const errors: string[] = []
+  for (const field of DURATION_FIELDS) {
     const value = timing[field]
-    const isFine = Number.isFinite(value) && value > 0 && value <= LENGTH_MAX
-    if (!isFine) faults.push(`${field} must be above 0 and at most ${LENGTH_MAX}, not ${value}`)
+    const isFine = Number.isFinite(value) && value > 0 && value <= DURATION_MAX
+    if (!isFine) errors.push(`${field} must be above 0 and at most ${DURATION_MAX}, not ${value}`)
   }
-  if (!(timing.rho >= 0 && timing.rho <= RHO_MAX)) faults.push(`rho must be 0 to ${RHO_MAX}`)
+  if (!(timing.rho >= 0 && timing.rho <= RHO_MAX)) errors.push(`rho must be 0 to ${RHO_MAX}`)
   const { graceMs = 0 } = timing
   if (!(graceMs >= 0 && graceMs <= ORDERED_PROMISE_MAX))
-    faults.push(`graceMs must be 0 to ${ORDERED_PROMISE_MAX}, not ${graceMs}`)
-  if (faults.length > 0) return faults
+    errors.push(`graceMs must be 0 to ${ORDERED_PROMISE_MAX}, not ${graceMs}`)
+  if (errors.length > 0) return errors
   const { heartbeatMs, suspectMs, promiseMs } = timing
-  if (suspectMs < 2 * heartbeatMs) faults.push('suspectMs must be at least 2 heartbeatMs')
-  if (suspectMs >= promiseMs) faults.push('suspectMs must be below promiseMs')
-  if (promiseMs < 4 * heartbeatMs) faults.push('promiseMs must be at least 4 heartbeatMs')
+  if (suspectMs < 2 * heartbeatMs) errors.push('suspectMs must be at least 2 heartbeatMs')
+  if (suspectMs >= promiseMs) errors.push('suspectMs must be below promiseMs')
+  if (promiseMs < 4 * heartbeatMs) errors.push('promiseMs must be at least 4 heartbeatMs')
   // Options that 0.2.0 accepted stay valid, as long as heartbeats can renew their lease.
-  faults.push(...leaseFaults(leaseMs(timing) > heartbeatMs ? withLegacyRho(timing) : timing))
-  if (timing.retryMs > heartbeatMs) faults.push('retryMs must not exceed heartbeatMs')
-  return faults
+  errors.push(...leaseErrors(leaseMs(timing) > heartbeatMs ? withLegacyRho(timing) : timing))
+  if (timing.retryMs > heartbeatMs) errors.push('retryMs must not exceed heartbeatMs')
+  return errors
 }
 
-export function leaseFaults(timing: MembershipTiming): readonly string[] {
+export function leaseErrors(timing: MembershipTiming): readonly string[] {
   return leaseMs(timing) > 2 * timing.heartbeatMs ? [] : ['the lease must exceed 2 heartbeatMs']
 }
 
 /** The canonical string form of a timing. Equal timings give equal strings. */
 export function timingText(timing: MembershipTiming): string {
-  const words = [...LENGTHS, 'rho' as const].map((field) => `${field}=${timing[field]}`)
-  return [...words, ...(timing.graceMs ? [`graceMs=${timing.graceMs}`] : [])].join(' ')
+  const tokens = [...DURATION_FIELDS, 'rho' as const].map((field) => `${field}=${timing[field]}`)
+  return [...tokens, ...(timing.graceMs ? [`graceMs=${timing.graceMs}`] : [])].join(' ')
 }
 
 export function isSameTiming(a: MembershipTiming, b: MembershipTiming): boolean {

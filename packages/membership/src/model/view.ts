@@ -193,7 +193,7 @@ function electorateText(view: View): string {
  * The id of the first member of the first view. The leader sends that node heartbeats even while it is
  * absent.
  */
-export const FOUNDER_ID = 1
+export const BOOTSTRAP_NODE_ID = 1
 
 export function byNode(a: { readonly node: NodeName }, b: { readonly node: NodeName }): number {
   if (a.node === b.node) return 0

@@ -10,11 +10,11 @@ export function noteActive(state: State, epoch: Epoch): void {
   state.activeEpoch = epoch
   // The newest view waits for nothing any more, whichever process activated it.
   if (epoch >= epochOf(state)) state.waits.activation = undefined
-  if (epoch === epochOf(state)) tellActivated(state)
+  if (epoch === epochOf(state)) reportActivated(state)
 }
 
 /** Reports the activation to the caller, and sends heartbeats at once to renew the lease in the new epoch. */
-export function tellActivated(state: State): void {
+export function reportActivated(state: State): void {
   if (!isSelfMember(state) && !isWitness(state)) return
   state.out.emit({ kind: 'activated', epoch: epochOf(state) })
   state.timers.set('heartbeat', state.now)

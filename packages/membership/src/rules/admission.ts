@@ -4,16 +4,16 @@ import { PENDING_JOINS_MAX } from '../model/limits.ts'
 import type { MessageOf } from '../model/messages.ts'
 import { votesOf } from '../model/quorum.ts'
 import { isMember, isVoterOf, memberOf, type ProcessId, type View } from '../model/view.ts'
-import { pauseMs } from './back-off.ts'
+import { backoffMs } from './back-off.ts'
 import { protocolsOf } from './protocol.ts'
 import { sendView } from './spread.ts'
 import {
   destination,
-  hasPlace,
+  isAdmitted,
   isLeader,
   isWitness,
   learnAddress,
-  mayTell,
+  passesRateLimit,
   peersOf,
   type State,
   send,
@@ -32,8 +32,8 @@ export function noteHeard(state: State, from: ProcessId): void {
 }
 
 /** Sends join requests until the latest view admits this process. */
-export function askToJoin(state: State): void {
-  if (hasPlace(state)) {
+export function requestJoin(state: State): void {
+  if (isAdmitted(state)) {
     state.timers.clear('join')
     return
   }
@@ -43,10 +43,10 @@ export function askToJoin(state: State): void {
   state.timers.set('join', state.now + again)
   // A process that cannot write now could not install the view that admits it. It would be evicted at once.
   if (state.out.isWriting) return
-  for (const node of whomToAsk(state)) ask(state, node)
+  for (const node of joinTargets(state)) sendJoin(state, node)
 }
 
-function ask(state: State, node: NodeName): void {
+function sendJoin(state: State, node: NodeName): void {
   if (state.agreement.holdsJoin?.(state, node) === true) return
   send(state, node, {
     kind: 'join',
@@ -64,10 +64,10 @@ function ask(state: State, node: NodeName): void {
  * admission.
  */
 export function onReached(state: State, node: NodeName): void {
-  if (state.memory.view === undefined) ask(state, node)
+  if (state.memory.view === undefined) sendJoin(state, node)
 }
 
-function whomToAsk(state: State): readonly NodeName[] {
+function joinTargets(state: State): readonly NodeName[] {
   const { view } = state.memory
   const hint = state.life.joining?.hint
   if (state.life.joining !== undefined) state.life.joining.hint = undefined
@@ -110,7 +110,7 @@ export function onJoin(state: State, from: ProcessId, message: MessageOf<'join'>
   const since = isKnown ? known.since : state.now
   if (!isKnown && state.pending.joins.size >= PENDING_JOINS_MAX) return
   if (message.role === 'witness' && isVoterOf(view, from.node, message.storageId)) return
-  if (isNameInUse(state, from.node, since)) tellDuplicate(state, from, message.address)
+  if (isNameInUse(state, from.node, since)) reportDuplicate(state, from, message.address)
   if (isSecondNewWitness(view, known, message)) return
   state.pending.joins.set(from.node, {
     process: from,
@@ -128,7 +128,7 @@ export function onJoin(state: State, from: ProcessId, message: MessageOf<'join'>
 }
 
 function answerAsFollower(state: State, from: ProcessId, address: string): void {
-  if (isRivalOfLeader(state, from)) tellDuplicate(state, from, address)
+  if (isRivalOfLeader(state, from)) reportDuplicate(state, from, address)
   else redirect(state, from)
 }
 
@@ -144,7 +144,7 @@ function isSecondNewWitness(
 
 /** Why this process is not admitted now, as a message for its operator. */
 function refusal(state: State, { node }: ProcessId): string | undefined {
-  const seconds = Math.ceil(pauseMs(state, node) / 1000)
+  const seconds = Math.ceil(backoffMs(state, node) / 1000)
   if (seconds === 0) return undefined
   return `${node} was evicted again and again soon after it had joined; it may join in ${seconds} s`
 }
@@ -174,7 +174,7 @@ function isRivalOfLeader(state: State, { node, incarnation }: ProcessId): boolea
   return isNameInUse(state, node, peers.rival.since)
 }
 
-function tellDuplicate(state: State, from: ProcessId, address: string): void {
+function reportDuplicate(state: State, from: ProcessId, address: string): void {
   const reason = 'another live process has this name'
   send(state, from.node, { kind: 'join-answer', outcome: 'duplicate', reason })
   reportConflict(state, from, address)
@@ -190,7 +190,7 @@ function reportConflict(state: State, asking: ProcessId, address: string): void 
 
 function redirect(state: State, from: ProcessId): void {
   sendView(state, from.node)
-  if (from.node === state.self.node || !mayTell(state, `leader ${from.node}`)) return
+  if (from.node === state.self.node || !passesRateLimit(state, `leader ${from.node}`)) return
   const { leader } = state
   if (leader === undefined) {
     send(state, from.node, { kind: 'join-answer', outcome: 'wait', reason: 'there is no leader' })
@@ -209,11 +209,11 @@ export function onJoinAnswer(
   from: ProcessId,
   message: MessageOf<'join-answer'>,
 ): void {
-  if (hasPlace(state) || state.life.joining === undefined) return
-  if (message.outcome === 'duplicate' && mayTell(state, 'duplicate')) {
+  if (isAdmitted(state) || state.life.joining === undefined) return
+  if (message.outcome === 'duplicate' && passesRateLimit(state, 'duplicate')) {
     reportConflict(state, state.self, state.options.self.address)
   }
-  if (message.outcome === 'refused' && mayTell(state, 'refused')) {
+  if (message.outcome === 'refused' && passesRateLimit(state, 'refused')) {
     state.out.observe({ kind: 'refused', by: from.node, reason: message.reason })
   }
   const { leader } = message

@@ -25,7 +25,7 @@ import type { View } from '../model/view.ts'
 import { halt, type State } from './state.ts'
 
 /** The longest duration of any lease grant that may be running in this view. */
-export function longestPromiseMs({ timing, former }: View): Millis {
+export function longestLeaseMs({ timing, former }: View): Millis {
   return Math.max(timing.promiseMs, former?.promiseMs ?? 0)
 }
 
@@ -63,10 +63,10 @@ export function nextTiming(
 export function compareGivenTiming(state: State): void {
   if (state.life.hasMetLeader || state.leader === undefined) return
   state.life.hasMetLeader = true
-  haltUnlessGiven(state, state.timing)
+  haltOnTimingMismatch(state, state.timing)
 }
 
-export function haltUnlessGiven(state: State, timing: MembershipTiming): void {
+export function haltOnTimingMismatch(state: State, timing: MembershipTiming): void {
   const given = state.options.timing
   // The same options must start a node before and after its cluster takes the new default of rho.
   if (given === undefined || isSameTiming(withLegacyRho(given), withLegacyRho(timing))) return

@@ -94,7 +94,7 @@ export interface Agreement<Own> {
   /** The cluster that this process belongs to, or wants to join. */
   clusterId(state: Own): string | undefined
   /** Handles a message of another cluster with the same name. */
-  onNamesake(state: Own, from: ProcessId, message: MembershipMessage): void
+  onSameNameCluster(state: Own, from: ProcessId, message: MembershipMessage): void
   /** Gets each message of the own cluster, after the common rules. */
   receive(state: Own, from: ProcessId, message: MembershipMessage): void
   /** Gets the inputs that the common rules do not know, `clock-jumped`, and all inputs after the end of the process. */

@@ -16,19 +16,19 @@ export function onLeave(state: State, permanent: boolean): void {
     depart(state)
     return
   }
-  askToLeave(state)
+  requestLeave(state)
 }
 
 /**
  * The caller has handed over all work. From now on this process does not act, whatever the cluster answers.
  */
 export function onHandedOver(state: State): void {
-  state.life.saidGoodbye = true
+  state.life.hasSentFinalLeave = true
   if (!isSelfMember(state)) {
     depart(state)
     return
   }
-  askToLeave(state)
+  requestLeave(state)
 }
 
 function depart(state: State): void {
@@ -37,17 +37,17 @@ function depart(state: State): void {
 }
 
 /** Repeats the request to leave until a view answers it. */
-export function askToLeave(state: State): void {
+export function requestLeave(state: State): void {
   const { view } = state.memory
   if (view === undefined || !isSelfMember(state)) return
   const isMarked = memberOf(view, state.self.node)?.leaving === true
-  const isAnswered = isMarked && !state.life.saidGoodbye
+  const isAnswered = isMarked && !state.life.hasSentFinalLeave
   if (isAnswered) {
     state.timers.clear('leave')
     return
   }
   state.timers.set('leave', state.now + state.timing.retryMs)
-  const stage = state.life.saidGoodbye ? 'goodbye' : 'leaving'
+  const stage = state.life.hasSentFinalLeave ? 'goodbye' : 'leaving'
   const permanent = state.life.leaving?.permanent ?? false
   for (const { node } of electorateOf(state).voters)
     send(state, node, { kind: 'leave', stage, permanent })

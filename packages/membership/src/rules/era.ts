@@ -27,8 +27,8 @@ export function eraNow({ options: { founded }, now, life }: State): number {
  * - No member stays. All nodes were down, so all disks may be from a backup.
  */
 export function foundedAfter(state: State, { founded, epoch }: View, staying: number): number {
-  const ofNamesakes = [...state.pending.joins.values()].map(({ formerEra }) => formerEra)
-  const seen = Math.max(staying === 0 ? eraNow(state) : 0, ...ofNamesakes)
+  const formerEras = [...state.pending.joins.values()].map(({ formerEra }) => formerEra)
+  const seen = Math.max(staying === 0 ? eraNow(state) : 0, ...formerEras)
   return Math.min(FOUNDED_MAX, Math.max(founded, seen - epoch))
 }
 

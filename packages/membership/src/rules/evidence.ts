@@ -2,8 +2,8 @@ import type { NodeName } from '@holdfast/primitives'
 import { isQuorum } from '../model/quorum.ts'
 import { isSameProcess, type View, type ViewMember } from '../model/view.ts'
 import { lateMembers } from './activation.ts'
-import { type BadLink, smallestCut } from './cut.ts'
-import { electorateOf, mayTell, type State } from './state.ts'
+import { type BadLink, minimumVertexCover } from './cut.ts'
+import { electorateOf, passesRateLimit, type State } from './state.ts'
 
 /**
  * The members that the leader should evict, each with the reason, based on its own failure detector and the
@@ -43,18 +43,18 @@ function partialPartition(
 ): readonly NodeName[] {
   const links = currentBadLinks(state, view, gone)
   forgetHealed(state, links)
-  const ripe = links.filter((link) => isRipe(state, link))
-  const cut = smallestCut({
-    links: ripe,
+  const persistent = links.filter((link) => isPersistentlyBad(state, link))
+  const cover = minimumVertexCover({
+    links: persistent,
     worth: (node) => worth(state, view, node),
     isAllowed: (removed) => isQuorum(electorateOf(state), liveVoters(state, removed)),
   })
-  for (const link of ripe) {
-    if (mayTell(state, `partial ${link}`)) {
+  for (const link of persistent) {
+    if (passesRateLimit(state, `partial ${link}`)) {
       state.out.observe({ kind: 'partial-partition', nodes: link })
     }
   }
-  return cut
+  return cover
 }
 
 function currentBadLinks(
@@ -85,7 +85,7 @@ function forgetHealed(state: State, links: readonly BadLink[]): void {
   }
 }
 
-function isRipe(state: State, link: BadLink): boolean {
+function isPersistentlyBad(state: State, link: BadLink): boolean {
   const since = state.evidence.badLinks.get(`${link}`) ?? state.now
   return state.now - since >= 2 * state.timing.suspectMs
 }
@@ -113,7 +113,7 @@ export function liveVoters(state: State, removed: readonly NodeName[]): readonly
  * True when another member is silent for so long that it may be suspected in a moment. Then the leader
  * waits, to evict both with one view.
  */
-export function isHalfSure(
+export function isAnotherNearlySuspect(
   state: State,
   view: View,
   evict: ReadonlyMap<NodeName, string>,

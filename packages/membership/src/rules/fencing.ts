@@ -44,7 +44,7 @@ export function onFenceFailed(state: State, process: ProcessId): void {
   state.timers.set('fence', Math.min(state.timers.get('fence') ?? Infinity, fencing.askAgainAt))
 }
 
-export function askFenceAgain(state: State): void {
+export function retryFence(state: State): void {
   // The view is active, or another process leads now and asks the fence itself.
   if (state.waits.activation === undefined) state.waits.fencings.clear()
   const failed = [...state.waits.fencings.values()].filter((fencing) => fencing.state === 'failed')
@@ -63,9 +63,9 @@ export function askFenceAgain(state: State): void {
  * The instant from which neither the ghost nor its clients can rely on its locks. `grantedUntil` is when the
  * voters' lease grants to it have expired on any clock.
  */
-export function harmlessFrom(state: State, key: string, promisedUntil: Instant): Instant {
-  if (state.options.fencing !== true) return promisedUntil
+export function harmlessFrom(state: State, key: string, grantedUntil: Instant): Instant {
+  if (state.options.fencing !== true) return grantedUntil
   const answer = state.waits.fencings.get(key)?.state
   if (answer === 'fenced-with-clients') return state.now
-  return answer === 'fenced' ? promisedUntil : Infinity
+  return answer === 'fenced' ? grantedUntil : Infinity
 }

@@ -52,7 +52,7 @@ export function onHeartbeat(state: State, from: ProcessId, message: MessageOf<'h
  * Both must be in the same view, and the sender must be a member. Otherwise processes that missed an eviction
  * would keep renewing the evicted member's lease.
  */
-export function promiseSupport(
+export function grantLease(
   state: State,
   from: ProcessId,
   message: MessageOf<'heartbeat'>,

@@ -2,12 +2,12 @@
 
 import { withSettled } from '../model/deprecated.ts'
 import { memberOf, processKey, type View } from '../model/view.ts'
-import { noteActive, tellActivated } from './active-epoch.ts'
+import { noteActive, reportActivated } from './active-epoch.ts'
 import { formerTimingOverAt } from './agreed-timing.ts'
 import { countEvictions } from './back-off.ts'
 import { reviewNotes } from './notes.ts'
-import { answerOrders } from './orders/own-orders.ts'
-import { end, epochOf, hasPlace, isSelfMember, isWitness, type State } from './state.ts'
+import { answerCommands } from './orders/own-orders.ts'
+import { end, epochOf, isAdmitted, isSelfMember, isWitness, type State } from './state.ts'
 
 /**
  * Installs a decided view. Views come in rising epoch order, and a process may skip some. A decided view is
@@ -28,14 +28,14 @@ export function learn(state: State, view: View): void {
   forgetServed(state, view)
   reviewNotes(state, view)
   state.pending.orders.clear()
-  answerOrders(state, view)
+  answerCommands(state, view)
   watchView(state)
-  takeSeat(state, view)
+  applyMembership(state, view)
   if (state.life.ended) return
   state.agreement.settle(state, view)
   state.timers.set('heartbeat', state.now)
   // A member may have taken the vote of a witness, which then asks for admission again.
-  if (!hasPlace(state)) state.timers.set('join', state.now)
+  if (!isAdmitted(state)) state.timers.set('join', state.now)
 }
 
 /** Drops the requests that the view fulfils, so that a late copy is not served twice. */
@@ -78,26 +78,26 @@ export function watchView(state: State): void {
  * readmitted it on a delayed join request. The others have taken over its work meanwhile, so it must stop.
  * (Linux dlm_controld calls that a "stateful merge".)
  */
-function takeSeat(state: State, view: View): void {
-  const seat = memberOf(view, state.self.node)
-  const isListed = seat?.incarnation === state.self.incarnation
+function applyMembership(state: State, view: View): void {
+  const slot = memberOf(view, state.self.node)
+  const isListed = slot?.incarnation === state.self.incarnation
   if (state.life.joined !== undefined) {
-    const isSameSeat = isListed && seat.joined === state.life.joined
-    if (!isSameSeat) {
-      loseSeat(state, `view ${view.epoch}: ${view.reason}`)
+    const isSameMembership = isListed && slot.joined === state.life.joined
+    if (!isSameMembership) {
+      loseMembership(state, `view ${view.epoch}: ${view.reason}`)
       return
     }
   }
-  if (isListed) state.life.joined = seat.joined
+  if (isListed) state.life.joined = slot.joined
   if (!isSelfMember(state) && !isWitness(state)) return
   state.life.joining = undefined
   state.out.emit({ kind: 'installed', view: withSettled(view) })
-  if (state.activeEpoch === view.epoch) tellActivated(state)
+  if (state.activeEpoch === view.epoch) reportActivated(state)
 }
 
 /** Stops this incarnation, because the cluster continues without it. */
-export function loseSeat(state: State, reason: string): void {
-  state.out.emit(state.life.saidGoodbye ? { kind: 'left' } : { kind: 'evicted', reason })
+export function loseMembership(state: State, reason: string): void {
+  state.out.emit(state.life.hasSentFinalLeave ? { kind: 'left' } : { kind: 'evicted', reason })
   end(state)
 }
 

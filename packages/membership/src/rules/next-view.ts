@@ -2,8 +2,8 @@
 import type { NodeName } from '@holdfast/primitives'
 import { GHOSTS_MAX, MEMBERS_MAX, NAMES_MAX, REASON_LENGTH_MAX } from '../model/limits.ts'
 import {
+  BOOTSTRAP_NODE_ID,
   byNode,
-  FOUNDER_ID,
   type Ghost,
   isNewcomer,
   isSameElectorate,
@@ -15,7 +15,7 @@ import {
 import { nextTiming } from './agreed-timing.ts'
 import { foundedAfter } from './era.ts'
 import { bringsNotes, isTimeForNotes, notesAfter } from './notes.ts'
-import { orderedView } from './orders/ordered-view.ts'
+import { applyCommands } from './orders/ordered-view.ts'
 import { inSharedProtocol, inSpokenProtocol } from './protocol.ts'
 import type { State } from './state.ts'
 import type { PendingJoin } from './state-parts.ts'
@@ -51,7 +51,7 @@ export function nextView(state: State, base: View, change: Change): View | undef
     epoch: base.epoch + 1,
     founded: foundedAfter(state, base, stay.length),
     lastActive,
-    ...withNewcomers(state, base, stay, reasons),
+    ...withJoiningNodes(state, base, stay, reasons),
     ...(base.votersMax === undefined ? {} : { votersMax: base.votersMax }),
     ...(base.tieBreaker === undefined ? {} : { tieBreaker: base.tieBreaker }),
     voters: state.agreement.votersAfter(state, base, mayChangeVoters),
@@ -64,7 +64,7 @@ export function nextView(state: State, base: View, change: Change): View | undef
   }
   const view = inSpokenProtocol(
     state,
-    mayChangeVoters ? inSharedProtocol(orderedView(state, base, plain, reasons), reasons) : plain,
+    mayChangeVoters ? inSharedProtocol(applyCommands(state, base, plain, reasons), reasons) : plain,
   )
   if (!isSameElectorate(base, view)) reasons.push('voters changed')
   if (reasons.length === 0 && bringsNotes(view) && isTimeForNotes(state, base))
@@ -93,20 +93,21 @@ function remaining(state: State, base: View, change: Change, reasons: string[]):
     if (evicted !== undefined) reasons.push(`${node} evicted: ${evicted}`)
     if (change.goodbye.has(node)) reasons.push(`${node} left`)
     if (evicted !== undefined || change.goodbye.has(node)) continue
-    const wish = state.pending.leaves.get(node)
-    const wantsToLeave = wish !== undefined && wish.incarnation === member.incarnation
+    const leaveRequest = state.pending.leaves.get(node)
+    const wantsToLeave =
+      leaveRequest !== undefined && leaveRequest.incarnation === member.incarnation
     if (!wantsToLeave || member.leaving) {
       stay.push(member)
       continue
     }
     reasons.push(`${node} is leaving`)
-    stay.push({ ...member, leaving: true, votes: wish.permanent ? 0 : member.votes })
+    stay.push({ ...member, leaving: true, votes: leaveRequest.permanent ? 0 : member.votes })
   }
   return stay
 }
 
 /** The next view's members, including those admitted now, and the node ids of all names. */
-function withNewcomers(
+function withJoiningNodes(
   state: State,
   base: View,
   stay: readonly ViewMember[],
@@ -114,8 +115,8 @@ function withNewcomers(
 ): Pick<View, 'members' | 'names' | 'lastId'> {
   const members = [...stay]
   const names = base.names.map((name) => {
-    const founder = name.id === FOUNDER_ID ? memberOf(base, name.node) : undefined
-    return founder === undefined ? name : { ...name, address: founder.address }
+    const bootstrapNode = name.id === BOOTSTRAP_NODE_ID ? memberOf(base, name.node) : undefined
+    return bootstrapNode === undefined ? name : { ...name, address: bootstrapNode.address }
   })
   let { lastId } = base
   for (const join of admissible(state, base, stay)) {
@@ -133,14 +134,14 @@ function withNewcomers(
 function admissible(state: State, base: View, stay: readonly ViewMember[]): readonly PendingJoin[] {
   // Every member may become a ghost, so the limit on ghosts must leave room for all members.
   const carried = state.activeEpoch >= base.epoch ? 0 : base.ghosts.length
-  const room = Math.min(MEMBERS_MAX, GHOSTS_MAX - carried) - stay.length
+  const capacity = Math.min(MEMBERS_MAX, GHOSTS_MAX - carried) - stay.length
   return [...state.pending.joins.values()]
     .filter((join) => join.role === 'member')
     .filter((join) => !isRivalOfWitness(state, base, join))
     .filter((join) => !stay.some((member) => member.node === join.process.node))
     .filter((join) => join.unheard.every((node) => !stay.some((member) => member.node === node)))
     .sort((a, b) => byNode(a.process, b.process))
-    .slice(0, Math.max(0, room))
+    .slice(0, Math.max(0, capacity))
 }
 
 /** True for another disk with the name of a live witness. As a member, its process would take the witness's vote. */
@@ -172,7 +173,9 @@ function toMember(join: PendingJoin, id: number, epoch: number): ViewMember {
 function forgetOldest(names: View['names'], members: readonly ViewMember[]): View['names'] {
   const excess = Math.max(0, names.length - NAMES_MAX)
   const departed = names
-    .filter(({ node, id }) => id !== FOUNDER_ID && !members.some((member) => member.node === node))
+    .filter(
+      ({ node, id }) => id !== BOOTSTRAP_NODE_ID && !members.some((member) => member.node === node),
+    )
     .sort((a, b) => a.id - b.id)
     .slice(0, excess)
   return names.filter((name) => !departed.includes(name)).sort(byNode)

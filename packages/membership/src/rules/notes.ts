@@ -2,7 +2,7 @@ import { areNotes } from '../model/check-view.ts'
 import { NOTES_LENGTH_MAX, NOTES_MAX } from '../model/limits.ts'
 import type { MessageOf } from '../model/messages.ts'
 import { isMember, type ProcessId, type View, type ViewNote } from '../model/view.ts'
-import { isHalfSure } from './evidence.ts'
+import { isAnotherNearlySuspect } from './evidence.ts'
 import { epochOf, isSelfMember, type State, send } from './state.ts'
 
 /**
@@ -66,17 +66,17 @@ export function bringsNotes({ epoch, notes }: View): boolean {
  */
 export function notesAfter(state: State, base: View, lastActive: number): readonly ViewNote[] {
   const notes = base.notes.filter(({ epoch }) => epoch > lastActive)
-  let room = NOTES_LENGTH_MAX - notes.reduce((sum, { text }) => sum + text.length, 0)
-  for (const text of inTurn(state)) {
-    if (notes.length >= NOTES_MAX || text.length > room) continue
-    room -= text.length
+  let capacity = NOTES_LENGTH_MAX - notes.reduce((sum, { text }) => sum + text.length, 0)
+  for (const text of roundRobin(state)) {
+    if (notes.length >= NOTES_MAX || text.length > capacity) continue
+    capacity -= text.length
     notes.push({ epoch: base.epoch + 1, text })
   }
   return notes
 }
 
 /** All proposed notes, round-robin by member, so that no member uses up the capacity. */
-function inTurn(state: State): readonly string[] {
+function roundRobin(state: State): readonly string[] {
   const lists = [...state.pending.notes.values()].map(({ texts }) => texts)
   const longest = Math.max(0, ...lists.map((texts) => texts.length))
   const turns: string[] = []
@@ -93,5 +93,5 @@ function inTurn(state: State): readonly string[] {
 export function isTimeForNotes(state: State, base: View): boolean {
   const notesAt = state.notes.learnedAt
   if (notesAt !== undefined && state.now - notesAt < state.timing.notesMs) return false
-  return state.members.suspects().length === 0 && !isHalfSure(state, base, new Map())
+  return state.members.suspects().length === 0 && !isAnotherNearlySuspect(state, base, new Map())
 }

@@ -32,9 +32,9 @@ export function inSharedProtocol(view: View, reasons: string[]): View {
   const { members, voters, names, protocol } = view
   const isThere = (node: NodeName): boolean => members.some((member) => member.node === node)
   // An absent voter may come back with its earlier release.
-  const isAway = (node: NodeName): boolean =>
+  const isAbsent = (node: NodeName): boolean =>
     !isThere(node) && names.some((known) => known.node === node)
-  if (members.length === 0 || voters.some(({ node }) => isAway(node))) return view
+  if (members.length === 0 || voters.some(({ node }) => isAbsent(node))) return view
   const shared = Math.min(...members.map(({ speaks }) => speaks))
   if (shared <= protocol) return view
   reasons.push(`protocol ${shared}`)

@@ -8,10 +8,10 @@ import { noteHeard, onJoin, onJoinAnswer } from './admission.ts'
 import { onLeaveRequest } from './departure.ts'
 import { onHeartbeat, onSupport } from './heartbeat.ts'
 import { onNotes } from './notes.ts'
-import { onOrders } from './orders/own-orders.ts'
+import { onForwardedCommands } from './orders/own-orders.ts'
 import { judgePeers } from './self-watch.ts'
 import { catchUp, onActivate, onView } from './spread.ts'
-import { learnAddress, mayTell, type State } from './state.ts'
+import { learnAddress, passesRateLimit, type State } from './state.ts'
 
 /** Handles a message of a peer. A message that is wrong in any way is reported and ignored. */
 export function onReceived(state: State, from: ProcessId, value: unknown): void {
@@ -24,14 +24,14 @@ export function onReceived(state: State, from: ProcessId, value: unknown): void 
     reject(state, from, 'not a membership message')
     return
   }
-  const fault = faultOf(state, from, message)
-  if (fault !== undefined) {
-    reject(state, from, fault)
+  const error = errorOf(state, from, message)
+  if (error !== undefined) {
+    reject(state, from, error)
     return
   }
-  if (isOfNamesake(state, message)) {
+  if (isOfSameNameCluster(state, message)) {
     reject(state, from, 'of another cluster with the same name')
-    state.agreement.onNamesake(state, from, message)
+    state.agreement.onSameNameCluster(state, from, message)
     return
   }
   if (state.agreement.screen?.(state, from, message) === true) return
@@ -51,36 +51,37 @@ function isOfUnknownKind(value: unknown): value is { readonly kind: string } {
 
 function observeOnce(state: State, from: ProcessId, reason: string): void {
   const what = `${from.node}/${from.incarnation} ${reason}`
-  if (state.peers.told.has(what) || !mayTell(state, what)) return
+  if (state.peers.told.has(what) || !passesRateLimit(state, what)) return
   state.out.observe({ kind: 'rejected', from: from.node, reason })
 }
 
 function reject(state: State, from: ProcessId, reason: string): void {
-  if (mayTell(state, `rejected ${from.node}`)) {
+  if (passesRateLimit(state, `rejected ${from.node}`)) {
     state.out.observe({ kind: 'rejected', from: from.node, reason })
   }
 }
 
-function faultOf(state: State, from: ProcessId, message: MembershipMessage): string | undefined {
+function errorOf(state: State, from: ProcessId, message: MembershipMessage): string | undefined {
   if (message.cluster !== state.options.cluster) return 'of another cluster'
   // Ignores earlier incarnations of this node, and other processes that use its name.
   const isOwnName = from.node === state.self.node
   if (isOwnName && from.incarnation !== state.self.incarnation) return 'has the name of this node'
-  const isFounded = message.clusterId !== undefined
-  if (isFounded !== message.epoch > 0) return 'has an epoch without a cluster id, or the reverse'
+  const isBootstrapped = message.clusterId !== undefined
+  if (isBootstrapped !== message.epoch > 0)
+    return 'has an epoch without a cluster id, or the reverse'
   const hasStore = state.options.store !== undefined
   if ('view' in message && (message.view.store !== undefined) !== hasStore) {
     return hasStore ? 'of a cluster with voters' : 'of a cluster that agrees through a store'
   }
   // The members of a cluster propose the first view of the cluster that replaces it.
   const isOwnView = !('view' in message) || message.view.clusterId === message.clusterId
-  if (isFounded && !isOwnView && message.kind !== 'propose') {
+  if (isBootstrapped && !isOwnView && message.kind !== 'propose') {
     return 'carries a view of another cluster'
   }
   return undefined
 }
 
-function isOfNamesake(state: State, { clusterId }: MembershipMessage): boolean {
+function isOfSameNameCluster(state: State, { clusterId }: MembershipMessage): boolean {
   const own = state.agreement.clusterId(state)
   return own !== undefined && clusterId !== undefined && clusterId !== own
 }
@@ -123,7 +124,7 @@ function dispatch(state: State, from: ProcessId, message: MembershipMessage): vo
       onNotes(state, from, message)
       break
     case 'orders':
-      onOrders(state, from, message)
+      onForwardedCommands(state, from, message)
       break
     default:
       // `noteAlive` and `catchUp` have already handled `heard` and `behind`. The rest is for the agreement

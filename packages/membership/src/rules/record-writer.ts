@@ -29,20 +29,20 @@ interface Write {
 /** `found` is the record that was on the disk at the start. */
 export function createRecordWriter(
   found: DurableRecord | undefined,
-  order: (write: number, record: DurableRecord) => void,
+  startWrite: (write: number, record: DurableRecord) => void,
 ): RecordWriter {
   let latest = found
   let onDisk = found
   let saved = 0
   let stored = 0
   let writes = 0
-  let underWay: Write | undefined
+  let inFlight: Write | undefined
 
   const begin = (since: Instant): void => {
-    if (underWay !== undefined || latest === undefined || saved === stored) return
+    if (inFlight !== undefined || latest === undefined || saved === stored) return
     writes += 1
-    underWay = { number: writes, record: latest, saved, since }
-    order(writes, latest)
+    inFlight = { number: writes, record: latest, saved, since }
+    startWrite(writes, latest)
   }
 
   return {
@@ -56,7 +56,7 @@ export function createRecordWriter(
       return onDisk
     },
     get writingSince() {
-      return underWay?.since
+      return inFlight?.since
     },
     save(record, now) {
       latest = record
@@ -64,10 +64,10 @@ export function createRecordWriter(
       begin(now)
     },
     finish(write, now) {
-      if (underWay === undefined || underWay.number !== write) return
-      stored = underWay.saved
-      onDisk = underWay.record
-      underWay = undefined
+      if (inFlight === undefined || inFlight.number !== write) return
+      stored = inFlight.saved
+      onDisk = inFlight.record
+      inFlight = undefined
       begin(now)
     },
   }

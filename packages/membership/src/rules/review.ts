@@ -2,7 +2,7 @@
 import type { NodeName } from '@holdfast/primitives'
 import { isQuorum, votesOf, votesTotal } from '../model/quorum.ts'
 import { isMember, type View } from '../model/view.ts'
-import { isHalfSure, liveVoters, membersToEvict } from './evidence.ts'
+import { isAnotherNearlySuspect, liveVoters, membersToEvict } from './evidence.ts'
 import { electorateOf, type State } from './state.ts'
 
 /**
@@ -22,7 +22,7 @@ export function onBatch(state: State): void {
   const next = view && state.agreement.plan(state, view)
   if (view === undefined || next === undefined) return
   const evict = membersToEvict(state, view)
-  if (evict.size > 0 && isHalfSure(state, view, evict)) {
+  if (evict.size > 0 && isAnotherNearlySuspect(state, view, evict)) {
     state.timers.set('batch', state.now + state.timing.retryMs)
     return
   }
@@ -30,7 +30,7 @@ export function onBatch(state: State): void {
 }
 
 /** The members that have sent their final leave message. */
-export function goodbyes(state: State, view: View): readonly NodeName[] {
+export function finalLeavers(state: State, view: View): readonly NodeName[] {
   return [...state.pending.leaves]
     .filter(
       ([node, { stage, incarnation }]) =>
@@ -39,13 +39,13 @@ export function goodbyes(state: State, view: View): readonly NodeName[] {
     .map(([node]) => node)
 }
 
-export function hearsQuorum(state: State): boolean {
+export function reachesQuorum(state: State): boolean {
   return isQuorum(electorateOf(state), liveVoters(state, []))
 }
 
 /** Reports when this process loses or regains contact with a quorum. */
 export function checkQuorum(state: State): void {
-  const isQuorate = hearsQuorum(state)
+  const isQuorate = reachesQuorum(state)
   if (state.memory.view === undefined || isQuorate === state.condition.isQuorate) return
   const voting = electorateOf(state)
   const votes = liveVoters(state, []).reduce((sum, node) => sum + votesOf(voting, node), 0)

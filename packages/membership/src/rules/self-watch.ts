@@ -22,17 +22,17 @@ export function noteLateness(state: State, ranAt: Instant): void {
   const { heartbeatMs } = state.timing
   if (lateMs > heartbeatMs / 4)
     state.condition.lateness = Math.min(LATENESS_MAX, state.condition.lateness + 1)
-  if (lateMs > heartbeatMs) onAway(state, lateMs)
+  if (lateMs > heartbeatMs) onStall(state, lateMs)
 }
 
-function onAway(state: State, forMs: Millis): void {
+function onStall(state: State, forMs: Millis): void {
   state.out.observe({ kind: 'away', forMs })
   state.members.forgive(forMs, state.now)
   state.voters.forgive(forMs, state.now)
-  judgeNobodyYet(state)
+  deferSuspicion(state)
 }
 
-function judgeNobodyYet(state: State): void {
+function deferSuspicion(state: State): void {
   state.evidence.judgeFrom = state.now + state.timing.heartbeatMs
 }
 
@@ -45,7 +45,7 @@ export function onClockJumped(state: State, lostMs: Millis | undefined): void {
   state.out.observe({ kind: 'clock-jumped' })
   if (lostMs === undefined) state.lease.void()
   else state.lease.age(lostMs)
-  judgeNobodyYet(state)
+  deferSuspicion(state)
   state.timers.set('heartbeat', state.now)
 }
 
@@ -74,13 +74,13 @@ export function judgePeers(state: State): void {
 }
 
 /** Reports when the lease runs low, ends, or is long enough again. */
-export function tellLease(state: State): void {
+export function reportLease(state: State): void {
   const { until } = state.lease
-  const mayAct = isSelfMember(state) && !state.life.saidGoodbye
+  const mayAct = isSelfMember(state) && !state.life.hasSentFinalLeave
   const leftMs = until === undefined || !mayAct ? 0 : Math.max(0, until - state.now)
   const third = leaseMs(state.timing) / 3
   const before = state.condition.leaseMood
-  state.condition.leaseMood = moodOf(leftMs, third)
+  state.condition.leaseMood = leaseStatusOf(leftMs, third)
   if (until !== undefined && leftMs > 0) {
     const next = leftMs > third ? until - third : until
     // The timer must be in the future: rounding could otherwise cause a busy loop.
@@ -93,7 +93,7 @@ export function tellLease(state: State): void {
     state.out.observe({ kind: 'jeopardy', remainingMs: leftMs })
 }
 
-function moodOf(leftMs: Millis, third: Millis): State['condition']['leaseMood'] {
+function leaseStatusOf(leftMs: Millis, third: Millis): State['condition']['leaseMood'] {
   if (leftMs <= 0) return 'none'
   return leftMs > third ? 'safe' : 'jeopardy'
 }

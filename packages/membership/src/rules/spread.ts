@@ -2,7 +2,7 @@ import type { NodeName } from '@holdfast/primitives'
 import type { MembershipMessage, MessageOf } from '../model/messages.ts'
 import { noteActive } from './active-epoch.ts'
 import { learnWithActive } from './installation.ts'
-import { epochOf, mayTell, type State, send } from './state.ts'
+import { epochOf, passesRateLimit, type State, send } from './state.ts'
 
 /** When two nodes have different epochs, gets the newer view to the one that lags. */
 export function catchUp(state: State, from: NodeName, message: MembershipMessage): void {
@@ -13,14 +13,14 @@ export function catchUp(state: State, from: NodeName, message: MembershipMessage
     return
   }
   const bringsView = message.kind === 'view' || message.kind === 'commit'
-  if (message.epoch > epoch && !bringsView && mayTell(state, `behind ${from}`)) {
+  if (message.epoch > epoch && !bringsView && passesRateLimit(state, `behind ${from}`)) {
     send(state, from, { kind: 'behind' })
   }
 }
 
 export function sendView(state: State, to: NodeName): void {
   const { view } = state.memory
-  if (view === undefined || !mayTell(state, `view ${view.epoch} ${to}`)) return
+  if (view === undefined || !passesRateLimit(state, `view ${view.epoch} ${to}`)) return
   send(state, to, { kind: 'view', view, active: state.activeEpoch })
 }
 

@@ -5,22 +5,22 @@ import { FOUNDED_MAX, VOTERS_DEFAULT, VOTERS_MAX, WEIGHT_MAX } from '../model/li
 import type { MembershipOptions } from '../model/options.ts'
 import { checkTiming, type MembershipTiming } from '../model/timing.ts'
 import { processKey } from '../model/view.ts'
-import { longestPromiseMs } from './agreed-timing.ts'
+import { longestLeaseMs } from './agreed-timing.ts'
 import { createFailureDetector } from './failure-detector.ts'
 import { createLeaseHolder } from './lease/holder.ts'
 import { createSupporter } from './lease/supporter.ts'
 import { createOutbox } from './outbox.ts'
-import { halt, type Memory, type State, timingOf, weightOf } from './state.ts'
+import { type DurableState, halt, type State, timingOf, weightOf } from './state.ts'
 
 /**
  * Halts the process if its options or record are invalid. Otherwise sets the first timers, and returns true.
  */
-export function beginUnless(state: State, ownFaults: readonly string[]): boolean {
+export function startUnlessInvalid(state: State, backendErrors: readonly string[]): boolean {
   const { options, self, timers, now } = state
   const ofTiming = options.timing === undefined ? [] : checkTiming(options.timing)
-  const faults = [...ofTiming, ...checkNumbers(options), ...ownFaults]
-  if (faults.length > 0) {
-    halt(state, `${processKey(self)}: ${faults.join('; ')}`)
+  const errors = [...ofTiming, ...checkNumbers(options), ...backendErrors]
+  if (errors.length > 0) {
+    halt(state, `${processKey(self)}: ${errors.join('; ')}`)
     return false
   }
   timers.set('heartbeat', now)
@@ -46,9 +46,9 @@ function checkNumbers(options: MembershipOptions): string[] {
 /** A class, because V8 reads every field of an object literal slowly when the literal has a getter. */
 class Timed {
   readonly options: MembershipOptions
-  readonly memory: Memory
+  readonly memory: DurableState
 
-  constructor(options: MembershipOptions, memory: Memory) {
+  constructor(options: MembershipOptions, memory: DurableState) {
     this.options = options
     this.memory = memory
   }
@@ -64,15 +64,15 @@ class Timed {
  */
 export function commonState(
   options: MembershipOptions,
-  memory: Memory,
+  memory: DurableState,
   found: DurableRecord | undefined,
   now: Instant,
 ): Omit<State, 'agreement'> {
   const { self } = options
   const timing = (): MembershipTiming => timingOf(options, memory)
   // A process that never had a view has granted no lease.
-  const promisedMs = found?.view === undefined ? undefined : longestPromiseMs(found.view)
-  const quarantineUntil = promisedMs === undefined ? undefined : now + promisedMs
+  const grantedMs = found?.view === undefined ? undefined : longestLeaseMs(found.view)
+  const quarantineUntil = grantedMs === undefined ? undefined : now + grantedMs
   return Object.assign(new Timed(options, memory), {
     self: { node: self.node, incarnation: self.incarnation },
     random: options.random,
@@ -90,7 +90,7 @@ export function commonState(
       heartbeats: 0,
       orders: new Map(),
       leaving: undefined,
-      saidGoodbye: false,
+      hasSentFinalLeave: false,
       ended: false,
       moving: undefined,
     },

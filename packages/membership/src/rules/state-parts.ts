@@ -3,7 +3,7 @@ import type { Epoch, Incarnation, Instant, NodeName } from '@holdfast/primitives
 import type { ProcessId } from '../model/view.ts'
 
 /** The lifecycle of this incarnation, in the order of its stages. */
-export interface Life {
+export interface Lifecycle {
   readonly startedAt: Instant
   joining: Joining | undefined
   /** True once this process has had contact with the leader of an agreed view. */
@@ -15,7 +15,7 @@ export interface Life {
   /** Admin commands issued at this node and not yet answered, by number. */
   readonly orders: Map<number, string>
   leaving: { readonly permanent: boolean } | undefined
-  saidGoodbye: boolean
+  hasSentFinalLeave: boolean
   ended: boolean
   /**
    * Why this process gave up its cluster for another one. Present until the other cluster's view is on the
@@ -34,7 +34,7 @@ interface Joining {
 }
 
 /** This process's own health: see `local-health.ts` and `disk-watch.ts`. */
-export interface Condition {
+export interface LocalHealth {
   lateness: number
   /** The state of the lease, as last reported. */
   leaseMood: 'none' | 'safe' | 'jeopardy'

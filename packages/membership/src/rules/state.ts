@@ -4,7 +4,7 @@
  */
 import type { Epoch, Instant, NodeName, Random, TimerTable } from '@holdfast/primitives'
 import type { Ballot } from '../model/ballot.ts'
-import { ADDRESS_BOOK_MAX } from '../model/limits.ts'
+import { ADDRESSES_MAX } from '../model/limits.ts'
 import type {
   AcceptedView,
   Destination,
@@ -21,10 +21,18 @@ import type { FailureDetector } from './failure-detector.ts'
 import type { LeaseHolder } from './lease/holder.ts'
 import type { Supporter } from './lease/supporter.ts'
 import type { Outbox } from './outbox.ts'
-import type { Condition, Evidence, Life, Notes, Peers, Pending, Waits } from './state-parts.ts'
+import type {
+  Evidence,
+  Lifecycle,
+  LocalHealth,
+  Notes,
+  Peers,
+  Pending,
+  Waits,
+} from './state-parts.ts'
 
 /** The state that a voter persists across restarts. A node without a disk has only a view. */
-export interface Memory {
+export interface DurableState {
   storageId: string | undefined
   promised: Ballot | undefined
   accepted: AcceptedView | undefined
@@ -41,15 +49,15 @@ export interface State {
   readonly random: Random
   readonly out: Outbox
   readonly timers: TimerTable<TimerName>
-  readonly memory: Memory
+  readonly memory: DurableState
   readonly supporter: Supporter
   readonly lease: LeaseHolder
   /** Monitors the members, by incarnation. */
   readonly members: FailureDetector
   /** Monitors the voters, by storage id: any incarnation may serve that disk. */
   readonly voters: FailureDetector
-  readonly life: Life
-  readonly condition: Condition
+  readonly life: Lifecycle
+  readonly condition: LocalHealth
   readonly peers: Peers
   readonly evidence: Evidence
   readonly pending: Pending
@@ -65,7 +73,7 @@ export function epochOf(state: State): Epoch {
 }
 
 /** The timing of the latest view. Before the first view, the configured timing. */
-export function timingOf({ timing }: MembershipOptions, { view }: Memory): MembershipTiming {
+export function timingOf({ timing }: MembershipOptions, { view }: DurableState): MembershipTiming {
   return view?.timing ?? timing ?? TIMING_DEFAULT
 }
 
@@ -96,7 +104,7 @@ export function isSelfMember(state: State): boolean {
 }
 
 /** True while the latest view gives this process the role that it requested: member, or voting witness. */
-export function hasPlace(state: State): boolean {
+export function isAdmitted(state: State): boolean {
   return isWitness(state) ? isVoter(state) && state.memory.view !== undefined : isSelfMember(state)
 }
 
@@ -141,7 +149,7 @@ export function destination(state: State, node: NodeName): Destination {
 
 export function learnAddress(state: State, node: NodeName, address: string): void {
   if (address === '' || node === state.self.node) return
-  if (state.peers.addresses.size >= ADDRESS_BOOK_MAX && !state.peers.addresses.has(node)) return
+  if (state.peers.addresses.size >= ADDRESSES_MAX && !state.peers.addresses.has(node)) return
   state.peers.addresses.set(node, address)
 }
 
@@ -154,10 +162,10 @@ export function send(state: State, node: NodeName, body: MessageBody): void {
 }
 
 /** Limits repeated messages: returns false when `what` was sent or reported less than `retryMs` ago. */
-export function mayTell(state: State, what: string): boolean {
+export function passesRateLimit(state: State, what: string): boolean {
   const before = state.peers.told.get(what)
   if (before !== undefined && state.now - before < state.timing.retryMs) return false
-  if (state.peers.told.size >= ADDRESS_BOOK_MAX) state.peers.told.clear()
+  if (state.peers.told.size >= ADDRESSES_MAX) state.peers.told.clear()
   state.peers.told.set(what, state.now)
   return true
 }

@@ -30,7 +30,7 @@ export interface MemberStatus {
 
 /** The members as this process sees them, for command lines and status pages. */
 export interface MembershipStatus extends DeprecatedStatus {
-  readonly self: Place
+  readonly self: ProcessEndpoint
   readonly seat: Seat
   readonly clusterId: string | undefined
   readonly epoch: Epoch
@@ -47,13 +47,13 @@ export interface MembershipStatus extends DeprecatedStatus {
   /** Members from which this process must receive a message before it is admitted. */
   readonly unheard: readonly NodeName[]
   /** The processes with a join request pending at this one. */
-  readonly asking: readonly Place[]
+  readonly asking: readonly ProcessEndpoint[]
   /** Present when a store decides the views. */
   readonly store?: StoreStatus
 }
 
 /** One incarnation of a node, and its advertised address. */
-export interface Place {
+export interface ProcessEndpoint {
   readonly node: NodeName
   readonly incarnation: Incarnation
   readonly address: string
@@ -66,7 +66,7 @@ export function statusOf(state: State, now: number): MembershipStatus {
   return {
     ...(store && { store }),
     self: { ...state.self, address: state.options.self.address },
-    seat: seatOf(state),
+    seat: membershipStateOf(state),
     clusterId: view?.clusterId,
     epoch: view?.epoch ?? 0,
     activeEpoch: state.activeEpoch,
@@ -98,7 +98,7 @@ export function statusOf(state: State, now: number): MembershipStatus {
   }
 }
 
-function seatOf(state: State): Seat {
+function membershipStateOf(state: State): Seat {
   if (state.life.ended) return 'ended'
   if (isSelfMember(state)) return state.life.leaving === undefined ? 'member' : 'leaving'
   return state.life.joining === undefined ? 'outside' : 'joining'

@@ -33,7 +33,7 @@ import {
 } from './check-words.ts'
 
 /** The string literals allowed in a field of a call. */
-type Word<Kind extends SessionCall['kind'], Field extends string> =
+type LiteralOf<Kind extends SessionCall['kind'], Field extends string> =
   Extract<SessionCall, { readonly kind: Kind }> extends { readonly [Key in Field]?: infer Words }
     ? Extract<Words, string>
     : never
@@ -42,18 +42,18 @@ type Word<Kind extends SessionCall['kind'], Field extends string> =
  * The lock engine refuses an invalid priority or timeout with a reason, so any encodable number passes here.
  */
 const isPriority = worded('a whole number from 0 to 255', Number.isFinite)
-const isTimeLimit = worded('a number of ms above 0; leave it out for none', Number.isFinite)
+const isTimeout = worded('a number of ms above 0; leave it out for none', Number.isFinite)
 const isOwner = isSendableText(256, 'a name of 1 to 64 characters')
-const isOrder = isSendableText(1_024, 'an order, such as `remove n3`')
+const isAdminCommand = isSendableText(1_024, 'an order, such as `remove n3`')
 const isTicket = worded(
   'a secret of 16 to 64 letters and digits',
   (value) => typeof value === 'string' && /^[\w-]{16,64}$/.test(value),
 )
 const isTarget = isSendableText(512, 'a session or a lock as the tables name them: n1/3, n1/3#5')
 const isWhy = isSendableText(1_024, 'a reason of 1,000 characters at most')
-const isPlaceInList = isSendableText(2_048, 'the `next` of a report')
+const isCursor = isSendableText(2_048, 'the `next` of a report')
 
-const [terms, optionalTerms]: Shape<GrantTerms> = [
+const [params, optionalParams]: Shape<GrantTerms> = [
   { noQueue: isFlag },
   {
     range: isRange,
@@ -66,7 +66,7 @@ const [terms, optionalTerms]: Shape<GrantTerms> = [
     noDeadlockBlock: isFlag,
     persistent: isFlag,
     priority: isPriority,
-    timeoutMs: isTimeLimit,
+    timeoutMs: isTimeout,
   },
 ]
 
@@ -112,13 +112,13 @@ const isEntry = isShape<LedgerEntry>(
     noted: isShape<NonNullable<LedgerEntry['noted']>>({ sequence: isCount, valid: isFlag }, {}),
   },
 )
-const isPlace = isShape<LedgerPlace>({ ...numbers, place: isCount, waitedMs: isCount }, {})
+const isQueuePosition = isShape<LedgerPlace>({ ...numbers, place: isCount, waitedMs: isCount }, {})
 
 const calls: Shapes<SessionCall> = {
   request: [
-    { ...numbers, ...terms, resource: isResource, mode: isMode, useValue: isFlag, notify: isFlag },
+    { ...numbers, ...params, resource: isResource, mode: isMode, useValue: isFlag, notify: isFlag },
     {
-      ...optionalTerms,
+      ...optionalParams,
       expedite: isFlag,
       parent: isCount,
       owner: isOwner,
@@ -133,15 +133,15 @@ const calls: Shapes<SessionCall> = {
     { parent: isCount, owner: isOwner, persistent: isFlag, redeem: isOwner },
   ],
   convert: [
-    { ...numbers, ...terms, mode: isMode, queueFair: isFlag, useValue: isFlag },
-    { ...optionalTerms, demote: isFlag, value: isValue, invalidate: isFlag },
+    { ...numbers, ...params, mode: isMode, queueFair: isFlag, useValue: isFlag },
+    { ...optionalParams, demote: isFlag, value: isValue, invalidate: isFlag },
   ],
   unlock: [
     numbers,
     {
       value: isValue,
       invalidate: isFlag,
-      subtree: isWord<Word<'unlock', 'subtree'>>({ with: true, below: true }),
+      subtree: isWord<LiteralOf<'unlock', 'subtree'>>({ with: true, below: true }),
       force: isFlag,
       orphan: isFlag,
       handOver: isShape<{ id: string; forMs: number }>({ id: isOwner, forMs: isCount }, {}),
@@ -152,7 +152,7 @@ const calls: Shapes<SessionCall> = {
   'open-space': [
     { call: isCount, space: isName },
     {
-      create: isWord<Word<'open-space', 'create'>>({ new: true, existing: true }),
+      create: isWord<LiteralOf<'open-space', 'create'>>({ new: true, existing: true }),
       attributes: isAttributes,
       lifecycle: isFlag,
       again: isFlag,
@@ -162,11 +162,11 @@ const calls: Shapes<SessionCall> = {
     {
       call: isCount,
       space: isName,
-      force: isWord<Word<'leave-space', 'force'>>({ unused: true, idle: true, discard: true }),
+      force: isWord<LiteralOf<'leave-space', 'force'>>({ unused: true, idle: true, discard: true }),
     },
     {},
   ],
-  order: [{ call: isCount, order: isOrder }, {}],
+  order: [{ call: isCount, order: isAdminCommand }, {}],
   introduce: [
     { call: isCount, name: isProgramName },
     { host: isHost, pid: isCount },
@@ -193,7 +193,7 @@ const calls: Shapes<SessionCall> = {
     {
       call: isCount,
       entries: isListOf(isEntry, RECLAIMS_MAX),
-      places: isListOf(isPlace, RECLAIMS_MAX),
+      places: isListOf(isQueuePosition, RECLAIMS_MAX),
     },
     {},
   ],
@@ -205,12 +205,12 @@ const calls: Shapes<SessionCall> = {
   query: [
     {
       call: isCount,
-      what: isWord<Word<'query', 'what'>>({ status: true, locks: true, sessions: true }),
+      what: isWord<LiteralOf<'query', 'what'>>({ status: true, locks: true, sessions: true }),
     },
     {
-      scope: isWord<Word<'query', 'scope'>>({ node: true, cluster: true }),
+      scope: isWord<LiteralOf<'query', 'scope'>>({ node: true, cluster: true }),
       filter: isFilter,
-      after: isPlaceInList,
+      after: isCursor,
       limit: isCount,
       version: isCount,
     },
@@ -218,7 +218,7 @@ const calls: Shapes<SessionCall> = {
 }
 
 const check = isUnion<SessionCall>(calls)
-const wordsFor = faultIn<SessionCall>(calls)
+const describeError = faultIn<SessionCall>(calls)
 
 /** True for a well-formed call. Takes any value. */
 export function isSessionCall(value: unknown): value is SessionCall {
@@ -228,5 +228,5 @@ export function isSessionCall(value: unknown): value is SessionCall {
 /** Why a call cannot be sent, and what to do about it. `undefined` when the call can be sent. */
 export function callFault(call: SessionCall): string | undefined {
   if ('lock' in call && isPlainCall(call)) return undefined
-  return check(call) ? undefined : wordsFor(call)
+  return check(call) ? undefined : describeError(call)
 }

@@ -20,10 +20,10 @@ export const isFlag: Check<boolean> = worded('true or false', plain.isFlag)
 export const isCount: Check<number> = worded('a whole number from 0', plain.isUint())
 
 /** A lone surrogate, half a character, cannot be sent. Nor can a text that begins with a byte order mark. */
-export function isSendableText(lengthMax: number, words: string): Check<string> {
+export function isSendableText(lengthMax: number, expected: string): Check<string> {
   const isText = plain.isText(lengthMax)
   const isWhole = (text: string): boolean => text.isWellFormed() && !text.startsWith('\ufeff')
-  return worded(words, (value) => isText(value) && isWhole(value as string))
+  return worded(expected, (value) => isText(value) && isWhole(value as string))
 }
 
 export const isMode: Check<LockMode> = isWord<LockMode>({
@@ -50,12 +50,12 @@ export const isResource: Check<ResourceName> = isShape<ResourceName>(
 )
 
 /** A bigint is sent in 64 bits, so a larger one would arrive as another number. */
-const isPlace: Check<bigint> = worded(
+const isOffset: Check<bigint> = worded(
   'a bigint from 0 to 2^64 - 1',
   (value) => typeof value === 'bigint' && value >= 0n && value < 1n << 64n,
 )
 
-export const isRange: Check<LockRange> = isShape<LockRange>({ start: isPlace, end: isPlace }, {})
+export const isRange: Check<LockRange> = isShape<LockRange>({ start: isOffset, end: isOffset }, {})
 
 /** A duration in ms, 0 or more. Fractions are allowed. */
 export const isMillis: Check<number> = worded(

@@ -75,7 +75,7 @@ interface PortReceiver {
   /** The node has sent events, in their order. */
   onEvents(events: readonly SessionEvent[]): void
   /** A lease update from a port with `lasts`. A port with `readNews` does not call this. */
-  onNews?(news: StandInNews): void
+  onNews?(update: StandInNews): void
   /** The port has ended. Called at most once, and never after `close`. `isOwn`: the port has ended the connection itself. */
   onClose(reason: string, isOwn?: boolean): void
 }

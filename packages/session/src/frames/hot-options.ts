@@ -2,7 +2,7 @@
  * The compact encoding that protocol version 3 adds: a request with a timeout, a label or both. See
  * `docs/wire.md` for the layout.
  */
-import { isPlainLabel, isPlainLimit, textOfUtf8, utf8Of } from '@holdfast/lock-engine/internal'
+import { isPlainLabel, isPlainTimeout, textOfUtf8, utf8Of } from '@holdfast/lock-engine/internal'
 import type { Draft } from '@holdfast/primitives/internal'
 import { type ByteReader, type FixedForms, ifOnly } from '@holdfast/transport/internal'
 import type { SessionCall } from '../model/messages.ts'
@@ -32,7 +32,7 @@ export const hotCallsWithOptions: FixedForms<SessionCall> = {
     if (call.kind !== 'request') return hotCallsWithRanges.write(to, call)
     const { timeoutMs, label } = call
     if (timeoutMs === undefined && label === undefined) return hotCallsWithRanges.write(to, call)
-    if (!isPlainLimit(timeoutMs) || !isPlainLabel(label)) return 0
+    if (!isPlainTimeout(timeoutMs) || !isPlainLabel(label)) return 0
     if (!writeRequest(to, call, HEAD)) return 0
     to.flags(timeoutMs !== undefined, label !== undefined)
     if (timeoutMs !== undefined) to.millis(timeoutMs)
@@ -45,7 +45,7 @@ export const hotCallsWithOptions: FixedForms<SessionCall> = {
     const flags = from.flags(2)
     if ((flags & 1) !== 0) request.timeoutMs = from.millis()
     if ((flags & 2) !== 0) request.label = readLabel(from)
-    const isGood = flags !== 0 && isPlainLimit(request.timeoutMs) && isPlainLabel(request.label)
+    const isGood = flags !== 0 && isPlainTimeout(request.timeoutMs) && isPlainLabel(request.label)
     return isGood ? request : undefined
   },
 }

@@ -6,23 +6,23 @@
 import type { SessionEvent } from '../model/messages.ts'
 
 /** The most list entries in one fragment. */
-const PIECE_MAX = { report: 64, completion: 1_024 } as const
+const FRAGMENT_MAX = { report: 64, completion: 1_024 } as const
 /** The largest number of list entries in a whole event. An unlock may end all locks of a session. */
 const WHOLE_MAX = { report: 65_536, completion: 1_000_000 } as const
 
 /** Splits the event into fragments that fit, in order. An event that fits is returned as it is. */
-export function piecesOf(
+export function fragmentsOf(
   event: SessionEvent,
   fits: (event: SessionEvent) => boolean,
 ): readonly SessionEvent[] {
   const list = listOf(event) ?? []
   if (list.length <= 1) return [shortened(event, fits)]
-  const max = event.kind === 'report' ? PIECE_MAX.report : PIECE_MAX.completion
+  const max = event.kind === 'report' ? FRAGMENT_MAX.report : FRAGMENT_MAX.completion
   if (list.length <= max && fits(event)) return [event]
   const half = Math.ceil(list.length / 2)
   return [
-    ...piecesOf(withList(event, list.slice(0, half)), fits),
-    ...piecesOf(withList(event, list.slice(half)), fits),
+    ...fragmentsOf(withList(event, list.slice(0, half)), fits),
+    ...fragmentsOf(withList(event, list.slice(half)), fits),
   ]
 }
 
@@ -45,7 +45,7 @@ function shortened(event: SessionEvent, fits: (event: SessionEvent) => boolean):
 }
 
 /** Reassembles fragmented events, one at a time. */
-export class Joiner {
+export class Reassembler {
   #first: SessionEvent | undefined
   #list: unknown[] = []
 

@@ -15,21 +15,21 @@ export class PeerVersion {
   /** True while the next pong, ping or query has to name the version of this end. */
   #owesVersion = false
   /** True once the other end has named version 3. */
-  #isThird = false
+  #hasV3 = false
   /** True once the client has announced version 4, which adds the fields for access token rotation. */
-  #isFourth = false
+  #hasV4 = false
 
   /** The highest version of the fixed forms that both ends are known to have. */
   get version(): 1 | 2 | 3 {
     if (!this.isNew) return 1
-    return this.#isThird ? 3 : 2
+    return this.#hasV3 ? 3 : 2
   }
 
   /** The node notes each call that it has read. */
   heardCall(call: SessionCall): void {
     if (namesVersion(call) && call.version !== undefined) {
-      this.#isThird = true
-      this.#isFourth = call.version >= 4
+      this.#hasV3 = true
+      this.#hasV4 = call.version >= 4
     }
     const isOffer = call.kind === 'ticket' && offerIn(call.ticket) !== undefined
     if (!isOffer && call.kind !== 'attach') return
@@ -41,8 +41,8 @@ export class PeerVersion {
   heardEvent(event: SessionEvent): void {
     if (event.kind !== 'pong' || event.version === undefined) return
     this.isNew = true
-    this.#isThird = event.version >= 3
-    this.#owesVersion = this.#isThird
+    this.#hasV3 = event.version >= 3
+    this.#owesVersion = this.#hasV3
   }
 
   /** The call as the node can read it. An older node lists more locks than the filter asks for. */
@@ -51,7 +51,7 @@ export class PeerVersion {
       this.#owesVersion = false
       return { ...call, version: VERSION }
     }
-    if (call.kind === 'ping' && !this.#isThird)
+    if (call.kind === 'ping' && !this.#hasV3)
       return { kind: 'ping', call: call.call, sent: call.sent }
     if (this.isNew) return call
     if (call.kind === 'request' && call.label !== undefined) {
@@ -65,10 +65,10 @@ export class PeerVersion {
 
   /** The event as the node sends it. */
   eventFor(given: SessionEvent): SessionEvent {
-    const event = this.#isFourth ? given : withoutTokenNews(given)
-    if (event.kind === 'report') return this.#isThird ? event : withoutBranches(event)
+    const event = this.#hasV4 ? given : withoutTokenRotation(given)
+    if (event.kind === 'report') return this.#hasV3 ? event : withoutBranches(event)
     if (event.kind !== 'pong') return event
-    if (!this.#isThird && event.threat !== undefined) {
+    if (!this.#hasV3 && event.threat !== undefined) {
       const { threat: _, ...known } = event
       return this.eventFor(known)
     }
@@ -84,7 +84,7 @@ function namesVersion(call: SessionCall): call is Extract<SessionCall, { kind: '
 
 type Report = Extract<SessionEvent, { readonly kind: 'report' }>
 
-function withoutTokenNews(event: SessionEvent): SessionEvent {
+function withoutTokenRotation(event: SessionEvent): SessionEvent {
   if (event.kind === 'pong' && event.wantsToken !== undefined) {
     const { wantsToken: _, ...known } = event
     return known

@@ -61,7 +61,7 @@ export class Holdings {
   partyLock(number: number): PartyLock | undefined {
     const lock = this.#ledger.locks.get(number)
     if (lock?.state !== 'held' || !isOfParty(lock)) return undefined
-    const queued = lock.around?.queued
+    const queued = lock.links?.queued
     const mayBeDemoted = queued?.kind === 'convert' && queued.demote === true
     const isSeen = lock.rare?.noDeadlockBlock !== true && !mayBeDemoted
     return { mode: modeOf(lock), range: lock.rare?.range, isSeen }

@@ -17,15 +17,15 @@ import type { LockEnd, SessionEnd } from '../model/ends.ts'
 import type { LockCall, PlainCall, SessionEvent } from '../model/messages.ts'
 import { answersTo, endedLost, endedWithSession, isOfLock, withoutNoted } from './call-ends.ts'
 import {
-  aroundOf,
+  applyParams,
   isFirstCall,
   isGranted,
+  linksOf,
   newLock,
   noteConverted,
   noteGranted,
   parentOf,
   type SessionLock,
-  takeTerms,
 } from './session-lock.ts'
 
 export type OpenSpace = Extract<PlainCall, { readonly kind: 'open-space' }>
@@ -112,11 +112,11 @@ export class Ledger {
   #count({ asked: { call }, lock, state }: OpenCall, change: 1 | -1): void {
     if (lock === undefined || state === 'unsent' || state === 'ended') return
     this.#sentCount += change
-    if (call.kind === 'unlock' && call.subtree !== undefined) aroundOf(lock).treeUnlocks += change
-    if (state === 'queued') aroundOf(lock).queued = change > 0 ? (call as LockCall) : undefined
+    if (call.kind === 'unlock' && call.subtree !== undefined) linksOf(lock).treeUnlocks += change
+    if (state === 'queued') linksOf(lock).queued = change > 0 ? (call as LockCall) : undefined
     else lock.inFlight += change
     for (let above = parentOf(lock); above !== undefined; above = parentOf(above)) {
-      if (state === 'queued') aroundOf(above).queuedBelow += change
+      if (state === 'queued') linksOf(above).queuedBelow += change
       else above.inFlight += change
     }
   }
@@ -162,7 +162,7 @@ export class Ledger {
     this.setState(open, 'queued')
     this.#context.onQueued?.({ kind: 'queued', asked: open.asked })
     if (place !== undefined) open.place = { place, since: open.place?.since ?? now }
-    if (open.asked.call.kind === 'convert') takeTerms(open.lock, open.asked.call)
+    if (open.asked.call.kind === 'convert') applyParams(open.lock, open.asked.call)
   }
 
   #onBlocking({ lock, mode }: Event<'blocking'>): void {
@@ -241,7 +241,7 @@ export class Ledger {
   /**
    * Removes locks that an operator revokes. Their calls complete at once, so their later events are ignored.
    */
-  strike(numbers: ReadonlySet<number>, detail: string): void {
+  revokeLocks(numbers: ReadonlySet<number>, detail: string): void {
     for (const number of numbers) this.#lose(number, { reason: 'revoked', detail })
     for (const open of this.calls.values()) {
       const { asked } = open

@@ -17,7 +17,7 @@ import { isFirstCall, parentOf, type SessionLock } from './session-lock.ts'
 import { turnOf } from './turns.ts'
 
 /** Carries calls to the node. */
-export interface Way {
+export interface CallSink {
   readonly isOpen: boolean
   readonly canMove: boolean
   send(open: OpenCall, now: Instant): void
@@ -26,7 +26,7 @@ export interface Way {
 }
 
 export class Outgoing {
-  readonly #way: Way
+  readonly #sink: CallSink
   readonly #waiting = new Fifo<OpenCall>()
   /** By the name of the tree. */
   readonly #aside = new Map<string, Fifo<OpenCall>>()
@@ -36,8 +36,8 @@ export class Outgoing {
   /** The calls that leave a lockspace, and had no answer at the last flush. */
   readonly #leaves = new Map<OpenCall, string>()
 
-  constructor(way: Way) {
-    this.#way = way
+  constructor(sink: CallSink) {
+    this.#sink = sink
   }
 
   get length(): number {
@@ -45,7 +45,7 @@ export class Outgoing {
   }
 
   put(open: OpenCall, now: Instant): void {
-    const isTaken = this.#waiting.length === 0 && this.#way.isOpen && this.#take(open, now)
+    const isTaken = this.#waiting.length === 0 && this.#sink.isOpen && this.#take(open, now)
     if (!isTaken) this.#waiting.push(open)
   }
 
@@ -57,7 +57,7 @@ export class Outgoing {
   flush(now: Instant): void {
     if (this.#leaves.size > 0) this.#forgetLeaves()
     if (this.#due.size > 0) for (const tree of this.#due) this.#flushTree(tree, now)
-    while (this.#waiting.first !== undefined && this.#way.isOpen) {
+    while (this.#waiting.first !== undefined && this.#sink.isOpen) {
       if (!this.#take(this.#waiting.first, now)) return
       this.#waiting.drop(1)
     }
@@ -79,7 +79,7 @@ export class Outgoing {
   #flushTree(tree: string, now: Instant): void {
     const calls = this.#aside.get(tree)
     while (calls?.first !== undefined) {
-      if (!this.#way.isOpen) return
+      if (!this.#sink.isOpen) return
       if (!this.#takeInTurn(calls.first, now)) break
       calls.drop(1)
     }
@@ -107,12 +107,12 @@ export class Outgoing {
   #takeInTurn(open: OpenCall, now: Instant): boolean {
     const { lock, asked, state } = open
     if (state !== 'unsent') return true
-    const turn = lock ? turnOf(asked.call as LockCall, lock, this.#way.canMove) : 'now'
+    const turn = lock ? turnOf(asked.call as LockCall, lock, this.#sink.canMove) : 'now'
     if (turn === 'later' || this.#isBehindLeave(open)) return false
-    if (asked.call.kind === 'leave-space' && this.#way.canMove)
+    if (asked.call.kind === 'leave-space' && this.#sink.canMove)
       this.#leaves.set(open, asked.call.space)
-    if (turn === 'now') this.#way.send(open, now)
-    else this.#way.complete(turn, now)
+    if (turn === 'now') this.#sink.send(open, now)
+    else this.#sink.complete(turn, now)
     return true
   }
 

@@ -30,11 +30,11 @@ export interface SessionLock {
   rare: Rare | undefined
   /** How many calls on this lock and its descendants have been sent, but neither answered nor queued. */
   inFlight: number
-  around: Around | undefined
+  links: LockLinks | undefined
 }
 
 /** What only a lock in a tree needs, or one that has had to wait. */
-interface Around {
+interface LockLinks {
   readonly parent: SessionLock | undefined
   /** This lock's request or conversion that is queued at the master. */
   queued: LockCall | undefined
@@ -58,21 +58,21 @@ export function newLock(
     since: 0,
     rare: undefined,
     inFlight: 0,
-    around: parent && newAround(parent),
+    links: parent && newLinks(parent),
   }
 }
 
-function newAround(parent: SessionLock | undefined): Around {
+function newLinks(parent: SessionLock | undefined): LockLinks {
   return { parent, queued: undefined, queuedBelow: 0, treeUnlocks: 0 }
 }
 
-export function aroundOf(lock: SessionLock): Around {
-  lock.around ??= newAround(undefined)
-  return lock.around
+export function linksOf(lock: SessionLock): LockLinks {
+  lock.links ??= newLinks(undefined)
+  return lock.links
 }
 
 export function parentOf(lock: SessionLock): SessionLock | undefined {
-  return lock.around?.parent
+  return lock.links?.parent
 }
 
 /** True for a call that asks for a new lock. */
@@ -127,7 +127,7 @@ export function isOfParty({ bits, rare }: SessionLock): boolean {
 }
 
 /** A conversion changes these parameters when it is queued or granted. */
-export function takeTerms(
+export function applyParams(
   lock: SessionLock,
   { persistent, noDeadlockBlock, priority }: Convert,
 ): void {
@@ -149,7 +149,7 @@ export function noteConverted(
   const isGranted = end.outcome === 'granted'
   // Otherwise the completion has bytes that the lock may not have protected since it read them.
   const isCurrent = valueMove(demoted === true ? 'NL' : modeOf(lock), mode) !== 'nothing'
-  if (isGranted) takeTerms(lock, call)
+  if (isGranted) applyParams(lock, call)
   if (isGranted) lock.since = Math.floor(now)
   lock.bits += lockModes.indexOf(mode) - (lock.bits % NOTIFY)
   lock.token = token

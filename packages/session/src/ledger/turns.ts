@@ -48,14 +48,14 @@ export function turnOf(call: LockCall, lock: SessionLock, canMove: boolean): Tur
   if (isFirstCall(call)) return turnOfRequest(call, lock)
   if (call.kind === 'unlock' && !isGranted(lock) && call.orphan !== true) return 'now'
   if (lock.inFlight > 0) return 'later'
-  if (lock.around === undefined) return 'now'
+  if (lock.links === undefined) return 'now'
   return call.kind === 'unlock' ? turnOfUnlock(call, lock) : turnOfConversion(call, lock)
 }
 
 export function isBelowUnlock(lock: SessionLock): boolean {
   const parent = parentOf(lock)
   if (parent === undefined) return false
-  return (parent.around?.treeUnlocks ?? 0) > 0 || isBelowUnlock(parent)
+  return (parent.links?.treeUnlocks ?? 0) > 0 || isBelowUnlock(parent)
 }
 
 function turnOfRequest(call: FirstCall, lock: SessionLock): Turn {
@@ -66,12 +66,12 @@ function turnOfRequest(call: FirstCall, lock: SessionLock): Turn {
 }
 
 function turnOfConversion(call: Convert, lock: SessionLock): Turn {
-  if (lock.around?.queued === undefined) return 'now'
+  if (lock.links?.queued === undefined) return 'now'
   return refusal(call, lock, 'the lock waits for something else: cancel that first')
 }
 
 function turnOfUnlock(call: Unlock, lock: SessionLock): Turn {
-  const { queued, queuedBelow = 0 } = lock.around ?? {}
+  const { queued, queuedBelow = 0 } = lock.links ?? {}
   if (queuedBelow > 0 && call.subtree === undefined) {
     const reason = 'there are locks below this one: unlock them first, or the subtree'
     return refusal(call, lock, reason, 'children')
@@ -91,7 +91,7 @@ function turnOfWrite(call: Unlock, lock: SessionLock, canMove: boolean): Turn {
     return refusal(call, lock, `there is no lock ${call.lock} in this session`)
   if (!canMove) return 'now'
   if (lock.inFlight > 0) return 'later'
-  const queued = lock.around?.queued as FirstCall | Convert | undefined
+  const queued = lock.links?.queued as FirstCall | Convert | undefined
   const from = { mode: queued === undefined || isGranted(lock) ? modeOf(lock) : queued.mode }
   const { mode } = queued === undefined ? from : whileConverting(from, queued)
   if (valueMove(mode, 'NL') === 'write') return turnOfUnlock(call, lock)

@@ -24,21 +24,21 @@ export class Discards {
 
   add(call: Discard): void {
     this.#calls = [...this.#pending, call]
-    for (const lock of this.#ledger.locks.keys()) this.#tell(lock, call)
+    for (const lock of this.#ledger.locks.keys()) this.#reportLost(lock, call)
   }
 
   /** A grant may race with the call that discards its lock. */
   onCompleted(lock: number): void {
     if (this.#calls.length === 0) return
     this.#calls = this.#pending
-    for (const call of this.#calls) this.#tell(lock, call)
+    for (const call of this.#calls) this.#reportLost(lock, call)
   }
 
   get #pending(): readonly Discard[] {
     return this.#calls.filter(({ call }) => this.#ledger.calls.has(call))
   }
 
-  #tell(lock: number, { call, space }: Discard): void {
+  #reportLost(lock: number, { call, space }: Discard): void {
     // The node does not discard a lock that the program has asked for after that call.
     if (lock > call) return
     const { state, listener } = this.#ledger.locks.get(lock) ?? {}

@@ -8,7 +8,7 @@ import type { Holdings } from '../ledger/holdings.ts'
 import type { Queued } from '../ledger/ledger.ts'
 import type { SessionEnd } from '../model/ends.ts'
 import type { SessionCall } from '../model/messages.ts'
-import type { LineInput, LineOutput, MoverOptions } from '../route/words.ts'
+import type { ConnectionInput, ConnectionOutput, FailoverOptions } from '../route/words.ts'
 
 /** A session as its program sees it. */
 export interface SessionMachine extends Machine<SessionInput, SessionOutput>, DeprecatedMembers {
@@ -48,10 +48,10 @@ export interface SessionMachineOptions extends DeprecatedOptions {
 /** An `event` or `disconnected` without a connection is about the session as a whole. */
 export type RoutedInput =
   | SessionInput
-  | LineInput
+  | ConnectionInput
   | { readonly kind: 'end'; readonly end: SessionEnd }
 /** Here a `send` names its connection. */
-export type RoutedOutput = SessionOutput | LineOutput | Queued
+export type RoutedOutput = SessionOutput | ConnectionOutput | Queued
 
 /** A session state machine that also manages its connections. */
 export interface RoutedSession
@@ -69,7 +69,7 @@ export interface RoutedSession
   join(now: Instant): void
 }
 
-export interface RoutedOptions extends SessionMachineOptions, MoverOptions {
+export interface RoutedOptions extends SessionMachineOptions, FailoverOptions {
   /** The call `introduce`, which each node gets first. */
   readonly introduction?: SessionCall
 }

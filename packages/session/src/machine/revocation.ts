@@ -19,6 +19,6 @@ export function giveUp(ledger: Ledger, { locks, detail }: Event<'revoking'>): re
     lock !== undefined && (revoked.has(lock) || isTaken(parentOf(lock)))
   const below = ledger.locks.keys().filter((number) => isTaken(ledger.locks.get(number)))
   const gone = new Set([...locks, ...below])
-  ledger.strike(gone, detail)
+  ledger.revokeLocks(gone, detail)
   return [...gone].slice(0, REVOKED_MAX)
 }

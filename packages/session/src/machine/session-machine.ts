@@ -25,10 +25,15 @@ import { endedLost, endedRefused, toEnd, whyRefused } from '../ledger/call-ends.
 import { Holdings } from '../ledger/holdings.ts'
 import type { Ledger } from '../ledger/ledger.ts'
 import type { SessionEnd } from '../model/ends.ts'
-import { CLIENT_LIMITS, type ClientLimits, pauseWithoutTrust, pingPause } from '../model/limits.ts'
+import {
+  CLIENT_LIMITS,
+  type ClientLimits,
+  pingInterval,
+  pingIntervalWithoutLease,
+} from '../model/limits.ts'
 import type { SessionEvent } from '../model/messages.ts'
-import { Mover } from '../route/mover.ts'
-import type { LineOutput } from '../route/words.ts'
+import { FailoverManager } from '../route/mover.ts'
+import type { ConnectionOutput } from '../route/words.ts'
 import { Discards } from './discards.ts'
 import type {
   RoutedInput,
@@ -64,7 +69,7 @@ export function createRoutedSession(options: RoutedOptions): RoutedSession {
 class Session extends DeprecatedMembers implements RoutedSession {
   readonly #options: RoutedOptions
   readonly #put = (output: RoutedOutput): void => void this.#outputs.push(output)
-  readonly #mover: Mover
+  readonly #failover: FailoverManager
   readonly #ledger: Ledger
   readonly #discards: Discards
   readonly #numbers: { last: number }
@@ -80,55 +85,55 @@ class Session extends DeprecatedMembers implements RoutedSession {
   #lasts = false
   #isLeaving = false
   #isMoving = false
-  #wasCrowded = false
+  #hadBackpressure = false
   #isJoint = false
   #pingAt: Instant = 0
   #openedAt: Instant | undefined
 
   constructor(options: RoutedOptions) {
     super()
-    const putPlain = (output: LineOutput): void => {
+    const putPlain = (output: ConnectionOutput): void => {
       if (output.kind === 'send') this.#put({ kind: 'send', call: output.call })
     }
     this.#options = options
     this.#numbers = options.numbers ?? { last: 0 }
-    this.#mover = new Mover(options, {
+    this.#failover = new FailoverManager(options, {
       put: options.first === ONLY ? putPlain : this.#put,
-      tell: this.#put,
+      emit: this.#put,
       onQueued: options.first === ONLY ? undefined : this.#put,
-      hear: (event, now) => this.#hear(event, now),
+      handleEvent: (event, now) => this.#handleEvent(event, now),
       ping: (now) => this.#ping(now),
       onBroken: (detail) => this.#end({ reason: 'connection-lost', detail }),
     })
-    this.#ledger = this.#mover.ledger
+    this.#ledger = this.#failover.ledger
     this.#discards = new Discards(this.#ledger, this.#put)
-    this.#mover.begin(options.introduction)
+    this.#failover.begin(options.introduction)
   }
 
   handle(input: RoutedInput, now: Instant): void {
     if (input.kind === 'heard') {
-      this.#mover.line.trust.heard(input.news)
+      this.#failover.conn.lease.applyUpdate(input.news)
       return
     }
     // Check for expiry first: an input that arrives after the deadline is too late, even if it was sent in
     // time.
-    this.#judge(now)
+    this.#checkDeadlines(now)
     if (input.kind === 'call') this.#onCall(input, now)
     else this.#take(input, now)
     if (this.#ended !== undefined) return
     if (this.#parked.length > 0 && now < this.trustedUntil)
       for (const event of this.#parked.splice(0)) this.#pass(event, now)
-    if (input.kind !== 'call') this.#mover.flush(now)
-    const { isCrowded } = this.#mover
-    if (this.#wasCrowded && !isCrowded) this.#put({ kind: 'room' })
-    this.#wasCrowded = isCrowded
+    if (input.kind !== 'call') this.#failover.flush(now)
+    const { isCrowded } = this.#failover
+    if (this.#hadBackpressure && !isCrowded) this.#put({ kind: 'room' })
+    this.#hadBackpressure = isCrowded
   }
 
   #take(input: RoutedInput, now: Instant): void {
     const { kind } = input
     if ('connection' in input || kind === 'tick' || kind === 'not-dialed')
-      this.#mover.take(input, now)
-    else if (kind === 'event') this.#mover.take({ ...input, connection: ONLY.connection }, now)
+      this.#failover.take(input, now)
+    else if (kind === 'event') this.#failover.take({ ...input, connection: ONLY.connection }, now)
     else if (kind === 'disconnected') this.#end({ reason: 'connection-lost', detail: input.reason })
     else if (kind === 'clock-jumped') this.#onClockJumped(input.lostMs ?? Infinity, now)
     else if (kind === 'close') this.#stop({ reason: 'asked' })
@@ -144,11 +149,11 @@ class Session extends DeprecatedMembers implements RoutedSession {
 
   deadline(): Instant | undefined {
     if (this.#ended !== undefined || this.#openedAt === undefined) return undefined
-    const { leaseUntil, until } = this.#mover.line.trust
-    const next = Math.min(leaseUntil, this.#pingDueAt)
+    const { sessionTimeoutAt, until } = this.#failover.conn.lease
+    const next = Math.min(sessionTimeoutAt, this.#pingDueAt)
     return earliestOf(
       this.#ledger.heldCount > 0 ? Math.min(next, until) : next,
-      this.#mover.deadline(),
+      this.#failover.deadline(),
     )
   }
 
@@ -158,7 +163,7 @@ class Session extends DeprecatedMembers implements RoutedSession {
   }
 
   get trustedUntil(): Instant {
-    return this.#ended === undefined ? this.#mover.line.trust.until : Number.NEGATIVE_INFINITY
+    return this.#ended === undefined ? this.#failover.conn.lease.until : Number.NEGATIVE_INFINITY
   }
 
   get ended(): SessionEnd | undefined {
@@ -178,7 +183,7 @@ class Session extends DeprecatedMembers implements RoutedSession {
   }
 
   get hasSpare(): boolean {
-    return this.#mover.hasSpare
+    return this.#failover.hasSpare
   }
 
   get isIdle(): boolean {
@@ -196,7 +201,7 @@ class Session extends DeprecatedMembers implements RoutedSession {
   }
 
   get isCrowded(): boolean {
-    return this.#wasCrowded && this.#ended === undefined
+    return this.#hadBackpressure && this.#ended === undefined
   }
 
   hold(lock: number, listener: LockListener): void {
@@ -207,18 +212,18 @@ class Session extends DeprecatedMembers implements RoutedSession {
     this.#ledger.letGo(lock)
   }
 
-  #judge(now: Instant): void {
-    const { opened, trust } = this.#mover.line
+  #checkDeadlines(now: Instant): void {
+    const { opened, lease } = this.#failover.conn
     if (this.#ended !== undefined || opened === undefined) return
-    const isTooLate = this.#ledger.heldCount > 0 && now >= trust.until
-    if (isTooLate || now >= trust.leaseUntil)
-      this.#stop(trust.whyOver(now, pingPause(opened.leaseMs, this.#options.limits)))
+    const isTooLate = this.#ledger.heldCount > 0 && now >= lease.until
+    if (isTooLate || now >= lease.sessionTimeoutAt)
+      this.#stop(lease.expiryReason(now, pingInterval(opened.leaseMs, this.#options.limits)))
     else if (now >= this.#pingDueAt) this.#ping(now)
   }
 
   get #pingDueAt(): Instant {
-    const { end, trust } = this.#mover.line
-    return end === undefined ? Math.min(this.#pingAt, trust.pingBy) : this.#pingAt
+    const { end, lease } = this.#failover.conn
+    return end === undefined ? Math.min(this.#pingAt, lease.pingBy) : this.#pingAt
   }
 
   #onCall(asked: Asked, now: Instant): void {
@@ -228,20 +233,20 @@ class Session extends DeprecatedMembers implements RoutedSession {
     else if (reason !== undefined) this.#put(endedRefused(asked, reason))
     else {
       if (call.kind === 'leave-space' && call.force === 'discard') this.#discards.add(call)
-      this.#mover.call(asked, now)
+      this.#failover.call(asked, now)
     }
   }
 
   #ping(now: Instant): void {
-    const { opened } = this.#mover.line
+    const { opened } = this.#failover.conn
     if (opened === undefined || this.#ended !== undefined) return
-    this.#pingAt = now + pingPause(opened.leaseMs, this.#options.limits)
-    this.#mover.ping(this.nextNumber(), now, this.#isJoint)
+    this.#pingAt = now + pingInterval(opened.leaseMs, this.#options.limits)
+    this.#failover.ping(this.nextNumber(), now, this.#isJoint)
   }
 
   // --- events --------------------------------------------------------------------------------------
 
-  #hear(event: SessionEvent, now: Instant): void {
+  #handleEvent(event: SessionEvent, now: Instant): void {
     const { kind } = event
     if (kind === 'completion' || kind === 'blocking' || kind === 'lost')
       this.#onLockEvent(event, now)
@@ -249,13 +254,13 @@ class Session extends DeprecatedMembers implements RoutedSession {
     else if ('call' in event) this.#ledger.onEvent(event, now)
     else if (kind === 'revoking') this.#onRevoking(event)
     else if (kind === 'recovery') this.#put({ kind: 'recovery', recovery: event })
-    else this.#onNews(event, now)
+    else this.#onLifecycleEvent(event, now)
   }
 
   /**
    * `moving` and `moved` come from this session's failover manager, or from a port that fails over by itself.
    */
-  #onNews(event: SessionEvent, now: Instant): void {
+  #onLifecycleEvent(event: SessionEvent, now: Instant): void {
     if (event.kind === 'opened') this.#onOpened(now)
     else if (event.kind === 'attached') this.#lasts = true
     else if (event.kind === 'leaving') {
@@ -283,39 +288,42 @@ class Session extends DeprecatedMembers implements RoutedSession {
     if (this.#openedAt !== undefined) return
     this.#openedAt = now
     const { survival } = this.#options
-    if (survival) this.#mover.line.send({ kind: 'ticket', call: this.nextNumber(), ...survival })
+    if (survival) this.#failover.conn.send({ kind: 'ticket', call: this.nextNumber(), ...survival })
     this.#ping(now)
   }
 
   #onPong(now: Instant): void {
-    const { opened } = this.#mover.line
-    const isTrusted = now < this.trustedUntil
-    if (isTrusted && !this.#isLeaving && !this.#hasAuthority) {
+    const { opened } = this.#failover.conn
+    const isLeaseValid = now < this.trustedUntil
+    if (isLeaseValid && !this.#isLeaving && !this.#hasAuthority) {
       this.#hasAuthority = true
       this.#put({ kind: 'authority' })
     }
     if (!this.#isReady && opened !== undefined) this.#put({ kind: 'ready', opened })
     this.#isReady = true
-    if (isTrusted) return
-    this.#pingAt = Math.min(this.#pingAt, now + pauseWithoutTrust(now - (this.#openedAt ?? now)))
+    if (isLeaseValid) return
+    this.#pingAt = Math.min(
+      this.#pingAt,
+      now + pingIntervalWithoutLease(now - (this.#openedAt ?? now)),
+    )
   }
 
   #onRevoking(event: Event<'revoking'>): void {
     const locks = giveUp(this.#ledger, event)
-    this.#mover.line.send({ kind: 'give-up', call: this.nextNumber(), locks })
+    this.#failover.conn.send({ kind: 'give-up', call: this.nextNumber(), locks })
   }
 
   #onMoving(event: Event<'moving'>, now: Instant): void {
     this.#isMoving = true
     this.#isLeaving = false
-    if (this.#options.offer === undefined) this.#mover.line.trust.dropPings()
+    if (this.#options.offer === undefined) this.#failover.conn.lease.dropPings()
     this.#ledger.onEvent(event, now)
   }
 
   #onMoved(opened: Opened, now: Instant): void {
     this.#isMoving = false
     this.#hasAuthority = true
-    this.#mover.line.open(opened, now)
+    this.#failover.conn.open(opened, now)
     this.#put({ kind: 'rerouted', opened })
     if (this.canGrant) this.#put({ kind: 'authority' })
     this.#ping(now)
@@ -325,7 +333,7 @@ class Session extends DeprecatedMembers implements RoutedSession {
     const detail = 'this machine was suspended, or its clock was set forward'
     if (this.#ledger.heldCount > 0 && now + lostMs >= this.trustedUntil)
       this.#stop({ reason: 'stalled', detail })
-    this.#mover.take({ kind: 'clock-jumped', lostMs }, now)
+    this.#failover.take({ kind: 'clock-jumped', lostMs }, now)
     this.#ping(now)
   }
 
@@ -334,9 +342,9 @@ class Session extends DeprecatedMembers implements RoutedSession {
   /** Ends a session that its node still has. */
   #stop(end: SessionEnd): void {
     if (this.#ended !== undefined) return
-    this.#mover.sendLastCalls()
+    this.#failover.sendLastCalls()
     if (this.#options.first === ONLY)
-      this.#mover.line.send({ kind: 'close', call: this.nextNumber() })
+      this.#failover.conn.send({ kind: 'close', call: this.nextNumber() })
     this.#end(end)
   }
 
@@ -346,7 +354,7 @@ class Session extends DeprecatedMembers implements RoutedSession {
     this.#parked = []
     this.#ledger.endAll(end)
     // The nodes free the locks on `close`, so it must follow the reports of their loss.
-    this.#mover.end({ close: this.#options.first !== ONLY })
+    this.#failover.end({ close: this.#options.first !== ONLY })
     this.#put({ kind: 'ended', end })
   }
 }

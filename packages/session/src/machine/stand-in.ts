@@ -8,7 +8,7 @@
  */
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { StandInNews } from '../contract/session-words.ts'
-import { type ClientLimits, pauseWithin, pingPause } from '../model/limits.ts'
+import { type ClientLimits, maxPingInterval, pingInterval } from '../model/limits.ts'
 import type { SessionCall, SessionEvent } from '../model/messages.ts'
 
 /** How often keepalive pings are sent, and for how long. */
@@ -31,9 +31,9 @@ export function isForStandIn(event: SessionEvent): boolean {
 /** Sends keepalive pings for a stalled program. */
 export class StandIn {
   readonly #limits: StandInLimits
-  #heardAt: Instant
+  #lastProgramPingAt: Instant
   /** The send times of unanswered pings: the keepalive ping, and the program's last one. */
-  readonly #askedAt = new Map<number, Instant>()
+  readonly #pingSentAt = new Map<number, Instant>()
   #programCall: number | undefined
   #leaseMs: Millis = Number.POSITIVE_INFINITY
   /** The interval at which to call `ping`, in ms. */
@@ -41,35 +41,38 @@ export class StandIn {
 
   constructor(limits: StandInLimits, now: Instant) {
     this.#limits = limits
-    this.#heardAt = now
+    this.#lastProgramPingAt = now
     this.pauseMs = limits.pingMsMax
   }
 
   /** The program has sent a ping with that number, so it runs. Call this before the ping goes to the node. */
   heardProgram(call: number, now: Instant): void {
-    this.#heardAt = now
-    if (this.#programCall !== undefined) this.#askedAt.delete(this.#programCall)
+    this.#lastProgramPingAt = now
+    if (this.#programCall !== undefined) this.#pingSentAt.delete(this.#programCall)
     this.#programCall = call
-    this.#askedAt.set(call, now)
+    this.#pingSentAt.set(call, now)
   }
 
   /** Takes a lease update. A short lease shortens the ping interval, as it does for the program. */
-  heardNews(news: StandInNews): void {
-    if (!('authorityMs' in news) || news.authorityMs === 0) return
-    this.pauseMs = Math.min(pingPause(this.#leaseMs, this.#limits), pauseWithin(news.authorityMs))
+  heardNews(update: StandInNews): void {
+    if (!('authorityMs' in update) || update.authorityMs === 0) return
+    this.pauseMs = Math.min(
+      pingInterval(this.#leaseMs, this.#limits),
+      maxPingInterval(update.authorityMs),
+    )
   }
 
   /** Sends no more pings until the program runs again. */
   giveUp(): void {
-    this.#heardAt = Number.NEGATIVE_INFINITY
+    this.#lastProgramPingAt = Number.NEGATIVE_INFINITY
   }
 
   /** The ping to send now, if any. */
   ping(now: Instant): SessionCall | undefined {
-    const silentMs = now - this.#heardAt
+    const silentMs = now - this.#lastProgramPingAt
     const isNeeded = silentMs >= this.pauseMs && silentMs <= this.#limits.mayBlockMs
-    if (!isNeeded || this.#askedAt.has(STAND_IN_CALL)) return undefined
-    this.#askedAt.set(STAND_IN_CALL, now)
+    if (!isNeeded || this.#pingSentAt.has(STAND_IN_CALL)) return undefined
+    this.#pingSentAt.set(STAND_IN_CALL, now)
     return { kind: 'ping', call: STAND_IN_CALL, sent: 0 }
   }
 
@@ -80,14 +83,14 @@ export class StandIn {
   answer(event: SessionEvent): StandInNews | undefined {
     if (event.kind === 'opened') {
       this.#leaseMs = event.leaseMs
-      this.pauseMs = pingPause(event.leaseMs, this.#limits)
+      this.pauseMs = pingInterval(event.leaseMs, this.#limits)
     }
     // Pings sent to the previous node will not be answered.
-    if (event.kind === 'moving') this.#askedAt.clear()
+    if (event.kind === 'moving') this.#pingSentAt.clear()
     if (event.kind !== 'pong') return undefined
-    const at = this.#askedAt.get(event.call)
+    const at = this.#pingSentAt.get(event.call)
     if (at === undefined) return undefined
-    this.#askedAt.delete(event.call)
+    this.#pingSentAt.delete(event.call)
     return { kind: 'answered', at, authorityMs: event.authorityMs }
   }
 }

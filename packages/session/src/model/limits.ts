@@ -55,7 +55,10 @@ export const isClientLimits: Check<Partial<ClientLimits>> = isShape<Partial<Clie
 )
 
 /** The normal interval between a session's pings, in ms. */
-export function pingPause(leaseMs: Millis, { pingMsMax }: Pick<ClientLimits, 'pingMsMax'>): Millis {
+export function pingInterval(
+  leaseMs: Millis,
+  { pingMsMax }: Pick<ClientLimits, 'pingMsMax'>,
+): Millis {
   return Math.min(leaseMs / 6, pingMsMax)
 }
 
@@ -63,7 +66,7 @@ export function pingPause(leaseMs: Millis, { pingMsMax }: Pick<ClientLimits, 'pi
  * The ping interval after a pong that grants no lease, for a session that has been open for `openMs`. A
  * starting node can grant within moments, so the session retries after 10 ms at first, and then backs off.
  */
-export function pauseWithoutTrust(openMs: Millis): Millis {
+export function pingIntervalWithoutLease(openMs: Millis): Millis {
   return Math.max(10, openMs / 4)
 }
 
@@ -71,6 +74,6 @@ export function pauseWithoutTrust(openMs: Millis): Millis {
  * The longest ping interval for a lease of this duration. The session must detect a silent node while there
  * is still time to fail over.
  */
-export function pauseWithin(authorityMs: Millis): Millis {
+export function maxPingInterval(authorityMs: Millis): Millis {
   return Math.max(50, authorityMs / 5)
 }

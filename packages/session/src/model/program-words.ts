@@ -8,8 +8,8 @@ export { visible }
  * log line.
  */
 export function wordsOfProgram({ name, host, pid, from }: Program): string {
-  const place = host === undefined ? at(from) : ` on ${host}`
-  return visible(`${name}${place}${pid === undefined ? '' : ` (pid ${pid})`}`)
+  const location = host === undefined ? at(from) : ` on ${host}`
+  return visible(`${name}${location}${pid === undefined ? '' : ` (pid ${pid})`}`)
 }
 
 function at(from: string | undefined): string {

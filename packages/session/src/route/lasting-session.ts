@@ -7,7 +7,7 @@ import type { Instant } from '@holdfast/primitives'
 import type { Asked } from '../contract/session-words.ts'
 import { withoutNoted } from '../ledger/call-ends.ts'
 import type { SessionCall, SessionEvent } from '../model/messages.ts'
-import { Mover } from './mover.ts'
+import { FailoverManager } from './mover.ts'
 import {
   type LastingInput,
   type LastingOptions,
@@ -18,12 +18,12 @@ import {
 
 /** Creates a session on its first connection. Give it the call `introduce` first, if there is one. */
 export function createLastingSession(options: LastingOptions): LastingSession {
-  return new Lasting(options)
+  return new FailoverProxy(options)
 }
 
-class Lasting implements LastingSession {
+class FailoverProxy implements LastingSession {
   readonly #put = (output: LastingOutput): void => void this.#outputs.push(output)
-  readonly #mover: Mover
+  readonly #failover: FailoverManager
   readonly #outputs: LastingOutput[] = []
   /**
    * A replay must name every lock that its `confirm` has counted, so these wait until the failover is
@@ -33,52 +33,52 @@ class Lasting implements LastingSession {
   #isOver = false
 
   constructor({ secret, lasts = true, ...options }: LastingOptions) {
-    this.#mover = new Mover(
+    this.#failover = new FailoverManager(
       { ...options, offer: { secret, lasts } },
       {
         put: this.#put,
-        tell: () => undefined,
-        hear: (event, now) => this.#hear(event, now),
-        ping: (now) => this.#mover.ping(OWN_CALL, now),
-        onNews: (news) => this.#put({ kind: 'news', news }),
+        emit: () => undefined,
+        handleEvent: (event, now) => this.#handleEvent(event, now),
+        ping: (now) => this.#failover.ping(OWN_CALL, now),
+        onNews: (update) => this.#put({ kind: 'news', news: update }),
         onBroken: (reason) => this.#end(reason),
       },
     )
   }
 
   handle(input: LastingInput, now: Instant): void {
-    const mover = this.#mover
+    const failover = this.#failover
     if (input.kind === 'close') this.#end(undefined)
-    else if (input.kind !== 'call') mover.take(input, now)
+    else if (input.kind !== 'call') failover.take(input, now)
     else if (!this.#isOver) this.#onCall(input.call, now)
-    for (const call of mover.isServing ? this.#givenUp.splice(0) : []) {
-      mover.ledger.strike(new Set(call.locks), '')
-      mover.line.send(call)
+    for (const call of failover.isServing ? this.#givenUp.splice(0) : []) {
+      failover.ledger.revokeLocks(new Set(call.locks), '')
+      failover.conn.send(call)
     }
-    mover.flush(now)
+    failover.flush(now)
   }
 
   #onCall(call: SessionCall, now: Instant): void {
-    this.#mover.begin(call.kind === 'introduce' ? call : undefined)
+    this.#failover.begin(call.kind === 'introduce' ? call : undefined)
     if (call.kind === 'close') this.#end(undefined)
     else if (call.kind === 'give-up') this.#givenUp.push(call)
     else if (call.kind === 'ping') {
-      this.#mover.ping(call.call, now)
-      this.#mover.take({ kind: 'tick' }, now)
+      this.#failover.ping(call.call, now)
+      this.#failover.take({ kind: 'tick' }, now)
     } else if ('lock' in call && this.#givenUp.some(({ locks }) => locks.includes(call.lock))) {
       // The `give-up` would silently drop this later call, but the program is waiting for its answer.
       const { call: number, lock } = call
       const event = { kind: 'completion', call: number, lock, outcome: 'lost' } as const
       this.#put({ kind: 'event', event })
-    } else if (call.kind !== 'introduce') this.#mover.call({ kind: 'call', call } as Asked, now)
+    } else if (call.kind !== 'introduce') this.#failover.call({ kind: 'call', call } as Asked, now)
   }
 
   /**
    * Leases travel as updates and are stripped from pongs, so that a blocked program cannot violate C2 by
    * reading an earlier node's pong.
    */
-  #hear(event: SessionEvent, now: Instant): void {
-    this.#mover.ledger.onEvent(event, now)
+  #handleEvent(event: SessionEvent, now: Instant): void {
+    this.#failover.ledger.onEvent(event, now)
     if (event.kind === 'completion') this.#put({ kind: 'event', event: withoutNoted(event) })
     else if (event.kind !== 'pong') this.#put({ kind: 'event', event })
     else if (event.call !== OWN_CALL)
@@ -92,8 +92,8 @@ class Lasting implements LastingSession {
   #end(reason: string | undefined): void {
     if (this.#isOver) return
     this.#isOver = true
-    if (reason === undefined) this.#mover.sendLastCalls()
-    this.#mover.end({ close: reason === undefined })
+    if (reason === undefined) this.#failover.sendLastCalls()
+    this.#failover.end({ close: reason === undefined })
     if (reason !== undefined) this.#put({ kind: 'ended', reason })
   }
 
@@ -102,6 +102,6 @@ class Lasting implements LastingSession {
   }
 
   deadline(): Instant | undefined {
-    return this.#mover.deadline()
+    return this.#failover.deadline()
   }
 }

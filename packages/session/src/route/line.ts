@@ -8,7 +8,7 @@
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { Event, Opened } from '../contract/session-words.ts'
 import type { SessionCall } from '../model/messages.ts'
-import { Trust } from './trust.ts'
+import { SessionLease } from './trust.ts'
 import { type Connection, OWN_CALL, type Put } from './words.ts'
 
 /** More calls than a fast network carries while an answer is in flight. */
@@ -16,9 +16,9 @@ export const AHEAD_MAX = 4_096
 /** A ping follows each quarter, so that its answer comes before the limit is reached. */
 const CALLS_PER_PING = AHEAD_MAX / 4
 
-export class Line {
-  readonly terms: Connection
-  readonly trust: Trust
+export class NodeConnection {
+  readonly params: Connection
+  readonly lease: SessionLease
   opened: Opened | undefined
   /** Absent when the session cannot fail over from this connection. */
   attached: Event<'attached'> | undefined
@@ -31,21 +31,22 @@ export class Line {
   #pinged = 0
   #read = 0
 
-  constructor(terms: Connection, guardMs: Millis, put: Put) {
-    this.terms = terms
-    this.trust = new Trust(guardMs)
+  constructor(params: Connection, guardMs: Millis, put: Put) {
+    this.params = params
+    this.lease = new SessionLease(guardMs)
     this.#put = put
   }
 
   open(opened: Opened, now: Instant): void {
     this.opened = opened
-    this.trust.begin(opened.leaseMs, now)
+    this.lease.begin(opened.leaseMs, now)
   }
 
   /** `weight`: for how many calls this one counts. */
   send(call: SessionCall, weight = 0): void {
     this.#sent += weight
-    if (this.end === undefined) this.#put({ kind: 'send', connection: this.terms.connection, call })
+    if (this.end === undefined)
+      this.#put({ kind: 'send', connection: this.params.connection, call })
   }
 
   get unread(): number {
@@ -61,13 +62,13 @@ export class Line {
     // Round down, because a later send time would extend the lease.
     const sent = Math.floor(now)
     this.#pinged = this.#sent
-    this.trust.asked({ call, at: sent, after: this.#sent })
+    this.lease.asked({ call, at: sent, after: this.#sent })
     this.send({ kind: 'ping', call, sent, ...(isJoint && { isJoint }) })
   }
 
   /** Returns when the ping was sent, or `undefined` for a pong that answers none. */
   onPong(pong: Event<'pong'>, now: Instant): Instant | undefined {
-    const ping = this.trust.answered(pong, now)
+    const ping = this.lease.answered(pong, now)
     this.#read = Math.max(this.#read, ping?.after ?? 0)
     return ping?.at
   }
@@ -76,22 +77,22 @@ export class Line {
    * Whether to fail over to this node. One whose own lease is about to expire must not cost the session the
    * time to find a better one.
    */
-  isBetterThan(last: Line, now: Instant): boolean {
-    const { until } = this.trust
-    const leftMs = Math.min(last.trust.until - now, last.trust.promise?.authorityMs ?? 0)
+  isBetterThan(last: NodeConnection, now: Instant): boolean {
+    const { until } = this.lease
+    const leftMs = Math.min(last.lease.until - now, last.lease.lastGrant?.authorityMs ?? 0)
     const isEnough = until > now && until - now >= leftMs / 2
-    return isEnough && (last.end !== undefined || last.isLeaving || this.trust.outlasts(last.trust))
+    return isEnough && (last.end !== undefined || last.isLeaving || this.lease.outlasts(last.lease))
   }
 
   /** True when this node promises less than half of what that one did while it was healthy. */
-  isMuchShorterThan(last: Line): boolean {
-    return (this.trust.promise?.authorityMs ?? 0) < (last.trust.promise?.authorityMs ?? 0) / 2
+  isMuchShorterThan(last: NodeConnection): boolean {
+    return (this.lease.lastGrant?.authorityMs ?? 0) < (last.lease.lastGrant?.authorityMs ?? 0) / 2
   }
 
   /** With `close` the node need not wait for the session lease to expire. */
   hangUp({ close }: { readonly close: boolean }): void {
     if (close) this.send({ kind: 'close', call: OWN_CALL })
-    if (this.end === undefined) this.#put({ kind: 'hang-up', connection: this.terms.connection })
+    if (this.end === undefined) this.#put({ kind: 'hang-up', connection: this.params.connection })
     this.end ??= 'the client has closed the connection'
   }
 }

@@ -20,31 +20,36 @@ import { earliestOf, type Instant } from '@holdfast/primitives'
 import type { Asked, CompletionEvent, Event } from '../contract/session-words.ts'
 import { toEnd } from '../ledger/call-ends.ts'
 import { Ledger, type OpenCall } from '../ledger/ledger.ts'
-import { Outgoing, type Way } from '../ledger/outgoing.ts'
+import { type CallSink, Outgoing } from '../ledger/outgoing.ts'
 import type { SessionEnd } from '../model/ends.ts'
 import type { SessionCall, SessionEvent } from '../model/messages.ts'
 import { ticketOf } from '../model/ticket.ts'
-import { AHEAD_MAX, Line } from './line.ts'
-import { NextNode, type Wish } from './next-node.ts'
+import { AHEAD_MAX, NodeConnection } from './line.ts'
+import { type Goal, NextNode } from './next-node.ts'
 import { replay, settle, weightOf } from './replay.ts'
 import { Saves } from './saves.ts'
-import { type LineInput, type MoverOptions, OWN_CALL, type Owner } from './words.ts'
+import {
+  type ConnectionInput,
+  type FailoverOptions,
+  type FailoverOwner,
+  OWN_CALL,
+} from './words.ts'
 
 /** A session that only waits for locks gives up on its node after this many pings without a renewal. */
-const PINGS_IN_VAIN_MAX = 3
-const MOVES_ON: readonly string[] = ['authority-lost', 'node-evicted', 'node-stopped']
+const PINGS_WITHOUT_RENEWAL_MAX = 3
+const FAILOVER_REASONS: readonly string[] = ['authority-lost', 'node-evicted', 'node-stopped']
 
-export class Mover implements Way {
+export class FailoverManager implements CallSink {
   readonly ledger: Ledger
   /** The connection of the current route. */
-  line: Line
-  readonly #options: MoverOptions
-  readonly #owner: Owner
+  conn: NodeConnection
+  readonly #options: FailoverOptions
+  readonly #owner: FailoverOwner
   readonly #outgoing = new Outgoing(this)
   readonly #saves: Saves
   readonly #next: NextNode
   /** The earlier connections with `outliveMs` 0, each with the instant by which its node has ended the session there. */
-  readonly #earlier = new Map<Line, Instant>()
+  readonly #earlier = new Map<NodeConnection, Instant>()
   #route = 0
   #phase: 'serving' | 'moving' | 'replaying' | 'over' = 'serving'
   #introduction: SessionCall | undefined
@@ -55,46 +60,46 @@ export class Mover implements Way {
   #busySince: Instant | undefined
   /** The event with which the current node has closed the session. */
   #lastEvent: Event<'closed'> | undefined
-  #wantsSpare: boolean
+  #wantsStandby: boolean
   #watchedAt: Instant = 0
 
-  constructor(options: MoverOptions, owner: Owner) {
+  constructor(options: FailoverOptions, owner: FailoverOwner) {
     const { limits, first } = options
     this.#options = options
     this.#owner = owner
-    this.#wantsSpare = options.keepsSpare === true
+    this.#wantsStandby = options.keepsSpare === true
     this.ledger = new Ledger({
-      put: owner.tell,
+      put: owner.emit,
       onQueued: owner.onQueued,
       onSettled: (lock) => this.#outgoing.onSettled(lock),
     })
-    this.line = new Line(first, limits.guardMs, owner.put)
+    this.conn = new NodeConnection(first, limits.guardMs, owner.put)
     this.#saves = new Saves(owner)
     this.#next = new NextNode({
       limits,
       put: owner.put,
-      present: () => this.line,
-      attach: (line, now) => this.#attach(line, now),
+      current: () => this.conn,
+      attach: (conn, now) => this.#attach(conn, now),
     })
   }
 
   /** Sends the first calls of the session, once. */
   begin(introduction: SessionCall | undefined): void {
     if (this.#route > 0) return
-    const { line } = this
+    const { conn } = this
     const { offer } = this.#options
     this.#route = 1
     this.#introduction = introduction
-    if (introduction !== undefined) line.send(introduction)
+    if (introduction !== undefined) conn.send(introduction)
     if (offer === undefined) return
-    const { outliveMs } = line.terms
-    line.send({ kind: 'ticket', call: OWN_CALL, outliveMs, ticket: ticketOf(offer) })
+    const { outliveMs } = conn.params
+    conn.send({ kind: 'ticket', call: OWN_CALL, outliveMs, ticket: ticketOf(offer) })
   }
 
   deadline(): Instant | undefined {
-    const { attached, end, trust } = this.line
+    const { attached, end, lease } = this.conn
     if (this.#phase === 'over' || attached === undefined) return undefined
-    const due = end === undefined ? trust.stalledAt : trust.until
+    const due = end === undefined ? lease.stalledAt : lease.until
     const own = due !== undefined && due > this.#watchedAt ? due : undefined
     return earliestOf(this.#next.deadline(), own)
   }
@@ -105,34 +110,34 @@ export class Mover implements Way {
     const { call } = asked
     const open = this.ledger.add(asked)
     if (call.kind === 'save' && this.#options.offer !== undefined) {
-      this.#saves.ask(call.call, this.line, this.#next, now)
+      this.#saves.ask(call.call, this.conn, this.#next, now)
       this.#watch(now)
     }
     // Status queries bypass the queue: a program makes them precisely when its calls are stuck.
-    else if (call.kind === 'query' && call.what === 'status' && this.line.end === undefined)
+    else if (call.kind === 'query' && call.what === 'status' && this.conn.end === undefined)
       this.send(open, now)
     else this.#outgoing.put(open, now) // C4
   }
 
   ping(call: number, now: Instant, isJoint = false): void {
-    this.line.ping(now, call, isJoint)
+    this.conn.ping(now, call, isJoint)
     this.#next.onPing(now)
     this.#busySince = this.ledger.isEmpty ? undefined : (this.#busySince ?? now)
     const isBusy = now - (this.#busySince ?? now) >= this.#options.limits.backUpAfterMs
     const isNeeded = isBusy || this.#options.isRelied?.() === true
-    this.#wantsSpare ||= isNeeded && this.line.attached?.hasOthers === true
+    this.#wantsStandby ||= isNeeded && this.conn.attached?.hasOthers === true
   }
 
   get isServing(): boolean {
-    return this.#phase === 'serving' && this.#replay === undefined && this.line.end === undefined
+    return this.#phase === 'serving' && this.#replay === undefined && this.conn.end === undefined
   }
 
   get isOpen(): boolean {
-    return this.isServing && this.line.unread < AHEAD_MAX
+    return this.isServing && this.conn.unread < AHEAD_MAX
   }
 
   get canMove(): boolean {
-    return this.line.attached !== undefined
+    return this.conn.attached !== undefined
   }
 
   get hasSpare(): boolean {
@@ -144,33 +149,33 @@ export class Mover implements Way {
    * existing locks.
    */
   get isCrowded(): boolean {
-    return this.line.unread + this.#outgoing.length >= AHEAD_MAX / 2
+    return this.conn.unread + this.#outgoing.length >= AHEAD_MAX / 2
   }
 
   send(open: OpenCall, now: Instant): void {
     this.ledger.setState(open, 'sent')
-    this.line.send(open.asked.call, 1)
-    if (this.line.wantsPing) this.#owner.ping(now)
+    this.conn.send(open.asked.call, 1)
+    if (this.conn.wantsPing) this.#owner.ping(now)
   }
 
   complete(completion: CompletionEvent, now: Instant): void {
-    this.#owner.hear(completion, now)
+    this.#owner.handleEvent(completion, now)
   }
 
   /** Sends what has had to wait. Call this after each input that is no call. */
   flush(now: Instant): void {
-    while (this.#replay !== undefined && this.line.unread < AHEAD_MAX) {
+    while (this.#replay !== undefined && this.conn.unread < AHEAD_MAX) {
       const next = this.#replay.next()
       if (next.done === true) this.#replay = undefined
-      else this.line.send(next.value, weightOf(next.value))
-      if (this.line.wantsPing) this.#owner.ping(now)
+      else this.conn.send(next.value, weightOf(next.value))
+      if (this.conn.wantsPing) this.#owner.ping(now)
     }
     this.#outgoing.flush(now)
   }
 
   // --- events --------------------------------------------------------------------------------------
 
-  take(input: LineInput, now: Instant): void {
+  take(input: ConnectionInput, now: Instant): void {
     if (this.#phase === 'over') {
       if (input.kind === 'dialed')
         this.#owner.put({ kind: 'hang-up', connection: input.connection })
@@ -181,25 +186,25 @@ export class Mover implements Way {
     else if (input.kind === 'dialed') this.#next.onDialed(input)
     else if (input.kind === 'not-dialed') this.#next.onNotDialed(input.goesOn, now)
     else if (input.kind === 'clock-jumped')
-      for (const line of [this.line, this.#next.line])
-        line?.trust.age(input.lostMs ?? Infinity, now)
+      for (const conn of [this.conn, this.#next.conn])
+        conn?.lease.age(input.lostMs ?? Infinity, now)
     if (input.kind !== 'event' || input.event.kind !== 'completion') this.#watch(now)
   }
 
   #onEvent(connection: number, event: SessionEvent, now: Instant): void {
-    const next = this.#next.line
-    if (connection === this.line.terms.connection) {
-      if (this.line.end === undefined) this.#onOwnEvent(event, now)
-    } else if (connection !== next?.terms.connection) {
+    const next = this.#next.conn
+    if (connection === this.conn.params.connection) {
+      if (this.conn.end === undefined) this.#onOwnEvent(event, now)
+    } else if (connection !== next?.params.connection) {
       if (event.kind === 'closed') this.#forget(connection) // C2
     } else if (event.kind === 'closed' && event.reason === 'revoked') this.#onClosed(event, now)
     else if (this.#next.onEvent(next, event, now)) this.#confirm(next, now)
   }
 
   #forget(connection: number): void {
-    for (const line of this.#earlier.keys())
-      if (line.terms.connection === connection && this.#earlier.delete(line))
-        line.hangUp({ close: false })
+    for (const conn of this.#earlier.keys())
+      if (conn.params.connection === connection && this.#earlier.delete(conn))
+        conn.hangUp({ close: false })
   }
 
   #onOwnEvent(event: SessionEvent, now: Instant): void {
@@ -213,145 +218,151 @@ export class Mover implements Way {
   }
 
   #passOn(event: SessionEvent, now: Instant): void {
-    const { line } = this
-    if (event.kind === 'opened' && line.opened === undefined) line.open(event, now)
-    else if (event.kind === 'attached' && this.#options.offer !== undefined) line.attached = event
-    else if (event.kind === 'leaving') line.isLeaving = true
+    const { conn } = this
+    if (event.kind === 'opened' && conn.opened === undefined) conn.open(event, now)
+    else if (event.kind === 'attached' && this.#options.offer !== undefined) conn.attached = event
+    else if (event.kind === 'leaving') conn.isLeaving = true
     else if (event.kind === 'space' && event.call === OWN_CALL) return
-    this.#owner.hear(event, now)
+    this.#owner.handleEvent(event, now)
   }
 
   #onAnswer(answer: Event<'saved' | 'refused'>, now: Instant): void {
-    if (this.#saves.onAnswer(answer, this.line, now)) return
-    if (answer.call !== OWN_CALL) this.#owner.hear(answer, now)
+    if (this.#saves.onAnswer(answer, this.conn, now)) return
+    if (answer.call !== OWN_CALL) this.#owner.handleEvent(answer, now)
     else if (answer.kind === 'refused')
       this.#onClosed({ kind: 'closed', reason: 'refused', detail: answer.reason }, now)
   }
 
   #onPong(pong: Event<'pong'>, now: Instant): void {
-    const at = this.line.onPong(pong, now)
+    const at = this.conn.onPong(pong, now)
     if (at === undefined) return
     this.#owner.onNews?.({ kind: 'answered', at, authorityMs: pong.authorityMs })
-    this.#owner.hear(pong, now)
+    this.#owner.handleEvent(pong, now)
   }
 
   #onClosed(event: Event<'closed'>, now: Instant): void {
-    const { line } = this
-    const { trust } = line
-    if (line.attached === undefined || !MOVES_ON.includes(event.reason)) {
+    const { conn } = this
+    const { lease } = conn
+    if (conn.attached === undefined || !FAILOVER_REASONS.includes(event.reason)) {
       // The program must stop using its locks before the node receives `close`.
       this.#owner.onNews?.({ kind: 'ended', end: toEnd(event) })
-      line.attached = undefined
-      this.#owner.hear(event, now)
+      conn.attached = undefined
+      this.#owner.handleEvent(event, now)
       return
     }
     const { keptMs } = event
-    if (keptMs !== undefined && trust.heardAt < trust.until) {
+    if (keptMs !== undefined && lease.ackedPingAt < lease.until) {
       // Safe to count from this ping: the node's next incarnation starts after every ping that this one has
       // answered.
-      trust.prolong(trust.heardAt, keptMs)
-      this.#owner.onNews?.({ kind: 'answered', at: trust.heardAt, authorityMs: keptMs })
+      lease.prolong(lease.ackedPingAt, keptMs)
+      this.#owner.onNews?.({ kind: 'answered', at: lease.ackedPingAt, authorityMs: keptMs })
     }
-    line.hangUp({ close: false })
+    conn.hangUp({ close: false })
     this.#lastEvent = event
-    this.#onLineEnded(toEnd(event), now)
+    this.#onConnectionEnded(toEnd(event), now)
   }
 
   #onDisconnected(
-    { connection, reason, isOwn }: Extract<LineInput, { kind: 'disconnected' }>,
+    { connection, reason, isOwn }: Extract<ConnectionInput, { kind: 'disconnected' }>,
     now: Instant,
   ): void {
-    const lines = [this.line, this.#next.line, ...this.#earlier.keys()]
-    const line = lines.find((one) => one?.terms.connection === connection)
-    if (line === undefined || line.end !== undefined) return
-    line.end = reason
-    const isOld = now >= (this.#earlier.get(line) ?? Number.POSITIVE_INFINITY)
-    this.#earlier.delete(line)
+    const conns = [this.conn, this.#next.conn, ...this.#earlier.keys()]
+    const conn = conns.find((one) => one?.params.connection === connection)
+    if (conn === undefined || conn.end !== undefined) return
+    conn.end = reason
+    const isOld = now >= (this.#earlier.get(conn) ?? Number.POSITIVE_INFINITY)
+    this.#earlier.delete(conn)
     // With `outliveMs` 0 a live node may have freed the locks. So they survive only if the disconnect proves
     // that the node has died.
-    const mayBeFreed = line.terms.outliveMs === 0 && (isOwn || line.terms.mayBreak) && !isOld
-    if (line === this.#next.line) this.#next.drop(now)
+    const mayBeFreed = conn.params.outliveMs === 0 && (isOwn || conn.params.mayBreak) && !isOld
+    if (conn === this.#next.conn) this.#next.drop(now)
     else if (!this.canMove || (mayBeFreed && !this.ledger.isEmpty)) this.#giveUp(reason, now)
-    else if (line === this.line)
-      this.#onLineEnded({ reason: 'connection-lost', detail: reason }, now)
+    else if (conn === this.conn)
+      this.#onConnectionEnded({ reason: 'connection-lost', detail: reason }, now)
   }
 
-  #onLineEnded(end: SessionEnd, now: Instant): void {
-    this.line.trust.end = end
+  #onConnectionEnded(end: SessionEnd, now: Instant): void {
+    this.conn.lease.end = end
     this.#owner.onNews?.({ kind: 'ended', end })
-    this.#owner.hear({ kind: 'moving' }, now)
+    this.#owner.handleEvent({ kind: 'moving' }, now)
   }
 
   // --- moving --------------------------------------------------------------------------------------
 
   #mayMove(now: Instant): boolean {
-    return this.canMove && (now < this.line.trust.until || this.ledger.isEmpty) // C1
+    return this.canMove && (now < this.conn.lease.until || this.ledger.isEmpty) // C1
   }
 
   #watch(now: Instant): void {
     if (this.#phase === 'over') return
     this.#watchedAt = now
-    const { end, trust } = this.line
-    const isStalled = now >= (trust.stalledAt ?? Number.POSITIVE_INFINITY)
+    const { end, lease } = this.conn
+    const isStalled = now >= (lease.stalledAt ?? Number.POSITIVE_INFINITY)
     const mayMove = this.#mayMove(now)
     // A saved session keeps trying even without locks, because a restarted single-node cluster would wait for
     // it.
-    const isNeeded = now < trust.until && (!this.ledger.isEmpty || this.#saves.isWanted)
-    if (end !== undefined && (!mayMove || (!isNeeded && this.#isInVain))) this.#giveUp(end, now)
-    else if (!mayMove && this.canMove && isStalled && trust.pingsInVain > PINGS_IN_VAIN_MAX)
+    const isNeeded = now < lease.until && (!this.ledger.isEmpty || this.#saves.isWanted)
+    if (end !== undefined && (!mayMove || (!isNeeded && this.#isSearchExhausted)))
+      this.#giveUp(end, now)
+    else if (
+      !mayMove &&
+      this.canMove &&
+      isStalled &&
+      lease.pingsWithoutRenewal > PINGS_WITHOUT_RENEWAL_MAX
+    )
       this.#giveUp('the node answers no more', now)
     else this.#search(mayMove, isStalled, now)
   }
 
-  get #isInVain(): boolean {
-    return this.#next.isInVain && this.#options.isRelied?.() !== true
+  get #isSearchExhausted(): boolean {
+    return this.#next.isBackingOff && this.#options.isRelied?.() !== true
   }
 
   #search(mayMove: boolean, isStalled: boolean, now: Instant): void {
-    const { end, isLeaving } = this.line
+    const { end, isLeaving } = this.conn
     const isInTrouble = end !== undefined || isLeaving || isStalled
-    this.#wantsSpare ||= this.#saves.wantsSpare
-    const spare: Wish = this.#wantsSpare && this.canMove ? 'spare' : undefined
-    this.#next.watch(mayMove && isInTrouble ? 'move' : spare, now)
+    this.#wantsStandby ||= this.#saves.wantsStandby
+    const standby: Goal = this.#wantsStandby && this.canMove ? 'spare' : undefined
+    this.#next.watch(mayMove && isInTrouble ? 'move' : standby, now)
     this.#saves.watch(this.#next, now)
   }
 
-  #attach(line: Line, now: Instant): void {
+  #attach(conn: NodeConnection, now: Instant): void {
     this.#route += 1
-    if (this.#introduction !== undefined) line.send(this.#introduction)
-    line.send({
+    if (this.#introduction !== undefined) conn.send(this.#introduction)
+    conn.send({
       kind: 'attach',
       call: OWN_CALL,
       secret: this.#options.offer?.secret ?? '',
       route: this.#route,
       locks: this.ledger.locks.size,
-      outliveMs: line.terms.outliveMs,
+      outliveMs: conn.params.outliveMs,
     })
-    this.#saves.onAttach(line, this.line)
-    line.ping(now)
+    this.#saves.onAttach(conn, this.conn)
+    conn.ping(now)
   }
 
-  #confirm(next: Line, now: Instant): void {
-    const last = this.line
-    const { promise } = next.trust
+  #confirm(next: NodeConnection, now: Instant): void {
+    const last = this.conn
+    const { lastGrant } = next.lease
     // Without locks no deadline presses, so the session can try another node.
     if (this.ledger.isEmpty && this.#next.hasQuickTry && next.isMuchShorterThan(last)) {
       this.#next.drop(now)
       return
     }
-    if (promise === undefined || !this.#mayMove(now) || !next.isBetterThan(last, now)) {
+    if (lastGrant === undefined || !this.#mayMove(now) || !next.isBetterThan(last, now)) {
       this.#next.drop(now)
       return
     }
-    this.#owner.onNews?.({ kind: 'moved', ...promise }) // C2
+    this.#owner.onNews?.({ kind: 'moved', ...lastGrant }) // C2
     this.#next.take(now)
-    this.line = next
+    this.conn = next
     this.#phase = 'moving'
     this.#replay = undefined
     this.#lastEvent = undefined
     this.#leave(last, now)
     this.#saves.onMoved(now)
-    for (const event of settle(this.ledger)) this.#owner.hear(event, now)
+    for (const event of settle(this.ledger)) this.#owner.handleEvent(event, now)
     this.#unanswered = this.ledger.sentCalls()
     const { isEmpty, grantedCount } = this.ledger
     next.send({ kind: 'confirm', call: OWN_CALL, ...(!isEmpty && { entries: grantedCount }) })
@@ -361,13 +372,13 @@ export class Mover implements Way {
    * With `outliveMs` 0 a node before 0.2.0 frees the locks on disconnect. So the old connection stays open
    * until `closed`.
    */
-  #leave(line: Line, now: Instant): void {
-    if (line.terms.outliveMs > 0) line.hangUp({ close: false })
-    else if (line.end === undefined) this.#earlier.set(line, now + 2 * (line.opened?.leaseMs ?? 0))
+  #leave(conn: NodeConnection, now: Instant): void {
+    if (conn.params.outliveMs > 0) conn.hangUp({ close: false })
+    else if (conn.end === undefined) this.#earlier.set(conn, now + 2 * (conn.opened?.leaseMs ?? 0))
   }
 
   #onStep(step: 'replay' | 'resumed', now: Instant): void {
-    const { opened } = this.line
+    const { opened } = this.conn
     if (step === 'replay' && this.#phase === 'moving') {
       this.#phase = 'replaying'
       this.#replay = replay(this.ledger, this.#unanswered, now)
@@ -375,26 +386,26 @@ export class Mover implements Way {
     } else if (step === 'resumed' && this.#phase === 'replaying' && opened !== undefined) {
       this.#phase = 'serving'
       const { session, leaseMs, node } = opened
-      this.#owner.hear({ kind: 'moved', session, leaseMs, node }, now)
+      this.#owner.handleEvent({ kind: 'moved', session, leaseMs, node }, now)
     }
   }
 
   // --- the end -------------------------------------------------------------------------------------
 
   #giveUp(reason: string, now: Instant): void {
-    if (this.#lastEvent !== undefined) this.#owner.hear(this.#lastEvent, now)
+    if (this.#lastEvent !== undefined) this.#owner.handleEvent(this.#lastEvent, now)
     this.#owner.onBroken(reason)
   }
 
   /** Call this when the session ends. A persistent lock whose unlock was not sent would stay as an orphan. */
   sendLastCalls(): void {
     if (this.#phase !== 'serving') return
-    for (const { asked } of this.#outgoing.takeAll()) this.line.send(asked.call)
+    for (const { asked } of this.#outgoing.takeAll()) this.conn.send(asked.call)
   }
 
   /** `close`: the program has been notified of the end, so the nodes may free its locks (C3). */
   end(how: { readonly close: boolean }): void {
     this.#phase = 'over'
-    for (const line of [this.line, this.#next.line, ...this.#earlier.keys()]) line?.hangUp(how)
+    for (const conn of [this.conn, this.#next.conn, ...this.#earlier.keys()]) conn?.hangUp(how)
   }
 }

@@ -8,20 +8,20 @@
 import { earliestOf, type Instant, type Millis } from '@holdfast/primitives'
 import type { ClientLimits } from '../model/limits.ts'
 import type { SessionEvent } from '../model/messages.ts'
-import { Line } from './line.ts'
+import { NodeConnection } from './line.ts'
 import { type Connection, OWN_CALL, type Put } from './words.ts'
 
 /**
  * `move`: fail over now, because the current node is failing or leaving. `spare`: keep a standby connection.
  */
-export type Wish = 'move' | 'spare' | undefined
+export type Goal = 'move' | 'spare' | undefined
 
 export interface NextNodeContext {
   readonly limits: ClientLimits
   readonly put: Put
-  present(): Line
+  current(): NodeConnection
   /** Sends `attach` with the next number. */
-  attach(line: Line, now: Instant): void
+  attach(conn: NodeConnection, now: Instant): void
 }
 
 /** One address may lead to any node, so the first attempts follow each other at once. */
@@ -29,7 +29,7 @@ const QUICK_TRIES = 3
 const MOVE_PAUSE_MS = { first: 10, most: 100 }
 /** A drained node may keep its sessions for days. */
 const LEAVE_PAUSE_MS = { first: 10, most: 2_000 }
-const SPARE_PAUSE_MS = { first: 500, most: 30_000 }
+const STANDBY_PAUSE_MS = { first: 500, most: 30_000 }
 /** An attachment that ends sooner counts as a failure: a replayed call may end the next one, too. */
 const SHORT_ROUTE_MS: Millis = 1_000
 /**
@@ -39,11 +39,11 @@ const SHORT_ROUTE_MS: Millis = 1_000
 const ANSWER_PART = 1 / 10
 
 export class NextNode {
-  line: Line | undefined
+  conn: NodeConnection | undefined
   /** Consecutive failed attempts for the current goal. */
   failures = 0
   readonly #context: NextNodeContext
-  #wish: Wish
+  #goal: Goal
   #state: 'new' | 'spare' | 'attaching' = 'new'
   #isDialing = false
   #dialAt: Instant = Number.NEGATIVE_INFINITY
@@ -59,7 +59,7 @@ export class NextNode {
   }
 
   get hasSpare(): boolean {
-    return this.#state === 'spare' && this.line?.trust.promise !== undefined
+    return this.#state === 'spare' && this.conn?.lease.lastGrant !== undefined
   }
 
   /** True when a further attempt would follow this one at once. */
@@ -68,26 +68,26 @@ export class NextNode {
   }
 
   /** True when the quick attempts are over. */
-  get isInVain(): boolean {
+  get isBackingOff(): boolean {
     return this.failures > QUICK_TRIES
   }
 
   /** Takes the step that is due. */
-  watch(wish: Wish, now: Instant): void {
-    if (wish !== this.#wish) this.#begin(wish)
+  watch(goal: Goal, now: Instant): void {
+    if (goal !== this.#goal) this.#begin(goal)
     if (now >= (this.#answerAt ?? Number.POSITIVE_INFINITY)) {
       this.#timeOuts += 1
       this.drop(now)
     }
-    const { line } = this
-    if (line === undefined) this.#dialIfDue(now)
-    else if (wish === 'move' && this.#state !== 'attaching') this.#attach(line, now)
-    else if (wish === 'spare' && this.#state === 'new') this.#keepAsSpare(line, now)
-    else if (wish === undefined || (wish === 'spare' && this.#state === 'attaching')) this.drop(now)
+    const { conn } = this
+    if (conn === undefined) this.#dialIfDue(now)
+    else if (goal === 'move' && this.#state !== 'attaching') this.#attach(conn, now)
+    else if (goal === 'spare' && this.#state === 'new') this.#keepAsStandby(conn, now)
+    else if (goal === undefined || (goal === 'spare' && this.#state === 'attaching')) this.drop(now)
   }
 
-  #begin(wish: Wish): void {
-    this.#wish = wish
+  #begin(goal: Goal): void {
+    this.#goal = goal
     this.failures = 0
     this.#timeOuts = 0
     const isHasty = this.#shortRoutes > QUICK_TRIES
@@ -95,49 +95,50 @@ export class NextNode {
   }
 
   #dialIfDue(now: Instant): void {
-    if (this.#wish === undefined || this.#isDialing || now < this.#dialAt) return
+    if (this.#goal === undefined || this.#isDialing || now < this.#dialAt) return
     this.#isDialing = true
     this.#context.put({ kind: 'dial' })
   }
 
-  #attach(line: Line, now: Instant): void {
-    const { promise, roundTripMs } = this.#context.present().trust
+  #attach(conn: NodeConnection, now: Instant): void {
+    const { lastGrant, roundTripMs } = this.#context.current().lease
     const answerMs = Math.max(
-      (promise?.authorityMs ?? 0) * ANSWER_PART,
-      3 * Math.max(roundTripMs, line.trust.roundTripMs),
+      (lastGrant?.authorityMs ?? 0) * ANSWER_PART,
+      3 * Math.max(roundTripMs, conn.lease.roundTripMs),
     )
     // Only a standby connection can have died unnoticed. A node that has just been dialed gets longer.
     const factor = 2 ** this.#timeOuts * (this.#state === 'spare' ? 1 : 3)
     this.#state = 'attaching'
     this.#answerAt = now + Math.min(this.#context.limits.openMs, 1 + answerMs * factor)
-    this.#context.attach(line, now)
+    this.#context.attach(conn, now)
   }
 
-  #keepAsSpare(line: Line, now: Instant): void {
+  #keepAsStandby(conn: NodeConnection, now: Instant): void {
     this.#state = 'spare'
-    line.send({ kind: 'spare', call: OWN_CALL })
-    this.#pingSpare(line, now)
+    conn.send({ kind: 'spare', call: OWN_CALL })
+    this.#pingStandby(conn, now)
   }
 
-  #pingSpare(line: Line, now: Instant): void {
+  #pingStandby(conn: NodeConnection, now: Instant): void {
     this.#answerAt = now + this.#context.limits.openMs
-    line.ping(now)
+    conn.ping(now)
   }
 
   /**
    * Call this with each ping of the program. The standby connection must be pinged within its `leaseMs`, too.
    */
   onPing(now: Instant): void {
-    const { line } = this
-    if (line === undefined || !this.hasSpare || this.#answerAt !== undefined) return
-    if (now >= line.trust.heardAt + (line.opened?.leaseMs ?? 0) / 3) this.#pingSpare(line, now)
+    const { conn } = this
+    if (conn === undefined || !this.hasSpare || this.#answerAt !== undefined) return
+    if (now >= conn.lease.ackedPingAt + (conn.opened?.leaseMs ?? 0) / 3)
+      this.#pingStandby(conn, now)
   }
 
   onDialed(connection: Connection): void {
     const { limits, put } = this.#context
     this.#isDialing = false
     this.#state = 'new'
-    this.line = new Line(connection, limits.guardMs, put)
+    this.conn = new NodeConnection(connection, limits.guardMs, put)
   }
 
   onNotDialed(goesOn: boolean, now: Instant): void {
@@ -147,54 +148,54 @@ export class NextNode {
   }
 
   /** Returns true when the node has granted a lease for the newest `attach`. */
-  onEvent(line: Line, event: SessionEvent, now: Instant): boolean {
-    if (event.kind === 'opened') line.open(event, now)
+  onEvent(conn: NodeConnection, event: SessionEvent, now: Instant): boolean {
+    if (event.kind === 'opened') conn.open(event, now)
     else if (event.kind === 'attached') {
-      line.attached = event
-      line.trust.withdraw()
+      conn.attached = event
+      conn.lease.withdraw()
     } else if (event.kind === 'leaving' || event.kind === 'closed') this.drop(now)
     if (event.kind !== 'pong') return false
 
-    if (line.onPong(event, now) === undefined) return false
+    if (conn.onPong(event, now) === undefined) return false
     const isUseless =
-      this.#state === 'spare' && line.opened?.node === this.#context.present().opened?.node
+      this.#state === 'spare' && conn.opened?.node === this.#context.current().opened?.node
     if (event.authorityMs === 0 || isUseless) this.drop(now)
     else if (this.#state === 'spare') {
       this.#answerAt = undefined
       this.failures = 0
     }
-    return this.line?.attached !== undefined
+    return this.conn?.attached !== undefined
   }
 
   /** Hands the connection over to the session. */
   take(now: Instant): void {
     this.#shortRoutes = now - this.#takenAt < SHORT_ROUTE_MS ? this.#shortRoutes + 1 : 0
     this.#takenAt = now
-    this.line = undefined
+    this.conn = undefined
     this.#answerAt = undefined
     this.#begin(undefined)
   }
 
   drop(now: Instant): void {
-    this.line?.hangUp({ close: true })
-    this.line = undefined
+    this.conn?.hangUp({ close: true })
+    this.conn = undefined
     this.#answerAt = undefined
     this.#pause(now)
   }
 
   #pause(now: Instant): void {
-    const { isLeaving, end } = this.#context.present()
+    const { isLeaving, end } = this.#context.current()
     const moveMs = isLeaving && end === undefined ? LEAVE_PAUSE_MS : MOVE_PAUSE_MS
-    const { first, most } = this.#wish === 'move' ? moveMs : SPARE_PAUSE_MS
+    const { first, most } = this.#goal === 'move' ? moveMs : STANDBY_PAUSE_MS
     this.failures += 1
-    const pauseMs: Millis = this.isInVain
+    const pauseMs: Millis = this.isBackingOff
       ? Math.min(most, first * 2 ** (this.failures - QUICK_TRIES))
       : 0
     this.#dialAt = now + pauseMs
   }
 
   deadline(): Instant | undefined {
-    const isPaused = this.#wish !== undefined && this.line === undefined && !this.#isDialing
+    const isPaused = this.#goal !== undefined && this.conn === undefined && !this.#isDialing
     return earliestOf(this.#answerAt, isPaused ? this.#dialAt : undefined)
   }
 }

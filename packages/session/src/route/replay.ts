@@ -63,8 +63,8 @@ export function* replay(
   now: Instant,
 ): Generator<SessionCall, void> {
   const { isEmpty } = ledger
-  for (const [space, terms] of ledger.spaces)
-    yield { kind: 'open-space', call: OWN_CALL, space, ...terms, again: true }
+  for (const [space, params] of ledger.spaces)
+    yield { kind: 'open-space', call: OWN_CALL, space, ...params, again: true }
   yield* entries(ledger, now)
   for (const { asked, state } of calls) if (state !== 'ended') yield asked.call
   const places = calls.flatMap(({ asked: { call }, place: known }): LedgerPlace[] => {

@@ -4,56 +4,56 @@
  */
 import type { Instant } from '@holdfast/primitives'
 import type { Event } from '../contract/session-words.ts'
-import type { Line } from './line.ts'
+import type { NodeConnection } from './line.ts'
 import type { NextNode } from './next-node.ts'
-import { OWN_SAVE, type Owner } from './words.ts'
+import { type FailoverOwner, OWN_SAVE } from './words.ts'
 
 export class Saves {
   /** True once the program has asked. */
   isWanted = false
-  readonly #owner: Owner
+  readonly #owner: FailoverOwner
   /** The calls that wait for the node's disk, with the time of their sending. */
   readonly #atNode = new Map<number, Instant>()
-  #forSpare: number[] = []
+  #forStandby: number[] = []
 
-  constructor(owner: Owner) {
+  constructor(owner: FailoverOwner) {
     this.#owner = owner
   }
 
-  get wantsSpare(): boolean {
-    return this.#forSpare.length > 0
+  get wantsStandby(): boolean {
+    return this.#forStandby.length > 0
   }
 
-  ask(call: number, line: Line, next: NextNode, now: Instant): void {
-    const { outliveMs, mayBreak } = line.terms
-    if (line.attached === undefined || (outliveMs === 0 && mayBreak)) {
+  ask(call: number, conn: NodeConnection, next: NextNode, now: Instant): void {
+    const { outliveMs, mayBreak } = conn.params
+    if (conn.attached === undefined || (outliveMs === 0 && mayBreak)) {
       this.#refuse(call, 'the session ends with its connection', now)
       return
     }
     this.isWanted = true
-    if (!line.attached.saves || next.hasSpare) this.#forSpare.push(call)
+    if (!conn.attached.saves || next.hasSpare) this.#forStandby.push(call)
     else {
       this.#atNode.set(call, now)
-      line.send({ kind: 'save', call })
+      conn.send({ kind: 'save', call })
     }
   }
 
   /** A restarted single-node cluster grants the longer lease only to a session that asks again. */
-  onAttach(line: Line, last: Line): void {
-    if (this.isWanted && last.attached?.saves === true) line.send({ kind: 'save', call: OWN_SAVE })
+  onAttach(conn: NodeConnection, last: NodeConnection): void {
+    if (this.isWanted && last.attached?.saves === true) conn.send({ kind: 'save', call: OWN_SAVE })
   }
 
   /** Returns false for the answer to another call. */
-  onAnswer(answer: Event<'saved' | 'refused'>, line: Line, now: Instant): boolean {
+  onAnswer(answer: Event<'saved' | 'refused'>, conn: NodeConnection, now: Instant): boolean {
     const at = this.#atNode.get(answer.call)
     if (at === undefined) return answer.call === OWN_SAVE
     this.#atNode.delete(answer.call)
     // Other nodes may have joined.
-    if (answer.kind === 'refused') this.#forSpare.push(answer.call)
+    if (answer.kind === 'refused') this.#forStandby.push(answer.call)
     else {
-      line.trust.extend(at, answer.keptMs)
+      conn.lease.extend(at, answer.keptMs)
       this.#owner.onNews?.({ kind: 'answered', at, authorityMs: answer.keptMs })
-      this.#owner.hear(answer, now)
+      this.#owner.handleEvent(answer, now)
     }
     return true
   }
@@ -64,16 +64,16 @@ export class Saves {
   }
 
   /** Call this after each step of the search. */
-  watch({ hasSpare, isInVain }: NextNode, now: Instant): void {
-    if (!this.wantsSpare || !(hasSpare || isInVain)) return
-    for (const call of this.#forSpare) {
-      if (hasSpare) this.#owner.hear({ kind: 'saved', call, keptMs: 0 }, now)
+  watch({ hasSpare, isBackingOff }: NextNode, now: Instant): void {
+    if (!this.wantsStandby || !(hasSpare || isBackingOff)) return
+    for (const call of this.#forStandby) {
+      if (hasSpare) this.#owner.handleEvent({ kind: 'saved', call, keptMs: 0 }, now)
       else this.#refuse(call, 'no other node takes this program', now)
     }
-    this.#forSpare = []
+    this.#forStandby = []
   }
 
   #refuse(call: number, reason: string, now: Instant): void {
-    this.#owner.hear({ kind: 'refused', call, reason }, now)
+    this.#owner.handleEvent({ kind: 'refused', call, reason }, now)
   }
 }

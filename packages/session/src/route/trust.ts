@@ -9,7 +9,7 @@
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { Event, StandInNews } from '../contract/session-words.ts'
 import type { SessionEnd } from '../model/ends.ts'
-import { pauseWithin } from '../model/limits.ts'
+import { maxPingInterval } from '../model/limits.ts'
 import { ClockJumps } from './clock-jumps.ts'
 
 /**
@@ -22,7 +22,7 @@ const RHO = 0.01
  * A node is suspected when the lease has not been renewed for this fraction of its duration. The rest is the
  * time left for failover.
  */
-const PATIENCE_PART = 1 / 3
+const SUSPECT_PART = 1 / 3
 /** Two pongs backed by the same node lease differ by less than this fraction of their duration. */
 const GROWTH_PART = 1 / 20
 /**
@@ -51,33 +51,33 @@ interface Ping {
  * the client's the slowest. So the client scales the shorter duration down to expire in time even then (the
  * lease inequality).
  */
-export function trustUntil(sent: Instant, authorityMs: Millis, leaseMs: Millis): Instant {
+export function leaseExpiry(sent: Instant, authorityMs: Millis, leaseMs: Millis): Instant {
   return sent + (Math.min(authorityMs, leaseMs) * (1 - RHO)) / (1 + RHO)
 }
 
-export class Trust {
+export class SessionLease {
   until: Instant = NEVER
   /** The last lease grant that clearly extended all earlier ones, and when it was requested. */
-  promise: { readonly at: Instant; readonly authorityMs: Millis } | undefined
+  lastGrant: { readonly at: Instant; readonly authorityMs: Millis } | undefined
   /** When the ping was sent that the node has answered last. */
-  heardAt: Instant = NEVER
+  ackedPingAt: Instant = NEVER
   roundTripMs: Millis = 0
   /** Why the lease is no longer renewed. */
   end: SessionEnd | undefined
   /** How many pings were sent since the last renewal. */
-  pingsInVain = 0
+  pingsWithoutRenewal = 0
   readonly #guardMs: Millis
   #leaseMs: Millis = 0
   /** One ping may overtake another while the connection is full. */
   #pings: Ping[] = []
   /** Why the node's own lease is at risk, according to the last pong. */
   #threat: string | undefined
-  #inVainSince: Instant = 0
+  #unrenewedSince: Instant = 0
   #grownTo: Instant = NEVER
   /** When the node last showed that it knows this session. */
   #knownAt: Instant = 0
   /** When the last ping was sent, by the program or its keepalive thread. */
-  #askedAt: Instant = 0
+  #pingSentAt: Instant = 0
   /** The send time of the ping behind the current lease, and the longest gap between two pings since. */
   #confirmed = { at: 0, pauseMs: 0 }
   readonly #jumps = new ClockJumps()
@@ -91,29 +91,31 @@ export class Trust {
     this.#leaseMs = leaseMs
     this.#knownAt = now
     this.#confirmed.at = now
-    this.#askedAt = now
+    this.#pingSentAt = now
   }
 
   /** When the session times out, even without locks, unless the node answers before. */
-  get leaseUntil(): Instant {
+  get sessionTimeoutAt(): Instant {
     return this.#knownAt + this.#leaseMs
   }
 
   /** When the next ping is due at the latest. */
   get pingBy(): Instant {
-    return this.#askedAt + pauseWithin(this.promise?.authorityMs ?? Number.POSITIVE_INFINITY)
+    return (
+      this.#pingSentAt + maxPingInterval(this.lastGrant?.authorityMs ?? Number.POSITIVE_INFINITY)
+    )
   }
 
   asked(ping: Ping): void {
     this.#noteAsked(ping.at)
     this.#pings.push(ping)
-    if (this.pingsInVain === 0) this.#inVainSince = ping.at
-    this.pingsInVain += 1
+    if (this.pingsWithoutRenewal === 0) this.#unrenewedSince = ping.at
+    this.pingsWithoutRenewal += 1
   }
 
   #noteAsked(at: Instant): void {
-    this.#confirmed.pauseMs = Math.max(this.#confirmed.pauseMs, at - this.#askedAt)
-    this.#askedAt = at
+    this.#confirmed.pauseMs = Math.max(this.#confirmed.pauseMs, at - this.#pingSentAt)
+    this.#pingSentAt = at
   }
 
   /**
@@ -126,7 +128,7 @@ export class Trust {
     if (ping === undefined) return undefined
     this.#knownAt = now
     this.#threat = threat
-    this.heardAt = ping.at
+    this.ackedPingAt = ping.at
     this.roundTripMs = now - ping.at
     this.extend(ping.at, authorityMs, ping.lostMs ?? 0)
     return ping
@@ -138,7 +140,7 @@ export class Trust {
     forMs: Millis,
     lostMs: Millis = this.#jumps.lostSince(askedAt),
   ): boolean {
-    const until = trustUntil(askedAt - lostMs, forMs, this.#leaseMs) - this.#guardMs
+    const until = leaseExpiry(askedAt - lostMs, forMs, this.#leaseMs) - this.#guardMs
     if (forMs === 0 || until <= this.until) return false
     this.until = until
     this.#confirmed = { at: askedAt, pauseMs: 0 }
@@ -149,21 +151,21 @@ export class Trust {
   extend(askedAt: Instant, authorityMs: Millis, lostMs?: Millis): void {
     if (!this.prolong(askedAt, authorityMs, lostMs)) return
     const { until } = this
-    const creepMs = (askedAt - (this.promise?.at ?? askedAt)) * CREEP_PART
+    const creepMs = (askedAt - (this.lastGrant?.at ?? askedAt)) * CREEP_PART
     if (until <= this.#grownTo + Math.max(authorityMs * GROWTH_PART, creepMs)) return
-    this.promise = { at: askedAt, authorityMs }
+    this.lastGrant = { at: askedAt, authorityMs }
     this.#grownTo = until
-    this.pingsInVain = 0
+    this.pingsWithoutRenewal = 0
   }
 
   /** Applies a lease update from a port that fails over by itself. */
-  heard(news: StandInNews): void {
-    if (news.kind === 'moved') this.withdraw()
-    if (news.kind === 'ended') this.end ??= news.end
-    else if (news.kind === 'asked') this.#noteAsked(news.at)
+  applyUpdate(update: StandInNews): void {
+    if (update.kind === 'moved') this.withdraw()
+    if (update.kind === 'ended') this.end ??= update.end
+    else if (update.kind === 'asked') this.#noteAsked(update.at)
     else {
-      this.#knownAt = Math.max(this.#knownAt, news.at)
-      this.extend(news.at, news.authorityMs)
+      this.#knownAt = Math.max(this.#knownAt, update.at)
+      this.extend(update.at, update.authorityMs)
     }
   }
 
@@ -171,7 +173,7 @@ export class Trust {
   withdraw(): void {
     this.until = NEVER
     this.#grownTo = NEVER
-    this.promise = undefined
+    this.lastGrant = undefined
     this.end = undefined
   }
 
@@ -189,8 +191,8 @@ export class Trust {
   }
 
   /** True when this lease clearly expires later than the other. */
-  outlasts(other: Trust): boolean {
-    return this.until > other.until + (this.promise?.authorityMs ?? 0) * GROWTH_PART
+  outlasts(other: SessionLease): boolean {
+    return this.until > other.until + (this.lastGrant?.authorityMs ?? 0) * GROWTH_PART
   }
 
   /**
@@ -198,19 +200,19 @@ export class Trust {
    * no pings.
    */
   get stalledAt(): Instant | undefined {
-    if (this.promise === undefined || this.pingsInVain === 0) return undefined
-    return this.#inVainSince + this.promise.authorityMs * PATIENCE_PART
+    if (this.lastGrant === undefined || this.pingsWithoutRenewal === 0) return undefined
+    return this.#unrenewedSince + this.lastGrant.authorityMs * SUSPECT_PART
   }
 
   /**
    * Why the lease expired. The program is blamed if it sent no ping for most of the time since the last
    * successful one.
    */
-  whyOver(now: Instant, usualPauseMs: Millis): SessionEnd {
+  expiryReason(now: Instant, usualPauseMs: Millis): SessionEnd {
     // A session expires because its program sends nothing, so the program is to blame.
     if (this.end !== undefined && this.end.reason !== 'session-expired') return this.end
     if (this.#threat !== undefined) return { reason: 'authority-lost', detail: this.#threat }
-    const silentMs = Math.max(this.#confirmed.pauseMs, now - this.#askedAt)
+    const silentMs = Math.max(this.#confirmed.pauseMs, now - this.#pingSentAt)
     if (silentMs <= Math.max((now - this.#confirmed.at) / 2, 1.25 * usualPauseMs)) {
       return { reason: 'connection-lost', detail: 'the node did not confirm the session in time' }
     }

@@ -68,12 +68,15 @@ export type LastingOutput =
 export type LastingSession = Machine<LastingInput, LastingOutput>
 
 /** A session's inputs from its connections and its clock. */
-export type LineInput = Exclude<LastingInput, { readonly kind: 'call' | 'close' }>
+export type ConnectionInput = Exclude<LastingInput, { readonly kind: 'call' | 'close' }>
 /** A session's commands to its connections. */
-export type LineOutput = Extract<LastingOutput, { readonly kind: 'send' | 'hang-up' | 'dial' }>
-export type Put = (output: LineOutput) => void
+export type ConnectionOutput = Extract<
+  LastingOutput,
+  { readonly kind: 'send' | 'hang-up' | 'dial' }
+>
+export type Put = (output: ConnectionOutput) => void
 
-export interface MoverOptions extends Pick<LastingOptions, 'limits' | 'first'> {
+export interface FailoverOptions extends Pick<LastingOptions, 'limits' | 'first'> {
   /** Absent when the port makes the offer, and performs the failover itself. */
   readonly offer?: Offer | undefined
   /** True while the locks of other sessions would end with this one. It then looks for a node even without locks. */
@@ -83,16 +86,16 @@ export interface MoverOptions extends Pick<LastingOptions, 'limits' | 'first'> {
 }
 
 /** The state machine that owns a `FailoverManager`. */
-export interface Owner {
+export interface FailoverOwner {
   readonly put: Put
   /** Receives the ledger's outputs for the program. */
-  readonly tell: (output: SessionOutput) => void
+  readonly emit: (output: SessionOutput) => void
   readonly onQueued?: LedgerContext['onQueued']
   /** Receives a session event, and passes it to the ledger as soon as it may be delivered to the program. */
-  hear(event: SessionEvent, now: Instant): void
+  handleEvent(event: SessionEvent, now: Instant): void
   /** Many calls have been sent, so a ping is due. */
   ping(now: Instant): void
-  onNews?(news: StandInNews): void
+  onNews?(update: StandInNews): void
   /** No node can resume the session. The owner must end the failover manager. */
   onBroken(reason: string): void
 }

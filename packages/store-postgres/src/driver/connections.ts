@@ -4,7 +4,7 @@
  */
 import { EventEmitter, once } from 'node:events'
 import type { Settings } from '../settings.ts'
-import { greet, type Link, logIn, newLink } from './login.ts'
+import { type Link, logIn, newLink, probeServer } from './login.ts'
 import { type Statement, transact } from './transaction.ts'
 
 /**
@@ -33,10 +33,10 @@ export class Connections {
   readonly #settings: Settings
   /** Oldest first. */
   readonly #open = new Set<Connection>()
-  readonly #room = new EventEmitter()
+  readonly #capacity = new EventEmitter()
   #kept: Connection | undefined
   #busy: Connection | undefined
-  #turn: Promise<unknown> = Promise.resolve()
+  #queueTail: Promise<unknown> = Promise.resolve()
 
   constructor(settings: Settings) {
     this.#settings = settings
@@ -52,9 +52,9 @@ export class Connections {
     signal: AbortSignal,
     secret?: string,
   ): Promise<Row[]> {
-    const before = this.#turn
+    const before = this.#queueTail
     const rows = until(before, signal).then(() => this.#run(task, statements, signal, secret))
-    this.#turn = Promise.allSettled([before, rows]).then(() => undefined)
+    this.#queueTail = Promise.allSettled([before, rows]).then(() => undefined)
     return rows as Promise<Row[]>
   }
 
@@ -79,7 +79,7 @@ export class Connections {
     connection.task = task
     connection.askedMs = nowMs()
     const work = transact(connection.client, statements, task === 'write', secret)
-    const rows = await this.#attend(connection, work, signal)
+    const rows = await this.#awaitWork(connection, work, signal)
     const hasWritten = task === 'write' && rows.some((row) => Object(row).isWritten === true)
     for (const other of this.#open) {
       if (other !== connection && (hasWritten || !mayWait(other))) this.#drop(other)
@@ -93,7 +93,7 @@ export class Connections {
       // A call that waits keeps the process alive.
       const sockets = [...this.#open].map(({ socket }) => socket)
       for (const socket of sockets) socket.ref()
-      await once(this.#room, 'change', { signal }).catch(() => undefined)
+      await once(this.#capacity, 'change', { signal }).catch(() => undefined)
       for (const socket of sockets) socket.unref()
       signal.throwIfAborted()
     }
@@ -109,17 +109,17 @@ export class Connections {
     // Probe first, so that the last connection slot is not spent on a login that gets blackholed.
     if (this.#open.size > 0) {
       const { socket } = await newLink(this.#settings)
-      await until(greet(socket, this.#settings), signal).finally(() => socket.destroy())
+      await until(probeServer(socket, this.#settings), signal).finally(() => socket.destroy())
     }
     const link = await newLink(this.#settings)
     const connection: Connection = { ...link, bornMs: nowMs(), task: 'login', askedMs: 0 }
     this.#open.add(connection)
     link.client.on('end', () => this.#drop(connection))
-    await this.#attend(connection, logIn(link, this.#settings), signal)
+    await this.#awaitWork(connection, logIn(link, this.#settings), signal)
     return connection
   }
 
-  async #attend<Result>(
+  async #awaitWork<Result>(
     connection: Connection,
     work: Promise<Result>,
     signal: AbortSignal,
@@ -151,8 +151,8 @@ export class Connections {
       return
     }
     this.#kept = connection
-    rest(connection, leftMs, () => this.#end(connection))
-    this.#room.emit('change')
+    setIdleTimer(connection, leftMs, () => this.#end(connection))
+    this.#capacity.emit('change')
   }
 
   #end(connection: Connection): void {
@@ -173,7 +173,7 @@ export class Connections {
   }
 
   #linger(connection: Connection): void {
-    rest(connection, LOST_MS[connection.task], () => {
+    setIdleTimer(connection, LOST_MS[connection.task], () => {
       const [oldest] = this.#open
       if (connection !== oldest) this.#drop(connection)
     })
@@ -184,7 +184,7 @@ export class Connections {
     this.#open.delete(connection)
     connection.stopTimer?.()
     connection.socket.destroy()
-    this.#room.emit('change')
+    this.#capacity.emit('change')
   }
 }
 
@@ -204,7 +204,7 @@ function nowMs(): number {
  * Sets the single timer of an unused connection. Neither keeps the process alive, and fake timers do not
  * affect it.
  */
-function rest(connection: Connection, ms: number, then: () => void): void {
+function setIdleTimer(connection: Connection, ms: number, then: () => void): void {
   const timer = AbortSignal.timeout(ms)
   timer.addEventListener('abort', then)
   connection.stopTimer?.()

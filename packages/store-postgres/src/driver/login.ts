@@ -6,7 +6,7 @@ import { refuse } from '../faults.ts'
 import type { Settings } from '../settings.ts'
 
 /** Each PostgreSQL and each pooler answers this request for TLS with one byte, before any login. */
-const GREETING = Buffer.from('0000000804d2162f', 'hex')
+const SSL_REQUEST = Buffer.from('0000000804d2162f', 'hex')
 /** How a first answer begins: yes or no to TLS, an error, a message with its length, or a record of direct TLS. */
 // biome-ignore lint/suspicious/noControlCharactersInRegex: these are bytes of a protocol
 const FIRST_ANSWER = /^([SN]$|E|[RNv](\0|$)|[\x15\x16])/
@@ -55,10 +55,10 @@ function construct(Class: typeof Client, { pool, config }: Settings): Link | und
 }
 
 /** Connects a fresh socket, and resolves when the server responds or refuses. Starts no session. */
-export function greet(socket: Socket, { endpoint }: Settings): Promise<unknown> {
+export function probeServer(socket: Socket, { endpoint }: Settings): Promise<unknown> {
   return new Promise((resolve) => {
     socket.on('error', resolve).on('data', resolve).on('close', resolve)
-    socket.once('connect', () => socket.write(GREETING))
+    socket.once('connect', () => socket.write(SSL_REQUEST))
     if (typeof endpoint === 'string') socket.connect(endpoint)
     else socket.connect(...endpoint)
   })
@@ -79,8 +79,8 @@ export async function logIn({ client, socket }: Link, settings: Settings): Promi
   await runHooks(client, settings).catch((cause: unknown) => {
     // These SQLSTATE classes indicate an outage.
     if (socket.destroyed || /^(08|5)/.test(Object(cause).code)) throw cause
-    const sentence = `onConnect, verify or a connect listener of the pool fails (${cause}): mend it`
-    throw new StoreSetupError(sentence, { cause })
+    const message = `onConnect, verify or a connect listener of the pool fails (${cause}): mend it`
+    throw new StoreSetupError(message, { cause })
   })
 }
 

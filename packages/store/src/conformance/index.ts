@@ -21,7 +21,7 @@ type Open = () => Store
 const RIVALS = 6
 const fresh = (): string => randomBytes(16).toString('hex')
 const recordOf = (text = '{}'): StoredRecord => ({ stamp: fresh(), text })
-const patient = (): AbortSignal => AbortSignal.timeout(60_000)
+const longTimeout = (): AbortSignal => AbortSignal.timeout(60_000)
 
 /** Declares the tests of an adapter. Call it at the top of a test file. */
 export function describeStore(name: string, fixture: StoreFixture): void {
@@ -42,7 +42,7 @@ export function describeStore(name: string, fixture: StoreFixture): void {
 }
 
 /** The record of a new cluster, through one client. */
-interface Place {
+interface RecordHandle {
   readonly cluster: string
   swap(
     expected: StoredRecord | undefined,
@@ -53,14 +53,14 @@ interface Place {
   expectRecord(record: StoredRecord | undefined): Promise<void>
 }
 
-async function placeIn(store: Store, cluster: string = `kit-${fresh()}`): Promise<Place> {
-  await store.check(cluster, patient())
+async function handleIn(store: Store, cluster: string = `kit-${fresh()}`): Promise<RecordHandle> {
+  await store.check(cluster, longTimeout())
   return {
     cluster,
-    swap: (expected, next, signal = patient()) =>
+    swap: (expected, next, signal = longTimeout()) =>
       store.swap(cluster, expected?.stamp, next, signal),
     expectRecord: (record) =>
-      expect.poll(() => store.read(cluster, patient()), { timeout: 5_000 }).toEqual(record),
+      expect.poll(() => store.read(cluster, longTimeout()), { timeout: 5_000 }).toEqual(record),
   }
 }
 
@@ -68,23 +68,25 @@ function describeRivals(open: Open): void {
   // This test comes first, so that the clients race to make what is missing.
   test('of many clients that start at once, exactly one wins each swap', async () => {
     const cluster = `kit-${fresh()}`
-    const places = await Promise.all(Array.from({ length: RIVALS }, () => placeIn(open(), cluster)))
+    const handles = await Promise.all(
+      Array.from({ length: RIVALS }, () => handleIn(open(), cluster)),
+    )
     let record: StoredRecord | undefined
     for (let round = 0; round < 10; round += 1) {
-      const records = places.map((_, at) => recordOf(`[${round},${at}]`))
+      const records = handles.map((_, at) => recordOf(`[${round},${at}]`))
       const won = await Promise.all(
-        places.map((place, at) => place.swap(record, records[at] as StoredRecord)),
+        handles.map((handle, at) => handle.swap(record, records[at] as StoredRecord)),
       )
       expect(won.filter(Boolean)).toHaveLength(1)
       record = records[won.indexOf(true)]
-      await places[0]?.expectRecord(record)
+      await handles[0]?.expectRecord(record)
     }
   })
 
   test('one client takes calls that overlap', async () => {
-    const place = await placeIn(open())
+    const handle = await handleIn(open())
     const won = await Promise.all(
-      Array.from({ length: RIVALS }, () => place.swap(undefined, recordOf())),
+      Array.from({ length: RIVALS }, () => handle.swap(undefined, recordOf())),
     )
     expect(won.filter(Boolean)).toHaveLength(1)
   })
@@ -92,92 +94,92 @@ function describeRivals(open: Open): void {
 
 function describeSwaps(open: Open): void {
   test('a swap that expects a stamp makes no record', async () => {
-    const place = await placeIn(open())
-    expect(await place.swap(recordOf(), recordOf())).toBe(false)
-    await place.expectRecord(undefined)
+    const handle = await handleIn(open())
+    expect(await handle.swap(recordOf(), recordOf())).toBe(false)
+    await handle.expectRecord(undefined)
   })
 
   test('only the present stamp replaces a record', async () => {
-    const place = await placeIn(open())
+    const handle = await handleIn(open())
     const [first, second] = [recordOf('1'), recordOf('2')]
-    expect(await place.swap(undefined, first)).toBe(true)
-    expect(await place.swap(first, second)).toBe(true)
+    expect(await handle.swap(undefined, first)).toBe(true)
+    expect(await handle.swap(first, second)).toBe(true)
     for (const wrong of [undefined, first, { ...second, stamp: second.stamp.slice(0, -1) }]) {
-      expect(await place.swap(wrong, recordOf('3'))).toBe(false)
+      expect(await handle.swap(wrong, recordOf('3'))).toBe(false)
     }
-    await place.expectRecord(second)
+    await handle.expectRecord(second)
   })
 
   test('the stamp and the text change together, whichever client wrote last', async () => {
-    const one = await placeIn(open())
-    const other = await placeIn(open(), one.cluster)
+    const one = await handleIn(open())
+    const other = await handleIn(open(), one.cluster)
     let record: StoredRecord | undefined
-    for (const [place, text] of [
+    for (const [handle, text] of [
       [one, '1'],
       [one, '1'],
       [other, '2'],
       [one, '1'],
     ] as const) {
       const next = recordOf(text)
-      expect(await place.swap(record, next)).toBe(true)
+      expect(await handle.swap(record, next)).toBe(true)
       record = next
-      await place.expectRecord(record)
+      await handle.expectRecord(record)
     }
   })
 
   test('a long text with any characters comes back unchanged', async () => {
-    const place = await placeIn(open())
+    const handle = await handleIn(open())
     const record = recordOf(JSON.stringify({ z: `'"\\;$1 ? % \0 é 鍵 🔒`.repeat(8_000), a: 1.0 }))
-    expect(await place.swap(undefined, record)).toBe(true)
-    await place.expectRecord(record)
+    expect(await handle.swap(undefined, record)).toBe(true)
+    await handle.expectRecord(record)
   })
 
   test('clusters with similar names have records of their own', async () => {
     const [store, stem] = [open(), `kit-${fresh()}`]
-    const places = await Promise.all(
-      ['', 'a', 'A', '.a', '_'].map((end) => placeIn(store, stem + end)),
+    const handles = await Promise.all(
+      ['', 'a', 'A', '.a', '_'].map((end) => handleIn(store, stem + end)),
     )
-    const pairs = places.map((place) => [place, recordOf()] as const)
-    for (const [place, record] of pairs) expect(await place.swap(undefined, record)).toBe(true)
-    for (const [place, record] of pairs) await place.expectRecord(record)
+    const pairs = handles.map((handle) => [handle, recordOf()] as const)
+    for (const [handle, record] of pairs) expect(await handle.swap(undefined, record)).toBe(true)
+    for (const [handle, record] of pairs) await handle.expectRecord(record)
   })
 }
 
 function describeTimeline(open: Open): void {
   test('all clients see one timeline, and a swap for another one writes nothing', async (context) => {
     const [store, other] = [open(), open()]
-    const place = await placeIn(store)
-    await placeIn(other, place.cluster)
-    const id = (await store.timeline?.(patient()))?.id
+    const handle = await handleIn(store)
+    await handleIn(other, handle.cluster)
+    const id = (await store.timeline?.(longTimeout()))?.id
     if (id === undefined) return context.skip()
     expect(id.length).toBeLessThanOrEqual(128)
     let record: StoredRecord | undefined
     for (const next of [recordOf('1'), recordOf('2')]) {
-      expect(await place.swap(record, { ...recordOf(), timeline: fresh() })).toBe(false)
-      expect(await place.swap(record, { ...next, timeline: id })).toBe(true)
+      expect(await handle.swap(record, { ...recordOf(), timeline: fresh() })).toBe(false)
+      expect(await handle.swap(record, { ...next, timeline: id })).toBe(true)
       record = next
     }
-    expect((await other.timeline?.(patient()))?.id).toBe(id)
+    expect((await other.timeline?.(longTimeout()))?.id).toBe(id)
   })
 }
 
 function describeCalls(open: Open, { password }: StoreFixture): void {
   test('a check keeps the record, and a client works again after its close', async () => {
     const store = open()
-    const place = await placeIn(store)
+    const handle = await handleIn(store)
     const record = recordOf()
-    await place.swap(undefined, record)
+    await handle.swap(undefined, record)
     await store.close()
-    await store.check(place.cluster, patient())
-    await place.expectRecord(record)
+    await store.check(handle.cluster, longTimeout())
+    await handle.expectRecord(record)
   })
 
   test('a call with an aborted signal rejects, and writes nothing', async () => {
     const store = open()
-    const place = await placeIn(store)
-    await expect(place.swap(undefined, recordOf(), AbortSignal.abort())).rejects.toThrow()
-    await expect(store.read(place.cluster, AbortSignal.abort())).rejects.toThrow()
-    expect(await place.swap(undefined, recordOf())).toBe(true)
+    const handle = await handleIn(store)
+    await expect(handle.swap(undefined, recordOf(), AbortSignal.abort())).rejects.toThrow()
+    await expect(store.read(handle.cluster, AbortSignal.abort())).rejects.toThrow()
+    expect(await handle.swap(undefined, recordOf())).toBe(true)
   })
 
   test('the description names the store, and no password', () => {
@@ -189,25 +191,25 @@ function describeCalls(open: Open, { password }: StoreFixture): void {
 
 function describeFaults(open: Open, { crash, freeze }: StoreFixture): void {
   test.runIf(crash)('a write survives a crash, and the client finds the store again', async () => {
-    const place = await placeIn(open())
+    const handle = await handleIn(open())
     const record = recordOf()
-    expect(await place.swap(undefined, record)).toBe(true)
+    expect(await handle.swap(undefined, record)).toBe(true)
     await crash?.()
-    await place.expectRecord(record)
+    await handle.expectRecord(record)
   })
 
   test.runIf(freeze)(
     'a swap without an answer rejects at its signal, and blocks no later call',
     async () => {
-      const place = await placeIn(open())
-      const other = await placeIn(open())
+      const handle = await handleIn(open())
+      const other = await handleIn(open())
       const thaw = await freeze?.()
       try {
-        await expect(place.swap(undefined, recordOf(), AbortSignal.timeout(200))).rejects.toThrow()
+        await expect(handle.swap(undefined, recordOf(), AbortSignal.timeout(200))).rejects.toThrow()
       } finally {
         await thaw?.()
       }
-      expect(await place.swap(recordOf(), recordOf())).toBe(false)
+      expect(await handle.swap(recordOf(), recordOf())).toBe(false)
       expect(await other.swap(undefined, recordOf())).toBe(true)
     },
   )

@@ -24,7 +24,7 @@ import { join } from 'node:path'
 import type { Nearby, ProcessId } from '@holdfast/membership'
 import { readSmallFile } from '../internal.ts'
 
-interface Mark extends ProcessId {
+interface ProcessMarker extends ProcessId {
   /** The boot and PID namespace in which `pid` is valid. */
   readonly space: string
   readonly pid: number
@@ -49,24 +49,24 @@ const GROUP_AND_OTHERS = 0o077
  * The marker files of one cluster in one store. Calls are synchronous, so a marker is written before the
  * action that depends on it.
  */
-export class Marks {
+export class ProcessMarkers {
   readonly #top = join(tmpdir(), process.geteuid ? `holdfast-${process.geteuid()}` : 'holdfast')
-  readonly #folder: string
-  readonly #space = spaceOfIds()
-  #own: Mark | undefined
+  readonly #directory: string
+  readonly #space = pidNamespace()
+  #own: ProcessMarker | undefined
   #hadClients: boolean
 
   /** `key` names the cluster and its store. */
   constructor(key: string, hadClients: boolean) {
     const hash = createHash('sha256').update(key).digest('hex').slice(0, 32)
-    this.#folder = join(this.#top, `${hash}.members`)
+    this.#directory = join(this.#top, `${hash}.members`)
     this.#hadClients = hadClients
   }
 
   /** Writes this process's marker. Never throws. */
   note(
     { node, incarnation }: ProcessId,
-    { era, clusterId }: Pick<Mark, 'era' | 'clusterId'>,
+    { era, clusterId }: Pick<ProcessMarker, 'era' | 'clusterId'>,
     wrote?: Write,
   ): void {
     const [space, own] = [this.#space, this.#own]
@@ -75,7 +75,7 @@ export class Marks {
     if (isSame && own.era >= era && wrote === undefined) return
     try {
       if (!isSame) this.#withdraw()
-      const mark = {
+      const marker = {
         node,
         incarnation,
         clusterId,
@@ -83,7 +83,7 @@ export class Marks {
         pid: process.pid,
         hadClients: this.#hadClients,
       }
-      this.#write({ ...mark, era: Math.max(era, this.#own?.era ?? 0), ...(wrote && { wrote }) })
+      this.#write({ ...marker, era: Math.max(era, this.#own?.era ?? 0), ...(wrote && { wrote }) })
     } catch {
       // The next request tries it again.
     }
@@ -96,45 +96,48 @@ export class Marks {
   noteClient(): boolean {
     this.#hadClients = true
     const own = this.#own
-    if (own?.hadClients === false) quietly(() => this.#write({ ...own, hadClients: true }))
+    if (own?.hadClients === false) ignoringErrors(() => this.#write({ ...own, hadClients: true }))
     // On a full disk the write fails, but the marker can still be deleted.
-    if (this.#own?.hadClients === false) quietly(() => this.#withdraw())
+    if (this.#own?.hadClients === false) ignoringErrors(() => this.#withdraw())
     return this.#own?.hadClients !== false
   }
 
   /** Reads the markers, and removes obsolete ones. The arguments come from the record. Never throws. */
   read(named: readonly ProcessId[], stamp?: string, clusterId?: string): Nearby {
-    const marks = this.#all()
-    const isNamed = (mark: Mark): boolean =>
-      named.some(({ incarnation }) => incarnation === mark.incarnation)
-    const isDead = (mark: Mark): boolean => mark.space === this.#space && hasEnded(mark.pid)
+    const markers = this.#all()
+    const isNamed = (marker: ProcessMarker): boolean =>
+      named.some(({ incarnation }) => incarnation === marker.incarnation)
+    const isDead = (marker: ProcessMarker): boolean =>
+      marker.space === this.#space && hasEnded(marker.pid)
     const ownEra = this.#own?.era ?? 0
-    for (const mark of marks) {
-      const isOld = !isNamed(mark) && mark.era < ownEra
-      if (isOld && (mark.space !== this.#space || isDead(mark)))
-        quietly(() => rmSync(join(this.#folder, mark.incarnation)))
+    for (const marker of markers) {
+      const isOld = !isNamed(marker) && marker.era < ownEra
+      if (isOld && (marker.space !== this.#space || isDead(marker)))
+        ignoringErrors(() => rmSync(join(this.#directory, marker.incarnation)))
     }
     // The system cleans its temporary directory from time to time.
-    if (!marks.some(({ incarnation }) => incarnation === this.#own?.incarnation))
-      quietly(() => this.#own && this.#write(this.#own))
+    if (!markers.some(({ incarnation }) => incarnation === this.#own?.incarnation))
+      ignoringErrors(() => this.#own && this.#write(this.#own))
     // Read again: the process may have got its first client between the first read of its marker and its
     // death.
-    const dead = marks
-      .filter((mark) => isNamed(mark) && isDead(mark))
-      .flatMap(({ incarnation }) => this.#markOf(incarnation) ?? [])
-    const wrote = marks.find(
+    const dead = markers
+      .filter((marker) => isNamed(marker) && isDead(marker))
+      .flatMap(({ incarnation }) => this.#markerOf(incarnation) ?? [])
+    const wrote = markers.find(
       (one) => one.space === this.#space && one.wrote?.stamp === stamp,
     )?.wrote
     const ageMs = 1_000 * (uptime() - (wrote?.uptime ?? Number.NaN))
-    const hasOtherCluster = marks.some(
-      (mark) =>
-        (mark.clusterId ?? clusterId) !== clusterId && mark.space === this.#space && !isDead(mark),
+    const hasOtherCluster = markers.some(
+      (marker) =>
+        (marker.clusterId ?? clusterId) !== clusterId &&
+        marker.space === this.#space &&
+        !isDead(marker),
     )
     return {
       ...(hasOtherCluster && { hasOtherCluster }),
       ...(ageMs >= 0 && { ageMs }),
       dead: dead.map(({ node, incarnation, hadClients }) => ({ node, incarnation, hadClients })),
-      era: Math.max(0, ...marks.map(({ era }) => era)),
+      era: Math.max(0, ...markers.map(({ era }) => era)),
     }
   }
 
@@ -142,36 +145,38 @@ export class Marks {
   close(): void {
     const own = this.#own
     if (own?.wrote !== undefined) {
-      quietly(() => this.#write({ ...own, clusterId: undefined }))
+      ignoringErrors(() => this.#write({ ...own, clusterId: undefined }))
       return
     }
-    quietly(() => this.#withdraw())
-    quietly(() => rmdirSync(this.#folder))
+    ignoringErrors(() => this.#withdraw())
+    ignoringErrors(() => rmdirSync(this.#directory))
   }
 
-  #all(): readonly Mark[] {
-    const names = quietly(() => (this.#isPrivate() ? readdirSync(this.#folder) : [])) ?? []
-    return names.flatMap((name) => this.#markOf(name) ?? [])
+  #all(): readonly ProcessMarker[] {
+    const names =
+      ignoringErrors(() => (this.#isPrivate() ? readdirSync(this.#directory) : [])) ?? []
+    return names.flatMap((name) => this.#markerOf(name) ?? [])
   }
 
-  #markOf(name: string): Mark | undefined {
-    const mark: unknown = quietly(() =>
-      JSON.parse(String(readSmallFile(join(this.#folder, name), true))),
+  #markerOf(name: string): ProcessMarker | undefined {
+    const marker: unknown = ignoringErrors(() =>
+      JSON.parse(String(readSmallFile(join(this.#directory, name), true))),
     )
-    return isMark(mark) && mark.incarnation === name ? mark : undefined
+    return isMarker(marker) && marker.incarnation === name ? marker : undefined
   }
 
-  #write(mark: Mark): void {
-    mkdirSync(this.#folder, { recursive: true, mode: 0o700 })
+  #write(marker: ProcessMarker): void {
+    mkdirSync(this.#directory, { recursive: true, mode: 0o700 })
     if (!this.#isPrivate()) throw new Error(`${this.#top} is not of this user alone`)
-    const path = join(this.#folder, mark.incarnation)
-    writeFileSync(`${path}.draft`, JSON.stringify(mark), { mode: 0o600 })
+    const path = join(this.#directory, marker.incarnation)
+    writeFileSync(`${path}.draft`, JSON.stringify(marker), { mode: 0o600 })
     renameSync(`${path}.draft`, path)
-    this.#own = mark
+    this.#own = marker
   }
 
   #withdraw(): void {
-    if (this.#own !== undefined) rmSync(join(this.#folder, this.#own.incarnation), { force: true })
+    if (this.#own !== undefined)
+      rmSync(join(this.#directory, this.#own.incarnation), { force: true })
     this.#own = undefined
   }
 
@@ -184,18 +189,18 @@ export class Marks {
   }
 }
 
-function isMark(value: unknown): value is Mark {
-  const { node, space, pid, era, hadClients } = Object(value) as Partial<Mark>
-  const areTexts = typeof node === 'string' && typeof space === 'string'
-  return areTexts && [pid, era].every(Number.isSafeInteger) && typeof hadClients === 'boolean'
+function isMarker(value: unknown): value is ProcessMarker {
+  const { node, space, pid, era, hadClients } = Object(value) as Partial<ProcessMarker>
+  const areStrings = typeof node === 'string' && typeof space === 'string'
+  return areStrings && [pid, era].every(Number.isSafeInteger) && typeof hadClients === 'boolean'
 }
 
 /**
  * Containers share a kernel and may share a directory, but each has its own PIDs. macOS and Windows have a
  * single namespace.
  */
-function spaceOfIds(): string | undefined {
-  return quietly(() => {
+function pidNamespace(): string | undefined {
+  return ignoringErrors(() => {
     if (process.platform === 'darwin' || process.platform === 'win32') return hostname()
     const boot = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim()
     return `${boot} ${readlinkSync('/proc/self/ns/pid')}`
@@ -212,7 +217,7 @@ function hasEnded(pid: number): boolean {
   }
 }
 
-function quietly<Result>(action: () => Result): Result | undefined {
+function ignoringErrors<Result>(action: () => Result): Result | undefined {
   try {
     return action()
   } catch {

@@ -26,10 +26,12 @@ export function isWildcard(host: string): boolean {
 export async function reachableHost(store: Store, given: string | undefined): Promise<string> {
   if (given !== undefined && !isWildcard(given)) return given
   const toward =
-    store.host === undefined ? LOOPBACK : await addressToward(store.host).catch(firstOuterAddress)
+    store.host === undefined
+      ? LOOPBACK
+      : await addressToward(store.host).catch(firstExternalAddress)
   const isLocal = toward.startsWith('127.') || toward === '::1'
   if (!isLocal) return toward
-  return given === undefined ? LOOPBACK : firstOuterAddress()
+  return given === undefined ? LOOPBACK : firstExternalAddress()
 }
 
 /** A connected UDP socket shows which address the system would send from. It sends nothing. */
@@ -45,7 +47,7 @@ async function addressToward(host: string): Promise<string> {
   }
 }
 
-function firstOuterAddress(): string {
+function firstExternalAddress(): string {
   const all = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? [])
   const outer = all.filter(({ internal, scopeid }) => !internal && !scopeid)
   return (outer.find(({ family }) => family === 'IPv4') ?? outer[0])?.address ?? LOOPBACK

@@ -2,7 +2,7 @@ import { uptime } from 'node:os'
 import type { Nearby, RegisterAnswer, RegisterRequest, SharedRecord } from '@holdfast/membership'
 import { sharedRecordRefusal } from '@holdfast/membership/internal'
 import { type Store, type StoredRecord, StoreSetupError } from '../store.ts'
-import { Marks } from './marks.ts'
+import { ProcessMarkers } from './marks.ts'
 import { Secrets } from './secrets.ts'
 import { TimelineGuard } from './timeline-guard.ts'
 
@@ -39,7 +39,7 @@ export interface RegisterOptions {
 }
 
 /** The timeout for the first check and read of the store, in ms. */
-const FIRST_LOOK_MS = 5_000
+const FIRST_READ_TIMEOUT_MS = 5_000
 const REASON_LENGTH_MAX = 400
 
 /**
@@ -53,7 +53,9 @@ export async function openRegister(
 ): Promise<HostRegister> {
   const register = new StoreRegister(store, cluster, options)
   try {
-    const refusal = sharedRecordRefusal(recordIn(await register.ask({ withinMs: FIRST_LOOK_MS })))
+    const refusal = sharedRecordRefusal(
+      recordIn(await register.ask({ withinMs: FIRST_READ_TIMEOUT_MS })),
+    )
     if (refusal !== undefined) throw new StoreSetupError(refusal)
   } catch (cause) {
     if (!StoreSetupError.is(cause)) return register
@@ -76,7 +78,7 @@ class StoreRegister implements HostRegister {
   readonly #cluster: string
   readonly #closed = new AbortController()
   readonly #secrets = new Secrets()
-  readonly #marks: Marks
+  readonly #markers: ProcessMarkers
   readonly #guard = new TimelineGuard()
   /** The stamp of another cluster's record that this process has found as a member. It outlasts a restart of the node. */
   #rival: string | undefined
@@ -91,13 +93,16 @@ class StoreRegister implements HostRegister {
     this.#onPlace = onPlace
     this.#store = store
     this.#cluster = cluster
-    this.#marks = new Marks(JSON.stringify([store.description, cluster]), !startsWithoutClients)
+    this.#markers = new ProcessMarkers(
+      JSON.stringify([store.description, cluster]),
+      !startsWithoutClients,
+    )
   }
 
   readonly secret = (): string => this.#secrets.present
 
   noteClient(): boolean {
-    return this.#marks.noteClient()
+    return this.#markers.noteClient()
   }
 
   noteLoopback(): void {
@@ -109,7 +114,7 @@ class StoreRegister implements HostRegister {
     const { by, seat, swap } = request
     try {
       this.#closed.signal.throwIfAborted()
-      if (by !== undefined) this.#marks.note(by, seat ?? { era: 0 })
+      if (by !== undefined) this.#markers.note(by, seat ?? { era: 0 })
       if (seat !== undefined) this.#secrets.choose(seat.clusterId)
       const began = uptime()
       const outcome = await this.ask(request)
@@ -118,7 +123,7 @@ class StoreRegister implements HostRegister {
       if (written !== undefined) {
         const wrote = this.#isOnLoopback ? undefined : { stamp: written.stamp, uptime: began }
         const { founded, epoch, clusterId } = written.view
-        this.#marks.note(by, { era: founded + epoch, clusterId }, wrote)
+        this.#markers.note(by, { era: founded + epoch, clusterId }, wrote)
       }
       const nearby = this.#nearby(written ?? validRecord(recordIn(outcome)))
       return { ...head, ...outcome, nearby }
@@ -130,11 +135,15 @@ class StoreRegister implements HostRegister {
 
   #nearby(record: SharedRecord | undefined): Nearby {
     const { members = [], ghosts = [] } = record?.view ?? {}
-    const nearby = this.#marks.read([...members, ...ghosts], record?.stamp, record?.view.clusterId)
+    const nearby = this.#markers.read(
+      [...members, ...ghosts],
+      record?.stamp,
+      record?.view.clusterId,
+    )
     return this.#isOnLoopback ? { ...nearby, ageMs: 0 } : nearby
   }
 
-  #place(): string {
+  #location(): string {
     return this.#store.place?.() ?? this.#store.description
   }
 
@@ -167,7 +176,7 @@ class StoreRegister implements HostRegister {
 
   #found(stored: StoredRecord | undefined, seat: RegisterRequest['seat']): Outcome {
     if (stored === undefined) return { outcome: 'found', record: undefined }
-    const { secret, place = this.#place(), ...content } = parse(stored.text)
+    const { secret, place = this.#location(), ...content } = parse(stored.text)
     const record = { ...content, stamp: stored.stamp }
     const clusterId = validRecord(record)?.view.clusterId
     if (seat === undefined && clusterId !== undefined) this.#secrets.adopt(clusterId, secret)
@@ -175,7 +184,7 @@ class StoreRegister implements HostRegister {
     return {
       outcome: 'found',
       record,
-      ...(place !== this.#place() && { isForeign: true }),
+      ...(place !== this.#location() && { isForeign: true }),
       ...(stored.stamp === this.#rival && { isRival: true }),
     }
   }
@@ -183,7 +192,7 @@ class StoreRegister implements HostRegister {
   async #check(signal: AbortSignal): Promise<void> {
     await this.#store.check(this.#cluster, signal)
     this.#isChecked = true
-    this.#onPlace?.(this.#place())
+    this.#onPlace?.(this.#location())
     this.#onPlace = undefined
   }
 
@@ -196,7 +205,7 @@ class StoreRegister implements HostRegister {
     if (condition === undefined) return false
     const { stamp, ...content } = next
     const secret = this.#secrets.of(next.view.clusterId)
-    const text = JSON.stringify({ ...content, secret, place: this.#place() })
+    const text = JSON.stringify({ ...content, secret, place: this.#location() })
     const isSwapped = await this.#store.swap(
       this.#cluster,
       expected,
@@ -211,7 +220,7 @@ class StoreRegister implements HostRegister {
 
   async close(): Promise<void> {
     this.#closed.abort()
-    this.#marks.close()
+    this.#markers.close()
     await this.#store.close()
   }
 }

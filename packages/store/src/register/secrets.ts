@@ -12,13 +12,13 @@ const SECRETS_MAX = 8
  */
 export class Secrets {
   /** The secret of this member's cluster, or else that of the last record. */
-  present: string = draw()
+  present: string = generateSecret()
   /** Ordered from least to most recently used. */
   readonly #byCluster = new Map<string, string>()
 
   /** The secret for a record of that cluster. Generates one for a new id, which happens only at bootstrap. */
   of(clusterId: string): string {
-    return this.#keep(clusterId, this.#byCluster.get(clusterId) ?? draw())
+    return this.#keep(clusterId, this.#byCluster.get(clusterId) ?? generateSecret())
   }
 
   /** Call this when this process is a member of that cluster, or has written its record. */
@@ -41,6 +41,6 @@ export class Secrets {
   }
 }
 
-function draw(): string {
+function generateSecret(): string {
   return randomBytes(32).toString('base64url')
 }

@@ -11,23 +11,23 @@ type Report = Omit<StoreTimeline, 'id'> & { readonly timeline?: string | undefin
  */
 export class TimelineGuard {
   /** Absent for a store that tracks no timeline. Without an id: a standby, whose next timeline has not begun. */
-  #present: StoreTimeline | undefined
+  #current: StoreTimeline | undefined
   #lastPrimary: string | undefined
 
   /** Call this with the timeline that the store has named after a read. */
-  note(present: StoreTimeline | undefined, record: SharedRecord | undefined): Report {
-    const { id, ...rest } = present ?? {}
+  note(current: StoreTimeline | undefined, record: SharedRecord | undefined): Report {
+    const { id, ...rest } = current ?? {}
     const isUntracked = id === undefined && rest.warning !== undefined
-    this.#present = isUntracked ? undefined : present
-    if (this.#present === undefined) return rest
+    this.#current = isUntracked ? undefined : current
+    if (this.#current === undefined) return rest
     if (id !== undefined) this.#lastPrimary = shorten(id)
     return { ...rest, timeline: this.#lastPrimary ?? record?.view.store?.timeline }
   }
 
   /** The condition for a compare-and-swap. `undefined` when the state machine must read again first. */
   conditionFor(known: string | undefined): Pick<StoredRecord, 'timeline'> | undefined {
-    if (this.#present === undefined) return {}
-    const { id } = this.#present
+    if (this.#current === undefined) return {}
+    const { id } = this.#current
     return id !== undefined && this.#lastPrimary === known ? { timeline: id } : undefined
   }
 }

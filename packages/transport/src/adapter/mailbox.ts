@@ -45,10 +45,10 @@ export function createMailbox(keptBytesMax: number): Mailbox {
   let flushing = false
   let closed = false
 
-  const tellWritable = (): void => (receiver?.onWritable ?? receiver?.onDrain)?.call(receiver)
+  const notifyWritable = (): void => (receiver?.onWritable ?? receiver?.onDrain)?.call(receiver)
   const deliver = (event: Queued): void => {
     if (event.kind === 'frame') receiver?.onFrame(event.frame)
-    else if (event.kind === 'writable') tellWritable()
+    else if (event.kind === 'writable') notifyWritable()
     else receiver?.onClose(event.reason)
   }
   const isLive = (): boolean => receiver !== undefined && !paused && !flushing
@@ -68,7 +68,7 @@ export function createMailbox(keptBytesMax: number): Mailbox {
   }
   const writable = (): void => {
     if (closed) return
-    if (paused && receiver !== undefined) tellWritable()
+    if (paused && receiver !== undefined) notifyWritable()
     else post({ kind: 'writable' })
   }
 

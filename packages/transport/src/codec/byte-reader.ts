@@ -78,8 +78,8 @@ export class ByteReader {
   }
 
   /** Reads an enum value, encoded as its index in the list. */
-  oneOf<Word>(words: readonly Word[]): Word {
-    return words[this.uint(words.length - 1)] as Word
+  oneOf<Word>(choices: readonly Word[]): Word {
+    return choices[this.uint(choices.length - 1)] as Word
   }
 
   /**

@@ -52,7 +52,7 @@ export class ByteWriter {
 
   /** Writes a number from 0 to 255. */
   byte(value: number): void {
-    this.#makeRoom(1)
+    this.#ensureCapacity(1)
     this.#block[this.#at] = value
     this.#at += 1
   }
@@ -66,7 +66,7 @@ export class ByteWriter {
       this.refused = true
       return
     }
-    this.#makeRoom(VALUE_BYTES_MAX)
+    this.#ensureCapacity(VALUE_BYTES_MAX)
     const block = this.#block
     let at = this.#at
     let rest = value
@@ -80,8 +80,8 @@ export class ByteWriter {
   }
 
   /** Writes an enum value as its index in the list, a `uint`. Both sides must use the same list order. */
-  oneOf<Word>(words: readonly Word[], word: Word): void {
-    this.uint(words.indexOf(word))
+  oneOf<Word>(choices: readonly Word[], choice: Word): void {
+    this.uint(choices.indexOf(choice))
   }
 
   /** Writes up to four flags, the first in the lowest bit of a byte. */
@@ -111,7 +111,7 @@ export class ByteWriter {
     }
     const { length } = text
     this.uint(length)
-    this.#makeRoom(length)
+    this.#ensureCapacity(length)
     const block = this.#block
     const at = this.#at
     for (let index = 0; index < length; index += 1) {
@@ -125,20 +125,20 @@ export class ByteWriter {
   /** Writes the number of bytes, and the bytes. */
   bytes(value: Uint8Array): void {
     this.uint(value.length)
-    this.#makeRoom(value.length)
+    this.#ensureCapacity(value.length)
     this.#block.set(value, this.#at)
     this.#at += value.length
   }
 
   #eight(): void {
-    this.#makeRoom(8)
+    this.#ensureCapacity(8)
     for (let index = 0; index < 8; index += 1) {
       this.#block[this.#at + index] = eightBytes[index] as number
     }
     this.#at += 8
   }
 
-  #makeRoom(more: number): void {
+  #ensureCapacity(more: number): void {
     if (this.#at + more > this.#block.length) this.#moveToNextBlock(more)
   }
 

@@ -4,7 +4,7 @@ import { Decoder, Encoder, type ExtensionCodecType } from '@msgpack/msgpack'
 import type { ByteReader } from './byte-reader.ts'
 import type { ByteWriter } from './byte-writer.ts'
 import { type CodecLimits, codecLimits } from './limits.ts'
-import { readable } from './readable.ts'
+import { sanitize } from './readable.ts'
 import { createScanner, type RefusedReason } from './scan.ts'
 
 /** The value of a frame, or the reason why the frame was refused. */
@@ -95,7 +95,7 @@ export function createCodec(options: { readonly limits?: Partial<CodecLimits> } 
 /** Returns bytes that belong to the encoder, and are valid until its next use. */
 function encodeShared(encoder: Encoder, value: unknown, { depthMax }: CodecLimits): Uint8Array {
   try {
-    return encoder.encodeSharedRef(readable(value, depthMax))
+    return encoder.encodeSharedRef(sanitize(value, depthMax))
   } catch (cause) {
     throw new InvariantViolation(`only plain values are encoded: ${messageOf(cause)}`, { cause })
   }

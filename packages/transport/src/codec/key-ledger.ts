@@ -4,13 +4,13 @@ import type { CodecLimits } from './limits.ts'
  * Finds repeated keys without creating strings. It has one row for each open map, with the keys of that map so
  * far. It compares hashes first, and then the bytes.
  */
-export interface KeyLedger {
+export interface DuplicateKeyDetector {
   open(level: number): void
   /** Adds a key to the map that is open at `level`. `false` when the map has the key already. */
   add(level: number, bytes: Uint8Array, start: number, end: number): boolean
 }
 
-export function createKeyLedger(limits: CodecLimits): KeyLedger {
+export function createDuplicateKeyDetector(limits: CodecLimits): DuplicateKeyDetector {
   const size = limits.depthMax * limits.mapMax
   const hashes = new Int32Array(size)
   const starts = new Uint32Array(size)

@@ -10,36 +10,36 @@ const [BIGINT_MIN, BIGINT_MAX] = [-(2n ** 63n), 2n ** 64n - 1n]
  * The value itself, or a copy with U+FFFD in place of each lone surrogate and leading byte order mark. A
  * message gets those by quoting a name or being truncated. Throws `RangeError` for a bigint beyond 64 bits.
  */
-export function readable(value: unknown, depthLeft: number): unknown {
-  if (typeof value === 'string') return readableText(value)
+export function sanitize(value: unknown, depthLeft: number): unknown {
+  if (typeof value === 'string') return sanitizeString(value)
   if (typeof value === 'bigint' && (value < BIGINT_MIN || value > BIGINT_MAX)) {
     throw new RangeError(`${value} does not fit into 64 bits`)
   }
   // The library refuses what is too deep.
   if (typeof value !== 'object' || value === null || depthLeft === 0) return value
-  if (Array.isArray(value)) return readableList(value, depthLeft - 1)
-  return ArrayBuffer.isView(value) ? value : readableFields(value, depthLeft - 1)
+  if (Array.isArray(value)) return sanitizeList(value, depthLeft - 1)
+  return ArrayBuffer.isView(value) ? value : sanitizeFields(value, depthLeft - 1)
 }
 
-function readableText(text: string): string {
+function sanitizeString(text: string): string {
   const whole = text.isWellFormed() ? text : text.toWellFormed()
   return whole.charCodeAt(0) === BYTE_ORDER_MARK ? `\ufffd${whole.slice(1)}` : whole
 }
 
-function readableList(list: readonly unknown[], depthLeft: number): readonly unknown[] {
+function sanitizeList(list: readonly unknown[], depthLeft: number): readonly unknown[] {
   let result = list
   for (let at = 0; at < list.length; at += 1) {
-    const item = readable(list[at], depthLeft)
+    const item = sanitize(list[at], depthLeft)
     if (item !== list[at]) result = result.with(at, item)
   }
   return result
 }
 
-function readableFields(fields: object, depthLeft: number): object {
+function sanitizeFields(fields: object, depthLeft: number): object {
   let result = fields
   for (const key in fields) {
     const given: unknown = fields[key as keyof object]
-    const field = readable(given, depthLeft)
+    const field = sanitize(given, depthLeft)
     if (field !== given) result = { ...result, [key]: field }
   }
   return result

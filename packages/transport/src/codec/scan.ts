@@ -1,5 +1,5 @@
 import { createHeadTables, KIND } from './head-byte.ts'
-import { createKeyLedger, type KeyLedger } from './key-ledger.ts'
+import { createDuplicateKeyDetector, type DuplicateKeyDetector } from './key-ledger.ts'
 import type { CodecLimits } from './limits.ts'
 import { isUtf8 } from './utf8.ts'
 
@@ -48,7 +48,7 @@ const HEAD = createHeadTables()
 
 class Scanner {
   readonly #limits: CodecLimits
-  readonly #keys: KeyLedger
+  readonly #keys: DuplicateKeyDetector
   readonly #forbidden: readonly Uint8Array[]
   readonly #view = new DataView(new ArrayBuffer(8))
   /** How many values each open level still expects. Keys and values of a map count alike. */
@@ -61,7 +61,7 @@ class Scanner {
 
   constructor(limits: CodecLimits) {
     this.#limits = limits
-    this.#keys = createKeyLedger(limits)
+    this.#keys = createDuplicateKeyDetector(limits)
     this.#left = new Uint32Array(limits.depthMax)
     this.#isMap = new Uint8Array(limits.depthMax)
     this.#forbidden = FORBIDDEN_KEYS.map((key) => new TextEncoder().encode(key))

@@ -5,7 +5,7 @@ import { bothEnd, roundTrip } from './settle.ts'
 import type { World } from './world.ts'
 
 /** Tests how channels and transports close. */
-export function describeEnds(world: () => World): void {
+export function describeClosing(world: () => World): void {
   const reliable = (): boolean => world().fixture.capabilities.reliable
 
   it.each(['dialer', 'acceptor'] as const)(

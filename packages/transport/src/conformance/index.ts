@@ -8,15 +8,15 @@
  */
 import { afterEach, beforeEach, describe } from 'vitest'
 import { describeCancellation } from './cancellation.ts'
-import { describeEnds } from './ends.ts'
+import { describeClosing } from './ends.ts'
 import type { TransportFixture } from './fixture.ts'
 import { describeFrames } from './frames.ts'
 import { describeIdentity } from './identity.ts'
-import { describeKeeping } from './keeping.ts'
+import { describeBuffering } from './keeping.ts'
 import { describeLinkOnTop } from './link-on-top.ts'
 import { describeManyChannels } from './many-channels.ts'
 import { describePausing } from './pausing.ts'
-import { describePressure } from './pressure.ts'
+import { describeBackpressure } from './pressure.ts'
 import { describeRefusals } from './refusals.ts'
 import { createWorld, type World } from './world.ts'
 
@@ -37,10 +37,10 @@ export function describeTransport(name: string, fixture: TransportFixture): void
     describe('cancellation', () => describeCancellation(current))
     describe('many channels', () => describeManyChannels(current))
     describe('frames', () => describeFrames(current))
-    describe('pressure', () => describePressure(current))
+    describe('pressure', () => describeBackpressure(current))
     describe('pausing', () => describePausing(current))
-    describe('keeping', () => describeKeeping(current))
-    describe('ends', () => describeEnds(current))
+    describe('keeping', () => describeBuffering(current))
+    describe('ends', () => describeClosing(current))
     describe('a link on top', () => describeLinkOnTop(current))
   })
 }

@@ -4,7 +4,7 @@ import { roundTrip } from './settle.ts'
 import type { World } from './world.ts'
 
 /** Tests that events are buffered until there is a receiver, and that none follows the close. */
-export function describeKeeping(world: () => World): void {
+export function describeBuffering(world: () => World): void {
   const reliable = (): boolean => world().fixture.capabilities.reliable
 
   it('keeps what arrives before anybody receives', async () => {

@@ -38,8 +38,8 @@ export function describeManyChannels(world: () => World): void {
     await Promise.all(waits).finally(() => clearInterval(repeating))
     // The contract does not say which accepted end belongs to which dial. But each end receives from one
     // dialer only.
-    const heard = ends.map(({ acceptor }) => [...new Set(acceptor.frames.map(numberOf))])
-    expect(heard.flat().toSorted((one, other) => one - other)).toEqual([...ends.keys()])
+    const received = ends.map(({ acceptor }) => [...new Set(acceptor.frames.map(numberOf))])
+    expect(received.flat().toSorted((one, other) => one - other)).toEqual([...ends.keys()])
   })
 
   it('opens a channel to a process that started again, and tells that it is another', async () => {

@@ -3,7 +3,7 @@ import { numberOf, testFrame } from './probe.ts'
 import type { World } from './world.ts'
 
 /** Tests backpressure: a channel's send queue is bounded. */
-export function describePressure(world: () => World): void {
+export function describeBackpressure(world: () => World): void {
   it('says full, then refused, takes twice the limit at most, and tells when it has room', async () => {
     const limits = { frameBytesMax: 8_192, queuedBytesMax: 128 * 1_024 }
     const a = await world().site('a', { limits })
@@ -22,9 +22,9 @@ export function describePressure(world: () => World): void {
     const full = results.filter((result) => result === 'full').length
     expect(results.indexOf('full')).toBe(sent)
     // `queuedBytesMax` bytes of frames fit between the limit and twice the limit.
-    const room = a.transport.limits.queuedBytesMax / length
-    expect(full).toBeGreaterThanOrEqual(Math.floor(room) - 1)
-    expect(full).toBeLessThanOrEqual(Math.ceil(room) + 1)
+    const capacity = a.transport.limits.queuedBytesMax / length
+    expect(full).toBeGreaterThanOrEqual(Math.floor(capacity) - 1)
+    expect(full).toBeLessThanOrEqual(Math.ceil(capacity) + 1)
     expect(dialer.wasReentered).toBe(false)
 
     await dialer.until('room in the channel', () => dialer.timesWritable > 0)

@@ -37,7 +37,7 @@ export class Receiver {
     for (let item = this.#early.get(this.#next); item; item = this.#early.get(this.#next))
       this.#append(item)
     // The sender retransmits a consumed message only when an acknowledgement was lost.
-    if (messages.length > 0 && first <= this.#consumed) this.#owe(this.#limits.ackDelayMs)
+    if (messages.length > 0 && first <= this.#consumed) this.#scheduleAck(this.#limits.ackDelayMs)
   }
 
   /** The number of the first message that is missing. */
@@ -50,7 +50,7 @@ export class Receiver {
     this.#ready.push(item)
   }
 
-  #owe(inMs: Millis): void {
+  #scheduleAck(inMs: Millis): void {
     const at = this.now + inMs
     if (this.#acknowledgeAt === undefined || at < this.#acknowledgeAt) this.#acknowledgeAt = at
   }
@@ -66,7 +66,7 @@ export class Receiver {
     // An acknowledgement may wait to be piggybacked, but must not hold up a busy sender.
     const owedMax = Math.min(OWED_MAX, Math.floor(this.#limits.windowMax / 2))
     const isUrgent = this.#consumed - this.#acknowledgedUpTo >= owedMax
-    this.#owe(isUrgent ? 0 : this.#limits.ackDelayMs)
+    this.#scheduleAck(isUrgent ? 0 : this.#limits.ackDelayMs)
   }
 
   /** The number to acknowledge. The call also settles the acknowledgement that is due. */

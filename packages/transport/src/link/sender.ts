@@ -28,8 +28,8 @@ export class Sender {
   #acked = 0
   #sent = 0
   #pauseMs: Millis
-  #repeatAt: Instant | undefined
-  #repeatNow = false
+  #resendAt: Instant | undefined
+  #resendNow = false
   broken = false
 
   constructor(limits: LinkLimits) {
@@ -52,40 +52,40 @@ export class Sender {
     this.#outbox.drop(ack - this.#acked)
     this.#acked = ack
     this.#pauseMs = this.#limits.resendMs
-    this.#repeatAt = this.#sent > ack ? now + this.#pauseMs : undefined
+    this.#resendAt = this.#sent > ack ? now + this.#pauseMs : undefined
     return true
   }
 
   /** The messages that are due now; empty when none are. */
   take(now: Instant): Batch {
     const { resendMs, windowMax } = this.#limits
-    if (this.#repeatAt !== undefined && now >= this.#repeatAt) {
-      const isFurther = this.#pauseMs > resendMs && !this.#repeatNow
+    if (this.#resendAt !== undefined && now >= this.#resendAt) {
+      const isFurther = this.#pauseMs > resendMs && !this.#resendNow
       this.#pauseMs = Math.min(this.#pauseMs * 2, resendMs * RESEND_FACTOR_MAX)
       if (isFurther && this.#sent - this.#acked > PROBE_MAX) return this.#probe(now)
-      this.#repeatNow = true
+      this.#resendNow = true
     }
-    const first = this.#repeatNow ? this.#acked + 1 : this.#sent + 1
+    const first = this.#resendNow ? this.#acked + 1 : this.#sent + 1
     const last = this.#acked + Math.min(windowMax, this.#outbox.length)
-    this.#repeatNow = false
+    this.#resendNow = false
     if (first > last) return { first: this.#sent + 1, messages: [] }
-    if (first <= this.#sent || this.#repeatAt === undefined) this.#repeatAt = now + this.#pauseMs
+    if (first <= this.#sent || this.#resendAt === undefined) this.#resendAt = now + this.#pauseMs
     this.#sent = last
     return { first, messages: this.#outbox.slice(first - this.#acked - 1, last - this.#acked) }
   }
 
   #probe(now: Instant): Batch {
-    this.#repeatAt = now + this.#pauseMs
+    this.#resendAt = now + this.#pauseMs
     return { first: this.#acked + 1, messages: this.#outbox.slice(0, PROBE_MAX) }
   }
 
   repeatAll(): void {
     this.#pauseMs = this.#limits.resendMs
-    this.#repeatNow = this.#sent > this.#acked
+    this.#resendNow = this.#sent > this.#acked
   }
 
   deadline(): Instant | undefined {
-    return this.#repeatAt
+    return this.#resendAt
   }
 
   get pending(): number {

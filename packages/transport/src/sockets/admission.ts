@@ -12,7 +12,7 @@ export interface AdmissionLimits extends DeprecatedLimits {
   readonly clientsMax: number
 }
 
-const WISHED: AdmissionLimits = { strangersMax: 1_024, clientsMax: 10_000 }
+const DEFAULTS: AdmissionLimits = { strangersMax: 1_024, clientsMax: 10_000 }
 
 /**
  * File descriptors reserved for the process itself: its saved state, its log, its connections to other nodes.
@@ -27,10 +27,10 @@ export function admissionLimits(
   given: Partial<AdmissionLimits> = {},
   filesMax: number = openFilesMax(),
 ): AdmissionLimits {
-  const places = Math.floor(Math.max(filesMax / 2, filesMax - FILES_KEPT))
-  const { strangersMax, clientsMax } = WISHED
-  const isEnough = places >= strangersMax + clientsMax
-  const strangers = isEnough ? strangersMax : Math.ceil(places / 8)
-  const clients = isEnough ? clientsMax : places - strangers
-  return { strangersMax: strangers, clientsMax: clients, ...given }
+  const slots = Math.floor(Math.max(filesMax / 2, filesMax - FILES_KEPT))
+  const { strangersMax, clientsMax } = DEFAULTS
+  const isEnough = slots >= strangersMax + clientsMax
+  const unauthenticated = isEnough ? strangersMax : Math.ceil(slots / 8)
+  const clients = isEnough ? clientsMax : slots - unauthenticated
+  return { strangersMax: unauthenticated, clientsMax: clients, ...given }
 }

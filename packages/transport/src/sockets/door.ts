@@ -52,7 +52,7 @@ export class Door {
 
   /** At capacity, a client with a valid token is asked to retry. The limit does not apply to peers. */
   admit(socket: Socket, role: PeerRole, authorization: string): Verdict {
-    const verdict = this.#judge(socket, role, authorization)
+    const verdict = this.#authenticate(socket, role, authorization)
     if (!verdict.ok) return verdict
     if (role === 'client') {
       if (this.#clients >= this.#clientsMax) {
@@ -91,7 +91,7 @@ export class Door {
     this.#options.onRefusal?.({ from: addressOf(socket), reason })
   }
 
-  #judge(socket: Socket, role: PeerRole, authorization: string): Verdict {
+  #authenticate(socket: Socket, role: PeerRole, authorization: string): Verdict {
     const { tokens: all, tls } = this.#options
     const named = role === 'client' ? all.namedClients?.() : undefined
     const tokens = [...tokensOf(all, role), ...(named?.keys() ?? [])]
@@ -102,8 +102,8 @@ export class Door {
     const proved = answer === 'wrong' ? undefined : answer
     const token = proved?.token ?? tokens.find((one) => isBearerOf(authorization, one))
     if (token === undefined) return refusal(401, `the token of a ${role} is missing or wrong`)
-    const fault = role === 'peer' && tls?.ca !== undefined ? certificateFault(socket) : undefined
-    if (fault !== undefined) return refusal(401, fault)
+    const problem = role === 'peer' && tls?.ca !== undefined ? certificateError(socket) : undefined
+    if (problem !== undefined) return refusal(401, problem)
     return { ok: true, role, proof: proved?.proof, tokenName: named?.get(token) }
   }
 }
@@ -112,12 +112,13 @@ function refusal(status: number, reason: string): Verdict {
   return { ok: false, status, reason }
 }
 
-function certificateFault(socket: Socket): string | undefined {
+function certificateError(socket: Socket): string | undefined {
   if (socket instanceof TLSSocket && socket.authorized) return undefined
   if (!(socket instanceof TLSSocket) || socket.getPeerX509Certificate() === undefined) {
     return 'a peer must show a certificate of the authority'
   }
-  const fault = String(socket.authorizationError)
-  const advice = fault === 'INVALID_PURPOSE' ? ': it must allow clientAuth besides serverAuth' : ''
-  return `the certificate of the peer is refused (${fault})${advice}`
+  const problem = String(socket.authorizationError)
+  const advice =
+    problem === 'INVALID_PURPOSE' ? ': it must allow clientAuth besides serverAuth' : ''
+  return `the certificate of the peer is refused (${problem})${advice}`
 }

@@ -2,7 +2,7 @@
 import { TransportError } from '../errors.ts'
 
 /** Besides 5xx: a proxy has waited too long for the request, or limits the rate of requests. */
-const PASSING_STATUSES = [408, 429]
+const TRANSIENT_STATUSES = [408, 429]
 /** How many characters of untrusted remote text an error shows. */
 export const SHOWN_MAX = 200
 
@@ -16,10 +16,10 @@ export function failureOfStatus(
   answer: string,
   cause: string,
 ): TransportError {
-  const mayPass = status >= 500 || PASSING_STATUSES.includes(status)
+  const isTransient = status >= 500 || TRANSIENT_STATUSES.includes(status)
   const shown = cause.slice(0, SHOWN_MAX).replace(/[^\x20-\x7e]+/g, ' ')
   const detail = `the other side answered with ${answer}: ${shown}`
-  return new TransportError(mayPass ? 'unreachable' : 'refused', address, detail)
+  return new TransportError(isTransient ? 'unreachable' : 'refused', address, detail)
 }
 
 /** The error for a connection that failed. Errors of the system have a code, and a malformed response is `refused`. */

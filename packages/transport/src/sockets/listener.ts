@@ -17,8 +17,8 @@ const SERVER_SETTINGS = { allowHalfOpen: true, noDelay: true }
 export class Listener {
   readonly #side: Side
   readonly #schemes: SocketProtocol['schemes']
-  readonly #door: Door
-  readonly #takers: ReadonlyMap<number | undefined, (socket: Socket) => void>
+  readonly #acceptor: Door
+  readonly #handlers: ReadonlyMap<number | undefined, (socket: Socket) => void>
   readonly #port: Server
   readonly #local = createServer(SERVER_SETTINGS)
 
@@ -27,26 +27,28 @@ export class Listener {
     const admission = admissionLimits(options.admission)
     this.#side = side
     this.#schemes = protocols[0].schemes
-    this.#door = new Door(options, limits, admission)
-    this.#takers = new Map(protocols.map((one) => [one.firstByte, one.serve(this.#door, side)]))
+    this.#acceptor = new Door(options, limits, admission)
+    this.#handlers = new Map(
+      protocols.map((one) => [one.firstByte, one.serve(this.#acceptor, side)]),
+    )
     this.#port = createPortServer(options)
     for (const server of [this.#port, this.#local]) {
       if (admission.connectionsMax !== undefined) server.maxConnections = admission.connectionsMax
       // A failed `accept`, as in a flood of connections, must not end the process. `start` reports a failure to listen.
       server.on('error', () => undefined)
-      server.on('connection', (socket) => this.#door.strangers.admit(socket))
+      server.on('connection', (socket) => this.#acceptor.strangers.admit(socket))
       const ready = server instanceof SecureServer ? 'secureConnection' : 'connection'
-      server.on(ready, (socket: Socket) => this.#sort(socket))
+      server.on(ready, (socket: Socket) => this.#dispatch(socket))
     }
   }
 
-  #sort(socket: Socket): void {
+  #dispatch(socket: Socket): void {
     const drop = (): void => void socket.destroy()
     socket.on('error', drop).once('end', drop)
     socket.once('data', (bytes: Buffer) => {
-      const take = this.#takers.get(bytes[0]) ?? this.#takers.get(undefined)
+      const take = this.#handlers.get(bytes[0]) ?? this.#handlers.get(undefined)
       if (take === undefined) {
-        this.#door.report(socket, 'the dialer speaks another protocol')
+        this.#acceptor.report(socket, 'the dialer speaks another protocol')
         return drop()
       }
       socket.off('end', drop).pause().unshift(bytes)
@@ -95,7 +97,7 @@ export class Listener {
     const closed = [this.#port, this.#local].map(
       (server) => new Promise((resolve) => void server.close(resolve)),
     )
-    this.#door.strangers.close()
+    this.#acceptor.strangers.close()
     await Promise.all(closed)
   }
 }

@@ -12,7 +12,7 @@ const lastFirst = new Map<string, string>()
 export function lookupInTurn(address: string): LookupFunction {
   return (host, options, done) =>
     process.getBuiltinModule('node:dns').lookup(host, { ...options, all: true }, (error, found) => {
-      const records = error === null ? inTurn(found, lastFirst.get(address)) : []
+      const records = error === null ? rotate(found, lastFirst.get(address)) : []
       const [first] = records
       if (first === undefined) return done(error, [])
       lastFirst.set(address, first.address)
@@ -21,7 +21,7 @@ export function lookupInTurn(address: string): LookupFunction {
 }
 
 /** The records are sorted, because a resolver that rotates them itself could cancel out this rotation. */
-function inTurn(records: LookupAddress[], last: string | undefined): LookupAddress[] {
+function rotate(records: LookupAddress[], last: string | undefined): LookupAddress[] {
   if (last === undefined) return records
   const preferred = records.filter(({ family }) => family === records[0]?.family)
   const sorted = preferred.toSorted((a, b) => (a.address < b.address ? -1 : 1))

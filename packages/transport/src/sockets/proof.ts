@@ -20,7 +20,7 @@ import { performance } from '../timers.ts'
 export const SCHEME = 'Holdfast'
 
 /** `stale`: the dialer knows a token, but its challenge is too old, or is that of another listener. */
-type Judged = 'wrong' | 'stale' | { readonly proof: string; readonly token: string }
+type ChallengeResult = 'wrong' | 'stale' | { readonly proof: string; readonly token: string }
 
 /**
  * A listener's challenges. Each carries its own expiry and a MAC, so the listener keeps no state for an
@@ -47,9 +47,9 @@ export class Challenges {
   }
 
   /** Verifies the dialer's answer. If it is correct, returns the listener's own proof, and the token. */
-  answer(socket: Socket, authorization: string, tokens: readonly string[]): Judged {
-    const words = authorization.split(' ')
-    const [scheme, nonce = '', proof = '', challenge = this.#lastOn.get(socket)] = words
+  answer(socket: Socket, authorization: string, tokens: readonly string[]): ChallengeResult {
+    const parts = authorization.split(' ')
+    const [scheme, nonce = '', proof = '', challenge = this.#lastOn.get(socket)] = parts
     if (scheme !== SCHEME || challenge === undefined || this.#used.has(challenge)) return 'wrong'
     const token = tokens.find((one) => isSame(proof, proofOf(one, ['dialer', challenge, nonce])))
     if (token === undefined) return 'wrong'

@@ -22,7 +22,7 @@ export interface SocketProtocol {
   /** Performs the dial, and settles it with `open` or `fail`. An exception fails it. */
   dial(dial: Dial): void | Promise<void>
   /** Returns the function that takes each new connection. */
-  serve(door: Door, side: Side): (socket: Socket) => void
+  serve(acceptor: Door, side: Side): (socket: Socket) => void
 }
 
 /** What a protocol has from its transport, on both sides of a connection. */

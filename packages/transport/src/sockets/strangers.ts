@@ -11,11 +11,11 @@ export interface StrangersOptions {
   readonly onRefusal: (from: string, reason: string) => void
 }
 
-interface Stranger extends Queued<Stranger> {
+interface PendingConnection extends Queued<PendingConnection> {
   readonly socket: Socket
   readonly network: string
   readonly stopWaiting: () => void
-  isTrusted: boolean
+  isAuthenticated: boolean
 }
 
 export function addressOf(socket: Socket): string {
@@ -41,10 +41,10 @@ function keyOf(socket: Socket): string | Socket {
  */
 export class Strangers {
   readonly #options: StrangersOptions
-  readonly #strangers = new Map<string | Socket, Stranger>()
+  readonly #pending = new Map<string | Socket, PendingConnection>()
   /** Unauthenticated connections by network, oldest first. */
-  readonly #crowds = new Map<string, Queue<Stranger>>()
-  #crowded = 0
+  readonly #byNetwork = new Map<string, Queue<PendingConnection>>()
+  #unauthenticatedCount = 0
 
   constructor(options: StrangersOptions) {
     this.#options = options
@@ -54,35 +54,35 @@ export class Strangers {
     const { strangersMax, perNetworkMax = Number.POSITIVE_INFINITY, patienceMs } = this.#options
     const key = keyOf(socket)
     const network = networkOf(addressOf(socket))
-    if ((this.#crowds.get(network)?.size ?? 0) >= perNetworkMax) {
-      this.#cut(socket, 'too many connections without a handshake from this address')
+    if ((this.#byNetwork.get(network)?.size ?? 0) >= perNetworkMax) {
+      this.#refuse(socket, 'too many connections without a handshake from this address')
       return
     }
     const stopWaiting = waitByTimer(patienceMs, () =>
-      this.#cut(socket, `no handshake within ${patienceMs} ms`),
+      this.#refuse(socket, `no handshake within ${patienceMs} ms`),
     )
-    const stranger = {
+    const pending = {
       socket,
       network,
       stopWaiting,
-      isTrusted: false,
+      isAuthenticated: false,
       before: undefined,
       behind: undefined,
     }
     // An earlier connection from the same port has ended, and its end is not reported yet.
     this.#forget(key)
-    this.#strangers.set(key, stranger)
-    this.#enter(stranger)
+    this.#pending.set(key, pending)
+    this.#enter(pending)
     socket.once('close', () => {
-      if (this.#strangers.get(key) === stranger) this.#forget(key)
+      if (this.#pending.get(key) === pending) this.#forget(key)
     })
-    if (this.#crowded > strangersMax) this.#makeRoom()
+    if (this.#unauthenticatedCount > strangersMax) this.#evictOne()
   }
 
   /** Marks a connection as authenticated. It can no longer be evicted, but its deadline still applies. */
   trust(socket: Socket): void {
-    const stranger = this.#strangers.get(keyOf(socket))
-    if (stranger !== undefined) this.#leave(stranger)
+    const pending = this.#pending.get(keyOf(socket))
+    if (pending !== undefined) this.#leave(pending)
   }
 
   /** Stops tracking a connection whose handshake is complete. */
@@ -92,45 +92,45 @@ export class Strangers {
 
   /** Closes all connections that are still in their handshake. */
   close(): void {
-    for (const { socket } of this.#strangers.values()) socket.destroy()
+    for (const { socket } of this.#pending.values()) socket.destroy()
   }
 
-  #enter(stranger: Stranger): void {
-    const crowd = this.#crowds.get(stranger.network) ?? new Queue<Stranger>()
-    this.#crowds.set(stranger.network, crowd)
-    crowd.addLast(stranger)
-    this.#crowded += 1
+  #enter(pending: PendingConnection): void {
+    const queue = this.#byNetwork.get(pending.network) ?? new Queue<PendingConnection>()
+    this.#byNetwork.set(pending.network, queue)
+    queue.addLast(pending)
+    this.#unauthenticatedCount += 1
   }
 
-  #leave(stranger: Stranger): void {
-    if (stranger.isTrusted) return
-    stranger.isTrusted = true
-    const crowd = this.#crowds.get(stranger.network)
-    crowd?.remove(stranger)
-    if (crowd?.size === 0) this.#crowds.delete(stranger.network)
-    this.#crowded -= 1
+  #leave(pending: PendingConnection): void {
+    if (pending.isAuthenticated) return
+    pending.isAuthenticated = true
+    const queue = this.#byNetwork.get(pending.network)
+    queue?.remove(pending)
+    if (queue?.size === 0) this.#byNetwork.delete(pending.network)
+    this.#unauthenticatedCount -= 1
   }
 
   #forget(key: string | Socket): void {
-    const stranger = this.#strangers.get(key)
-    if (stranger === undefined) return
-    this.#strangers.delete(key)
-    stranger.stopWaiting()
-    this.#leave(stranger)
+    const pending = this.#pending.get(key)
+    if (pending === undefined) return
+    this.#pending.delete(key)
+    pending.stopWaiting()
+    this.#leave(pending)
   }
 
-  #makeRoom(): void {
-    let largest: Queue<Stranger> | undefined
-    for (const crowd of this.#crowds.values()) {
-      if (crowd.size > (largest?.size ?? 0)) largest = crowd
+  #evictOne(): void {
+    let largest: Queue<PendingConnection> | undefined
+    for (const queue of this.#byNetwork.values()) {
+      if (queue.size > (largest?.size ?? 0)) largest = queue
     }
     const longest = largest?.first
     if (longest === undefined) return
     this.#leave(longest)
-    this.#cut(longest.socket, 'too many connections without a handshake')
+    this.#refuse(longest.socket, 'too many connections without a handshake')
   }
 
-  #cut(socket: Socket, reason: string): void {
+  #refuse(socket: Socket, reason: string): void {
     this.#options.onRefusal(addressOf(socket), reason)
     socket.destroy()
   }

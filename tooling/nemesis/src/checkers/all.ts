@@ -4,9 +4,15 @@ import type { Checker, Violation } from './checker.ts'
 import { noLostUpdate } from './no-lost-update.ts'
 import { oneHolder } from './one-holder.ts'
 import { tokensRise } from './tokens-rise.ts'
-import { toldInTime } from './told-in-time.ts'
+import { notifiedInTime } from './told-in-time.ts'
 
-const checkers: readonly Checker[] = [oneHolder, tokensRise, toldInTime, allServed, noLostUpdate]
+const checkers: readonly Checker[] = [
+  oneHolder,
+  tokensRise,
+  notifiedInTime,
+  allServed,
+  noLostUpdate,
+]
 
 export interface NamedViolation extends Violation {
   readonly checker: string

@@ -6,7 +6,7 @@ import type { Checker, Violation } from './checker.ts'
  * notified later, so this is a violation only if the client's polling timer ran twice after the next grant
  * without the notification.
  */
-export const toldInTime: Checker = {
+export const notifiedInTime: Checker = {
   name: 'told-in-time',
   check: (history) => [...heldUsesByName(readUses(history)).values()].flatMap(findLate),
 }

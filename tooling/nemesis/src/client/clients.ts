@@ -1,19 +1,19 @@
 import { join } from 'node:path'
 import { now } from '../history/event.ts'
-import type { Pen } from '../history/pen.ts'
+import type { HistoryWriter } from '../history/pen.ts'
 import { addHost } from '../network/hosts.ts'
-import { type Crew, hostOf } from '../processes/crew.ts'
-import { type ClientOrders, type ClientProcess, startClient } from './client-process.ts'
-import { placeOf, type Seat, seats } from './seats.ts'
+import { hostOf, type NodeSet } from '../processes/crew.ts'
+import { type ClientProcess, type ClientSettings, startClient } from './client-process.ts'
+import { locationOf, type Placement, placements } from './seats.ts'
 
-type CommonOrders = Omit<ClientOrders, 'name' | 'addresses' | 'home' | 'token' | 'history'>
+type CommonSettings = Omit<ClientSettings, 'name' | 'addresses' | 'home' | 'token' | 'history'>
 
 export interface ClientsOptions {
-  readonly crew: Crew
+  readonly nodeSet: NodeSet
   readonly folder: string
   /** Records what the harness does to the clients. */
-  readonly pen: Pen
-  readonly orders: CommonOrders
+  readonly writeEvent: HistoryWriter
+  readonly orders: CommonSettings
 }
 
 /** The client processes of a run, one per placement. */
@@ -33,8 +33,8 @@ export class Clients {
   }
 
   async start(): Promise<void> {
-    for (const seat of seats)
-      if (seat.kind === 'remote') await addHost(hostOf(seat.port), seat.port)
+    for (const placement of placements)
+      if (placement.kind === 'remote') await addHost(hostOf(placement.port), placement.port)
     await this.#startAll()
   }
 
@@ -43,14 +43,14 @@ export class Clients {
    * then, a client whose node has left its host keeps running there, using the other nodes.
    */
   async keepUpToDate(): Promise<void> {
-    if (this.#options.crew.addresses.join() === this.#addresses) return this.#goHome()
+    if (this.#options.nodeSet.addresses.join() === this.#addresses) return this.#goHome()
     await this.rest()
     await this.#startAll()
   }
 
   /** Makes all programs finish their open calls. Resolves when they have ended. */
   async rest(): Promise<void> {
-    for (const client of this.#running) client.tell('rest')
+    for (const client of this.#running) client.send('rest')
     await Promise.all(this.#running.map(({ gone }) => gone))
     this.#running.length = 0
   }
@@ -58,17 +58,17 @@ export class Clients {
   /** Kills a program by `kill -9`, and starts another one in its place. */
   async replace(client: ClientProcess): Promise<void> {
     const index = this.#running.indexOf(client)
-    const seat = seats[index]
-    if (seat === undefined) throw new Error(`${client.name} does not run`)
+    const placement = placements[index]
+    if (placement === undefined) throw new Error(`${client.name} does not run`)
     client.signal('SIGKILL')
     await client.gone
-    this.#options.pen({ kind: 'client-killed', at: now(), client: client.name })
-    this.#running[index] = await this.#startOne(seat)
+    this.#options.writeEvent({ kind: 'client-killed', at: now(), client: client.name })
+    this.#running[index] = await this.#startOne(placement)
   }
 
   async #startAll(): Promise<void> {
-    this.#addresses = this.#options.crew.addresses.join()
-    for (const seat of seats) this.#running.push(await this.#startOne(seat))
+    this.#addresses = this.#options.nodeSet.addresses.join()
+    for (const placement of placements) this.#running.push(await this.#startOne(placement))
     // The next fault could take away the first address of a client that is still probing it.
     await this.#goHome()
   }
@@ -78,13 +78,13 @@ export class Clients {
     await Promise.all(this.#running.map((client) => client.ask('go-home')))
   }
 
-  #startOne(seat: Seat): Promise<ClientProcess> {
-    const { crew, folder, orders } = this.#options
+  #startOne(placement: Placement): Promise<ClientProcess> {
+    const { nodeSet, folder, orders } = this.#options
     this.#started += 1
     const name = `c${this.#started}`
-    const { host, ...place } = placeOf(seat, crew.members)
-    const own = { name, ...place, history: join(folder, `${name}.jsonl`) }
-    const full = { ...orders, ...own, token: crew.clientToken }
+    const { host, ...location } = locationOf(placement, nodeSet.members)
+    const own = { name, ...location, history: join(folder, `${name}.jsonl`) }
+    const full = { ...orders, ...own, token: nodeSet.clientToken }
     return startClient(host, full, join(folder, `${name}.log`))
   }
 }

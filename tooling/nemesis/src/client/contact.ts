@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { type Cluster, type ConnectOptions, connect, createPortOpener } from '@holdfast/client'
 
 /** What a program needs to reach the cluster. */
-export interface Contact {
+export interface ConnectionSettings {
   readonly name: string
   readonly addresses: readonly string[]
   readonly token: string
@@ -10,17 +10,23 @@ export interface Contact {
 }
 
 /** Connects with default settings, apart from a connect timeout long enough for a cluster under faults. */
-export function connectBy(contact: Contact, more: ConnectOptions = {}): Promise<Cluster> {
-  return connect(contact.addresses, { ...optionsOf(contact), ...more })
+export function connectBy(
+  settings: ConnectionSettings,
+  more: ConnectOptions = {},
+): Promise<Cluster> {
+  return connect(settings.addresses, { ...optionsOf(settings), ...more })
 }
 
 /** Dials the first address as `connectBy` does, and returns the `outliveMs` that the library has chosen. */
-export async function findOutliveMs(contact: Contact): Promise<number | undefined> {
-  const port = await createPortOpener(contact.addresses.slice(0, 1), optionsOf(contact))(undefined)
+export async function findOutliveMs(settings: ConnectionSettings): Promise<number | undefined> {
+  const port = await createPortOpener(
+    settings.addresses.slice(0, 1),
+    optionsOf(settings),
+  )(undefined)
   port.close('the address was only tried out')
   return port.outliveMs
 }
 
-function optionsOf({ name, token, certificate }: Contact): ConnectOptions {
+function optionsOf({ name, token, certificate }: ConnectionSettings): ConnectOptions {
   return { name, token, tls: { ca: readFileSync(certificate) }, patienceMs: 60_000 }
 }

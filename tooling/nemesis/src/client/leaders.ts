@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto'
 import { setTimeout as delay } from 'node:timers/promises'
 import { type Lock, LockLostError } from '@holdfast/client'
-import { type Contact, connectBy } from './contact.ts'
+import { type ConnectionSettings, connectBy } from './contact.ts'
 
 export type LeadersOrder = 'start' | 'look' | 'stop'
 
@@ -26,8 +26,8 @@ interface Leader {
   stop(): Promise<void>
 }
 
-async function lead(contact: Contact, direct: boolean): Promise<Leader> {
-  const cluster = await connectBy(contact, { direct })
+async function lead(settings: ConnectionSettings, direct: boolean): Promise<Leader> {
+  const cluster = await connectBy(settings, { direct })
   const nodes = new Set<string>()
   let loss: string | undefined
   const onError = (error: unknown): void => {
@@ -55,18 +55,18 @@ async function lead(contact: Contact, direct: boolean): Promise<Leader> {
   }
 }
 
-function main(contact: Contact): void {
+function main(settings: ConnectionSettings): void {
   let leaders: readonly Leader[] = []
   const start = (direct: boolean, at: number): Promise<Leader> =>
-    delay(at * STAGGER_MS).then(() => lead(contact, direct))
-  const obey = async (order: LeadersOrder): Promise<void> => {
+    delay(at * STAGGER_MS).then(() => lead(settings, direct))
+  const handleCommand = async (order: LeadersOrder): Promise<void> => {
     if (order === 'start') leaders = await Promise.all(DIRECT.map(start))
     const reports = leaders.map((one) => one.report())
     if (order === 'stop') await Promise.all(leaders.map((one) => one.stop()))
     process.send?.(reports)
   }
-  process.on('message', (order: LeadersOrder) => void obey(order))
+  process.on('message', (order: LeadersOrder) => void handleCommand(order))
 }
 
-const { NEMESIS_CLIENT: contact } = process.env
-if (contact !== undefined) main(JSON.parse(contact) as Contact)
+const { NEMESIS_CLIENT: settings } = process.env
+if (settings !== undefined) main(JSON.parse(settings) as ConnectionSettings)

@@ -7,14 +7,14 @@ import { onHost } from '../network/hosts.ts'
 const wallClock = new URL('../processes/wall-clock.ts', import.meta.url).href
 
 /** A process on a simulated host that takes commands from the harness. */
-export interface Program<Order, Answer> {
+export interface Program<Command, Answer> {
   readonly name: string
   readonly pid: number
   readonly gone: Promise<unknown>
   signal(signal: NodeJS.Signals): void
-  tell(order: Order): void
+  send(command: Command): void
   /** Resolves with the next message of the program. Rejects when the program has ended. */
-  ask(order: Order): Promise<Answer>
+  ask(command: Command): Promise<Answer>
 }
 
 export interface ProgramOptions {
@@ -25,11 +25,11 @@ export interface ProgramOptions {
   readonly log: string
 }
 
-export async function startProgram<Order extends object | string, Answer>(
+export async function startProgram<Command extends object | string, Answer>(
   options: ProgramOptions,
-): Promise<Program<Order, Answer>> {
+): Promise<Program<Command, Answer>> {
   const { file, host, settings, log } = options
-  const [enter = '', ...place] = onHost(host)
+  const [enter = '', ...enterArgs] = onHost(host)
   const runtime = [
     process.execPath,
     ...process.execArgv,
@@ -37,7 +37,7 @@ export async function startProgram<Order extends object | string, Answer>(
     fileURLToPath(file),
   ]
   const output = openSync(log, 'a')
-  const child = spawn(enter, [...place, ...runtime], {
+  const child = spawn(enter, [...enterArgs, ...runtime], {
     env: { ...process.env, NEMESIS_CLIENT: JSON.stringify(settings) },
     stdio: ['ignore', output, output, 'ipc'],
   })
@@ -45,15 +45,15 @@ export async function startProgram<Order extends object | string, Answer>(
   await once(child, 'spawn')
   const gone = once(child, 'exit')
   // Sending to a process that has exited fails; `gone` reports that.
-  const tell = (order: Order): void => void child.send(order, () => undefined)
+  const send = (command: Command): void => void child.send(command, () => undefined)
   return {
     name: settings.name,
     pid: child.pid ?? 0,
     gone,
     signal: (signal) => void child.kill(signal),
-    tell,
-    async ask(order) {
-      tell(order)
+    send,
+    async ask(command) {
+      send(command)
       const message = await Promise.race([once(child, 'message'), gone.then(() => undefined)])
       if (message === undefined) throw new Error(`${settings.name} has ended: see its log`)
       return message[0] as Answer

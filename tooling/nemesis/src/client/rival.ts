@@ -5,16 +5,16 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Cluster, Lock } from '@holdfast/client'
 import { now } from '../history/event.ts'
-import { type Contact, connectBy, findOutliveMs } from './contact.ts'
+import { type ConnectionSettings, connectBy, findOutliveMs } from './contact.ts'
 
-export type RivalOrder =
+export type RivalCommand =
   /** Opens a new session and asks for the lock in EX. Does not wait for the grant. */
   | { readonly kind: 'want'; readonly lock: string }
   /** With `queue` the program also queries its node. */
   | { readonly kind: 'look' | 'queue' | 'unlock' | 'close' }
 
 /** What the program has seen in this round. Times are by the shared clock. */
-export interface Seen {
+export interface Observation {
   readonly outliveMs: number | undefined
   readonly node: string | undefined
   /** The answer to `queue`: how many locks and requests the node of the session masters. */
@@ -29,13 +29,13 @@ export interface Seen {
 }
 
 /** How often the program checks its lock, in ms. */
-const LOOK_MS = 2
+const CHECK_INTERVAL_MS = 2
 const RETRY_MS = 100
 
 class Attempt {
   readonly #cluster: Cluster
   readonly #failures: string[] = []
-  #seen: Omit<Seen, 'node' | 'failures'>
+  #seen: Omit<Observation, 'node' | 'failures'>
   #lock: Lock | undefined
   #isClosed = false
 
@@ -52,11 +52,11 @@ class Attempt {
       await delay(RETRY_MS)
     }
     if (this.#lock !== undefined) this.#seen = { ...this.#seen, grantedAt: now() }
-    while (this.#look()) await delay(LOOK_MS)
+    while (this.#checkLock()) await delay(CHECK_INTERVAL_MS)
   }
 
-  async obey({ kind }: RivalOrder): Promise<Seen> {
-    this.#look()
+  async handleCommand({ kind }: RivalCommand): Promise<Observation> {
+    this.#checkLock()
     if (kind === 'unlock') await this.#unlock()
     if (kind === 'close') await this.#close()
     const queue = kind === 'queue' ? { mastered: (await this.#cluster.locks()).length } : {}
@@ -64,14 +64,14 @@ class Attempt {
   }
 
   /** Returns whether the program considers its lock valid, and records the time if so. */
-  #look(): boolean {
+  #checkLock(): boolean {
     const lock = this.#lock
     if (lock === undefined) return false
     // Read the time first: a lock that is still valid afterwards was valid at that time too.
     const at = now()
-    const isTrusted = lock.held || !lock.signal.aborted
-    this.#seen = { ...this.#seen, ...(isTrusted ? { trustedUntil: at } : { isLost: true }) }
-    return isTrusted
+    const isValid = lock.held || !lock.signal.aborted
+    this.#seen = { ...this.#seen, ...(isValid ? { trustedUntil: at } : { isLost: true }) }
+    return isValid
   }
 
   async #unlock(): Promise<void> {
@@ -89,18 +89,18 @@ class Attempt {
   readonly #onFailure = (error: unknown): undefined => void this.#failures.push(String(error))
 }
 
-async function main(contact: Contact): Promise<void> {
-  const outliveMs = await findOutliveMs(contact)
+async function main(settings: ConnectionSettings): Promise<void> {
+  const outliveMs = await findOutliveMs(settings)
   let attempt: Attempt | undefined
-  const obey = async (order: RivalOrder): Promise<void> => {
-    if (order.kind === 'want') {
-      attempt = new Attempt(await connectBy(contact), outliveMs)
-      void attempt.want(order.lock)
+  const handleCommand = async (command: RivalCommand): Promise<void> => {
+    if (command.kind === 'want') {
+      attempt = new Attempt(await connectBy(settings), outliveMs)
+      void attempt.want(command.lock)
     }
-    process.send?.((await attempt?.obey(order)) ?? {})
+    process.send?.((await attempt?.handleCommand(command)) ?? {})
   }
-  process.on('message', (order: RivalOrder) => void obey(order))
+  process.on('message', (command: RivalCommand) => void handleCommand(command))
 }
 
-const { NEMESIS_CLIENT: contact } = process.env
-if (contact !== undefined) await main(JSON.parse(contact) as Contact)
+const { NEMESIS_CLIENT: settings } = process.env
+if (settings !== undefined) await main(JSON.parse(settings) as ConnectionSettings)

@@ -6,7 +6,7 @@ import { hostOf, LOOPBACK_URL, type Member, peerUrlOf, urlOf } from '../processe
  * client runs on that node's host. A remote client has its own host, and dials that node first. A direct
  * client uses the nodes' advertised addresses, so it opens direct sessions (branches).
  */
-export type Seat =
+export type Placement =
   | { readonly kind: 'local'; readonly node: number }
   | {
       readonly kind: 'remote'
@@ -19,7 +19,7 @@ export type Seat =
  * Two clients share a machine, so that one can wait there for a lock of the other. Each of five nodes has a client.
  * The hosts of remote clients have higher ports than those of nodes.
  */
-export const seats: readonly Seat[] = [
+export const placements: readonly Placement[] = [
   { kind: 'local', node: 0 },
   { kind: 'local', node: 0 },
   { kind: 'local', node: 1 },
@@ -28,19 +28,19 @@ export const seats: readonly Seat[] = [
   { kind: 'remote', node: -3, port: 103, isDirect: true },
 ]
 
-export interface Place {
+export interface ClientLocation {
   readonly host: string
   readonly addresses: readonly string[]
   readonly home?: string
 }
 
 /** A local client knows its own node only by loopback. So each of its sessions at that node has `outliveMs` 0. */
-export function placeOf(seat: Seat, members: readonly Member[]): Place {
-  const [first, ...rest] = [...members.slice(seat.node), ...members.slice(0, seat.node)]
+export function locationOf(placement: Placement, members: readonly Member[]): ClientLocation {
+  const [first, ...rest] = [...members.slice(placement.node), ...members.slice(0, placement.node)]
   if (first === undefined) throw new Error('the cluster has no nodes')
-  if (seat.kind === 'remote') {
-    const addresses = [first, ...rest].map(seat.isDirect ? peerUrlOf : urlOf)
-    return { host: hostOf(seat.port), addresses }
+  if (placement.kind === 'remote') {
+    const addresses = [first, ...rest].map(placement.isDirect ? peerUrlOf : urlOf)
+    return { host: hostOf(placement.port), addresses }
   }
   const others = rest.map(urlOf)
   return { host: hostOf(first.port), addresses: [LOOPBACK_URL, ...others], home: first.name }

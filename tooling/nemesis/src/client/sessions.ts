@@ -1,5 +1,5 @@
 import type { Cluster } from '@holdfast/client'
-import { type Contact, connectBy } from './contact.ts'
+import { type ConnectionSettings, connectBy } from './contact.ts'
 
 interface Session {
   readonly cluster: Cluster
@@ -12,11 +12,11 @@ interface Session {
  * one.
  */
 export class Sessions {
-  readonly #contact: Contact
+  readonly #contact: ConnectionSettings
   #newest: Session
 
-  constructor(contact: Contact, first: Cluster) {
-    this.#contact = contact
+  constructor(settings: ConnectionSettings, first: Cluster) {
+    this.#contact = settings
     this.#newest = { cluster: first, uses: 0 }
   }
 

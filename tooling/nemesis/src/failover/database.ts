@@ -21,14 +21,14 @@ const [initdb] = folders.flatMap((folder) => globSync(join(folder, 'initdb')))
 export const hasPostgres: boolean = initdb !== undefined
 
 /** PostgreSQL refuses to run as root, which each process of a run is. */
-function lineOf(server: Server, program: string, ...args: string[]): [string, ...string[]] {
+function commandLineOf(server: Server, program: string, ...args: string[]): [string, ...string[]] {
   const path = join(dirname(realpathSync(String(initdb))), program)
   const asUser = ['unshare', '--map-user=65534', '--map-group=65534', '--ipc']
   return [...onHost(server), ...asUser, path, ...args] as [string, ...string[]]
 }
 
 async function sql(server: Server, text: string): Promise<string> {
-  return (await command(...lineOf(server, 'psql', '-XAtc', text, urlAt(LOOPBACK)))).trim()
+  return (await command(...commandLineOf(server, 'psql', '-XAtc', text, urlAt(LOOPBACK)))).trim()
 }
 
 function float(server: Server, verb: 'add' | 'delete'): Promise<unknown> {
@@ -58,12 +58,12 @@ export class Database {
   async start(): Promise<void> {
     const [primary, standby] = [join(this.#folder, 'primary'), join(this.#folder, 'standby')]
     const settings = ['-U', 'admin', '-A', 'trust', '--no-sync', '--no-locale', '-E', 'UTF8']
-    await command(...lineOf('primary', 'initdb', '-D', primary, ...settings))
+    await command(...commandLineOf('primary', 'initdb', '-D', primary, ...settings))
     appendFileSync(join(primary, 'pg_hba.conf'), 'host all,replication all samenet trust\n')
     await this.#serve('primary')
     const source = ['-d', urlAt(addressOf(SERVERS.primary, 'peers')), '-c', 'fast']
     // Made on the primary's host, the backup does not pass the slow switch.
-    await command(...lineOf('primary', 'pg_basebackup', '-D', standby, '-RN', ...source))
+    await command(...commandLineOf('primary', 'pg_basebackup', '-D', standby, '-RN', ...source))
     await this.#serve('standby')
     const state = 'SELECT state, sync_state FROM pg_stat_replication'
     await waitUntil(
@@ -99,7 +99,7 @@ export class Database {
     const data = join(this.#folder, server)
     // A killed server then leaves nothing in /dev/shm.
     const memory = '--dynamic_shared_memory_type=mmap'
-    const [program, ...args] = lineOf(
+    const [program, ...args] = commandLineOf(
       server,
       'postgres',
       '-D',

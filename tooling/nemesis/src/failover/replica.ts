@@ -6,9 +6,9 @@ import { setTimeout as delay } from 'node:timers/promises'
 import type { Lock } from '@holdfast/client'
 import { embed } from '@holdfast/node'
 import { postgres } from '@holdfast/store-postgres'
-import { Beliefs } from '../client/beliefs.ts'
+import { HeldLockRecorder } from '../client/beliefs.ts'
 import { now } from '../history/event.ts'
-import { openPen } from '../history/pen.ts'
+import { openHistoryWriter } from '../history/pen.ts'
 
 export interface ReplicaSettings {
   readonly name: string
@@ -26,8 +26,8 @@ const own = join(folder, client)
 mkdirSync(own, { mode: 0o700 })
 Object.assign(process.env, { TMPDIR: own, XDG_RUNTIME_DIR: own })
 
-const pen = openPen(join(folder, `${client}.jsonl`))
-const beliefs = new Beliefs({ client, pen }, false)
+const writeEvent = openHistoryWriter(join(folder, `${client}.jsonl`))
+const recorder = new HeldLockRecorder({ client, writeEvent }, false)
 const store = postgres(url)
 if (hidesTimeline) Reflect.deleteProperty(store, 'timeline')
 const cluster = await embed({
@@ -47,12 +47,12 @@ async function useForEver(name: string, work: (lock: Lock) => unknown): Promise<
   for (;;) {
     calls += 1
     const call = calls
-    pen({ kind: 'asked', at: now(), client, call, name, mode: 'EX' })
+    writeEvent({ kind: 'asked', at: now(), client, call, name, mode: 'EX' })
     const use = async (lock: Lock): Promise<void> => {
-      pen({ kind: 'granted', at: now(), client, call, token: String(lock.token) })
+      writeEvent({ kind: 'granted', at: now(), client, call, token: String(lock.token) })
       grantedAt.set(name, now())
-      const end = beliefs.begin({ lock, call })
-      if (beliefs.confirm({ lock, call })) await work(lock)
+      const end = recorder.begin({ lock, call })
+      if (recorder.confirm({ lock, call })) await work(lock)
       end()
     }
     const outcome = await cluster
@@ -62,7 +62,7 @@ async function useForEver(name: string, work: (lock: Lock) => unknown): Promise<
         () => ({}),
         (error) => ({ failure: String(error) }),
       )
-    pen({ kind: 'ended', at: now(), client, call, ...outcome })
+    writeEvent({ kind: 'ended', at: now(), client, call, ...outcome })
     await delay(50)
   }
 }

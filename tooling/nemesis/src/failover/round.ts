@@ -4,7 +4,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { type Program, startProgram } from '../client/program.ts'
 import { prove } from '../faults/stage.ts'
 import { now } from '../history/event.ts'
-import type { Port, Spell, Switch } from '../network/switch.ts'
+import type { ActiveImpairment, Port, Switch } from '../network/switch.ts'
 import { Database, recordAt, SERVERS, STORE_URL } from './database.ts'
 import type { ReplicaSettings } from './replica.ts'
 import type { Scenario } from './scenarios.ts'
@@ -17,14 +17,14 @@ const zoneOf = (port: Port): number => Math.floor(port / 10)
 
 type Replica = Program<'served-since', number> & { readonly port: Port }
 
-export interface Setting {
+export interface RoundContext {
   readonly folder: string
   readonly network: Switch
   readonly hidesTimeline: boolean
 }
 
 /** The results of a round, as far as it got. */
-export interface Played {
+export interface RoundResult {
   lagMs?: number
   /** The changes of membership that the standby never got. */
   lostViews?: number
@@ -33,20 +33,20 @@ export interface Played {
 }
 
 export class Round {
-  readonly #setting: Setting
+  readonly #setting: RoundContext
   readonly #scenario: Scenario
   readonly #database: Database
   readonly #replicas = new Set<Replica>()
-  readonly #played: Played = {}
-  #partition: Spell | undefined
+  readonly #played: RoundResult = {}
+  #partition: ActiveImpairment | undefined
 
-  constructor(setting: Setting, scenario: Scenario) {
+  constructor(setting: RoundContext, scenario: Scenario) {
     this.#setting = setting
     this.#scenario = scenario
     this.#database = new Database(setting.folder)
   }
 
-  async play(): Promise<Played> {
+  async play(): Promise<RoundResult> {
     try {
       await this.#start()
       await this.#loseWrites()

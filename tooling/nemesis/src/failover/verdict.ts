@@ -2,10 +2,10 @@
 import { oneHolder } from '../checkers/one-holder.ts'
 import { tokensRise } from '../checkers/tokens-rise.ts'
 import type { Event } from '../history/event.ts'
-import type { Played } from './round.ts'
+import type { RoundResult } from './round.ts'
 import type { Scenario } from './scenarios.ts'
 
-export interface Verdict extends Readonly<Played> {
+export interface Verdict extends Readonly<RoundResult> {
   readonly name: string
   readonly grants: number
   readonly lostLocks: number
@@ -16,7 +16,7 @@ export interface Verdict extends Readonly<Played> {
 
 export function judgeFailover(
   { name, isWitnessed }: Pick<Scenario, 'name' | 'isWitnessed'>,
-  played: Played,
+  played: RoundResult,
   history: readonly Event[],
 ): Verdict {
   const grants = history.filter(({ kind }) => kind === 'granted').map(({ at }) => at)

@@ -22,8 +22,8 @@ async function stepAll(name: string, step: (stepMs: number) => Promise<number>):
 const clockSteps: Fault = {
   name: 'clock-steps',
   about: 'the wall clock of one node steps forward and back',
-  play({ crew, random }) {
-    const member = random.pick(crew.members)
+  play({ nodeSet, random }) {
+    const member = random.pick(nodeSet.members)
     return stepAll(
       member.name,
       async (stepMs) => (await running(member).tamper({ stepMs })).timeOfDay,

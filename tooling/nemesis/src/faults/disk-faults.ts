@@ -1,9 +1,9 @@
 import { rm, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import type { Crew, Member } from '../processes/crew.ts'
+import type { Member, NodeSet } from '../processes/crew.ts'
 import type { Fault } from './fault.ts'
-import { LASTING_MS, prove, running, type Stage } from './stage.ts'
+import { FAULT_DURATION_MS, prove, running, type Testbed } from './stage.ts'
 
 /** More bytes than the disk of a node can hold. */
 const FILLING = Buffer.alloc(4 * 1_024 * 1_024)
@@ -11,12 +11,12 @@ const FILLING = Buffer.alloc(4 * 1_024 * 1_024)
 const diskFull: Fault = {
   name: 'disk-full',
   about: 'the disk of one node is full while another node is lost',
-  async play(stage) {
-    const [member, other] = pair(stage)
+  async play(testbed) {
+    const [member, other] = pair(testbed)
     const path = join(member.dataDir, 'filling')
     const error = await writeFile(path, FILLING).then(() => 'none', codeOf)
     prove(error === 'ENOSPC', `filling the disk of ${member.name} ended with ${error}`)
-    await loseForAWhile(stage.crew, other)
+    await loseForAWhile(testbed.nodeSet, other)
     await rm(path)
     return `a write of ${member.name}'s disk failed with ${error}`
   },
@@ -25,10 +25,10 @@ const diskFull: Fault = {
 const diskHung: Fault = {
   name: 'disk-hung',
   about: 'the writes of one node hang while another node is lost',
-  async play(stage) {
-    const [member, other] = pair(stage)
+  async play(testbed) {
+    const [member, other] = pair(testbed)
     await running(member).tamper({ isDiskHung: true })
-    await loseForAWhile(stage.crew, other)
+    await loseForAWhile(testbed.nodeSet, other)
     const { hungWrites } = await running(member).tamper({ isDiskHung: false })
     prove(hungWrites > 0, `${member.name} wrote nothing while its disk hung`)
     return `${hungWrites} writes of ${member.name} hung`
@@ -38,14 +38,14 @@ const diskHung: Fault = {
 const folderLost: Fault = {
   name: 'folder-lost',
   about: 'one node loses its process and its data folder, and is started again',
-  async play({ crew, random }) {
-    const member = random.pick(crew.members)
+  async play({ nodeSet, random }) {
+    const member = random.pick(nodeSet.members)
     const record = join(member.dataDir, 'record')
     const { ino } = await stat(record)
-    await crew.end(member, 'SIGKILL')
+    await nodeSet.end(member, 'SIGKILL')
     await rm(record, { recursive: true })
-    await crew.start(member)
-    await delay(LASTING_MS)
+    await nodeSet.start(member)
+    await delay(FAULT_DURATION_MS)
     const found = await stat(record).catch(() => undefined)
     prove(found?.ino !== ino, `${member.name} has its old folder`)
     return `the record of ${member.name} was deleted`
@@ -53,15 +53,15 @@ const folderLost: Fault = {
 }
 
 /** Kills a node and restarts it later, which forces the others to persist a view without it. */
-async function loseForAWhile(crew: Crew, member: Member): Promise<void> {
-  await crew.end(member, 'SIGKILL')
-  await delay(LASTING_MS)
-  await crew.start(member)
+async function loseForAWhile(nodeSet: NodeSet, member: Member): Promise<void> {
+  await nodeSet.end(member, 'SIGKILL')
+  await delay(FAULT_DURATION_MS)
+  await nodeSet.start(member)
 }
 
-function pair({ crew, random }: Stage): readonly [Member, Member] {
-  const member = random.pick(crew.members)
-  return [member, random.pick(crew.members.filter((other) => other !== member))]
+function pair({ nodeSet, random }: Testbed): readonly [Member, Member] {
+  const member = random.pick(nodeSet.members)
+  return [member, random.pick(nodeSet.members.filter((other) => other !== member))]
 }
 
 const codeOf = (error: unknown): string =>

@@ -1,13 +1,13 @@
-import type { Stage } from './stage.ts'
+import type { Testbed } from './stage.ts'
 
 export interface Fault {
   readonly name: string
   readonly about: string
   /** Returns false when the cluster would have too few or too many nodes. The run then skips the fault. */
-  readonly isPossible?: (stage: Stage) => boolean
+  readonly isPossible?: (testbed: Testbed) => boolean
   /**
    * Injects the fault and heals it. Resolves with brief evidence that it took effect, or rejects with
    * `NotProvenError`.
    */
-  readonly play: (stage: Stage) => Promise<string>
+  readonly play: (testbed: Testbed) => Promise<string>
 }

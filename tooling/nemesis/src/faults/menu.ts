@@ -6,7 +6,7 @@ import { operatorFaults } from './operator-faults.ts'
 import { processFaults } from './process-faults.ts'
 
 /** All faults. */
-export const menu: readonly Fault[] = [
+export const allFaults: readonly Fault[] = [
   ...processFaults,
   ...networkFaults,
   ...clockFaults,

@@ -1,17 +1,17 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { stateOf } from '../processes/daemon.ts'
 import type { Fault } from './fault.ts'
-import { LASTING_MS, prove, running, type Stage } from './stage.ts'
+import { FAULT_DURATION_MS, prove, running, type Testbed } from './stage.ts'
 
 const kill: Fault = {
   name: 'kill',
   about: 'kill -9 of one node, started again later',
-  async play({ crew, random }) {
-    const member = random.pick(crew.members)
-    const how = await crew.end(member, 'SIGKILL')
+  async play({ nodeSet, random }) {
+    const member = random.pick(nodeSet.members)
+    const how = await nodeSet.end(member, 'SIGKILL')
     prove(how === 'SIGKILL', `${member.name} ended by ${how}`)
-    await delay(LASTING_MS)
-    await crew.start(member)
+    await delay(FAULT_DURATION_MS)
+    await nodeSet.start(member)
     return `${member.name} ended by ${how}`
   },
 }
@@ -19,10 +19,10 @@ const kill: Fault = {
 const stop: Fault = {
   name: 'stop',
   about: 'one node stands still, and goes on',
-  async play({ crew, random }) {
-    const member = random.pick(crew.members)
-    await standStill(running(member), member.name)
-    return `${member.name} in state T for ${LASTING_MS / 1_000} s`
+  async play({ nodeSet, random }) {
+    const member = random.pick(nodeSet.members)
+    await pauseProcess(running(member), member.name)
+    return `${member.name} in state T for ${FAULT_DURATION_MS / 1_000} s`
   },
 }
 
@@ -39,10 +39,10 @@ const killClient: Fault = {
 const stopClient: Fault = {
   name: 'stop-client',
   about: 'one client stands still, and goes on with what it believes',
-  async play({ clients, random }: Stage) {
+  async play({ clients, random }: Testbed) {
     const client = random.pick(clients.running)
-    await standStill(client, client.name)
-    return `${client.name} in state T for ${LASTING_MS / 1_000} s`
+    await pauseProcess(client, client.name)
+    return `${client.name} in state T for ${FAULT_DURATION_MS / 1_000} s`
   },
 }
 
@@ -51,9 +51,9 @@ interface Stoppable {
   signal(signal: NodeJS.Signals): void
 }
 
-export async function standStill(process: Stoppable, name: string): Promise<void> {
+export async function pauseProcess(process: Stoppable, name: string): Promise<void> {
   process.signal('SIGSTOP')
-  await delay(LASTING_MS)
+  await delay(FAULT_DURATION_MS)
   const state = stateOf(process.pid)
   process.signal('SIGCONT')
   prove(state === 'T', `${name} was in state ${state}, not stopped`)

@@ -2,22 +2,22 @@ import { setTimeout as delay } from 'node:timers/promises'
 import type { Random } from '@holdfast/primitives'
 import type { Clients } from '../client/clients.ts'
 import { now } from '../history/event.ts'
-import type { Spell, Switch, Weather } from '../network/switch.ts'
-import type { Crew, Member } from '../processes/crew.ts'
+import type { ActiveImpairment, Impairment, Switch } from '../network/switch.ts'
+import type { Member, NodeSet } from '../processes/crew.ts'
 import type { Daemon } from '../processes/daemon.ts'
 import type { Store } from '../store/store.ts'
 
 /** Longer than a cluster with the default timing needs to grant the locks of a lost node again, ms. */
-export const LASTING_MS = 5_000
+export const FAULT_DURATION_MS = 5_000
 /** Timeout for a cluster that never recovers, in ms. Ample even on a loaded host. */
-const WELL_WITHIN_MS = 600_000
+const RECOVERY_TIMEOUT_MS = 600_000
 
 /** The interval between polls of the cluster's state, in ms. */
 const POLL_MS = 500
 
 /** The parts of a run that faults act on. */
-export interface Stage {
-  readonly crew: Crew
+export interface Testbed {
+  readonly nodeSet: NodeSet
   readonly clients: Clients
   readonly network: Switch
   readonly store: Store
@@ -41,34 +41,38 @@ export function running({ name, daemon }: Member): Daemon {
 }
 
 /** Impairs the network for `ms`. */
-export async function weatherFor(ms: number, stage: Stage, weather: Weather): Promise<Spell> {
-  const spell = stage.network.begin(weather)
+export async function impairFor(
+  ms: number,
+  testbed: Testbed,
+  impairment: Impairment,
+): Promise<ActiveImpairment> {
+  const active = testbed.network.begin(impairment)
   await delay(ms)
-  spell.end()
-  return spell
+  active.end()
+  return active
 }
 
 /**
  * Resolves when the cluster is complete and each client has written to the store since the call. A node whose
  * process ended by itself is started again, as a supervisor would do. Resolves with the names of these nodes.
  */
-export async function becomeWell(stage: Stage): Promise<readonly string[]> {
+export async function awaitHealthy(testbed: Testbed): Promise<readonly string[]> {
   const since = now()
   const restarted: string[] = []
-  while (now() < since + WELL_WITHIN_MS) {
-    for (const member of stage.crew.members) {
+  while (now() < since + RECOVERY_TIMEOUT_MS) {
+    for (const member of testbed.nodeSet.members) {
       if (member.daemon?.isGone() !== true) continue
       restarted.push(`${member.name} (${await member.daemon.gone})`)
-      await stage.crew.start(member)
+      await testbed.nodeSet.start(member)
     }
-    if ((await isWhole(stage.crew)) && isServed(stage, since)) return restarted
+    if ((await isWhole(testbed.nodeSet)) && isServed(testbed, since)) return restarted
     await delay(POLL_MS)
   }
-  throw new Error(`the cluster was not well again after ${WELL_WITHIN_MS / 1_000} s`)
+  throw new Error(`the cluster was not well again after ${RECOVERY_TIMEOUT_MS / 1_000} s`)
 }
 
 /** Whether one active view has exactly the nodes that should run. */
-export async function isWhole({ members, ask }: Crew): Promise<boolean> {
+export async function isWhole({ members, ask }: NodeSet): Promise<boolean> {
   const names = members.map(({ name }) => name)
   const epochs = new Set<number>()
   // Query the nodes one at a time and stop at the first mismatch, because each query costs a node a new
@@ -83,6 +87,6 @@ export async function isWhole({ members, ask }: Crew): Promise<boolean> {
   return epochs.size === 1
 }
 
-function isServed({ clients, store }: Stage, since: number): boolean {
+function isServed({ clients, store }: Testbed, since: number): boolean {
   return clients.running.every(({ name }) => store.lastWriteOf(name) > since)
 }

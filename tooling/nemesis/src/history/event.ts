@@ -2,27 +2,27 @@
 
 /** An event of a client. `call` is the number of one use of a lock by this client. */
 type ClientEvent =
-  | (Line<'asked'> & { readonly name: string; readonly mode: 'EX' | 'PR' })
+  | (ClientEventBase<'asked'> & { readonly name: string; readonly mode: 'EX' | 'PR' })
   /**
    * `isAtHome`: the session was at the node on the client's own host. `isOnBranch`: it was a direct session
    * (branch).
    */
-  | (Line<'granted'> & {
+  | (ClientEventBase<'granted'> & {
       readonly token?: string
       readonly isAtHome?: boolean
       readonly isOnBranch?: boolean
     })
   /** The client asked its lock handle whether the lock is held, and the answer was yes. */
-  | Line<'held'>
+  | ClientEventBase<'held'>
   /**
    * The client was notified that the lock is lost. `turns` has the times of the last two runs of its polling
    * timer before that.
    */
-  | (Line<'told-lost'> & { readonly turns: readonly number[] })
+  | (ClientEventBase<'told-lost'> & { readonly turns: readonly number[] })
   /** The use has ended: the client unlocked the lock, or the call failed with this error code. */
-  | (Line<'ended'> & { readonly failure?: string })
+  | (ClientEventBase<'ended'> & { readonly failure?: string })
 
-interface Line<Kind extends string> {
+interface ClientEventBase<Kind extends string> {
   readonly kind: Kind
   /** The time in milliseconds, by the monotonic clock that all processes of the machine share. */
   readonly at: number

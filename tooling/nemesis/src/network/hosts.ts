@@ -16,7 +16,7 @@ const CABLES = 'cables'
 const CABLE_MTU = '1600'
 
 /** Creates the namespaces of a run. Only the run's own mounts and networks change. */
-export async function layCables(): Promise<void> {
+export async function createUnderlay(): Promise<void> {
   await command('mount', '-t', 'tmpfs', 'none', '/run')
   await command('ip', 'link', 'set', 'lo', 'up')
   await command('ip', 'netns', 'add', CABLES)
@@ -32,21 +32,21 @@ export async function layCables(): Promise<void> {
 export async function addHost(name: string, port: Port): Promise<void> {
   await command('ip', 'netns', 'add', name)
   await command('ip', '-n', name, 'link', 'set', 'lo', 'up')
-  await plugIn(port, ['netns', name], ['-n', name])
+  await attachInterface(port, ['netns', name], ['-n', name])
 }
 
 /** Gives this process an interface of its own, through which it asks the nodes for their state. */
 export function joinNetwork(port: Port): Promise<void> {
-  return plugIn(port, ['netns', '1'], [])
+  return attachInterface(port, ['netns', '1'], [])
 }
 
 /** Returns the command that starts a program on a host. */
 export const onHost = (name: string): readonly string[] => ['nsenter', `--net=/run/netns/${name}`]
 
-async function plugIn(
+async function attachInterface(
   port: Port,
-  place: readonly string[],
-  inPlace: readonly string[],
+  targetNamespace: readonly string[],
+  namespaceFlags: readonly string[],
 ): Promise<void> {
   const hardware = `02:00:00:00:00:${port.toString(16).padStart(2, '0')}`
   // The receiver computes the checksums of the inner frames, because no device on the way does.
@@ -55,9 +55,17 @@ async function plugIn(
   const kind = ['type', 'vxlan', 'id', String(port), ...tunnel, ...sums]
   const device = `host${port}`
   await command('ip', '-n', CABLES, 'link', 'add', device, 'address', hardware, ...kind)
-  await command('ip', '-n', CABLES, 'link', 'set', device, ...place)
-  await command('ip', ...inPlace, 'link', 'set', device, 'mtu', '1500', 'up')
+  await command('ip', '-n', CABLES, 'link', 'set', device, ...targetNamespace)
+  await command('ip', ...namespaceFlags, 'link', 'set', device, 'mtu', '1500', 'up')
   for (const net of ['peers', 'clients'] as const) {
-    await command('ip', ...inPlace, 'address', 'add', `${addressOf(port, net)}/24`, 'dev', device)
+    await command(
+      'ip',
+      ...namespaceFlags,
+      'address',
+      'add',
+      `${addressOf(port, net)}/24`,
+      'dev',
+      device,
+    )
   }
 }

@@ -12,7 +12,7 @@ export const NETS = { peers: 77, clients: 78 } as const
 export type Net = keyof typeof NETS
 
 /** Loss or delay applied to the frames between some hosts. */
-export interface Weather {
+export interface Impairment {
   readonly isHit: (from: Port, to: Port) => boolean
   /** Only the frames of this net are hit. Default: all frames. */
   readonly net?: Net
@@ -23,7 +23,7 @@ export interface Weather {
 }
 
 /** An impairment in effect until `end` is called, with its frame counters. */
-export interface Spell {
+export interface ActiveImpairment {
   readonly lost: number
   readonly late: number
   /** Frames between these hosts that arrived in time. */
@@ -36,7 +36,7 @@ export interface Spell {
  * here as one datagram, so impairments need no other kernel feature.
  */
 export interface Switch {
-  begin(weather: Weather): Spell
+  begin(impairment: Impairment): ActiveImpairment
 }
 
 /** The standard port of VXLAN. */
@@ -51,8 +51,8 @@ const SENDER_AT: ReadonlyMap<number, number> = new Map([
   [0x08_06, TARGET_AT + 28],
 ])
 
-interface OpenSpell {
-  readonly weather: Weather
+interface ImpairmentState {
+  readonly impairment: Impairment
   readonly counts: { lost: number; late: number; passed: number }
 }
 
@@ -66,7 +66,7 @@ export async function openSwitch(
     socket.bind(UDP_PORT, addresses.own, resolve)
   })
   socket.setRecvBufferSize(4 * 1_024 * 1_024)
-  const spells = new Set<OpenSpell>()
+  const impairments = new Set<ImpairmentState>()
   const ports = new Set<Port>()
   socket.on('message', (datagram) => {
     const from = datagram.readUIntBE(NETWORK_AT, 3)
@@ -74,7 +74,7 @@ export async function openSwitch(
     const net = netOf(datagram)
     for (const to of targetsOf(datagram, ports)) {
       if (to === from) continue
-      const lateMs = passWeather(spells, { from, to, net }, random)
+      const lateMs = applyImpairments(impairments, { from, to, net }, random)
       if (lateMs === undefined) continue
       const copy = Buffer.from(datagram)
       copy.writeUIntBE(to, NETWORK_AT, 3)
@@ -82,10 +82,10 @@ export async function openSwitch(
     }
   })
   return {
-    begin(weather) {
-      const spell = { weather, counts: { lost: 0, late: 0, passed: 0 } }
-      spells.add(spell)
-      return Object.assign(spell.counts, { end: () => void spells.delete(spell) })
+    begin(impairment) {
+      const active = { impairment, counts: { lost: 0, late: 0, passed: 0 } }
+      impairments.add(active)
+      return Object.assign(active.counts, { end: () => void impairments.delete(active) })
     },
   }
 }
@@ -106,16 +106,16 @@ function netOf(datagram: Buffer): number | undefined {
 }
 
 /** Returns the delay of the frame in ms, or `undefined` when the frame is lost. */
-function passWeather(
-  spells: ReadonlySet<OpenSpell>,
-  way: { readonly from: Port; readonly to: Port; readonly net: number | undefined },
+function applyImpairments(
+  impairments: ReadonlySet<ImpairmentState>,
+  path: { readonly from: Port; readonly to: Port; readonly net: number | undefined },
   random: Random,
 ): number | undefined {
   let lateMs = 0
-  for (const { weather, counts } of spells) {
-    if (weather.net !== undefined && NETS[weather.net] !== way.net) continue
-    if (!weather.isHit(way.from, way.to)) continue
-    const { lossPercent = 0, delayMs = 0 } = weather
+  for (const { impairment, counts } of impairments) {
+    if (impairment.net !== undefined && NETS[impairment.net] !== path.net) continue
+    if (!impairment.isHit(path.from, path.to)) continue
+    const { lossPercent = 0, delayMs = 0 } = impairment
     if (random.chance(lossPercent, 100)) {
       counts.lost += 1
       return undefined

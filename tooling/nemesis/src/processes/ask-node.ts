@@ -13,7 +13,7 @@ export type Status = Awaited<ReturnType<Cluster['status']>>
 const ANSWER_MS = 3_000
 
 /** Asks a node for its view of the cluster. Returns `undefined` when the node does not answer. */
-export async function askNode(address: string, access: Access): Promise<Status | undefined> {
+export async function queryStatus(address: string, access: Access): Promise<Status | undefined> {
   const late = new AbortController()
   const limit = delay(ANSWER_MS, undefined, { signal: late.signal }).catch(() => undefined)
   try {

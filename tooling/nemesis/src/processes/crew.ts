@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { command } from '../network/command.ts'
 import { addHost, addressOf, LOOPBACK } from '../network/hosts.ts'
 import type { Port } from '../network/switch.ts'
-import { askNode, type Status } from './ask-node.ts'
+import { queryStatus, type Status } from './ask-node.ts'
 import type { Certificate } from './certificate.ts'
 import { type Daemon, startDaemon } from './daemon.ts'
 
@@ -27,7 +27,7 @@ const NODE_PORT = 7_400
  * The nodes of the cluster as an operator would list them: which nodes should run, on which hosts, with which
  * flags.
  */
-export class Crew {
+export class NodeSet {
   readonly clientToken: string = randomBytes(16).toString('hex')
   readonly #peerToken = randomBytes(16).toString('hex')
   readonly #members = new Map<string, Member>()
@@ -51,7 +51,7 @@ export class Crew {
   }
 
   /** Creates a host and a disk for a new node, and does not start it. */
-  async hire({ joins }: { readonly joins: boolean }): Promise<Member> {
+  async provision({ joins }: { readonly joins: boolean }): Promise<Member> {
     const port = await this.#nextHost()
     const name = `n${port}`
     const dataDir = join(this.#folder, name)
@@ -63,7 +63,7 @@ export class Crew {
   }
 
   /** Removes a node that will not come back. */
-  dismiss(member: Member): void {
+  decommission(member: Member): void {
     this.#members.delete(member.name)
   }
 
@@ -95,7 +95,7 @@ export class Crew {
   /** Asks a node for its view of the cluster. Returns `undefined` when the node does not answer. */
   readonly ask = (member: Member): Promise<Status | undefined> => {
     const access = { token: this.clientToken, certificate: this.#certificate.cert }
-    return askNode(urlOf(member), access)
+    return queryStatus(urlOf(member), access)
   }
 
   async #nextHost(): Promise<Port> {
@@ -110,11 +110,11 @@ export class Crew {
     const peers = others.map((other) => `${other.name}=${peerUrlOf(other)}`).join()
     // The node listens in both nets and on loopback. Its namespace has no other interface.
     const listen = ['--host', '0.0.0.0', '--port', String(NODE_PORT)]
-    const place = [...listen, '--advertise', peerUrlOf(member), '--data-dir', dataDir]
+    const hostFlags = [...listen, '--advertise', peerUrlOf(member), '--data-dir', dataDir]
     const { cert, key } = this.#certificate
     const tls = ['--tls-cert', cert, '--tls-key', key, '--tls-ca', cert]
     const join = joins ? ['--join'] : []
-    return ['--name', name, '--peers', peers, ...place, ...tls, ...join, '--log', 'json']
+    return ['--name', name, '--peers', peers, ...hostFlags, ...tls, ...join, '--log', 'json']
   }
 }
 

@@ -4,7 +4,7 @@ import { closeSync, openSync, readFileSync } from 'node:fs'
 import type { Duplex } from 'node:stream'
 import { fileURLToPath } from 'node:url'
 import { onHost } from '../network/hosts.ts'
-import type { Answer, Order } from './tampered.ts'
+import type { TamperCommand, TamperReply } from './tampered.ts'
 
 const program = fileURLToPath(new URL('../../../../apps/cli/src/main.ts', import.meta.url))
 const tampered = new URL('tampered.ts', import.meta.url).href
@@ -26,31 +26,31 @@ export interface Daemon {
   readonly isGone: () => boolean
   signal(signal: NodeJS.Signals): void
   /** Injects or heals a clock or disk fault in this process only. */
-  tamper(order: Order): Promise<Answer>
+  tamper(command: TamperCommand): Promise<TamperReply>
 }
 
 export async function startDaemon(options: DaemonOptions): Promise<Daemon> {
-  const [enter = '', ...place] = onHost(options.host)
+  const [enter = '', ...enterArgs] = onHost(options.host)
   const runtime = [process.execPath, ...process.execArgv, `--import=${tampered}`, program, 'node']
   const log = openSync(options.log, 'a')
-  const child = spawn(enter, [...place, ...runtime, ...options.flags], {
+  const child = spawn(enter, [...enterArgs, ...runtime, ...options.flags], {
     env: options.environment,
     stdio: ['ignore', log, log, 'pipe'],
   })
   closeSync(log)
   await once(child, 'spawn')
-  const orders = child.stdio[3] as Duplex
+  const control = child.stdio[3] as Duplex
   // The pipe breaks when the node ends, which `gone` reports.
-  orders.on('error', () => undefined)
+  control.on('error', () => undefined)
   return {
     pid: child.pid ?? 0,
     gone: endOf(child),
     isGone: () => child.exitCode !== null || child.signalCode !== null,
     signal: (signal) => void child.kill(signal),
-    async tamper(order) {
-      orders.write(`${JSON.stringify(order)}\n`)
-      const [line] = (await once(orders, 'data')) as [Buffer]
-      return JSON.parse(line.toString()) as Answer
+    async tamper(command) {
+      control.write(`${JSON.stringify(command)}\n`)
+      const [line] = (await once(control, 'data')) as [Buffer]
+      return JSON.parse(line.toString()) as TamperReply
     },
   }
 }

@@ -7,14 +7,14 @@ import { Socket } from 'node:net'
 import { createInterface } from 'node:readline'
 import { stepWallClock } from './wall-clock.ts'
 
-export interface Order {
+export interface TamperCommand {
   /** Steps the wall clock by this many ms; a negative number steps it back. */
   readonly stepMs?: number
   /** True: writes to files begin, but never end. */
   readonly isDiskHung?: boolean
 }
 
-export interface Answer {
+export interface TamperReply {
   /** The node's wall-clock time, in ms. */
   readonly timeOfDay: number
   /** The number of writes that have hung so far. */
@@ -40,13 +40,13 @@ async function breakWrites(): Promise<void> {
   }
 }
 
-function obey(order: Order): Answer {
-  stepWallClock(order.stepMs ?? 0)
-  if (order.isDiskHung === true && !disk.isHung) {
+function handleCommand(command: TamperCommand): TamperReply {
+  stepWallClock(command.stepMs ?? 0)
+  if (command.isDiskHung === true && !disk.isHung) {
     const { promise, resolve } = Promise.withResolvers<void>()
     disk = { isHung: true, recovered: promise, recover: resolve }
   }
-  if (order.isDiskHung === false) {
+  if (command.isDiskHung === false) {
     disk.recover()
     disk = { ...disk, isHung: false }
   }
@@ -54,8 +54,8 @@ function obey(order: Order): Answer {
 }
 
 await breakWrites()
-const orders = new Socket({ fd: 3 })
-orders.unref()
-createInterface({ input: orders }).on('line', (line) => {
-  orders.write(`${JSON.stringify(obey(JSON.parse(line) as Order))}\n`)
+const control = new Socket({ fd: 3 })
+control.unref()
+createInterface({ input: control }).on('line', (line) => {
+  control.write(`${JSON.stringify(handleCommand(JSON.parse(line) as TamperCommand))}\n`)
 })

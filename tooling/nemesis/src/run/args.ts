@@ -1,5 +1,5 @@
 import { Command, InvalidArgumentError, Option } from 'commander'
-import { menu } from '../faults/menu.ts'
+import { allFaults } from '../faults/menu.ts'
 
 export interface Arguments {
   /** How long to inject faults, in ms. `undefined`: each fault once. */
@@ -18,7 +18,7 @@ export interface Arguments {
 }
 
 const unitsMs = { s: 1_000, m: 60_000, h: 3_600_000 } as const
-const known = menu.map(({ name }) => name)
+const known = allFaults.map(({ name }) => name)
 
 /** Exits after `--help`, and with 64 on a usage error. */
 export function readArguments(argv: readonly string[]): Arguments {

@@ -4,13 +4,13 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { createRandom } from '@holdfast/primitives'
 import type { LeaderReport, LeadersOrder } from '../client/leaders.ts'
 import { startProgram } from '../client/program.ts'
-import { standStill } from '../faults/process-faults.ts'
-import { LASTING_MS, prove, running } from '../faults/stage.ts'
+import { pauseProcess } from '../faults/process-faults.ts'
+import { FAULT_DURATION_MS, prove, running } from '../faults/stage.ts'
 import { addHost } from '../network/hosts.ts'
 import type { Port } from '../network/switch.ts'
 import { hostOf, type Member, peerUrlOf } from '../processes/crew.ts'
 import { type StartedCluster, startCluster } from './start-cluster.ts'
-import { awaitWhole, comesTrue } from './trial.ts'
+import { awaitWhole, pollUntil } from './trial.ts'
 
 const CLIENT_PORT = 101
 const POLL_MS = 250
@@ -21,18 +21,18 @@ const partition: Failure = async ({ network }, { name, port }) => {
   const isHit = (...ends: readonly Port[]): boolean =>
     ends.includes(port) && !ends.includes(CLIENT_PORT)
   const cut = network.begin({ net: 'peers', isHit, lossPercent: 100 })
-  await delay(LASTING_MS)
+  await delay(FAULT_DURATION_MS)
   cut.end()
   prove(cut.lost > 0, `no frame of ${name} was lost`)
 }
 
-const freeze: Failure = (_, victim) => standStill(running(victim), victim.name)
+const freeze: Failure = (_, victim) => pauseProcess(running(victim), victim.name)
 
-const kill: Failure = async ({ crew }, victim) => {
-  const how = await crew.end(victim, 'SIGKILL')
+const kill: Failure = async ({ nodeSet }, victim) => {
+  const how = await nodeSet.end(victim, 'SIGKILL')
   prove(how === 'SIGKILL', `${victim.name} ended by ${how}`)
-  await delay(LASTING_MS)
-  await crew.start(victim)
+  await delay(FAULT_DURATION_MS)
+  await nodeSet.start(victim)
 }
 
 const FAILURES: readonly Failure[] = [partition, freeze, kill]
@@ -44,12 +44,12 @@ export interface LeaderRound {
 
 export async function* leaderRounds(folder: string, rounds: number): AsyncGenerator<LeaderRound> {
   const cluster = await startCluster(folder, 3, createRandom(1))
-  const { crew, certificate } = cluster
-  const [, , n3] = crew.members as readonly [Member, Member, Member]
+  const { nodeSet, certificate } = cluster
+  const [, , n3] = nodeSet.members as readonly [Member, Member, Member]
   const host = hostOf(CLIENT_PORT)
   await addHost(host, CLIENT_PORT)
-  const addresses = crew.members.map(peerUrlOf)
-  const settings = { name: 'leaders', addresses, token: crew.clientToken, certificate }
+  const addresses = nodeSet.members.map(peerUrlOf)
+  const settings = { name: 'leaders', addresses, token: nodeSet.clientToken, certificate }
   const file = new URL('../client/leaders.ts', import.meta.url)
   const options = { file, host, settings, log: join(folder, 'leaders.log') }
   const leaders = await startProgram<LeadersOrder, readonly LeaderReport[]>(options)
@@ -59,7 +59,7 @@ export async function* leaderRounds(folder: string, rounds: number): AsyncGenera
   for (let index = 0; index < rounds; index += 1) {
     const fail = FAILURES[index % FAILURES.length] as Failure
     await leaders.ask('start')
-    prove(await comesTrue(haveBranches, POLL_MS), `a program had no branch at ${n3.name}`)
+    prove(await pollUntil(haveBranches, POLL_MS), `a program had no branch at ${n3.name}`)
     await fail(cluster, n3)
     const programs = await leaders.ask('stop')
     await awaitWhole(cluster)

@@ -1,7 +1,7 @@
 import type { Event } from '../history/event.ts'
 
 /** The client programs of a run, by kind. A program that replaces another one counts, too. */
-export interface Census {
+export interface ClientCoverage {
   /** Programs on the machine of a node, for which the library has chosen `outliveMs` 0. */
   readonly local: number
   /** Programs on a host of their own, for which it has chosen more. */
@@ -17,11 +17,11 @@ type Started = Extract<Event, { readonly kind: 'started' }>
 const startsOf = (history: readonly Event[]): readonly Started[] =>
   history.filter((event) => event.kind === 'started')
 
-const isAsMeant = ({ isLocal, outliveMs }: Started): boolean =>
+const hasExpectedOutlive = ({ isLocal, outliveMs }: Started): boolean =>
   isLocal ? outliveMs === 0 : (outliveMs ?? 0) > 0
 
-export function takeCensus(history: readonly Event[]): Census {
-  const starts = startsOf(history).filter(isAsMeant)
+export function countClients(history: readonly Event[]): ClientCoverage {
+  const starts = startsOf(history).filter(hasExpectedOutlive)
   const local = starts.filter(({ isLocal }) => isLocal).length
   const grants = history.filter((event) => event.kind === 'granted')
   const loopbackGrants = grants.filter(({ isAtHome }) => isAtHome).length
@@ -31,11 +31,11 @@ export function takeCensus(history: readonly Event[]): Census {
 
 /** Returns why the run has not tested each kind of client, or `undefined`. */
 export function findMissingKind(history: readonly Event[]): string | undefined {
-  const odd = startsOf(history).find((start) => !isAsMeant(start))
+  const odd = startsOf(history).find((start) => !hasExpectedOutlive(start))
   if (odd !== undefined) {
     return `the ${odd.isLocal ? 'local' : 'remote'} client ${odd.client} had outliveMs ${odd.outliveMs}`
   }
-  const { remote, loopbackGrants, branchGrants } = takeCensus(history)
+  const { remote, loopbackGrants, branchGrants } = countClients(history)
   if (loopbackGrants === 0) return 'no lock was granted over loopback'
   if (branchGrants === 0) return 'no lock was granted on a branch'
   return remote === 0 ? 'no client was remote' : undefined

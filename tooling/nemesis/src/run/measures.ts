@@ -8,15 +8,15 @@ export interface Span {
 }
 
 /** Returns the longest time, in ms, in which no client was granted a name that clients always compete for. */
-export function longestStandstill(uses: readonly Use[], { from, until }: Span): number {
+export function longestStall(uses: readonly Use[], { from, until }: Span): number {
   const grants = Map.groupBy(uses, ({ name }) => name)
-  const standstills = names.short.map((name) => {
+  const stalls = names.short.map((name) => {
     const times = (grants.get(name) ?? []).map(({ grantedAt = 0 }) => grantedAt)
     const inside = times.filter((at) => at > from && at < until).toSorted((a, b) => a - b)
     const marks = [from, ...inside, until]
     return Math.max(...marks.slice(1).map((at, index) => at - (marks[index] ?? at)))
   })
-  return Math.max(...standstills)
+  return Math.max(...stalls)
 }
 
 /** Counts the failed calls by error code. */

@@ -1,9 +1,9 @@
 import { judge, type NamedViolation } from '../checkers/all.ts'
 import type { Event } from '../history/event.ts'
 import { readUses } from '../history/uses.ts'
-import { type Census, findMissingKind, takeCensus } from './census.ts'
-import { countFailures, longestStandstill } from './measures.ts'
-import type { Played } from './run.ts'
+import { type ClientCoverage, countClients, findMissingKind } from './census.ts'
+import { countFailures, longestStall } from './measures.ts'
+import type { InjectedFault } from './run.ts'
 
 /** A run with fewer grants is inconclusive, even without a violation. */
 const GRANTS_MIN = 100
@@ -26,7 +26,7 @@ export interface FaultReport {
 export interface Outcome {
   readonly isGreen: boolean
   readonly faults: readonly FaultReport[]
-  readonly clients: Census
+  readonly clients: ClientCoverage
   readonly grants: number
   readonly failedCalls: number
   readonly violations: readonly NamedViolation[]
@@ -37,7 +37,7 @@ export interface Outcome {
 /** Checks the recorded history of a run. */
 export function judgeRun(
   history: readonly Event[],
-  played: readonly Played[],
+  played: readonly InjectedFault[],
   error: string | undefined,
 ): Outcome {
   const violations = judge(history)
@@ -50,7 +50,7 @@ export function judgeRun(
     return {
       fault: one.fault,
       proof: one.proof,
-      standstillMs: Math.round(longestStandstill(uses, span)),
+      standstillMs: Math.round(longestStall(uses, span)),
       wellAfterMs: Math.round(one.wellAt - one.endedAt),
       failedCalls: countFailures(uses, span),
       violations: violations.filter(({ at }) => at >= one.beganAt && at < next).length,
@@ -58,15 +58,15 @@ export function judgeRun(
     }
   })
   const idle = grants < GRANTS_MIN ? `only ${grants} locks were granted` : undefined
-  const fault =
+  const problem =
     error ?? idle ?? (played.length === 0 ? 'no fault was played' : findMissingKind(history))
   return {
-    isGreen: violations.length === 0 && fault === undefined,
+    isGreen: violations.length === 0 && problem === undefined,
     faults,
-    clients: takeCensus(history),
+    clients: countClients(history),
     grants,
     failedCalls: uses.filter(({ failure }) => failure !== undefined).length,
     violations,
-    ...(fault === undefined ? {} : { error: fault }),
+    ...(problem === undefined ? {} : { error: problem }),
   }
 }

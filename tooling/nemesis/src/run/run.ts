@@ -3,19 +3,19 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { createRandom, type Random } from '@holdfast/primitives'
 import { Clients } from '../client/clients.ts'
 import type { Fault } from '../faults/fault.ts'
-import { menu } from '../faults/menu.ts'
-import { becomeWell, type Stage } from '../faults/stage.ts'
+import { allFaults } from '../faults/menu.ts'
+import { awaitHealthy, type Testbed } from '../faults/stage.ts'
 import { now } from '../history/event.ts'
-import { openPen } from '../history/pen.ts'
+import { openHistoryWriter } from '../history/pen.ts'
 import { openStore } from '../store/store.ts'
 import type { Arguments } from './args.ts'
 import { startCluster } from './start-cluster.ts'
 
 /** Timeout for a call that never completes, in ms. Ample even on a loaded host. */
-const REST_WITHIN_MS = 600_000
+const DRAIN_TIMEOUT_MS = 600_000
 
 /** An injected fault, with its timestamps. */
-export interface Played {
+export interface InjectedFault {
   readonly fault: string
   readonly proof: string
   readonly beganAt: number
@@ -31,42 +31,42 @@ export interface RunOptions extends Arguments {
   /** The directory for histories and logs. */
   readonly folder: string
   /** Takes the progress of the run, line by line. */
-  readonly say: (line: string) => void
-  readonly onPlayed: (played: Played) => void
+  readonly print: (line: string) => void
+  readonly onPlayed: (played: InjectedFault) => void
 }
 
 /** Starts a cluster and its clients, injects the faults, and then lets all calls finish. */
 export async function run(options: RunOptions): Promise<void> {
   const random = createRandom(options.seed)
-  const stage = await build(options, random)
-  const { clients } = stage
+  const testbed = await build(options, random)
+  const { clients } = testbed
   try {
-    await becomeWell(stage)
+    await awaitHealthy(testbed)
     await clients.start()
-    await becomeWell(stage)
-    options.say(`${stage.crew.members.length} nodes serve ${clients.running.length} clients`)
+    await awaitHealthy(testbed)
+    options.print(`${testbed.nodeSet.members.length} nodes serve ${clients.running.length} clients`)
     for (const fault of choose(options, random.fork('faults'))) {
-      if (fault.isPossible?.(stage) === false) continue
-      options.onPlayed(await play(fault, stage))
+      if (fault.isPossible?.(testbed) === false) continue
+      options.onPlayed(await play(fault, testbed))
       await clients.keepUpToDate()
     }
   } finally {
     // The checkers find the calls that have not ended by then.
-    await Promise.race([clients.rest(), delay(REST_WITHIN_MS)])
+    await Promise.race([clients.rest(), delay(DRAIN_TIMEOUT_MS)])
   }
 }
 
-async function play(fault: Fault, stage: Stage): Promise<Played> {
+async function play(fault: Fault, testbed: Testbed): Promise<InjectedFault> {
   const beganAt = now()
-  const proof = await fault.play(stage)
+  const proof = await fault.play(testbed)
   const endedAt = now()
-  const restarted = await becomeWell(stage)
+  const restarted = await awaitHealthy(testbed)
   return { fault: fault.name, proof, beganAt, endedAt, wellAt: now(), restarted }
 }
 
 /** Returns each fault once. With `forMs`, returns random faults until that time is over. */
 function* choose({ faults, forMs }: RunOptions, random: Random): Generator<Fault> {
-  const chosen = menu.filter(({ name }) => faults.includes(name))
+  const chosen = allFaults.filter(({ name }) => faults.includes(name))
   if (forMs === undefined) return yield* chosen
   const endAt = now() + forMs
   for (let rest: Fault[] = []; now() < endAt; ) {
@@ -75,14 +75,14 @@ function* choose({ faults, forMs }: RunOptions, random: Random): Generator<Fault
   }
 }
 
-async function build(options: RunOptions, random: Random): Promise<Stage> {
+async function build(options: RunOptions, random: Random): Promise<Testbed> {
   const { folder, seed } = options
-  const { crew, network, certificate } = await startCluster(folder, options.nodes, random)
-  const pen = openPen(join(folder, 'run.jsonl'))
+  const { nodeSet, network, certificate } = await startCluster(folder, options.nodes, random)
+  const writeEvent = openHistoryWriter(join(folder, 'run.jsonl'))
   const socket = join(folder, 'store.socket')
-  const store = await openStore(socket, pen)
+  const store = await openStore(socket, writeEvent)
   const isDeaf = options.plant === 'deaf-client'
   const orders = { certificate, store: socket, seed, isDeaf }
-  const clients = new Clients({ crew, folder, pen, orders })
-  return { crew, clients, network, store, random: random.fork('victims') }
+  const clients = new Clients({ nodeSet, folder, writeEvent, orders })
+  return { nodeSet, clients, network, store, random: random.fork('victims') }
 }

@@ -1,8 +1,8 @@
 import type { Random } from '@holdfast/primitives'
-import { addressOf, cabling, joinNetwork, LOOPBACK, layCables } from '../network/hosts.ts'
+import { addressOf, cabling, createUnderlay, joinNetwork, LOOPBACK } from '../network/hosts.ts'
 import { openSwitch, type Switch } from '../network/switch.ts'
 import { makeCertificate } from '../processes/certificate.ts'
-import { Crew } from '../processes/crew.ts'
+import { NodeSet } from '../processes/crew.ts'
 
 /** The port of this process at the switch. */
 const OWN_PORT = 250
@@ -10,7 +10,7 @@ const OWN_PORT = 250
 const NODE_PORTS_MAX = 100
 
 export interface StartedCluster {
-  readonly crew: Crew
+  readonly nodeSet: NodeSet
   readonly network: Switch
   /** The file of the certificate that all nodes present. */
   readonly certificate: string
@@ -22,14 +22,14 @@ export async function startCluster(
   nodes: number,
   random: Random,
 ): Promise<StartedCluster> {
-  await layCables()
+  await createUnderlay()
   const network = await openSwitch(cabling, random.fork('network'))
   await joinNetwork(OWN_PORT)
   const ports = Array.from({ length: NODE_PORTS_MAX }, (_, index) => index + 1)
   const addresses = ports.flatMap((port) => [addressOf(port, 'peers'), addressOf(port, 'clients')])
   const certificate = await makeCertificate(folder, [LOOPBACK, ...addresses])
-  const crew = new Crew(folder, certificate)
-  for (let count = 0; count < nodes; count += 1) await crew.hire({ joins: false })
-  for (const member of crew.members) await crew.start(member)
-  return { crew, network, certificate: certificate.cert }
+  const nodeSet = new NodeSet(folder, certificate)
+  for (let count = 0; count < nodes; count += 1) await nodeSet.provision({ joins: false })
+  for (const member of nodeSet.members) await nodeSet.start(member)
+  return { nodeSet, network, certificate: certificate.cert }
 }

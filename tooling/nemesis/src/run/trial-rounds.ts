@@ -1,5 +1,5 @@
 /** Partition timing, verdict and report of the trial `local-holder`. */
-import type { Seen } from '../client/rival.ts'
+import type { Observation } from '../client/rival.ts'
 
 /** The number of rounds with distinct phases. */
 export const ROUNDS = 20
@@ -10,13 +10,13 @@ export const PERIODS_MS = { beat: 500, ping: 400 } as const
  * The offset of the partition within the heartbeat and ping periods, in ms. Heartbeat periods count from zero
  * on the shared clock.
  */
-export interface Moment {
+export interface PartitionPhase {
   readonly beatMs: number
   readonly pingMs: number
 }
 
 /** Both strides are coprime to `ROUNDS`, so every phase occurs, and the first few rounds are far apart. */
-export function momentOf(index: number): Moment {
+export function phaseOf(index: number): PartitionPhase {
   const phase = (stride: number, periodMs: number): number =>
     (((index * stride) % ROUNDS) * periodMs) / ROUNDS
   return { beatMs: phase(7, PERIODS_MS.beat), pingMs: phase(9, PERIODS_MS.ping) }
@@ -24,12 +24,12 @@ export function momentOf(index: number): Moment {
 
 export interface Round {
   readonly number: number
-  readonly moment: Moment
+  readonly moment: PartitionPhase
   readonly cutAt: number
   readonly lostFrames: number
   /** What the holder had seen when it unlocked, and the waiter after that. */
-  readonly holder: Seen
-  readonly waiter: Seen
+  readonly holder: Observation
+  readonly waiter: Observation
 }
 
 export interface TrialOutcome {
@@ -50,9 +50,9 @@ function findViolation({ holder, waiter }: Round): string | undefined {
 }
 
 export function judgeTrial(rounds: readonly Round[], error: string | undefined): TrialOutcome {
-  const fault = error ?? (rounds.length === 0 ? 'no round was played' : undefined)
-  const isGreen = fault === undefined && rounds.every((one) => findViolation(one) === undefined)
-  return { isGreen, rounds, ...(fault === undefined ? {} : { error: fault }) }
+  const problem = error ?? (rounds.length === 0 ? 'no round was played' : undefined)
+  const isGreen = problem === undefined && rounds.every((one) => findViolation(one) === undefined)
+  return { isGreen, rounds, ...(problem === undefined ? {} : { error: problem }) }
 }
 
 const COLUMNS = 80
@@ -74,10 +74,10 @@ export const TITLES: string = lineOf([
 
 export function formatRound(round: Round): string {
   const { number, moment, cutAt, lostFrames, holder, waiter } = round
-  const afterCut = (at: number | undefined): string =>
+  const sincePartition = (at: number | undefined): string =>
     at === undefined ? 'never' : `${((at - cutAt) / 1_000).toFixed(2)} s`
   const fate = holder.isLost ? 'lost it' : `kept at ${holder.node ?? '?'}`
-  const times = [afterCut(holder.trustedUntil), afterCut(waiter.grantedAt)]
+  const times = [sincePartition(holder.trustedUntil), sincePartition(waiter.grantedAt)]
   const result = findViolation(round) ?? 'ok'
   return lineOf([number, moment.beatMs, moment.pingMs, lostFrames, fate, ...times, result])
 }

@@ -7,13 +7,13 @@ import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { createRandom } from '@holdfast/primitives'
 import { type Program, startProgram } from '../client/program.ts'
-import type { RivalOrder, Seen } from '../client/rival.ts'
-import { isWhole, LASTING_MS, prove } from '../faults/stage.ts'
+import type { Observation, RivalCommand } from '../client/rival.ts'
+import { FAULT_DURATION_MS, isWhole, prove } from '../faults/stage.ts'
 import { now } from '../history/event.ts'
 import type { Port } from '../network/switch.ts'
 import { hostOf, LOOPBACK_URL, type Member, urlOf } from '../processes/crew.ts'
 import { type StartedCluster, startCluster } from './start-cluster.ts'
-import { momentOf, PERIODS_MS, type Round } from './trial-rounds.ts'
+import { PERIODS_MS, phaseOf, type Round } from './trial-rounds.ts'
 
 /**
  * The time from the holder's first ping to the earliest partition, in ms. By then each program has its
@@ -24,7 +24,7 @@ const SETTLE_MS = 3 * PERIODS_MS.ping
 const WITHIN_MS = 60_000
 const POLL_MS = { program: 10, cluster: 250 } as const
 
-type Rival = Program<RivalOrder, Seen>
+type Rival = Program<RivalCommand, Observation>
 
 interface Scene extends StartedCluster {
   readonly n1: Member
@@ -46,11 +46,11 @@ export async function runTrial({ folder, rounds, onRound }: TrialOptions): Promi
 
 async function build(folder: string): Promise<Scene> {
   const cluster = await startCluster(folder, 3, createRandom(1))
-  const { crew, certificate } = cluster
-  const [n1, n2] = crew.members as readonly [Member, Member]
+  const { nodeSet, certificate } = cluster
+  const [n1, n2] = nodeSet.members as readonly [Member, Member]
   await awaitWhole(cluster)
   const start = (name: string, addresses: readonly string[]): Promise<Rival> => {
-    const settings = { name, addresses, token: crew.clientToken, certificate }
+    const settings = { name, addresses, token: nodeSet.clientToken, certificate }
     const file = new URL('../client/rival.ts', import.meta.url)
     return startProgram({ file, host: hostOf(n1.port), settings, log: join(folder, `${name}.log`) })
   }
@@ -63,7 +63,7 @@ async function build(folder: string): Promise<Scene> {
 
 async function play(scene: Scene, index: number): Promise<Round> {
   const { holder, waiter } = scene
-  const moment = momentOf(index)
+  const moment = phaseOf(index)
   // Heartbeats follow the clock, whereas pings start with the session. So the partition is scheduled by the
   // clock, and the holder connects at the right offset before it.
   const leadMs = SETTLE_MS + moment.pingMs
@@ -73,10 +73,10 @@ async function play(scene: Scene, index: number): Promise<Round> {
   await lineUp(scene, `round-${index + 1}`)
   await sleepUntil(planned)
   const cutAt = now()
-  const lostFrames = await cutOff(scene)
+  const lostFrames = await partitionNode(scene)
   await awaitWhole(scene)
   const held = await ask(holder, { kind: 'unlock' })
-  await comesTrue(() => isGranted(waiter), POLL_MS.program)
+  await pollUntil(() => isGranted(waiter), POLL_MS.program)
   const waited = await ask(waiter, { kind: 'look' })
   await Promise.all([holder, waiter].map((rival) => ask(rival, { kind: 'close' })))
   return { number: index + 1, moment, cutAt, lostFrames, holder: held, waiter: waited }
@@ -85,12 +85,12 @@ async function play(scene: Scene, index: number): Promise<Round> {
 /** Lets the holder take the lock and the waiter ask for it, and proves that both are at n1 with `outliveMs` 0. */
 async function lineUp({ n1, holder, waiter }: Scene, lock: string): Promise<void> {
   await ask(holder, { kind: 'want', lock })
-  prove(await comesTrue(() => isGranted(holder), POLL_MS.program), 'the holder got no lock')
+  prove(await pollUntil(() => isGranted(holder), POLL_MS.program), 'the holder got no lock')
   await ask(waiter, { kind: 'want', lock })
   // Only the master of the name can grant it again while it has no peers.
   const isQueued = async (): Promise<boolean> =>
     (await ask(waiter, { kind: 'queue' })).mastered === 2
-  prove(await comesTrue(isQueued, POLL_MS.program), `${n1.name} does not master both requests`)
+  prove(await pollUntil(isQueued, POLL_MS.program), `${n1.name} does not master both requests`)
   for (const rival of [holder, waiter]) {
     const { node, outliveMs, isLost } = await ask(rival, { kind: 'look' })
     prove(node === n1.name, `the ${rival.name} was at ${node} before the cut`)
@@ -102,30 +102,30 @@ async function lineUp({ n1, holder, waiter }: Scene, lock: string): Promise<void
 /**
  * Partitions n1 from its peers for at least 5 s, until they evict it. Returns the number of dropped frames.
  */
-async function cutOff({ crew, network, n1, n2 }: Scene): Promise<number> {
+async function partitionNode({ nodeSet, network, n1, n2 }: Scene): Promise<number> {
   const isHit = (from: Port, to: Port): boolean => from === n1.port || to === n1.port
-  const cut = network.begin({ net: 'peers', isHit, lossPercent: 100 })
+  const partition = network.begin({ net: 'peers', isHit, lossPercent: 100 })
   const open = network.begin({
     net: 'clients',
     isHit: (from, to) => from === n2.port && to === n1.port,
   })
-  await delay(LASTING_MS)
-  const isLeftOut = async (): Promise<boolean> => {
-    const view = await crew.ask(n2)
+  await delay(FAULT_DURATION_MS)
+  const isEvicted = async (): Promise<boolean> => {
+    const view = await nodeSet.ask(n2)
     return view?.active === true && view.members.every(({ node }) => node !== n1.name)
   }
-  const wasLeftOut = await comesTrue(isLeftOut, POLL_MS.cluster)
-  cut.end()
+  const wasEvicted = await pollUntil(isEvicted, POLL_MS.cluster)
+  partition.end()
   open.end()
-  prove(cut.lost > 0, `no frame of ${n1.name} was lost`)
-  prove(wasLeftOut, `${n2.name} had no active view without ${n1.name}`)
+  prove(partition.lost > 0, `no frame of ${n1.name} was lost`)
+  prove(wasEvicted, `${n2.name} had no active view without ${n1.name}`)
   prove(open.passed > 0, `${n2.name} sent nothing to the clients during the cut`)
-  return cut.lost
+  return partition.lost
 }
 
-export async function awaitWhole({ crew }: StartedCluster): Promise<void> {
-  const isWell = await comesTrue(() => isWhole(crew), POLL_MS.cluster)
-  if (!isWell) throw new Error(`the cluster was not whole after ${WITHIN_MS / 1_000} s`)
+export async function awaitWhole({ nodeSet }: StartedCluster): Promise<void> {
+  const isHealthy = await pollUntil(() => isWhole(nodeSet), POLL_MS.cluster)
+  if (!isHealthy) throw new Error(`the cluster was not whole after ${WITHIN_MS / 1_000} s`)
 }
 
 async function isGranted(rival: Rival): Promise<boolean> {
@@ -133,15 +133,15 @@ async function isGranted(rival: Rival): Promise<boolean> {
 }
 
 /** Sends a command with a timeout, so that a hung library call fails the trial. */
-async function ask(rival: Rival, order: RivalOrder): Promise<Seen> {
+async function ask(rival: Rival, command: RivalCommand): Promise<Observation> {
   const answered = new AbortController()
   const limit = delay(WITHIN_MS, undefined, { signal: answered.signal })
-  const seen = await Promise.race([rival.ask(order), limit]).finally(() => answered.abort())
-  if (seen === undefined) throw new Error(`the ${rival.name} did not finish "${order.kind}"`)
+  const seen = await Promise.race([rival.ask(command), limit]).finally(() => answered.abort())
+  if (seen === undefined) throw new Error(`the ${rival.name} did not finish "${command.kind}"`)
   return seen
 }
 
-export async function comesTrue(isTrue: () => Promise<boolean>, pollMs: number): Promise<boolean> {
+export async function pollUntil(isTrue: () => Promise<boolean>, pollMs: number): Promise<boolean> {
   const endAt = now() + WITHIN_MS
   while (now() < endAt) {
     if (await isTrue()) return true

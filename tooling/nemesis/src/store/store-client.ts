@@ -2,10 +2,10 @@ import { connect } from 'node:net'
 import { createInterface } from 'node:readline'
 import type { StoreAnswer, StoreCall } from './store.ts'
 
-export type AskStore = (call: StoreCall) => Promise<StoreAnswer>
+export type StoreClient = (call: StoreCall) => Promise<StoreAnswer>
 
 /** Connects to the store. Answers come in the order of the calls. */
-export function connectStore(path: string): AskStore {
+export function connectStore(path: string): StoreClient {
   const socket = connect(path)
   const waiting: ((answer: StoreAnswer) => void)[] = []
   createInterface({ input: socket }).on('line', (line) => {

@@ -1,7 +1,7 @@
 import { createServer, type Socket } from 'node:net'
 import { createInterface } from 'node:readline'
 import { now } from '../history/event.ts'
-import type { Pen } from '../history/pen.ts'
+import type { HistoryWriter } from '../history/pen.ts'
 
 /** A call of a client to the store. Each call is one line, and its answer is one line. */
 export type StoreCall =
@@ -41,7 +41,7 @@ interface Cell {
   newest: bigint
 }
 
-export async function openStore(path: string, pen: Pen): Promise<Store> {
+export async function openStore(path: string, writeEvent: HistoryWriter): Promise<Store> {
   const cells = new Map<string, Cell>()
   const lastWrites = new Map<string, number>()
   const answer = (call: StoreCall): StoreAnswer => {
@@ -53,7 +53,7 @@ export async function openStore(path: string, pen: Pen): Promise<Store> {
     if (call.kind === 'read') return { value: cell.value, isAccepted }
     const { kind: _, ...written } = call
     const at = now()
-    pen({ kind: 'written', at, ...written, isAccepted })
+    writeEvent({ kind: 'written', at, ...written, isAccepted })
     if (isAccepted) {
       cell.value = call.value
       lastWrites.set(call.client, at)

@@ -32,7 +32,7 @@ export function findTypeBreaks(
       return [`${old.name} of ${specifier} is gone`]
     })
   })
-  return [...new Set([...faultsOfRecord(program), ...breaks])]
+  return [...new Set([...diagnosticsOfRecord(program), ...breaks])]
 }
 
 function compareExport(
@@ -58,7 +58,7 @@ function compareExport(
 }
 
 /** An unresolved name acts as `any`, and would hide a breaking change. */
-function faultsOfRecord(program: ts.Program): readonly string[] {
+function diagnosticsOfRecord(program: ts.Program): readonly string[] {
   const source = program.getSourceFile(RECORD)
   return [
     ...program.getSyntacticDiagnostics(source),

@@ -8,7 +8,7 @@ import { isForeign } from './compiler.ts'
 /** The variance of a position: a program reads a value there, supplies one, or only names the type. */
 type Use = 'reads' | 'supplies' | 'names'
 
-interface Place {
+interface Position {
   readonly name: string
   readonly use: Use
 }
@@ -42,13 +42,13 @@ export class TypeWalk {
   }
 
   /** One message per breaking change. */
-  compare(old: ts.Type, now: ts.Type, outer: Place): readonly string[] {
+  compare(old: ts.Type, now: ts.Type, outer: Position): readonly string[] {
     const name = ownNameOf(old)
     if (old === now || (old.flags | now.flags) & OPEN) return []
     if (this.#exemptions.skipped.some((one) => one === name || one === outer.name)) return []
     const isHandedOut = name !== undefined && this.#exemptions.handedOut.includes(name)
     const use = isHandedOut && outer.use === 'supplies' ? 'reads' : outer.use
-    const place = { name: name ?? outer.name, use }
+    const position = { name: name ?? outer.name, use }
 
     const ofOld = this.#seen.get(old) ?? new Map()
     const known = ofOld.get(now) ?? {}
@@ -57,63 +57,69 @@ export class TypeWalk {
     known[use] = []
     const isOurs = name !== undefined || isObject(old)
     if (isOurs) this.#seen.set(old, ofOld.set(now, known))
-    known[use] = [...new Set(this.#compareChoices(old, now, place))]
+    known[use] = [...new Set(this.#compareChoices(old, now, position))]
     return known[use]
   }
 
   /** Treats each type as a union of one or more members. */
-  #compareChoices(old: ts.Type, now: ts.Type, place: Place): readonly string[] {
+  #compareChoices(old: ts.Type, now: ts.Type, position: Position): readonly string[] {
     const [olds, nows] = [this.#choicesOf(old), this.#choicesOf(now)]
     const breaks = olds.flatMap((was) => {
       if (was.flags & OPEN) return []
-      const heirs = nows.filter((is) => this.#isHeir(was, is, place.use))
-      if (heirs.length > 0) return fewest(heirs.map((is) => this.#compareChoice(was, is, place)))
-      if (was.flags & ABSENT && place.use !== 'supplies') return []
-      if (was.flags & ts.TypeFlags.Undefined) return [`${place.name} must now be supplied`]
-      return [`${place.name} has lost ${this.#describe(was)}`]
+      const counterparts = nows.filter((is) => this.#isCounterpart(was, is, position.use))
+      if (counterparts.length > 0)
+        return fewest(counterparts.map((is) => this.#compareChoice(was, is, position)))
+      if (was.flags & ABSENT && position.use !== 'supplies') return []
+      if (was.flags & ts.TypeFlags.Undefined) return [`${position.name} must now be supplied`]
+      return [`${position.name} has lost ${this.#describe(was)}`]
     })
-    if (place.use !== 'reads' || old.flags & (ts.TypeFlags.Void | ts.TypeFlags.Unknown))
+    if (position.use !== 'reads' || old.flags & (ts.TypeFlags.Void | ts.TypeFlags.Unknown))
       return breaks
     // A new string literal or object variant is not breaking. A new category of value, such as `undefined`,
     // is.
     const sorts = olds.map((was) => this.#sortOf(was))
-    const strange = nows.filter((is) => !sorts.includes(this.#sortOf(is)))
-    return [...breaks, ...strange.map((is) => `${place.name} may now be ${this.#describe(is)}`)]
+    const unexpected = nows.filter((is) => !sorts.includes(this.#sortOf(is)))
+    return [
+      ...breaks,
+      ...unexpected.map((is) => `${position.name} may now be ${this.#describe(is)}`),
+    ]
   }
 
-  #compareChoice(old: ts.Type, now: ts.Type, outer: Place): readonly string[] {
+  #compareChoice(old: ts.Type, now: ts.Type, outer: Position): readonly string[] {
     if (old === now || !isObject(old) || !isObject(now)) return []
     const name = ownNameOf(old)
     if (name !== undefined && name !== outer.name) return this.compare(old, now, outer)
     if (isForeign(old.symbol) && !isLiteralObject(old)) return this.#compareForeign(old, now, outer)
     if (this.#checker.isTupleType(old)) return this.#compareForeign(old, now, outer)
-    const place = { ...outer, name: outer.name + this.#tagOf(old) }
+    const position = { ...outer, name: outer.name + this.#tagOf(old) }
     return [
-      ...this.#compareMembers(old, now, place),
-      ...this.#compareCalls(old.getCallSignatures(), now.getCallSignatures(), place),
-      ...this.#compareCalls(old.getConstructSignatures(), now.getConstructSignatures(), place),
+      ...this.#compareMembers(old, now, position),
+      ...this.#compareCalls(old.getCallSignatures(), now.getCallSignatures(), position),
+      ...this.#compareCalls(old.getConstructSignatures(), now.getConstructSignatures(), position),
     ]
   }
 
   /** An array, promise or map of our types is compared by its type arguments. */
-  #compareForeign(old: ts.Type, whole: ts.Type, place: Place): readonly string[] {
+  #compareForeign(old: ts.Type, whole: ts.Type, position: Position): readonly string[] {
     const checker = this.#checker
     const parts = whole.isIntersection() ? whole.types : []
     const now = parts.find(({ symbol }) => symbol === old.symbol) ?? whole
     const areLists = checker.isArrayType(old) && checker.isArrayType(now)
     if (!areLists && old.symbol !== now.symbol) {
-      return this.#fits(old, now, place.use)
+      return this.#fits(old, now, position.use)
         ? []
-        : [`${place.name} has lost ${this.#describe(old)}`]
+        : [`${position.name} has lost ${this.#describe(old)}`]
     }
     const nows = checker.getTypeArguments(now as ts.TypeReference)
     return checker.getTypeArguments(old as ts.TypeReference).flatMap((was, at) => {
       const is = nows[at]
-      return is === undefined ? [`${place.name}[${at}] is gone`] : this.compare(was, is, place)
+      return is === undefined
+        ? [`${position.name}[${at}] is gone`]
+        : this.compare(was, is, position)
     })
   }
 
-  #compareMembers(old: ts.Type, now: ts.Type, { name, use }: Place): readonly string[] {
+  #compareMembers(old: ts.Type, now: ts.Type, { name, use }: Position): readonly string[] {
     const [olds, nows] = [membersOf(old), membersOf(now)]
     const breaks = [...olds].flatMap(([key, was]) => {
       const is = nows.get(key)
@@ -132,20 +138,20 @@ export class TypeWalk {
   #compareCalls(
     olds: readonly ts.Signature[],
     nows: readonly ts.Signature[],
-    place: Place,
+    position: Position,
   ): readonly string[] {
-    if (olds.length > 0 && nows.length === 0) return [`${place.name} cannot be called any more`]
-    return olds.flatMap((was) => fewest(nows.map((is) => this.#compareCall(was, is, place))))
+    if (olds.length > 0 && nows.length === 0) return [`${position.name} cannot be called any more`]
+    return olds.flatMap((was) => fewest(nows.map((is) => this.#compareCall(was, is, position))))
   }
 
-  #compareCall(old: ts.Signature, now: ts.Signature, { name, use }: Place): readonly string[] {
+  #compareCall(old: ts.Signature, now: ts.Signature, { name, use }: Position): readonly string[] {
     const breaks = old.parameters.flatMap((parameter, at) => {
-      const place = { name: `${name}(${parameter.name})`, use: OPPOSITE[use] }
-      if (at >= now.parameters.length) return [`${place.name} is gone`]
+      const position = { name: `${name}(${parameter.name})`, use: OPPOSITE[use] }
+      if (at >= now.parameters.length) return [`${position.name} is gone`]
       return this.compare(
         old.getTypeParameterAtPosition(at),
         now.getTypeParameterAtPosition(at),
-        place,
+        position,
       )
     })
     const added = use === 'reads' ? now.parameters.slice(old.parameters.length) : []
@@ -160,11 +166,11 @@ export class TypeWalk {
   }
 
   /** True if the current union member corresponds to the released one. */
-  #isHeir(old: ts.Type, now: ts.Type, use: Use): boolean {
+  #isCounterpart(old: ts.Type, now: ts.Type, use: Use): boolean {
     if ((old.flags | now.flags) & OPEN) return (now.flags & OPEN) !== 0
     if (isObject(old) && isObject(now)) {
-      const wordsOfOld = this.#wordsOf(old)
-      return wordsOfOld.length === 0 || wordsOfOld.some((word) => this.#wordsOf(now).includes(word))
+      const oldKinds = this.#kindsOf(old)
+      return oldKinds.length === 0 || oldKinds.some((kind) => this.#kindsOf(now).includes(kind))
     }
     return this.#fits(old, now, use) || this.#checker.isTypeAssignableTo(old, now)
   }
@@ -189,20 +195,20 @@ export class TypeWalk {
   }
 
   /** The values of the discriminant `kind`. */
-  #wordsOf(type: ts.Type): readonly string[] {
+  #kindsOf(type: ts.Type): readonly string[] {
     const kind = type.getProperty('kind')
     const choices = kind === undefined ? [] : this.#choicesOf(this.#checker.getTypeOfSymbol(kind))
     return choices.flatMap((choice) => (choice.isStringLiteral() ? [choice.value] : []))
   }
 
   #tagOf(type: ts.Type): string {
-    const words = this.#wordsOf(type)
-    return words.length === 1 && ownNameOf(type) === undefined ? `[${words}]` : ''
+    const kinds = this.#kindsOf(type)
+    return kinds.length === 1 && ownNameOf(type) === undefined ? `[${kinds}]` : ''
   }
 
   #describe(type: ts.Type): string {
-    const words = this.#wordsOf(type)
-    return words.length > 0 ? `the kind ${words.join(', ')}` : this.#checker.typeToString(type)
+    const kinds = this.#kindsOf(type)
+    return kinds.length > 0 ? `the kind ${kinds.join(', ')}` : this.#checker.typeToString(type)
   }
 }
 

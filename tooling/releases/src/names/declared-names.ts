@@ -28,16 +28,16 @@ export async function declaredNames(root: string): Promise<Names> {
   const cli = await importFrom<{ createProgram(options: object): Promise<Command> }>(root, 'cli')
   const program = await cli.createProgram({ command: '', onExitCode: () => undefined })
   const { settingFlags, readConfiguration } = await importFrom<Settings>(root, 'node/settings')
-  const faultsOf = (environment: object): readonly string[] =>
+  const errorsOf = (environment: object): readonly string[] =>
     readConfiguration({ flags: {}, environment }).faults ?? []
   const ofSettings = settingFlags
     .map(({ flag }) => `HOLDFAST_${flag.slice(2).replaceAll('-', '_').toUpperCase()}`)
-    .filter((name) => !faultsOf({ [name]: '1' }).some((fault) => fault.includes('unknown')))
+    .filter((name) => !errorsOf({ [name]: '1' }).some((error) => error.includes('unknown')))
   return {
     ...namesOf(program, 'holdfast'),
     settings: settingFlags.map(({ key }) => key),
-    [`${NEEDED}the settings`]: faultsOf({}).map((fault) => fault.replace(/\W.*/s, '')),
-    variables: [...ofSettings, ...wordsIn(root, /\bHOLDFAST_[A-Z_]*[A-Z]/g)],
+    [`${NEEDED}the settings`]: errorsOf({}).map((error) => error.replace(/\W.*/s, '')),
+    variables: [...ofSettings, ...matchesInCode(root, /\bHOLDFAST_[A-Z_]*[A-Z]/g)],
   }
 }
 
@@ -50,24 +50,24 @@ function namesOf(command: Command, path: string): Names {
         required ? ['', ...argChoices].map((word) => `${name}=${word}`) : [name],
       ),
   )
-  const places = command.registeredArguments.map(({ required }, at) => ({ required, at }))
+  const positionals = command.registeredArguments.map(({ required }, at) => ({ required, at }))
   const below = command.createHelp().visibleCommands(command)
   const own = {
     [`words of ${path}`]: [
       ...below.flatMap((one) => [one.name(), ...one.aliases()]),
       ...flags,
-      ...places.map(({ at }) => `#${at + 1}`),
+      ...positionals.map(({ at }) => `#${at + 1}`),
     ],
     [NEEDED + path]: [
       ...command.options.filter(({ mandatory }) => mandatory).map(({ long }) => `${long}`),
-      ...places.filter(({ required }) => required).map(({ at }) => `#${at + 1}`),
+      ...positionals.filter(({ required }) => required).map(({ at }) => `#${at + 1}`),
     ],
   }
   return Object.assign(own, ...below.map((one) => namesOf(one, `${path} ${one.name()}`)))
 }
 
 /** The matches of `pattern` in the built code, outside comments. */
-export function wordsIn(root: string, pattern: RegExp): readonly string[] {
+export function matchesInCode(root: string, pattern: RegExp): readonly string[] {
   const words = globSync('{packages,apps}/*/dist/**/*.js', { cwd: root }).flatMap((file) => {
     const code = readFileSync(join(root, file), 'utf8').replaceAll(/^\s*(\/?\*|\/\/).*$/gm, '')
     return code.match(pattern) ?? []

@@ -9,11 +9,11 @@ import { createInterface } from 'node:readline'
 import type { Readable } from 'node:stream'
 import { promisify } from 'node:util'
 import { commandOf, importFrom } from '../checkout/checkout.ts'
-import { wordsIn } from './declared-names.ts'
+import { matchesInCode } from './declared-names.ts'
 import type { Names } from './names.ts'
 
 /** The commands that answer with one object. The lock `held` is held meanwhile. */
-const QUESTIONS = ['members', 'locks', 'status', 'sessions', 'show held', 'why held']
+const QUERY_COMMANDS = ['members', 'locks', 'status', 'sessions', 'show held', 'why held']
 /** The node gets those of these flags that its release has. */
 const FLAGS = [
   '--name=n1',
@@ -40,19 +40,19 @@ export async function servedNames(root: string, declared: Names): Promise<Names>
   const env = { HOLDFAST_CLIENT_TOKEN: token, XDG_RUNTIME_DIR: folder.path }
   const command = commandOf(root)
   const flags = FLAGS.filter((flag) => has('holdfast node', flag))
-  const words = [command, 'node', ...flags, '--end-with-stdin', `--data-dir=${folder.path}/n1`]
-  const node = spawn(process.execPath, words, { env, stdio: ['pipe', 'pipe', 'inherit'] })
+  const args = [command, 'node', ...flags, '--end-with-stdin', `--data-dir=${folder.path}/n1`]
+  const node = spawn(process.execPath, args, { env, stdio: ['pipe', 'pipe', 'inherit'] })
   const ended = once(node, 'exit')
   try {
     const { ws, http } = await addressesIn(node.stdout)
     await using cluster = await (await importFrom<Client>(root, 'client')).connect(ws, { token })
     await cluster.lockspace('default').acquire('held')
     const names = http === undefined ? {} : await namesOverHttp(root, http)
-    for (const question of QUESTIONS.map((text) => text.split(' '))) {
-      if (!has('holdfast', question[0])) continue
-      const call = [command, ...question, '--json', `--address=${ws}`]
+    for (const query of QUERY_COMMANDS.map((text) => text.split(' '))) {
+      if (!has('holdfast', query[0])) continue
+      const call = [command, ...query, '--json', `--address=${ws}`]
       const { stdout } = await promisify(execFile)(process.execPath, call, { env })
-      names[`fields of holdfast ${question[0]} --json`] = fieldsOf(JSON.parse(stdout), '')
+      names[`fields of holdfast ${query[0]} --json`] = fieldsOf(JSON.parse(stdout), '')
     }
     return names
   } finally {
@@ -76,7 +76,7 @@ async function addressesIn(log: Readable): Promise<{ ws: string; http: string | 
 /** Tries every string literal that looks like a path as an HTTP route. */
 async function namesOverHttp(root: string, address: string): Promise<Names> {
   const routes: string[] = []
-  for (const path of wordsIn(root, /(?<=['"])(\/[a-z][\w.-]*)+(?=['"])/g)) {
+  for (const path of matchesInCode(root, /(?<=['"])(\/[a-z][\w.-]*)+(?=['"])/g)) {
     const response = await fetch(address + path)
     await response.arrayBuffer()
     if (response.status !== 404) routes.push(path)

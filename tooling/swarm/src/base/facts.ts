@@ -33,7 +33,7 @@ export interface InstalledFact {
  * What a process's lease permits after a turn (one batch of inputs). Its own clock decides; the times are
  * converted to virtual time.
  */
-export interface PowerFact {
+export interface AuthorityFact {
   readonly at: Instant
   readonly process: Process
   readonly epoch: Epoch
@@ -65,7 +65,7 @@ export interface EventFact {
 }
 
 /** A session's lease as its client sees it. The expiry advances while the session lives. */
-export interface Trust {
+export interface SessionLease {
   /** In virtual time. When this time has passed, the client has declared its locks lost. */
   until: Instant
 }
@@ -78,7 +78,7 @@ export interface Belief {
   readonly resource: string
   /** The explicit owner. Locks of one owner do not conflict with each other. */
   readonly owner: string | undefined
-  readonly trust: Trust
+  readonly trust: SessionLease
   /** The range that the client may use; `undefined`: the whole resource. */
   range: LockRange | undefined
   /** The strongest mode that the client may use; `undefined`: none. */
@@ -104,7 +104,7 @@ export interface GrantFact {
 }
 
 /** A client requests a new lock that may wait in FIFO order. */
-export interface AskFact {
+export interface RequestFact {
   readonly at: Instant
   readonly belief: Belief
   readonly mode: LockMode
@@ -228,7 +228,7 @@ export interface DenialFact {
  * a failover.
  */
 export interface RouteFact {
-  readonly trust: Trust
+  readonly trust: SessionLease
   readonly session: number
 }
 

@@ -6,6 +6,6 @@ export function pathKey({ space, path = [], name }: ResourceName): string {
 }
 
 /** Returns the path of the parent resource. */
-export function keyAbove({ space, path = [] }: ResourceName): string | undefined {
+export function parentKey({ space, path = [] }: ResourceName): string | undefined {
   return path.length === 0 ? undefined : [space, ...path].join('/')
 }

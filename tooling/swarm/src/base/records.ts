@@ -1,5 +1,5 @@
 /** A map that creates a missing value on first access through `of`. */
-export class Records<Key, Record> extends Map<Key, Record> {
+export class DefaultMap<Key, Record> extends Map<Key, Record> {
   readonly #create: () => Record
 
   constructor(create: () => Record) {

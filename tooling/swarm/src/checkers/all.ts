@@ -35,9 +35,9 @@ export function createCheckers(
   locks: KnownLocks,
   isExempt: IsExempt,
 ): readonly Checker[] {
-  const ofCalm = world.calm ? [createFairOrder()] : []
+  const faultFreeOnly = world.calm ? [createFairOrder()] : []
   return [
-    ...ofCalm,
+    ...faultFreeOnly,
     createOneViewPerEpoch(),
     createViewsRise(),
     createOnePower(),

@@ -1,6 +1,6 @@
 import type { Incarnation, Instant } from '@holdfast/primitives'
-import type { EventFact, PowerFact } from '../base/facts.ts'
-import { Records } from '../base/records.ts'
+import type { AuthorityFact, EventFact } from '../base/facts.ts'
+import { DefaultMap } from '../base/records.ts'
 import { type Checker, Violation } from './checker.ts'
 
 const NAME = 'authority'
@@ -22,7 +22,7 @@ interface ProcessRecord {
  * clients also have a deadline of their own; embedded clients rely on this rule alone.
  */
 export function createAuthority(): Checker {
-  const processes = new Records<Incarnation, ProcessRecord>(() => ({
+  const processes = new DefaultMap<Incarnation, ProcessRecord>(() => ({
     mayContinueUntil: 0,
     open: new Set(),
     closed: new Set(),
@@ -32,7 +32,7 @@ export function createAuthority(): Checker {
   }))
   return {
     name: NAME,
-    onPower(fact: PowerFact) {
+    onPower(fact: AuthorityFact) {
       const record = processes.of(fact.process.incarnation)
       const orphan = record.orphans.find((session) => record.open.has(session))
       if (orphan !== undefined && fact.at > record.lostAt) {

@@ -1,7 +1,7 @@
 import type { LedgerEntry } from '@holdfast/lock-engine/messages'
 import type { Incarnation } from '@holdfast/primitives'
 import type { LockMode } from '@holdfast/session'
-import { Records } from '../base/records.ts'
+import { DefaultMap } from '../base/records.ts'
 import { type Checker, Violation } from './checker.ts'
 import { areCompatible } from './lock-modes.ts'
 
@@ -23,7 +23,7 @@ interface LockRecord {
  * conflicts with the holder's mode at that moment.
  */
 export function createBlockingNotices(): Checker {
-  const processes = new Records<Incarnation, Map<string, LockRecord>>(() => new Map())
+  const processes = new DefaultMap<Incarnation, Map<string, LockRecord>>(() => new Map())
   /** Pending unlocks of a lock's descendants only: the lock itself stays. */
   const below = new Set<string>()
   return {
@@ -50,7 +50,7 @@ export function createBlockingNotices(): Checker {
       const key = `${session}/${event.lock}`
       const record = locks.get(key)
       if (event.kind === 'blocking') {
-        judge(record, event.mode, `lock ${event.lock} of session ${session} of ${process.node}`)
+        check(record, event.mode, `lock ${event.lock} of session ${session} of ${process.node}`)
       } else if (record !== undefined) {
         const stays = below.delete(`${process.incarnation}/${session}/${event.call}`)
         if (event.outcome === 'unlocked' && !stays) locks.delete(key)
@@ -61,7 +61,7 @@ export function createBlockingNotices(): Checker {
   }
 }
 
-function judge(record: LockRecord | undefined, mode: LockMode, who: string): void {
+function check(record: LockRecord | undefined, mode: LockMode, who: string): void {
   if (record?.mode === undefined) {
     throw new Violation(NAME, `${who} was told that it blocks, and it is not granted`)
   }

@@ -1,6 +1,6 @@
 import type { Completion } from '../base/completion.ts'
 import type {
-  AskFact,
+  AuthorityFact,
   Belief,
   CallFact,
   DenialFact,
@@ -12,8 +12,8 @@ import type {
   KeptFact,
   LossFact,
   OrphanFact,
-  PowerFact,
   PurgeScope,
+  RequestFact,
   RouteFact,
   SettledFact,
   SizesFact,
@@ -27,11 +27,11 @@ export interface Checker {
   /** The name of the property in reports. */
   readonly name: string
   onInstalled?(fact: InstalledFact): void
-  onPower?(fact: PowerFact): void
+  onPower?(fact: AuthorityFact): void
   onEnd?(fact: EndFact): void
   onCall?(fact: CallFact): void
   onEvent?(fact: EventFact): void
-  onAsk?(fact: AskFact): void
+  onAsk?(fact: RequestFact): void
   onGrant?(fact: GrantFact): void
   /** A request is no longer waiting: it was cancelled or refused, or its client is gone. */
   onNoMore?(belief: Belief): void

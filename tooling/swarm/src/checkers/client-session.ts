@@ -4,7 +4,7 @@ import { Violation } from './checker.ts'
 const NAME = 'client-session'
 
 /** The state of a session when its client receives an event. */
-export interface Standing {
+export interface SessionStatus {
   readonly hasEnded: boolean
   readonly isTrusted: boolean
 }
@@ -13,7 +13,7 @@ export interface Standing {
  * Checks the events that a client receives for one session. Each call completes once. No grant is delivered
  * without a valid lease. When the session ends, its lost locks are reported before the end itself.
  */
-export class HeardOfSession {
+export class ClientSessionChecker {
   /** The locks that the client holds, according to the events it has received. */
   readonly held = new Set<number>()
   readonly #client: string
@@ -23,12 +23,12 @@ export class HeardOfSession {
     this.#client = client
   }
 
-  hear(output: SessionOutput, { hasEnded, isTrusted }: Standing): void {
+  hear(output: SessionOutput, { hasEnded, isTrusted }: SessionStatus): void {
     switch (output.kind) {
       case 'completed': {
         const { call, lock, outcome } = output.completion
         this.#settle(call)
-        if ((outcome === 'lost' || outcome === 'unknown') && hasEnded) this.#hearOfEnd()
+        if ((outcome === 'lost' || outcome === 'unknown') && hasEnded) this.#assertNoLockHeld()
         if (outcome !== 'granted') break
         if (!isTrusted) {
           throw new Violation(NAME, `${this.#client} was granted lock ${lock}, and cannot trust it`)
@@ -38,14 +38,14 @@ export class HeardOfSession {
       }
       case 'answered':
         this.#settle(output.asked.call.call)
-        if (output.answer === undefined && hasEnded) this.#hearOfEnd()
+        if (output.answer === undefined && hasEnded) this.#assertNoLockHeld()
         break
       case 'unlocked':
       case 'lost':
         this.held.delete(output.lock)
         break
       case 'ended':
-        this.#hearOfEnd()
+        this.#assertNoLockHeld()
         break
     }
   }
@@ -57,7 +57,7 @@ export class HeardOfSession {
     this.#settled.add(call)
   }
 
-  #hearOfEnd(): void {
+  #assertNoLockHeld(): void {
     const [lock] = this.held
     if (lock === undefined) return
     throw new Violation(

@@ -1,5 +1,5 @@
 import type { Belief, KeptFact, OrphanFact } from '../base/facts.ts'
-import { Records } from '../base/records.ts'
+import { DefaultMap } from '../base/records.ts'
 import { type Checker, Violation } from './checker.ts'
 import { claimText, conflict } from './conflict.ts'
 
@@ -16,15 +16,15 @@ const NAME = 'compatible-grants'
  * locks are compared only then. An orphan's belief ends with the lease of the process that keeps the orphan.
  */
 export function createCompatibleGrants(): Checker {
-  const beliefs = new Records<string, Set<Belief>>(() => new Set())
+  const beliefs = new DefaultMap<string, Set<Belief>>(() => new Set())
   const orphans = new WeakSet<Belief>()
 
   const compare = ({ at, belief }: KeptFact): void => {
     const others = beliefs.of(belief.resource)
     for (const other of others) {
-      const isTrusted = other.trust.until > at
-      if (other.mode === undefined || (!isTrusted && orphans.has(other))) others.delete(other)
-      else if (isTrusted && other !== belief && conflict(belief, other)) {
+      const isLeaseValid = other.trust.until > at
+      if (other.mode === undefined || (!isLeaseValid && orphans.has(other))) others.delete(other)
+      else if (isLeaseValid && other !== belief && conflict(belief, other)) {
         throw new Violation(
           NAME,
           `${describe(belief)} was granted while ${describe(other)} was still believed in`,

@@ -33,10 +33,10 @@ export function createDeadlocks(world: { readonly calm: boolean }): Checker {
   let moments: Moment[] = []
   const denials = new Map<string, Instant>()
   const victims: { readonly wait: string; readonly at: Instant }[] = []
-  const lasting = createLasting()
+  const unbrokenCycles = createUnbrokenCycleDetector()
   const joints = new JointParties()
 
-  const judge = ({ at, process, session, event }: EventFact): void => {
+  const check = ({ at, process, session, event }: EventFact): void => {
     if (event.kind !== 'completion') return
     const key = `${process.incarnation}/${session}/${event.lock}`
     const wait = `${key} ${event.call}`
@@ -74,7 +74,7 @@ export function createDeadlocks(world: { readonly calm: boolean }): Checker {
       if (moments.length > MOMENTS_MAX) {
         moments = moments.slice(MOMENTS_MAX / 2).filter((old) => old.at > at - REMEMBERED_MS)
       }
-      if (world.calm) lasting.look(at, [...next.values()].flat())
+      if (world.calm) unbrokenCycles.look(at, [...next.values()].flat())
     },
     onDenial({ at, words }) {
       denials.set(words, at)
@@ -82,11 +82,11 @@ export function createDeadlocks(world: { readonly calm: boolean }): Checker {
     onEvent(fact) {
       const { event } = fact
       if (event.kind !== 'completion' || event.outcome !== 'deadlock') return
-      if (isOfParties(event.reason)) judge(fact)
+      if (isFromSearch(event.reason)) check(fact)
     },
-    onInstalled: ({ at }) => lasting.trouble(at),
+    onInstalled: ({ at }) => unbrokenCycles.trouble(at),
     onEnd({ at, process }) {
-      lasting.trouble(at)
+      unbrokenCycles.trouble(at)
       const now = moments.at(-1)
       if (now === undefined) return
       const waits = new Map(now.waits)
@@ -100,7 +100,7 @@ export function createDeadlocks(world: { readonly calm: boolean }): Checker {
  * Whether the search denied the call. The reasons of the search name the parties of the cycle; the two other
  * rules have reasons of their own.
  */
-export function isOfParties(reason: string | undefined): boolean {
+export function isFromSearch(reason: string | undefined): boolean {
   return reason?.includes(', which ') === true && !reason.startsWith('the session ')
 }
 
@@ -138,24 +138,24 @@ function isBystander(waits: Waits, victim: string): boolean {
 }
 
 /** The longest `deadlockMs` of a lockspace, plus the time that one search may take without faults. */
-const LASTS_MS = 1_000 + 3_000
+const BROKEN_WITHIN_MS = 1_000 + 3_000
 
-interface Lasting {
+interface UnbrokenCycleDetector {
   look(at: Instant, waits: readonly WaitFact[]): void
   trouble(at: Instant): void
 }
 
 /** Finds cycles that no search breaks. */
-function createLasting(): Lasting {
+function createUnbrokenCycleDetector(): UnbrokenCycleDetector {
   let since = new Map<string, Instant>()
   let quietFrom: Instant = 0
   return {
     look(at, waits) {
       since = sinceWhen(waits, since, at)
-      if (at - quietFrom < LASTS_MS) return
+      if (at - quietFrom < BROKEN_WITHIN_MS) return
       const edges = edgesByParty(waits, (edge) => {
         if (!edge.wait.searched || !edge.blocker.certain) return false
-        return at - Math.max(quietFrom, since.get(nameOf(edge)) ?? at) > LASTS_MS
+        return at - Math.max(quietFrom, since.get(nameOf(edge)) ?? at) > BROKEN_WITHIN_MS
       })
       for (const [party, [edge]] of edges) {
         const first = (edges.get(party) ?? []).map(({ blocker }) => blocker.party)

@@ -4,7 +4,7 @@
  */
 import type { Millis, Random } from '@holdfast/primitives'
 import type { CallFact, EventFact } from '../base/facts.ts'
-import { Records } from '../base/records.ts'
+import { DefaultMap } from '../base/records.ts'
 import type { Checker } from './checker.ts'
 
 interface Exemption<Facts> {
@@ -171,7 +171,7 @@ export function createExemptions(
 export class Reopenings implements Checker {
   readonly name = 'reopenings'
   /** Per session, the lockspaces whose reopening is unanswered. */
-  readonly #pending = new Records<number, Set<string>>(() => new Set())
+  readonly #pending = new DefaultMap<number, Set<string>>(() => new Set())
   readonly #abandoned = new Set<string>()
   readonly #refused = new Set<string>()
 

@@ -1,6 +1,6 @@
 import type { Instant } from '@holdfast/primitives'
-import type { AskFact, Belief, GrantFact } from '../base/facts.ts'
-import { Records } from '../base/records.ts'
+import type { Belief, GrantFact, RequestFact } from '../base/facts.ts'
+import { DefaultMap } from '../base/records.ts'
 import { type Checker, Violation } from './checker.ts'
 import { conflict } from './conflict.ts'
 
@@ -20,7 +20,7 @@ const LATER_MS = 500
  * is reported only when the earlier request is eventually granted.
  */
 export function createFairOrder(): Checker {
-  const waiting = new Records<string, Map<Belief, AskFact>>(() => new Map())
+  const waiting = new DefaultMap<string, Map<Belief, RequestFact>>(() => new Map())
   const passedOver = new Map<Belief, string>()
   let troubleAt: Instant = 0
   /** Before the end of a recovery, requests wait at their own nodes and in no common queue. */
@@ -41,10 +41,10 @@ export function createFairOrder(): Checker {
     },
     onNoMore: forget,
     onGrant({ at, calledAt, before, belief }: GrantFact) {
-      const fault = passedOver.get(belief)
+      const violation = passedOver.get(belief)
       const kept = waiting.get(belief.resource)?.has(belief) === true
       forget(belief)
-      if (fault !== undefined) throw new Violation(NAME, fault)
+      if (violation !== undefined) throw new Violation(NAME, violation)
       if (before !== undefined || !kept || at - troubleAt < TROUBLE_LASTS_MS) return
       for (const other of waiting.get(belief.resource)?.values() ?? []) {
         // Compatible locks are granted together, and their clients may be notified in any order.

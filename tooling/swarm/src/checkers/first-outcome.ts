@@ -1,5 +1,5 @@
 import type { SessionCall } from '@holdfast/session'
-import { Records } from '../base/records.ts'
+import { DefaultMap } from '../base/records.ts'
 import { type Checker, Violation } from './checker.ts'
 import { createExemptions, type IsExempt } from './exemptions.ts'
 import { KnownRoutes } from './known-routes.ts'
@@ -14,7 +14,7 @@ const NAME = 'first-outcome'
 export function createFirstOutcome(isExempt: IsExempt = createExemptions()): Checker {
   const routes = new KnownRoutes()
   /** Per session secret: the session's conversions and unlocks, and whether a node has executed each. */
-  const changes = new Records<string, Map<number, boolean>>(() => new Map())
+  const changes = new DefaultMap<string, Map<number, boolean>>(() => new Map())
   const changesOf = (session: number): Map<number, boolean> | undefined => {
     const route = routes.get(session)
     return route && changes.of(route.secret)

@@ -1,7 +1,7 @@
 /** Learns from the calls of the clients which sessions are one party in the deadlock search. */
 import type { CallFact, WaitFact } from '../base/facts.ts'
 
-const MARK = '&'
+const JOINT_PREFIX = '&'
 
 export class JointParties {
   /** The program of each session. */
@@ -11,7 +11,8 @@ export class JointParties {
   onCall({ process, session, call }: CallFact): void {
     if (call.kind !== 'introduce' && call.kind !== 'ping') return
     const party = `${process.incarnation}/${session}`
-    if (call.kind === 'introduce') this.#programs.set(party, `${MARK}${call.name} ${call.pid}`)
+    if (call.kind === 'introduce')
+      this.#programs.set(party, `${JOINT_PREFIX}${call.name} ${call.pid}`)
     else if (call.isJoint === true) this.#joints.set(party, this.#programs.get(party) ?? party)
   }
 
@@ -27,5 +28,5 @@ export class JointParties {
 
 /** True when the call waits for a granted lock of its own joint party, which is a cycle of one step. */
 export function waitsForOwnProgram({ party, blockers }: WaitFact): boolean {
-  return party.startsWith(MARK) && blockers.some((one) => one.held && one.party === party)
+  return party.startsWith(JOINT_PREFIX) && blockers.some((one) => one.held && one.party === party)
 }

@@ -1,6 +1,6 @@
 import type { LedgerPlace } from '@holdfast/lock-engine/messages'
 import type { SessionCall } from '@holdfast/session'
-import { Records } from '../base/records.ts'
+import { DefaultMap } from '../base/records.ts'
 import { type Checker, Violation } from './checker.ts'
 import { createExemptions, type IsExempt } from './exemptions.ts'
 import { KnownRoutes } from './known-routes.ts'
@@ -26,7 +26,7 @@ interface Request {
  */
 export function createKeptPlaces(isExempt: IsExempt = createExemptions()): Checker {
   const routes = new KnownRoutes()
-  const bySecret = new Records<string, Map<number, Request>>(() => new Map())
+  const bySecret = new DefaultMap<string, Map<number, Request>>(() => new Map())
   let denials = 0
   const take = (requests: Map<number, Request>, session: number, call: SessionCall): void => {
     if (call.kind === 'request' && !requests.has(call.lock)) {
@@ -37,7 +37,7 @@ export function createKeptPlaces(isExempt: IsExempt = createExemptions()): Check
       const request = requests.get(lock)
       if (request !== undefined) request.mayHaveEnded = true
     }
-    if (call.kind === 'reclaim') notePlaces(requests, session, call.places)
+    if (call.kind === 'reclaim') recordPositions(requests, session, call.places)
   }
   return {
     name: NAME,
@@ -64,7 +64,7 @@ export function createKeptPlaces(isExempt: IsExempt = createExemptions()): Check
   }
 }
 
-function notePlaces(
+function recordPositions(
   requests: ReadonlyMap<number, Request>,
   session: number,
   places: readonly LedgerPlace[],

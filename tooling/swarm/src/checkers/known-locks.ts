@@ -4,9 +4,9 @@ import type { LedgerEntry } from '@holdfast/lock-engine/messages'
 import type { Incarnation } from '@holdfast/primitives'
 import type { LockMode, LockRange, SessionCall } from '@holdfast/session'
 import type { CallFact, EventFact } from '../base/facts.ts'
-import { Records } from '../base/records.ts'
+import { DefaultMap } from '../base/records.ts'
 
-type Wanting = Extract<SessionCall, { readonly kind: 'request' | 'convert' | 'adopt' }>
+type AcquiringCall = Extract<SessionCall, { readonly kind: 'request' | 'convert' | 'adopt' }>
 
 type Named = Pick<
   LedgerEntry,
@@ -24,13 +24,13 @@ export interface KnownLock {
   readonly resource: string
   mode: LockMode | undefined
   range: LockRange | undefined
-  pending: Wanting | undefined
+  pending: AcquiringCall | undefined
   /** True after a call with `noDeadlockBlock`. */
   shielded: boolean
 }
 
 export class KnownLocks {
-  readonly #processes = new Records<Incarnation, Map<string, KnownLock>>(() => new Map())
+  readonly #processes = new DefaultMap<Incarnation, Map<string, KnownLock>>(() => new Map())
   /** Calls without a completion, oldest first. */
   readonly #open = new Map<string, number>()
 
@@ -72,7 +72,12 @@ export class KnownLocks {
   }
 
   /** Without `pending` the lock is granted. */
-  #add(incarnation: Incarnation, session: number, call: Named, pending: Wanting | undefined): void {
+  #add(
+    incarnation: Incarnation,
+    session: number,
+    call: Named,
+    pending: AcquiringCall | undefined,
+  ): void {
     const locks = this.#processes.of(incarnation)
     const parent = call.parent === undefined ? undefined : locks.get(`${session}/${call.parent}`)
     const { space, name } = call.resource

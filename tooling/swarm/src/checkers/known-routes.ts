@@ -5,7 +5,7 @@
  */
 import { offerIn } from '@holdfast/session/internal'
 import type { CallFact } from '../base/facts.ts'
-import { Records } from '../base/records.ts'
+import { DefaultMap } from '../base/records.ts'
 
 export interface KnownRoute {
   readonly secret: string
@@ -17,7 +17,7 @@ export interface KnownRoute {
 export class KnownRoutes {
   /** Session ids are unique within a world. */
   readonly #bySession = new Map<number, KnownRoute>()
-  readonly #confirmed = new Records<string, { highest: number }>(() => ({ highest: 1 }))
+  readonly #confirmed = new DefaultMap<string, { highest: number }>(() => ({ highest: 1 }))
 
   onCall({ session, call }: CallFact): void {
     const secret = call.kind === 'ticket' ? offerIn(call.ticket)?.secret : undefined

@@ -17,14 +17,14 @@ interface Opening {
   leaving: boolean
 }
 
-interface Asked {
+interface OpenRequest {
   readonly at: Instant
   readonly call: OpenCall
   /** True once `close` has followed. The node may still answer the call, but the session keeps nothing open. */
   isClosing?: boolean
 }
 
-interface Heard {
+interface RecoveryState {
   epoch: Epoch
   stopped: boolean
 }
@@ -35,8 +35,8 @@ interface Heard {
  */
 export function createLockspaces(): Checker {
   const open = new Map<string, Opening>()
-  const calls = new Map<string, Asked>()
-  const heard = new Map<string, Heard>()
+  const calls = new Map<string, OpenRequest>()
+  const recoveryStates = new Map<string, RecoveryState>()
   const actsUntil = new Map<Incarnation, Instant>()
 
   const forgetSession = (prefix: string, ...tables: readonly Map<string, unknown>[]): void => {
@@ -44,11 +44,11 @@ export function createLockspaces(): Checker {
       for (const key of known.keys()) if (key.startsWith(prefix)) known.delete(key)
     }
   }
-  const judge = (at: Instant, opening: Opening, asked: Asked): void => {
-    judgeAsked(opening, asked.call)
+  const check = (at: Instant, opening: Opening, asked: OpenRequest): void => {
+    checkRequested(opening, asked.call)
     for (const other of open.values()) {
       if ((actsUntil.get(other.incarnation) ?? 0) <= at || other.leaving) continue
-      if (other.space === opening.space) judgePair(opening, other, asked)
+      if (other.space === opening.space) checkPair(opening, other, asked)
     }
   }
   const onSpace = (at: Instant, { incarnation, session }: Owner, event: SpaceEvent): void => {
@@ -57,7 +57,7 @@ export function createLockspaces(): Checker {
     const key = `${prefix}${space}`
     if (event.outcome === 'left') {
       open.delete(key)
-      heard.delete(key)
+      recoveryStates.delete(key)
       return
     }
     const asked = calls.get(`${prefix}${event.call} ${space}`)
@@ -65,7 +65,7 @@ export function createLockspaces(): Checker {
       throw new Violation(NAME, `lockspace ${space} was opened without attributes, or unasked`)
     }
     const opening = { incarnation, session, space, since: at, attributes, leaving: false }
-    judge(at, opening, asked)
+    check(at, opening, asked)
     if (!open.has(key) && asked.isClosing !== true) open.set(key, opening)
   }
   const onClose = (prefix: string): void => {
@@ -89,18 +89,18 @@ export function createLockspaces(): Checker {
     onEvent({ at, process, session, event }) {
       const { incarnation } = process
       const prefix = `${incarnation}/${session}/`
-      if (event.kind === 'closed') forgetSession(prefix, open, calls, heard)
-      else if (event.kind === 'recovery') onRecovery(heard, prefix, event)
+      if (event.kind === 'closed') forgetSession(prefix, open, calls, recoveryStates)
+      else if (event.kind === 'recovery') onRecovery(recoveryStates, prefix, event)
       else if (event.kind === 'space') onSpace(at, { incarnation, session }, event)
     },
-    onEnd: ({ process }) => forgetSession(process.incarnation, open, calls, heard),
+    onEnd: ({ process }) => forgetSession(process.incarnation, open, calls, recoveryStates),
   }
 }
 
 type Owner = Pick<Opening, 'incarnation' | 'session'>
 type SpaceEvent = Extract<SessionEvent, { readonly kind: 'space' }>
 
-function judgeAsked({ space, attributes }: Opening, call: OpenCall): void {
+function checkRequested({ space, attributes }: Opening, call: OpenCall): void {
   for (const [name, value] of Object.entries(call.attributes ?? {})) {
     if (attributes[name as keyof SpaceAttributes] === value) continue
     const text = textOf(attributes)
@@ -111,7 +111,7 @@ function judgeAsked({ space, attributes }: Opening, call: OpenCall): void {
   }
 }
 
-function judgePair(opening: Opening, other: Opening, asked: Asked): void {
+function checkPair(opening: Opening, other: Opening, asked: OpenRequest): void {
   const [text, others] = [textOf(opening.attributes), textOf(other.attributes)]
   const { space } = opening
   if (text !== others) {
@@ -122,17 +122,21 @@ function judgePair(opening: Opening, other: Opening, asked: Asked): void {
   }
 }
 
-function onRecovery(heard: Map<string, Heard>, prefix: string, event: RecoveryEvent): void {
+function onRecovery(
+  recoveryStates: Map<string, RecoveryState>,
+  prefix: string,
+  event: RecoveryEvent,
+): void {
   const { space, phase, epoch } = event
   const key = `${prefix}${space}`
-  const before = heard.get(key) ?? { epoch: 0, stopped: false }
+  const before = recoveryStates.get(key) ?? { epoch: 0, stopped: false }
   const where = `${phase} of epoch ${epoch} in lockspace ${space}`
   if (epoch < before.epoch)
     throw new Violation(NAME, `${where} was told after epoch ${before.epoch}`)
   if (phase !== 'stopped' && !before.stopped) {
     throw new Violation(NAME, `${where} was told without a stop before it`)
   }
-  heard.set(key, { epoch, stopped: phase !== 'resumed' })
+  recoveryStates.set(key, { epoch, stopped: phase !== 'resumed' })
 }
 
 function textOf({ valueBytes, deadlockMs, mastering }: SpaceAttributes): string {

@@ -10,30 +10,30 @@ const NEVER: Instant = Number.NEGATIVE_INFINITY
  * lease never outlasts the one granted by its current node. The client reclaims nothing after a gap between
  * leases. No master lacks a lock that the client reclaims in time.
  */
-export class Moves {
+export class MoveChecker {
   readonly #client: string
   /**
    * Lease expiry per connection. A node may have read a ping as soon as it was sent, so the lease may count
    * from then.
    */
-  readonly #promises = new Map<number, Instant>()
+  readonly #leaseEnds = new Map<number, Instant>()
   #connection = 1
 
   constructor(client: string) {
     this.#client = client
   }
 
-  get #promisedUntil(): Instant {
-    return this.#promises.get(this.#connection) ?? NEVER
+  get #leasedUntil(): Instant {
+    return this.#leaseEnds.get(this.#connection) ?? NEVER
   }
 
   onEvent(connection: number, event: SessionEvent, now: Instant): void {
     const until = Math.max(
-      this.#promises.get(connection) ?? NEVER,
+      this.#leaseEnds.get(connection) ?? NEVER,
       event.kind === 'pong' ? event.sent + 1 + event.authorityMs : NEVER,
       'keptMs' in event ? now + event.keptMs : NEVER,
     )
-    this.#promises.set(connection, until)
+    this.#leaseEnds.set(connection, until)
   }
 
   onConfirm(
@@ -41,13 +41,13 @@ export class Moves {
     { entries }: Extract<SessionCall, { readonly kind: 'confirm' }>,
     now: Instant,
   ): void {
-    if (entries !== undefined && now >= this.#promisedUntil)
+    if (entries !== undefined && now >= this.#leasedUntil)
       throw new Violation(NAME, `${this.#client} reclaims its locks after a gap in the promises`)
     this.#connection = connection
   }
 
-  assertPromised(trustedUntil: Instant): void {
-    if (trustedUntil <= this.#promisedUntil) return
+  assertWithinLease(trustedUntil: Instant): void {
+    if (trustedUntil <= this.#leasedUntil) return
     throw new Violation(NAME, `${this.#client} trusts for longer than its node has promised`)
   }
 

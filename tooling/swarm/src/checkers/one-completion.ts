@@ -1,7 +1,7 @@
 import { OWN_CANCEL } from '@holdfast/node/internal/rights'
 import type { Incarnation } from '@holdfast/primitives'
 import type { LockMode, Outcome, SessionCall, SessionEvent } from '@holdfast/session'
-import { Records } from '../base/records.ts'
+import { DefaultMap } from '../base/records.ts'
 import { type Checker, Violation } from './checker.ts'
 
 const NAME = 'one-completion'
@@ -26,9 +26,9 @@ interface SessionRecord {
  * end (`no-lost-waiter`).
  */
 export function createOneCompletion(): Checker {
-  const sessions = new Records<Incarnation, Records<number, SessionRecord>>(
+  const sessions = new DefaultMap<Incarnation, DefaultMap<number, SessionRecord>>(
     () =>
-      new Records(() => ({
+      new DefaultMap(() => ({
         open: new Map(),
         done: new Set(),
         endings: new Map(),
@@ -48,7 +48,7 @@ export function createOneCompletion(): Checker {
       const record = sessions.of(process.incarnation).of(session)
       record.open.set(call.call, call)
       // A call sent after the unlock of its lock may also complete after it.
-      if (isWanting(call) && !isUnlocking(record, call.lock)) record.pending.add(call.lock)
+      if (isAcquiring(call) && !isUnlocking(record, call.lock)) record.pending.add(call.lock)
     },
     onEvent({ process, session, event }) {
       const record = sessions.of(process.incarnation).of(session)
@@ -68,7 +68,7 @@ function isAnswer(event: SessionEvent): event is Extract<SessionEvent, { readonl
   return ['space', 'purged', 'report', 'refused'].includes(event.kind)
 }
 
-function isWanting(call: SessionCall): call is Extract<SessionCall, { readonly mode: LockMode }> {
+function isAcquiring(call: SessionCall): call is Extract<SessionCall, { readonly mode: LockMode }> {
   return call.kind === 'request' || call.kind === 'convert' || call.kind === 'adopt'
 }
 
@@ -93,7 +93,7 @@ function take(record: SessionRecord, call: number, who: string): SessionCall {
 function complete(record: SessionRecord, completion: Completion, who: string): void {
   const { call, lock, outcome, also = [] } = completion
   const made = take(record, call, who)
-  if (isWanting(made)) {
+  if (isAcquiring(made)) {
     record.endings.set(lock, outcome)
     record.pending.delete(lock)
   }
@@ -103,7 +103,7 @@ function complete(record: SessionRecord, completion: Completion, who: string): v
   if (made.kind === 'unlock' && outcome === 'unlocked') {
     noteGone(record, made.subtree === 'below' ? also : [lock, ...also], who)
   } else if (made.kind === 'cancel' && outcome === 'cancelled') {
-    judgeCancelled(record, made.subtree === true ? also : [lock], who)
+    checkCancelled(record, made.subtree === true ? also : [lock], who)
   }
 }
 
@@ -115,7 +115,7 @@ function noteGone(record: SessionRecord, locks: readonly number[], who: string):
   }
 }
 
-function judgeCancelled(record: SessionRecord, locks: readonly number[], who: string): void {
+function checkCancelled(record: SessionRecord, locks: readonly number[], who: string): void {
   for (const number of locks) {
     const ending = record.endings.get(number)
     if (ending === 'cancelled') continue

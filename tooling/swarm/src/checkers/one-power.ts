@@ -1,5 +1,5 @@
 import type { Incarnation } from '@holdfast/primitives'
-import type { PowerFact } from '../base/facts.ts'
+import type { AuthorityFact } from '../base/facts.ts'
 import { type Checker, Violation } from './checker.ts'
 
 const NAME = 'one-power'
@@ -13,29 +13,29 @@ const NAME = 'one-power'
  * has both instants. So a comparison at each turn covers every instant, even for paused processes.
  */
 export function createOnePower(): Checker {
-  const powers = new Map<Incarnation, PowerFact>()
+  const authorities = new Map<Incarnation, AuthorityFact>()
 
-  const onPower = (fact: PowerFact): void => {
-    for (const other of powers.values()) {
+  const onPower = (fact: AuthorityFact): void => {
+    for (const other of authorities.values()) {
       if (other.mayContinueUntil <= fact.at) {
-        powers.delete(other.process.incarnation)
+        authorities.delete(other.process.incarnation)
       } else if (other.process.incarnation !== fact.process.incarnation) {
         compare(fact, other)
         compare(other, fact)
       }
     }
-    powers.delete(fact.process.incarnation)
-    if (fact.mayContinueUntil > fact.at) powers.set(fact.process.incarnation, fact)
+    authorities.delete(fact.process.incarnation)
+    if (fact.mayContinueUntil > fact.at) authorities.set(fact.process.incarnation, fact)
   }
   return {
     name: NAME,
     onPower,
-    onEnd: ({ process }) => void powers.delete(process.incarnation),
+    onEnd: ({ process }) => void authorities.delete(process.incarnation),
   }
 }
 
 /** @param one The process that may take over. */
-function compare(one: PowerFact, other: PowerFact): void {
+function compare(one: AuthorityFact, other: AuthorityFact): void {
   const at = Math.max(one.at, other.at)
   if (one.mayTakeOverUntil <= at) return
   if (other.mayTakeOverUntil > at && other.epoch !== one.epoch) {

@@ -1,15 +1,15 @@
 import type { Incarnation, Instant, NodeId } from '@holdfast/primitives'
 import type { LockMode } from '@holdfast/session'
 import type { Belief, GrantFact, OrphanFact, PurgeScope } from '../base/facts.ts'
-import { samePart } from '../base/parts.ts'
-import { Records } from '../base/records.ts'
+import { sameRange } from '../base/parts.ts'
+import { DefaultMap } from '../base/records.ts'
 import { type Checker, Violation } from './checker.ts'
 import { createExemptions, type IsExempt } from './exemptions.ts'
 
 const NAME = 'orphans'
 
 /** The orphans on one resource. */
-interface Left {
+interface ResourceOrphans {
   /** Orphans that certainly exist: no client has since tried to purge or adopt them. */
   readonly certain: Map<Belief, Incarnation>
   /** The number of orphans that may also exist, in an unknown mode. */
@@ -29,7 +29,7 @@ interface Left {
  * The checker `compatible-grants` covers that an orphan blocks conflicting locks until it is adopted or purged.
  */
 export function createOrphans(isExempt: IsExempt = createExemptions()): Checker {
-  const resources = new Records<string, Left>(nothingLeft)
+  const resources = new DefaultMap<string, ResourceOrphans>(noOrphans)
   const purges = new Purges()
   return {
     name: NAME,
@@ -37,7 +37,7 @@ export function createOrphans(isExempt: IsExempt = createExemptions()): Checker 
       const left = resources.of(belief.resource)
       if (certain) left.certain.set(belief, incarnation)
       else left.doubtful += 1
-      if (left.contested || purges.mayTake(belief.resource, incarnation)) doubt(left, belief)
+      if (left.contested || purges.mayTake(belief.resource, incarnation)) markDoubtful(left, belief)
       // A session failover may take the lock to any node before it becomes an orphan.
       if (!certain && !purges.mayTake(belief.resource)) left.untouched.add(former)
     },
@@ -63,7 +63,7 @@ export function createOrphans(isExempt: IsExempt = createExemptions()): Checker 
       if (step !== 'unheard') return
       const left = resources.of(belief.resource)
       left.contested = true
-      for (const orphan of [...left.certain.keys()]) doubt(left, orphan)
+      for (const orphan of [...left.certain.keys()]) markDoubtful(left, orphan)
       // If the adopted lock was persistent, it became an orphan itself.
       left.doubtful += 1
     },
@@ -76,7 +76,7 @@ export function createOrphans(isExempt: IsExempt = createExemptions()): Checker 
       for (const [resource, left] of resources) {
         if (purges.mayTake(resource)) left.untouched.clear()
         for (const [orphan, incarnation] of [...left.certain]) {
-          if (purges.mayTake(resource, incarnation)) doubt(left, orphan)
+          if (purges.mayTake(resource, incarnation)) markDoubtful(left, orphan)
         }
       }
     },
@@ -87,14 +87,14 @@ export function createOrphans(isExempt: IsExempt = createExemptions()): Checker 
       // A client may learn late of an adoption that the master executed earlier.
       for (const left of resources.values()) {
         for (const [orphan, incarnation] of [...left.certain]) {
-          if (incarnation === process.incarnation) doubt(left, orphan)
+          if (incarnation === process.incarnation) markDoubtful(left, orphan)
         }
       }
     },
   }
 }
 
-function nothingLeft(): Left {
+function noOrphans(): ResourceOrphans {
   return {
     certain: new Map(),
     doubtful: 0,
@@ -105,21 +105,21 @@ function nothingLeft(): Left {
 }
 
 /** Makes a doubtful orphan certain, unless it may have gone before its client received the confirmation. */
-function confirm(left: Left, { at, belief, former, incarnation }: OrphanFact): void {
+function confirm(left: ResourceOrphans, { at, belief, former, incarnation }: OrphanFact): void {
   if (left.untouched.delete(former) && !left.contested && belief.trust.until > at) {
     left.doubtful -= 1
     left.certain.set(belief, incarnation)
   } else belief.mode = undefined
 }
 
-function adopt(left: Left, { at, belief }: GrantFact, mode: LockMode): void {
+function adopt(left: ResourceOrphans, { at, belief }: GrantFact, mode: LockMode): void {
   left.adopted.add(belief)
   left.untouched.clear()
-  doubtPowerless(left, at)
+  markExpiredDoubtful(left, at)
   const alike = [...left.certain].filter(
     ([orphan]) =>
       orphan.mode === mode &&
-      samePart(orphan.range, belief.range) &&
+      sameRange(orphan.range, belief.range) &&
       (belief.owner === undefined || belief.owner === orphan.owner),
   )
   const [first] = alike
@@ -133,7 +133,7 @@ function adopt(left: Left, { at, belief }: GrantFact, mode: LockMode): void {
   }
   // The completion does not tell which orphan was adopted. A purge of one node would drop some of them and not
   // others, and an orphan does not block its own owner.
-  for (const [orphan] of alike) doubt(left, orphan)
+  for (const [orphan] of alike) markDoubtful(left, orphan)
   left.doubtful -= 1
   if (left.doubtful >= 0) return
   throw new Violation(
@@ -142,7 +142,7 @@ function adopt(left: Left, { at, belief }: GrantFact, mode: LockMode): void {
   )
 }
 
-function doubt(left: Left, belief: Belief): void {
+function markDoubtful(left: ResourceOrphans, belief: Belief): void {
   if (!left.certain.delete(belief)) return
   left.doubtful += 1
   belief.mode = undefined
@@ -152,8 +152,9 @@ function doubt(left: Left, belief: Belief): void {
  * Marks as doubtful the orphans whose node's lease has expired: they are most likely gone, although the
  * process still runs.
  */
-function doubtPowerless(left: Left, at: Instant): void {
-  for (const orphan of [...left.certain.keys()]) if (orphan.trust.until <= at) doubt(left, orphan)
+function markExpiredDoubtful(left: ResourceOrphans, at: Instant): void {
+  for (const orphan of [...left.certain.keys()])
+    if (orphan.trust.until <= at) markDoubtful(left, orphan)
 }
 
 /** Purges that may still be in progress. A purge whose result never arrives stays here. */

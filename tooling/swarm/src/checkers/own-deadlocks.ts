@@ -1,6 +1,6 @@
 import type { EventFact } from '../base/facts.ts'
 import { type Checker, Violation } from './checker.ts'
-import { isOfParties } from './deadlocks.ts'
+import { isFromSearch } from './deadlocks.ts'
 import type { KnownLock, KnownLocks } from './known-locks.ts'
 import { areCompatible } from './lock-modes.ts'
 
@@ -25,9 +25,9 @@ export function createOwnDeadlocks(locks: KnownLocks): Checker {
       if (isBeside && one.pending && waitsForItself(locks, one)) waitedForItself.add(one.pending)
     }
   }
-  const judge = ({ process, session, event }: EventFact): void => {
+  const check = ({ process, session, event }: EventFact): void => {
     if (event.kind !== 'completion' || event.outcome !== 'deadlock') return
-    if (isOfParties(event.reason)) return
+    if (isFromSearch(event.reason)) return
     const lock = locks.get(process.incarnation, session, event.lock)
     if (lock === undefined || waitedForItself.has(lock.pending ?? lock)) return
     const others = conversions.get(lock.resource)
@@ -50,7 +50,7 @@ export function createOwnDeadlocks(locks: KnownLocks): Checker {
       const known = conversions.get(lock.resource) ?? new Set()
       conversions.set(lock.resource, known.add(lock.key))
     },
-    onEvent: judge,
+    onEvent: check,
   }
 }
 

@@ -1,5 +1,5 @@
 import type { Incarnation } from '@holdfast/primitives'
-import type { EventFact, PowerFact, Process } from '../base/facts.ts'
+import type { AuthorityFact, EventFact, Process } from '../base/facts.ts'
 import { type Checker, Violation } from './checker.ts'
 import { KnownRoutes } from './known-routes.ts'
 
@@ -15,28 +15,28 @@ const NAME = 'route-steps'
  */
 export function createRouteSteps(): Checker {
   const routes = new KnownRoutes()
-  const powers = new Map<Incarnation, PowerFact>()
+  const authorities = new Map<Incarnation, AuthorityFact>()
   /** Keyed by session secret. */
   const revokers = new Map<string, Process>()
   /** The routes that were confirmed after the revocation of their session. */
   const banned = new Map<number, Process>()
 
   const assertKnownToAll = ({ at, process }: EventFact): void => {
-    for (const power of powers.values()) {
-      if (power.mayTakeOverUntil <= at || hasMember(power, process)) continue
-      const other = power.process.node
+    for (const authority of authorities.values()) {
+      if (authority.mayTakeOverUntil <= at || hasMember(authority, process)) continue
+      const other = authority.process.node
       throw new Violation(NAME, `${process.node} took a session, and ${other} acts without it`)
     }
   }
   const assertNotBanned = ({ process, session }: EventFact): void => {
     const revoker = banned.get(session)
-    if (revoker === undefined || !hasMember(powers.get(process.incarnation), revoker)) return
+    if (revoker === undefined || !hasMember(authorities.get(process.incarnation), revoker)) return
     throw new Violation(NAME, `${process.node} serves a session that ${revoker.node} has revoked`)
   }
   return {
     name: NAME,
-    onPower: (fact) => void powers.set(fact.process.incarnation, fact),
-    onEnd: ({ process }) => void powers.delete(process.incarnation),
+    onPower: (fact) => void authorities.set(fact.process.incarnation, fact),
+    onEnd: ({ process }) => void authorities.delete(process.incarnation),
     onCall(fact) {
       routes.onCall(fact)
       const route = fact.call.kind === 'confirm' ? routes.get(fact.session) : undefined
@@ -47,7 +47,7 @@ export function createRouteSteps(): Checker {
       const { process, session, event } = fact
       const route = routes.get(session)
       if (route === undefined) return
-      if (event.kind === 'attached' && route.number > 1 && powers.has(process.incarnation))
+      if (event.kind === 'attached' && route.number > 1 && authorities.has(process.incarnation))
         assertKnownToAll(fact)
       if (event.kind === 'replay') assertNotBanned(fact)
       if (event.kind !== 'closed') return
@@ -58,6 +58,6 @@ export function createRouteSteps(): Checker {
   }
 }
 
-function hasMember(power: PowerFact | undefined, { incarnation }: Process): boolean {
-  return power?.members.some((member) => member.incarnation === incarnation) === true
+function hasMember(authority: AuthorityFact | undefined, { incarnation }: Process): boolean {
+  return authority?.members.some((member) => member.incarnation === incarnation) === true
 }

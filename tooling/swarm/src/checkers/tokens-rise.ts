@@ -1,6 +1,6 @@
 import type { LockMode } from '@holdfast/session'
 import type { Belief, GrantFact, KeptFact } from '../base/facts.ts'
-import { Records } from '../base/records.ts'
+import { DefaultMap } from '../base/records.ts'
 import { type Checker, Violation } from './checker.ts'
 import { type Claim, conflict } from './conflict.ts'
 import { carriesToken, weakerOf } from './lock-modes.ts'
@@ -10,20 +10,20 @@ const NAME = 'tokens-rise'
 type Grant = Pick<GrantFact, 'at' | 'belief' | 'before' | 'token' | 'lastToken'>
 
 /** A grant with a fencing token. */
-interface Carrier {
+interface TokenGrant {
   readonly claim: Claim
   readonly token: bigint
 }
 
 /** For each resource, the checker remembers this many grants with a range or an owner. */
-const CARRIERS_MAX = 60
+const GRANTS_MAX = 60
 
 interface TokensOfResource {
   readonly seen: Set<bigint>
   /** The newest grant in each mode, of locks on the whole resource without an owner. */
   readonly whole: Map<LockMode, bigint>
   /** The other grants, oldest first. */
-  readonly parts: Carrier[]
+  readonly parts: TokenGrant[]
 }
 
 /**
@@ -36,7 +36,7 @@ interface TokensOfResource {
  * in either order.
  */
 export function createTokensRise(): Checker {
-  const resources = new Records<string, TokensOfResource>(() => ({
+  const resources = new DefaultMap<string, TokensOfResource>(() => ({
     seen: new Set(),
     whole: new Map(),
     parts: [],
@@ -46,7 +46,7 @@ export function createTokensRise(): Checker {
   const onGrant = ({ at, belief, before, token, lastToken = token }: Grant): void => {
     const { mode, resource, range, owner } = belief
     if (mode === undefined || belief.trust.until <= at) return
-    judgePresence(mode, resource, token)
+    checkPresence(mode, resource, token)
     if (token === undefined) return
     // The holder's own node grants a weaker mode at once, so the lock keeps its token.
     const weaker = before !== undefined && weakerOf(before, mode) === mode
@@ -55,10 +55,10 @@ export function createTokensRise(): Checker {
     const claim = { mode, range, owner }
     const first = take(resources.of(resource), { claim, token })
     const isUsedOnce = lastToken === undefined || lastToken === token
-    const fault =
+    const violation =
       first ?? (isUsedOnce ? undefined : take(resources.of(resource), { claim, token: lastToken }))
-    if (fault === undefined) return
-    throw new Violation(NAME, `${mode} on ${resource} for ${belief.client} has token ${fault}`)
+    if (violation === undefined) return
+    throw new Violation(NAME, `${mode} on ${resource} for ${belief.client} has token ${violation}`)
   }
   // A failed conversion keeps the token of its lock, or brings a new one.
   const onKept = ({ at, belief, token }: KeptFact): void => {
@@ -67,15 +67,15 @@ export function createTokensRise(): Checker {
   return { name: NAME, onGrant, onKept }
 }
 
-function judgePresence(mode: LockMode, resource: string, token: bigint | undefined): void {
+function checkPresence(mode: LockMode, resource: string, token: bigint | undefined): void {
   if ((token !== undefined) === carriesToken(mode)) return
   const how = token === undefined ? 'without a token' : 'with a token'
   throw new Violation(NAME, `${mode} on ${resource} was granted ${how}`)
 }
 
 /** Records a token. Returns what is wrong with it, or `undefined`. */
-function take(known: TokensOfResource, carrier: Carrier): string | undefined {
-  const { claim, token } = carrier
+function take(known: TokensOfResource, grant: TokenGrant): string | undefined {
+  const { claim, token } = grant
   if (known.seen.has(token)) return `${token}, which was given out before`
   known.seen.add(token)
   const floor = newestInConflict(known, claim)
@@ -85,8 +85,8 @@ function take(known: TokensOfResource, carrier: Carrier): string | undefined {
     const before = known.whole.get(mode) ?? -1n
     if (token > before) known.whole.set(mode, token)
   } else {
-    known.parts.push(carrier)
-    if (known.parts.length > CARRIERS_MAX) known.parts.shift()
+    known.parts.push(grant)
+    if (known.parts.length > GRANTS_MAX) known.parts.shift()
   }
   return undefined
 }

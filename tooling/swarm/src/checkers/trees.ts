@@ -1,6 +1,6 @@
 import type { Incarnation } from '@holdfast/primitives'
 import type { SessionCall } from '@holdfast/session'
-import { Records } from '../base/records.ts'
+import { DefaultMap } from '../base/records.ts'
 import { type Checker, Violation } from './checker.ts'
 
 const NAME = 'trees'
@@ -25,9 +25,9 @@ interface SessionRecord {
  * all its locks in `also`. The tables have no lock whose session lacks a lock on the parent resource.
  */
 export function createTrees(): Checker {
-  const sessions = new Records<Incarnation, Records<number, SessionRecord>>(
+  const sessions = new DefaultMap<Incarnation, DefaultMap<number, SessionRecord>>(
     () =>
-      new Records(() => ({
+      new DefaultMap(() => ({
         locks: new Map(),
         unlocks: new Map(),
       })),
@@ -45,13 +45,13 @@ export function createTrees(): Checker {
       const unlock = unlocks.get(call)
       if (outcome === 'granted' && record !== undefined) {
         record.granted = true
-        judgeGrant(locks, lock, `session ${session} of ${process.node}`)
+        checkGrant(locks, lock, `session ${session} of ${process.node}`)
       }
       if (unlock === undefined) return
       unlocks.delete(call)
       if (outcome === 'unlocked') {
         const gone = unlock.subtree === 'below' ? [...also] : [lock, ...also]
-        judgeGone(locks, gone, `session ${session} of ${process.node} unlocked lock ${lock}`)
+        checkUnlocked(locks, gone, `session ${session} of ${process.node} unlocked lock ${lock}`)
       } else if (record !== undefined && record.isRevoked !== true) {
         record.leaving = [...unlocks.values()].some((one) => one.lock === lock)
       }
@@ -74,9 +74,9 @@ export function createTrees(): Checker {
   }
 }
 
-function below(locks: ReadonlyMap<number, LockRecord>, number: number): number[] {
+function descendantsOf(locks: ReadonlyMap<number, LockRecord>, number: number): number[] {
   const children = [...locks].filter(([, { parent }]) => parent === number).map(([child]) => child)
-  return children.flatMap((child) => [child, ...below(locks, child)])
+  return children.flatMap((child) => [child, ...descendantsOf(locks, child)])
 }
 
 function mark(locks: ReadonlyMap<number, LockRecord>, number: number): void {
@@ -104,7 +104,7 @@ function markRevoked(record: LockRecord | undefined): void {
   record.isRevoked = true
 }
 
-function judgeGrant(locks: ReadonlyMap<number, LockRecord>, lock: number, who: string): void {
+function checkGrant(locks: ReadonlyMap<number, LockRecord>, lock: number, who: string): void {
   const record = locks.get(lock)
   if (record?.parent === undefined || record.leaving || locks.has(record.parent)) return
   throw new Violation(
@@ -115,13 +115,13 @@ function judgeGrant(locks: ReadonlyMap<number, LockRecord>, lock: number, who: s
 
 function noteUnlock({ locks, unlocks }: SessionRecord, call: UnlockCall): void {
   unlocks.set(call.call, call)
-  const ending = call.subtree === undefined ? [] : below(locks, call.lock)
+  const ending = call.subtree === undefined ? [] : descendantsOf(locks, call.lock)
   if (call.subtree !== 'below') ending.push(call.lock)
   for (const number of ending) mark(locks, number)
 }
 
 /** After an unlock, no granted lock may have one of the unlocked locks as its parent. */
-function judgeGone(locks: SessionRecord['locks'], gone: readonly number[], what: string): void {
+function checkUnlocked(locks: SessionRecord['locks'], gone: readonly number[], what: string): void {
   for (const number of gone) locks.delete(number)
   const left = [...locks].find(([, { parent, granted, leaving }]) => {
     return parent !== undefined && gone.includes(parent) && granted && !leaving

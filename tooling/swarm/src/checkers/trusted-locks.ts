@@ -1,6 +1,6 @@
 import type { Instant } from '@holdfast/primitives'
-import type { Belief, KeptFact, MasteredFact, SettledFact, Trust } from '../base/facts.ts'
-import { Records } from '../base/records.ts'
+import type { Belief, KeptFact, MasteredFact, SessionLease, SettledFact } from '../base/facts.ts'
+import { DefaultMap } from '../base/records.ts'
 import { type Checker, Violation } from './checker.ts'
 import { claimText } from './conflict.ts'
 import { KnownRoutes } from './known-routes.ts'
@@ -9,7 +9,7 @@ import { weakerOf } from './lock-modes.ts'
 const NAME = 'trusted-locks'
 
 /** One client session, across all its failovers. */
-interface Life {
+interface SessionHistory {
   /** The node-side session ids of its routes, starting with the last one that has served it. */
   routes: readonly number[]
   readonly beliefs: Set<Belief>
@@ -26,46 +26,50 @@ interface Life {
  */
 export function createTrustedLocks(): Checker {
   const known = new KnownRoutes()
-  const lives = new Records<Trust, Life>(() => ({ routes: [], beliefs: new Set() }))
-  const trusts = new Map<number, Trust>()
+  const histories = new DefaultMap<SessionLease, SessionHistory>(() => ({
+    routes: [],
+    beliefs: new Set(),
+  }))
+  const leases = new Map<number, SessionLease>()
   /** The node-side session ids of the routes that preceded a replay. */
   const emptied = new Set<number>()
-  const note = ({ belief }: KeptFact): void => void lives.of(belief.trust).beliefs.add(belief)
-  const trusted = (trust: Trust | undefined, at: Instant): readonly Belief[] => {
-    const beliefs = (trust && lives.get(trust)?.beliefs) ?? new Set()
+  const note = ({ belief }: KeptFact): void => void histories.of(belief.trust).beliefs.add(belief)
+  const validBeliefs = (trust: SessionLease | undefined, at: Instant): readonly Belief[] => {
+    const beliefs = (trust && histories.get(trust)?.beliefs) ?? new Set()
     for (const belief of beliefs) if (belief.mode === undefined) beliefs.delete(belief)
     return beliefs.size > 0 && (trust?.until ?? at) > at ? [...beliefs] : []
   }
-  const routesOf = (trust: Trust | undefined): Life['routes'] =>
-    (trust && lives.get(trust)?.routes) ?? []
+  const routesOf = (trust: SessionLease | undefined): SessionHistory['routes'] =>
+    (trust && histories.get(trust)?.routes) ?? []
   return {
     name: NAME,
     onGrant: note,
     onKept: note,
     onCall: (fact) => known.onCall(fact),
     onRoute({ trust, session }) {
-      trusts.set(session, trust)
-      lives.of(trust).routes = [...routesOf(trust), session]
+      leases.set(session, trust)
+      histories.of(trust).routes = [...routesOf(trust), session]
     },
     onEvent({ session, event: { kind } }) {
-      const trust = kind === 'replay' || kind === 'resumed' ? trusts.get(session) : undefined
-      const place = routesOf(trust).indexOf(session)
-      if (trust === undefined || place < 0) return
-      if (kind === 'resumed') lives.of(trust).routes = routesOf(trust).slice(place)
+      const trust = kind === 'replay' || kind === 'resumed' ? leases.get(session) : undefined
+      const index = routesOf(trust).indexOf(session)
+      if (trust === undefined || index < 0) return
+      if (kind === 'resumed') histories.of(trust).routes = routesOf(trust).slice(index)
       else if (known.get(session)?.hasLedger === true)
-        for (const earlier of routesOf(trust).slice(0, place)) emptied.add(earlier)
+        for (const earlier of routesOf(trust).slice(0, index)) emptied.add(earlier)
     },
     onForgotten({ at, process, session }) {
-      const trust = trusts.get(session)
-      const [belief] = routesOf(trust).includes(session) ? trusted(trust, at) : []
+      const trust = leases.get(session)
+      const [belief] = routesOf(trust).includes(session) ? validBeliefs(trust, at) : []
       if (belief === undefined) return
       throw new Violation(NAME, `${process.node} has freed session ${session}, and ${text(belief)}`)
     },
     onSettled(fact) {
       assertEmpty(fact, emptied)
-      const copies = Map.groupBy(fact.mastered, ({ session }) => trusts.get(session))
-      for (const [trust, { routes }] of lives) {
-        for (const belief of trusted(trust, fact.at)) judge(belief, copies.get(trust) ?? [], routes)
+      const copies = Map.groupBy(fact.mastered, ({ session }) => leases.get(session))
+      for (const [trust, { routes }] of histories) {
+        for (const belief of validBeliefs(trust, fact.at))
+          check(belief, copies.get(trust) ?? [], routes)
       }
     },
   }
@@ -77,7 +81,11 @@ function assertEmpty({ holding }: SettledFact, emptied: ReadonlySet<number>): vo
   throw new Violation(NAME, `session ${session} has records, and its next route has replayed`)
 }
 
-function judge(belief: Belief, ofClient: readonly MasteredFact[], routes: Life['routes']): void {
+function check(
+  belief: Belief,
+  ofClient: readonly MasteredFact[],
+  routes: SessionHistory['routes'],
+): void {
   const fail = (what: string): never => {
     throw new Violation(NAME, `${text(belief)}, and ${what}`)
   }

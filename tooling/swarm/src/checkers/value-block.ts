@@ -1,7 +1,7 @@
 import type { Epoch, Instant } from '@holdfast/primitives'
 import type { LockMode } from '@holdfast/session'
-import type { Belief, GrantFact, OrphanFact, PowerFact, WriteFact } from '../base/facts.ts'
-import { Records } from '../base/records.ts'
+import type { AuthorityFact, Belief, GrantFact, OrphanFact, WriteFact } from '../base/facts.ts'
+import { DefaultMap } from '../base/records.ts'
 import { type Checker, Violation } from './checker.ts'
 import { type Claim, conflict } from './conflict.ts'
 import { createExemptions, type IsExempt } from './exemptions.ts'
@@ -27,7 +27,7 @@ interface ValueOfResource {
   /** The lock whose write may not be complete. */
   writing: Belief | undefined
   /** A write that depends on the granted mode, and the state of the block before it. */
-  choice: Choice | undefined
+  choice: ConditionalWrite | undefined
   /**
    * True when several locks may write at once, with ranges or owners, or when a writer's lock is an orphan.
    * Then the order of the writes is not known.
@@ -37,36 +37,36 @@ interface ValueOfResource {
   readonly open: Map<string, Belief>
   /** Values whose writes are complete. */
   readonly done: Set<string>
-  readonly deaths: Death[]
+  readonly deaths: WriterLoss[]
   /** Locks that were lost before a later grant. A stalled client reports such a loss too late to matter. */
   readonly outdated: WeakSet<Belief>
   /** The value read under each sequence number, and the highest such number, since the last failure. */
-  numbers: Numbers
+  numbers: SequenceNumbers
 }
 
-interface Choice {
+interface ConditionalWrite {
   readonly text: string
   readonly possible: ReadonlySet<string>
   readonly doubt: boolean
 }
 
 /** The loss of a writer. */
-interface Death {
+interface WriterLoss {
   readonly claim: Claim
   readonly client: string
   /** The values that were written before the loss. */
   readonly before: ReadonlySet<string>
 }
 
-interface Numbers {
+interface SequenceNumbers {
   readonly era: number
   readonly texts: Map<number, string>
   highest: number
-  heardAt: Instant
+  receivedAt: Instant
 }
 
 /** Older losses add nothing to what the newer ones prove. */
-const DEATHS_MAX = 4
+const WRITER_LOSSES_MAX = 4
 
 /**
  * A reader that excludes writers gets the last written value, or "not valid". It never gets a stale value as
@@ -104,8 +104,9 @@ export function createValueBlock(isExempt: IsExempt = createExemptions()): Check
       const value = values.of(belief.resource)
       // The lock's in-flight write may have arrived. Without a write, losing the lock invalidates the value.
       const writing = value.writing === belief
-      const isNews = !writing && !value.outdated.has(belief)
-      if (mode !== undefined && mayWriteValue(mode) && isNews) noteDeath(value, belief, mode)
+      const isRelevant = !writing && !value.outdated.has(belief)
+      if (mode !== undefined && mayWriteValue(mode) && isRelevant)
+        recordWriterLoss(value, belief, mode)
       if (writing) value.writing = undefined
       values.forget(belief)
     },
@@ -125,12 +126,12 @@ export function createValueBlock(isExempt: IsExempt = createExemptions()): Check
     // A node that a view evicts may have held a writer's lock, or the only copy of the value.
     onInstalled: ({ at }) => values.failure(at),
     onEnd: ({ at }) => values.failure(at),
-    onPower: (fact) => values.power(fact),
+    onPower: (fact) => values.recordAuthority(fact),
   }
 }
 
 class Values {
-  readonly #resources = new Records<string, ValueOfResource>(() => newValue(this.#era))
+  readonly #resources = new DefaultMap<string, ValueOfResource>(() => newValue(this.#era))
   readonly #written = new Map<string, Set<string>>()
   #era = 0
   #troubleAt: Instant = 0
@@ -158,7 +159,7 @@ class Values {
    * When a node first has authority in a new view, the evicted nodes have stopped, and their last messages have
    * arrived or are lost.
    */
-  power({ at, epoch, mayTakeOverUntil }: PowerFact): void {
+  recordAuthority({ at, epoch, mayTakeOverUntil }: AuthorityFact): void {
     if (epoch <= this.#activeEpoch || mayTakeOverUntil <= at) return
     this.#activeEpoch = epoch
     this.failure(at)
@@ -224,11 +225,11 @@ class Values {
     if (mayShareValue(belief)) value.shared = true
     if (value.numbers.era !== this.#era) value.numbers = numbersOf(this.#era)
     if (fact.value === undefined || belief.trust.until <= fact.at) return
-    const calm = fact.at - this.#troubleAt > TROUBLE_LASTS_MS
-    judgeRead(
+    const isStable = fact.at - this.#troubleAt > TROUBLE_LASTS_MS
+    checkRead(
       fact,
       value,
-      { written: this.#written.get(belief.resource) ?? new Set(), calm },
+      { written: this.#written.get(belief.resource) ?? new Set(), isStable },
       this.#isExempt,
     )
   }
@@ -239,10 +240,10 @@ function hasOnlyLostLocks({ locks }: ValueOfResource, { at, belief }: GrantFact)
   return locks.size > 0 && [...locks].every((other) => other !== belief && other.trust.until <= at)
 }
 
-function judgeRead(
+function checkRead(
   fact: GrantFact,
   block: ValueOfResource,
-  known: { readonly written: ReadonlySet<string>; readonly calm: boolean },
+  known: { readonly written: ReadonlySet<string>; readonly isStable: boolean },
   isExempt: IsExempt,
 ): void {
   const { belief, value: read } = fact
@@ -252,13 +253,13 @@ function judgeRead(
     isExempt('unordered-writers', { hadSeveralWriters: block.shared })
   const where = `${belief.client} read ${belief.resource} in ${belief.mode}`
   if (!read.valid) {
-    if (strong && known.calm && !block.doubt && !isUnordered())
+    if (strong && known.isStable && !block.doubt && !isUnordered())
       throw new Violation(NAME, `${where}: not valid without a reason`)
     return
   }
   const text = textOf(read.bytes)
-  judgeDeaths(belief, block, { text, where })
-  judgeNumbers(fact, block, { text, where })
+  checkWriterLosses(belief, block, { text, where })
+  checkSequenceNumbers(fact, block, { text, where })
   if (strong && !block.possible.has(text) && !isUnordered()) {
     const expected = [...block.possible].join(' or ') || 'nothing'
     throw new Violation(NAME, `${where}: ${text} as valid instead of ${expected}`)
@@ -293,7 +294,11 @@ interface Reading {
   readonly where: string
 }
 
-function judgeDeaths(belief: Belief, { deaths }: ValueOfResource, { text, where }: Reading): void {
+function checkWriterLosses(
+  belief: Belief,
+  { deaths }: ValueOfResource,
+  { text, where }: Reading,
+): void {
   const death = deaths.find(({ claim, before }) => conflict(belief, claim) && before.has(text))
   if (death === undefined) return
   throw new Violation(
@@ -302,7 +307,11 @@ function judgeDeaths(belief: Belief, { deaths }: ValueOfResource, { text, where 
   )
 }
 
-function judgeNumbers(fact: GrantFact, { numbers, locks }: ValueOfResource, read: Reading): void {
+function checkSequenceNumbers(
+  fact: GrantFact,
+  { numbers, locks }: ValueOfResource,
+  read: Reading,
+): void {
   const { at, calledAt, before, belief, value } = fact
   const { mode } = belief
   // A conversion to a weaker mode returns the value that the lock last saw.
@@ -310,7 +319,7 @@ function judgeNumbers(fact: GrantFact, { numbers, locks }: ValueOfResource, read
   const isFresh = before === undefined || (isStronger && weakerOf(before, mode) === before)
   if (value === undefined || !isFresh || locks.size < 2) return
   const { sequence } = value
-  if (sequence < numbers.highest && calledAt >= numbers.heardAt) {
+  if (sequence < numbers.highest && calledAt >= numbers.receivedAt) {
     throw new Violation(NAME, `${read.where}: number ${sequence} after number ${numbers.highest}`)
   }
   const known = numbers.texts.get(sequence)
@@ -323,11 +332,11 @@ function judgeNumbers(fact: GrantFact, { numbers, locks }: ValueOfResource, read
   numbers.texts.set(sequence, read.text)
   if (sequence <= numbers.highest) return
   numbers.highest = sequence
-  numbers.heardAt = at
+  numbers.receivedAt = at
 }
 
-function numbersOf(era: number): Numbers {
-  return { era, texts: new Map(), highest: -1, heardAt: 0 }
+function numbersOf(era: number): SequenceNumbers {
+  return { era, texts: new Map(), highest: -1, receivedAt: 0 }
 }
 
 function textOf(bytes: Uint8Array): string {
@@ -358,9 +367,13 @@ function mayShareValue({ mode, range, owner }: Belief): boolean {
 }
 
 /** Notes that a writer was lost together with its lock. */
-function noteDeath(value: ValueOfResource, { range, owner, client }: Belief, mode: LockMode): void {
+function recordWriterLoss(
+  value: ValueOfResource,
+  { range, owner, client }: Belief,
+  mode: LockMode,
+): void {
   value.possible = new Set()
   const before = new Set(value.done)
   value.deaths.push({ claim: { mode, range, owner }, client, before })
-  if (value.deaths.length > DEATHS_MAX) value.deaths.shift()
+  if (value.deaths.length > WRITER_LOSSES_MAX) value.deaths.shift()
 }

@@ -17,16 +17,16 @@ interface Catch {
 const SENTENCE_MAX = 120
 
 /** Plants one bug, or all bugs one after the other. Returns 0 when each bug was found. */
-export async function hunt(options: Arguments, name: string): Promise<number> {
-  const hunted = name === 'all' ? plants : [findPlant(name)]
+export async function findPlantedBugs(options: Arguments, name: string): Promise<number> {
+  const selected = name === 'all' ? plants : [findPlant(name)]
   const catches: Catch[] = []
-  if (!options.json && hunted.length > 1) {
+  if (!options.json && selected.length > 1) {
     console.log(
       '| Bug | Group | Seed | By | Seconds | How |\n| --- | --- | --- | --- | --- | --- |',
     )
   }
-  for (const plant of hunted) {
-    const caught = await huntOne(options, plant)
+  for (const plant of selected) {
+    const caught = await findPlantedBug(options, plant)
     catches.push(caught)
     if (!options.json) console.log(rowOf(caught))
   }
@@ -42,7 +42,7 @@ interface Find {
   readonly sentence: string
 }
 
-async function huntOne(options: Arguments, plant: Plant): Promise<Catch> {
+async function findPlantedBug(options: Arguments, plant: Plant): Promise<Catch> {
   const startedAt = Date.now()
   const known =
     plant.seed === undefined
@@ -63,8 +63,8 @@ async function search(options: Arguments, plant: Plant): Promise<Find | undefine
     if (seen === undefined) break
     from = seen.seed + 1
     // When the seed also fails without the bug, it has found something else.
-    const honest = await firstFailure({ ...options, from: seen.seed, seeds: 1 }, plant, true)
-    if (honest === undefined) find = seen
+    const baseline = await firstFailure({ ...options, from: seen.seed, seeds: 1 }, plant, true)
+    if (baseline === undefined) find = seen
   }
   return find
 }
@@ -99,6 +99,7 @@ async function firstFailure(
 
 function rowOf({ plant, seed, seconds, checker, sentence }: Catch): string {
   const how = checker === undefined ? 'NOT FOUND' : checker
-  const told = sentence.length > SENTENCE_MAX ? `${sentence.slice(0, SENTENCE_MAX)} ...` : sentence
-  return `| ${plant.name} | ${plant.group} | ${seed ?? ''} | ${how} | ${seconds.toFixed(1)} | ${told} |`
+  const summary =
+    sentence.length > SENTENCE_MAX ? `${sentence.slice(0, SENTENCE_MAX)} ...` : sentence
+  return `| ${plant.name} | ${plant.group} | ${seed ?? ''} | ${how} | ${seconds.toFixed(1)} | ${summary} |`
 }

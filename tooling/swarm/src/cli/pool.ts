@@ -27,9 +27,9 @@ export async function playSeeds(options: PoolOptions): Promise<void> {
           worker.disconnect()
           return
         }
-        const order: ToWorker = { seed: next, forced: options.forced }
+        const task: ToWorker = { seed: next, forced: options.forced }
         next += 1
-        worker.send(order)
+        worker.send(task)
       }
       worker.on('message', (message: FromWorker) => {
         if (message.kind === 'played' && !options.onResult(message)) stopped = true

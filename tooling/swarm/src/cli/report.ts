@@ -45,7 +45,7 @@ const floorsOfPrograms: Floors = { forbiddenCalls: 0.1, repeatedTickets: 0.1 }
 const BRANCHES_FROM = 100
 
 /** Returns one message for each count that is below its minimum. */
-export function findIdleness(
+export function findCoverageGaps(
   counts: WorkCounts,
   seeds: number,
   {

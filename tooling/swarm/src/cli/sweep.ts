@@ -3,7 +3,7 @@ import { addCounts, createCounts } from '../world/counts.ts'
 import { type Arguments, forcedBy, forcedText } from './args.ts'
 import { playSeeds } from './pool.ts'
 import { createProgress } from './progress.ts'
-import { findIdleness, reportLines } from './report.ts'
+import { findCoverageGaps, reportLines } from './report.ts'
 import { showOptions } from './shown-options.ts'
 import type { FromWorker } from './worker-messages.ts'
 
@@ -42,7 +42,7 @@ export async function sweep(options: Arguments): Promise<number> {
   })
   progress.end()
   const realMs = Date.now() - startedAt
-  const idleness = failures.length === 0 ? findIdleness(counts, played, options) : []
+  const idleness = failures.length === 0 ? findCoverageGaps(counts, played, options) : []
   if (options.json) {
     console.log(JSON.stringify({ played, realMs, cpuMs, counts, failures, idleness }))
   } else {

@@ -11,7 +11,7 @@ if (plantName !== undefined) plantBug(findPlant(plantName))
 // This import comes late, so that the planted bug is in place before its file is loaded.
 const { runSeed } = await import('../run/run-seed.ts')
 
-function tell(message: FromWorker): void {
+function send(message: FromWorker): void {
   process.send?.(message)
 }
 
@@ -19,8 +19,8 @@ process.on('message', async ({ seed, forced }: ToWorker) => {
   const before = process.cpuUsage()
   const { counts, digest, failure } = await runSeed(seed, forced)
   const { user, system } = process.cpuUsage(before)
-  const told = failure && { checker: failure.checker, sentence: failure.sentence }
+  const summary = failure && { checker: failure.checker, sentence: failure.sentence }
   const cpuMs = (user + system) / 1_000
-  tell({ kind: 'played', seed, counts, digest, cpuMs, failure: told })
+  send({ kind: 'played', seed, counts, digest, cpuMs, failure: summary })
 })
-tell({ kind: 'ready' })
+send({ kind: 'ready' })

@@ -2,18 +2,18 @@
 import type { Answer } from '@holdfast/session'
 import type { Completion } from '../base/completion.ts'
 import type { Client, ClientLock, ClientSetup, OpenCall, PendingCall } from './contract.ts'
-import type { LockBook } from './lock-book.ts'
+import type { ClientLockTable } from './lock-book.ts'
 
 type Caller = Client & { readonly openCalls: Map<number, OpenCall> }
 
-export class Answers {
+export class ResponseHandler {
   readonly #client: Caller
-  readonly #book: LockBook
+  readonly #table: ClientLockTable
   readonly #setup: ClientSetup
 
-  constructor(client: Caller, book: LockBook, setup: ClientSetup) {
+  constructor(client: Caller, table: ClientLockTable, setup: ClientSetup) {
     this.#client = client
-    this.#book = book
+    this.#table = table
     this.#setup = setup
   }
 
@@ -51,14 +51,14 @@ export class Answers {
     else if (event.outcome === 'unlocked') {
       this.#setup.tell.onWritten(lock.belief)
       // Unlocking only a lock's descendants keeps the lock itself.
-      if (open?.subtree !== 'below') this.#book.drop(lock)
-      for (const number of event.also ?? []) this.#book.dropNumber(number)
+      if (open?.subtree !== 'below') this.#table.drop(lock)
+      for (const number of event.also ?? []) this.#table.dropNumber(number)
     } else if (event.outcome === 'refused') {
       this.#setup.tell.onRefused()
       // The unlock was refused because the lock has children, so the client still holds it.
       if (open?.kind !== 'unlock' || event.code !== 'children' || lock.goesWithTree) return
       lock.unlocking = false
-      if (lock.pending === undefined) this.#book.usesAgain(lock)
+      if (lock.pending === undefined) this.#table.usesAgain(lock)
       this.#setup.behaviour.onKept?.(this.#client, lock)
     }
   }
@@ -67,12 +67,12 @@ export class Answers {
     const { behaviour, tell } = this.#setup
     lock.pending = undefined
     if (event.outcome === 'granted') {
-      this.#book.granted(lock, pending, event)
+      this.#table.granted(lock, pending, event)
       if (!lock.unlocking) behaviour.onGranted(this.#client, lock)
       return
     }
     if (event.outcome === 'refused') tell.onRefused()
-    this.#book.failed(lock, pending, event)
+    this.#table.failed(lock, pending, event)
     if (!lock.unlocking) behaviour.onDenied(this.#client, lock)
   }
 }

@@ -6,7 +6,7 @@
 import type { Millis } from '@holdfast/primitives'
 import type { LockCall, PlainCall, SessionOutput } from '@holdfast/session'
 import type { Completion } from '../base/completion.ts'
-import { Answers } from './answers.ts'
+import { ResponseHandler } from './answers.ts'
 import { inputOf, keepsOrder, numberOf } from './call-fields.ts'
 import type {
   AdoptOptions,
@@ -22,7 +22,7 @@ import type {
   RequestOptions,
   UnlockOptions,
 } from './contract.ts'
-import { LockBook } from './lock-book.ts'
+import { ClientLockTable } from './lock-book.ts'
 import { ClientProcess, ROUNDING_MS } from './process.ts'
 import { VirtualSession } from './session.ts'
 
@@ -35,11 +35,11 @@ class VirtualClient implements Client {
   readonly openCalls = new Map<number, OpenCall>()
   readonly #setup: ClientSetup
   readonly #process: ClientProcess
-  readonly #book: LockBook
-  readonly #answers: Answers
+  readonly #table: ClientLockTable
+  readonly #responses: ResponseHandler
   #session: VirtualSession | undefined
   /** How many sessions the client has tried to open. */
-  #life = 0
+  #sessionCount = 0
   /** True when the session is open and its node can grant locks. */
   #isOpen = false
   /** True when new locks belong in another session, because the node is shutting down. */
@@ -50,12 +50,12 @@ class VirtualClient implements Client {
     this.name = name
     this.#setup = setup
     this.#process = new ClientProcess({ ...setup, guardMs: setup.limits.guardMs })
-    this.#book = new LockBook({ client: name, tell, now, isExempt: setup.isExempt })
-    this.#answers = new Answers(this, this.#book, setup)
+    this.#table = new ClientLockTable({ client: name, tell, now, isExempt: setup.isExempt })
+    this.#responses = new ResponseHandler(this, this.#table, setup)
   }
 
   get locks(): ReadonlyMap<number, ClientLock> {
-    return this.#book.locks
+    return this.#table.locks
   }
 
   get trusted(): boolean {
@@ -67,41 +67,41 @@ class VirtualClient implements Client {
   }
 
   get node(): string | undefined {
-    return this.#session?.wires.connection?.node
+    return this.#session?.transport.connection?.node
   }
 
   get isMoving(): boolean {
-    return this.#session?.wires.isMoving === true
+    return this.#session?.transport.isMoving === true
   }
 
   get #incarnation(): string {
-    return this.#session?.wires.connection?.incarnation ?? ''
+    return this.#session?.transport.connection?.incarnation ?? ''
   }
 
   open(): boolean {
     if (this.#session !== undefined) return true
-    this.#life += 1
+    this.#sessionCount += 1
     const session: VirtualSession = new VirtualSession({
       ...this.#setup,
       process: this.#process,
-      life: this.#life,
-      numbers: this.#book.numbers,
-      hear: (output) => this.#hear(output, session),
+      life: this.#sessionCount,
+      numbers: this.#table.numbers,
+      hear: (output) => this.#onOutput(output, session),
       onExpired: () => this.#session === session && this.#onExpired(session),
-      onRouteCut: () => this.#doubtIfAdrift(),
-      onMoved: () => this.#book.moved(),
+      onRouteCut: () => this.#reportPossibleOrphans(),
+      onMoved: () => this.#table.moved(),
     })
-    if (session.wires.connection === undefined) session.cut(undefined)
+    if (session.transport.connection === undefined) session.cut(undefined)
     else this.#session = session
     return this.connected
   }
 
   request(options: RequestOptions): ClientLock {
     const { mode, persistent, noQueue, range, parent, ...rest } = options
-    const lock = this.#book.add(options, this.#session?.trust)
+    const lock = this.#table.add(options, this.#session?.trust)
     const call = this.#nextCall('request')
     const { keep, notify } = options
-    this.#book.pend(lock, { call, kind: 'request', mode, persistent, keep, notify })
+    this.#table.pend(lock, { call, kind: 'request', mode, persistent, keep, notify })
     if (!noQueue && keepsOrder(options) && this.#session?.canGrant === true) {
       const { belief } = lock
       this.#setup.tell.onAsk({ at: this.#setup.now(), belief, mode, range })
@@ -114,12 +114,12 @@ class VirtualClient implements Client {
 
   adopt({ parent, ...options }: AdoptOptions): ClientLock {
     const { mode, persistent } = options
-    const lock = this.#book.add(
+    const lock = this.#table.add(
       parent === undefined ? options : { ...options, parent },
       this.#session?.trust,
     )
     const call = this.#nextCall('adopt')
-    this.#book.pend(lock, { call, kind: 'adopt', mode, persistent })
+    this.#table.pend(lock, { call, kind: 'adopt', mode, persistent })
     this.#setup.tell.onAdopting(lock.belief, 'asked')
     this.#send({ kind: 'adopt', call, lock: lock.lock, ...numberOf(parent), ...options }, parent)
     return lock
@@ -134,8 +134,8 @@ class VirtualClient implements Client {
     const call = this.#nextCall('convert')
     lock.uses?.end()
     lock.uses = undefined
-    this.#book.pend(lock, { call, kind: 'convert', mode, persistent })
-    const writes = this.#book.leaves(lock, before, options)
+    this.#table.pend(lock, { call, kind: 'convert', mode, persistent })
+    const writes = this.#table.leaves(lock, before, options)
     const useValue = lock.useValue && invalidate !== true
     const written = writes && useValue ? { value } : {}
     this.#send({ kind: 'convert', call, lock: lock.lock, ...rest, useValue, ...written }, lock)
@@ -144,7 +144,7 @@ class VirtualClient implements Client {
   unlock(lock: ClientLock, options: UnlockOptions): void {
     if (!this.#has(lock) || (lock.unlocking && options.force !== true)) return
     const call = this.#nextCall('unlock', { subtree: options.subtree })
-    this.#book.gives(lock, options, this.#incarnation)
+    this.#table.gives(lock, options, this.#incarnation)
     this.#send({ kind: 'unlock', call, lock: lock.lock, ...options }, lock)
   }
 
@@ -163,12 +163,12 @@ class VirtualClient implements Client {
   useAgain(lock: ClientLock): boolean {
     if (!lock.uses?.isReady || !this.#has(lock) || this.#session?.isTrusted !== true) return false
     lock.uses.next()
-    this.#book.usesAgain(lock)
+    this.#table.usesAgain(lock)
     return true
   }
 
   cancel(lock: ClientLock, options: CancelOptions = {}): void {
-    if (!this.#has(lock) || !this.#book.cancels(lock, options)) return
+    if (!this.#has(lock) || !this.#table.cancels(lock, options)) return
     const call = this.#nextCall('cancel')
     this.#send({ kind: 'cancel', call, lock: lock.lock, ...options }, lock)
   }
@@ -178,7 +178,7 @@ class VirtualClient implements Client {
   }
 
   leaveSpace(options: LeaveSpaceOptions): void {
-    const call = this.#nextCall('leave-space', { dropped: this.#book.abandons(options) })
+    const call = this.#nextCall('leave-space', { dropped: this.#table.abandons(options) })
     this.#send({ kind: 'leave-space', call, ...options })
   }
 
@@ -215,17 +215,17 @@ class VirtualClient implements Client {
   }
 
   cut(): void {
-    this.#session?.wires.cutRoute()
+    this.#session?.transport.cutRoute()
   }
 
   breakMoves(isOn: boolean): void {
-    if (this.#session !== undefined) this.#session.wires.breaksMoves = isOn
+    if (this.#session !== undefined) this.#session.transport.breaksMoves = isOn
     this.cut()
   }
 
-  crash(tellAfterMs: number | undefined): void {
+  crash(notifyAfterMs: number | undefined): void {
     this.#process.restart()
-    this.#end(tellAfterMs)
+    this.#end(notifyAfterMs)
   }
 
   block(lengthMs: Millis): void {
@@ -234,20 +234,20 @@ class VirtualClient implements Client {
       return
     }
     this.#process.block(lengthMs)
-    this.#doubtIfAdrift()
+    this.#reportPossibleOrphans()
     this.#session?.block()
   }
 
   hang(lengthMs: Millis): void {
     this.#process.hang(lengthMs)
-    this.#doubtIfAdrift()
+    this.#reportPossibleOrphans()
     const session = this.#session
     if (session === undefined || !session.holdsLocks) return
     // While the process is stalled, nothing can renew its session lease.
 
     this.#setup.at(Math.max(session.trust.until + ROUNDING_MS, this.#setup.now()), () => {
       const isOver = !this.#process.runs && !session.isTrusted
-      if (isOver && this.#session === session) this.#oversleep(session)
+      if (isOver && this.#session === session) this.#expireWhileStalled(session)
     })
   }
 
@@ -264,16 +264,16 @@ class VirtualClient implements Client {
   }
 
   /** The locks are lost from now on, although the process only learns this when it runs again. */
-  #oversleep(session: VirtualSession): void {
+  #expireWhileStalled(session: VirtualSession): void {
     session.expectEnd()
-    this.#endBook()
+    this.#endLocks()
   }
 
-  #hear(output: SessionOutput, session: VirtualSession): void {
+  #onOutput(output: SessionOutput, session: VirtualSession): void {
     const { behaviour } = this.#setup
     switch (output.kind) {
       case 'ready':
-        this.#askForPower()
+        this.#awaitAuthority()
         break
       case 'authority':
         if (this.#isOpen) break
@@ -287,7 +287,7 @@ class VirtualClient implements Client {
         break
       case 'answered':
         if (output.answer === undefined) this.openCalls.delete(output.asked.call.call)
-        else this.#answers.onAnswer(output.answer)
+        else this.#responses.onAnswer(output.answer)
         break
       case 'blocking': {
         const lock = this.locks.get(output.lock)
@@ -299,7 +299,7 @@ class VirtualClient implements Client {
         break
       }
       case 'lost':
-        if (output.end.reason === 'lockspace-left') this.#book.dropNumber(output.lock)
+        if (output.end.reason === 'lockspace-left') this.#table.dropNumber(output.lock)
         else if (!session.hasEnded) this.#onRevoked(output.lock)
         break
       case 'leaving':
@@ -314,17 +314,18 @@ class VirtualClient implements Client {
 
   #onRevoked(number: number): void {
     const lock = this.locks.get(number)
-    this.#book.orphans.doubt()
-    if (lock !== undefined) this.#book.lose(lock, this.#incarnation)
+    this.#table.orphans.doubt()
+    if (lock !== undefined) this.#table.lose(lock, this.#incarnation)
   }
 
   #onCompleted(completion: Completion, session: VirtualSession): void {
     const { call, lock, outcome } = completion
     // `ended` reports the calls that end with the session.
     if (this.openCalls.has(call) && !session.hasEnded) {
-      if (!session.wires.isMoving) this.#book.orphans.onCompletion(completion, this.#incarnation)
+      if (!session.transport.isMoving)
+        this.#table.orphans.onCompletion(completion, this.#incarnation)
       this.#setup.tell.onCompleted(completion)
-      this.#answers.onCompletion(completion)
+      this.#responses.onCompletion(completion)
       this.#closeWhenIdle()
     } else if (outcome === 'granted' && !this.locks.has(lock)) {
       // The lock table was cleared when the node expired the session, but the session held nothing and has
@@ -334,38 +335,38 @@ class VirtualClient implements Client {
   }
 
   /** As long as the node cannot grant locks, its client may go to another node. */
-  #askForPower(): void {
+  #awaitAuthority(): void {
     if (this.#isOpen || this.#session?.canGrant === true) return
-    this.#setup.behaviour.onPowerless?.(this)
-    this.later(this.#setup.limits.pingMsMax, () => this.#askForPower())
+    this.#setup.behaviour.onNoAuthority?.(this)
+    this.later(this.#setup.limits.pingMsMax, () => this.#awaitAuthority())
   }
 
-  #end(tellAfterMs: number | undefined): void {
+  #end(notifyAfterMs: number | undefined): void {
     const session = this.#session
     if (session === undefined) return
-    this.#endBook()
+    this.#endLocks()
     this.#session = undefined
-    session.cut(tellAfterMs)
+    session.cut(notifyAfterMs)
     this.#isOpen = false
     this.retired = false
     this.#process.whenRunning(() => this.#setup.behaviour.onEnded(this))
   }
 
   #onExpired(session: VirtualSession): void {
-    if (!session.isTrusted) this.#endBook()
+    if (!session.isTrusted) this.#endLocks()
   }
 
   /**
    * When the connection is broken and the client is stalled, the node may end the session unnoticed. The
    * client may still fail over when it resumes, so its lock table is kept.
    */
-  #doubtIfAdrift(): void {
-    const isCut = this.#session?.wires.connection?.isOpen === false
-    if (isCut && !this.#process.runs) this.#book.mayHaveLeft(this.#incarnation)
+  #reportPossibleOrphans(): void {
+    const isCut = this.#session?.transport.connection?.isOpen === false
+    if (isCut && !this.#process.runs) this.#table.mayHaveLeft(this.#incarnation)
   }
 
-  #endBook(): void {
-    this.#book.end(this.#incarnation, this.isMoving)
+  #endLocks(): void {
+    this.#table.end(this.#incarnation, this.isMoving)
     this.openCalls.clear()
   }
 

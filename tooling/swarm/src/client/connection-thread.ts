@@ -14,13 +14,13 @@ import {
 } from '@holdfast/session/internal'
 import type { ClientSetup } from './contract.ts'
 import { type ClientProcess, createAlarm } from './process.ts'
-import type { Wires } from './wires.ts'
+import type { SessionTransport } from './wires.ts'
 
 export interface ConnectionThreadSetup extends ClientSetup {
   readonly process: ClientProcess
-  readonly wires: Wires
+  readonly transport: SessionTransport
   /** Passes an input to the session state machine as soon as the program runs. */
-  readonly tellProgram: (input: SessionInput) => void
+  readonly sendToProgram: (input: SessionInput) => void
   /** As in `ConnectionEvents`. */
   readonly onExpired: () => void
 }
@@ -30,36 +30,39 @@ const MAY_BLOCK_FOR = 5
 
 export class ConnectionThread {
   readonly #setup: ConnectionThreadSetup
-  readonly #standIn: StandIn
+  readonly #keepalive: StandIn
   readonly #machine: LastingSession
-  readonly #news: StandInNews[] = []
+  readonly #updates: StandInNews[] = []
   readonly #setAlarm: (deadline: Instant | undefined) => void
   #lostMs: number
   #isAwake = false
 
   constructor(setup: ConnectionThreadSetup) {
-    const { limits, process, outliveMs, wires } = setup
+    const { limits, process, outliveMs, transport } = setup
     const { pingMsMax } = limits
-    const { secret, first } = wires
+    const { secret, first } = transport
     this.#setup = setup
     this.#lostMs = process.lostMs
-    this.#standIn = new StandIn({ pingMsMax, mayBlockMs: MAY_BLOCK_FOR * pingMsMax }, process.now())
-    this.#setAlarm = createAlarm(setup, () => wires.hear({ kind: 'tick' }))
+    this.#keepalive = new StandIn(
+      { pingMsMax, mayBlockMs: MAY_BLOCK_FOR * pingMsMax },
+      process.now(),
+    )
+    this.#setAlarm = createAlarm(setup, () => transport.hear({ kind: 'tick' }))
     this.#machine = createLastingSession({ secret, limits, first, lasts: outliveMs !== undefined })
   }
 
   /** Takes a call of the program. */
   send(call: SessionCall): void {
-    if (call.kind === 'ping') this.#standIn.heardProgram(call.call, this.#setup.process.now())
+    if (call.kind === 'ping') this.#keepalive.heardProgram(call.call, this.#setup.process.now())
     this.put({ kind: 'call', call })
   }
 
-  readNews(): readonly StandInNews[] {
-    return this.#news.splice(0)
+  readUpdates(): readonly StandInNews[] {
+    return this.#updates.splice(0)
   }
 
   put(input: LastingInput): void {
-    const { process, wires } = this.#setup
+    const { process, transport } = this.#setup
     const lostMs = process.lostMs - this.#lostMs
     if (lostMs > 0) this.#machine.handle({ kind: 'clock-jumped', lostMs }, process.now())
     this.#lostMs = process.lostMs
@@ -68,12 +71,12 @@ export class ConnectionThread {
     // The program may make calls as soon as it receives an event, and these must not overtake earlier
     // outputs.
     for (const output of outputs) {
-      if (output.kind === 'news') this.#onNews(output.news)
-      else if (output.kind !== 'event' && output.kind !== 'ended') wires.carryOut(output)
+      if (output.kind === 'news') this.#onUpdate(output.news)
+      else if (output.kind !== 'event' && output.kind !== 'ended') transport.carryOut(output)
     }
     this.#setAlarm(this.#machine.deadline())
     for (const output of outputs) {
-      if (output.kind === 'event') this.#tell(output.event)
+      if (output.kind === 'event') this.#deliver(output.event)
       if (output.kind === 'ended') this.#onEnded(output.reason)
     }
   }
@@ -83,44 +86,44 @@ export class ConnectionThread {
    */
   #onEnded(reason: string): void {
     if (this.#setup.process.isBlocked) this.#setup.onExpired()
-    this.#tellLater({ kind: 'disconnected', reason })
+    this.#deliverLater({ kind: 'disconnected', reason })
   }
 
-  #onNews(news: StandInNews): void {
-    this.#standIn.heardNews(news)
-    this.#news.push(news)
+  #onUpdate(news: StandInNews): void {
+    this.#keepalive.heardNews(news)
+    this.#updates.push(news)
   }
 
-  #tell(event: SessionEvent): void {
-    const { wires, process, tell } = this.#setup
-    if (event.kind === 'moved') wires.isMoving = false
+  #deliver(event: SessionEvent): void {
+    const { transport, process, tell } = this.#setup
+    if (event.kind === 'moved') transport.isMoving = false
     if (event.kind === 'moved' && process.isBlocked) tell.onBlockedMove()
-    this.#standIn.answer(event)
-    if (!isForStandIn(event)) this.#tellLater({ kind: 'event', event })
+    this.#keepalive.answer(event)
+    if (!isForStandIn(event)) this.#deliverLater({ kind: 'event', event })
   }
 
-  #tellLater(input: SessionInput): void {
-    const { at, now, process, tellProgram } = this.#setup
-    at(now(), () => process.whenRunning(() => tellProgram(input)))
+  #deliverLater(input: SessionInput): void {
+    const { at, now, process, sendToProgram } = this.#setup
+    at(now(), () => process.whenRunning(() => sendToProgram(input)))
   }
 
   /** Sends keepalive pings for as long as the program blocks. At other times none are needed. */
-  standIn(): void {
+  startKeepalive(): void {
     if (this.#isAwake) return
     this.#isAwake = true
     this.#ping()
   }
 
   #ping(): void {
-    const { process, now, at, wires } = this.#setup
-    this.#isAwake = process.isBlocked && !wires.isFrozen
+    const { process, now, at, transport } = this.#setup
+    this.#isAwake = process.isBlocked && !transport.isFrozen
     if (!this.#isAwake) return
     const asked = process.now()
-    const call = this.#standIn.ping(asked)
+    const call = this.#keepalive.ping(asked)
     if (call !== undefined) {
-      this.#news.push({ kind: 'asked', at: asked })
+      this.#updates.push({ kind: 'asked', at: asked })
       this.put({ kind: 'call', call })
     }
-    at(now() + this.#standIn.pauseMs, () => this.#ping())
+    at(now() + this.#keepalive.pauseMs, () => this.#ping())
   }
 }

@@ -24,14 +24,14 @@ export interface Connection {
   readonly isOpen: boolean
   call(call: SessionCall): void
   /** Closes the connection from the client's side. The node notices after `notifyAfterMs`, or never. */
-  cut(tellAfterMs: number | undefined): void
+  cut(notifyAfterMs: number | undefined): void
   /** Takes an event that the node sent. */
   deliver(event: SessionEvent): void
   /**
    * Breaks the connection because the node's process is gone. The client notices after `notifyAfterMs`, or
    * never.
    */
-  lose(tellAfterMs: number | undefined): void
+  lose(notifyAfterMs: number | undefined): void
   /** Drops the node's further events. After this time the node closes the connection, unless it has died. */
   jam(forMs: number): void
 }
@@ -89,17 +89,17 @@ export function createConnection(setup: ConnectionSetup, events: ConnectionEvent
     call(call) {
       if (open) give({ kind: 'session-call', session, call })
     },
-    cut(tellAfterMs) {
+    cut(notifyAfterMs) {
       if (!open) return
       open = false
-      if (tellAfterMs === undefined) return
-      toNode = Math.max(toNode, now() + tellAfterMs)
+      if (notifyAfterMs === undefined) return
+      toNode = Math.max(toNode, now() + notifyAfterMs)
       give({ kind: 'session-gone', session })
     },
     deliver: end.deliver,
-    lose(tellAfterMs) {
-      if (tellAfterMs === undefined) return
-      toClient = Math.max(toClient, now() + tellAfterMs)
+    lose(notifyAfterMs) {
+      if (notifyAfterMs === undefined) return
+      toClient = Math.max(toClient, now() + notifyAfterMs)
       at(toClient, () => {
         if (!open) return
         open = false

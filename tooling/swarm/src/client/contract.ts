@@ -105,7 +105,7 @@ export interface ClientBehaviour {
   /** The client's node leaves the cluster. */
   onLeaving?(client: Client): void
   /** The client's node cannot grant locks, so the session is not open yet. */
-  onPowerless?(client: Client): void
+  onNoAuthority?(client: Client): void
 }
 
 interface OfClient {
@@ -170,7 +170,7 @@ export interface Client {
    */
   breakMoves(isOn: boolean): void
   /** The process dies. The node notices after this time, or never. */
-  crash(tellAfterMs: number | undefined): void
+  crash(notifyAfterMs: number | undefined): void
   /** The program's main thread stalls for this long, while its connection thread, if any, keeps running. */
   block(lengthMs: Millis): void
   /** The whole process stalls for this long, while its clock keeps running. */

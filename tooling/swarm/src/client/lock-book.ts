@@ -11,8 +11,8 @@ import type { Incarnation, Instant } from '@holdfast/primitives'
 import type { LockMode, LockRange } from '@holdfast/session'
 import { KeptUses } from '@holdfast/session/internal'
 import type { Completion } from '../base/completion.ts'
-import type { Belief, Trust, WriteFact } from '../base/facts.ts'
-import { common } from '../base/parts.ts'
+import type { Belief, SessionLease, WriteFact } from '../base/facts.ts'
+import { intersection } from '../base/parts.ts'
 import { pathKey } from '../base/path-key.ts'
 import type { Hooks } from '../checkers/checker.ts'
 import type { IsExempt } from '../checkers/exemptions.ts'
@@ -34,7 +34,7 @@ import type {
 } from './contract.ts'
 import { ExpectedOrphans } from './expected-orphans.ts'
 
-export interface BookSetup {
+export interface LockTableSetup {
   readonly isExempt: IsExempt
   readonly client: string
   /** Reports the client's beliefs to the checkers. */
@@ -42,19 +42,19 @@ export interface BookSetup {
   readonly now: () => Instant
 }
 
-export class LockBook {
+export class ClientLockTable {
   readonly locks = new Map<number, ClientLock>()
   readonly orphans: ExpectedOrphans
-  readonly #setup: BookSetup
+  readonly #setup: LockTableSetup
   /** As in the client library, lock ids and call ids come from one counter. */
   readonly numbers = { last: 0 }
 
-  constructor(setup: BookSetup) {
+  constructor(setup: LockTableSetup) {
     this.#setup = setup
     this.orphans = new ExpectedOrphans(setup)
   }
 
-  add(options: RequestOptions | AdoptOptions, trust: Trust = { until: 0 }): ClientLock {
+  add(options: RequestOptions | AdoptOptions, trust: SessionLease = { until: 0 }): ClientLock {
     this.numbers.last += 1
     const { parent, owner, persistent = false, useValue } = options
     const path = parent === undefined ? [] : [...(parent.resource.path ?? []), parent.resource.name]
@@ -114,7 +114,7 @@ export class LockBook {
     if (writes && invalidate === true) this.#wrote(lock, 'invalidate', depends)
     else if (writes && lock.useValue) this.#wrote(lock, { bytes: value }, depends)
     const certain = alternates.reduce(weakerOf, weakerOf(before, mode))
-    const part = common(lock.range, range)
+    const part = intersection(lock.range, range)
     if (demote === true || part === 'nothing') this.yields(lock, 'NL', lock.range)
     else this.yields(lock, certain, part)
     return writes
@@ -122,7 +122,7 @@ export class LockBook {
 
   gives(lock: ClientLock, options: UnlockOptions, incarnation: Incarnation = ''): void {
     const { subtree, value, invalidate, orphan } = options
-    if (orphan === true) this.#bequeaths(lock, incarnation)
+    if (orphan === true) this.#onOrphaningUnlock(lock, incarnation)
     const locks = [...(subtree === undefined ? [] : this.below(lock))]
     if (subtree !== 'below') locks.push(lock)
     const writes = lock.granted !== undefined && mayWriteValue(lock.granted)
@@ -133,7 +133,7 @@ export class LockBook {
   }
 
   /** The orphan is not certain yet, because the session may end before its node has the call. */
-  #bequeaths(lock: ClientLock, incarnation: Incarnation): void {
+  #onOrphaningUnlock(lock: ClientLock, incarnation: Incarnation): void {
     const { tell, now } = this.#setup
     const { belief } = lock
     if (lock.pending?.kind === 'adopt') tell.onAdopting(belief, 'unheard')
@@ -145,7 +145,7 @@ export class LockBook {
   #stopsUsing(lock: ClientLock): void {
     lock.unlocking = true
     lock.uses?.end()
-    this.waitsNoMore(lock)
+    this.endWait(lock)
     this.yields(lock, undefined, undefined)
   }
 
@@ -157,7 +157,7 @@ export class LockBook {
     if (isUsed) this.#setup.tell.onYield(belief)
   }
 
-  waitsNoMore({ belief }: ClientLock): void {
+  endWait({ belief }: ClientLock): void {
     this.#setup.tell.onNoMore(belief)
   }
 
@@ -185,7 +185,7 @@ export class LockBook {
     const waiting = locks.filter(({ pending }) => pending !== undefined && !pending.cancelling)
     for (const one of waiting) {
       if (one.pending !== undefined) one.pending.cancelling = true
-      this.waitsNoMore(one)
+      this.endWait(one)
     }
     return waiting.length > 0
   }
@@ -238,7 +238,7 @@ export class LockBook {
    * refusal changes nothing.
    */
   failed(lock: ClientLock, pending: PendingCall, event: Completion): void {
-    this.waitsNoMore(lock)
+    this.endWait(lock)
     if (pending.kind === 'adopt') this.#setup.tell.onAdopting(lock.belief, 'failed')
     const isRefused = event.outcome === 'refused'
     const mode = event.mode ?? (isRefused ? lock.granted : undefined)
@@ -263,7 +263,7 @@ export class LockBook {
     const { tell } = this.#setup
     const stays = this.#staying().has(lock)
     if (lock.pending?.kind === 'adopt') tell.onAdopting(belief, 'unheard')
-    this.waitsNoMore(lock)
+    this.endWait(lock)
     belief.mode = undefined
     if (stays) tell.onOrphan({ at, belief: former, former: belief, certain: false, incarnation })
     else tell.onLoss({ at, belief, mode: former.mode })
@@ -278,7 +278,7 @@ export class LockBook {
     const { tell, now } = this.#setup
     this.orphans.doubt()
     for (const lock of this.locks.values()) {
-      if (lock.granted === undefined) this.waitsNoMore(lock)
+      if (lock.granted === undefined) this.endWait(lock)
       if (lock.pending?.kind === 'adopt') tell.onAdopting(lock.belief, 'unheard')
       if (lock.belief.mode !== undefined) tell.onMoved({ at: now(), belief: lock.belief })
     }
@@ -305,7 +305,7 @@ export class LockBook {
     for (const lock of this.locks.values()) {
       const { belief, pending } = lock
       const { mode } = belief
-      this.waitsNoMore(lock)
+      this.endWait(lock)
       if (pending?.kind === 'adopt') tell.onAdopting(belief, 'unheard')
       const certain = staying.get(lock)
       const orphan = { ...belief }

@@ -139,7 +139,7 @@ export const ROUNDING_MS = 1e-6
  */
 export function createAlarm(
   { process, at }: Pick<ProcessSetup, 'at'> & { readonly process: ClientProcess },
-  ring: () => void,
+  fire: () => void,
 ): (deadline: Instant | undefined) => void {
   let armedAt = Number.POSITIVE_INFINITY
   return (deadline) => {
@@ -149,7 +149,7 @@ export function createAlarm(
       // A newer alarm has replaced this one.
       if (armedAt !== deadline) return
       armedAt = Number.POSITIVE_INFINITY
-      ring()
+      fire()
     })
   }
 }

@@ -6,35 +6,36 @@
 import type { Instant } from '@holdfast/primitives'
 import { createSessionMachine, type LockEnd, type SessionOutput } from '@holdfast/session'
 import {
+  type ConnectionOutput,
   createRoutedSession,
-  type LineOutput,
   type RoutedInput,
   type RoutedOutput,
   type RoutedSession,
 } from '@holdfast/session/internal'
-import type { Trust } from '../base/facts.ts'
+import type { SessionLease } from '../base/facts.ts'
 import { Violation } from '../checkers/checker.ts'
-import { HeardOfSession } from '../checkers/client-session.ts'
+import { ClientSessionChecker } from '../checkers/client-session.ts'
 import { ConnectionThread } from './connection-thread.ts'
 import { createAlarm, ROUNDING_MS } from './process.ts'
-import { Wires, type WiresSetup } from './wires.ts'
+import { SessionTransport, type SessionTransportSetup } from './wires.ts'
 
-export interface SessionSetup extends Omit<WiresSetup, 'whenRunning' | 'put' | 'onRoute'> {
+export interface SessionSetup
+  extends Omit<SessionTransportSetup, 'whenRunning' | 'put' | 'onRoute'> {
   readonly numbers: { last: number }
   /** Receives the state machine's outputs, in order. The session itself sends the messages for the node. */
   readonly hear: (output: SessionOutput) => void
 }
 
 /** A running program must be notified within this time that its lease has expired. */
-const TOLD_WITHIN_MS = 1
+const NOTIFIED_WITHIN_MS = 1
 
 export class VirtualSession {
-  readonly trust: Trust
-  readonly wires: Wires
+  readonly trust: SessionLease
+  readonly transport: SessionTransport
   readonly #thread: ConnectionThread | undefined
   readonly #setup: SessionSetup
   readonly #machine: RoutedSession
-  readonly #heard: HeardOfSession
+  readonly #checker: ClientSessionChecker
   readonly #setAlarm: (deadline: Instant | undefined) => void
   /** The sum of the clock jumps reported to the state machine so far. */
   #lostMs: number
@@ -50,7 +51,7 @@ export class VirtualSession {
       return process.virtual(this.#machine.trustedUntil - (process.lostMs - this.#lostMs))
     }
     this.#setup = setup
-    this.#heard = new HeardOfSession(name)
+    this.#checker = new ClientSessionChecker(name)
     this.#lostMs = process.lostMs
     this.#setAlarm = createAlarm(setup, () => this.wake())
     this.trust = {
@@ -58,7 +59,7 @@ export class VirtualSession {
         return until()
       },
     }
-    const wires = new Wires({
+    const transport = new SessionTransport({
       ...setup,
       whenRunning: (action) =>
         hasThread ? process.whenThreadRuns(action) : process.whenRunning(action),
@@ -66,13 +67,17 @@ export class VirtualSession {
       onRoute: ({ session }) => setup.tell.onRoute({ trust: this.trust, session }),
     })
     const introduction = { kind: 'introduce', call: 0, name } as const
-    const offer = { secret: wires.secret, lasts: outliveMs !== undefined }
-    this.wires = wires
+    const offer = { secret: transport.secret, lasts: outliveMs !== undefined }
+    this.transport = transport
     this.#machine = hasThread
       ? (createSessionMachine(limits, { numbers }) as RoutedSession)
-      : createRoutedSession({ limits, first: wires.first, introduction, offer, numbers })
+      : createRoutedSession({ limits, first: transport.first, introduction, offer, numbers })
     if (hasThread)
-      this.#thread = new ConnectionThread({ ...setup, wires, tellProgram: (one) => this.put(one) })
+      this.#thread = new ConnectionThread({
+        ...setup,
+        transport,
+        sendToProgram: (one) => this.put(one),
+      })
     this.#thread?.send(introduction)
     this.#executeAll()
     this.#awaitOpening()
@@ -92,7 +97,7 @@ export class VirtualSession {
    * expired.
    */
   block(): void {
-    this.#thread?.standIn()
+    this.#thread?.startKeepalive()
     const { at, now, process } = this.#setup
     const look = (): void =>
       at(Math.max(this.trust.until + ROUNDING_MS, now()), () => {
@@ -105,9 +110,9 @@ export class VirtualSession {
 
   /** The program may check at any moment whether it holds its locks, even while it blocks its main thread. */
   #catchUp(): void {
-    for (const news of this.#thread?.readNews() ?? [])
+    for (const news of this.#thread?.readUpdates() ?? [])
       this.#machine.handle({ kind: 'heard', news }, this.#setup.process.now())
-    this.wires.moves.assertPromised(this.#machine.trustedUntil)
+    this.transport.moves.assertWithinLease(this.#machine.trustedUntil)
   }
 
   /** Whether the node can grant new locks to this session. */
@@ -116,7 +121,7 @@ export class VirtualSession {
   }
 
   get holdsLocks(): boolean {
-    return this.#heard.held.size > 0
+    return this.#checker.held.size > 0
   }
 
   /** Gives up on a node that opens no session, as the client library does. */
@@ -141,7 +146,7 @@ export class VirtualSession {
   /** The process has stalled beyond its lease, so the session must end as soon as the process resumes. */
   expectEnd(): void {
     this.#mustEnd = true
-    this.wires.isFrozen = true
+    this.transport.isFrozen = true
   }
 
   wake(): void {
@@ -150,16 +155,16 @@ export class VirtualSession {
 
   put(input: RoutedInput): void {
     if (this.#isOver) return
-    this.#assertToldInTime()
+    this.#assertNotifiedInTime()
     const { name, process } = this.#setup
     const now = process.now()
     if (input.kind !== 'call' && process.lostMs > this.#lostMs) {
       this.#machine.handle({ kind: 'clock-jumped', lostMs: process.lostMs - this.#lostMs }, now)
       this.#lostMs = process.lostMs
     }
-    const isOfRoute = !('connection' in input) || this.wires.isRoute(input.connection)
+    const isOfRoute = !('connection' in input) || this.transport.isRoute(input.connection)
     if (input.kind === 'event' && input.event.kind === 'closed' && isOfRoute && this.isTrusted)
-      this.wires.moves.assertKept(input.event.detail)
+      this.transport.moves.assertKept(input.event.detail)
     this.#machine.handle(input, now)
     if (this.#mustEnd && !this.hasEnded && input.kind !== 'call') {
       throw new Violation('client-session', `${name} slept, and went on to trust its locks`)
@@ -172,24 +177,24 @@ export class VirtualSession {
     this.#executing = true
     for (let outputs = this.#machine.drain(); outputs.length > 0; outputs = this.#machine.drain()) {
       // The checkers must know the new route before the program sees any event of the failover.
-      for (const output of outputs) if (isForWires(output)) this.wires.carryOut(output)
+      for (const output of outputs) if (isForTransport(output)) this.transport.carryOut(output)
       for (const output of outputs)
-        if (!isForWires(output) && output.kind !== 'queued') this.#execute(output)
+        if (!isForTransport(output) && output.kind !== 'queued') this.#execute(output)
     }
     this.#executing = false
     this.#setAlarm(this.#machine.deadline())
   }
 
   /** Closes the connections. The nodes notice after this time, or never. */
-  cut(tellAfterMs: number | undefined): void {
+  cut(notifyAfterMs: number | undefined): void {
     this.#isOver = true
-    this.wires.end(tellAfterMs)
+    this.transport.end(notifyAfterMs)
   }
 
-  #assertToldInTime(): void {
+  #assertNotifiedInTime(): void {
     const { name, now, process } = this.#setup
     const { until } = this.trust
-    const isLate = until + TOLD_WITHIN_MS < now() && process.ranSince <= until
+    const isLate = until + NOTIFIED_WITHIN_MS < now() && process.ranSince <= until
     if (!isLate || !this.holdsLocks || this.hasEnded) return
     throw new Violation('client-session', `${name} was told too late that its locks are lost`)
   }
@@ -206,15 +211,15 @@ export class VirtualSession {
     if (this.#isOver) return
     if (output.kind === 'ready') this.#isReady = true
     if (output.kind === 'lost') this.#assertMayLose(output.end)
-    if (output.kind === 'rerouted' && this.#thread === undefined) this.wires.isMoving = false
+    if (output.kind === 'rerouted' && this.#thread === undefined) this.transport.isMoving = false
     if (output.kind === 'send') this.#thread?.send(output.call)
     else {
-      this.#heard.hear(output, this)
+      this.#checker.hear(output, this)
       this.#setup.hear(output)
     }
   }
 }
 
-function isForWires(output: RoutedOutput): output is LineOutput {
+function isForTransport(output: RoutedOutput): output is ConnectionOutput {
   return output.kind === 'dial' || 'connection' in output
 }

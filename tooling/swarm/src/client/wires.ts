@@ -1,20 +1,24 @@
 /** The connections of one session of a virtual client. In the client library, `Driver` has this role. */
 import type { SessionCall } from '@holdfast/session'
-import type { LineInput, LineOutput, Connection as Terms } from '@holdfast/session/internal'
+import type {
+  ConnectionInput,
+  ConnectionOutput,
+  Connection as Terms,
+} from '@holdfast/session/internal'
 import { drawExponential } from '@holdfast/simulator'
-import { Moves } from '../checkers/moves.ts'
+import { MoveChecker } from '../checkers/moves.ts'
 import type { Connection } from './connection.ts'
 import type { ClientSetup } from './contract.ts'
 import type { ClientProcess } from './process.ts'
 
-export interface WiresSetup extends ClientSetup {
+export interface SessionTransportSetup extends ClientSetup {
   readonly process: ClientProcess
   /** The number of the session among those of its client. */
   readonly life: number
   /** Runs the action as soon as the connection thread runs. */
   readonly whenRunning: (action: () => void) => void
   /** Passes an input to the state machine. */
-  readonly put: (input: LineInput) => void
+  readonly put: (input: ConnectionInput) => void
   /** As in `ConnectionEvents`. */
   readonly onExpired: () => void
   /** The connection of the route (the session's attachment to its current node) has broken. */
@@ -25,7 +29,7 @@ export interface WiresSetup extends ClientSetup {
   readonly onRoute: (connection: Connection) => void
 }
 
-export class Wires {
+export class SessionTransport {
   /** The connection of the current route. Absent when no node has accepted the first one. */
   connection: Connection | undefined
   /** True during a failover, from the `confirm` until the session resumes. */
@@ -34,20 +38,20 @@ export class Wires {
   breaksMoves = false
   /** Once true, the transport neither receives nor dials; it only sends the program's last calls. */
   isFrozen = false
-  readonly moves: Moves
+  readonly moves: MoveChecker
   readonly secret: string
   readonly first: Terms
-  readonly #setup: WiresSetup
+  readonly #setup: SessionTransportSetup
   readonly #connections = new Map<number, Connection>()
   #lastConnection = 0
   #route = 0
 
-  constructor(setup: WiresSetup) {
+  constructor(setup: SessionTransportSetup) {
     const { name, life } = setup
     this.#setup = setup
     this.secret = `${name.replace(/\W/g, '')}of${life}`.padEnd(16, '_')
-    this.moves = new Moves(name)
-    this.first = this.#terms(1)
+    this.moves = new MoveChecker(name)
+    this.first = this.#parameters(1)
     this.#takeRoute(this.#connect())
   }
 
@@ -62,7 +66,7 @@ export class Wires {
   }
 
   /** A connection with `outliveMs` 0 stays within one machine. */
-  #terms(connection: number): Terms {
+  #parameters(connection: number): Terms {
     const { outliveMs = 0 } = this.#setup
     return { connection, outliveMs, mayBreak: outliveMs > 0 }
   }
@@ -111,7 +115,7 @@ export class Wires {
         const number = this.#connect()
         put(
           this.#connections.has(number)
-            ? { kind: 'dialed', ...this.#terms(number) }
+            ? { kind: 'dialed', ...this.#parameters(number) }
             : { kind: 'not-dialed', goesOn: false },
         )
       }),
@@ -119,13 +123,13 @@ export class Wires {
   }
 
   /** Closes all connections. Their nodes notice after this time, or never. */
-  end(tellAfterMs: number | undefined): void {
+  end(notifyAfterMs: number | undefined): void {
     this.isFrozen = true
-    for (const connection of this.#connections.values()) connection.cut(tellAfterMs)
+    for (const connection of this.#connections.values()) connection.cut(notifyAfterMs)
     this.#connections.clear()
   }
 
-  hear(input: LineInput): void {
+  hear(input: ConnectionInput): void {
     const { process, whenRunning, put } = this.#setup
     whenRunning(() => {
       if (this.isFrozen) return
@@ -135,7 +139,7 @@ export class Wires {
     })
   }
 
-  carryOut(output: LineOutput): void {
+  carryOut(output: ConnectionOutput): void {
     if (output.kind === 'send') this.#send(output.connection, output.call)
     else if (output.kind === 'dial') this.#dial()
     else this.#hangUp(output.connection)

@@ -4,8 +4,8 @@ import type { LockMode } from '@holdfast/session'
 import {
   type Kind,
   kinds,
-  type TermName,
-  termNames,
+  type OptionName,
+  optionNames,
   type WorkloadOptions,
 } from '../client/behaviours/workload.ts'
 import type { SwarmOptions } from '../world/options.ts'
@@ -70,10 +70,10 @@ function drawKinds(
   })
 }
 
-function drawTermShares(random: Random): Readonly<Record<TermName, number>> {
+function drawOptionShares(random: Random): Readonly<Record<OptionName, number>> {
   const none = random.chance(1, 3)
-  const shares = termNames.map((name) => [name, none ? 0 : random.pick([0, 0, 5, 20])] as const)
-  return Object.fromEntries(shares) as Record<TermName, number>
+  const shares = optionNames.map((name) => [name, none ? 0 : random.pick([0, 0, 5, 20])] as const)
+  return Object.fromEntries(shares) as Record<OptionName, number>
 }
 
 function drawWorkload(random: Random): WorkloadOptions {
@@ -102,7 +102,7 @@ function drawWorkload(random: Random): WorkloadOptions {
     rangeShare: random.pick([0, 0, 30, 90]),
     ownerShare: random.pick([0, 0, 10, 50]),
     aloneShare: random.pick([0, 0, 10, 50]),
-    terms: drawTermShares(random),
+    terms: drawOptionShares(random),
     levels: random.pick([2, 3, 4]),
     ringSize: random.pick([2, 2, 3, 4, 5, 6]),
     ringMs: random.pick([100, 400]),

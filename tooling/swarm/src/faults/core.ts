@@ -13,7 +13,7 @@ import { hangDisk } from './process-faults.ts'
 export interface Core {
   readonly nodes: readonly WorldNode[]
   /** A node outside of the core that is connected and runs, but whose disk hangs. */
-  readonly sick?: WorldNode | undefined
+  readonly withHungDisk?: WorldNode | undefined
   readonly isAll: boolean
 }
 
@@ -45,8 +45,8 @@ export function chooseCore(world: World): Core {
   }
   const core = nodes.filter(({ name }) => left.has(name))
   const rest = nodes.filter((node) => !core.includes(node))
-  const sick = rest.length > 0 && random.chance(1, 2) ? random.pick(rest) : undefined
-  return { nodes: core, sick, isAll: core.length === nodes.length }
+  const withHungDisk = rest.length > 0 && random.chance(1, 2) ? random.pick(rest) : undefined
+  return { nodes: core, withHungDisk, isAll: core.length === nodes.length }
 }
 
 /** After these faults the quorum may need other nodes a moment later. */
@@ -82,11 +82,11 @@ function mayChangeElectorate(world: World): boolean {
 export function breakTheRest(world: World, core: Core): () => void {
   const random = world.simulation.random('the rest')
   const rest = world.nodes.filter((node) => !core.nodes.includes(node))
-  const { sick } = core
-  const lost = rest.filter((node) => node !== sick)
-  const connected = [...core.nodes, ...(sick === undefined ? [] : [sick])]
+  const { withHungDisk } = core
+  const lost = rest.filter((node) => node !== withHungDisk)
+  const connected = [...core.nodes, ...(withHungDisk === undefined ? [] : [withHungDisk])]
   const connect = world.simulation.network.install(cutBetween(namesOf(connected), namesOf(lost)))
-  const answer = sick === undefined ? undefined : hangDisk(world, sick)
+  const repairDisk = withHungDisk === undefined ? undefined : hangDisk(world, withHungDisk)
   const reconnectStore = world.store.cut(namesOf(lost))
   for (const node of rest) world.abandoned.add(node.name)
   for (const node of lost) if (random.chance(1, 2)) node.crash()
@@ -94,7 +94,7 @@ export function breakTheRest(world: World, core: Core): () => void {
   world.reconnectPeers()
   return () => {
     world.abandoned.clear()
-    answer?.()
+    repairDisk?.()
     connect()
     reconnectStore()
   }

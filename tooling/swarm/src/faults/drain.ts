@@ -1,10 +1,10 @@
 import type { Random } from '@holdfast/primitives'
 import type { World } from '../world/world.ts'
 import type { Fault } from './fault.ts'
-import { orderAll } from './orders.ts'
+import { broadcastCommand } from './orders.ts'
 
 /** How many times the operator checks that the node grants new locks again. */
-const LOOKS = 20
+const CHECKS = 20
 
 /**
  * An operator drains a node for a while. The node may restart in that time. Nodes without a quorum refuse the
@@ -24,10 +24,11 @@ export function drainNode(world: World, random: Random, name: string): () => voi
       .filter((node) => node.state === 'running')
       .flatMap(({ machine }) => machine?.view?.members ?? [])
       .some(({ node, drained }) => node === name && drained === true)
-  const resume = (looks: number): void => {
-    if (isDrained()) orderAll(world, random, `resume ${name}`)
-    if (looks > 0) world.simulation.after(world.options.timing.promiseMs, () => resume(looks - 1))
+  const resume = (checksLeft: number): void => {
+    if (isDrained()) broadcastCommand(world, random, `resume ${name}`)
+    if (checksLeft > 0)
+      world.simulation.after(world.options.timing.promiseMs, () => resume(checksLeft - 1))
   }
-  orderAll(world, random, `drain ${name}`)
-  return () => resume(LOOKS)
+  broadcastCommand(world, random, `drain ${name}`)
+  return () => resume(CHECKS)
 }

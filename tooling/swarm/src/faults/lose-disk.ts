@@ -42,11 +42,11 @@ function withoutLeavers({ nodes }: World, view: View): View {
  * True when the initial voters that have no view could bootstrap a second cluster once the others are
  * unreachable. `limits.md` rules that out.
  */
-export function couldFoundAnew({ nodes, options }: World, victim: WorldNode): boolean {
+export function couldBootstrapAgain({ nodes, options }: World, victim: WorldNode): boolean {
   const isBlank = (node: WorldNode): boolean =>
     node === victim || (node.disk.record as RecordShape | undefined)?.view === undefined
-  const founders = { voters: options.genesis, tieBreaker: options.tieBreaker }
-  return holdsQuorum(founders, new Set(nodes.filter(isBlank).map(({ name }) => name)))
+  const initialVoters = { voters: options.genesis, tieBreaker: options.tieBreaker }
+  return holdsQuorum(initialVoters, new Set(nodes.filter(isBlank).map(({ name }) => name)))
 }
 
 /** Returns all views that are decided or may be: every view that a disk or a process knows. */

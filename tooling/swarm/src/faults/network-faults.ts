@@ -128,13 +128,13 @@ export const strayDatagrams: Fault = (world, random) => {
   return during(world, (flight) => {
     if (random.chance(3, 4)) return 'pass'
     const to = random.chance(1, 3) ? flight.to : random.pick(names(world))
-    repeatAstray(world, flight, { to, lateMs: drawWithin(random, spanMs) })
+    replayDatagrams(world, flight, { to, lateMs: drawWithin(random, spanMs) })
     return 'pass'
   })
 }
 
 /** Delivers a packet's datagrams again to `to` after `lateMs`, unless that node is the sender. */
-export function repeatAstray(
+export function replayDatagrams(
   { simulation }: World,
   { from, packet }: Flight<Carried>,
   { to, lateMs }: { readonly to: NodeName; readonly lateMs: Millis },

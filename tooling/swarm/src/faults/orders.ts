@@ -10,7 +10,7 @@ import type { Fault } from './fault.ts'
 const FIRST_SESSION = 1_000_000_000
 
 /** Sends the command to every running node, because a single node may know no leader. */
-export function orderAll(world: World, random: Random, order: string): void {
+export function broadcastCommand(world: World, random: Random, order: string): void {
   const session = drawSession(random)
   for (const node of world.nodes) callAsOperator(node, session, { kind: 'order', call: 1, order })
 }
@@ -27,9 +27,9 @@ export function callAsOperator(node: WorldNode, session: number, call: SessionCa
   node.give({ kind: 'session-gone', session })
 }
 
-export function orderTiming(world: World, random: Random, timing: MembershipTiming): void {
+export function changeTiming(world: World, random: Random, timing: MembershipTiming): void {
   const lengths = Object.entries(timing).map(([name, value]) => `${name}=${value}`)
-  orderAll(world, random, `timing fast ${lengths.join(' ')}`)
+  broadcastCommand(world, random, `timing fast ${lengths.join(' ')}`)
 }
 
 /** The whole cluster gets longer or shorter leases and grace periods, and later the old ones again. */
@@ -38,8 +38,8 @@ export const retime: Fault = (world, random) => {
   const promiseMs = Math.round(timing.promiseMs * random.pick([0.7, 1.5, 2]))
   const grace =
     timing.graceMs === undefined ? {} : { graceMs: timing.graceMs * random.pick([0, 1, 1.5]) }
-  orderTiming(world, random, { ...timing, promiseMs, ...grace })
-  return () => orderTiming(world, random, timing)
+  changeTiming(world, random, { ...timing, promiseMs, ...grace })
+  return () => changeTiming(world, random, timing)
 }
 
 /** Notes that the cluster will soon have fewer voters, or another tie breaker. */
@@ -54,16 +54,16 @@ export const remove: Fault = (world, random) => {
   const node = random.pick(running)
   node.crash()
   let isOver = false
-  const orderAgain = (): void => {
+  const repeatCommand = (): void => {
     if (isOver) return
     // The cluster refuses the command until it has evicted the node.
-    orderAll(world, random, `remove ${node.name}`)
+    broadcastCommand(world, random, `remove ${node.name}`)
     // Voters with one vote each are reduced to an odd number at once. With weighted votes, two voters may
     // remain that need each other.
     if (world.options.nodes.some(({ votes }) => votes > 1)) votersShrink(world)
-    world.simulation.after(world.options.timing.promiseMs / 2, orderAgain)
+    world.simulation.after(world.options.timing.promiseMs / 2, repeatCommand)
   }
-  orderAgain()
+  repeatCommand()
   return () => {
     isOver = true
     node.start()
@@ -72,15 +72,15 @@ export const remove: Fault = (world, random) => {
 
 export const changeVoters: Fault = (world, random) => {
   votersShrink(world)
-  orderAll(world, random, `voters ${random.pick([1, 2, 3, 4, 7])}`)
-  return () => orderAll(world, random, 'voters 5')
+  broadcastCommand(world, random, `voters ${random.pick([1, 2, 3, 4, 7])}`)
+  return () => broadcastCommand(world, random, 'voters 5')
 }
 
 export const changeTieBreaker: Fault = (world, random) => {
   const order = (name: string): void => {
     // Each quorum may soon need the next tie breaker, which no view names yet.
     votersShrink(world)
-    orderAll(world, random, `tie-breaker ${name}`)
+    broadcastCommand(world, random, `tie-breaker ${name}`)
   }
   order(random.pick(world.nodes).name)
   return () => order(world.options.tieBreaker ?? 'none')

@@ -5,7 +5,7 @@ import type { WorldNode } from '../base/world-node.ts'
 import type { World } from '../world/world.ts'
 import { wakeUp } from './clock-faults.ts'
 import type { Fault } from './fault.ts'
-import { couldFoundAnew, mayLoseDisk } from './lose-disk.ts'
+import { couldBootstrapAgain, mayLoseDisk } from './lose-disk.ts'
 
 function pickRunning(world: World, random: Random): WorldNode | undefined {
   const running = world.nodes.filter((node) => node.state === 'running')
@@ -114,7 +114,7 @@ export function hangDisk(world: World, node: WorldNode): () => void {
 export const lostDisk: Fault = (world, random) => {
   const node = pickRunning(world, random)
   if (node === undefined || !mayLoseDisk(world, node)) return undefined
-  const isRisky = world.options.joinsLater !== true && couldFoundAnew(world, node)
+  const isRisky = world.options.joinsLater !== true && couldBootstrapAgain(world, node)
   if (world.isExempt('disk-spared', { couldFoundAnew: isRisky })) return undefined
   node.crash()
   node.disk.record = undefined

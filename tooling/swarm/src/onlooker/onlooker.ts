@@ -16,9 +16,9 @@ const ABANDONED_MS = 500
 /** A running search continues after the old calls have ended, and may find a cycle of newer ones. */
 const SEARCH_MS = 100
 
-export class Onlooker {
+export class WaitObserver {
   readonly locks = new KnownLocks()
-  readonly #tell: (fact: WaitsFact) => void
+  readonly #report: (fact: WaitsFact) => void
   readonly #now: () => Instant
   /** Nodes whose tables may have changed since the last reading. */
   readonly #changed = new Set<WorldNode>()
@@ -32,7 +32,7 @@ export class Onlooker {
 
   constructor(setup: { readonly now: () => Instant; readonly tell: (fact: WaitsFact) => void }) {
     this.#now = setup.now
-    this.#tell = setup.tell
+    this.#report = setup.tell
   }
 
   onCall(fact: CallFact): void {
@@ -68,7 +68,7 @@ export class Onlooker {
       const { incarnation } = node
       if (incarnation === undefined || node.machine === undefined) continue
       const process = { node: node.name, incarnation }
-      this.#tell({ at: this.#now(), process, waits: readWaits(node, this.locks) })
+      this.#report({ at: this.#now(), process, waits: readWaits(node, this.locks) })
     }
     this.#changed.clear()
   }

@@ -34,9 +34,9 @@ export function readWaits(node: WorldNode, locks: KnownLocks): readonly WaitFact
   for (const report of reports) {
     const incarnation = processes.get(report.holder)
     if (incarnation === undefined) continue
-    const place = [incarnation, report.session, report.lock] as const
+    const position = [incarnation, report.session, report.lock] as const
 
-    const known = locks.get(...place) ?? ownedOrphan(report)
+    const known = locks.get(...position) ?? ownedOrphan(report)
     if (known === undefined) continue
     const key = pathKey(report.resource)
     const others = byResource.get(key)
@@ -45,8 +45,8 @@ export function readWaits(node: WorldNode, locks: KnownLocks): readonly WaitFact
   }
   const waits: WaitFact[] = []
   for (const queue of byResource.values()) {
-    queue.forEach((seen, place) => {
-      const wait = waitOf(seen, queue, place)
+    queue.forEach((seen, position) => {
+      const wait = waitOf(seen, queue, position)
       if (wait !== undefined) waits.push(wait)
     })
   }
@@ -68,7 +68,7 @@ function ownedOrphan(report: EngineLockReport): Known | undefined {
 function waitOf(
   { report, known }: Seen,
   all: readonly Seen[],
-  place: number,
+  position: number,
 ): WaitFact | undefined {
   const { queue, wanted } = report
   const { pending, party, key } = known
@@ -80,9 +80,9 @@ function waitOf(
   const range = pending.range ?? known.range
   const want = { modes, range, known, anyOrder: pending.anyOrder === true }
   const blockers: BlockerFact[] = []
-  all.forEach((other, otherPlace) => {
+  all.forEach((other, otherPosition) => {
     if (other.known === known) return
-    const blocker = blockerOf(want, other, { queue, isBefore: otherPlace < place })
+    const blocker = blockerOf(want, other, { queue, isBefore: otherPosition < position })
     if (blocker !== undefined) blockers.push(blocker)
   })
   const searched = pending.noDeadlockWait !== true
@@ -99,23 +99,23 @@ interface Want {
 function blockerOf(
   { modes, range, known: waiter, anyOrder }: Want,
   { report, known }: Seen,
-  place: { readonly queue: 'converting' | 'waiting'; readonly isBefore: boolean },
+  position: { readonly queue: 'converting' | 'waiting'; readonly isBefore: boolean },
 ): BlockerFact | undefined {
   const { key, party, shielded, owner, pending } = known
   const { granted, queue } = report
   const state = `${queue} ${granted} ${report.wanted}`
   const comesFirst =
     !anyOrder &&
-    place.isBefore &&
+    position.isBefore &&
     queue !== 'granted' &&
-    (place.queue === 'waiting' || queue === 'converting')
+    (position.queue === 'waiting' || queue === 'converting')
   const isSameOwner = owner !== undefined && owner === waiter.owner
   const isSharing = granted === undefined || modes.some((mode) => areCompatible(granted, mode))
   // While the answer to a conversion is on its way, the lock may have the old or the new range.
   const moves = queue === 'granted' && pending !== undefined && pending.kind !== 'adopt'
-  const parts = moves ? [known.range, pending.range ?? known.range] : [known.range]
-  const hits = isSameOwner || isSharing ? 0 : parts.filter((part) => overlap(part, range)).length
+  const ranges = moves ? [known.range, pending.range ?? known.range] : [known.range]
+  const hits = isSameOwner || isSharing ? 0 : ranges.filter((part) => overlap(part, range)).length
   if (!comesFirst && hits === 0) return undefined
-  const certain = !shielded && report.isUnlisted !== true && (comesFirst || hits === parts.length)
+  const certain = !shielded && report.isUnlisted !== true && (comesFirst || hits === ranges.length)
   return { key, party, state, held: hits > 0, certain }
 }

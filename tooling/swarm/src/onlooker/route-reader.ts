@@ -5,7 +5,7 @@
 import type { NodeMachine, NodeOutput, Packet } from '@holdfast/node/internal/machine'
 import type { Incarnation, Instant } from '@holdfast/primitives'
 import type { MasteredFact } from '../base/facts.ts'
-import { Records } from '../base/records.ts'
+import { DefaultMap } from '../base/records.ts'
 import type { WorldNode } from '../base/world-node.ts'
 import type { Hooks } from '../checkers/checker.ts'
 import { LOCKS_MAX } from './read-waits.ts'
@@ -21,7 +21,7 @@ export interface RouteReaderSetup {
 export class RouteReader {
   readonly #setup: RouteReaderSetup
   /** The sessions that have ended, and that their node still knows. */
-  readonly #ended = new Records<Incarnation | undefined, Set<number>>(() => new Set())
+  readonly #ended = new DefaultMap<Incarnation | undefined, Set<number>>(() => new Set())
   /** The incarnations that have saved their locks for the next one. */
   readonly #saved = new Set<Incarnation | undefined>()
   /**

@@ -2,13 +2,13 @@ import type { Bug } from './plant.ts'
 
 const machine = 'packages/session/src/machine/session-machine.ts'
 const ledger = 'packages/session/src/ledger/ledger.ts'
-const trust = 'packages/session/src/route/trust.ts'
+const lease = 'packages/session/src/route/trust.ts'
 
 /** Bugs in the client's session state machine. */
 export const clientPlants: readonly Bug[] = [
   {
     name: 'trust-beyond-the-authority',
-    file: trust,
+    file: lease,
     find: 'Math.min(authorityMs, leaseMs)',
     replace: 'leaseMs',
     note: 'a client trusts its locks for a whole lease, although the node may act for a shorter time',
@@ -17,7 +17,7 @@ export const clientPlants: readonly Bug[] = [
   {
     name: 'trust-without-drift',
     seed: 3,
-    file: trust,
+    file: lease,
     find: ' * (1 - RHO)) / (1 + RHO)',
     replace: ')',
     note: 'a client takes its clock for as fast as that of the node',
@@ -25,7 +25,7 @@ export const clientPlants: readonly Bug[] = [
   },
   {
     name: 'late-pong-counts-in-full',
-    file: trust,
+    file: lease,
     find: 'this.extend(ping.at,',
     replace: 'this.extend(now,',
     note: 'the trust counts from the arrival of a pong, not from the sending of its ping',
@@ -34,7 +34,7 @@ export const clientPlants: readonly Bug[] = [
   {
     name: 'unnoticed-time-not-taken-off',
     seed: 20,
-    file: trust,
+    file: lease,
     find: ' - this.#guardMs',
     replace: '',
     note: 'a client trusts its locks too long when its clock stood still for a moment',
@@ -51,7 +51,7 @@ export const clientPlants: readonly Bug[] = [
   {
     name: 'pong-from-before-the-jump',
     seed: 9,
-    file: trust,
+    file: lease,
     find: 'askedAt - lostMs',
     replace: 'askedAt',
     note: 'a client trusts an answer to a ping from before its machine was suspended',
@@ -59,9 +59,9 @@ export const clientPlants: readonly Bug[] = [
   },
   {
     name: 'stand-in-trusts-a-whole-lease',
-    file: trust,
-    find: 'this.extend(news.at, news.authorityMs)',
-    replace: 'this.extend(news.at, this.#leaseMs)',
+    file: lease,
+    find: "this.extend(update.at, update.authorityMs)",
+    replace: "this.extend(update.at, this.#leaseMs)",
     note: 'a program that has blocked trusts its locks for a whole lease, although the node may act for a shorter time',
     schedule: 'sleepy-clients',
   },

@@ -3,12 +3,12 @@ import type { Bug } from './plant.ts'
 const folder = 'packages/membership/src'
 
 /** Mutations of the rules for copies of a store, and for process deaths that the host can prove. */
-export const copyPlants: readonly Bug[] = [
+export const storeCopyPlants: readonly Bug[] = [
   {
     name: 'admitted-without-proof',
     file: `${folder}/by-store/sight.ts`,
-    find: 'sight.isProven ||= isFresh',
-    replace: 'sight.isProven = true',
+    find: "visibility.isProven ||= isFresh",
+    replace: "visibility.isProven = true",
     note: 'a newcomer asks for admission with any record',
     schedule: 'node-on-a-copy',
   },
@@ -16,8 +16,8 @@ export const copyPlants: readonly Bug[] = [
     name: 'any-change-is-proof',
     seed: 8,
     file: `${folder}/by-store/sight.ts`,
-    find: ': serial >= (sight.awaited?.serial ?? Number.POSITIVE_INFINITY)',
-    replace: ': sight.seesWrites',
+    find: ": serial >= (visibility.awaited?.serial ?? Number.POSITIVE_INFINITY)",
+    replace: ": visibility.seesWrites",
     note: 'a copy that is made again passes for the store',
     schedule: 'node-on-a-copy',
   },
@@ -41,8 +41,8 @@ export const copyPlants: readonly Bug[] = [
     name: 'seat-taken-on-a-copy',
     seed: 18,
     file: `${folder}/by-store/entry.ts`,
-    find: 'state.sight.isProven ? seated : apart(state, seated)',
-    replace: 'seated',
+    find: "state.visibility.isProven ? withSlot : withNewClusterId(state, withSlot)",
+    replace: "withSlot",
     note: 'an exclusive name takes its seat in a copy, among the members of the original',
     schedule: 'node-on-a-copy',
   },
@@ -73,15 +73,15 @@ export const copyPlants: readonly Bug[] = [
   {
     name: 'members-never-read',
     file: `${folder}/by-store/requests.ts`,
-    find: 'sight.readAt ?? register.askedAt + lookMs',
-    replace: 'sight.readAt ?? Infinity',
+    find: "visibility.readAt ?? register.askedAt + readIntervalMs",
+    replace: "visibility.readAt ?? Infinity",
     note: 'only the member that writes looks at its store',
     schedule: 'member-on-a-copy',
   },
   {
     name: 'clients-of-the-dead-not-awaited',
     file: `${folder}/by-store/deaths.ts`,
-    find: 'death.hadClients ? death.at + promiseWaitMs(view) : death.at',
+    find: "death.hadClients ? death.at + leaseWaitMs(view) : death.at",
     replace: 'death.at',
     note: 'nobody waits for the promises of a process that has provably died',
     schedule: 'machine-proves-death',
@@ -130,8 +130,8 @@ export const copyPlants: readonly Bug[] = [
   {
     name: 'copy-knocks',
     file: `${folder}/by-store/sight.ts`,
-    find: 'sight.isForeign && !sight.seesWrites',
-    replace: 'sight.isForeign && false',
+    find: "visibility.isForeign && !visibility.seesWrites",
+    replace: "visibility.isForeign && false",
     note: 'a node on a copy at a new address calls the members of the original',
     schedule: 'node-on-a-copy',
   },

@@ -3,7 +3,7 @@ import type { Bug } from './plant.ts'
 const folder = 'packages/membership/src/by-store'
 
 /** The mutations of the rules for a store that loses writes. */
-export const failoverPlants: readonly Bug[] = [
+export const storeFailoverPlants: readonly Bug[] = [
   {
     name: 'members-ignore-the-timeline',
     file: `${folder}/timeline.ts`,
@@ -15,8 +15,8 @@ export const failoverPlants: readonly Bug[] = [
   {
     name: 'newcomer-trusts-a-lagging-record',
     file: `${folder}/failover.ts`,
-    find: 'isOffTimeline(state, record.view) || keepsAway(state)',
-    replace: 'keepsAway(state)',
+    find: "isOffTimeline(state, record.view) || mayBeRelocatedCopy(state)",
+    replace: "mayBeRelocatedCopy(state)",
     note: 'a newcomer waits only for the members that the standby knows',
     schedule: 'standby-misses-a-cluster',
   },
@@ -71,7 +71,7 @@ export const failoverPlants: readonly Bug[] = [
   {
     name: 'swapped-copy-trusted',
     file: `${folder}/failover.ts`,
-    find: 'isOffTimeline(state, record.view) || keepsAway(state)',
+    find: "isOffTimeline(state, record.view) || mayBeRelocatedCopy(state)",
     replace: 'isOffTimeline(state, record.view)',
     note: 'a newcomer goes on with the record of a copy that was tried out',
     schedule: 'tried-copy-swapped-in',
@@ -79,7 +79,7 @@ export const failoverPlants: readonly Bug[] = [
   {
     name: 'former-member-trusts-the-rival',
     file: `${folder}/failover.ts`,
-    find: 'if (state.sight.isRival) return since',
+    find: "if (state.visibility.isRival) return since",
     replace: '',
     note: 'a process that has stepped down does not wait for its former cluster',
     schedule: 'tried-copy-swapped-in',

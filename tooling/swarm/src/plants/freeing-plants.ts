@@ -1,19 +1,19 @@
 import type { Bug } from './plant.ts'
 
 const routes = 'apps/node/src/machine/routes/routes.ts'
-const calm = 'apps/node/src/machine/routes/calm.ts'
-const desk = 'apps/node/src/machine/sessions/lifetimes.ts'
+const grace = 'apps/node/src/machine/routes/calm.ts'
+const lifetimes = 'apps/node/src/machine/sessions/lifetimes.ts'
 const layer = 'apps/node/src/machine/locks/lock-layer.ts'
-const letGo = "route.isGivenUp && route.phase === 'serving' && !route.hasCalledRoll"
+const letGo = "route.isGivenUp && route.phase === 'serving' && !route.hasStartedPoll"
 
 /** Bugs in the rules that say when the locks of a session may be freed. */
 export const freeingPlants: readonly Bug[] = [
   {
     name: 'session-expires-early',
     seed: 3,
-    file: desk,
-    find: 'this.#promises.pass(now)',
-    replace: 'this.#promises.pass(now + 100)',
+    file: lifetimes,
+    find: "this.#leases.pass(now)",
+    replace: "this.#leases.pass(now + 100)",
     note: 'a node ends the session of a silent program, and frees its locks while the program trusts them',
     schedule: 'sleepy-clients',
   },
@@ -37,8 +37,8 @@ export const freeingPlants: readonly Bug[] = [
   },
   {
     name: 'roll-call-before-promise-ends',
-    file: desk,
-    find: 'outlives ? this.#promises.until(session) : now',
+    file: lifetimes,
+    find: "outlives ? this.#leases.until(session) : now",
     replace: 'now',
     note: 'a node calls the roll when a connection ends, and the client has not attached elsewhere yet',
     schedule: 'operator-revokes',
@@ -47,7 +47,7 @@ export const freeingPlants: readonly Bug[] = [
     name: 'roll-call-in-inactive-view',
     seed: 4,
     file: routes,
-    find: 'this.calm.isCalm &&\n',
+    find: 'this.barrier.hasGraceElapsed &&\n',
     replace: '',
     note: 'members answer a roll call while the client may trust an evicted node',
     schedule: 'next-node-lost',
@@ -107,8 +107,8 @@ export const freeingPlants: readonly Bug[] = [
   },
   {
     name: 'reclaims-done-before-activation',
-    file: calm,
-    find: ' || !(this.isCalm || this.#isNewcomer)',
+    file: grace,
+    find: "|| !(this.hasGraceElapsed || this.#isJoining)",
     replace: '',
     note: 'a member says `reclaims-done` while clients may still come from a lost node',
     schedule: 'all-crash-in-grace',
@@ -116,7 +116,7 @@ export const freeingPlants: readonly Bug[] = [
   {
     name: 'reclaims-done-ignores-routes',
     seed: 4,
-    file: calm,
+    file: grace,
     find: '.filter(isUnfinished)',
     replace: '.filter(() => false)',
     note: 'a member says `reclaims-done` while a client still replays there',
@@ -125,10 +125,10 @@ export const freeingPlants: readonly Bug[] = [
   {
     name: 'reclaims-done-counts-for-next-view',
     seed: 4,
-    file: calm,
+    file: grace,
     find: '    this.#done.clear()\n',
     replace: '',
-    also: [{ file: calm, find: 'this.#done.size === view', replace: 'this.#done.size >= view' }],
+    also: [{ file: grace, find: 'this.#done.size === view', replace: 'this.#done.size >= view' }],
     note: 'a master opens by what the members have said in an earlier view',
     schedule: 'moves-in-recovery',
   },
@@ -136,7 +136,7 @@ export const freeingPlants: readonly Bug[] = [
     name: 'open-without-reclaims-done',
     seed: 4,
     file: layer,
-    find: ' || !routes.calm.areAllDone(epoch)',
+    find: "||\n      !routes.barrier.areAllDone(epoch)",
     replace: '',
     note: 'a master opens as soon as the view is active',
     schedule: 'moves-in-recovery',
@@ -147,7 +147,7 @@ export const freeingPlants: readonly Bug[] = [
     file: layer,
     find: '    const epoch = membership.view?.epoch ?? 0\n',
     replace: `    const epoch = membership.view?.epoch ?? 0
-    if (epoch !== this.freedIn && routes.calm.isCalm) {
+    if (epoch !== this.freedIn && routes.barrier.hasGraceElapsed) {
       this.freedIn = epoch
       for (const rest = this.engine.activate(now); rest?.next(now).done === false; );
     }
@@ -166,7 +166,7 @@ export const freeingPlants: readonly Bug[] = [
   },
   {
     name: 'every-broken-connection-frees',
-    file: desk,
+    file: lifetimes,
     find: 'this.#sessions.get(session)?.outliveMs !== 0',
     replace: '!this.#sessions.has(session)',
     note: 'a node frees the locks of a broken connection while their client trusts them',
@@ -183,9 +183,9 @@ export const freeingPlants: readonly Bug[] = [
   },
   {
     name: 'ban-skips-the-promise',
-    file: desk,
+    file: lifetimes,
     find: "if (this.#sessions.has(session)) this.endByNode(session, 'revoked', now, detail)",
-    replace: `this.#promises.forget(session)
+    replace: `this.#leases.forget(session)
     if (this.#sessions.has(session)) this.endByNode(session, 'revoked', now, detail)`,
     note: 'a node frees the locks of a revoked session before its client has heard',
     schedule: 'operator-revokes',
@@ -201,8 +201,8 @@ export const freeingPlants: readonly Bug[] = [
   },
   {
     name: 'no-wait-for-the-grace',
-    file: calm,
-    find: 'if (owesGrace(view))',
+    file: grace,
+    find: "if (needsGrace(view))",
     replace: 'if (false)',
     note: 'the members are calm while clients trust a lost node for its grace',
     schedule: 'all-crash-in-grace',
@@ -210,7 +210,7 @@ export const freeingPlants: readonly Bug[] = [
   {
     name: 'empty-view-ends-the-grace',
     seed: 11,
-    file: calm,
+    file: grace,
     find: 'lastActive > 0 && ',
     replace: 'false && ',
     note: 'a view without members evicts all nodes, and the next one waits for no grace',
@@ -219,7 +219,7 @@ export const freeingPlants: readonly Bug[] = [
   {
     name: 'next-view-ends-the-grace',
     seed: 3,
-    file: calm,
+    file: grace,
     find: '    this.#view = view\n',
     replace: '    this.#view = view\n    this.#graceUntil = undefined\n',
     note: 'a view without ghosts ends the wait for the grace of the view before',

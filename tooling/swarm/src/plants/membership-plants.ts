@@ -14,7 +14,7 @@ export const membershipPlants: readonly Bug[] = [
     name: 'fence-frees-locks-of-clients',
     seed: 5,
     file: 'packages/membership/src/rules/fencing.ts',
-    find: "return answer === 'fenced' ? promisedUntil : Infinity",
+    find: "return answer === 'fenced' ? grantedUntil : Infinity",
     replace: "return answer === 'fenced' ? state.now : Infinity",
     note: 'a fence that stopped a node frees the locks that its remote clients trust',
   },
@@ -165,8 +165,8 @@ export const membershipPlants: readonly Bug[] = [
   {
     name: 'founded-anew-with-old-timing',
     file: 'packages/membership/src/by-voters/found-anew.ts',
-    find: 'Math.max(promiseMsMax, longestPromiseMs(view))',
-    replace: 'longestPromiseMs(view)',
+    find: "Math.max(promiseMsMax, longestLeaseMs(view))",
+    replace: "longestLeaseMs(view)",
     note: 'a survivor that has missed an order waits only for the shorter promises that it knows',
     schedule: 'survivor-missed-order',
   },
@@ -239,7 +239,7 @@ export const membershipPlants: readonly Bug[] = [
   {
     name: 'no-restart-quarantine',
     file: 'packages/membership/src/rules/start.ts',
-    find: 'promisedMs === undefined ? undefined : now + promisedMs',
+    find: "grantedMs === undefined ? undefined : now + grantedMs",
     replace: 'undefined',
     note: 'a restarted voter forgets whom it supported',
     schedule: 'witness-restarts',
@@ -256,16 +256,16 @@ export const membershipPlants: readonly Bug[] = [
   {
     name: 'promises-forgotten-at-install',
     file: 'packages/membership/src/rules/lease/supporter.ts',
-    find: 'if (until <= now) promises.delete(key)',
-    replace: 'promises.delete(key)',
+    find: "if (until <= now) grants.delete(key)",
+    replace: "grants.delete(key)",
     note: 'a voter forgets its promises when it is asked for them',
     schedule: 'join-during-isolation',
   },
   {
     name: 'no-joined-epoch',
     file: 'packages/membership/src/rules/installation.ts',
-    find: 'const isSameSeat = isListed && seat.joined === state.life.joined',
-    replace: 'const isSameSeat = isListed',
+    find: "const isSameMembership = isListed && slot.joined === state.life.joined",
+    replace: "const isSameMembership = isListed",
     note: 'a late request admits a removed process again, and it goes on with what it had',
     also: [
       {
@@ -287,8 +287,8 @@ export const membershipPlants: readonly Bug[] = [
   {
     name: 'votes-for-whoever-comes',
     file: 'packages/membership/src/rules/back-off.ts',
-    find: '  return promises * state.timing.promiseMs\n',
-    replace: '  return 0 * promises\n',
+    find: "return leaseDurations * state.timing.promiseMs",
+    replace: "  return 0 * leaseDurations\n",
     note: 'nodes that die soon after each start get votes, and the others come to need them',
     schedule: 'loopers-with-disks',
   },
@@ -303,7 +303,7 @@ export const membershipPlants: readonly Bug[] = [
   {
     name: 'departed-voter-counts',
     file: 'packages/membership/src/by-voters/electorate.ts',
-    find: ' && (!isAway(node) || state.pending.joins.has(node))',
+    find: "&& (!isAbsent(node) || state.pending.joins.has(node))",
     replace: '',
     note: 'a cluster that shrinks quickly counts on nodes that have just left',
     schedule: 'shrinks-quickly',

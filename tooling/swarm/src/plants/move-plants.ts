@@ -12,7 +12,7 @@ export const movePlants: readonly Bug[] = [
     name: 'reclaim-after-a-gap',
     seed: 5,
     file: 'packages/session/src/route/mover.ts',
-    find: 'now < this.line.trust.until || this.ledger.isEmpty',
+    find: "now < this.conn.lease.until || this.ledger.isEmpty",
     replace: 'true',
     note: 'a client reclaims although no node has promised anything for a while',
     schedule: 'next-node-lost',
@@ -20,7 +20,7 @@ export const movePlants: readonly Bug[] = [
   {
     name: 'newcomer-promises',
     file: routeCalls,
-    find: ' || !routes.calm.takesAttaches',
+    find: "|| !routes.barrier.takesAttaches",
     replace: '',
     note: 'a node takes a session while some members do not know that node, so their roll calls miss it',
     schedule: 'newcomer-unknown',
@@ -29,7 +29,7 @@ export const movePlants: readonly Bug[] = [
     name: 'old-trust-kept',
     seed: 3,
     file: 'packages/session/src/route/trust.ts',
-    find: "if (news.kind === 'moved') this.withdraw()",
+    find: "if (update.kind === 'moved') this.withdraw()",
     replace: '',
     note: 'after its `confirm` a client still trusts the longer promise of the last node',
     schedule: 'broken-moves',
@@ -37,8 +37,8 @@ export const movePlants: readonly Bug[] = [
   {
     name: 'hang-up-frees-a-route',
     file: 'apps/node/src/machine/sessions/lifetimes.ts',
-    find: '    const until = outlives ? this.#promises.until(session) : now\n',
-    replace: `    const until = outlives ? this.#promises.until(session) : now
+    find: "const until = outlives ? this.#leases.until(session) : now",
+    replace: `    const until = outlives ? this.#leases.until(session) : now
     const route = this.#context.routes.table.get(session)
     if (route !== undefined && !outlives) route.isGivenUp = true
 `,
@@ -89,7 +89,7 @@ export const movePlants: readonly Bug[] = [
   {
     name: 'replaced-route-freed-at-once',
     file: routes,
-    find: 'this.#node.replace(route.session)\n      this.#callRoll(route)',
+    find: "this.#node.replace(route.session)\n      this.#startPoll(route)",
     replace: 'this.#node.replace(route.session)\n      this.#node.free(route.session)',
     note: 'the last node sweeps before the client has reclaimed',
     schedule: 'broken-moves',

@@ -3,9 +3,9 @@ import { branchPlants } from './branch-plants.ts'
 import { callPlants } from './call-plants.ts'
 import { clientPlants } from './client-plants.ts'
 import { clockPlants } from './clock-plants.ts'
-import { copyPlants } from './copy-plants.ts'
+import { storeCopyPlants } from './copy-plants.ts'
 import { deadlockPlants } from './deadlock-plants.ts'
-import { failoverPlants } from './failover-plants.ts'
+import { storeFailoverPlants } from './failover-plants.ts'
 import { freeingPlants } from './freeing-plants.ts'
 import { libraryPlants } from './library-plants.ts'
 import { lockPlants } from './lock-plants.ts'
@@ -20,7 +20,7 @@ import { ticketPlants } from './ticket-plants.ts'
 
 const groups: Readonly<Record<string, readonly Bug[]>> = {
   membership: membershipPlants,
-  store: [...storePlants, ...copyPlants, ...failoverPlants],
+  store: [...storePlants, ...storeCopyPlants, ...storeFailoverPlants],
   locks: lockPlants,
   recovery: recoveryPlants,
   calls: callPlants,

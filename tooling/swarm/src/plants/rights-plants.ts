@@ -7,7 +7,7 @@ const bugs: readonly Bug[] = [
   {
     name: 'sessions-keep-their-rights',
     file: desk,
-    find: 'for (const desk of guard.open) desk.onUsersChanged()',
+    find: "for (const dispatcher of guard.open) dispatcher.onUsersChanged()",
     replace: '',
     note: 'a change of the access file reaches only new connections',
   },

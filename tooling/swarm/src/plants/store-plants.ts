@@ -16,9 +16,9 @@ export const storePlants: readonly Bug[] = [
   {
     name: 'reads-renew-outage',
     file: `${folder}/by-store/answers.ts`,
-    find: 'checkSeat(state, memory.view, record)\n',
+    find: "checkMembership(state, memory.view, record)",
     replace:
-      '{ checkSeat(state, memory.view, record); (state.outage.writtenAt = state.now); state.lease.limit(state.now + outageOf(memory.view)) }\n',
+      "{ checkMembership(state, memory.view, record); (state.outage.writtenAt = state.now); state.lease.limit(state.now + outageOf(memory.view)) }\n",
     note: 'a read counts for the outage time',
     schedule: 'member-unseen',
   },
@@ -196,8 +196,8 @@ export const storePlants: readonly Bug[] = [
   {
     name: 'store-readmission-unnoticed',
     file: `${folder}/rules/installation.ts`,
-    find: 'const isSameSeat = isListed && seat.joined === state.life.joined',
-    replace: 'const isSameSeat = isListed',
+    find: "const isSameMembership = isListed && slot.joined === state.life.joined",
+    replace: "const isSameMembership = isListed",
     also: [
       {
         file: `${folder}/rules/admission.ts`,

@@ -37,7 +37,7 @@ export class AgentPair {
   readonly #setup: PairSetup
   readonly #served: ServedProgram
   #isOver = false
-  #hasToldOfLoss = false
+  #hasReportedLoss = false
 
   constructor(setup: PairSetup, pid: number) {
     const { name, addresses, neighbours, clock } = setup
@@ -45,14 +45,14 @@ export class AgentPair {
     this.program = new Process(name, [], clock)
     this.agent = new Process(name, neighbours, clock)
     this.agent.pid = pid
-    this.program.fortune = this.agent.fortune
-    this.agent.fortune.onConfirm = (promisedUntil) => this.#assertCovered(promisedUntil)
-    const toAgent = this.#wayTo(this.agent)
-    const toProgram = this.#wayTo(this.program)
+    this.program.observed = this.agent.observed
+    this.agent.observed.onConfirm = (leasedUntil) => this.#assertCovered(leasedUntil)
+    const toAgent = this.#pipeTo(this.agent)
+    const toProgram = this.#pipeTo(this.program)
     const wire = {
       write: (text: string): void => {
         const line = JSON.parse(text) as AgentLine
-        this.#hasToldOfLoss ||= line.kind === 'lost'
+        this.#hasReportedLoss ||= line.kind === 'lost'
         setup.note('gets', line)
         toProgram(() => this.client.onLine(line))
       },
@@ -72,7 +72,7 @@ export class AgentPair {
   }
 
   /** Lines keep their order, in whatever order a process that wakes up runs its timers. */
-  #wayTo(reader: Process): (read: () => void) => void {
+  #pipeTo(reader: Process): (read: () => void) => void {
     const unread: (() => void)[] = []
     return (read) => {
       unread.push(read)
@@ -117,18 +117,18 @@ export class AgentPair {
   /** Call this while the program holds a lock. */
   freezeProgram(): void {
     const { clock, name } = this.#setup
-    this.program.standStill(FROZEN_MS, true)
+    this.program.stall(FROZEN_MS, true)
     clock.after(FROZEN_MS - 1, () => {
-      if (!this.#isOver && !this.#hasToldOfLoss) fail(`the frozen ${name} still has its lock`)
+      if (!this.#isOver && !this.#hasReportedLoss) fail(`the frozen ${name} still has its lock`)
     })
   }
 
-  #assertCovered(promisedUntil: Instant): void {
+  #assertCovered(leasedUntil: Instant): void {
     const { holds, deadline } = this.client
     if (!holds || this.program.isKilled) return
-    if (deadline <= Math.max(promisedUntil, performance.now())) return
-    const words = `trusts until ${deadline}, and its next node has promised until ${promisedUntil}`
-    this.#setup.clock.after(0, () => fail(`${this.#setup.name} ${words}`))
+    if (deadline <= Math.max(leasedUntil, performance.now())) return
+    const message = `trusts until ${deadline}, and its next node has promised until ${leasedUntil}`
+    this.#setup.clock.after(0, () => fail(`${this.#setup.name} ${message}`))
   }
 }
 

@@ -4,34 +4,34 @@
  */
 import { type Completion, type Lock, type LockHandle, LockLostError } from '@holdfast/client'
 import { Violation } from '../checkers/checker.ts'
-import { type Desk, drawHoldMs, holding, type Job, take } from './jobs.ts'
+import { drawHoldMs, holding, type Job, type JobContext, take } from './jobs.ts'
 import { delay } from './virtual-system.ts'
 
 const NAMES = ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h']
 /** More than the client library needs to count the program as busy, and to open its branches. */
-const RUSH = 120
+const BURST = 120
 const CHILD = { name: 'child', mode: 'EX' } as const
 
 /** Takes many locks in a short time, four at once. */
-const rush: Job = async (desk) => {
-  const { cluster, process, random } = desk
+const burst: Job = async (context) => {
+  const { cluster, process, random } = context
   const space = cluster.lockspace('rush')
   const lane = async (): Promise<void> => {
-    for (let left = RUSH / 4; left > 0 && !process.isClosed; left -= 1) {
+    for (let left = BURST / 4; left > 0 && !process.isClosed; left -= 1) {
       const label = random.chance(1, 2) ? {} : { label: random.pick(['job', 'für']) }
       const key = `rush/${random.chance(1, 4) ? '' : process.program}${random.pick(NAMES)}`
-      const entry = await take(desk, space, key, { mode: 'EX', ...label })
-      await holding(desk, entry, () => Promise.resolve())
+      const entry = await take(context, space, key, { mode: 'EX', ...label })
+      await holding(context, entry, () => Promise.resolve())
     }
   }
-  await Promise.all([0, 1, 2, 3].map(() => lane().catch(desk.judge)))
+  await Promise.all([0, 1, 2, 3].map(() => lane().catch(context.checkError)))
 }
 
 /** Makes pairs of calls without a pause, so that the first branch opens between the two calls of some pair. */
-const pipeline: Job = async ({ cluster, process, ledger, random, judge }) => {
+const pipeline: Job = async ({ cluster, process, checker, random, checkError }) => {
   const space = cluster.lockspace('order')
   const pair = async (name: string): Promise<void> => {
-    const { moves } = process.fortune
+    const { moves } = process.observed
     const earlier = space.enqueue({ name, mode: 'EX', alone: true })
     try {
       await delay(random.below(8))
@@ -39,8 +39,8 @@ const pipeline: Job = async ({ cluster, process, ledger, random, judge }) => {
       await later?.unlock()
       await earlier.completion
       if (later === undefined || !earlier.held) return
-      const hasMoved = process.fortune.moves > moves
-      if (ledger.isExempt('moved-before-queued', { hasMoved })) return
+      const hasMoved = process.observed.moves > moves
+      if (checker.isExempt('moved-before-queued', { hasMoved })) return
       throw new Violation(
         'programs',
         `${name} was granted before the earlier request for that name`,
@@ -50,19 +50,19 @@ const pipeline: Job = async ({ cluster, process, ledger, random, judge }) => {
     }
   }
   const lane = async (): Promise<void> => {
-    for (let left = RUSH / 8; left > 0 && !process.isClosed; left -= 1)
-      await pair(ledger.newOwner(process.program))
+    for (let left = BURST / 8; left > 0 && !process.isClosed; left -= 1)
+      await pair(checker.newOwner(process.program))
   }
-  await Promise.all(Array.from({ length: 8 }, () => lane().catch(judge)))
+  await Promise.all(Array.from({ length: 8 }, () => lane().catch(checkError)))
 }
 
 /** A busy program begins with one of these. */
-export const openingJobs: readonly Job[] = [rush, rush, pipeline]
+export const openingJobs: readonly Job[] = [burst, burst, pipeline]
 
 /** Holds locks in several sessions. When one is lost with its session, all must be lost. */
-const spread: Job = async (desk) => {
-  const { cluster, process, ledger, random } = desk
-  const [space, stem] = [cluster.lockspace('spread'), ledger.newOwner(process.program)]
+const spread: Job = async (context) => {
+  const { cluster, process, checker, random } = context
+  const [space, stem] = [cluster.lockspace('spread'), checker.newOwner(process.program)]
   const locks: Lock[] = []
   const onLoss = ({ signal }: Lock): void => {
     if (!LockLostError.is(signal.reason) || signal.reason.reason === 'revoked') return
@@ -74,32 +74,32 @@ const spread: Job = async (desk) => {
   }
   const hold = async ([name, ...rest]: readonly string[]): Promise<void> => {
     if (name === undefined) return await delay(drawHoldMs(random) + random.below(5_000))
-    const entry = await take(desk, space, `spread/${stem} ${name}`, { mode: 'EX' })
+    const entry = await take(context, space, `spread/${stem} ${name}`, { mode: 'EX' })
     locks.push(entry.lock)
     entry.lock.signal.addEventListener('abort', () => onLoss(entry.lock))
-    await holding(desk, entry, () => hold(rest))
+    await holding(context, entry, () => hold(rest))
   }
   await hold(NAMES.slice(0, 4))
 }
 
 /** Makes calls on a name of its own without waiting for the earlier ones. Only `acquire` may use a branch. */
-const inOrder: Job = async (desk) => {
-  const { cluster, process, ledger, random } = desk
-  const [space, name] = [cluster.lockspace('order'), ledger.newOwner(process.program)]
+const inOrder: Job = async (context) => {
+  const { cluster, process, checker, random } = context
+  const [space, name] = [cluster.lockspace('order'), checker.newOwner(process.program)]
   // This lock shows whether the session has lasted. It also makes the node of its session the master.
   await using anchor = await space.acquire(name, { mode: 'NL' })
   const relayed = space.enqueue({ name, mode: 'EX', alone: true })
   const tryAfter = async (earlier: Promise<Completion>, isFree: boolean): Promise<void> => {
-    const askers = new Set<string | undefined>()
-    process.fortune.askers.set(name, askers)
+    const requesters = new Set<string | undefined>()
+    process.observed.requesters.set(name, requesters)
     const lock = await space.tryAcquire(name)
-    process.fortune.askers.delete(name)
+    process.observed.requesters.delete(name)
     await lock?.unlock()
     if ((lock !== undefined) === isFree) return
     // A node that leaves refuses a new request.
     const { outcome } = await earlier
     if (outcome === 'lost' || (outcome === 'refused' && !isFree) || !anchor.held) return
-    if (isFree && ledger.isExempt('own-unheard-grant', { sessions: askers.size })) return
+    if (isFree && checker.isExempt('own-unheard-grant', { sessions: requesters.size })) return
     const result = isFree ? 'denied after its own unlock' : 'granted before its earlier request'
     throw new Violation('programs', `a request of ${process.program} for ${name} was ${result}`)
   }
@@ -115,8 +115,8 @@ const inOrder: Job = async (desk) => {
 }
 
 /** Waits on a branch for a lock that it holds on its first connection. The unlock must not wait for that grant. */
-const behindItself: Job = async ({ cluster, process, ledger }) => {
-  const [space, name] = [cluster.lockspace('order'), ledger.newOwner(process.program)]
+const behindItself: Job = async ({ cluster, process, checker }) => {
+  const [space, name] = [cluster.lockspace('order'), checker.newOwner(process.program)]
   const relayed = space.enqueue({ name, mode: 'EX', alone: true })
   await relayed.completion
   const [next] = await Promise.all([space.acquire(name), relayed.unlock()])
@@ -124,8 +124,8 @@ const behindItself: Job = async ({ cluster, process, ledger }) => {
 }
 
 /** Holds a lock of the session's own party below `parent`, unless the deadlock search denies it. */
-async function holdBelow(
-  { cluster, ledger, process }: Desk,
+async function holdChild(
+  { cluster, checker, process }: JobContext,
   parent: Lock | LockHandle,
   work: () => Promise<unknown>,
 ): Promise<void> {
@@ -133,12 +133,12 @@ async function holdBelow(
   const entry = { process, key: `crossing/${parent.name}/child`, lock }
   try {
     const { outcome, reason } = await lock.completion
-    ledger.note(process.program, 'hears', { key: entry.key, outcome, reason })
+    checker.note(process.program, 'hears', { key: entry.key, outcome, reason })
     if (outcome !== 'granted' || !lock.held) return
-    ledger.enter(entry)
+    checker.enter(entry)
     await work()
   } finally {
-    ledger.leave(entry)
+    checker.leave(entry)
     await lock.unlock()
   }
 }
@@ -147,8 +147,8 @@ async function holdBelow(
  * Takes the children of two roots in any order. The roots may be in two sessions, so the cycle shows only if
  * these count as one (joint) party.
  */
-const crossing: Job = async (desk) => {
-  const { cluster, random } = desk
+const crossing: Job = async (context) => {
+  const { cluster, random } = context
   const space = cluster.lockspace('crossing')
   const roots = NAMES.slice(0, 3)
   const one = random.pick(roots)
@@ -156,18 +156,18 @@ const crossing: Job = async (desk) => {
   await using first = await space.acquire(one, { mode: 'CR' })
   await using second = await space.acquire(other, { mode: 'CR' })
   if (!first.held) return
-  await holdBelow(desk, first, async () => {
+  await holdChild(context, first, async () => {
     await delay(random.below(1_000))
-    if (second.held) await holdBelow(desk, second, () => delay(random.below(50)))
+    if (second.held) await holdChild(context, second, () => delay(random.below(50)))
   })
 }
 
 /** Holds one root on a branch and on the first connection. */
 async function withTwinRoots(
-  { cluster, process, ledger }: Desk,
+  { cluster, process, checker }: JobContext,
   work: (routed: Lock, relayed: LockHandle) => Promise<void>,
 ): Promise<void> {
-  const [space, name] = [cluster.lockspace('crossing'), ledger.newOwner(process.program)]
+  const [space, name] = [cluster.lockspace('crossing'), checker.newOwner(process.program)]
   await using routed = await space.acquire(name, { mode: 'CR' })
   const relayed = space.enqueue({ name, mode: 'CR', alone: true })
   try {
@@ -182,10 +182,10 @@ async function withTwinRoots(
  * Requests on a branch a child that it holds on its first connection. That call must end without a deadlock
  * search.
  */
-const belowItself: Job = (desk) =>
-  withTwinRoots(desk, (routed, relayed) =>
-    holdBelow(desk, relayed, async () => {
-      const { cluster, process } = desk
+const belowItself: Job = (context) =>
+  withTwinRoots(context, (routed, relayed) =>
+    holdChild(context, relayed, async () => {
+      const { cluster, process } = context
       const again = cluster.lockspace('crossing').enqueue({ ...CHILD, parent: routed })
       const { outcome, reason = '' } = await again.completion
       await again.unlock()
@@ -195,9 +195,9 @@ const belowItself: Job = (desk) =>
   )
 
 /** Queues for one child on both connections. When it has the child, only the search can end its other call. */
-const twiceInLine: Job = (desk) =>
-  withTwinRoots(desk, async (routed, relayed) => {
-    const space = desk.cluster.lockspace('crossing')
+const queuedTwice: Job = (context) =>
+  withTwinRoots(context, async (routed, relayed) => {
+    const space = context.cluster.lockspace('crossing')
     const ahead = space.enqueue({ ...CHILD, parent: relayed, alone: true })
     const calls = [relayed, routed].map((parent) => space.enqueue({ ...CHILD, parent }))
     await ahead.completion
@@ -210,8 +210,8 @@ const twiceInLine: Job = (desk) =>
  * Leaves a lockspace in which it has locks in several sessions, right after sending a conversion. It must
  * keep all locks, or none.
  */
-const leaving: Job = async ({ cluster, process, ledger, random }) => {
-  const name = ledger.newOwner(process.program)
+const leaving: Job = async ({ cluster, process, checker, random }) => {
+  const name = checker.newOwner(process.program)
   const locks: Lock[] = []
   try {
     for (const one of NAMES.slice(0, 4))
@@ -234,7 +234,7 @@ const leaving: Job = async ({ cluster, process, ledger, random }) => {
 }
 
 export const busyJobs: readonly Job[] = [
-  rush,
+  burst,
   spread,
   spread,
   inOrder,
@@ -243,6 +243,6 @@ export const busyJobs: readonly Job[] = [
   crossing,
   crossing,
   belowItself,
-  twiceInLine,
+  queuedTwice,
   leaving,
 ]

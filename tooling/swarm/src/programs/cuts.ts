@@ -35,10 +35,10 @@ export function cutConnections(world: World, sockets: Sockets, until: Instant): 
       // A tunnel stops forwarding, and later closes each side separately.
       if (hasTunnels) return socket.cut(tunnels.below(1_000), tunnels.below(5_000))
       const others = remote.filter((one) => one !== socket && one.process === socket.process)
-      const tellAfterMs = random.chance(1, 2) ? random.below(50) : undefined
-      if (!isOutage()) return socket.cutWith([], tellAfterMs)
+      const notifyAfterMs = random.chance(1, 2) ? random.below(50) : undefined
+      if (!isOutage()) return socket.cutWith([], notifyAfterMs)
       breakMoves(world, sockets, socket.process)
-      socket.cutWith(others, tellAfterMs)
+      socket.cutWith(others, notifyAfterMs)
     })
   cutLater()
 }
@@ -96,7 +96,7 @@ export function cutsOfJobs(
  * Breaks all connections of each program at once. No lock may be lost, so this happens while no node is
  * leaving: the two together could use up the time for a failover.
  */
-export async function cutOffPrograms(
+export async function disconnectPrograms(
   world: World,
   sockets: Sockets,
 

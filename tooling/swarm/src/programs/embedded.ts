@@ -14,7 +14,7 @@ import { currentProcess } from './process.ts'
 import { withoutProcess } from './sockets.ts'
 
 /** Does what `connect` of a node does. */
-export function connectWithin(
+export function connectEmbedded(
   world: World,
   node: WorldNode,
   options: Omit<ClusterOptions, 'openPort'>,
@@ -55,8 +55,8 @@ function openPort(world: World, node: WorldNode): SessionPort {
     shortcut: {
       grantNow(request, now) {
         const token = engine(now)?.grantNow(session, request, now)
-        const terms = { noQueue: false, useValue: false, alone: true }
-        if (token !== undefined) show({ kind: 'request', call: nextCall(), ...request, ...terms })
+        const flags = { noQueue: false, useValue: false, alone: true }
+        if (token !== undefined) show({ kind: 'request', call: nextCall(), ...request, ...flags })
         return token
       },
       freeNow(lock, now) {

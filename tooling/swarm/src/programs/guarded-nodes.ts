@@ -4,7 +4,7 @@ import {
   applyUsers,
   createGuard,
   type Guard,
-  GuardedDesk,
+  GuardedDispatcher,
   type Users,
 } from '@holdfast/node/internal/rights'
 import type { Incarnation, Millis } from '@holdfast/primitives'
@@ -57,7 +57,7 @@ class GuardedStart {
     this.#clock = clock
     this.#users = file.users
     const put = (input: NodeInput): void => this.#enqueue(() => node.give(input))
-    const desk: Guard['desk'] = {
+    const context: Guard['dispatcher'] = {
       open: (program, onEvents) => {
         this.#listeners.set(this.#opening, onEvents)
         put({ kind: 'session-opened', session: this.#opening, ...program })
@@ -69,7 +69,12 @@ class GuardedStart {
       abandon: (session) =>
         this.#listeners.delete(session) && put({ kind: 'session-abandoned', session }),
     }
-    const parts = { desk, put, engine: () => node.machine?.engine, tell: () => undefined }
+    const parts = {
+      dispatcher: context,
+      put,
+      engine: () => node.machine?.engine,
+      notify: () => undefined,
+    }
     this.#guard = createGuard(parts, () => this.#users)
   }
 
@@ -81,12 +86,12 @@ class GuardedStart {
   }
 
   connect(session: number, send: NodeEnd['deliver']): NodeEnd {
-    let desk: GuardedDesk | undefined
+    let context: GuardedDispatcher | undefined
     const handle = (input: NodeInput): void => {
-      if (input.kind === 'session-opened') desk = this.#open(session, input.label, send)
-      else if (input.kind === 'session-call') desk?.call(session, input.call)
-      else if (input.kind === 'session-gone') desk?.gone()
-      else desk?.abandon()
+      if (input.kind === 'session-opened') context = this.#open(session, input.label, send)
+      else if (input.kind === 'session-call') context?.call(session, input.call)
+      else if (input.kind === 'session-gone') context?.gone()
+      else context?.abandon()
     }
     return {
       give: (input) => this.#enqueue(() => handle(input)),
@@ -94,13 +99,16 @@ class GuardedStart {
     }
   }
 
-  #open(session: number, label: string, send: NodeEnd['deliver']): GuardedDesk {
-    const desk = new GuardedDesk(this.#guard, this.#users.tokenNames.get(this.#file.tokenOf(label)))
+  #open(session: number, label: string, send: NodeEnd['deliver']): GuardedDispatcher {
+    const context = new GuardedDispatcher(
+      this.#guard,
+      this.#users.tokenNames.get(this.#file.tokenOf(label)),
+    )
     this.#opening = session
-    desk.open({ label }, (events) => {
+    context.open({ label }, (events) => {
       for (const event of events) send(event)
     })
-    return desk
+    return context
   }
 
   /** Work runs in order, between the turns of the machine, and only while this process runs. */

@@ -14,27 +14,27 @@ import { webLocks } from '@holdfast/client/web-locks'
 import type { Millis, Random } from '@holdfast/primitives'
 import { Violation } from '../checkers/checker.ts'
 import { areCompatible } from '../checkers/lock-modes.ts'
-import type { Entry, Held, Ledger } from './ledger.ts'
+import type { Entry, Held, ProgramChecker } from './ledger.ts'
 import type { Process } from './process.ts'
 import { delay, performance, setTimeout } from './virtual-system.ts'
 
-export interface Desk {
+export interface JobContext {
   readonly process: Process
   readonly cluster: Cluster
-  readonly ledger: Ledger
+  readonly checker: ProgramChecker
   readonly random: Random
   /** Checks that an error which the job does not rethrow is an expected one. */
-  judge(error: unknown): void
+  checkError(error: unknown): void
   /** In a world that allows it, the connections may break now. The node gets the last calls, and its answers are lost. */
   mayCut(): void
 }
 
-export type Job = (desk: Desk) => Promise<unknown>
+export type Job = (context: JobContext) => Promise<unknown>
 
 export const MODES: readonly LockMode[] = ['NL', 'CR', 'CW', 'PR', 'PR', 'PW', 'EX', 'EX']
 const NAMES = ['a', 'b', 'c', 'd', 'e', 'f']
 /** The reason with which a program aborts its own calls. */
-export const IMPATIENCE = new Error('the program waits no longer')
+export const ABORT_REASON = new Error('the program waits no longer')
 /**
  * How late a timeout may fire, according to the docs of `timeoutMs`. Looking up the holder may take as long
  * again.
@@ -45,14 +45,14 @@ export function drawHoldMs(random: Random): Millis {
   return random.below(random.pick([5, 50, 50, 500, 3_000]))
 }
 
-function drawLimitMs(random: Random): Millis {
+function drawTimeoutMs(random: Random): Millis {
   return 1 + random.below(random.pick([20, 500, 5_000]))
 }
 
 export function drawSignal(random: Random): AbortSignal {
-  const impatience = new AbortController()
-  setTimeout(() => impatience.abort(IMPATIENCE), drawLimitMs(random)).unref()
-  return impatience.signal
+  const controller = new AbortController()
+  setTimeout(() => controller.abort(ABORT_REASON), drawTimeoutMs(random)).unref()
+  return controller.signal
 }
 
 /** Draws one way to limit a wait, or none. */
@@ -60,7 +60,7 @@ export function drawLimit(
   random: Random,
 ): Pick<AcquireOptions, 'signal' | 'timeoutMs' | 'noQueue'> {
   const way = random.below(6)
-  if (way === 0) return { timeoutMs: drawLimitMs(random) }
+  if (way === 0) return { timeoutMs: drawTimeoutMs(random) }
   if (way === 1) return { noQueue: true }
   return way === 2 ? { signal: drawSignal(random) } : {}
 }
@@ -71,9 +71,9 @@ export function inTime<Value>(
   timeoutMs: Millis | undefined,
   call: Promise<Value>,
 ): Promise<Value> {
-  const since = performance.now() - process.stoodMs
+  const since = performance.now() - process.totalStalledMs
   return call.finally(() => {
-    const tookMs = performance.now() - process.stoodMs - since
+    const tookMs = performance.now() - process.totalStalledMs - since
     if (timeoutMs === undefined || tookMs <= timeoutMs + LATE_MS) return
     const text = `a call of ${process.program} took ${tookMs} ms of ${timeoutMs}`
     throw new Violation('programs', text)
@@ -81,46 +81,46 @@ export function inTime<Value>(
 }
 
 export async function take(
-  desk: Desk,
+  context: JobContext,
   space: Lockspace,
   key: string,
   given: AcquireOptions,
 ): Promise<Entry<Lock>> {
-  const { process, ledger, random } = desk
+  const { process, checker, random } = context
   const { program } = process
   const options = { ...drawLimit(random), ...given }
   const { mode, timeoutMs } = options
-  ledger.note(program, 'asks', { key, mode, timeoutMs })
+  checker.note(program, 'asks', { key, mode, timeoutMs })
   const name = key.slice(key.lastIndexOf('/') + 1)
   const lock = await inTime(process, timeoutMs, space.acquire(name, options))
   const entry = { process, key, lock }
-  ledger.enter(entry)
-  if (mode === 'EX') ledger.assertNewest(entry)
+  checker.enter(entry)
+  if (mode === 'EX') checker.assertNewest(entry)
   return entry
 }
 
 /** Does the work, and unlocks the lock in one of the ways that programs have. */
 export async function holding(
-  desk: Desk,
+  context: JobContext,
   entry: Entry<Lock>,
   work: () => Promise<unknown>,
 ): Promise<void> {
-  const { ledger, process } = desk
+  const { checker, process } = context
   try {
     await work()
   } finally {
-    ledger.leave(entry)
-    const { stoodMs } = process
-    await unlock(desk, entry).catch((error: unknown) => {
-      const stalledMs = process.stoodMs - stoodMs
-      const facts = { hasThread: process.hasThread, stalledMs, promiseMs: ledger.promiseMs }
-      if (!LockLostError.is(error) || !ledger.isExempt('unlock-unread', facts)) throw error
+    checker.leave(entry)
+    const { totalStalledMs } = process
+    await unlock(context, entry).catch((error: unknown) => {
+      const stalledMs = process.totalStalledMs - totalStalledMs
+      const facts = { hasThread: process.hasThread, stalledMs, promiseMs: checker.promiseMs }
+      if (!LockLostError.is(error) || !checker.isExempt('unlock-unread', facts)) throw error
     })
   }
 }
 
-async function unlock({ ledger, random }: Desk, { key, lock }: Entry<Lock>): Promise<void> {
-  if (mayWrite(lock)) await ledger.write(key, (value) => lock.unlock({ value }))
+async function unlock({ checker, random }: JobContext, { key, lock }: Entry<Lock>): Promise<void> {
+  if (mayWrite(lock)) await checker.write(key, (value) => lock.unlock({ value }))
   else if (random.chance(1, 4)) lock.release()
   else await lock.unlock()
 }
@@ -129,7 +129,10 @@ function mayWrite({ mode, value }: Lock): boolean {
   return value !== undefined && mode === 'EX'
 }
 
-async function convert({ ledger, process, random }: Desk, entry: Entry<Lock>): Promise<void> {
+async function convert(
+  { checker, process, random }: JobContext,
+  entry: Entry<Lock>,
+): Promise<void> {
   const { key, lock } = entry
   const { program } = process
   const mode = random.pick(MODES)
@@ -141,44 +144,49 @@ async function convert({ ledger, process, random }: Desk, entry: Entry<Lock>): P
     inTime(process, options.timeoutMs, lock.convert(mode, options)).catch(async (error) => {
       if (!LockInDoubtError.is(error)) throw error
       const hasLimit = (options.timeoutMs ?? options.signal) !== undefined
-      if (!ledger.isExempt('conversion-in-doubt', { hasLimit })) throw error
-      if ((await error.outcome) !== 'granted') throw IMPATIENCE
+      if (!checker.isExempt('conversion-in-doubt', { hasLimit })) throw error
+      if ((await error.outcome) !== 'granted') throw ABORT_REASON
     })
-  ledger.note(program, 'converts', { key, mode })
+  checker.note(program, 'converts', { key, mode })
   if (mayWrite(lock))
-    await ledger.write(key, (value) => convertWith({ value, signal: drawSignal(random) }))
+    await checker.write(key, (value) => convertWith({ value, signal: drawSignal(random) }))
   else await convertWith(mayWait ? drawLimit(random) : {})
-  ledger.granted(entry)
+  checker.granted(entry)
   if (!lock.held || lock.mode === mode) return
   throw new Violation('programs', `${program} converted ${key} to ${mode}, and has ${lock.mode}`)
 }
 
 /** Holds a lock, converts it, and takes locks below it. */
-async function work(desk: Desk, space: Lockspace, key: string, parent?: Lock): Promise<void> {
-  const { random } = desk
+async function work(
+  context: JobContext,
+  space: Lockspace,
+  key: string,
+  parent?: Lock,
+): Promise<void> {
+  const { random } = context
   const options = { mode: random.pick(MODES), useValue: true, ...(parent && { parent }) }
-  const entry = await take(desk, space, key, options)
-  await holding(desk, entry, async () => {
+  const entry = await take(context, space, key, options)
+  await holding(context, entry, async () => {
     do {
       await delay(drawHoldMs(random))
       const step = random.below(6)
-      if (step < 2) await convert(desk, entry)
-      if (step === 2 && parent === undefined) await work(desk, space, `${key}/below`, entry.lock)
+      if (step < 2) await convert(context, entry)
+      if (step === 2 && parent === undefined) await work(context, space, `${key}/below`, entry.lock)
     } while (random.chance(1, 2))
   })
 }
 
-const plain: Job = (desk) =>
-  work(desk, desk.cluster.lockspace('plain'), `plain/${desk.random.pick(NAMES)}`)
+const plain: Job = (context) =>
+  work(context, context.cluster.lockspace('plain'), `plain/${context.random.pick(NAMES)}`)
 
-const steady: Job = async (desk) => {
-  const { cluster, process, random } = desk
+const steady: Job = async (context) => {
+  const { cluster, process, random } = context
   const hold = async (key: string, parent?: Lock): Promise<void> => {
     const options = { mode: 'EX', useValue: true, ...(parent && { parent }) } as const
-    const entry = await take(desk, cluster.lockspace('steady'), key, options)
+    const entry = await take(context, cluster.lockspace('steady'), key, options)
     const below = (): Promise<void> => hold(`${key}/below`, entry.lock)
     const goesDeeper = key.split('/').length < 4 && random.chance(1, 2)
-    await holding(desk, entry, async () => {
+    await holding(context, entry, async () => {
       const isUrgent = random.chance(1, 2)
       if (isUrgent) entry.isBackedUp = await entry.lock.backUp()
       await (goesDeeper ? below() : delay(random.below(isUrgent ? 4_000 : 20_000)))
@@ -188,27 +196,27 @@ const steady: Job = async (desk) => {
 }
 
 /** Lets a conversion wait for long, behind another lock of the same program. Both locks must survive a failure meanwhile. */
-const upgrader: Job = async (desk) => {
-  const { cluster, ledger, process, random } = desk
-  const [space, key] = [cluster.lockspace('steady'), `steady/${ledger.newOwner(process.program)}`]
-  const blocker = await take(desk, space, key, { mode: 'PR' })
+const upgrader: Job = async (context) => {
+  const { cluster, checker, process, random } = context
+  const [space, key] = [cluster.lockspace('steady'), `steady/${checker.newOwner(process.program)}`]
+  const blocker = await take(context, space, key, { mode: 'PR' })
   const mayUnlock = Promise.withResolvers<void>()
-  const blocking = holding(desk, blocker, () => mayUnlock.promise).catch(desk.judge)
+  const blocking = holding(context, blocker, () => mayUnlock.promise).catch(context.checkError)
   try {
     const mode = random.pick<LockMode>(['NL', 'CR', 'PR'])
-    const entry = await take(desk, space, key, { mode, useValue: true })
-    await holding(desk, entry, async () => {
+    const entry = await take(context, space, key, { mode, useValue: true })
+    await holding(context, entry, async () => {
       const upgrading = entry.lock.convert('EX', { noDeadlockWait: true })
       await Promise.race([upgrading, delay(random.below(20_000), undefined, { ref: false })])
 
       mayUnlock.resolve()
       await upgrading
-      ledger.granted(entry)
+      checker.granted(entry)
       await delay(random.below(10_000))
       // The checker reports a violation if this reader is granted, as it would be after a reclaim in the old
       // mode.
-      const reader = await take(desk, space, key, { mode: 'PR', noQueue: true })
-      await holding(desk, reader, () => Promise.resolve())
+      const reader = await take(context, space, key, { mode: 'PR', noQueue: true })
+      await holding(context, reader, () => Promise.resolve())
     })
   } finally {
     mayUnlock.resolve()
@@ -217,9 +225,9 @@ const upgrader: Job = async (desk) => {
 }
 
 /** Queues behind the requests that a lock listing shows, for a root lock or a child lock. */
-const queuer: Job = async (desk) => {
-  const { cluster, ledger, process, random } = desk
-  const [space, owner] = [cluster.lockspace('queue'), ledger.newOwner(process.program)]
+const queuer: Job = async (context) => {
+  const { cluster, checker, process, random } = context
+  const [space, owner] = [cluster.lockspace('queue'), checker.newOwner(process.program)]
   const earlier: string[] = []
   const filter = { resource: { space: 'queue', name: 'top' }, below: true }
   const isBelow = random.chance(1, 2)
@@ -231,26 +239,31 @@ const queuer: Job = async (desk) => {
     if (isSame && lock.queue === 'waiting') earlier.push(lock.owner ?? '')
   }
   await using lock = await space.acquire('top', { owner, ...(parent && { parent }) })
-  ledger.assertInTurn(owner, earlier)
+  checker.assertFifoOrder(owner, earlier)
   const entry = { process, key: isBelow ? 'queue/top/top' : 'queue/top', lock }
-  await holding(desk, entry, async () => {
-    ledger.enter(entry)
+  await holding(context, entry, async () => {
+    checker.enter(entry)
     await delay(random.below(1_000))
   })
 }
 
-const kept: Job = async (desk) => {
-  const { cluster, random } = desk
+const kept: Job = async (context) => {
+  const { cluster, random } = context
   const options = { keep: true, mode: random.pick<LockMode>(['PR', 'EX']) }
-  const entry = await take(desk, cluster.lockspace('kept'), `kept/${random.pick(NAMES)}`, options)
-  await holding(desk, entry, () => delay(drawHoldMs(random) / 10))
+  const entry = await take(
+    context,
+    cluster.lockspace('kept'),
+    `kept/${random.pick(NAMES)}`,
+    options,
+  )
+  await holding(context, entry, () => delay(drawHoldMs(random) / 10))
 }
 
 /** A program can have a lockspace open only once. */
 const spaceUsers = new WeakSet<Cluster>()
 
-const spaceUser: Job = async (desk) => {
-  const { cluster, random } = desk
+const spaceUser: Job = async (context) => {
+  const { cluster, random } = context
   if (spaceUsers.has(cluster)) return
   spaceUsers.add(cluster)
   try {
@@ -258,8 +271,9 @@ const spaceUser: Job = async (desk) => {
     const key = `opened/${random.pick(NAMES)}`
     // Some programs still hold their lock when they leave. The checker tracks the lock until its signal
     // aborts.
-    const hold = () => take(desk, space, key, { mode: 'EX' }).then(() => delay(drawHoldMs(random)))
-    const using = random.chance(1, 2) ? hold() : work(desk, space, key)
+    const hold = () =>
+      take(context, space, key, { mode: 'EX' }).then(() => delay(drawHoldMs(random)))
+    const using = random.chance(1, 2) ? hold() : work(context, space, key)
     await using.finally(() => space.leave({ force: 'discard' }))
   } finally {
     spaceUsers.delete(cluster)
@@ -268,23 +282,23 @@ const spaceUser: Job = async (desk) => {
 
 /** Registers the locks that a recipe has taken with the checker, for as long as its body runs. */
 export async function inBody(
-  { process, ledger, random }: Desk,
+  { process, checker, random }: JobContext,
   locks: readonly (readonly [key: string, Held])[],
 ): Promise<void> {
   const entries = locks.map(([key, lock]) => ({ process, key, lock }))
-  for (const entry of entries) ledger.enter(entry)
+  for (const entry of entries) checker.enter(entry)
   await delay(drawHoldMs(random))
-  for (const entry of entries) ledger.leave(entry)
+  for (const entry of entries) checker.leave(entry)
 }
 
-const recipe: Job = (desk) => {
-  const { cluster, process, random } = desk
+const recipe: Job = (context) => {
+  const { cluster, process, random } = context
   const space = cluster.lockspace('recipes')
   const names = [random.pick(NAMES), random.pick(NAMES)]
   const pause = (): Promise<void> => delay(drawHoldMs(random))
   const body = (...locks: Lock[]): Promise<void> =>
     inBody(
-      desk,
+      context,
       locks.map((lock) => [`recipes/${lock.name}`, lock]),
     )
   return random.pick<() => Promise<unknown>>([
@@ -300,22 +314,22 @@ const recipe: Job = (desk) => {
 }
 
 /** A lock that is held from before a query until after its answer must be in that answer. */
-async function askForOwnLock(desk: Desk): Promise<void> {
-  const { cluster, process, random } = desk
+async function queryOwnLock(context: JobContext): Promise<void> {
+  const { cluster, process, random } = context
   const [space, name] = [cluster.lockspace('plain'), random.pick(NAMES)]
-  const entry = await take(desk, space, `plain/${name}`, { mode: 'PR' })
-  await holding(desk, entry, async () => {
+  const entry = await take(context, space, `plain/${name}`, { mode: 'PR' })
+  await holding(context, entry, async () => {
     await delay(drawHoldMs(random))
     if ((await space.whoHas(name)) === undefined && entry.lock.held)
       throw new Violation('programs', `whoHas calls ${name} free, which ${process.program} holds`)
   })
 }
 
-const question: Job = (desk) =>
-  desk.random.pick<() => Promise<unknown>>([
-    () => desk.cluster.status(),
-    () => desk.cluster.lockspace('plain').whoHas(desk.random.pick(NAMES)),
-    () => askForOwnLock(desk),
+const query: Job = (context) =>
+  context.random.pick<() => Promise<unknown>>([
+    () => context.cluster.status(),
+    () => context.cluster.lockspace('plain').whoHas(context.random.pick(NAMES)),
+    () => queryOwnLock(context),
   ])()
 
 export const jobs: readonly Job[] = [
@@ -329,5 +343,5 @@ export const jobs: readonly Job[] = [
   kept,
   spaceUser,
   recipe,
-  question,
+  query,
 ]

@@ -1,5 +1,5 @@
 /** A leader holds one lock for long, and takes short locks at a steady rate, whether or not the earlier ones were granted. */
-import { type Desk, holding, type Job, take } from './jobs.ts'
+import { holding, type Job, type JobContext, take } from './jobs.ts'
 import { delay } from './virtual-system.ts'
 
 const SHORT_LOCKS = 200
@@ -9,32 +9,32 @@ const PER_LEASE = 50
 const BURST = 40
 
 /** Rests while the lease of a node runs out, until only its last moments are left. Returns false when no lease does so. */
-async function awaitLastMoments({ ledger, random }: Desk): Promise<boolean> {
+async function awaitLastMoments({ checker, random }: JobContext): Promise<boolean> {
   const lastMs = 100 + random.below(250)
   const runsOut = (): boolean =>
-    ledger.shortestLeaseMs > lastMs && ledger.shortestLeaseMs < 0.6 * ledger.promiseMs
-  if (ledger.shortestLeaseMs < 0.4 * ledger.promiseMs || !runsOut()) return false
-  for (let ms = 0; ms < ledger.promiseMs && runsOut(); ms += 10) await delay(10)
+    checker.shortestLeaseMs > lastMs && checker.shortestLeaseMs < 0.6 * checker.promiseMs
+  if (checker.shortestLeaseMs < 0.4 * checker.promiseMs || !runsOut()) return false
+  for (let ms = 0; ms < checker.promiseMs && runsOut(); ms += 10) await delay(10)
   return true
 }
 
-export const leader: Job = async (desk) => {
-  const { cluster, ledger, process, random } = desk
+export const leader: Job = async (context) => {
+  const { cluster, checker, process, random } = context
   const space = cluster.lockspace('leader')
   const hold = async (work: () => Promise<unknown>): Promise<void> => {
-    const key = `leader/${ledger.newOwner(process.program)}`
-    await holding(desk, await take(desk, space, key, { mode: 'EX' }), work)
+    const key = `leader/${checker.newOwner(process.program)}`
+    await holding(context, await take(context, space, key, { mode: 'EX' }), work)
   }
   await hold(async () => {
     const holdMs = random.pick([2, 300])
     const tasks: Promise<void>[] = []
     const ask = (): void =>
-      void tasks.push(hold(() => delay(random.below(holdMs))).catch(desk.judge))
+      void tasks.push(hold(() => delay(random.below(holdMs))).catch(context.checkError))
     const rests = random.chance(2, 3)
     while (tasks.length < SHORT_LOCKS && !process.isClosed) {
-      const count = rests && (await awaitLastMoments(desk)) ? BURST : 1
+      const count = rests && (await awaitLastMoments(context)) ? BURST : 1
       for (let made = 0; made < count; made += 1) ask()
-      await delay(ledger.promiseMs / PER_LEASE)
+      await delay(checker.promiseMs / PER_LEASE)
     }
     await Promise.all(tasks)
   })

@@ -49,10 +49,10 @@ export interface OpenTicket {
   redeemedInView?: number
 }
 
-export class Ledger {
+export class ProgramChecker {
   readonly tickets: OpenTicket[] = []
   /** The names of persistent locks that no program unlocks, adopts or purges, each with its process. */
-  readonly bequests = new Map<string, Process>()
+  readonly expectedOrphans = new Map<string, Process>()
   readonly isExempt: IsExempt
   readonly access: AccessFile
   readonly counts: World['counts']
@@ -160,7 +160,8 @@ export class Ledger {
       if (!conflict(claimOf(other), claimOf(entry))) continue
       if (this.isExempt('suspended-holder', { hostState: other.process.host?.state })) continue
       const readHeld = (): boolean => other.process.run(() => other.lock.held)
-      if (this.isExempt('stalled-holder', { isStalled: other.process.isStill, readHeld })) continue
+      if (this.isExempt('stalled-holder', { isStalled: other.process.isStalled, readHeld }))
+        continue
       const theirs = `${other.process.program} had ${other.lock.mode}, and its signal was silent`
       throw new Violation('programs', `${program} got ${lock.mode} on ${key} while ${theirs}`)
     }
@@ -189,7 +190,7 @@ export class Ledger {
   }
 
   /** Call this for a grant in EX. `earlier`: the requests that were in the queue before this one was made. */
-  assertInTurn(request: string, earlier: readonly string[]): void {
+  assertFifoOrder(request: string, earlier: readonly string[]): void {
     const later = this.#passed.get(request)
     if (later !== undefined && !this.isExempt('place-lost-in-faults', {})) {
       throw new Violation('programs', `${request} lost its place: ${later} was granted before it`)
@@ -207,7 +208,7 @@ export class Ledger {
 
   /** A program has lost a lock or a session. Throws unless this world allows that loss. */
   assertExcused(process: Process, what: string, error: unknown): void {
-    const { program, isClosed, hasJustWoken, fortune } = process
+    const { program, isClosed, hasJustWoken, observed } = process
     this.note(program, what, String(error))
     const isEnd = LockLostError.is(error) || SessionClosedError.is(error)
     if (isClosed && isEnd && error.reason === 'asked') return
@@ -216,7 +217,7 @@ export class Ledger {
       throw new Violation('programs', `${program} ${what} for a wrong reason: ${error}`)
     }
     if (this.isExempt('call-failed-in-faults', {})) return
-    const isOpening = fortune.isOpening === true && SessionClosedError.is(error)
+    const isOpening = observed.isOpening === true && SessionClosedError.is(error)
     if (this.isExempt('stalled-while-opening', { hasJustWoken, isOpening })) return
     if (this.#isLostWithRight(program, error)) return
     throw new Violation('programs', `${program} ${what} although no node failed: ${error}`)

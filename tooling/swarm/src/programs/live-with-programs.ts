@@ -11,16 +11,16 @@ import { runFaults } from '../schedules/run-faults.ts'
 import { leftInTables, missingRecovery, missingView } from '../world/conditions.ts'
 import type { World } from '../world/world.ts'
 import { stepClocks } from './clock-steps.ts'
-import { addProxy, banSessions, cutConnections, cutOffPrograms, cutsOfJobs } from './cuts.ts'
-import { connectWithin } from './embedded.ts'
+import { addProxy, banSessions, cutConnections, cutsOfJobs, disconnectPrograms } from './cuts.ts'
+import { connectEmbedded } from './embedded.ts'
 import { guardNodes } from './guarded-nodes.ts'
 import { type Job, jobs } from './jobs.ts'
 import { leader } from './leader-job.ts'
-import { Ledger } from './ledger.ts'
-import { pruner, undecided } from './overlapping-jobs.ts'
+import { ProgramChecker } from './ledger.ts'
+import { convertThenRelease, pruner } from './overlapping-jobs.ts'
 import { type Clock, Process } from './process.ts'
 import { connectTo, type Fate, Program, type ProgramSetup } from './program.ts'
-import { heir, rareJobs } from './rare-jobs.ts'
+import { orphanAdopter, rareJobs } from './rare-jobs.ts'
 import { loadConnectionThread } from './replace-system.ts'
 import { teamMember } from './rights-jobs.ts'
 import { Sockets } from './sockets.ts'
@@ -34,7 +34,7 @@ const FINISH_MS = 120_000
 /** A process should end this soon after it has closed its cluster, ms. */
 const EXIT_MS = 500
 
-export async function liveWithPrograms(world: World): Promise<void> {
+export async function runWithPrograms(world: World): Promise<void> {
   const { options, simulation } = world
   await loadConnectionThread()
   await using loop = new Loop(world)
@@ -45,11 +45,11 @@ export async function liveWithPrograms(world: World): Promise<void> {
     dial: (address, signal) => sockets.dial(address, signal),
   })
   await loop.run(options.warmUpMs)
-  const ledger = new Ledger(world)
+  const checker = new ProgramChecker(world)
   const clock: Clock = { now: () => simulation.now, after: loop.after }
-  const thin = createThinPrograms({ world, ledger, sockets, clock, members: membersOf(world) })
-  const programs = [...createPrograms(ledger, world, sockets, clock), ...thin]
-  if (options.hasAccessFile) guardNodes(world, ledger.access, clock)
+  const thin = createThinPrograms({ world, checker, sockets, clock, members: membersOf(world) })
+  const programs = [...createPrograms(checker, world, sockets, clock), ...thin]
+  if (options.hasAccessFile) guardNodes(world, checker.access, clock)
   const running = new Set(programs)
   for (const program of programs) void program.run().then(() => running.delete(program))
 
@@ -63,7 +63,7 @@ export async function liveWithPrograms(world: World): Promise<void> {
   for (const node of world.nodes) node.start()
   world.reconnectPeers()
   await loop.until('all nodes, healed', options.boundMs, () => missingView(world, world.nodes))
-  await cutOffPrograms(world, sockets, (ms) => loop.run(simulation.now + ms))
+  await disconnectPrograms(world, sockets, (ms) => loop.run(simulation.now + ms))
 
   for (const program of programs) program.end()
   await loop.until('the last jobs', FINISH_MS, () => unfinished(running))
@@ -71,7 +71,7 @@ export async function liveWithPrograms(world: World): Promise<void> {
   await loop.until('all sessions have ended', options.boundMs, () => leftOfPrograms(world))
   void new Process('operator', [], clock).run(async () => {
     await using cluster = await connectTo(membersOf(world).map(sockets.addressOf))
-    await assertOrphans(cluster, ledger)
+    await assertOrphans(cluster, checker)
     // The cluster refuses a purge that races with a view change.
     await cluster.purge().catch(() => cluster.purge())
   })
@@ -81,11 +81,14 @@ export async function liveWithPrograms(world: World): Promise<void> {
 }
 
 /** No graceful shutdown frees an orphan, or drops its program's name from lock listings. */
-async function assertOrphans(cluster: Cluster, { bequests, isExempt }: Ledger): Promise<void> {
-  const missing = new Set(bequests.keys())
+async function assertOrphans(
+  cluster: Cluster,
+  { expectedOrphans, isExempt }: ProgramChecker,
+): Promise<void> {
+  const missing = new Set(expectedOrphans.keys())
   for await (const { resource, program } of cluster.locks({ scope: 'cluster' })) {
     const { name } = resource
-    const hasEndedInMove = bequests.get(name)?.fortune.isMoving === true
+    const hasEndedInMove = expectedOrphans.get(name)?.observed.isMoving === true
     if (name.endsWith(` of ${program?.name}`) || isExempt('nameless-orphan', { hasEndedInMove }))
       missing.delete(name)
   }
@@ -99,7 +102,7 @@ function membersOf({ options }: World): readonly string[] {
 
 /** Some programs know one node, and ask it for the others. Some share a machine with one node, or with all. */
 function createPrograms(
-  ledger: Ledger,
+  checker: ProgramChecker,
   world: World,
   sockets: Sockets,
   clock: Clock,
@@ -121,7 +124,7 @@ function createPrograms(
   return Array.from({ length: 2 + shared.below(5) }, (_, at) => {
     const name = `p${at + 1}`
     const random = world.simulation.random(name)
-    ledger.access.addUser(name)
+    checker.access.addUser(name)
     const addresses = random.chance(1, 4) ? [random.pick(all)] : all
     const isNear = crashesAlone === 'near' || sessions === 'near' || random.chance(1, 4)
     const neighbours = isNear ? random.pick([[random.pick(members)], members]) : []
@@ -129,10 +132,10 @@ function createPrograms(
       name,
       jobs: menu,
       fate: random.pick(fates),
-      bequeaths: mayLose === 'nothing' && at === 0,
+      leavesOrphan: mayLose === 'nothing' && at === 0,
       // Busy programs take most of a world's processor time, so most worlds have just one.
       isBusy: at === 1 || haste.chance(busyShare, 3),
-      ledger,
+      checker,
       random,
       start: () => new Process(name, neighbours, clock),
       connect: (options) => connectTo(addresses, options),
@@ -150,15 +153,17 @@ function createPrograms(
       ...setup,
       fate: habits.pick(['finishes', 'closes']),
       start: () => new Process(name, [], clock, node),
-      connect: (options) => connectWithin(world, node, options),
+      connect: (options) => connectEmbedded(world, node, options),
     })
   })
 }
 
 function drawJobs({ simulation, options }: World, random: Random): readonly Job[] {
-  const rare = [...rareJobs, heir]
+  const rare = [...rareJobs, orphanAdopter]
   const usual = random.chance(1, 3) ? [rare, rare, jobs].map((some) => random.pick(some)) : jobs
-  const menu = random.chance(1, 3) ? [...usual.slice(0, 2), undecided, undecided, pruner] : usual
+  const menu = random.chance(1, 3)
+    ? [...usual.slice(0, 2), convertThenRelease, convertThenRelease, pruner]
+    : usual
   if (options.hasAccessFile) return jobs.flatMap((job) => [job, teamMember, teamMember])
   return options.handsOver || simulation.random('tickets').chance(1, 6) ? ticketJobs : menu
 }

@@ -3,7 +3,7 @@
  * often lost.
  */
 import type { LockHandle } from '@holdfast/client'
-import { type Desk, drawHoldMs, type Job } from './jobs.ts'
+import { drawHoldMs, type Job, type JobContext } from './jobs.ts'
 import type { Entry } from './ledger.ts'
 import { delay } from './virtual-system.ts'
 
@@ -11,7 +11,7 @@ const NAMES = ['a', 'b']
 
 /** Requests a lock, which the checker tracks from its grant on. */
 function enqueue(
-  { cluster, ledger, process }: Desk,
+  { cluster, checker, process }: JobContext,
   key: string,
   options: { readonly mode: 'CR' | 'PR' | 'EX'; readonly parent?: LockHandle },
 ): Entry<LockHandle> {
@@ -21,10 +21,10 @@ function enqueue(
     useValue: true,
     ...options,
     onCompletion({ of, outcome }) {
-      ledger.note(process.program, 'hears', { key, of, outcome })
+      checker.note(process.program, 'hears', { key, of, outcome })
       if (outcome !== 'granted' || !lock.held) return
-      if (of === 'request') ledger.enter(entry)
-      else ledger.granted(entry)
+      if (of === 'request') checker.enter(entry)
+      else checker.granted(entry)
     },
   })
   const entry = { process, key, lock }
@@ -32,40 +32,40 @@ function enqueue(
 }
 
 /** Converts up, and gives the lock up again before the answer. */
-export const undecided: Job = async (desk) => {
-  const { ledger, random } = desk
-  const entry = enqueue(desk, `overlap/${random.pick(NAMES)}`, { mode: 'PR' })
+export const convertThenRelease: Job = async (context) => {
+  const { checker, random } = context
+  const entry = enqueue(context, `overlap/${random.pick(NAMES)}`, { mode: 'PR' })
   const { lock } = entry
   if ((await lock.completion).outcome !== 'granted') return
   await delay(drawHoldMs(random) / 10)
   const up = lock.convert('EX', { timeoutMs: 1 + random.below(1_000) })
   const isUnlock = random.chance(1, 2)
-  if (isUnlock) ledger.leave(entry)
+  if (isUnlock) checker.leave(entry)
   const down = isUnlock ? lock.unlock({ value: Uint8Array.of(1) }) : lock.convert('NL')
-  desk.mayCut()
+  context.mayCut()
   await Promise.all([up, down])
   // A refused call leaves the lock to its program.
-  if (isUnlock && lock.held) ledger.enter(entry)
+  if (isUnlock && lock.held) checker.enter(entry)
   await delay(drawHoldMs(random) / 10)
-  ledger.leave(entry)
+  checker.leave(entry)
   await lock.unlock()
 }
 
 /** Unlocks all descendants of a lock, and requests a new child before the response. */
-export const pruner: Job = async (desk) => {
-  const { ledger, random } = desk
-  const top = enqueue(desk, 'overlap/top', { mode: 'CR' })
+export const pruner: Job = async (context) => {
+  const { checker, random } = context
+  const top = enqueue(context, 'overlap/top', { mode: 'CR' })
   const below = (): Entry<LockHandle> =>
-    enqueue(desk, `overlap/top/${random.pick(NAMES)}`, { mode: 'EX', parent: top.lock })
+    enqueue(context, `overlap/top/${random.pick(NAMES)}`, { mode: 'EX', parent: top.lock })
   if ((await top.lock.completion).outcome !== 'granted' || !top.lock.held) return
   const old = below()
   await delay(drawHoldMs(random) / 10)
   if (!top.lock.held) return
   const pruning = top.lock.unlock({ subtree: 'below' })
   const young = below()
-  desk.mayCut()
+  context.mayCut()
   await Promise.all([pruning, old.lock.completion, young.lock.completion])
   await delay(drawHoldMs(random) / 10)
-  ledger.leave(top)
+  checker.leave(top)
   await top.lock.unlock({ subtree: 'with' })
 }

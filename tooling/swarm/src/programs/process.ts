@@ -20,7 +20,7 @@ export function currentProcess(): Process {
 }
 
 /** What the sockets have seen of a process and its thread. */
-interface Fortune {
+interface ObservedTraffic {
   /** Resolves at the first `confirm`. */
   readonly move: PromiseWithResolvers<void>
   /** How many moves its sessions have begun. */
@@ -30,9 +30,9 @@ interface Fortune {
   /** True from the `ticket` of a first session until the next `pong`. */
   isOpening?: boolean
   /** For the names that a job watches, the secrets of the sessions that have requested them. */
-  readonly askers: Map<string, Set<string | undefined>>
+  readonly requesters: Map<string, Set<string | undefined>>
   /** Called at each `confirm`, with the expiry of the lease that the node has granted on that connection. */
-  onConfirm?: (promisedUntil: Instant) => void
+  onConfirm?: (leasedUntil: Instant) => void
 }
 
 export class Process {
@@ -43,11 +43,11 @@ export class Process {
   readonly host: WorldNode | undefined
   /** Resolves when the process has ended with its node. */
   readonly death: PromiseWithResolvers<void> = Promise.withResolvers()
-  fortune: Fortune = {
+  observed: ObservedTraffic = {
     move: Promise.withResolvers(),
     moves: 0,
     isMoving: false,
-    askers: new Map(),
+    requesters: new Map(),
   }
   /** Distinguishes the successive processes of one program. */
   pid = 1
@@ -59,11 +59,11 @@ export class Process {
   readonly #due: (() => void)[] = []
   readonly #start: Incarnation | undefined
   #thread: Process | undefined
-  #isStill = false
+  #isStalled = false
   #isKilled = false
   /** The sum of all stalls, including the rest of the current one, ms. */
-  #stillMs: Millis = 0
-  #stillUntil: Instant = 0
+  #stalledMs: Millis = 0
+  #stalledUntil: Instant = 0
 
   constructor(program: string, neighbours: readonly string[], clock: Clock, host?: WorldNode) {
     this.program = program
@@ -77,7 +77,7 @@ export class Process {
     this.#thread ??= new Process(this.program, this.neighbours, this.#clock)
     this.#thread.isThread = true
     this.#thread.pid = this.pid
-    this.#thread.fortune = this.fortune
+    this.#thread.observed = this.observed
     return this.#thread
   }
 
@@ -85,16 +85,16 @@ export class Process {
     return this.#thread !== undefined
   }
 
-  get isStill(): boolean {
-    return this.#isStill || (this.host !== undefined && this.host.state !== 'running')
+  get isStalled(): boolean {
+    return this.#isStalled || (this.host !== undefined && this.host.state !== 'running')
   }
 
   /**
    * How long the process has been stalled so far, ms. A checker that reads `held` runs its code during a
    * stall.
    */
-  get stoodMs(): Millis {
-    return this.#stillMs - Math.max(0, this.#stillUntil - this.#clock.now())
+  get totalStalledMs(): Millis {
+    return this.#stalledMs - Math.max(0, this.#stalledUntil - this.#clock.now())
   }
 
   get isKilled(): boolean {
@@ -114,26 +114,26 @@ export class Process {
   after(delayMs: Millis, action: () => void): void {
     this.#clock.after(delayMs, () => {
       if (this.isKilled) return this.death.resolve()
-      if (!this.isStill) return this.run(action)
-      if (!this.#isStill) this.standStill(HOST_POLL_MS, true)
+      if (!this.isStalled) return this.run(action)
+      if (!this.#isStalled) this.stall(HOST_POLL_MS, true)
       this.#due.push(action)
     })
   }
 
   /** Holds back timers and socket events for this long. Afterwards they run oldest first or newest first. */
-  standStill(forMs: Millis, isOldestFirst: boolean): void {
-    this.#isStill = true
-    this.#stillMs += forMs
-    this.#stillUntil = this.#clock.now() + forMs
+  stall(forMs: Millis, isOldestFirst: boolean): void {
+    this.#isStalled = true
+    this.#stalledMs += forMs
+    this.#stalledUntil = this.#clock.now() + forMs
     this.#clock.after(forMs, () => {
       const due = this.#due.splice(0)
-      this.#isStill = false
+      this.#isStalled = false
       for (const action of isOldestFirst ? due : due.reverse()) this.after(0, action)
     })
   }
 
   /** True when the process has just resumed, so that its timers are late. */
   get hasJustWoken(): boolean {
-    return this.#stillMs > 0 && this.#clock.now() <= this.#stillUntil + 1
+    return this.#stalledMs > 0 && this.#clock.now() <= this.#stalledUntil + 1
   }
 }

@@ -6,8 +6,8 @@ import type { Random } from '@holdfast/primitives'
 import { Violation } from '../checkers/checker.ts'
 import { busyJobs, openingJobs } from './busy-jobs.ts'
 import { sessionClockOf } from './clock-steps.ts'
-import { type Desk, IMPATIENCE, type Job } from './jobs.ts'
-import type { Ledger } from './ledger.ts'
+import { ABORT_REASON, type Job, type JobContext } from './jobs.ts'
+import type { ProgramChecker } from './ledger.ts'
 import { currentProcess, type Process } from './process.ts'
 import { delay, performance } from './virtual-system.ts'
 
@@ -26,10 +26,10 @@ export interface ProgramSetup {
   readonly name: string
   readonly jobs: readonly Job[]
   readonly fate: Fate
-  readonly ledger: Ledger
+  readonly checker: ProgramChecker
   readonly random: Random
   /** True when each process takes a persistent lock, and leaves it as an orphan. */
-  readonly bequeaths: boolean
+  readonly leavesOrphan: boolean
   /** True when each process begins with a burst of locks, and so opens direct sessions (branches). */
   readonly isBusy: boolean
   start(): Process
@@ -62,7 +62,7 @@ export class Program {
     for (let pid = 1; !this.#isEnding; pid += 1) {
       const process = this.#setup.start()
       process.pid = pid
-      const life = process.run(() => this.#live(process).catch(this.#judge))
+      const life = process.run(() => this.#live(process).catch(this.#checkError))
       await Promise.race([life, process.death.promise])
       this.#running.clear()
     }
@@ -73,27 +73,27 @@ export class Program {
   }
 
   async #live(process: Process): Promise<void> {
-    const { fate, ledger, random } = this.#setup
+    const { fate, checker, random } = this.#setup
     await delay(random.below(300))
     const cluster = await this.#setup.connect({
       name: process.program,
-      onCallbackError: this.#judge,
+      onCallbackError: this.#checkError,
     })
     const mayCut = (): void => this.#setup.mayCut(process)
-    const desk = { process, cluster, ledger, random, judge: this.#judge, mayCut }
-    if (this.#setup.bequeaths) {
-      const name = `${ledger.bequests.size} of ${process.program}`
+    const context = { process, cluster, checker, random, checkError: this.#checkError, mayCut }
+    if (this.#setup.leavesOrphan) {
+      const name = `${checker.expectedOrphans.size} of ${process.program}`
       await cluster.lockspace('bequests').acquire(name, { persistent: true })
-      ledger.bequests.set(name, process)
+      checker.expectedOrphans.set(name, process)
     }
     const isBrief = fate !== 'stays' && random.chance(1, 3)
     const until = performance.now() + (isBrief ? 3_000 : 100_000)
     const work = Promise.all(
-      Array.from({ length: 1 + random.below(3) }, (_, at) => this.#work(desk, until, at === 0)),
+      Array.from({ length: 1 + random.below(3) }, (_, at) => this.#work(context, until, at === 0)),
     )
-    if (fate === 'stands-still') void this.#standStill(process)
+    if (fate === 'stands-still') void this.#stallRepeatedly(process)
     await Promise.race([work, ...this.#earlyEnd(process)])
-    ledger.note(process.program, fate)
+    checker.note(process.program, fate)
     if (fate === 'killed') return this.#setup.kill(process)
     process.isClosed = true
     await cluster.close()
@@ -103,44 +103,44 @@ export class Program {
   #earlyEnd(process: Process): readonly Promise<unknown>[] {
     const { fate, random } = this.#setup
     const within = (ms: number): Promise<unknown> => delay(random.below(ms), 0, { ref: false })
-    if (fate === 'closes-in-move') return [process.fortune.move.promise.then(() => within(10))]
+    if (fate === 'closes-in-move') return [process.observed.move.promise.then(() => within(10))]
     return fate === 'closes' || fate === 'killed' ? [within(10_000)] : []
   }
 
-  async #standStill(process: Process): Promise<void> {
-    const { ledger, random } = this.#setup
+  async #stallRepeatedly(process: Process): Promise<void> {
+    const { checker, random } = this.#setup
     for (;;) {
       await delay(random.below(8_000), 0, { ref: false })
       if (this.#isEnding || process.isClosed) return
       const forMs = random.below(random.pick([300, 3_000, 6_000]))
-      ledger.note(process.program, 'stands still', forMs)
-      process.standStill(forMs, random.chance(1, 2))
+      checker.note(process.program, 'stands still', forMs)
+      process.stall(forMs, random.chance(1, 2))
     }
   }
 
-  async #work(desk: Desk, until: number, isFirst: boolean): Promise<void> {
-    const { process, random } = desk
+  async #work(context: JobContext, until: number, isFirst: boolean): Promise<void> {
+    const { process, random } = context
     let first = isFirst && this.#setup.isBusy ? random.pick(openingJobs) : undefined
     while (!this.#isEnding && !process.isClosed && performance.now() < until) {
       const entry = { job: first ?? random.pick(this.#jobs), since: performance.now() }
       first = undefined
       this.#running.add(entry)
-      await entry.job(desk).catch(this.#judge)
+      await entry.job(context).catch(this.#checkError)
       this.#running.delete(entry)
       await delay(random.below(random.pick([10, 300])))
     }
   }
 
   /** A violation is thrown where the program cannot catch it, so that the world ends at once. */
-  readonly #judge = (error: unknown): void => queueMicrotask(() => this.#assertExpected(error))
+  readonly #checkError = (error: unknown): void => queueMicrotask(() => this.#assertExpected(error))
 
   #assertExpected(error: unknown): void {
-    const { name, ledger } = this.#setup
+    const { name, checker } = this.#setup
     const kind = error instanceof Error ? error.name : ''
     if (error instanceof Violation) throw error
-    if (error === IMPATIENCE || CONFLICTS.includes(kind)) ledger.note(name, 'gives up', kind)
-    else if (kind === 'LockQuotaError' && ledger.hasQuota) ledger.note(name, 'gives up', kind)
-    else if (LOSSES.includes(kind)) ledger.assertExcused(currentProcess(), 'failed', error)
+    if (error === ABORT_REASON || CONFLICTS.includes(kind)) checker.note(name, 'gives up', kind)
+    else if (kind === 'LockQuotaError' && checker.hasQuota) checker.note(name, 'gives up', kind)
+    else if (LOSSES.includes(kind)) checker.assertExcused(currentProcess(), 'failed', error)
     else throw new Violation('programs', `${name} got an error that no caller expects: ${error}`)
   }
 }

@@ -33,16 +33,19 @@ function drawRange(random: Random): { readonly start: number; readonly end: numb
 }
 
 /** Keeps a lock until it blocks another one. A notice that never comes lets the job run for ever. */
-const cached: Job = async (desk) => {
-  const { cluster, ledger, random } = desk
+const cached: Job = async (context) => {
+  const { cluster, checker, random } = context
   const name = random.pick(NAMES)
   const key = `cached/${name}`
-  const entry = await take(desk, cluster.lockspace('cached'), key, { mode: 'PR', useValue: true })
+  const entry = await take(context, cluster.lockspace('cached'), key, {
+    mode: 'PR',
+    useValue: true,
+  })
   const { lock } = entry
   let givingWay: Promise<void> | undefined
   const giveWay = (): Promise<void> =>
     lock.mode === 'EX'
-      ? ledger.write(key, (value) => lock.convert('NL', { value }))
+      ? checker.write(key, (value) => lock.convert('NL', { value }))
       : lock.convert('NL')
   const isWanted = async (): Promise<boolean> => {
     const filter = { resource: { space: 'cached', name } }
@@ -51,7 +54,7 @@ const cached: Job = async (desk) => {
     }
     return false
   }
-  await holding(desk, entry, async () => {
+  await holding(context, entry, async () => {
     for (;;) {
       givingWay = undefined
       const stop = lock.onBlocking(() => {
@@ -67,15 +70,15 @@ const cached: Job = async (desk) => {
       }
       if (givingWay === undefined || random.chance(1, 5)) return
       await lock.convert(random.pick(['PR', 'EX']))
-      ledger.granted(entry)
-      if (lock.mode === 'EX') ledger.assertNewest(entry)
+      checker.granted(entry)
+      if (lock.mode === 'EX') checker.assertNewest(entry)
     }
   })
 }
 
 /** Makes calls on a handle without waiting for their answers. Each call must end. */
-const hasty: Job = async (desk) => {
-  const { cluster, ledger, process, random } = desk
+const pipelined: Job = async (context) => {
+  const { cluster, checker, process, random } = context
   const [name, mode] = [random.pick(NAMES), random.pick(MODES)]
   const range = (): object => (random.chance(1, 2) ? { range: drawRange(random) } : {})
   const handle: LockHandle = cluster.lockspace('hasty').enqueue({
@@ -84,10 +87,10 @@ const hasty: Job = async (desk) => {
     alone: random.chance(3, 4),
     ...range(),
     onCompletion({ of, outcome }) {
-      ledger.note(process.program, 'hears', { lock: handle.number, of, outcome })
+      checker.note(process.program, 'hears', { lock: handle.number, of, outcome })
       if (outcome !== 'granted' || !handle.held) return
-      if (of === 'request') ledger.enter(entry)
-      else ledger.granted(entry)
+      if (of === 'request') checker.enter(entry)
+      else checker.granted(entry)
     },
   })
   const entry = { process, key: `hasty/${name}`, lock: handle }
@@ -98,7 +101,7 @@ const hasty: Job = async (desk) => {
     calls.push(isCancel ? handle.cancel() : handle.convert(random.pick(MODES), range()))
   } while (random.chance(2, 3))
   if (random.chance(1, 2)) await delay(drawHoldMs(random))
-  ledger.leave(entry)
+  checker.leave(entry)
   const { outcome, reason } = await handle.unlock()
   await Promise.all(calls)
   if (!handle.held) return
@@ -106,8 +109,8 @@ const hasty: Job = async (desk) => {
 }
 
 /** Takes ranges below a lock, some for an owner that several programs share. Unlocks the tree while some still wait. */
-const tree: Job = async (desk) => {
-  const { cluster, ledger, process, random } = desk
+const tree: Job = async (context) => {
+  const { cluster, checker, process, random } = context
   const owner = random.chance(1, 2) ? random.pick(['one team', 'another team']) : undefined
   const space = owner ? cluster.lockspace('tree').as(owner) : cluster.lockspace('tree')
   const parent = await space.acquire('file', { mode: 'CR' })
@@ -116,7 +119,7 @@ const tree: Job = async (desk) => {
     const options = { parent, mode: random.pick(MODES), range: drawRange(random) }
     const lock = await space.acquire('content', { ...drawLimit(random), ...options })
     const entry = { process, key: 'tree/file/content', lock, owner }
-    ledger.enter(entry)
+    checker.enter(entry)
     entries.push(entry)
     return lock
   }
@@ -127,7 +130,7 @@ const tree: Job = async (desk) => {
   await Promise.all([parent.unlock({ subtree: true }), child?.unlock()])
   for (const result of await asked) {
     if (result.status === 'rejected') {
-      if (result.reason?.name !== 'LockUnlockedError') desk.judge(result.reason)
+      if (result.reason?.name !== 'LockUnlockedError') context.checkError(result.reason)
     } else if (result.value.held || !(result.value.signal.aborted || result.value === child)) {
       throw new Violation('programs', `${process.program} has a lock below an unlocked one`)
     }
@@ -135,13 +138,13 @@ const tree: Job = async (desk) => {
 }
 
 /** Takes over the persistent lock of a program that has gone, or purges it. */
-export const heir: Job = async (desk) => {
-  const { cluster, ledger, process, random } = desk
+export const orphanAdopter: Job = async (context) => {
+  const { cluster, checker, process, random } = context
   const [space, name] = [cluster.lockspace('estate'), random.pick(NAMES)]
   if (random.chance(1, 10)) {
     await space.purge().catch((error: unknown) => {
       const isInDoubt = SessionClosedError.is(error) && error.isInDoubt
-      if (!ledger.isExempt('purge-interrupted', { isInDoubt, message: String(error) })) throw error
+      if (!checker.isExempt('purge-interrupted', { isInDoubt, message: String(error) })) throw error
     })
   }
   const timeoutMs = 1 + random.below(3_000)
@@ -153,9 +156,9 @@ export const heir: Job = async (desk) => {
     },
   )
   const entry: Entry<Lock> = { process, key: `estate/${name}`, lock }
-  ledger.enter(entry)
-  ledger.assertNewest(entry)
-  await holding(desk, entry, async () => {
+  checker.enter(entry)
+  checker.assertNewest(entry)
+  await holding(context, entry, async () => {
     if (random.chance(1, 2)) entry.isBackedUp = await lock.backUp()
     await delay(entry.isBackedUp === true ? random.below(3_000) : drawHoldMs(random))
   })
@@ -182,15 +185,15 @@ function heldBy(
   }
 }
 
-const web: Job = async (desk) => {
-  const { cluster, process, random } = desk
+const web: Job = async (context) => {
+  const { cluster, process, random } = context
   const [locks, name] = [webLocks(cluster, 'thefts'), random.pick(NAMES)]
   const mode = random.pick(['shared', 'exclusive'] as const)
   const ways = [{ mode }, { mode, ifAvailable: true }, { steal: true }]
   const options = random.chance(1, 4) ? { mode, signal: drawSignal(random) } : random.pick(ways)
   const body = async (lock: WebLock | null): Promise<void> => {
     if (lock === null) return
-    await inBody(desk, [
+    await inBody(context, [
       [`web/${name}`, heldBy(lock.mode === 'shared' ? 'PR' : 'EX', lock, () => lock.signal)],
     ])
     if (lock.signal.aborted || random.chance(3, 4)) return
@@ -204,16 +207,16 @@ const web: Job = async (desk) => {
     return running
   }
   await locks.request(name, options, run).catch((error: unknown) => {
-    if (!(error instanceof DOMException && error.name === 'AbortError')) desk.judge(error)
+    if (!(error instanceof DOMException && error.name === 'AbortError')) context.checkError(error)
   })
   // The callback keeps running after the lock is stolen or lost.
   await running
 }
 
-const readerOrWriter: Job = (desk) => {
-  const { cluster, random } = desk
+const readerOrWriter: Job = (context) => {
+  const { cluster, random } = context
   const space = cluster.lockspace('recipes')
-  const body = (lock: Lock): Promise<void> => inBody(desk, [[`recipes/${lock.name}`, lock]])
+  const body = (lock: Lock): Promise<void> => inBody(context, [[`recipes/${lock.name}`, lock]])
   const once = { atLeastMs: random.below(500), takeOver: random.chance(1, 2) }
   const way = random.pick(['read', 'read', 'write', 'once'] as const)
   return way === 'once'
@@ -221,12 +224,12 @@ const readerOrWriter: Job = (desk) => {
     : readWriteLock(space, 'catalogue')[way](body)
 }
 
-const voter: Job = async (desk) => {
-  const { cluster, process, random } = desk
+const voter: Job = async (context) => {
+  const { cluster, process, random } = context
   const election = leaderElection(cluster.lockspace('recipes'), 'term')
   if (random.chance(1, 2)) {
     await election.lead(process.program, (term) =>
-      inBody(desk, [['term', heldBy('EX', term, term.assertLeading)]]),
+      inBody(context, [['term', heldBy('EX', term, term.assertLeading)]]),
     )
     return
   }
@@ -237,4 +240,4 @@ const voter: Job = async (desk) => {
   }
 }
 
-export const rareJobs: readonly Job[] = [cached, hasty, tree, web, readerOrWriter, voter]
+export const rareJobs: readonly Job[] = [cached, pipelined, tree, web, readerOrWriter, voter]

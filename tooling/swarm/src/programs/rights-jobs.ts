@@ -6,7 +6,7 @@ import { ForbiddenError, type Lock } from '@holdfast/client'
 import type { Millis } from '@holdfast/primitives'
 import { Violation } from '../checkers/checker.ts'
 import { TEAM_SPACES } from './access-file.ts'
-import { type Desk, drawHoldMs, holding, type Job, take } from './jobs.ts'
+import { drawHoldMs, holding, type Job, type JobContext, take } from './jobs.ts'
 import type { Entry } from './ledger.ts'
 import { delay } from './virtual-system.ts'
 
@@ -15,45 +15,45 @@ const CANCEL_MS: Millis = 1_500
 
 /** Judges a call that takes something, and has just begun. Resolves with `undefined` when it is rightly forbidden. */
 async function taking<Value>(
-  { ledger, process }: Desk,
+  { checker, process }: JobContext,
   space: string,
   call: Promise<Value>,
 ): Promise<Value | undefined> {
-  const { access, now: since } = ledger
-  const { program, stoodMs } = process
+  const { access, now: since } = checker
+  const { program, totalStalledMs } = process
   try {
     const value = await call
     if (access.hasDenied(program, space, since))
       throw new Violation('rights', `${program} took a lock in ${space} without the right`)
-    const lateMs = CANCEL_MS + process.stoodMs - stoodMs
-    if (ledger.isFaultless && access.hasDenied(program, space, ledger.now - lateMs))
+    const lateMs = CANCEL_MS + process.totalStalledMs - totalStalledMs
+    if (checker.isFaultless && access.hasDenied(program, space, checker.now - lateMs))
       throw new Violation('rights', `a call of ${program} went on waiting in ${space}, and won`)
     return value
   } catch (error) {
     if (!ForbiddenError.is(error) || !access.mayHaveDenied(program, space, since)) throw error
-    ledger.counts.forbiddenCalls += 1
+    checker.counts.forbiddenCalls += 1
     return undefined
   }
 }
 
-async function convert(desk: Desk, space: string, entry: Entry<Lock>): Promise<void> {
+async function convert(context: JobContext, space: string, entry: Entry<Lock>): Promise<void> {
   const { lock } = entry
-  if (lock.mode === 'EX') await lock.convert(desk.random.pick(['NL', 'PR']))
-  else await taking(desk, space, lock.convert('EX'))
-  desk.ledger.granted(entry)
+  if (lock.mode === 'EX') await lock.convert(context.random.pick(['NL', 'PR']))
+  else await taking(context, space, lock.convert('EX'))
+  context.checker.granted(entry)
 }
 
-export const teamMember: Job = async (desk) => {
-  const { cluster, random } = desk
+export const teamMember: Job = async (context) => {
+  const { cluster, random } = context
   const space = random.pick(TEAM_SPACES)
   const key = `${space}/${random.pick(['a', 'a', 'a', 'b'])}`
   const options = { mode: random.pick(['PR', 'EX', 'EX'] as const), useValue: true }
-  const entry = await taking(desk, space, take(desk, cluster.lockspace(space), key, options))
+  const entry = await taking(context, space, take(context, cluster.lockspace(space), key, options))
   if (entry === undefined) return
-  await holding(desk, entry, async () => {
+  await holding(context, entry, async () => {
     await delay(random.below(random.pick([300, 4_000, 4_000])))
     while (random.chance(1, 2)) {
-      await convert(desk, space, entry)
+      await convert(context, space, entry)
       await delay(drawHoldMs(random))
     }
   })

@@ -93,8 +93,8 @@ export class Socket implements Channel {
   /** How many more frames the program gets before this connection breaks. */
   #framesLeft: number | undefined
   #sentBytes = 0
-  #isEndUnheard = false
-  #promisedUntil = Number.NEGATIVE_INFINITY
+  #isCloseUndelivered = false
+  #leasedUntil = Number.NEGATIVE_INFINITY
 
   constructor(sockets: Sockets, { world, node, random }: SocketSetup) {
     this.#sockets = sockets
@@ -118,7 +118,7 @@ export class Socket implements Channel {
   receive(events: ChannelEvents): void {
     this.#events = events
     // A channel holds back its close event until it has a receiver, as the transport contract requires.
-    if (this.#isEndUnheard) this.process.after(0, () => this.#tellEnd())
+    if (this.#isCloseUndelivered) this.process.after(0, () => this.#deliverClose())
     else if (this.#unread.length > 0) this.process.after(0, () => this.#read())
   }
 
@@ -143,26 +143,26 @@ export class Socket implements Channel {
   }
 
   #note(call: SessionCall): void {
-    if (call.kind === 'attach') this.process.fortune.moves += 1
+    if (call.kind === 'attach') this.process.observed.moves += 1
     if (call.kind === 'request' && this.isOfBranch) this.#world.counts.branchWorlds = 1
     if (call.kind === 'ticket') this.#onTicket()
     if (call.kind === 'request')
-      this.process.fortune.askers.get(call.resource.name)?.add(this.secret)
+      this.process.observed.requesters.get(call.resource.name)?.add(this.secret)
   }
 
   #onTicket(): void {
     if (this.isOfBranch) this.#world.counts.branches += 1
-    else this.process.fortune.isOpening = true
+    else this.process.observed.isOpening = true
   }
 
   #onConfirm(): void {
     this.#noteMoving(true)
-    this.process.fortune.move.resolve()
-    this.process.fortune.onConfirm?.(this.#promisedUntil)
+    this.process.observed.move.resolve()
+    this.process.observed.onConfirm?.(this.#leasedUntil)
   }
 
   #noteMoving(isMoving: boolean): void {
-    if (!this.isOfBranch) this.process.fortune.isMoving = isMoving
+    if (!this.isOfBranch) this.process.observed.isMoving = isMoving
   }
 
   /** The client library never pauses reading. */
@@ -178,8 +178,8 @@ export class Socket implements Channel {
    * A middlebox closes the connection. The node notices after `notifyAfterMs`, or never. Behind a tunnel the
    * program notices only after `silentMs`.
    */
-  cut(tellAfterMs: Millis | undefined, silentMs?: Millis): void {
-    this.#connection.cut(tellAfterMs)
+  cut(notifyAfterMs: Millis | undefined, silentMs?: Millis): void {
+    this.#connection.cut(notifyAfterMs)
     if (silentMs === undefined) this.#end()
     else this.process.after(silentMs, () => this.#end())
   }
@@ -188,8 +188,8 @@ export class Socket implements Channel {
    * Like `cut`, together with these other connections of the process. The program sees all of them close
    * before any promise settles.
    */
-  cutWith(others: readonly Socket[], tellAfterMs: Millis | undefined): void {
-    for (const socket of [this, ...others]) socket.#connection.cut(tellAfterMs)
+  cutWith(others: readonly Socket[], notifyAfterMs: Millis | undefined): void {
+    for (const socket of [this, ...others]) socket.#connection.cut(notifyAfterMs)
     this.#end(others)
   }
 
@@ -197,22 +197,19 @@ export class Socket implements Channel {
     const ended = [this, ...others].filter((socket) => this.#sockets.open.delete(socket))
     if (ended.length === 0) return
     this.process.after(0, () => {
-      for (const socket of ended) socket.#tellEnd()
+      for (const socket of ended) socket.#deliverClose()
     })
   }
 
-  #tellEnd(): void {
-    this.#isEndUnheard = this.#events === undefined
+  #deliverClose(): void {
+    this.#isCloseUndelivered = this.#events === undefined
     this.#read()
     this.#events?.onClose('the connection has ended')
   }
 
   /** Events that arrive within a short time share a frame. */
   #deliver(event: SessionEvent): void {
-    this.#promisedUntil = Math.max(
-      this.#promisedUntil,
-      promiseOf(event, this.#world.simulation.now),
-    )
+    this.#leasedUntil = Math.max(this.#leasedUntil, leaseEndOf(event, this.#world.simulation.now))
     if (this.#unread.push(this.#withAddresses(event)) > 1) return
     this.process.after(this.#random.pick([0, 0, 1]), () => this.#read())
   }
@@ -222,7 +219,7 @@ export class Socket implements Channel {
     const events = this.#events === undefined ? [] : this.#unread.splice(0)
     if (events.length === 0) return
     if (events.some(({ kind }) => kind === 'resumed')) this.#noteMoving(false)
-    if (events.some(({ kind }) => kind === 'pong')) this.process.fortune.isOpening = false
+    if (events.some(({ kind }) => kind === 'pong')) this.process.observed.isOpening = false
     if (this.#framesLeft === 0) {
       this.cut(undefined)
       return
@@ -245,7 +242,7 @@ export class Socket implements Channel {
  * The latest lease expiry that a client may derive from this event. It must allow for drift and for
  * undetected clock jumps.
  */
-function promiseOf(event: SessionEvent, now: Instant): Instant {
+function leaseEndOf(event: SessionEvent, now: Instant): Instant {
   if (event.kind === 'saved') return now + event.keptMs
   if (event.kind !== 'pong') return Number.NEGATIVE_INFINITY
   return event.sent + (event.authorityMs * 0.99) / 1.01 - CLIENT_LIMITS.guardMs

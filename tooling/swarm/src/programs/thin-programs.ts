@@ -6,7 +6,7 @@ import type { Cluster, Lock } from '@holdfast/client'
 import type { Random } from '@holdfast/primitives'
 import type { World } from '../world/world.ts'
 import { AgentPair, type PairSetup } from './agent-pair.ts'
-import type { Entry, Ledger } from './ledger.ts'
+import type { Entry, ProgramChecker } from './ledger.ts'
 import { type Clock, Process } from './process.ts'
 import { connectTo } from './program.ts'
 import type { Sockets } from './sockets.ts'
@@ -22,37 +22,37 @@ export interface Runner {
   end(): void
 }
 
-export interface Surroundings {
+export interface Environment {
   readonly world: World
-  readonly ledger: Ledger
+  readonly checker: ProgramChecker
   readonly sockets: Sockets
   readonly clock: Clock
   readonly members: readonly string[]
 }
 
-type Mishap = (pair: AgentPair, random: Random) => void
+type PairFault = (pair: AgentPair, random: Random) => void
 
 const pauseMs = (random: Random): number => random.below(random.pick([300, 3_000, 6_000]))
-const pauseProgram: Mishap = ({ program }, random) => {
-  if (!program.isStill) program.standStill(pauseMs(random), random.chance(1, 2))
+const pauseProgram: PairFault = ({ program }, random) => {
+  if (!program.isStalled) program.stall(pauseMs(random), random.chance(1, 2))
 }
 
 /** What happens to a pair while its program holds a lock. */
-const MISHAPS: readonly Mishap[] = [
+const PAIR_FAULTS: readonly PairFault[] = [
   pauseProgram,
   pauseProgram,
-  ({ agent }, random) => agent.isStill || agent.standStill(pauseMs(random), random.chance(1, 2)),
+  ({ agent }, random) => agent.isStalled || agent.stall(pauseMs(random), random.chance(1, 2)),
   (pair) => pair.cutAgent(),
   (pair, random) => [pauseProgram(pair, random), pair.cutAgent()],
   (pair) => pair.killProgram(),
-  (pair) => pair.agent.isStill || pair.freezeProgram(),
+  (pair) => pair.agent.isStalled || pair.freezeProgram(),
   (pair, random) => [pauseProgram(pair, random), pair.killAgent()],
   (pair, random) => [pauseProgram(pair, random), pair.stopAgent()],
 ]
 
 /** A third of the worlds with programs has these, too. */
-export function createThinPrograms(around: Surroundings): readonly Runner[] {
-  const { world, sockets, members, clock, ledger } = around
+export function createThinPrograms(environment: Environment): readonly Runner[] {
+  const { world, sockets, members, clock, checker } = environment
   const shared = world.simulation.random('agents')
   if (!shared.chance(1, 3)) return []
   const all = members.map(sockets.addressOf)
@@ -70,31 +70,31 @@ export function createThinPrograms(around: Surroundings): readonly Runner[] {
       clock,
       sockets,
       latencyMs: random.pick(mayLose ? [0.1, 5, 50] : [0.1, 5]),
-      note: (what: string, detail?: unknown) => ledger.note(name, what, detail),
+      note: (what: string, detail?: unknown) => checker.note(name, what, detail),
     }
-    return new ThinProgram(setup, { ledger, random, mishaps: mayLose ? MISHAPS : [] })
+    return new ThinProgram(setup, { checker, random, faults: mayLose ? PAIR_FAULTS : [] })
   })
   return mayLose
     ? [...programs, new Revoker(new Process('revoker', [], clock), all, shared)]
     : programs
 }
 
-interface Habits {
-  readonly ledger: Ledger
+interface ThinWorkload {
+  readonly checker: ProgramChecker
   readonly random: Random
-  readonly mishaps: readonly Mishap[]
+  readonly faults: readonly PairFault[]
 }
 
 class ThinProgram implements Runner {
   readonly doing: string
   readonly #setup: PairSetup
-  readonly #habits: Habits
+  readonly #workload: ThinWorkload
   #isEnding = false
 
-  constructor(setup: PairSetup, habits: Habits) {
+  constructor(setup: PairSetup, workload: ThinWorkload) {
     this.doing = setup.name
     this.#setup = setup
-    this.#habits = habits
+    this.#workload = workload
   }
 
   async run(): Promise<void> {
@@ -112,7 +112,7 @@ class ThinProgram implements Runner {
 
   async #live(pair: AgentPair): Promise<void> {
     const { client } = pair
-    const { random } = this.#habits
+    const { random } = this.#workload
     await client.opened.promise
     const work = async (): Promise<void> => {
       while (!this.#isEnding && client.end === undefined) await this.#takeTurn(pair)
@@ -123,23 +123,23 @@ class ThinProgram implements Runner {
   }
 
   async #takeTurn(pair: AgentPair): Promise<void> {
-    const { ledger, random, mishaps } = this.#habits
+    const { checker, random, faults } = this.#workload
     const { client, program: process } = pair
     const [name, mode] = [random.pick(['a', 'a', 'b']), random.pick(['EX', 'EX', 'PR'] as const)]
     let entry: Entry<ThinLock> | undefined
     const lock = await client.lock(name, mode, (held) => {
       entry = { process, key: `${THIN_SPACE}/${name}`, lock: held }
-      ledger.enter(entry)
-      if (mode === 'EX') ledger.assertNewest(entry as unknown as Entry<Lock>)
+      checker.enter(entry)
+      if (mode === 'EX') checker.assertNewest(entry as unknown as Entry<Lock>)
     })
     await delay(random.below(random.pick([10, 300, 2_000])))
     if (lock === undefined || entry === undefined) return
-    if (lock.held && mishaps.length > 0 && random.chance(1, 4)) {
+    if (lock.held && faults.length > 0 && random.chance(1, 4)) {
       this.#setup.note('has a mishap')
-      random.pick(mishaps)(pair, random)
+      random.pick(faults)(pair, random)
       await delay(random.below(1_000))
     }
-    ledger.leave(entry)
+    checker.leave(entry)
     await client.unlock(lock)
   }
 }

@@ -10,7 +10,7 @@ import { within } from '../world/within.ts'
 import type { World } from '../world/world.ts'
 
 /** How often the adopter looks for orphans, ms. */
-const LOOK_MS = 50
+const POLL_MS = 50
 
 /** From now on the adopter adopts every orphan and unlocks it. Returns a function that ends this. */
 export function adoptOrphans(world: World): () => void {
@@ -41,15 +41,15 @@ class Adopter implements Workload {
   onOpened(client: Client): void {
     // The last session may have ended a moment before `stop`.
     if (this.#stopped) client.close()
-    else this.#look(client)
+    else this.#poll(client)
   }
 
   /** Adopts one orphan at a time, the deepest first, because an orphan's parent may be an orphan, too. */
-  #look(client: Client): void {
+  #poll(client: Client): void {
     if (this.#stopped) return
     const [orphan] = this.#orphans()
     if (orphan === undefined || client.locks.size > 0)
-      client.later(LOOK_MS, () => this.#look(client))
+      client.later(POLL_MS, () => this.#poll(client))
     else this.#reach(client, orphan, undefined)
   }
 
@@ -109,7 +109,7 @@ class Adopter implements Workload {
     for (const lock of client.locks.values()) {
       if (lock.parent === undefined && !lock.unlocking) client.unlock(lock, { subtree: 'with' })
     }
-    client.later(LOOK_MS, () => this.#look(client))
+    client.later(POLL_MS, () => this.#poll(client))
   }
 
   onBlocking(): void {

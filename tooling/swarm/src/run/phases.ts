@@ -17,28 +17,28 @@ import {
 import { within } from '../world/within.ts'
 import type { World } from '../world/world.ts'
 import { adoptOrphans } from './adopter.ts'
-import { askForService } from './service-probe.ts'
+import { probeService } from './service-probe.ts'
 
-export function live(world: World): void {
+export function runPhases(world: World): void {
   const { options, simulation } = world
   simulation.run(options.warmUpMs)
   const endFaults = runFaults(world)
   simulation.run(simulation.now + options.faultMs)
   endFaults()
-  liveAsCore(world)
+  runCoreOnly(world)
   heal(world)
   emptyTables(world)
   world.inspect()
 }
 
 /** Runs a quorum that lives and is connected, while everything else stays broken. */
-function liveAsCore(world: World): void {
+function runCoreOnly(world: World): void {
   const core: Core = chooseCore(world)
-  const mend = breakTheRest(world, core)
+  const repair = breakTheRest(world, core)
   expectView(world, core, 'the core that is left')
   world.simulation.run(world.simulation.now + world.options.coreMs)
   expectView(world, core, 'the core that is left, a while later')
-  mend()
+  repair()
 }
 
 function heal(world: World): void {
@@ -46,12 +46,12 @@ function heal(world: World): void {
   for (const node of world.nodes) node.start()
   world.reconnectPeers()
   expectView(world, everybody, 'all nodes, healed')
-  askForService(world)
+  probeService(world)
 }
 
 function expectView(world: World, core: Core, who: string): void {
   const missing = (): string | undefined =>
-    missingView(world, core.nodes, core.sick) ?? missingRecovery(core.nodes)
+    missingView(world, core.nodes, core.withHungDisk) ?? missingRecovery(core.nodes)
   within(
     world,
     world.options.boundMs,

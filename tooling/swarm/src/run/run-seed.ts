@@ -7,7 +7,7 @@ import type { WorkCounts } from '../world/counts.ts'
 import type { SwarmOptions } from '../world/options.ts'
 import { createWorld, type World } from '../world/world.ts'
 import { describeTrace } from './describe-trace.ts'
-import { live } from './phases.ts'
+import { runPhases } from './phases.ts'
 
 export interface Failure {
   readonly checker: string
@@ -35,8 +35,8 @@ export interface RunOptions extends ForcedOptions {
 /** Runs one world from start to end. Never rejects for anything that happens in the world. */
 export async function runSeed(seed: number, given: RunOptions = {}): Promise<SeedResult> {
   const drawn = withSlew(prepare(drawOptions(seed, given)), given.programs === true)
-  const peopled = given.programs === true ? withPrograms(drawn) : drawn
-  const options = given.change === undefined ? peopled : given.change(peopled)
+  const populated = given.programs === true ? withPrograms(drawn) : drawn
+  const options = given.change === undefined ? populated : given.change(populated)
   const world = createWorld(options, { traceEntriesMax: given.traceEntriesMax ?? 0 })
   const failure = await findFailure(world, given.programs === true)
   const { counts, simulation } = world
@@ -53,8 +53,8 @@ function prepare(options: SwarmOptions): SwarmOptions {
 async function findFailure(world: World, hasPrograms: boolean): Promise<Failure | undefined> {
   try {
     if (hasPrograms)
-      await (await import('../programs/live-with-programs.ts')).liveWithPrograms(world)
-    else live(world)
+      await (await import('../programs/live-with-programs.ts')).runWithPrograms(world)
+    else runPhases(world)
     return undefined
   } catch (error) {
     const { simulation } = world

@@ -6,7 +6,7 @@ import { within } from '../world/within.ts'
 import type { World } from '../world/world.ts'
 
 /** At every node but the witnesses, a new client must be granted a new lock within `boundMs`. */
-export function askForService(world: World): void {
+export function probeService(world: World): void {
   const locking = world.nodes.filter((node) => !isWitness(world, node))
   const probes = locking.map((node) => {
     const probe = createProbe(world, `probe at ${node.name}`)
@@ -31,7 +31,7 @@ interface Probe extends Workload {
 
 function createProbe(world: World, name: string): Probe {
   let served = false
-  const ask = (client: Client): void =>
+  const requestLock = (client: Client): void =>
     void client.request({
       resource: { space: 'probe', name },
       mode: 'EX',
@@ -40,14 +40,14 @@ function createProbe(world: World, name: string): Probe {
       notify: false,
     })
   const behaviour: ClientBehaviour = {
-    onOpened: ask,
+    onOpened: requestLock,
     onGranted(client, lock: ClientLock) {
       served = true
       client.unlock(lock, {})
     },
     onBlocking: () => undefined,
     // A node that is leaving refuses the request. It comes back as a new incarnation.
-    onDenied: (client) => client.later(50, () => ask(client)),
+    onDenied: (client) => client.later(50, () => requestLock(client)),
     onEnded(client) {
       if (!served) world.redial(client)
     },

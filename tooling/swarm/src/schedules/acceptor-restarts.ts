@@ -10,7 +10,7 @@ import { epochOf, inRounds } from './stage.ts'
 export const acceptorRestarts: Schedule = inRounds({
   name: 'acceptor-restarts',
   prepare: (options) => staged(options, voters(3)),
-  promises: 7,
+  lengthInLeases: 7,
   round(stage, leader) {
     const [far, acceptor] = stage.others(leader)
     if (far === undefined || acceptor === undefined) return

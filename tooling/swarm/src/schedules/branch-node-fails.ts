@@ -10,7 +10,7 @@ export const branchNodeFails: Schedule = inRounds({
     const world = options.seed % 3 === 0 ? stagedOnStore(options, 3) : withMovingClients(options)
     return { ...world, faultMs: 7 * options.timing.promiseMs, mayLose: 'no lock', hasLeaders: true }
   },
-  promises: 6,
+  lengthInLeases: 6,
   round(stage) {
     const { promiseMs, random } = stage
     const node = random.pick(stage.others())

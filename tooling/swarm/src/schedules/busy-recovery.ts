@@ -13,8 +13,8 @@ import { hasMember, inRounds, type Stage } from './stage.ts'
 
 const HELD = 50
 /** Each chunk of a recovery step takes this long, and the client makes `CALLS_PER_CHUNK` calls meanwhile. */
-const PORTION_MS = 1
-const CALLS_PER_PORTION = 4
+const CHUNK_MS = 1
+const CALLS_PER_CHUNK = 4
 const SLOWER_MAX = 3
 
 /** How long the survivor has needed for its transfers in the first round. */
@@ -26,12 +26,12 @@ export const busyRecovery: Schedule = inRounds({
     ...staged(options, voters(3)),
     clients: options.clients.slice(0, 4),
     portion: 1,
-    timerLateMs: PORTION_MS,
+    timerLateMs: CHUNK_MS,
     tokensPerView: 2 ** 27,
     connectionMs: NO_CUTS_MS,
     faultMs: 13 * options.timing.promiseMs,
   }),
-  promises: 5,
+  lengthInLeases: 5,
   round(stage) {
     if (stage.world.counts.rounds > 2) return
     const [survivor, dying] = [stage.node('n1'), stage.node('n3')]
@@ -53,7 +53,7 @@ export const busyRecovery: Schedule = inRounds({
 function measure(stage: Stage, survivor: WorldNode, client: BusyClient): void {
   const { world } = stage
   const [since, quietMs] = [world.simulation.now, quietMsOf.get(world)]
-  const look = (): void => {
+  const poll = (): void => {
     const tookMs = world.simulation.now - since
     if (survivor.machine?.recovery.deadline() === undefined) {
       quietMsOf.set(world, tookMs)
@@ -64,10 +64,10 @@ function measure(stage: Stage, survivor: WorldNode, client: BusyClient): void {
       const times = `${Math.round(tookMs)} ms under load, and ${Math.round(quietMs)} ms without`
       throw new Violation('progress', `the recovery of ${survivor.name} takes more than ${times}`)
     }
-    if (quietMs !== undefined) client.take(CALLS_PER_PORTION)
-    stage.after(PORTION_MS, look)
+    if (quietMs !== undefined) client.take(CALLS_PER_CHUNK)
+    stage.after(CHUNK_MS, poll)
   }
-  look()
+  poll()
 }
 
 /** Takes locks with value blocks, each on a new name, and keeps them. */

@@ -28,7 +28,7 @@ export function whenMemberLeads(stage: Stage, round: () => void): void {
 export const commitToWitnessLost: Schedule = inRounds({
   name: 'commit-to-witness-lost',
   prepare: (options) => staged(options, membersAndWitness),
-  promises: 5,
+  lengthInLeases: 5,
   round: (stage) =>
     whenMemberLeads(stage, () => {
       const leader = stage.leader()

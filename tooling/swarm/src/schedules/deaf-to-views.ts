@@ -9,7 +9,7 @@ import { inRounds } from './stage.ts'
 export const deafToViews: Schedule = inRounds({
   name: 'deaf-to-views',
   prepare: (options) => staged(options, voters(3)),
-  promises: 3,
+  lengthInLeases: 3,
   round(stage, leader) {
     const { random } = stage
     const deaf = random.pick(stage.others(leader))

@@ -6,7 +6,7 @@ import { foundAnew } from '@holdfast/membership'
 import type { Millis } from '@holdfast/primitives'
 import { isolate } from '@holdfast/simulator'
 import type { WorldNode } from '../base/world-node.ts'
-import { orderTiming } from '../faults/orders.ts'
+import { changeTiming } from '../faults/orders.ts'
 import { eraOfWorld } from '../world/node-program.ts'
 import { type Schedule, staged, voters } from './schedule.ts'
 import { inRounds, type Stage } from './stage.ts'
@@ -18,14 +18,14 @@ import { inRounds, type Stage } from './stage.ts'
 export const majorityLost: Schedule = inRounds({
   name: 'majority-lost',
   prepare: (options) => ({ ...staged(options, voters(3)), joinsLater: true }),
-  promises: 8,
+  lengthInLeases: 8,
   round(stage) {
     const { promiseMs, random, world } = stage
     const survivor = random.pick(world.nodes)
     const lost = stage.others(survivor)
     for (const node of world.nodes) node.crash()
     for (const node of lost.slice(random.below(2))) node.disk.record = undefined
-    startAnew(stage, survivor, promiseMs)
+    bootstrapFromSurvivor(stage, survivor, promiseMs)
     stage.expectService(4 * promiseMs, [survivor])
     stage.after(4 * promiseMs + 1, () => {
       for (const node of lost) node.start()
@@ -33,7 +33,11 @@ export const majorityLost: Schedule = inRounds({
   },
 })
 
-function startAnew({ random, world }: Stage, survivor: WorldNode, promiseMsMax: Millis): void {
+function bootstrapFromSurvivor(
+  { random, world }: Stage,
+  survivor: WorldNode,
+  promiseMsMax: Millis,
+): void {
   const founded = eraOfWorld(world.options, world.simulation.now)
   const { record } = survivor.disk
   const anew = foundAnew({ record, clusterId: random.hex16(), founded, promiseMsMax })
@@ -54,30 +58,30 @@ export const survivorMissedOrder: Schedule = inRounds({
     nodeLimits: { ...options.nodeLimits, sessionLeaseMs: LONGER * options.timing.promiseMs },
     faultMs: 14 * options.timing.promiseMs,
   }),
-  promises: 14,
+  lengthInLeases: 14,
   round(stage, leader) {
     const { promiseMs, random, world } = stage
     const [survivor] = stage.others(leader)
     if (survivor === undefined || world.counts.rounds > 1) return
     survivor.crash()
-    orderTiming(world, random, { ...world.options.timing, promiseMs: LONGER * promiseMs })
+    changeTiming(world, random, { ...world.options.timing, promiseMs: LONGER * promiseMs })
     stage.after(4 * promiseMs, () => {
       for (const node of stage.others(survivor)) {
         node.crash()
         node.disk.record = undefined
       }
-      startAnew(stage, survivor, LONGER * promiseMs)
-      orderWhenActive(stage, survivor)
+      bootstrapFromSurvivor(stage, survivor, LONGER * promiseMs)
+      restoreTimingWhenActive(stage, survivor)
     })
   },
 })
 
 /** The rest of a world counts on the timing of its options. */
-function orderWhenActive(stage: Stage, node: WorldNode): void {
+function restoreTimingWhenActive(stage: Stage, node: WorldNode): void {
   const { random, world } = stage
   stage.when(
     () => node.machine?.membership.mayTakeOver(node.localNow()) === true,
-    () => orderTiming(world, random, world.options.timing),
+    () => changeTiming(world, random, world.options.timing),
   )
 }
 
@@ -93,23 +97,23 @@ export const founderForgetsFirst: Schedule = inRounds({
     // As in the script below.
     tokensPerView: 2_000,
   }),
-  promises: 9,
+  lengthInLeases: 9,
   round(stage) {
     const { promiseMs, world } = stage
     if (world.counts.rounds > 1) return
-    const founder = stage.node('n1')
+    const bootstrapNode = stage.node('n1')
     const reinstall = (node: WorldNode): void => {
       stage.restart(node)
       node.disk.record = undefined
       world.givenTimings.set(node.name, world.options.timing)
     }
-    const mend = world.simulation.network.install(isolate(founder.name))
-    reinstall(founder)
+    const heal = world.simulation.network.install(isolate(bootstrapNode.name))
+    reinstall(bootstrapNode)
     stage.after(4 * promiseMs, () => {
-      for (const node of stage.others(founder)) reinstall(node)
+      for (const node of stage.others(bootstrapNode)) reinstall(node)
       world.forgetEpochs()
       stage.after(promiseMs / 10, () => {
-        mend()
+        heal()
         world.reconnectPeers()
       })
     })
@@ -125,7 +129,7 @@ export const allDisksForget: Schedule = inRounds({
     tokensPerView: 2_000,
     faultMs: 14 * options.timing.promiseMs,
   }),
-  promises: 7,
+  lengthInLeases: 7,
   round(stage) {
     const { promiseMs, random, world } = stage
     const isRestored = random.chance(1, 2)

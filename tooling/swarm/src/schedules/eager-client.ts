@@ -13,7 +13,7 @@ const NAMES = 12
 export const eagerClient: Schedule = inRounds({
   name: 'eager-client',
   prepare: (options) => staged(options, voters(3)),
-  promises: 4,
+  lengthInLeases: 4,
   round(stage) {
     const { promiseMs, random, world } = stage
     const node = random.pick(stage.others())

@@ -17,7 +17,7 @@ export const electorateMoves: Schedule = inRounds({
       { name: 'n5', votes: 1, late: true },
       { name: 'n6', votes: 1, late: true },
     ]),
-  promises: 9,
+  lengthInLeases: 9,
   round(stage) {
     const { node, promiseMs, random } = stage
     if (node('n5').starts > 0) return

@@ -13,7 +13,7 @@ export const firstNodeLost: Schedule = inRounds({
       { name: 'n2', votes: 1, late: true },
       { name: 'n3', votes: 1, late: true },
     ]),
-  promises: 6,
+  lengthInLeases: 6,
   round(stage) {
     const { promiseMs, random, world } = stage
     const first = stage.node('n1')

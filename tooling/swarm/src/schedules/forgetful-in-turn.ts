@@ -9,7 +9,7 @@ import { inRounds } from './stage.ts'
 export const forgetfulInTurn: Schedule = inRounds({
   name: 'forgetful-in-turn',
   prepare: (options) => ({ ...staged(options, voters(3)), inMemory: ['n1', 'n2', 'n3'] }),
-  promises: 12,
+  lengthInLeases: 12,
   round(stage) {
     const { promiseMs, random, world } = stage
     const { heartbeatMs } = world.options.timing

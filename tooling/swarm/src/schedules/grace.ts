@@ -15,7 +15,7 @@ const ROUND = 2 * GRACE + 2
 export const allCrashInGrace: Schedule = inRounds({
   name: 'all-crash-in-grace',
   prepare: (options) => ({ ...withLongGrace(options), mayLose: 'no lock' }),
-  promises: ROUND,
+  lengthInLeases: ROUND,
   round: (stage) => crashAll(stage, () => stage.random.below(stage.promiseMs / 4)),
 })
 
@@ -26,7 +26,7 @@ export const allCrashInGrace: Schedule = inRounds({
 export const allCrashOnStore: Schedule = inRounds({
   name: 'all-crash-on-store',
   prepare: (options) => stagedOnStore(allCrashInGrace.prepare(options), 3, 0, EXCLUSIVE),
-  promises: ROUND,
+  lengthInLeases: ROUND,
   round: (stage) => crashAll(stage, () => stage.random.below(stage.promiseMs / 4)),
 })
 
@@ -39,7 +39,7 @@ const EXCLUSIVE = { exclusiveName: true }
 export const recordLostInGrace: Schedule = inRounds({
   name: 'record-lost-in-grace',
   prepare: (options) => stagedOnStore(withLongGrace(options), 3),
-  promises: ROUND,
+  lengthInLeases: ROUND,
   round(stage) {
     const { promiseMs, world } = stage
     if (world.counts.rounds > 1) return
@@ -57,7 +57,7 @@ export const recordLostInGrace: Schedule = inRounds({
 export const viewInGrace: Schedule = inRounds({
   name: 'view-in-grace',
   prepare: withLongGrace,
-  promises: ROUND,
+  lengthInLeases: ROUND,
   round(stage) {
     const { promiseMs, random, world } = stage
     const late = random.pick(stage.others())

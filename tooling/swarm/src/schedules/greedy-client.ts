@@ -4,7 +4,7 @@ import { type Schedule, staged, voters } from './schedule.ts'
 
 /** How long a node works on one input, ms. So a burst of calls takes longer than a lease. */
 const INPUT_MS = 2
-const LOOK_MS = 20
+const POLL_MS = 20
 
 /** Nothing fails, but one client sends bursts of calls to a slow node. No other client may lose its locks. */
 export const greedyClient: Schedule = {
@@ -27,15 +27,15 @@ export const greedyClient: Schedule = {
     const modest = world.workingClients
       .slice(1)
       .map(({ client }) => ({ client, wasTrusted: false }))
-    const look = (): void => {
+    const poll = (): void => {
       if (isOver) return
       for (const one of modest) {
         if (one.wasTrusted && !one.client.trusted) throw lostBy(one.client.name, world)
         one.wasTrusted = one.client.trusted
       }
-      world.simulation.after(LOOK_MS, look)
+      world.simulation.after(POLL_MS, poll)
     }
-    look()
+    poll()
     return () => {
       isOver = true
     }

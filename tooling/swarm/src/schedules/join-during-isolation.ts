@@ -8,20 +8,20 @@ import { hasMember, inRounds, isActiveWithout } from './stage.ts'
 export const joinDuringIsolation: Schedule = inRounds({
   name: 'join-during-isolation',
   prepare: (options) => staged(options, [...voters(3), { name: 'n4', votes: 0 }]),
-  promises: 7,
+  lengthInLeases: 7,
   round(stage, leader) {
     const { random } = stage
-    const newcomer = stage.node('n4')
-    newcomer.crash()
+    const joiner = stage.node('n4')
+    joiner.crash()
     stage.when(
-      () => isActiveWithout(leader, newcomer),
+      () => isActiveWithout(leader, joiner),
       () => {
         // A node is admitted only once it has heard from all members, so the member is isolated after that.
-        const lost = random.pick(stage.others(leader, newcomer))
+        const lost = random.pick(stage.others(leader, joiner))
         stage.lose(['commit', 'view', 'activate'], { to: lost })
-        stage.after(random.below(20), () => newcomer.start())
+        stage.after(random.below(20), () => joiner.start())
         stage.when(
-          () => hasMember(leader, newcomer),
+          () => hasMember(leader, joiner),
           () => stage.isolate(lost),
         )
       },

@@ -10,7 +10,7 @@ import { inRounds } from './stage.ts'
 export const lateJoin: Schedule = inRounds({
   name: 'late-join',
   prepare: (options) => staged(options, voters(3)),
-  promises: 8,
+  lengthInLeases: 8,
   round(stage, leader) {
     const { promiseMs, random } = stage
     const member = random.pick(stage.others(leader))

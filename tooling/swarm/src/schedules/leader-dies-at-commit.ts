@@ -8,7 +8,7 @@ import { epochOf, inRounds } from './stage.ts'
 export const leaderDiesAtCommit: Schedule = inRounds({
   name: 'leader-dies-at-commit',
   prepare: (options) => staged(options, voters(3)),
-  promises: 7,
+  lengthInLeases: 7,
   round(stage, leader) {
     const { random, world, promiseMs } = stage
     const epoch = epochOf(leader)

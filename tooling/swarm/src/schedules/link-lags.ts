@@ -25,7 +25,7 @@ export const linkLags: Schedule = inRounds({
       modes: ['PR', 'EX'],
     },
   }),
-  promises: 8,
+  lengthInLeases: 8,
   round(stage, leader) {
     const { promiseMs, random, world } = stage
     const [first, second] = [stage.node('n4'), stage.node('n5')]

@@ -21,7 +21,7 @@ function withLongSteps(options: SwarmOptions): SwarmOptions {
 export const longSteps: Schedule = inRounds({
   name: 'long-steps',
   prepare: (options) => withLongSteps(staged(options, [...voters(3), { name: 'n4', votes: 0 }])),
-  promises: 3,
+  lengthInLeases: 3,
   round(stage) {
     const { random } = stage
     const node = random.pick(stage.others())

@@ -22,7 +22,7 @@ export const loopersWithDisks: Schedule = inRounds({
       faultMs: (LOOP_FOR + SERVE_WITHIN + 3) * options.timing.promiseMs,
     }
   },
-  promises: LOOP_FOR + SERVE_WITHIN + 1,
+  lengthInLeases: LOOP_FOR + SERVE_WITHIN + 1,
   round(stage) {
     const { promiseMs, random } = stage
     const loopers = ['n4', 'n5'].map((name) => stage.node(name))

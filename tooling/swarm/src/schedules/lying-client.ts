@@ -32,7 +32,7 @@ export const lyingClient: Schedule = inRounds({
       connectionMs: NO_CUTS_MS,
     }
   },
-  promises: 1,
+  lengthInLeases: 1,
   round(stage) {
     const { promiseMs, random, world } = stage
     const epoch = world.newestView()?.epoch
@@ -95,11 +95,11 @@ function drawLie(
 function dial(
   stage: Stage,
   calls: readonly SessionCall[],
-  hear: (event: SessionEvent, connection: Connection) => void,
+  handleEvent: (event: SessionEvent, connection: Connection) => void,
 ): void {
   const { random, world } = stage
   const connection: Connection = world.connect(random.pick(stage.others()), 'liar', random, {
-    onEvent: (event) => hear(event, connection),
+    onEvent: (event) => handleEvent(event, connection),
     onExpired: () => undefined,
     onCut: () => undefined,
   })

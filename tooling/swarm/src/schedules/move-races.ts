@@ -8,7 +8,7 @@ import { drainNode } from '../faults/drain.ts'
 import { NO_CUTS_MS, type SwarmOptions } from '../world/options.ts'
 import { lateConversions, withMovingClients } from './moves.ts'
 import { type Schedule, staged, voters, withGrace } from './schedule.ts'
-import { hasMember, inRounds, type Stage, type Way } from './stage.ts'
+import { hasMember, inRounds, type PathFilter, type Stage } from './stage.ts'
 
 /**
  * Clients fail over to a node whose lock messages are lost. Then that node is partitioned, while these
@@ -16,9 +16,9 @@ import { hasMember, inRounds, type Stage, type Way } from './stage.ts'
  */
 export const nextNodeLost: Schedule = inRounds({
   name: 'next-node-lost',
-  prepare: withRestlessClients,
+  prepare: withFrequentMoves,
   takesGrace: true,
-  promises: 4,
+  lengthInLeases: 4,
   round(stage, leader) {
     const { promiseMs, random } = stage
     const next = random.pick(stage.others(leader))
@@ -33,9 +33,9 @@ export const nextNodeLost: Schedule = inRounds({
 /** A node dies, leaves or is drained. Its clients come late, and one link is slow at some time of the recovery. */
 export const movesInRecovery: Schedule = inRounds({
   name: 'moves-in-recovery',
-  prepare: withRestlessClients,
+  prepare: withFrequentMoves,
   takesGrace: true,
-  promises: 4,
+  lengthInLeases: 4,
   round(stage) {
     const { promiseMs, random, world } = stage
     const node = random.pick(stage.others())
@@ -61,7 +61,7 @@ export const movesInRecovery: Schedule = inRounds({
 export const recordsComeLate: Schedule = inRounds({
   name: 'records-come-late',
   prepare: (options) => withWorkers(options, { hotNames: 20, locksMax: 4, convertShare: 0 }),
-  promises: 4,
+  lengthInLeases: 4,
   round(stage) {
     const { promiseMs, random } = stage
     const leaver = busiestMaster(stage)
@@ -89,7 +89,7 @@ export const entriesComeLate: Schedule = inRounds({
     const world = withWorkers(options, { hotNames: 20, locksMax: 4, convertShare: 0 })
     return staged(world, voters(5))
   },
-  promises: 4,
+  lengthInLeases: 4,
   round(stage) {
     const { promiseMs, random } = stage
     stage.after(promiseMs, () => {
@@ -111,7 +111,7 @@ export const downConversionsOvertaken: Schedule = inRounds({
   name: 'down-conversions-overtaken',
   prepare: (options) =>
     withWorkers(options, { modes: ['PW', 'EX'], hotNames: 12, locksMax: 2, convertShare: 0 }),
-  promises: 2,
+  lengthInLeases: 2,
   round(stage) {
     const { promiseMs, random, world } = stage
     const from = random.pick(stage.others())
@@ -134,7 +134,7 @@ export const answersDieWithNode: Schedule = inRounds({
   name: 'answers-die-with-node',
   prepare: (options) =>
     withWorkers(options, { modes: ['PR', 'CW', 'EX'], hotNames: 20, convertShare: 0 }),
-  promises: 3,
+  lengthInLeases: 3,
   round(stage) {
     const { promiseMs, random } = stage
     stage.after(promiseMs, () => {
@@ -189,14 +189,14 @@ export const namesGoInGrace: Schedule = inRounds({
     const world = withWorkers(options, { ...long, modes: ['NL', 'NL', 'EX'] })
     return { ...withGrace(world, 2 * promiseMs), idleMs: promiseMs / 20 }
   },
-  promises: 6,
+  lengthInLeases: 6,
   round(stage, leader) {
     const { promiseMs, random } = stage
     const dying = random.pick(stage.others(leader))
     stage.after(promiseMs, () => dying.crash())
     stage.when(
       () => !hasMember(leader, dying),
-      () => stage.after(0.2 * promiseMs, () => writeAndUnlockUnheard(stage)),
+      () => stage.after(0.2 * promiseMs, () => writeAndUnlockUnacknowledged(stage)),
     )
   },
 })
@@ -205,14 +205,14 @@ export const namesGoInGrace: Schedule = inRounds({
  * Each holder gets a token and unlocks. Some get no response. After their failovers they request the same
  * names again.
  */
-function writeAndUnlockUnheard(stage: Stage): void {
+function writeAndUnlockUnacknowledged(stage: Stage): void {
   const { promiseMs, random, world } = stage
   const write = { mode: 'EX', noQueue: true, queueFair: false } as const
   const again = { mode: 'EX', noQueue: false, useValue: false, notify: false } as const
   for (const client of clientsOf(stage, stage.others()))
     for (const lock of client.locks.values()) {
-      const whenAtRest = (promises: number, call: () => void): void =>
-        client.later(promises * promiseMs, () => {
+      const whenAtRest = (lengthInLeases: number, call: () => void): void =>
+        client.later(lengthInLeases * promiseMs, () => {
           if (client.locks.get(lock.lock) === lock && !lock.pending && !lock.unlocking) call()
         })
       whenAtRest(0, () => client.convert(lock, { ...write, value: world.nextValue() }))
@@ -226,16 +226,16 @@ function writeAndUnlockUnheard(stage: Stage): void {
 export const newcomerUnknown: Schedule = inRounds({
   name: 'newcomer-unknown',
   prepare: (options) => ({
-    ...staged(withRestlessClients(options), [...voters(3), { name: 'n4', votes: 0, late: true }]),
+    ...staged(withFrequentMoves(options), [...voters(3), { name: 'n4', votes: 0, late: true }]),
     connectionMs: options.timing.promiseMs / 3,
     joinsLater: true,
   }),
-  promises: 4,
+  lengthInLeases: 4,
   round(stage, leader) {
-    const newcomer = stage.node('n4')
-    const deaf = stage.random.pick(stage.others(leader, newcomer))
+    const joiner = stage.node('n4')
+    const deaf = stage.random.pick(stage.others(leader, joiner))
     stage.lose(['commit', 'view', 'activate', 'propose', 'prepare', 'join-answer'], { to: deaf })
-    stage.restart(newcomer)
+    stage.restart(joiner)
   },
 })
 
@@ -243,11 +243,11 @@ export const newcomerUnknown: Schedule = inRounds({
 export const clientsDieInMoves: Schedule = inRounds({
   name: 'clients-die-in-moves',
   prepare(options) {
-    const world = lateConversions.prepare(withRestlessClients(options))
+    const world = lateConversions.prepare(withFrequentMoves(options))
     const plain = { modes: ['EX'] as const, convertShare: 30, closeShare: 0, noQueueShare: 0 }
     return { ...world, workload: { ...world.workload, ...plain }, faultMs: options.faultMs }
   },
-  promises: 3,
+  lengthInLeases: 3,
   round(stage) {
     const { promiseMs, random, world } = stage
     const from = random.pick(stage.others())
@@ -262,9 +262,9 @@ export const clientsDieInMoves: Schedule = inRounds({
 })
 
 /** The lock messages on this path are lost for this many lease durations, and then retransmitted. */
-function delay(stage: Stage, way: Way, promises: number): void {
+function delay(stage: Stage, way: PathFilter, lengthInLeases: number): void {
   const { simulation } = stage.world
-  const healsAt = simulation.now + promises * stage.promiseMs
+  const healsAt = simulation.now + lengthInLeases * stage.promiseMs
   stage.loseLink({ ...way, until: () => simulation.now > healsAt })
 }
 
@@ -288,13 +288,13 @@ function hangClientsOf(stage: Stage, node: WorldNode, drawMs: () => Millis): voi
 
 /** One NL holder and seven workers use value blocks. Only the script breaks their connections. */
 function withWorkers(options: SwarmOptions, change: Partial<WorkloadOptions>): SwarmOptions {
-  const world = lateConversions.prepare(withRestlessClients(options))
+  const world = lateConversions.prepare(withFrequentMoves(options))
   const workload = { ...world.workload, closeShare: 0, leaveShare: 0, ...change }
   return { ...world, workload, connectionMs: NO_CUTS_MS, faultMs: 12 * options.timing.promiseMs }
 }
 
 /** Eight clients hold their locks for long, and each connection lasts about one lease duration. */
-export function withRestlessClients(options: SwarmOptions): SwarmOptions {
+export function withFrequentMoves(options: SwarmOptions): SwarmOptions {
   const world = withMovingClients(options)
   const clients = world.clients.flatMap((client) => [client, client, client, client])
   const more = clients.slice(world.clients.length, 8).map((client, at) => {

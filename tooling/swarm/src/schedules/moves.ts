@@ -11,7 +11,7 @@ export const slowMoves: Schedule = inRounds({
   name: 'slow-moves',
   takesGrace: true,
   prepare: withMovingClients,
-  promises: 5,
+  lengthInLeases: 5,
   round: (stage, leader) =>
     whenDrained(stage, leader, (drained) => {
       const { promiseMs, random, world } = stage
@@ -27,7 +27,7 @@ export const rollingRestarts: Schedule = inRounds({
   name: 'rolling-restarts',
   takesGrace: true,
   prepare: (options) => ({ ...withMovingClients(options), mayLose: 'nothing' }),
-  promises: 2,
+  lengthInLeases: 2,
   round(stage, leader) {
     const { random, world } = stage
     // The operator waits for a node that needs more time to leave.
@@ -46,7 +46,7 @@ export const oneNodeFails: Schedule = inRounds({
   name: 'one-node-fails',
   takesGrace: true,
   prepare: (options) => ({ ...withMovingClients(options), mayLose: 'no lock' }),
-  promises: FAILURES_APART,
+  lengthInLeases: FAILURES_APART,
   round(stage) {
     const { promiseMs, random } = stage
     const node = random.pick(stage.others())
@@ -68,7 +68,7 @@ export const nextNodeFails: Schedule = inRounds({
   name: 'next-node-fails',
   takesGrace: true,
   prepare: withMovingClients,
-  promises: 5,
+  lengthInLeases: 5,
   round: (stage, leader) =>
     whenDrained(stage, leader, (drained) => {
       const { promiseMs, random } = stage
@@ -89,7 +89,7 @@ export const brokenMoves: Schedule = inRounds({
     const workload = { ...world.workload, convertShare: 80, holdMs: promiseMs, hotShare: 50 }
     return { ...world, workload, connectionMs: promiseMs, faultMs: 20 * promiseMs }
   },
-  promises: 2,
+  lengthInLeases: 2,
   round: delayLink,
 })
 
@@ -114,7 +114,7 @@ export const lateConversions: Schedule = inRounds({
     })
     return { ...world, workload, clients }
   },
-  promises: 1.5,
+  lengthInLeases: 1.5,
   round: delayLink,
 })
 
@@ -137,7 +137,7 @@ export const masterDiesUnheard: Schedule = inRounds({
     }
     return { ...world, workload, connectionMs: 20 * holdMs, faultMs: 2 * world.faultMs }
   },
-  promises: 7,
+  lengthInLeases: 7,
   round(stage) {
     const { promiseMs, random, world } = stage
     const master = random.pick(stage.others())
@@ -185,7 +185,7 @@ export const estatesLag: Schedule = inRounds({
     const pace = { connectionMs: 2 * promiseMs, faultMs: 30 * promiseMs }
     return { ...world, ...pace, workload }
   },
-  promises: 5,
+  lengthInLeases: 5,
   round(stage) {
     const { promiseMs, random, world } = stage
     const { client } = random.pick(world.workingClients)
@@ -209,7 +209,7 @@ export const estatesComeLate: Schedule = inRounds({
       workload: { ...world.workload, terms, holdMs, convertShare: 0, closeShare: 0 },
     }
   },
-  promises: 2,
+  lengthInLeases: 2,
   round: delayLink,
 })
 

@@ -14,10 +14,10 @@ export const namesakeBehindACut: Schedule = inRounds({
     const world = staged(options, [{ name: 'n1', votes: 1 }, ...late])
     return { ...world, faultMs: 16 * options.timing.promiseMs }
   },
-  promises: 12,
+  lengthInLeases: 12,
   round(stage) {
     const { promiseMs, random, world } = stage
-    const [first, newcomer] = [stage.node('n1'), stage.node('n4')]
+    const [first, joiner] = [stage.node('n1'), stage.node('n4')]
     const cut = (): void => {
       const healsAt = world.simulation.now + promiseMs * random.pick([0.5, 2, 4])
       const between = cutBetween(['n1', 'n4'], ['n2', 'n3'])
@@ -27,10 +27,10 @@ export const namesakeBehindACut: Schedule = inRounds({
       first.disk.record = undefined
       world.givenTimings.set(first.name, world.options.timing)
       first.start()
-      if (random.chance(1, 2)) newcomer.start()
+      if (random.chance(1, 2)) joiner.start()
     }
     // With four voters, the two on the other side would have no quorum.
-    if (newcomer.starts > 0) return
+    if (joiner.starts > 0) return
     for (const name of ['n2', 'n3']) stage.node(name).start()
     stage.when(() => stage.node('n2').machine?.view?.voters.length === 3, cut)
   },

@@ -19,7 +19,7 @@ export const operatorRevokes: Schedule = inRounds({
     connectionMs: options.timing.promiseMs,
     tunnelMs: Math.ceil(options.timing.promiseMs / 2),
   }),
-  promises: 3,
+  lengthInLeases: 3,
   round(stage) {
     const { promiseMs, random } = stage
     for (let at = 0; at < REVOKES; at += 1) {
@@ -55,7 +55,7 @@ export function revokeOne(stage: Stage, dies: boolean): void {
 export const orphansRevoked: Schedule = inRounds({
   name: 'orphans-revoked',
   prepare: estatesLag.prepare,
-  promises: 4,
+  lengthInLeases: 4,
   round(stage) {
     const { promiseMs, random } = stage
     delayLink(stage)

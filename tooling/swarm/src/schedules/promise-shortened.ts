@@ -1,4 +1,4 @@
-import { orderTiming } from '../faults/orders.ts'
+import { changeTiming } from '../faults/orders.ts'
 import { type Schedule, staged, voters } from './schedule.ts'
 import { inRounds } from './stage.ts'
 
@@ -12,22 +12,22 @@ const LONGER = 5
 export const promiseShortened: Schedule = inRounds({
   name: 'promise-shortened',
   prepare: (options) => staged(options, voters(3)),
-  promises: 2 * LONGER,
+  lengthInLeases: 2 * LONGER,
   round(stage, leader) {
     const { promiseMs, random, world } = stage
     const { timing } = world.options
     const [member, ...rest] = stage.others(leader)
     if (member === undefined) return
-    const hasPromise = (length: number): boolean =>
+    const hasLeaseDuration = (length: number): boolean =>
       leader.machine?.membership.timing.promiseMs === length
-    orderTiming(world, random, { ...timing, promiseMs: LONGER * promiseMs })
+    changeTiming(world, random, { ...timing, promiseMs: LONGER * promiseMs })
     stage.when(
-      () => hasPromise(LONGER * promiseMs),
+      () => hasLeaseDuration(LONGER * promiseMs),
       () =>
         stage.after(1.2 * promiseMs, () => {
-          orderTiming(world, random, timing)
+          changeTiming(world, random, timing)
           stage.when(
-            () => hasPromise(promiseMs),
+            () => hasLeaseDuration(promiseMs),
             () => {
               stage.isolate(member)
               // By then the new view is on their disks.

@@ -1,4 +1,8 @@
-import { type TermName, termNames, type WorkloadOptions } from '../client/behaviours/workload.ts'
+import {
+  type OptionName,
+  optionNames,
+  type WorkloadOptions,
+} from '../client/behaviours/workload.ts'
 import { runWithoutFaults, type Schedule, staged, voters } from './schedule.ts'
 
 /** Nothing fails, and all clients are of one kind. */
@@ -32,7 +36,10 @@ function quiet(
   }
 }
 
-const noTerms = Object.fromEntries(termNames.map((name) => [name, 0])) as Record<TermName, number>
+const noOptions = Object.fromEntries(optionNames.map((name) => [name, 0])) as Record<
+  OptionName,
+  number
+>
 
 const opened = { deadlockMs: 50, mastering: 'directory' } as const
 
@@ -76,7 +83,7 @@ export const quietConversions: Schedule = quiet(
     modes: ['CR', 'PR', 'PW', 'EX'],
     noQueueShare: 0,
     convertShare: 80,
-    terms: { ...noTerms, alternatePR: 30, demote: 50 },
+    terms: { ...noOptions, alternatePR: 30, demote: 50 },
   },
   'worker',
 )

@@ -15,6 +15,6 @@ export const rangesLoseMasters: Schedule = inRounds({
       workload: { ...world.workload, terms },
     }
   },
-  promises: 3,
+  lengthInLeases: 3,
   round: (stage) => stage.random.pick(stage.others()).crash(),
 })

@@ -16,7 +16,7 @@ export const restartUnnoticed: Schedule = inRounds({
     clientLatencyMs: 0,
     workload: { ...options.workload, thinkMs: 20, holdMs: 20, hotNames: 3, coldNames: 10 },
   }),
-  promises: 5,
+  lengthInLeases: 5,
   round(stage, leader) {
     const [restarted, deaf] = stage.others(leader)
     if (restarted === undefined || deaf === undefined) return

@@ -21,11 +21,11 @@ const STARTS_MS: Millis = 1_200
 export const upgradedAlone: Schedule = inRounds({
   name: 'upgraded-alone',
   prepare: (options) => ({
-    ...alone(options, [], LONG_MS),
+    ...singleNode(options, [], LONG_MS),
     mayLose: 'nothing',
     connectionMs: NO_CUTS_MS,
   }),
-  promises: KEPT + 2,
+  lengthInLeases: KEPT + 2,
   round: (_, node) => node.give({ kind: 'leave' }),
 })
 
@@ -33,10 +33,10 @@ export const upgradedAlone: Schedule = inRounds({
 export const restartsAlone: Schedule = inRounds({
   name: 'restarts-alone',
   prepare(options) {
-    const world = alone(options)
+    const world = singleNode(options)
     return { ...world, faultMs: 3 * world.faultMs }
   },
-  promises: 3 * KEPT,
+  lengthInLeases: 3 * KEPT,
   round: restart,
 })
 
@@ -44,10 +44,10 @@ export const restartsAlone: Schedule = inRounds({
 export const joinedWhileAlone: Schedule = inRounds({
   name: 'joined-while-alone',
   prepare: (options) => ({
-    ...alone(options, [{ name: 'n2', votes: 1, late: true }]),
+    ...singleNode(options, [{ name: 'n2', votes: 1, late: true }]),
     joinsLater: true,
   }),
-  promises: 3 * KEPT,
+  lengthInLeases: 3 * KEPT,
   round(stage, node) {
     const { promiseMs, random, world } = stage
     if (world.counts.rounds > 1) return
@@ -71,12 +71,12 @@ export const joinedWhileAlone: Schedule = inRounds({
 export const restoredAlone: Schedule = inRounds({
   name: 'restored-alone',
   prepare(options) {
-    const world = alone(options)
+    const world = singleNode(options)
     // The wall clock stays ahead of the views only while there are fewer than eight per second.
-    const workload = ofWriters(world)
+    const workload = writerWorkload(world)
     return { ...world, workload, tokensPerView: 2_000, faultMs: 5 * world.nodeLimits.restartMs }
   },
-  promises: 100,
+  lengthInLeases: 100,
   round(stage, node) {
     const { world } = stage
     const restore = (backup: unknown): void =>
@@ -116,12 +116,12 @@ function savedIn(record: unknown): readonly string[] {
 export const killedAlone: Schedule = inRounds({
   name: 'killed-alone',
   prepare: (options) => ({
-    ...alone(options, [], LONG_MS),
+    ...singleNode(options, [], LONG_MS),
     mayLose: 'unsaved locks',
     crashesAlone: whereClientsRun(options),
     connectionMs: NO_CUTS_MS,
   }),
-  promises: 3 * KEPT,
+  lengthInLeases: 3 * KEPT,
   round: (stage, node) =>
     stage.after(stage.random.below(stage.promiseMs), () => stage.restart(node)),
 })
@@ -133,8 +133,8 @@ export const killedAlone: Schedule = inRounds({
 export const crashesAlone: Schedule = inRounds({
   name: 'crashes-alone',
   prepare(options) {
-    const world = alone(options)
-    const workload = hasWriters(options) ? ofWriters(world) : world.workload
+    const world = singleNode(options)
+    const workload = hasWriters(options) ? writerWorkload(world) : world.workload
     return {
       ...world,
       workload,
@@ -142,13 +142,13 @@ export const crashesAlone: Schedule = inRounds({
       faultMs: 3 * world.faultMs,
     }
   },
-  promises: 3 * KEPT,
+  lengthInLeases: 3 * KEPT,
   round(stage, node) {
     const { promiseMs, random, world } = stage
     const latency = { kind: 'constant', ms: promiseMs * random.pick([0.001, 0.05]) } as const
     const { restartMs } = world.options.nodeLimits
-    const isKnocked = random.chance(1, 3)
-    const crashesInMs = isKnocked ? restartMs * random.pick([0.4, 0.55]) : random.below(restartMs)
+    const isContacted = random.chance(1, 3)
+    const crashesInMs = isContacted ? restartMs * random.pick([0.4, 0.55]) : random.below(restartMs)
     const from = { node: 'stranger', incarnation: '0000000000000000' }
     const jamMs = promiseMs * random.pick([0.05, 0.3])
     const jamsInMs = random.pick([0, Math.max(0, crashesInMs - jamMs * 0.9)])
@@ -161,7 +161,7 @@ export const crashesAlone: Schedule = inRounds({
       if (hasWriters(world.options))
         for (const part of [0, 0.4]) stage.after(part * jamMs, () => writeValues(world))
     })
-    if (isKnocked) node.give({ kind: 'packet', from, packet: { datagrams: [] } })
+    if (isContacted) node.give({ kind: 'packet', from, packet: { datagrams: [] } })
     if (random.chance(1, 5))
       stage.after(random.below(crashesInMs + 1), () => node.give({ kind: 'leave' }))
     stage.after(crashesInMs, () => {
@@ -175,8 +175,8 @@ export const crashesAlone: Schedule = inRounds({
 /** One client hangs with a long lease. Meanwhile the node crashes twice. */
 export const crashesTwiceAlone: Schedule = inRounds({
   name: 'crashes-twice-alone',
-  prepare: (options) => withLongPromises(options),
-  promises: 20,
+  prepare: (options) => withLongLeases(options),
+  lengthInLeases: 20,
   round(stage, node) {
     const { promiseMs, random, world } = stage
     stage.after(3 * promiseMs, () => {
@@ -192,9 +192,9 @@ export const outvotedAlone: Schedule = inRounds({
   name: 'outvoted-alone',
   prepare(options) {
     const late = ['n2', 'n3'].map((name) => ({ name, votes: 1, late: true }))
-    return { ...withLongPromises(options, late), joinsLater: true }
+    return { ...withLongLeases(options, late), joinsLater: true }
   },
-  promises: 40,
+  lengthInLeases: 40,
   round(stage, first) {
     const { promiseMs, world } = stage
     if (world.counts.rounds > 1) return
@@ -219,14 +219,14 @@ export const writesWhileSaving: Schedule = inRounds({
     const { promiseMs } = options.timing
     const pace = { thinkMs: promiseMs / 10, holdMs: promiseMs / 20, writeShare: 90 }
     const disk = { ...world.disk, latency: { kind: 'constant', ms: promiseMs / 5 } } as const
-    return { ...world, disk, workload: { ...ofWriters(world), ...pace }, sessions: 'outlive' }
+    return { ...world, disk, workload: { ...writerWorkload(world), ...pace }, sessions: 'outlive' }
   },
-  promises: KEPT + 2,
+  lengthInLeases: KEPT + 2,
   round: (stage, node) => stage.after(stage.promiseMs, () => node.give({ kind: 'leave' })),
 })
 
-function withLongPromises(options: SwarmOptions, late: readonly StagedNode[] = []): SwarmOptions {
-  const world = alone(options, late, LONG_MS)
+function withLongLeases(options: SwarmOptions, late: readonly StagedNode[] = []): SwarmOptions {
+  const world = singleNode(options, late, LONG_MS)
   return { ...world, sessions: 'outlive', connectionMs: NO_CUTS_MS, faultMs: 2 * LONG_MS }
 }
 
@@ -236,7 +236,7 @@ const whereClientsRun = ({ seed }: SwarmOptions): 'near' | 'afar' =>
 const hasWriters = ({ seed }: SwarmOptions): boolean => createRandom(`${seed}/writers`).chance(1, 3)
 
 /** The clients take turns at a few resources, and read their values. */
-function ofWriters({ workload }: SwarmOptions): SwarmOptions['workload'] {
+function writerWorkload({ workload }: SwarmOptions): SwarmOptions['workload'] {
   const shares = { hotShare: 100, useValueShare: 100, rangeShare: 0, ownerShare: 0 }
   return { ...workload, ...shares, modes: ['EX'], hotNames: 3, locksMax: 2 }
 }
@@ -289,7 +289,7 @@ function hasSaved({ disk }: WorldNode): boolean {
   return typeof disk.record === 'object' && disk.record !== null && 'saved' in disk.record
 }
 
-function alone(
+function singleNode(
   options: SwarmOptions,
   late: readonly StagedNode[] = [],
   restartMs: Millis = Math.min(LONG_MS, Math.round(KEPT * options.timing.promiseMs) + STARTS_MS),

@@ -9,7 +9,7 @@ import { inRounds } from './stage.ts'
 export const retimedByRestarts: Schedule = inRounds({
   name: 'retimed-by-restarts',
   prepare: (options) => staged(options, voters(3)),
-  promises: 10,
+  lengthInLeases: 10,
   round(stage, leader) {
     const { promiseMs, random, world } = stage
     const shorter = { ...world.options.timing, promiseMs: Math.round(0.7 * promiseMs) }

@@ -9,7 +9,7 @@ import { inRounds } from './stage.ts'
 export const shortMemory: Schedule = inRounds({
   name: 'short-memory',
   prepare: (options) => ({ ...staged(options, voters(3)), locksMax: 32 }),
-  promises: 4,
+  lengthInLeases: 4,
   round(stage) {
     const { promiseMs, random } = stage
     const node = random.pick(stage.others())

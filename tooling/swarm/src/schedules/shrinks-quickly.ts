@@ -1,5 +1,5 @@
 import type { WorldNode } from '../base/world-node.ts'
-import { orderAll } from '../faults/orders.ts'
+import { broadcastCommand } from '../faults/orders.ts'
 import { type Schedule, staged, voters } from './schedule.ts'
 import { inRounds, type Stage } from './stage.ts'
 
@@ -15,14 +15,16 @@ export const shrinksQuickly: Schedule = inRounds({
     clients: options.clients.slice(0, 1),
     faultMs: 28 * options.timing.promiseMs,
   }),
-  promises: 28,
+  lengthInLeases: 28,
   round: (stage) => stopInTurn(stage, stage.others()),
 })
 
 function stopInTurn(stage: Stage, running: readonly WorldNode[]): void {
   if (running.length === 2) {
     stage.expectService(4 * stage.promiseMs, running)
-    stage.after(4 * stage.promiseMs + 1, () => orderAll(stage.world, stage.random, 'voters 1'))
+    stage.after(4 * stage.promiseMs + 1, () =>
+      broadcastCommand(stage.world, stage.random, 'voters 1'),
+    )
     stage.after(6 * stage.promiseMs, () => loseStandby(stage, running))
     return
   }

@@ -24,13 +24,13 @@ export const skippedView: Schedule = inRounds({
       },
     }
   },
-  promises: 8,
+  lengthInLeases: 8,
   round(stage, leader) {
     const { node, world } = stage
-    const newcomer = node('n7')
-    newcomer.crash()
+    const joiner = node('n7')
+    joiner.crash()
     stage.when(
-      () => isActiveWithout(leader, newcomer),
+      () => isActiveWithout(leader, joiner),
       () => {
         const before = epochOf(leader)
         const heardAgain = (): boolean => epochOf(leader) >= before + 2
@@ -39,7 +39,7 @@ export const skippedView: Schedule = inRounds({
         stage.after(world.options.timing.suspectMs * 0.4, () => node('n6').crash())
         stage.when(
           () => epochOf(leader) > before,
-          () => newcomer.start(),
+          () => joiner.start(),
         )
       },
     )

@@ -3,14 +3,14 @@ import type { Epoch, Millis, NodeName, Random } from '@holdfast/primitives'
 import { type Flight, isolate, type Rule } from '@holdfast/simulator'
 import type { WorldNode } from '../base/world-node.ts'
 import { Violation } from '../checkers/checker.ts'
-import { repeatAstray } from '../faults/network-faults.ts'
+import { replayDatagrams } from '../faults/network-faults.ts'
 import { missingView } from '../world/conditions.ts'
 import type { Carried } from '../world/packet-path.ts'
 import type { World } from '../world/world.ts'
 import type { Schedule } from './schedule.ts'
 
 /** How often a script checks a condition, ms. */
-const LOOK_MS = 0.5
+const POLL_MS = 0.5
 /** An expectation is also met if it held this long before its deadline, ms. */
 const EARLIER_MS = 10
 
@@ -22,13 +22,13 @@ export interface Stage {
   /** Adds a rule to the network until the end of the round. */
   install(rule: Rule<unknown>): void
   /** Drops messages of these kinds on the given path. */
-  lose(kinds: readonly string[], way: Way): void
+  lose(kinds: readonly string[], path: PathFilter): void
   /** Delivers messages of these kinds at once, and a second time after `lateMs`. */
   repeatLate(kinds: readonly string[], how: { from: WorldNode; lateMs: Millis }): void
   /** Also delivers other nodes' messages of these kinds to this node, after at most `lateMs`. */
-  leadAstray(kinds: readonly string[], how: { to: WorldNode; lateMs: Millis }): void
+  misdeliver(kinds: readonly string[], how: { to: WorldNode; lateMs: Millis }): void
   /** Drops only the parts of a node's packets that are about locks. */
-  loseLink(way: Way): void
+  loseLink(path: PathFilter): void
   isolate(node: WorldNode): void
   /** Nobody starts the node again before the end of the round. */
   abandon(node: WorldNode): void
@@ -49,7 +49,7 @@ export interface Stage {
   others(...but: (WorldNode | undefined)[]): readonly WorldNode[]
 }
 
-export interface Way {
+export interface PathFilter {
   readonly from?: WorldNode
   readonly to?: WorldNode
   /** From that moment on nothing is dropped any more. */
@@ -58,17 +58,17 @@ export interface Way {
 
 export interface Rounds extends Omit<Schedule, 'run'> {
   /** The length of a round, in lease durations. */
-  readonly promises: number
+  readonly lengthInLeases: number
   /** `leader`: the node that leads the cluster when the round begins. */
   readonly round: (stage: Stage, leader: WorldNode) => void
 }
 
 /** Returns a script that plays its round whenever the world is stable, and removes its faults afterwards. */
-export function inRounds({ promises, round, ...schedule }: Rounds): Schedule {
+export function inRounds({ lengthInLeases, round, ...schedule }: Rounds): Schedule {
   return {
     ...schedule,
     run: (world, random) =>
-      playRounds(world, random, promises * world.options.timing.promiseMs, round),
+      playRounds(world, random, lengthInLeases * world.options.timing.promiseMs, round),
   }
 }
 
@@ -90,12 +90,12 @@ function playRounds(
     for (const node of world.nodes) if (node.starts > 0) node.start()
     world.reconnectPeers()
   }
-  const awaitRest = (): void => {
+  const awaitStable = (): void => {
     if (over) return
     const started = world.nodes.filter((node) => node.starts > 0)
     const leader = leaderOf(world)
     if (leader === undefined || missingView(world, started) !== undefined) {
-      simulation.after(LOOK_MS * 10, awaitRest)
+      simulation.after(POLL_MS * 10, awaitStable)
       return
     }
     const stage = createStage({ world, random, cleanUps, isOver: roundCheck() })
@@ -104,14 +104,14 @@ function playRounds(
     play(stage, leader)
     simulation.after(lengthMs, () => {
       cleanUp()
-      awaitRest()
+      awaitStable()
     })
   }
   const roundCheck = (): (() => boolean) => {
     const own = round
     return () => over || round !== own
   }
-  awaitRest()
+  awaitStable()
   return () => {
     over = true
     cleanUp()
@@ -136,7 +136,7 @@ function createStage({ world, random, cleanUps, isOver }: StageSetup): Stage {
     })
   const when = (holds: () => boolean, action: () => void): void => {
     if (holds()) action()
-    else after(LOOK_MS, () => when(holds, action))
+    else after(POLL_MS, () => when(holds, action))
   }
   const expect = (withinMs: Millis, missing: () => string | undefined): void =>
     // Checked twice, because one check may coincide with a routine view change, such as one for new tokens.
@@ -155,20 +155,20 @@ function createStage({ world, random, cleanUps, isOver }: StageSetup): Stage {
     expectService: (withinMs, nodes) => expect(withinMs, () => missingView(world, nodes)),
     promiseMs: world.options.timing.promiseMs,
     install,
-    lose: (kinds, way) => install(losing(way, (flight) => carries(flight, kinds))),
+    lose: (kinds, path) => install(losing(path, (flight) => carries(flight, kinds))),
     repeatLate: (kinds, { from, lateMs }) =>
       install((flight) =>
         flight.from === from.name && carries(flight, kinds) ? { delaysMs: [1, lateMs] } : 'pass',
       ),
-    leadAstray: (kinds, { to, lateMs }) =>
+    misdeliver: (kinds, { to, lateMs }) =>
       install((flight) => {
         if (carries(flight, kinds)) {
           const late = random.below(Math.ceil(lateMs))
-          repeatAstray(world, flight as Flight<Carried>, { to: to.name, lateMs: late })
+          replayDatagrams(world, flight as Flight<Carried>, { to: to.name, lateMs: late })
         }
         return 'pass'
       }),
-    loseLink: (way) => install(losing(way, hasLink)),
+    loseLink: (path) => install(losing(path, hasLink)),
     isolate: (node) => install(isolate(node.name)),
     abandon({ name }) {
       world.abandoned.add(name)
@@ -188,7 +188,7 @@ function createStage({ world, random, cleanUps, isOver }: StageSetup): Stage {
 }
 
 function losing(
-  { from, to, until }: Way,
+  { from, to, until }: PathFilter,
   isLost: (flight: Flight<unknown>) => boolean,
 ): Rule<unknown> {
   return (flight) => {

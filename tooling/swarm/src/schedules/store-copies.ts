@@ -35,7 +35,7 @@ function moveToCopy(stage: Stage, node: WorldNode, copy: SimStore): void {
 const nodeOnCopy = inRounds({
   name: 'node-on-a-copy',
   prepare: (options) => stagedOnStore(options, 3, 1, { exclusiveName: options.seed % 2 === 0 }),
-  promises: OUTAGE + 5,
+  lengthInLeases: OUTAGE + 5,
   round(stage) {
     const { world, random, promiseMs } = stage
     if (world.counts.rounds > 1) return
@@ -48,7 +48,7 @@ const nodeOnCopy = inRounds({
       if (random.chance(1, 3)) stage.isolate(node)
       moveToCopy(stage, node, copy)
       const hasNewAddress = random.chance(1, 3)
-      if (hasNewAddress) copy.placeOf = () => 'copy'
+      if (hasNewAddress) copy.addressOf = () => 'copy'
       if (hasNewAddress) forbidPackets(stage, node, members)
       node.start()
       const isIn = (): boolean =>
@@ -97,7 +97,7 @@ function copyAgain(stage: Stage, copy: SimStore): void {
 const memberOnCopy = inRounds({
   name: 'member-on-a-copy',
   prepare: (options) => stagedOnStore(options, 3, 0, { hasTimeline: options.seed % 3 === 0 }),
-  promises: OUTAGE + 3,
+  lengthInLeases: OUTAGE + 3,
   round(stage, leader) {
     const { world, random, promiseMs } = stage
     if (world.counts.rounds > 1) return
@@ -130,7 +130,7 @@ const memberOnCopy = inRounds({
 const machineProvesDeath = inRounds({
   name: 'machine-proves-death',
   prepare: (options) => stagedOnStore(options, 3, 0, { sharesMachine: true }),
-  promises: 4,
+  lengthInLeases: 4,
   round(stage) {
     const { world, random, promiseMs } = stage
     const [next, ...others] = stage.others() as [WorldNode, ...WorldNode[]]
@@ -150,7 +150,7 @@ const machineProvesDeath = inRounds({
 const oneDeathProven = inRounds({
   name: 'one-death-proven',
   prepare: (options) => stagedOnStore(options, 3, 1, { sharesMachine: true }),
-  promises: OUTAGE + 2,
+  lengthInLeases: OUTAGE + 2,
   round(stage) {
     const { world, random } = stage
     if (world.counts.rounds > 1) return
@@ -169,21 +169,19 @@ const deadMemberRestored = inRounds({
   name: 'dead-member-restored',
   prepare: (options) =>
     stagedOnStore(options, 1, 1, { sharesMachine: true, isOnLoopback: options.seed % 2 === 0 }),
-  promises: 7,
+  lengthInLeases: 7,
   round(stage, first) {
     const { world, random, promiseMs } = stage
     if (world.counts.rounds > 1) return
-    const newcomer = stage.node('n2')
+    const joiner = stage.node('n2')
     const putBack = (backup: SimStore['record']): void => {
       expectNoStop(stage, 2 * promiseMs)
       world.store.put(backup)
-      newcomer.start()
-      stage.expect(2 * promiseMs, () =>
-        hasMember(first, newcomer) ? undefined : 'n2 is no member',
-      )
+      joiner.start()
+      stage.expect(2 * promiseMs, () => (hasMember(first, joiner) ? undefined : 'n2 is no member'))
     }
     // A successor that starts late first watches the record.
-    const runs = (): boolean => isActiveWithout(first, newcomer)
+    const runs = (): boolean => isActiveWithout(first, joiner)
     const restore = (backup: SimStore['record']): void =>
       stage.after(3 * promiseMs, () => stage.when(runs, () => putBack(backup)))
     if (random.chance(1, 2)) {
@@ -205,7 +203,7 @@ const deadMemberRestored = inRounds({
 const restoredElsewhere = inRounds({
   name: 'restored-under-another-machine',
   prepare: (options) => stagedOnStore(options, 1, 1, { sharesMachine: true }),
-  promises: 14,
+  lengthInLeases: 14,
   round(stage, first) {
     const { world, random, promiseMs } = stage
     if (world.counts.rounds > 1) return

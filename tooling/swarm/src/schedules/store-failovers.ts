@@ -12,16 +12,16 @@ const namesOf = (nodes: readonly WorldNode[]): readonly string[] => nodes.map(({
 /** A script with one long round, which the world plays to its end. */
 function once(
   name: string,
-  promises: number,
+  lengthInLeases: number,
   prepare: (options: SwarmOptions) => SwarmOptions,
   round: (stage: Stage, leader: WorldNode) => void,
 ): Schedule {
   return inRounds({
     name,
-    promises,
+    lengthInLeases,
     prepare: (options) => ({
       ...prepare(options),
-      faultMs: (promises + 1) * options.timing.promiseMs,
+      faultMs: (lengthInLeases + 1) * options.timing.promiseMs,
     }),
     round: (stage, leader) => stage.world.counts.rounds === 1 && round(stage, leader),
   })
@@ -32,16 +32,16 @@ function once(
  * round.
  */
 function cutFromStore(stage: Stage, nodes: readonly WorldNode[]): () => void {
-  const mend = stage.world.store.cut(namesOf(nodes), stage.random.pick(['loudly', 'silently']))
-  stage.atEnd(mend)
-  return mend
+  const heal = stage.world.store.cut(namesOf(nodes), stage.random.pick(['loudly', 'silently']))
+  stage.atEnd(heal)
+  return heal
 }
 
 function partition({ world, atEnd }: Stage, zone: readonly WorldNode[]): () => void {
   const rest = world.nodes.filter((node) => !zone.includes(node))
-  const mend = world.simulation.network.install(cutBetween(namesOf(zone), namesOf(rest)))
-  atEnd(mend)
-  return mend
+  const heal = world.simulation.network.install(cutBetween(namesOf(zone), namesOf(rest)))
+  atEnd(heal)
+  return heal
 }
 
 /**
@@ -164,16 +164,16 @@ const replacedMembersReturn = once(
   (options) => stagedOnStore(options, 2, 1),
   (stage, leader) => {
     const { world, promiseMs } = stage
-    const newcomer = stage.node('n3')
-    const mend = cutFromStore(stage, stage.others())
-    stage.isolate(newcomer)
-    newcomer.start()
+    const joiner = stage.node('n3')
+    const heal = cutFromStore(stage, stage.others())
+    stage.isolate(joiner)
+    joiner.start()
     stage.when(
-      () => isActiveWithout(newcomer, leader),
+      () => isActiveWithout(joiner, leader),
       () => {
-        stage.after(promiseMs / 2, cutFromStore(stage, [newcomer]))
+        stage.after(promiseMs / 2, cutFromStore(stage, [joiner]))
         world.store.put(undefined)
-        mend()
+        heal()
       },
     )
   },

@@ -18,7 +18,7 @@ function cutFromStore(stage: Stage, ...nodes: readonly WorldNode[]): void {
 }
 
 /** These nodes reach each other, and nothing else. */
-function cutOff(stage: Stage, ...nodes: readonly WorldNode[]): void {
+function isolateGroup(stage: Stage, ...nodes: readonly WorldNode[]): void {
   const rest = stage.world.nodes.filter((node) => !nodes.includes(node))
   stage.install(cutBetween(namesOf(nodes), namesOf(rest)))
   cutFromStore(stage, ...nodes)
@@ -35,7 +35,7 @@ function isActive({ machine }: WorldNode): boolean {
 const memberUnseen = inRounds({
   name: 'member-unseen',
   prepare: (options) => stagedOnStore(options, 1, 1),
-  promises: 2 * OUTAGE,
+  lengthInLeases: 2 * OUTAGE,
   round(stage, member) {
     const { world, promiseMs, random } = stage
     if (world.counts.rounds > 1) return
@@ -66,7 +66,7 @@ const memberUnseen = inRounds({
 const majorityCutOff = inRounds({
   name: 'majority-cut-off',
   prepare: (options) => stagedOnStore(options, 3, 0, { exclusiveName: options.seed % 2 === 0 }),
-  promises: 2 * OUTAGE,
+  lengthInLeases: 2 * OUTAGE,
   round(stage, leader) {
     const [first, second] = stage.others(leader) as [WorldNode, WorldNode]
     cutFromStore(stage, first, second)
@@ -90,9 +90,9 @@ const majorityCutOff = inRounds({
 const ghostsOutliveMembers = inRounds({
   name: 'ghosts-outlive-members',
   prepare: (options) => stagedOnStore(options, 3, 0, { sharesMachine: true }),
-  promises: 2 * OUTAGE,
+  lengthInLeases: 2 * OUTAGE,
   round(stage, leader) {
-    cutOff(stage, ...stage.others(leader))
+    isolateGroup(stage, ...stage.others(leader))
     stage.when(
       () => leader.machine?.view?.members.length === 1,
       () => stage.restart(leader),
@@ -104,10 +104,10 @@ const ghostsOutliveMembers = inRounds({
 const minorityShrinks = inRounds({
   name: 'minority-shrinks',
   prepare: (options) => stagedOnStore(options, 5),
-  promises: 2 * OUTAGE,
+  lengthInLeases: 2 * OUTAGE,
   round(stage, leader) {
     const [leaves, ...most] = stage.others(leader) as [WorldNode, ...WorldNode[]]
-    cutOff(stage, ...most)
+    isolateGroup(stage, ...most)
     const { machine } = leaves
     stage.when(
       () => machine?.view?.members.length === 2,
@@ -123,7 +123,7 @@ const minorityShrinks = inRounds({
 const halfCutOff = inRounds({
   name: 'half-cut-off',
   prepare: (options) => stagedOnStore(options, 2),
-  promises: 4,
+  lengthInLeases: 4,
   round(stage, leader) {
     const { promiseMs, random } = stage
     const [other] = stage.others(leader) as [WorldNode]
@@ -145,7 +145,7 @@ const halfCutOff = inRounds({
 const leaseFromBefore = inRounds({
   name: 'lease-from-before',
   prepare: (options) => stagedOnStore(options, 2, 2),
-  promises: 4,
+  lengthInLeases: 4,
   round(stage, leader) {
     if (stage.world.counts.rounds > 1) return
     const old = stage.others()
@@ -156,7 +156,7 @@ const leaseFromBefore = inRounds({
     }
     stage.when(
       () => fresh.every((node) => hasMember(leader, node) && isActive(node)),
-      () => cutOff(stage, ...old),
+      () => isolateGroup(stage, ...old),
     )
   },
 })
@@ -174,7 +174,7 @@ const evictedTwice = inRounds({
       faultMs: 3 * OUTAGE * timing.promiseMs,
     }
   },
-  promises: 3 * OUTAGE,
+  lengthInLeases: 3 * OUTAGE,
   round(stage, leader) {
     const { world, promiseMs } = stage
     if (world.counts.rounds > 1) return
@@ -209,7 +209,7 @@ const evictedTwice = inRounds({
 const seatLost = inRounds({
   name: 'seat-lost',
   prepare: (options) => stagedOnStore(options, 3, 1, { exclusiveName: true }),
-  promises: 2 * OUTAGE,
+  lengthInLeases: 2 * OUTAGE,
   round(stage, leader) {
     if (stage.world.counts.rounds > 1) return
     const [stays, dies] = stage.others(leader) as [WorldNode, WorldNode]
@@ -220,7 +220,7 @@ const seatLost = inRounds({
       () => hasMember(leader, joins),
       () => {
         for (const from of [stays, joins]) stage.lose(['heartbeat'], { from, to: leader })
-        cutOff(stage, stays, joins)
+        isolateGroup(stage, stays, joins)
         dies.start()
       },
     )
@@ -231,7 +231,7 @@ const seatLost = inRounds({
 const predecessorSupports = inRounds({
   name: 'predecessor-supports',
   prepare: (options) => stagedOnStore(options, 3, 0, { exclusiveName: true }),
-  promises: 6,
+  lengthInLeases: 6,
   round(stage, leader) {
     const { promiseMs } = stage
     const [supporter, supported] = stage.others(leader) as [WorldNode, WorldNode]

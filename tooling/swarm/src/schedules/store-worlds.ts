@@ -93,12 +93,12 @@ export function expectNoStop(
   const until = simulation.now + forMs
   for (const node of nodes) {
     const { machine } = node
-    const look = (): void => {
+    const poll = (): void => {
       const leftMs = machine?.membership.leaseRemaining(node.localNow()) ?? 0
       if (leftMs === 0) throw new Violation('service-stays', `${node.name} has stopped`)
-      if (simulation.now < until) stage.after(Math.min(leftMs, stage.promiseMs / 10), look)
+      if (simulation.now < until) stage.after(Math.min(leftMs, stage.promiseMs / 10), poll)
     }
-    look()
+    poll()
   }
 }
 
@@ -108,14 +108,14 @@ export function expectNoStop(
 export const storeAway: Schedule = inRounds({
   name: 'store-away',
   prepare: (options) => ({ ...stagedOnStore(options, 3), mayLose: 'nothing' }),
-  promises: 2 * OUTAGE,
+  lengthInLeases: 2 * OUTAGE,
   round(stage) {
     const { world, random, promiseMs } = stage
     const spared = random.pick([undefined, ...stage.others()])
     const names = stage.others(spared).map(({ name }) => name)
-    const mend = world.store.cut(names, random.pick(['loudly', 'silently'] as const))
-    stage.atEnd(mend)
-    if (spared === undefined) stage.after((OUTAGE - 2.5) * promiseMs, mend)
+    const heal = world.store.cut(names, random.pick(['loudly', 'silently'] as const))
+    stage.atEnd(heal)
+    if (spared === undefined) stage.after((OUTAGE - 2.5) * promiseMs, heal)
     expectNoStop(stage, 2 * OUTAGE * promiseMs)
   },
 })
@@ -126,7 +126,7 @@ export const storeAway: Schedule = inRounds({
 export const recordGoesBack: Schedule = inRounds({
   name: 'record-goes-back',
   prepare: (options) => ({ ...stagedOnStore(options, 2, 2), mayLose: 'nothing' }),
-  promises: 2 * OUTAGE,
+  lengthInLeases: 2 * OUTAGE,
   round(stage) {
     const { world, random, promiseMs } = stage
     const backup = random.pick([undefined, world.store.record])
@@ -144,7 +144,7 @@ export const recordGoesBack: Schedule = inRounds({
 export const storeForgets: Schedule = inRounds({
   name: 'store-forgets',
   prepare: (options) => stagedOnStore(options, 3),
-  promises: 7,
+  lengthInLeases: 7,
   round(stage) {
     const { world, random, promiseMs } = stage
     const backup = random.pick([undefined, world.store.record])

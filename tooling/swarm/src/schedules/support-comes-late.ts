@@ -8,7 +8,7 @@ import { inRounds } from './stage.ts'
 export const supportComesLate: Schedule = inRounds({
   name: 'support-comes-late',
   prepare: (options) => staged(options, voters(3)),
-  promises: 5,
+  lengthInLeases: 5,
   round(stage, leader) {
     const { promiseMs, random } = stage
     const { name } = random.pick(stage.others(leader))

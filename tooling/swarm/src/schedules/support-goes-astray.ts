@@ -8,11 +8,11 @@ import { inRounds } from './stage.ts'
 export const supportGoesAstray: Schedule = inRounds({
   name: 'support-goes-astray',
   prepare: (options) => staged(options, voters(3)),
-  promises: 5,
+  lengthInLeases: 5,
   round(stage, leader) {
     const { promiseMs, random } = stage
     const member = random.pick(stage.others(leader))
-    stage.leadAstray(['support'], { to: member, lateMs: promiseMs * random.pick([0.1, 0.5]) })
+    stage.misdeliver(['support'], { to: member, lateMs: promiseMs * random.pick([0.1, 0.5]) })
     stage.isolate(member)
   },
 })

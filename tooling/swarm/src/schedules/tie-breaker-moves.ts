@@ -1,5 +1,5 @@
 import type { NodeName } from '@holdfast/primitives'
-import { orderAll } from '../faults/orders.ts'
+import { broadcastCommand } from '../faults/orders.ts'
 import { type Schedule, staged } from './schedule.ts'
 import { inRounds } from './stage.ts'
 
@@ -19,13 +19,13 @@ export const tieBreakerMoves: Schedule = inRounds({
     ])
     return { ...world, tieBreaker: 'n1' }
   },
-  promises: 9,
+  lengthInLeases: 9,
   round(stage) {
     const { node, promiseMs, random, world } = stage
     const [old, next, member] = [node('n1'), node('n2'), node('n3')]
     const tieBreaker = (): NodeName | undefined => next.machine?.view?.tieBreaker
     if (tieBreaker() !== old.name) {
-      orderAll(world, random, `tie-breaker ${old.name}`)
+      broadcastCommand(world, random, `tie-breaker ${old.name}`)
       return
     }
     const nextLeads = (): boolean => {
@@ -38,7 +38,7 @@ export const tieBreakerMoves: Schedule = inRounds({
     stage.when(nextLeads, () =>
       stage.after(promiseMs * 1.1, () => {
         stage.isolate(member)
-        orderAll(world, random, `tie-breaker ${next.name}`)
+        broadcastCommand(world, random, `tie-breaker ${next.name}`)
         stage.when(
           () => tieBreaker() === next.name,
           () => old.crash(),

@@ -12,7 +12,7 @@ import { inRounds, type Stage } from './stage.ts'
 export const triedAlone: Schedule = inRounds({
   name: 'tried-alone',
   prepare: (options) => staged(options, voters(3)),
-  promises: 8,
+  lengthInLeases: 8,
   round(stage) {
     const { promiseMs, random, world } = stage
     const node = random.pick(stage.others())

@@ -1,7 +1,7 @@
 /** Session failovers (moves) that do not end normally. None may produce two holders, or block the cluster. */
 import { missingRecovery } from '../world/conditions.ts'
 import { NO_CUTS_MS } from '../world/options.ts'
-import { withRestlessClients } from './move-races.ts'
+import { withFrequentMoves } from './move-races.ts'
 import { delayLink } from './moves.ts'
 import type { Schedule } from './schedule.ts'
 import { inRounds, type Stage } from './stage.ts'
@@ -9,7 +9,7 @@ import { inRounds, type Stage } from './stage.ts'
 /** As `limits.md` states it. */
 const MOVE_MS_MAX = 60_000
 /** How often a script polls for clients in failover, ms. */
-const LOOK_MS = 2
+const POLL_MS = 2
 
 /**
  * All clients run on the machines of their nodes. One node is partitioned from its peers, and grants until
@@ -18,12 +18,12 @@ const LOOK_MS = 2
 export const nodeLeftBehind: Schedule = inRounds({
   name: 'node-left-behind',
   prepare(options) {
-    const world = withRestlessClients(options)
+    const world = withFrequentMoves(options)
     const names = { spaces: ['a'], hotNames: 2, hotShare: 100, modes: ['EX'] as const }
     return { ...world, sessions: 'near', workload: { ...world.workload, ...names } }
   },
   takesGrace: true,
-  promises: 4,
+  lengthInLeases: 4,
   round(stage) {
     const { promiseMs, random } = stage
     stage.after(promiseMs + random.below(promiseMs), () =>
@@ -35,9 +35,9 @@ export const nodeLeftBehind: Schedule = inRounds({
 /** Clients close their sessions while their failovers wait for a member. A node dies before or after that. */
 export const clientsCloseInMoves: Schedule = inRounds({
   name: 'clients-close-in-moves',
-  prepare: withRestlessClients,
+  prepare: withFrequentMoves,
   takesGrace: true,
-  promises: 4,
+  lengthInLeases: 4,
   round(stage) {
     const { promiseMs, random } = stage
     closeMovers(stage)
@@ -50,7 +50,7 @@ function closeMovers(stage: Stage): void {
   const { world, random } = stage
   for (const { client } of world.workingClients)
     if (client.isMoving && random.chance(1, 20)) client.later(0, () => client.close())
-  stage.after(LOOK_MS, () => closeMovers(stage))
+  stage.after(POLL_MS, () => closeMovers(stage))
 }
 
 /**
@@ -60,7 +60,7 @@ function closeMovers(stage: Stage): void {
 export const moveNeverEnds: Schedule = {
   name: 'move-never-ends',
   prepare(options) {
-    const world = withRestlessClients(options)
+    const world = withFrequentMoves(options)
     const { promiseMs } = world.timing
     // The world is long, so its clients are few and slow.
     const workload = { ...world.workload, thinkMs: promiseMs, holdMs: 8 * promiseMs }
@@ -78,7 +78,7 @@ export const moveNeverEnds: Schedule = {
   run: (world, random) =>
     inRounds({
       ...moveNeverEnds,
-      promises: world.options.faultMs / world.options.timing.promiseMs,
+      lengthInLeases: world.options.faultMs / world.options.timing.promiseMs,
       round: holdUpRecovery,
     }).run(world, random),
 }

@@ -1,5 +1,5 @@
 import type { WorldNode } from '../base/world-node.ts'
-import { orderAll } from '../faults/orders.ts'
+import { broadcastCommand } from '../faults/orders.ts'
 import { type Schedule, staged, voters } from './schedule.ts'
 import { inRounds, type Stage } from './stage.ts'
 
@@ -19,7 +19,7 @@ export const votePassesOn: Schedule = inRounds({
     const world = staged(options, [...voters(3), { name: 'n4', votes: 1, late: true }])
     return { ...world, fencing: false, faultMs: 2.2 * ROUND * options.timing.promiseMs }
   },
-  promises: ROUND,
+  lengthInLeases: ROUND,
   round(stage) {
     const { world } = stage
     const spare = stage.node('n4')
@@ -58,6 +58,6 @@ function hasVote(leader: WorldNode | undefined, { name }: WorldNode): boolean {
 
 /** The cluster refuses the command until it has evicted the node. */
 function removeAgain(stage: Stage, node: WorldNode): void {
-  orderAll(stage.world, stage.random, `remove ${node.name}`)
+  broadcastCommand(stage.world, stage.random, `remove ${node.name}`)
   stage.after(stage.promiseMs / 2, () => removeAgain(stage, node))
 }

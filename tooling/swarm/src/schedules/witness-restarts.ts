@@ -9,7 +9,7 @@ import { inRounds } from './stage.ts'
 export const witnessRestarts: Schedule = inRounds({
   name: 'witness-restarts',
   prepare: commitToWitnessLost.prepare,
-  promises: 5,
+  lengthInLeases: 5,
   round: (stage) =>
     whenMemberLeads(stage, () => {
       const leader = stage.leader()

@@ -11,7 +11,7 @@ import type { World } from './world.ts'
 export function missingView(
   world: World,
   nodes: readonly WorldNode[],
-  sick?: WorldNode,
+  withHungDisk?: WorldNode,
 ): string | undefined {
   const newest = world.newestView()
   if (newest === undefined) return 'no view was installed'
@@ -26,9 +26,11 @@ export function missingView(
       return `${node.name} may not act in epoch ${newest.epoch}`
     }
   }
-  const names = new Set([...nodes, ...(sick === undefined ? [] : [sick])].map(({ name }) => name))
-  const stranger = newest.members.find(({ node }) => !names.has(node))
-  return stranger === undefined ? undefined : `${stranger.node} is still a member`
+  const names = new Set(
+    [...nodes, ...(withHungDisk === undefined ? [] : [withHungDisk])].map(({ name }) => name),
+  )
+  const unexpected = newest.members.find(({ node }) => !names.has(node))
+  return unexpected === undefined ? undefined : `${unexpected.node} is still a member`
 }
 
 export function isWitness(world: World, node: WorldNode): boolean {

@@ -1,6 +1,6 @@
 import type { FaultName } from '../base/fault-names.ts'
 import type { Checker } from '../checkers/checker.ts'
-import { isOfParties } from '../checkers/deadlocks.ts'
+import { isFromSearch } from '../checkers/deadlocks.ts'
 import type { ExemptionCounts } from '../checkers/exemptions.ts'
 
 const numbers = [
@@ -90,7 +90,7 @@ export function createCounter(counts: WorkCounts): Checker {
     },
     onCompleted({ outcome, alternate, demoted, also, reason }) {
       if (outcome === 'deadlock') {
-        if (isOfParties(reason)) counts.victims += 1
+        if (isFromSearch(reason)) counts.victims += 1
         else counts.conversionDeadlocks += 1
       }
       if (outcome === 'timed-out') counts.timeouts += 1

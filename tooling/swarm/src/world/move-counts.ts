@@ -1,11 +1,11 @@
 import type { SessionCall } from '@holdfast/session'
-import { Records } from '../base/records.ts'
+import { DefaultMap } from '../base/records.ts'
 import type { Checker } from '../checkers/checker.ts'
 import type { WorkCounts } from './counts.ts'
 
 /** Counts what session failovers reclaim. A failover counts once the session has resumed at its new node. */
 export function createMoveCounter(counts: WorkCounts): Checker {
-  const replays = new Records<number, SessionCall[]>(() => [])
+  const replays = new DefaultMap<number, SessionCall[]>(() => [])
   return {
     name: 'move-counter',
     onCall({ session, call }) {

@@ -26,23 +26,25 @@ export function createNodeProgram(
   const path = createPacketPath(options)
   const ofNextRelease = new Set<NodeName>()
   const evicted = new Set<NodeName>()
-  let isFounded = false
+  let isBootstrapped = false
   return {
     create(start) {
       const { node, incarnation, random } = start
       const inMemory = options.inMemory.includes(node)
       const record = evicted.delete(node) || !inMemory ? start.record : undefined
       // An existing cluster has agreed on a timing, which an operator may have changed.
-      const timing = givenTimings.get(node) ?? (isFounded ? undefined : options.timing)
+      const timing = givenTimings.get(node) ?? (isBootstrapped ? undefined : options.timing)
       givenTimings.delete(node)
       addresses.started({ node, incarnation })
       ofNextRelease.delete(node)
       if (options.mixed && random.fork('release').chance(1, 2)) ofNextRelease.add(node)
       return createNodeMachine({
         membership: defined<MembershipOptions>({
-          ...placeOf({ ...start, record }, options, addresses),
+          ...identityOf({ ...start, record }, options, addresses),
           genesis:
-            options.joinsLater && isFounded && viewIn(record) === undefined ? [] : options.genesis,
+            options.joinsLater && isBootstrapped && viewIn(record) === undefined
+              ? []
+              : options.genesis,
           inMemory,
           timing,
           ...(options.store && onStore(options.store, random)),
@@ -59,7 +61,7 @@ export function createNodeProgram(
       })
     },
     effect(output, node) {
-      if (output.kind === 'observed' && output.fact.kind === 'installed') isFounded = true
+      if (output.kind === 'observed' && output.fact.kind === 'installed') isBootstrapped = true
       if (output.kind === 'stopped' && output.why === 'evicted') evicted.add(node)
       if (output.kind === 'send' && !addresses.isReachable(node, output.to)) return { kind: 'none' }
       if (output.kind !== 'send' || !ofNextRelease.has(node)) return effectOf(output, path)
@@ -102,7 +104,7 @@ function limitsOf(
 }
 
 /** The options that tell a node who and where it is. */
-function placeOf(
+function identityOf(
   start: NodeStart,
   options: SwarmOptions,
   addresses: Addresses,

@@ -26,24 +26,24 @@ const FAILURES_MAX = 3
  * truthfully. The node's remote clients are on other machines and keep running. Sometimes the switch fails,
  * and sometimes it is slow.
  */
-export function pressSwitch(site: Site, random: Random, asker: WorldNode, ghost: Ghost): void {
+export function pressSwitch(site: Site, random: Random, requester: WorldNode, ghost: Ghost): void {
   const { simulation, options } = site
-  const { incarnation } = asker
+  const { incarnation } = requester
   const delayMs = drawExponential(random, options.timing.promiseMs * random.pick([0.01, 0.01, 0.3]))
   const { node, incarnation: fenced } = ghost
   const failures = site.switchFailures.get(fenced) ?? 0
   const hasFailed = random.chance(1, 4) && failures < FAILURES_MAX
   if (hasFailed) site.switchFailures.set(fenced, failures + 1)
   simulation.after(delayMs, () => {
-    if (!hasFailed) takePower(site, random, ghost)
+    if (!hasFailed) powerOff(site, random, ghost)
     // The answer is for the process that asked, which may have ended.
-    if (asker.incarnation !== incarnation) return
-    if (hasFailed) asker.give({ kind: 'fence-failed', node, incarnation: fenced })
-    else asker.give({ kind: 'fenced', node, incarnation: fenced, withClients: false })
+    if (requester.incarnation !== incarnation) return
+    if (hasFailed) requester.give({ kind: 'fence-failed', node, incarnation: fenced })
+    else requester.give({ kind: 'fenced', node, incarnation: fenced, withClients: false })
   })
 }
 
-function takePower(site: Site, random: Random, ghost: Ghost): void {
+function powerOff(site: Site, random: Random, ghost: Ghost): void {
   const node = site.simulation.node(ghost.node)
   if (node.state === 'down' || node.incarnation !== ghost.incarnation) return
   node.crash()

@@ -8,7 +8,7 @@ import type { Incarnation, Instant } from '@holdfast/primitives'
 import type { WorldNode } from '../base/world-node.ts'
 import type { OnAnswer } from './sim-store.ts'
 
-export class SimMarks {
+export class SimMarkerFiles {
   readonly #withClients = new Set<Incarnation | undefined>()
   readonly #dead: Nearby['dead'][number][] = []
   /** When each write of this machine began, by its stamp. */

@@ -7,7 +7,7 @@ import { drawWithin } from '@holdfast/simulator'
 import type { WorldNode } from '../base/world-node.ts'
 
 /** The faults injected into one request. */
-export interface Fate {
+export interface RequestFaults {
   /** The request is not executed. The node receives an error, or nothing. */
   readonly fails?: 'loudly' | 'silently'
   /** The request is executed this much later. */
@@ -24,7 +24,7 @@ export interface Fate {
   readonly staleMs?: Millis
 }
 
-export type StoreRule = (node: NodeName, request: RegisterRequest) => Fate | undefined
+export type StoreRule = (node: NodeName, request: RegisterRequest) => RequestFaults | undefined
 
 interface Time {
   readonly now: Instant
@@ -34,14 +34,14 @@ interface Time {
 
 export type OnAnswer = (isSwapped: boolean, found: SharedRecord | undefined) => Nearby
 
-type Value = Placed | undefined
+type Value = RecordWithAddress | undefined
 
 /** A record with the address under which its writer knew the store. */
-type Placed = SharedRecord & { readonly place?: string }
+type RecordWithAddress = SharedRecord & { readonly place?: string }
 
 export class SimStore {
   /** The address under which that node knows this store. */
-  placeOf: (node: NodeName) => string = () => 'store'
+  addressOf: (node: NodeName) => string = () => 'store'
   /** Absent for a store that tracks no timeline. */
   timeline: string | undefined
   /** True once a failover has begun a new timeline, on which epochs may come again. */
@@ -93,7 +93,7 @@ export class SimStore {
     return () => void this.#rules.delete(rule)
   }
 
-  cut(nodes: readonly NodeName[], fails: Fate['fails'] = 'silently'): () => void {
+  cut(nodes: readonly NodeName[], fails: RequestFaults['fails'] = 'silently'): () => void {
     return this.install((node) => (nodes.includes(node) ? { fails } : undefined))
   }
 
@@ -114,7 +114,7 @@ export class SimStore {
   /** A second store with the current record, like a dump or a branch of a database. */
   copy(): SimStore {
     const copy = new SimStore(this.#time, this.#latencyMs)
-    copy.placeOf = this.placeOf
+    copy.addressOf = this.addressOf
     copy.timeline = this.#nextTimeline()
     copy.put(this.record)
     return copy
@@ -123,13 +123,13 @@ export class SimStore {
   /** `nearby` returns what the marker files of the node's machine show when the response arrives. */
   serve(node: WorldNode, request: RegisterRequest, nearby: OnAnswer | undefined): void {
     const { incarnation } = node
-    const place = this.placeOf(node.name)
-    const fate: Fate = Object.assign(
+    const place = this.addressOf(node.name)
+    const faults: RequestFaults = Object.assign(
       {},
       ...[...this.#rules].map((rule) => rule(node.name, request)),
     )
     const answer = (outcome: Outcome): void =>
-      this.#travel(fate.answerLateMs, () => {
+      this.#travel(faults.answerLateMs, () => {
         if (node.incarnation !== incarnation) return
         const found = outcome.outcome === 'found' ? outcome.record : undefined
         const known = {
@@ -139,13 +139,13 @@ export class SimStore {
         }
         node.give({ kind: 'register-answer', request: request.request, ...outcome, ...known })
       })
-    if (fate.fails === 'loudly') answer(UNKNOWN)
-    if (fate.fails !== undefined) return
-    if (fate.repeatMs !== undefined)
-      this.#travel(fate.repeatMs, () => this.#carryOut(request, place, fate))
-    this.#travel(fate.lateMs, () => {
-      const outcome = this.#carryOut(request, place, fate)
-      if (outcome !== undefined) answer(fate.losesAnswer === true ? UNKNOWN : outcome)
+    if (faults.fails === 'loudly') answer(UNKNOWN)
+    if (faults.fails !== undefined) return
+    if (faults.repeatMs !== undefined)
+      this.#travel(faults.repeatMs, () => this.#execute(request, place, faults))
+    this.#travel(faults.lateMs, () => {
+      const outcome = this.#execute(request, place, faults)
+      if (outcome !== undefined) answer(faults.losesAnswer === true ? UNKNOWN : outcome)
     })
   }
 
@@ -158,10 +158,10 @@ export class SimStore {
     this.#time.after((lateMs ?? 0) + drawWithin(this.#random, this.#latencyMs), action)
   }
 
-  #carryOut(
+  #execute(
     { swap, timeline }: RegisterRequest,
     place: string,
-    { staleMs = 0, isRefused = false }: Fate,
+    { staleMs = 0, isRefused = false }: RequestFaults,
   ): Outcome | undefined {
     const mayWrite = !isRefused && timeline === this.timeline
     if (swap === undefined || !mayWrite || swap.expected !== this.record?.stamp) {

@@ -6,20 +6,20 @@ import type { Epoch, Incarnation, Instant } from '@holdfast/primitives'
 import type { LockCall, SessionCall } from '@holdfast/session'
 import type { Observer } from '@holdfast/simulator'
 import type {
+  AuthorityFact,
   CallFact,
   CopyFact,
   MemberFact,
   OrphanFact,
-  PowerFact,
   Process,
-  Trust,
+  SessionLease,
 } from '../base/facts.ts'
-import { keyAbove, pathKey } from '../base/path-key.ts'
-import { Records } from '../base/records.ts'
+import { parentKey, pathKey } from '../base/path-key.ts'
+import { DefaultMap } from '../base/records.ts'
 import type { WorldNode } from '../base/world-node.ts'
 import type { Checker, Hooks } from '../checkers/checker.ts'
 import type { KnownLocks } from '../checkers/known-locks.ts'
-import { Onlooker } from '../onlooker/onlooker.ts'
+import { WaitObserver } from '../onlooker/onlooker.ts'
 import { countMessages, RouteReader, type RouteReaderSetup } from '../onlooker/route-reader.ts'
 import { createCounter, type WorkCounts } from './counts.ts'
 import { createMoveCounter } from './move-counts.ts'
@@ -53,17 +53,17 @@ export interface WatchSetup extends Pick<RouteReaderSetup, 'afterTurn' | 'nodes'
 
 export function createWatch(setup: WatchSetup): Watch {
   const { counts, now } = setup
-  const onlooker: Onlooker = new Onlooker({ now, tell: (fact) => tell.onWaits(fact) })
+  const waitObserver: WaitObserver = new WaitObserver({ now, tell: (fact) => tell.onWaits(fact) })
   const counters = [createCounter(counts), createMoveCounter(counts)]
-  const tell = createTeller([...counters, ...setup.checkers(onlooker.locks)])
+  const tell = combineCheckers([...counters, ...setup.checkers(waitObserver.locks)])
   const nodes = (): readonly WorldNode[] => setup.nodes().filter((node) => !setup.isLeftOut(node))
   const routes = new RouteReader({ ...setup, tell, nodes })
   /** The lease expiry of each process. */
-  const trusts = new Records<Incarnation, Trust>(() => ({ until: 0 }))
+  const leases = new DefaultMap<Incarnation, SessionLease>(() => ({ until: 0 }))
   const installed = new Map<Incarnation, Epoch>()
   const decided = new Set<Epoch>()
   let forgotten: Epoch = 0
-  const offsets = new Records<string, Epoch>(() =>
+  const offsets = new DefaultMap<string, Epoch>(() =>
     setup.hasFailedOver() ? Math.max(0, ...decided) : 0,
   )
   const offsetOf = ({ machine }: WorldNode): Epoch =>
@@ -89,33 +89,33 @@ export function createWatch(setup: WatchSetup): Watch {
   }
   return {
     observer: {
-      ...observeSessions(setup, { tell, onlooker, routes }),
+      ...observeSessions(setup, { tell, waitObserver, routes }),
       onStart() {
         counts.starts += 1
       },
       onHandled(node, input) {
-        onlooker.afterTurn(node, input)
+        waitObserver.afterTurn(node, input)
         routes.onHandled(node)
         // A call of a session cannot change what its node may do.
         if (input.kind === 'session-call' || setup.isLeftOut(node)) return
         noteInstalled(node)
-        const power = powerOf(node, now(), offsetOf(node))
-        trusts.of(power.process.incarnation).until = power.mayContinueUntil
-        tell.onPower(power)
+        const authority = authorityOf(node, now(), offsetOf(node))
+        leases.of(authority.process.incarnation).until = authority.mayContinueUntil
+        tell.onPower(authority)
       },
       onEnd(node, why) {
-        onlooker.onEnd(node)
+        waitObserver.onEnd(node)
         routes.onEnd(node, why)
-        trusts.of(processOf(node).incarnation).until = now()
+        leases.of(processOf(node).incarnation).until = now()
         tell.onEnd({ at: now(), process: processOf(node) })
         setup.onEnd(node, why)
       },
     },
-    tell: withKeptOrphans(tell, trusts),
+    tell: withKeptOrphans(tell, leases),
     onShortcut: (node, session, call) =>
-      tellShortcut([onlooker, tell], { at: now(), process: processOf(node), session, call }),
+      reportShortcut([waitObserver, tell], { at: now(), process: processOf(node), session, call }),
     inspect() {
-      onlooker.read()
+      waitObserver.read()
       routes.read()
       inspect(setup.nodes(), tell)
     },
@@ -125,34 +125,34 @@ export function createWatch(setup: WatchSetup): Watch {
   }
 }
 
-interface Hearers {
+interface Listeners {
   readonly tell: Hooks
-  readonly onlooker: Onlooker
+  readonly waitObserver: WaitObserver
   readonly routes: RouteReader
 }
 
 function observeSessions(
   setup: WatchSetup,
-  { tell, onlooker, routes }: Hearers,
+  { tell, waitObserver, routes }: Listeners,
 ): Pick<Watch['observer'], 'onInput' | 'onOutput'> {
   const { counts, now } = setup
   return {
     onInput(node, input) {
-      onlooker.beforeTurn()
+      waitObserver.beforeTurn()
       if (input.kind !== 'session-gone' && input.kind !== 'session-call') return
       const { session } = input
       const fact = { at: now(), process: processOf(node), session, call: callOf(input) }
       if (input.kind === 'session-gone') routes.onSessionEnd(node, session)
-      onlooker.onCall(fact)
+      waitObserver.onCall(fact)
       tell.onCall(fact)
     },
     onOutput(node, output) {
-      onlooker.onOutput(node, output)
+      waitObserver.onOutput(node, output)
       routes.onOutput(node, output)
       if (output.kind === 'session') {
         const { session, event } = output
         const fact = { at: now(), process: processOf(node), session, event }
-        for (const hearer of [tell, onlooker]) hearer.onEvent(fact)
+        for (const listener of [tell, waitObserver]) listener.onEvent(fact)
         setup.onSession(node, output)
       } else if (output.kind === 'send')
         counts.directedReclaims += countMessages(output.packet, 'reclaim-at')
@@ -164,8 +164,8 @@ function observeSessions(
   }
 }
 
-function tellShortcut(
-  hearers: readonly Pick<Hooks, 'onCall' | 'onEvent'>[],
+function reportShortcut(
+  listeners: readonly Pick<Hooks, 'onCall' | 'onEvent'>[],
   { call, ...fact }: CallFact & { readonly call: LockCall },
 ): void {
   const end =
@@ -173,17 +173,17 @@ function tellShortcut(
       ? ({ outcome: 'granted', mode: call.mode } as const)
       : ({ outcome: 'unlocked' } as const)
   const event = { kind: 'completion', call: call.call, lock: call.lock, ...end } as const
-  for (const hearer of hearers) {
-    hearer.onCall({ ...fact, call })
-    hearer.onEvent({ ...fact, event })
+  for (const listener of listeners) {
+    listener.onCall({ ...fact, call })
+    listener.onEvent({ ...fact, event })
   }
 }
 
 /** An orphan has no client any more, so it lasts as long as its node's lease. */
-function withKeptOrphans(tell: Hooks, trusts: Records<Incarnation, Trust>): Hooks {
+function withKeptOrphans(tell: Hooks, leases: DefaultMap<Incarnation, SessionLease>): Hooks {
   const kept = (fact: OrphanFact): OrphanFact => {
     const client = `nobody, left by ${fact.belief.client}`
-    return { ...fact, belief: { ...fact.belief, client, trust: trusts.of(fact.incarnation) } }
+    return { ...fact, belief: { ...fact.belief, client, trust: leases.of(fact.incarnation) } }
   }
   return {
     ...tell,
@@ -199,14 +199,14 @@ function callOf(input: SessionInput): SessionCall {
   return input.kind === 'session-gone' ? { kind: 'close', call: 0 } : input.call
 }
 
-interface Place {
+interface ObservationContext {
   readonly tell: Hooks
   readonly counts: WorkCounts
   readonly at: Instant
 }
 
 function noteObserved(
-  { tell, counts, at }: Place,
+  { tell, counts, at }: ObservationContext,
   fact: Extract<NodeOutput, { kind: 'observed' }>['fact'],
 ): void {
   if (fact.kind === 'recovered') counts.recoveries += 1
@@ -218,7 +218,7 @@ function noteObserved(
 type HookName = keyof Hooks
 
 /** Calls only the checkers that have a hook for a fact, because most facts concern one or two checkers. */
-function createTeller(checkers: readonly Checker[]): Hooks {
+function combineCheckers(checkers: readonly Checker[]): Hooks {
   const hook = <Name extends HookName>(name: Name): Hooks[Name] => {
     const listeners = checkers.filter((checker) => checker[name] !== undefined)
     const call = (...facts: readonly never[]): void => {
@@ -263,7 +263,7 @@ function processOf(node: WorldNode): Process {
   return { node: node.name, incarnation: node.incarnation as Incarnation }
 }
 
-function powerOf(node: WorldNode, at: Instant, forgotten: Epoch): PowerFact {
+function authorityOf(node: WorldNode, at: Instant, forgotten: Epoch): AuthorityFact {
   const { membership, view } = node.machine as NodeMachine
   const local = node.localNow()
   const leaseEnds = (): Instant => node.clock.virtual(local + membership.leaseRemaining(local))
@@ -312,7 +312,7 @@ function copiesOf(machine: NodeMachine): readonly CopyFact[] {
     const { resource, session, lock, granted: mode, range, owner, token, orphan } = held
     const { unlocking } = held
     if (mode === undefined || resource.space === '') continue
-    const [key, above] = [pathKey(resource), keyAbove(resource)]
+    const [key, above] = [pathKey(resource), parentKey(resource)]
     const claim = { mode, range, owner, token }
     const stays = orphan && !unlocking && machine.engine.isOrphan(session, lock)
     copies.push({ resource: key, above, session, lock, ...claim, orphan, stays, unlocking })

@@ -8,14 +8,14 @@ export function within(
   world: World,
   boundMs: Millis,
   missing: () => string | undefined,
-  fault: (what: string) => Error,
+  toError: (what: string) => Error,
 ): void {
   const { simulation } = world
   const end = simulation.now + boundMs
   for (;;) {
     const what = missing()
     if (what === undefined) return
-    if (simulation.now >= end) throw fault(what)
+    if (simulation.now >= end) throw toError(what)
     simulation.run(Math.min(end, simulation.now + POLL_MS))
   }
 }

@@ -28,7 +28,7 @@ import { createNodeProgram } from './node-program.ts'
 import { type ClientOptions, NO_CUTS_MS, type SwarmOptions } from './options.ts'
 import type { Carried } from './packet-path.ts'
 import { pressSwitch } from './power-switch.ts'
-import { SimMarks } from './sim-marks.ts'
+import { SimMarkerFiles } from './sim-marks.ts'
 import { SimStore } from './sim-store.ts'
 import { createWatch, type Watch } from './watch.ts'
 
@@ -83,8 +83,8 @@ export class World {
     Pick<Connection, 'incarnation' | 'deliver' | 'lose' | 'jam'>
   >()
   readonly #chance: Random
-  readonly #marks: SimMarks
-  readonly #rings = { clients: [] }
+  readonly #markers: SimMarkerFiles
+  readonly #waitCycles = { clients: [] }
   #sessions = 0
   #closing = false
   #values = 0
@@ -127,10 +127,10 @@ export class World {
     this.simulation.network.setDefaultPath(options.path)
     this.store = new SimStore(this.simulation, options.store?.latencyMs ?? 0)
     if (options.store?.hasTimeline === true) this.store.timeline = 'first'
-    if (options.store?.addressesDiffer === true) this.store.placeOf = (node) => `store of ${node}`
-    this.#marks = new SimMarks(this.simulation, options.store?.isOnLoopback === true)
+    if (options.store?.addressesDiffer === true) this.store.addressOf = (node) => `store of ${node}`
+    this.#markers = new SimMarkerFiles(this.simulation, options.store?.isOnLoopback === true)
     this.#chance = this.simulation.random('world')
-    this.workingClients = options.clients.map((client) => this.#settleIn(client))
+    this.workingClients = options.clients.map((client) => this.#createWorkingClient(client))
   }
 
   get nodes(): readonly WorldNode[] {
@@ -180,7 +180,7 @@ export class World {
     const latency = { kind: 'uniform', minMs: maxMs / 4, maxMs } as const
     this.#sessions += 1
     this.counts.sessions += 1
-    this.#marks.acceptClient(node)
+    this.#markers.acceptClient(node)
     const session = this.#sessions
     const time = { now: () => simulation.now, at: simulation.at }
     const setup = { node, session, label, latency, random, intercept: this.intercept, ...time }
@@ -270,14 +270,14 @@ export class World {
     })
   }
 
-  #settleIn(options: ClientOptions): WorkingClient {
+  #createWorkingClient(options: ClientOptions): WorkingClient {
     const random = this.simulation.random(`client ${options.name}`)
     const workload = createWorkload({
       options: this.options.workload,
       random,
       kind: options.kind,
       place: options.place,
-      rings: this.#rings,
+      waitCycles: this.#waitCycles,
       reconnect: (client, delayMs) => this.#dialLater(client, delayMs),
       nextValue: () => this.nextValue(),
     })
@@ -359,14 +359,14 @@ export class World {
   #serve(node: WorldNode, request: RegisterRequest): void {
     const other = this.otherStores.get(node.name)
     const isNear = other === undefined && !this.farNodes.has(node.name)
-    const hasMarks = isNear && this.options.store?.sharesMachine === true
+    const hasMarkers = isNear && this.options.store?.sharesMachine === true
     const store = other ?? this.store
-    store.serve(node, request, hasMarks ? this.#marks.noteRequest(request) : undefined)
+    store.serve(node, request, hasMarkers ? this.#markers.noteRequest(request) : undefined)
   }
 
   #onNodeEnd(node: WorldNode, why: 'crash' | 'stop'): void {
     this.lastWrites.delete(node.name)
-    if (why === 'crash' && !this.farNodes.has(node.name)) this.#marks.noteCrash(node)
+    if (why === 'crash' && !this.farNodes.has(node.name)) this.#markers.noteCrash(node)
     for (const [key, connection] of this.#connections) {
       if (connection.incarnation !== node.incarnation) continue
       this.#connections.delete(key)

@@ -4,7 +4,7 @@ import { createFairOrder } from '../../src/checkers/fair-order.ts'
 import { createOrphans } from '../../src/checkers/orphans.ts'
 import { createServiceExclusion } from '../../src/checkers/service-exclusion.ts'
 import { createTokensRise } from '../../src/checkers/tokens-rise.ts'
-import { LockBook } from '../../src/client/lock-book.ts'
+import { ClientLockTable } from '../../src/client/lock-book.ts'
 import { belief, grant, installed, process } from './made-up.ts'
 
 describe('compatible-grants', () => {
@@ -113,7 +113,7 @@ describe('compatible-grants', () => {
     'a session that expires unheard leaves an orphan if its request is persistent: %s',
     (persistent) => {
       const orphans = createOrphans()
-      const book = new LockBook({ client: 'a', tell: orphans, now: () => 80 })
+      const book = new ClientLockTable({ client: 'a', tell: orphans, now: () => 80 })
       book.add({ resource: { space: 'a', name: 'r' }, mode: 'EX', persistent })
       book.mayHaveLeft('n1-1')
       const adopt = () => orphans.onGrant?.(grant(belief('adopter'), 'EX', { adopted: true }))

@@ -1,5 +1,11 @@
 import type { LockMode } from '@holdfast/session'
-import type { Belief, GrantFact, InstalledFact, PowerFact, Process } from '../../src/base/facts.ts'
+import type {
+  AuthorityFact,
+  Belief,
+  GrantFact,
+  InstalledFact,
+  Process,
+} from '../../src/base/facts.ts'
 
 /** Facts made up by hand, for histories that no good cluster would write. */
 export function process(node: string, start = 1): Process {
@@ -48,7 +54,7 @@ export function power(
   on: Process,
   epoch: number,
   given: { at: number; until: number; takesOver?: boolean; members?: readonly Process[] },
-): PowerFact {
+): AuthorityFact {
   const { at, until, takesOver = true, members = [on] } = given
   return {
     at,

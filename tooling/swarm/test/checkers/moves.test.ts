@@ -4,7 +4,7 @@ import type { MasteredFact, Process } from '../../src/base/facts.ts'
 import type { Checker } from '../../src/checkers/checker.ts'
 import { createFirstOutcome } from '../../src/checkers/first-outcome.ts'
 import { createKeptPlaces } from '../../src/checkers/kept-places.ts'
-import { Moves } from '../../src/checkers/moves.ts'
+import { MoveChecker } from '../../src/checkers/moves.ts'
 import { createRouteSteps } from '../../src/checkers/route-steps.ts'
 import { createTrustedLocks } from '../../src/checkers/trusted-locks.ts'
 import { belief, grant, power, process } from './made-up.ts'
@@ -117,13 +117,13 @@ test('kept-places: a request has the place that its client names, unless it may 
 })
 
 test('moves: only the promise of the confirmed route counts, and it must follow without a gap', () => {
-  const moves = new Moves('c1')
+  const moves = new MoveChecker('c1')
   moves.onEvent(1, { kind: 'pong', call: 1, sent: 0, authorityMs: 1_000 }, 5)
   moves.onEvent(2, { kind: 'pong', call: 1, sent: 100, authorityMs: 500 }, 105)
-  moves.assertPromised(900)
+  moves.assertWithinLease(900)
   expect(() => moves.onConfirm(2, confirm, 1_001)).toThrow(/after a gap/)
   moves.onConfirm(2, confirm, 105)
-  expect(() => moves.assertPromised(900)).toThrow(/for longer/)
+  expect(() => moves.assertWithinLease(900)).toThrow(/for longer/)
 })
 
 test('first-outcome: no node refuses a conversion that an earlier route has granted', () => {

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { createAuthority } from '../../src/checkers/authority.ts'
 import { createBounded } from '../../src/checkers/bounded.ts'
 import type { Checker } from '../../src/checkers/checker.ts'
-import { HeardOfSession } from '../../src/checkers/client-session.ts'
+import { ClientSessionChecker } from '../../src/checkers/client-session.ts'
 import { createOneCompletion } from '../../src/checkers/one-completion.ts'
 import { power, process } from './made-up.ts'
 
@@ -109,7 +109,7 @@ describe('client-session', () => {
   const end = { reason: 'stalled' } as const
 
   test('a loss that is told before the rest of the end is right', () => {
-    const heard = new HeardOfSession('c1')
+    const heard = new ClientSessionChecker('c1')
     heard.hear(settled(1, 1, 'granted'), running)
     heard.hear({ kind: 'lost', lock: 1, end, listener: undefined }, over)
     heard.hear(settled(2, 1, 'lost'), over)
@@ -117,14 +117,14 @@ describe('client-session', () => {
   })
 
   test('a loss that is told later is a violation', () => {
-    const heard = new HeardOfSession('c1')
+    const heard = new ClientSessionChecker('c1')
     heard.hear(settled(1, 1, 'granted'), running)
     expect(() => heard.hear(settled(2, 2, 'lost'), over)).toThrow(/before it heard that lock 1/)
     expect(() => heard.hear({ kind: 'ended', end }, over)).toThrow(/before it heard that lock 1/)
   })
 
   test('so is a call that ends twice, and a grant without trust', () => {
-    const heard = new HeardOfSession('c1')
+    const heard = new ClientSessionChecker('c1')
     heard.hear(settled(1, 1, 'granted'), running)
     expect(() => heard.hear(settled(1, 1, 'lost'), running)).toThrow(/twice/)
     expect(() => heard.hear(settled(2, 2, 'granted'), over)).toThrow(/cannot trust/)

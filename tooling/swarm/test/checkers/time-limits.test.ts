@@ -9,7 +9,7 @@ function callThatEndsAt(end: number): Promise<void> {
   const clock = { now: () => now, after: () => undefined }
   useSystem(clock as never)
   const process = new Process('p1', [], clock)
-  process.standStill(3_000, true)
+  process.stall(3_000, true)
   now = 500
   const call = inTime(process, 100, Promise.resolve())
   now = end

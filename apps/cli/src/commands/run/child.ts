@@ -11,7 +11,7 @@ import { EXIT } from '../../io/exit-code.ts'
 import { after } from '../../io/timer.ts'
 import { isInForeground } from '../../processes/process-list.ts'
 import type { Launch } from '../../processes/root.ts'
-import { startWork, type Work } from '../../processes/work.ts'
+import { type ProcessTree, startProcessTree } from '../../processes/work.ts'
 
 /** Termination signals. Forwarded to all of the command's processes, as a terminal would do. */
 const TO_ALL = ['SIGINT', 'SIGTERM', 'SIGQUIT'] as const
@@ -51,8 +51,8 @@ export interface ChildOptions extends Launch {
  */
 export async function runChild(options: ChildOptions): Promise<number> {
   const { lock, leavesRunning } = options
-  const starting = startWork(options).catch((error: NodeJS.ErrnoException) => error)
-  const stopPassingOn = passSignalsOn(starting)
+  const starting = startProcessTree(options).catch((error: NodeJS.ErrnoException) => error)
+  const stopForwarding = forwardSignals(starting)
   try {
     const work = await starting
     if (work instanceof Error) {
@@ -71,18 +71,21 @@ export async function runChild(options: ChildOptions): Promise<number> {
     work.leave()
     return isLost ? EXIT.lost : code
   } finally {
-    stopPassingOn()
+    stopForwarding()
   }
 }
 
-async function awaitOtherProcesses(work: Work, { onLeftBehind }: ChildOptions): Promise<void> {
+async function awaitOtherProcesses(
+  work: ProcessTree,
+  { onLeftBehind }: ChildOptions,
+): Promise<void> {
   const timer = setTimeout(() => onLeftBehind(work.running()), LEFT_BEHIND_MS)
   await work.ended()
   clearTimeout(timer)
 }
 
 /** A signal that comes while the command starts is passed on afterwards. */
-function passSignalsOn(starting: Promise<Work | Error>): () => void {
+function forwardSignals(starting: Promise<ProcessTree | Error>): () => void {
   let hasStarted = false
   void starting.then(() => {
     hasStarted = true
@@ -110,7 +113,7 @@ interface Ending {
   stop(): void
 }
 
-function endWhenLost(work: Work, { lock, graceMs, onLost }: ChildOptions): Ending {
+function endWhenLost(work: ProcessTree, { lock, graceMs, onLost }: ChildOptions): Ending {
   const lost = lock.signal
   const over = Promise.withResolvers<void>()
   let stopWaiting: (() => void) | undefined

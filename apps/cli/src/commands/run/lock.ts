@@ -14,11 +14,11 @@ import { openCluster } from '../../access/open-cluster.ts'
 import { EXIT, ExitError } from '../../io/exit-code.ts'
 import type { Terminal } from '../../io/terminal.ts'
 import { after, delay } from '../../io/timer.ts'
-import { wordsOfTrouble } from '../../io/trouble.ts'
+import { describeTrouble } from '../../io/trouble.ts'
 import type { RunOptions } from './options.ts'
 
 /** How long the command looks for a node by default, in ms. */
-const PATIENCE_MS = 5_000
+const CONNECT_TIMEOUT_MS = 5_000
 /** After this wait the user gets an explanation, unless another program has the lock, in ms. */
 const SILENCE_MS = 2_000
 /** How long the command waits for a node's reason why nothing is granted, in ms. */
@@ -54,11 +54,11 @@ export interface LockOfRun {
  * The wait survives a node restart: only the initial connect gives up after a few seconds.
  */
 export async function waitForLock(request: LockRequest): Promise<LockOfRun> {
-  const { noWait, waitMs = noWait ? PATIENCE_MS : undefined } = request.options
+  const { noWait, waitMs = noWait ? CONNECT_TIMEOUT_MS : undefined } = request.options
   const startedAt = performance.now()
   const endsAt = startedAt + (waitMs ?? Number.POSITIVE_INFINITY)
-  for (let patienceMs = waitMs ?? PATIENCE_MS; ; patienceMs = endsAt - performance.now()) {
-    const cluster = await openPatiently(request, patienceMs)
+  for (let patienceMs = waitMs ?? CONNECT_TIMEOUT_MS; ; patienceMs = endsAt - performance.now()) {
+    const cluster = await connectWithNotice(request, patienceMs)
     try {
       const lock = await acquire(cluster, request, endsAt)
       assertInTime(request, performance.now() - startedAt)
@@ -86,7 +86,7 @@ function isOutage(error: unknown): boolean {
   return ConnectError.is(error) || SessionClosedError.is(error)
 }
 
-async function openPatiently(
+async function connectWithNotice(
   { holder, access, terminal, signal }: LockRequest,
   patienceMs: number,
 ): Promise<Cluster> {
@@ -105,10 +105,10 @@ async function acquire(cluster: Cluster, request: LockRequest, endsAt: number): 
   // A free lock is taken, however little time is left.
   const leftMs = endsAt - performance.now()
   const stopWaiting = after(Math.max(leftMs, ANSWER_MS), () => waiting.abort(new TimeOver()))
-  void tellTrouble(cluster, request, waiting.signal).catch(() => undefined)
+  void reportTrouble(cluster, request, waiting.signal).catch(() => undefined)
   try {
     const signal = AbortSignal.any([request.signal, waiting.signal])
-    if (leftMs >= ANSWER_MS) return await askFor(cluster, request, signal)
+    if (leftMs >= ANSWER_MS) return await requestLock(cluster, request, signal)
     return await tryThenWait(cluster, request, signal, endsAt)
   } catch (error) {
     const isOver = error instanceof TimeOver
@@ -132,7 +132,7 @@ async function tryThenWait(
   endsAt: number,
 ): Promise<Lock> {
   try {
-    return await askFor(
+    return await requestLock(
       cluster,
       { ...request, options: { ...request.options, noWait: true } },
       signal,
@@ -142,14 +142,14 @@ async function tryThenWait(
   }
   const over = new AbortController()
   const stop = after(endsAt - performance.now(), () => over.abort(new TimeOver()))
-  return await askFor(cluster, request, AbortSignal.any([signal, over.signal])).finally(stop)
+  return await requestLock(cluster, request, AbortSignal.any([signal, over.signal])).finally(stop)
 }
 
 function isBusy(error: unknown): boolean {
   return LockDeniedError.is(error) || error instanceof NoFreeSlot
 }
 
-async function askFor(
+async function requestLock(
   cluster: Cluster,
   { name, options }: LockRequest,
   signal: AbortSignal,
@@ -190,8 +190,8 @@ export class NotGranted extends Error {
     options: ErrorOptions,
   ) {
     const asked = slots === undefined ? mode : `one of ${slots} slots`
-    const words = `${isOver ? 'was not granted in time' : 'is busy'}: you asked for ${asked}`
-    super(holder === undefined ? words : `${words}; ${holder}`, options)
+    const message = `${isOver ? 'was not granted in time' : 'is busy'}: you asked for ${asked}`
+    super(holder === undefined ? message : `${message}; ${holder}`, options)
   }
 }
 
@@ -220,22 +220,22 @@ class TimeOver extends Error {
 }
 
 /** Tells the user why nothing is granted, and again when the reason changes. */
-async function tellTrouble(
+async function reportTrouble(
   cluster: Cluster,
   { name, terminal }: LockRequest,
   signal: AbortSignal,
 ): Promise<void> {
-  for (let told = ''; ; ) {
+  for (let lastReported = ''; ; ) {
     await delay(SILENCE_MS, signal)
     const trouble = troubleIn(await cluster.status())
     const why = trouble?.why ?? ''
-    if (trouble !== undefined && why !== told && !signal.aborted) {
+    if (trouble !== undefined && why !== lastReported && !signal.aborted) {
       terminal.tell(`${name} cannot be granted at the moment: ${why}`, {
         event: 'trouble',
         ...trouble,
       })
     }
-    told = why
+    lastReported = why
   }
 }
 
@@ -243,12 +243,16 @@ async function tellTrouble(
  * After a lock is lost, reports what is wrong with the cluster. The error itself only says that the session
  * ended.
  */
-export async function tellWhyLost(cluster: Cluster, lock: Lock, terminal: Terminal): Promise<void> {
+export async function reportWhyLost(
+  cluster: Cluster,
+  lock: Lock,
+  terminal: Terminal,
+): Promise<void> {
   const { reason } = lock.signal
   if (!LockLostError.is(reason) || !isOutage(reason)) return
   const trouble = (await answerSoon(cluster.status()))?.trouble
   if (trouble === undefined) return
-  terminal.tell(`no lock can be granted now: ${wordsOfTrouble(trouble)}`, {
+  terminal.tell(`no lock can be granted now: ${describeTrouble(trouble)}`, {
     event: 'trouble',
     ...trouble,
   })

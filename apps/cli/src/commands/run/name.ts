@@ -3,14 +3,14 @@
  * operators and `holdfast why` can follow a wait from one to the other.
  */
 import { basename } from 'node:path'
-import { runAround } from '../../processes/work.ts'
+import { enclosingRunPid } from '../../processes/work.ts'
 
 /** Leaves space for the suffix within the 64 characters of a program name. */
 const COMMAND_MAX = 44
 
 /** `backup.sh`, or `backup.sh under run 412`. */
 export function holderName([file = 'holdfast']: readonly string[]): string {
-  const pid = runAround()
+  const pid = enclosingRunPid()
   const name = basename(file)
   return pid === undefined ? name : `${name.slice(0, COMMAND_MAX)} under run ${pid}`
 }

@@ -17,12 +17,12 @@ import { EXIT, ExitError } from '../../io/exit-code.ts'
 import { typedName } from '../../io/lock-words.ts'
 import type { Terminal } from '../../io/terminal.ts'
 import { delay } from '../../io/timer.ts'
-import { tellError } from '../../io/warning.ts'
+import { printExitError } from '../../io/warning.ts'
 import { withExactBytes } from '../../processes/exact-bytes.ts'
 import type { Launch } from '../../processes/root.ts'
 import { runChild } from './child.ts'
 import { openToLock, pathWarning } from './file.ts'
-import { NotGranted, tellWhyLost, waitForLock } from './lock.ts'
+import { NotGranted, reportWhyLost, waitForLock } from './lock.ts'
 import { holderName } from './name.ts'
 import { type RunFlags, type RunOptions, readRunFlags } from './options.ts'
 
@@ -52,11 +52,11 @@ export async function run(request: RunRequest): Promise<number> {
     const wanted = { name, holder: holderName(command), options, access, terminal, signal }
     const { cluster, lock, hasBackup } = await waitForLock(wanted)
     interruption.end()
-    if (isVerbose) tellGranted(terminal, lock, hasBackup)
+    if (isVerbose) reportGranted(terminal, lock, hasBackup)
     try {
       return await runUnder(lock, { launch, options, terminal })
     } finally {
-      await tellWhyLost(cluster, lock, terminal)
+      await reportWhyLost(cluster, lock, terminal)
       // Unlocking a lost lock fails; the exit code already reports the loss.
       await lock.unlock().catch(() => undefined)
       await cluster.close()
@@ -95,8 +95,8 @@ async function runUnder(lock: Lock, { launch, options, terminal }: Job): Promise
     graceMs,
     leavesRunning,
     onNotStarted: (error, exitCode) =>
-      tellError(notStarted(error, command), exitCode, terminal.json),
-    onLost: () => tellLost(terminal, name, lock),
+      printExitError(notStarted(error, command), exitCode, terminal.json),
+    onLost: () => reportLost(terminal, name, lock),
     onLeftBehind: (processes) =>
       terminal.tell(leftBehind(name, processes, lock), { event: 'left-behind', processes }),
   })
@@ -112,13 +112,13 @@ async function runUnder(lock: Lock, { launch, options, terminal }: Job): Promise
   return code
 }
 
-function tellGranted(terminal: Terminal, { token, name }: Lock, hasBackup: boolean): void {
+function reportGranted(terminal: Terminal, { token, name }: Lock, hasBackup: boolean): void {
   const shown = token === undefined ? '' : ` with token ${token}`
   const backup = hasBackup ? '; it survives a crash of its node' : ''
   terminal.tell(`lock ${name} granted${shown}${backup}`, { event: 'granted', token, hasBackup })
 }
 
-function tellLost(terminal: Terminal, name: string, { signal }: Lock): void {
+function reportLost(terminal: Terminal, name: string, { signal }: Lock): void {
   const { message, reason } = signal.reason as LockLostError
   terminal.tell(`${visible(message)}; ending the command`, { event: 'lost', name, reason })
 }

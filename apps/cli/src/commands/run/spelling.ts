@@ -18,13 +18,13 @@ const FLOCK: ReadonlyMap<string, string> = new Map([
 ])
 
 /** Commander would keep `--no-wait` as a value of `--wait`, and `--timeout` beside it. */
-const SAME: ReadonlyMap<string, string> = new Map([
+const ALIASES: ReadonlyMap<string, string> = new Map([
   ['--no-wait', '--nonblock'],
   ['--timeout', '--wait'],
 ])
 
 /** Features of `flock` that a distributed lock cannot offer, each with the alternative. */
-const IMPOSSIBLE: ReadonlyMap<string, string> = new Map([
+const UNSUPPORTED: ReadonlyMap<string, string> = new Map([
   ['--no-fork', 'holdfast must stay beside the command to keep the lock: leave the flag out'],
   ['--unlock', 'a lock ends with its command: to take it earlier, write holdfast release NAME'],
 ])
@@ -32,9 +32,9 @@ const IMPOSSIBLE: ReadonlyMap<string, string> = new Map([
 /** A command that parses its flags one by one, normalising each to its canonical spelling. */
 export class FlockCommand extends Command {
   override parseOptions(given: string[]): ParseOptionsResult {
-    const words = [...given]
-    while (/^-(?!-?$|\d*\.?\d+$)/.test(words[0] ?? '')) {
-      const { unknown } = super.parseOptions(takeFlag(words, this.options))
+    const args = [...given]
+    while (/^-(?!-?$|\d*\.?\d+$)/.test(args[0] ?? '')) {
+      const { unknown } = super.parseOptions(takeFlag(args, this.options))
       // `args` is empty until the lock name is parsed. After the name, no flag may exit with 0 instead of
       // running the command.
       if (unknown[0] === '--version' && this.args.length === 0) this.parent?.parseOptions(unknown)
@@ -42,7 +42,7 @@ export class FlockCommand extends Command {
       // with 0.
       if (unknown.length > 0) return { operands: [], unknown }
     }
-    return super.parseOptions(words)
+    return super.parseOptions(args)
   }
 }
 
@@ -50,29 +50,29 @@ export class FlockCommand extends Command {
  * Removes the first flag from `args` and returns it with its value. An unknown flag's value is dropped, as it
  * may be a secret.
  */
-function takeFlag(words: string[], options: readonly Option[]): string[] {
-  const word = words.shift() ?? ''
+function takeFlag(args: string[], options: readonly Option[]): string[] {
+  const word = args.shift() ?? ''
   const isLong = word.startsWith('--')
   const typed = isLong ? word.replace(/=.*/s, '') : word.slice(0, 2)
   const rest = word.slice(typed.length)
   const named = (flag: string): Option | undefined =>
     options.find(({ long, short }) => flag === long || flag === short)
-  const flag = named(typed) === undefined ? meantBy(typed) : (SAME.get(typed) ?? typed)
+  const flag = named(typed) === undefined ? expandFlag(typed) : (ALIASES.get(typed) ?? typed)
   const option = named(flag)
   if (option === undefined) return [flag]
-  if (option.required) return [flag, ...(rest === '' ? words.splice(0, 1) : [rest.slice(+isLong)])]
+  if (option.required) return [flag, ...(rest === '' ? args.splice(0, 1) : [rest.slice(+isLong)])]
   if (rest !== '' && isLong) throw usageError(`${typed} takes no value`)
-  if (rest !== '') words.unshift(`-${rest}`)
+  if (rest !== '') args.unshift(`-${rest}`)
   return [flag]
 }
 
-function meantBy(typed: string): string {
+function expandFlag(typed: string): string {
   const begun = [...FLOCK].filter(([flag]) => flag.startsWith(typed))
   const [meant = typed, other] = new Set(begun.map(([, flag]) => flag))
   if (other !== undefined) {
     throw usageError(`${typed} may mean ${begun.map(([flag]) => flag).join(' or ')}: write it out`)
   }
-  const way = IMPOSSIBLE.get(meant)
-  if (way !== undefined) throw usageError(`${typed} does not exist, because ${way}`)
+  const reason = UNSUPPORTED.get(meant)
+  if (reason !== undefined) throw usageError(`${typed} does not exist, because ${reason}`)
   return meant
 }

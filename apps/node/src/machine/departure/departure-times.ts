@@ -22,7 +22,7 @@ import type { View } from '@holdfast/membership'
 import type { Epoch, Instant, Millis } from '@holdfast/primitives'
 
 /** The default drain period, as a fraction of `nodeLeaseMs`. */
-const DRAIN_TIME_PART = 7 / 12
+const DRAIN_FRACTION = 7 / 12
 /**
  * Caps that default: long enough for a distant client to migrate, short enough for a daemon to exit within
  * its usual 5 s.
@@ -32,7 +32,7 @@ const DRAIN_MS_MAX: Millis = 3_500
  * Session leases extend to this multiple of the drain period, so that a migration can still start at its very
  * end.
  */
-const PROMISED_DRAIN_TIMES = 4 / 3
+const LEASE_DRAIN_FACTOR = 4 / 3
 /** The drain period stops restarting after this much total extension. */
 const MOVE_MS_MAX: Millis = 60_000
 
@@ -46,21 +46,21 @@ const MANY_LOCKS = 1_000
  * The longest that a closed session's lease may remain valid. It may have been granted under the previous
  * timing.
  */
-export function longestTrustMs({ timing, former }: Pick<View, 'timing' | 'former'>): Millis {
+export function longestSessionLeaseMs({ timing, former }: Pick<View, 'timing' | 'former'>): Millis {
   const formerMs = former === undefined ? 0 : former.promiseMs + (former.graceMs ?? 0)
   return Math.max(timing.promiseMs + (timing.graceMs ?? 0), formerMs)
 }
 
-export class DepartureTimes {
+export class ShutdownDeadlines {
   readonly #givenDrainMs: Millis | undefined
   #drainMs: Millis = 0
-  readonly #supportMs: () => Millis
-  readonly #trustMs: () => Millis
+  readonly #nodeLeaseMs: () => Millis
+  readonly #longestLeaseMs: () => Millis
   /**
    * The maximum over all views since shutdown began. An admin command can shorten the timing, but not leases
    * already granted.
    */
-  #trustMsMax: Millis = 0
+  #longestLeaseSeenMs: Millis = 0
   #startedAt: Instant | undefined
   #prolongedMs: Millis = 0
   #movedAt: Instant = Number.NEGATIVE_INFINITY
@@ -72,10 +72,14 @@ export class DepartureTimes {
   handedOverIn: Epoch | undefined
 
   /** `longestLeaseMs`: see `longestSessionLeaseMs`. */
-  constructor(drainMs: Millis | undefined, supportMs: () => Millis, trustMs: () => Millis) {
-    this.#trustMs = trustMs
+  constructor(
+    drainMs: Millis | undefined,
+    nodeLeaseMs: () => Millis,
+    longestLeaseMs: () => Millis,
+  ) {
+    this.#longestLeaseMs = longestLeaseMs
     this.#givenDrainMs = drainMs
-    this.#supportMs = supportMs
+    this.#nodeLeaseMs = nodeLeaseMs
   }
 
   get isHandedOver(): boolean {
@@ -91,7 +95,7 @@ export class DepartureTimes {
     if (this.underWay) return false
     this.#hasManyLocks = locks >= MANY_LOCKS
     this.#drainMs =
-      this.#givenDrainMs ?? Math.min(DRAIN_MS_MAX, Math.round(DRAIN_TIME_PART * this.#supportMs()))
+      this.#givenDrainMs ?? Math.min(DRAIN_MS_MAX, Math.round(DRAIN_FRACTION * this.#nodeLeaseMs()))
     this.#startedAt = now
     return true
   }
@@ -112,12 +116,12 @@ export class DepartureTimes {
    * deadline, because no view waits for the node after that. It is shorter unless a long migration is in
    * progress, since sessions end with the drain period.
    */
-  mayPromiseFor(now: Instant, willSave: boolean): Millis {
+  maxLeaseMs(now: Instant, willSave: boolean): Millis {
     if (this.#startedAt === undefined) return Number.POSITIVE_INFINITY
     const isSlow = this.#hasManyLocks && this.#movedAt - this.#startedAt >= this.#drainMs / 8
     const isLongMove = willSave || isSlow || this.#prolongedMs > 0
     const lengthMs =
-      isLongMove || this.#isDrainTimeOver ? this.#stayMsMax : PROMISED_DRAIN_TIMES * this.#drainMs
+      isLongMove || this.#isDrainTimeOver ? this.#stayMsMax : LEASE_DRAIN_FACTOR * this.#drainMs
     return Math.max(0, this.#startedAt + lengthMs - now)
   }
 
@@ -155,7 +159,7 @@ export class DepartureTimes {
 
   /** The combined length of both phases. */
   get #stayMsMax(): Millis {
-    this.#trustMsMax = Math.max(this.#trustMsMax, this.#trustMs())
-    return this.#drainMs + Math.max(this.#drainMs, this.#trustMsMax)
+    this.#longestLeaseSeenMs = Math.max(this.#longestLeaseSeenMs, this.#longestLeaseMs())
+    return this.#drainMs + Math.max(this.#drainMs, this.#longestLeaseSeenMs)
   }
 }

@@ -13,36 +13,36 @@ import type { Instant, Millis, NodeName } from '@holdfast/primitives'
 import type { LockLayer } from '../locks/lock-layer.ts'
 import { isAlone, othersStay } from '../model/engine-view.ts'
 import type { NodeInput } from '../model/inputs.ts'
-import type { OperatorDesk } from '../operators/operator-desk.ts'
+import type { AdminHandler } from '../operators/operator-desk.ts'
 import type { Outbox } from '../peers/outbox.ts'
 import type { Saving } from '../restart/saving.ts'
 import type { Routes } from '../routes/routes.ts'
-import type { SessionDesk } from '../sessions/session-desk.ts'
-import { DepartureTimes, longestTrustMs } from './departure-times.ts'
+import type { SessionManager } from '../sessions/session-desk.ts'
+import { longestSessionLeaseMs, ShutdownDeadlines } from './departure-times.ts'
 
 /** The node components that shutdown depends on. */
-export interface DepartureContext {
+export interface ShutdownContext {
   readonly self: NodeName
   readonly membership: Membership
   readonly locks: LockLayer
-  readonly desk: SessionDesk
+  readonly sessionManager: SessionManager
   readonly routes: Routes
-  readonly operators: OperatorDesk
+  readonly operators: AdminHandler
   readonly saving: Saving
   readonly outbox: Outbox
   isActing(): boolean
 }
 
-export class Departure {
-  readonly times: DepartureTimes
-  readonly #node: DepartureContext
+export class GracefulShutdown {
+  readonly times: ShutdownDeadlines
+  readonly #node: ShutdownContext
 
-  constructor(node: DepartureContext, drainMs: Millis | undefined) {
+  constructor(node: ShutdownContext, drainMs: Millis | undefined) {
     this.#node = node
-    this.times = new DepartureTimes(
+    this.times = new ShutdownDeadlines(
       drainMs,
       () => node.membership.timing.promiseMs,
-      () => longestTrustMs(node.membership.view ?? node.membership),
+      () => longestSessionLeaseMs(node.membership.view ?? node.membership),
     )
   }
 
@@ -53,11 +53,11 @@ export class Departure {
   }
 
   begin(input: Extract<NodeInput, { readonly kind: 'leave' }>, now: Instant): void {
-    const { membership, locks, desk, operators, saving } = this.#node
+    const { membership, locks, sessionManager, operators, saving } = this.#node
     saving.onLeave(input, now)
     if (this.times.start(locks.engine.lockCount, now)) {
-      desk.leave(now)
-      operators.namePrograms(now)
+      sessionManager.leave(now)
+      operators.announcePrograms(now)
     }
     membership.handle(input, now)
   }
@@ -77,16 +77,16 @@ export class Departure {
   }
 
   /** The longest session lease that may be granted now, in ms. */
-  mayPromiseFor(now: Instant): Millis {
+  maxLeaseMs(now: Instant): Millis {
     // A client's lease must still be valid when it learns that its session is saved.
-    return this.times.mayPromiseFor(now, this.willSave)
+    return this.times.maxLeaseMs(now, this.willSave)
   }
 
   /** Takes the steps that are due. Call this after each input. */
   watch(now: Instant): void {
     const { times } = this
     if (!times.underWay) return
-    const { self, membership, locks, desk, routes, outbox, isActing } = this.#node
+    const { self, membership, locks, sessionManager, routes, outbox, isActing } = this.#node
     // A session must receive the response to its last unlock before it is closed.
     locks.routeOutputs(now)
     const movesResources = !times.isHandedOver && othersStay(membership.view, self)
@@ -99,20 +99,20 @@ export class Departure {
     }
     if (times.endsDrainTime(now)) this.#endSessions(now)
     if (!times.mayGo(times.isHandedOver && this.#isQuiet, now)) return
-    desk.lifetimes.closeAll('node-stopped', now)
+    sessionManager.lifetimes.closeAll('node-stopped', now)
     membership.handle({ kind: 'handed-over' }, now)
   }
 
   #endSessions(now: Instant): void {
-    const { desk, locks, saving } = this.#node
+    const { sessionManager, locks, saving } = this.#node
     if (this.willSave && locks.isRecovered) saving.begin(now)
-    else desk.lifetimes.closeAll('node-stopped', now)
+    else sessionManager.lifetimes.closeAll('node-stopped', now)
   }
 
   /** In a single-node cluster the node remains the master of its orphans, even after saving them. */
   get #isQuiet(): boolean {
-    const { desk, locks, saving } = this.#node
-    if (!desk.isQuiet) return false
+    const { sessionManager, locks, saving } = this.#node
+    if (!sessionManager.isQuiet) return false
     return saving.phase === 'over' || (this.#doMastersKnowOrphans && locks.engine.quiet)
   }
 

@@ -46,14 +46,14 @@ import {
 import { LINK_LIMITS } from '@holdfast/transport/link'
 import { nameOf, toRecoveryView } from '../model/engine-view.ts'
 import type { Outbox } from '../peers/outbox.ts'
-import { CROWDED_FROM, PeerLinks } from '../peers/peer-links.ts'
+import { CONGESTION_THRESHOLD, PeerLinks } from '../peers/peer-links.ts'
 import { isRouteMessage } from '../routes/route-messages.ts'
 import type { Routes } from '../routes/routes.ts'
 
 /** A transferred record costs about as much as eight calls. */
-const PIECES_OF_TRANSFER = 8 * transferRecordsMax
+const TRANSFER_COST = 8 * transferRecordsMax
 /** The link queue depth at which each kind of work pauses. */
-const WAITS_FROM = { calls: CROWDED_FROM, longWork: LINK_LIMITS.outboxMax / 4 }
+const BACKPRESSURE_THRESHOLDS = { calls: CONGESTION_THRESHOLD, longWork: LINK_LIMITS.outboxMax / 4 }
 /**
  * Recovery only delays each batch and never blocks, because the peer may read nothing until its own step
  * ends.
@@ -73,7 +73,7 @@ export interface LockLayerContext {
   /** Passes the next queued call to the engine. Returns false if there is none. */
   giveCall(now: Instant): boolean
   /** Handles an admin request or response from a peer. Returns false for a lock engine message. */
-  takeQuestion(from: NodeId, message: unknown, now: Instant): boolean
+  handleAdminMessage(from: NodeId, message: unknown, now: Instant): boolean
   onSession(output: SessionOutput, now: Instant): void
   onHandedOver(epoch: Epoch): void
   /** Called when all trees are open in the membership's newest view, and links to its members exist. */
@@ -85,17 +85,17 @@ export class LockLayer {
   readonly recovery: Recovery
   readonly links: PeerLinks = new PeerLinks()
   readonly #node: LockLayerContext
-  readonly #portion: number
+  readonly #batchSize: number
   /** Views that the membership has installed, and this layer has not. */
   readonly #views: View[] = []
   /** The newest epoch that recovery knows to be active. */
   #activated: Epoch = 0
   /** The remaining budget of this batch. Each call, message and engine output costs one unit. */
-  #piecesLeft = 0
+  #budgetLeft = 0
 
   constructor(node: LockLayerContext, limits: Partial<EngineLimits>) {
     this.#node = node
-    this.#portion = limits.portion ?? defaultLimits.portion
+    this.#batchSize = limits.portion ?? defaultLimits.portion
     this.engine = createLockEngine({ limits })
     this.recovery = createRecovery(this.engine)
   }
@@ -109,13 +109,15 @@ export class LockLayer {
   }
 
   get #takesTicks(): boolean {
-    return this.#takesMessages && this.links.crowd < WAITS_FROM.longWork
+    return this.#takesMessages && this.links.congestion < BACKPRESSURE_THRESHOLDS.longWork
   }
 
   /** True when the engine may get a call now. */
   get takesCalls(): boolean {
     const hasTransfers = this.recovery.deadline() !== undefined
-    return this.#takesMessages && !hasTransfers && this.links.crowd < WAITS_FROM.calls
+    return (
+      this.#takesMessages && !hasTransfers && this.links.congestion < BACKPRESSURE_THRESHOLDS.calls
+    )
   }
 
   /** True when the engine accepts calls and all its trees are open. */
@@ -148,7 +150,11 @@ export class LockLayer {
   #activate(now: Instant): boolean {
     const { membership, routes } = this.#node
     const epoch = membership.view?.epoch ?? 0
-    if (epoch === this.#activated || !routes.calm.areAllDone(epoch) || !membership.mayTakeOver(now))
+    if (
+      epoch === this.#activated ||
+      !routes.barrier.areAllDone(epoch) ||
+      !membership.mayTakeOver(now)
+    )
       return false // N3
     this.#activated = epoch
     this.recovery.handle({ kind: 'view-activated', epoch }, now)
@@ -159,9 +165,9 @@ export class LockLayer {
 
   deadline(now: Instant): Instant | undefined {
     const { routes } = this.#node
-    if ((this.#piecesLeft <= 0 || routes.hasWork) && this.#takesMessages) return now
+    if ((this.#budgetLeft <= 0 || routes.hasWork) && this.#takesMessages) return now
     return earliestOf(
-      routes.calm.deadline(now),
+      routes.barrier.deadline(now),
       this.#takesMessages ? routes.limit.deadline() : undefined,
       this.#takesTicks ? this.engine.deadline() : undefined,
       this.#recoveryDeadline(),
@@ -190,15 +196,15 @@ export class LockLayer {
   /** Processes one batch of pending work, alternating between calls and messages. */
   work(now: Instant): void {
     this.routeOutputs(now)
-    this.#piecesLeft = this.#portion
-    while (this.#piecesLeft > 0 && this.#takesMessages) {
+    this.#budgetLeft = this.#batchSize
+    while (this.#budgetLeft > 0 && this.#takesMessages) {
       this.#node.routes.work(now)
       if (this.#activate(now)) this.routeOutputs(now)
       if (!this.#takesMessages) return
       const hadCall = this.takesCalls && this.#node.giveCall(now)
       const hadMessage = this.#deliver(now)
       if (!hadCall && !hadMessage && !this.#node.routes.hasWork) return
-      this.#piecesLeft -= this.engine.isSpent ? this.#portion : 1
+      this.#budgetLeft -= this.engine.isSpent ? this.#batchSize : 1
       this.routeOutputs(now)
     }
   }
@@ -208,10 +214,10 @@ export class LockLayer {
     if (next === undefined) return false
     const { from, epoch, message } = next
     if (isForRecovery(message)) {
-      this.#piecesLeft -= PIECES_OF_TRANSFER
+      this.#budgetLeft -= TRANSFER_COST
       this.recovery.handle({ kind: 'received', from, message }, now)
     } else if (isRouteMessage(message)) this.#node.routes.receive(from, epoch, message, now)
-    else if (!this.#node.takeQuestion(from, message, now)) {
+    else if (!this.#node.handleAdminMessage(from, message, now)) {
       this.engine.handle({ kind: 'received', from, epoch, message }, now)
     }
     return true
@@ -248,7 +254,7 @@ export class LockLayer {
   }
 
   #onEngine(output: EngineOutput, now: Instant): void {
-    this.#piecesLeft -= 1
+    this.#budgetLeft -= 1
     if (output.kind === 'send') this.send(output.to, output.message, now)
     else if (output.kind === 'propose') this.#node.membership.handle(output, now)
     else if (output.kind === 'observed')

@@ -4,10 +4,10 @@ import type { SessionCall } from '@holdfast/session'
 import type { SessionNumber } from '../model/inputs.ts'
 import type { Outbox } from '../peers/outbox.ts'
 
-type ClusterOrder = Extract<SessionCall, { readonly kind: 'order' }>
+type AdminCommand = Extract<SessionCall, { readonly kind: 'order' }>
 
 /** Forwards admin commands to the membership, and routes each result back to the session that issued it. */
-export class ClusterOrders {
+export class AdminCommands {
   readonly #membership: Membership
   readonly #outbox: Outbox
   readonly #waiting = new Map<number, { readonly session: SessionNumber; readonly call: number }>()
@@ -18,7 +18,7 @@ export class ClusterOrders {
     this.#outbox = outbox
   }
 
-  pass(session: SessionNumber, { call, order }: ClusterOrder, now: Instant): void {
+  pass(session: SessionNumber, { call, order }: AdminCommand, now: Instant): void {
     this.#lastNumber += 1
     this.#waiting.set(this.#lastNumber, { session, call })
     this.#membership.handle({ kind: 'order', number: this.#lastNumber, order }, now)
@@ -29,7 +29,7 @@ export class ClusterOrders {
     if (asked === undefined) return
     this.#waiting.delete(number)
     const { session, call } = asked
-    if (fault === undefined) this.#outbox.tell(session, { kind: 'ordered', call })
-    else this.#outbox.tell(session, { kind: 'refused', call, reason: fault })
+    if (fault === undefined) this.#outbox.notify(session, { kind: 'ordered', call })
+    else this.#outbox.notify(session, { kind: 'refused', call, reason: fault })
   }
 }

@@ -5,21 +5,21 @@
 import type { NodeId } from '@holdfast/primitives'
 import type { Program } from '@holdfast/session'
 import type { SessionNumber } from '../model/inputs.ts'
-import { type Question, SESSIONS_PER_MESSAGE, type SessionProgram } from '../peers/questions.ts'
+import { type AdminRequest, SESSIONS_PER_MESSAGE, type SessionProgram } from '../peers/questions.ts'
 import { knownFieldsOf } from './lock-programs.ts'
 
-type Leaving = Extract<Question, { readonly kind: 'leaving' }>
+type Leaving = Extract<AdminRequest, { readonly kind: 'leaving' }>
 
 /** Maximum programs that a node announces. Orphans of further sessions are listed without one. */
 const PROGRAMS_MAX = 10_000
 
-export function* inPortions(all: readonly SessionProgram[]): Iterable<Leaving> {
+export function* inBatches(all: readonly SessionProgram[]): Iterable<Leaving> {
   for (let at = 0; at < Math.min(all.length, PROGRAMS_MAX); at += SESSIONS_PER_MESSAGE) {
     yield { kind: 'leaving', isFirst: at === 0, programs: all.slice(at, at + SESSIONS_PER_MESSAGE) }
   }
 }
 
-export class LeftPrograms {
+export class DepartedPrograms {
   /** The programs announced at each node's last shutdown. */
   readonly #byNode = new Map<NodeId, Map<SessionNumber, Program>>()
 

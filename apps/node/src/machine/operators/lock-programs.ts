@@ -9,30 +9,30 @@ import { SESSIONS_PER_MESSAGE } from '../peers/questions.ts'
 /** How many sessions of one report get the names of their programs. Locks of further sessions have none. */
 const NAMED_MAX = 1_000
 
-interface Portion {
+interface Batch {
   readonly node: NodeName
   readonly sessions: SessionNumber[]
 }
 
 /** The sessions in a report, batched by node so that each batch fits in one request. */
-export function portionsOf(locks: readonly LockReport[]): readonly Portion[] {
+export function batchesOf(locks: readonly LockReport[]): readonly Batch[] {
   const seen = new Set<string>()
-  const newest = new Map<NodeName, Portion>()
-  const portions: Portion[] = []
+  const newest = new Map<NodeName, Batch>()
+  const batches: Batch[] = []
   for (const lock of locks) {
     for (const { node, session } of [lock, ...(lock.blockedBy ?? []), ...(lock.blocks ?? [])]) {
       if (seen.size >= NAMED_MAX || seen.has(`${node}/${session}`)) continue
       seen.add(`${node}/${session}`)
-      let portion = newest.get(node)
-      if (portion === undefined || portion.sessions.length === SESSIONS_PER_MESSAGE) {
-        portion = { node, sessions: [] }
-        newest.set(node, portion)
-        portions.push(portion)
+      let batch = newest.get(node)
+      if (batch === undefined || batch.sessions.length === SESSIONS_PER_MESSAGE) {
+        batch = { node, sessions: [] }
+        newest.set(node, batch)
+        batches.push(batch)
       }
-      portion.sessions.push(Number(session))
+      batch.sessions.push(Number(session))
     }
   }
-  return portions
+  return batches
 }
 
 export function withPrograms(

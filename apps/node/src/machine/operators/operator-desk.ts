@@ -19,28 +19,28 @@ import type { NodeInput, SessionNumber } from '../model/inputs.ts'
 import type { Outbox } from '../peers/outbox.ts'
 import type { SessionProgram } from '../peers/questions.ts'
 import {
-  type Answer,
-  type Question,
-  type QuestionMessage,
-  Questions,
+  type AdminMessage,
+  type AdminRequest,
+  type AdminResponse,
+  AdminRpc,
   SESSIONS_PER_MESSAGE,
   type SessionFacts,
 } from '../peers/questions.ts'
 import type { RouteTable } from '../routes/route-table.ts'
-import type { SessionOrder, SessionQuery } from '../sessions/desk-context.ts'
+import type { AdminCall, SessionQuery } from '../sessions/desk-context.ts'
 import type { Revocation } from '../sessions/revocations.ts'
-import type { SessionDesk } from '../sessions/session-desk.ts'
+import type { SessionManager } from '../sessions/session-desk.ts'
 import { Releases } from '../status/releases.ts'
 import { lockReports } from '../status/reports.ts'
 import { addBranches, branchesHere } from './branches.ts'
-import type { ClusterOrders } from './cluster-orders.ts'
-import { inPortions, LeftPrograms } from './left-programs.ts'
-import { knownFieldsOf, portionsOf, withPrograms } from './lock-programs.ts'
+import type { AdminCommands } from './cluster-orders.ts'
+import { DepartedPrograms, inBatches } from './left-programs.ts'
+import { batchesOf, knownFieldsOf, withPrograms } from './lock-programs.ts'
 import { addCounts, countsOf } from './member-counts.ts'
 import { NO_SUCH_SESSION, revokeAtMembers } from './revoke-target.ts'
 
-type AnsweredQuestion = Exclude<Question, { readonly kind: 'leaving' | 'release' }>
-type Revoke = Extract<SessionOrder, { readonly kind: 'revoke' }>
+type RequestWithResponse = Exclude<AdminRequest, { readonly kind: 'leaving' | 'release' }>
+type Revoke = Extract<AdminCall, { readonly kind: 'revoke' }>
 type AccessInput = Extract<
   NodeInput,
   {
@@ -55,13 +55,13 @@ type AccessInput = Extract<
 type Report = Extract<SessionEvent, { readonly kind: 'report' }>
 
 /** The node components that the handler depends on. */
-export interface OperatorDeskContext {
+export interface AdminHandlerContext {
   readonly self: NodeName
   readonly release: string | undefined
-  readonly desk: SessionDesk
+  readonly sessionManager: SessionManager
   readonly routes: RouteTable
   readonly outbox: Outbox
-  readonly orders: ClusterOrders
+  readonly adminCommands: AdminCommands
   readonly engine: LockEngine
   /** Maximum locks in a report while this node has no lease. */
   readonly locksMax: number
@@ -73,27 +73,27 @@ export interface OperatorDeskContext {
   directory(): Report['directory']
   view(): View | undefined
   isActing(): boolean
-  send(to: NodeId, message: QuestionMessage, now: Instant): void
+  send(to: NodeId, message: AdminMessage, now: Instant): void
 }
 
-export class OperatorDesk {
-  readonly questions: Questions
+export class AdminHandler {
+  readonly rpc: AdminRpc
   readonly releases: Releases
-  readonly #context: OperatorDeskContext
-  readonly #leftPrograms = new LeftPrograms()
+  readonly #context: AdminHandlerContext
+  readonly #departedPrograms = new DepartedPrograms()
 
-  constructor(context: OperatorDeskContext) {
+  constructor(context: AdminHandlerContext) {
     this.#context = context
-    this.questions = new Questions({
+    this.rpc = new AdminRpc({
       send: (to, message, now) => context.send(to, message, now),
       answer: (question, from, now) => {
-        if (question.kind === 'leaving') this.#leftPrograms.note(from, question)
+        if (question.kind === 'leaving') this.#departedPrograms.note(from, question)
         else if (question.kind === 'release') this.releases.note(from, question)
         else return this.#answer(question, now)
         return {}
       },
     })
-    this.releases = new Releases(context.self, context.release, this.questions)
+    this.releases = new Releases(context.self, context.release, this.rpc)
   }
 
   // --- asking ----------------------------------------------------------------------------------------
@@ -110,8 +110,8 @@ export class OperatorDesk {
     }
   }
 
-  order(session: SessionNumber, order: SessionOrder, now: Instant): void {
-    if (order.kind === 'order') this.#context.orders.pass(session, order, now)
+  order(session: SessionNumber, order: AdminCall, now: Instant): void {
+    if (order.kind === 'order') this.#context.adminCommands.pass(session, order, now)
     else this.#revoke(session, order, now)
   }
 
@@ -121,7 +121,7 @@ export class OperatorDesk {
     else if (input.kind === 'session-revoked') this.#revokeHere({ ...input, kind: 'revoke' }, now)
     else if (input.kind === 'session-token') this.#noteToken(input)
     else if (input.kind === 'locks-withheld')
-      this.#context.desk.routeCalls.withhold(input.session, input.locks, input.detail)
+      this.#context.sessionManager.routeCalls.withhold(input.session, input.locks, input.detail)
     else this.releases.setAccess(input.digest, this.#context.view(), now)
   }
 
@@ -130,7 +130,7 @@ export class OperatorDesk {
     tokenId,
     isRemoved,
   }: Extract<AccessInput, { kind: 'session-token' }>): void {
-    const open = this.#context.desk.get(session)
+    const open = this.#context.sessionManager.get(session)
     if (open === undefined) return
     open.program = { ...open.program, tokenId }
     open.isTokenRemoved = isRemoved
@@ -138,13 +138,14 @@ export class OperatorDesk {
 
   #status(session: SessionNumber, { call, scope }: SessionQuery, now: Instant): void {
     const directory = this.#knowsIds(session) ? this.#context.directory() : undefined
-    const tell = (status: NodeStatus): void =>
-      this.#tell(session, { kind: 'report', call, status, ...(directory && { directory }) })
+    const notify = (status: NodeStatus): void =>
+      this.#notify(session, { kind: 'report', call, status, ...(directory && { directory }) })
     const ask: Parameters<typeof addCounts>[1] = (node, onCounts) =>
       this.#ask(node, { kind: 'counts' }, now, (answer) => onCounts(answer?.counts))
-    const wantsCounts = scope === 'cluster' && this.#context.desk.get(session)?.version === 2
-    if (wantsCounts) addCounts(this.#context.status(now), ask, tell)
-    else tell(this.#context.status(now))
+    const wantsCounts =
+      scope === 'cluster' && this.#context.sessionManager.get(session)?.version === 2
+    if (wantsCounts) addCounts(this.#context.status(now), ask, notify)
+    else notify(this.#context.status(now))
   }
 
   /** Answers with the sessions of one member, and with the cursor of the next page. */
@@ -158,11 +159,14 @@ export class OperatorDesk {
     const members = isAlone ? [{ id: cursor?.member ?? 0, node: self }] : all
     const [member, next] = members.filter(({ id }) => id >= (cursor?.member ?? 0))
     if (cursor === undefined) {
-      this.#tell(session, refusalOf({ call }, '`after` is not the `next` of a report: begin again'))
+      this.#notify(
+        session,
+        refusalOf({ call }, '`after` is not the `next` of a report: begin again'),
+      )
       return
     }
     if (member === undefined) {
-      this.#tell(session, { kind: 'report', call, sessions: [], partial: true })
+      this.#notify(session, { kind: 'report', call, sessions: [], partial: true })
       return
     }
     // The sessions of a member that has gone may have moved to one that is listed already.
@@ -176,7 +180,7 @@ export class OperatorDesk {
         last === undefined ? next && `${next.id}-0` : `${member.id}-${last.session}`
       const reports = sessions.map((facts) => reportOf(member.node, facts, this.#knowsIds(session)))
       this.#withBranches(reports, now, (whole, lacksBranches) =>
-        this.#tell(session, {
+        this.#notify(session, {
           kind: 'report',
           call,
           sessions: whole,
@@ -204,14 +208,14 @@ export class OperatorDesk {
   locks(session: SessionNumber, report: Report, now: Instant): void {
     const { locks = [] } = report
     const programs = new Map<string, Pick<LockName, 'program' | 'sessionId'>>()
-    const portions = portionsOf(locks)
-    let waitsFor = portions.length
+    const batches = batchesOf(locks)
+    let waitsFor = batches.length
     const end = (): void => {
       const named = locks.map((lock) => withPrograms(lock, programs))
-      this.#tell(session, locks.length === 0 ? report : { ...report, locks: named })
+      this.#notify(session, locks.length === 0 ? report : { ...report, locks: named })
     }
     if (waitsFor === 0) end()
-    for (const { node, sessions } of portions) {
+    for (const { node, sessions } of batches) {
       this.#ask(node, { kind: 'programs', sessions }, now, (answer) => {
         for (const one of answer?.programs ?? []) {
           const sessionId = this.#knowsIds(session) ? one.id : undefined
@@ -233,7 +237,7 @@ export class OperatorDesk {
       members: this.#members().map(({ node }) => node),
       ask: (node, question, onAnswer) => this.#ask(node, question, now, onAnswer),
       onEnd: (fault) =>
-        this.#tell(
+        this.#notify(
           session,
           fault === undefined ? { kind: 'revoked', call } : refusalOf({ call }, fault),
         ),
@@ -248,26 +252,27 @@ export class OperatorDesk {
 
   #ask(
     node: NodeName,
-    question: AnsweredQuestion,
+    question: RequestWithResponse,
     now: Instant,
-    onAnswer: (answer: Answer | undefined) => void,
+    onAnswer: (answer: AdminResponse | undefined) => void,
   ): void {
     const to = this.#members().find((member) => member.node === node)?.id
     if (node === this.#context.self) onAnswer(this.#answer(question, now))
     else if (to === undefined) onAnswer(undefined)
-    else this.questions.ask(to, question, onAnswer, now)
+    else this.rpc.ask(to, question, onAnswer, now)
   }
 
   #knowsIds(session: SessionNumber): boolean {
-    return this.#context.desk.get(session)?.version === 2
+    return this.#context.sessionManager.get(session)?.version === 2
   }
 
-  #tell(session: SessionNumber, event: SessionEvent): void {
-    if (this.#context.desk.get(session) !== undefined) this.#context.outbox.tell(session, event)
+  #notify(session: SessionNumber, event: SessionEvent): void {
+    if (this.#context.sessionManager.get(session) !== undefined)
+      this.#context.outbox.notify(session, event)
   }
 
   #nameOf(session: SessionNumber): string {
-    const program = this.#context.desk.programOf(session)
+    const program = this.#context.sessionManager.programOf(session)
     if (program === undefined) return 'somebody'
     return wordsOfProgram(program) + (program.user === undefined ? '' : ` as user ${program.user}`)
   }
@@ -275,14 +280,14 @@ export class OperatorDesk {
   // --- orphans of nodes that leave -------------------------------------------------------------------
 
   /** Tells the other members which programs have locks here. Call this when the node begins to leave. */
-  namePrograms(now: Instant): void {
+  announcePrograms(now: Instant): void {
     const { self, engine } = this.#context
     const { programs = [] } = this.#answer(
       { kind: 'programs', sessions: engine.sessionsWithLocks() },
       now,
     )
     for (const { id } of this.#members().filter(({ node }) => node !== self)) {
-      for (const question of inPortions(programs)) this.questions.tell(id, question, now)
+      for (const question of inBatches(programs)) this.rpc.notify(id, question, now)
     }
   }
 
@@ -291,23 +296,23 @@ export class OperatorDesk {
     from,
     former,
   }: Extract<EngineOutput, { kind: 'orphans-taken' }>): void {
-    const program = this.#leftPrograms.get(from, former)
-    if (program !== undefined) this.#context.desk.remember(session, program)
+    const program = this.#departedPrograms.get(from, former)
+    if (program !== undefined) this.#context.sessionManager.remember(session, program)
   }
 
   // --- answering -------------------------------------------------------------------------------------
 
-  #answer(question: AnsweredQuestion, now: Instant): Answer {
-    const { desk, routes, engine } = this.#context
+  #answer(question: RequestWithResponse, now: Instant): AdminResponse {
+    const { sessionManager, routes, engine } = this.#context
     switch (question.kind) {
       case 'programs':
         return {
           ...(question.ids && { branches: branchesHere(question.ids, routes, engine) }),
           programs: question.sessions.flatMap((session) => {
-            const program = desk.programOf(session)
+            const program = sessionManager.programOf(session)
             return program === undefined
               ? []
-              : [defined<SessionProgram>({ session, program, id: desk.idOf(session) })]
+              : [defined<SessionProgram>({ session, program, id: sessionManager.idOf(session) })]
           }),
         }
       case 'sessions':
@@ -321,9 +326,9 @@ export class OperatorDesk {
 
   #page(after: SessionNumber, now: Instant): readonly SessionFacts[] {
     const page: SessionFacts[] = []
-    for (const open of this.#context.desk.openSessions()) {
+    for (const open of this.#context.sessionManager.openSessions()) {
       const { id, session, program, openedAt, heardAt, isTokenRemoved } = open
-      if (session <= after || !this.#context.desk.isListed(open)) continue
+      if (session <= after || !this.#context.sessionManager.isListed(open)) continue
       const times = { forMs: Math.floor(now - openedAt), silentMs: Math.floor(now - heardAt) }
       page.push({
         ...(id && { id }),
@@ -340,17 +345,17 @@ export class OperatorDesk {
 
   /** After a failover, a node may have several sessions with the same id. */
   #findById(id: string, lock: number | undefined): SessionNumber | undefined {
-    const { desk, engine } = this.#context
-    const all = desk.findById(id)
+    const { sessionManager, engine } = this.#context
+    const all = sessionManager.findById(id)
     return all.find((one) => lock !== undefined && engine.resourceOf(one, lock)) ?? all[0]
   }
 
-  #revokeHere(revocation: Revocation, now: Instant): Answer {
-    const { desk, engine, outbox, self } = this.#context
+  #revokeHere(revocation: Revocation, now: Instant): AdminResponse {
+    const { sessionManager, engine, outbox, self } = this.#context
     const { id = '', lock, detail, session = this.#findById(id, lock) } = revocation
     if (session === undefined) return { fault: NO_SUCH_SESSION }
     const program = this.#nameOf(session)
-    const fault = desk.revocations.begin({ ...revocation, session }, now)
+    const fault = sessionManager.revocations.begin({ ...revocation, session }, now)
     if (fault !== undefined) return { fault }
     const target = `${self}/${session}${lock === undefined ? '' : `#${lock}`}`
     const named = lock === undefined ? undefined : engine.resourceOf(session, lock)

@@ -1,7 +1,7 @@
 /** Parses the session or lock that an operator wants to revoke, and forwards the revocation to its node. */
 import type { NodeName } from '@holdfast/primitives'
 import { defined } from '@holdfast/primitives/internal'
-import type { Answer } from '../peers/questions.ts'
+import type { AdminResponse } from '../peers/questions.ts'
 import type { Revocation } from '../sessions/revocations.ts'
 
 export const NO_SUCH_SESSION = 'there is no such session any more'
@@ -10,7 +10,11 @@ interface Revoking {
   /** The operator, and the reason. */
   readonly detail: string
   readonly members: readonly NodeName[]
-  ask(node: NodeName, question: Revocation, onAnswer: (answer: Answer | undefined) => void): void
+  ask(
+    node: NodeName,
+    question: Revocation,
+    onAnswer: (answer: AdminResponse | undefined) => void,
+  ): void
   onEnd(fault: string | undefined): void
 }
 
@@ -45,15 +49,15 @@ export function revokeAtMembers(target: string, { detail, members, ask, onEnd }:
     lock: numberOf(lock),
     detail,
   })
-  const faults: string[] = []
+  const errors: string[] = []
   for (const member of asked) {
     ask(member, question, (answer) => {
       const { fault } = answer ?? {
         fault: `${member} did not answer: see whether it happened, and try again`,
       }
-      if (faults.includes('')) return
-      if (faults.push(fault ?? '') < asked.length && fault !== undefined) return
-      onEnd(fault && `${target}: ${faults.find((one) => one !== NO_SUCH_SESSION) ?? fault}`)
+      if (errors.includes('')) return
+      if (errors.push(fault ?? '') < asked.length && fault !== undefined) return
+      onEnd(fault && `${target}: ${errors.find((one) => one !== NO_SUCH_SESSION) ?? fault}`)
     })
   }
 }

@@ -8,7 +8,7 @@ import type { PeerLinks } from './peer-links.ts'
 export interface Outbox {
   put(output: NodeOutput): void
   observe(fact: NodeFact): void
-  tell(session: SessionNumber, event: SessionEvent): void
+  notify(session: SessionNumber, event: SessionEvent): void
   datagram(to: { readonly node: NodeName; readonly address: string }, message: unknown): void
   /** Returns all outputs, with the packets last. */
   take(links: PeerLinks, now: Instant): readonly NodeOutput[]
@@ -40,7 +40,7 @@ export function createOutbox(): Outbox {
   return {
     put: (output) => void outputs.push(output),
     observe: (fact) => void outputs.push({ kind: 'observed', fact }),
-    tell: (session, event) => void outputs.push({ kind: 'session', session, event }),
+    notify: (session, event) => void outputs.push({ kind: 'session', session, event }),
     datagram(to, message) {
       const queued = datagrams.get(to.node)
       if (queued !== undefined) queued.messages.push(message)

@@ -27,7 +27,7 @@ export interface Arrival {
 }
 
 /** A link with this many pending messages is congested. */
-export const CROWDED_FROM: number = LINK_LIMITS.outboxMax / 8
+export const CONGESTION_THRESHOLD: number = LINK_LIMITS.outboxMax / 8
 
 interface Entry {
   readonly peer: LinkPeer
@@ -44,7 +44,7 @@ export class PeerLinks {
   /** Links that may have something to send, and links that may have arrived messages. */
   readonly #touched = new Set<Entry>()
   readonly #arrived = new Set<Entry>()
-  readonly #crowded = new Set<Entry>()
+  readonly #congested = new Set<Entry>()
   #installed: Epoch = 0
   /** The earliest deadline of any link. */
   #earliest: Instant | undefined
@@ -68,7 +68,7 @@ export class PeerLinks {
     const entry = this.#byId.get(to)
     if (entry === undefined) return true
     this.#touched.add(entry)
-    if (entry.link.pending >= CROWDED_FROM) this.#crowded.add(entry)
+    if (entry.link.pending >= CONGESTION_THRESHOLD) this.#congested.add(entry)
     entry.pushed += 1
     return entry.link.push(this.#installed, message)
   }
@@ -85,7 +85,7 @@ export class PeerLinks {
     const entry = this.#byIncarnation.get(from.incarnation)
     if (entry === undefined || entry.peer.node !== from.node) return
     entry.link.receive(segment, now)
-    if (entry.link.pending < CROWDED_FROM) this.#crowded.delete(entry)
+    if (entry.link.pending < CONGESTION_THRESHOLD) this.#congested.delete(entry)
     this.#touched.add(entry)
     this.#arrived.add(entry)
   }
@@ -142,9 +142,9 @@ export class PeerLinks {
   }
 
   /** The queue depth of the fullest link, or 0 if no link is congested. */
-  get crowd(): number {
-    if (this.#crowded.size === 0) return 0
-    return Math.max(...Array.from(this.#crowded, ({ link }) => link.pending))
+  get congestion(): number {
+    if (this.#congested.size === 0) return 0
+    return Math.max(...Array.from(this.#congested, ({ link }) => link.pending))
   }
 
   /**
@@ -174,7 +174,7 @@ export class PeerLinks {
     this.#byId.delete(entry.peer.id)
     this.#byIncarnation.delete(entry.peer.incarnation)
     this.#touched.delete(entry)
-    this.#crowded.delete(entry)
+    this.#congested.delete(entry)
     this.#arrived.delete(entry)
   }
 }

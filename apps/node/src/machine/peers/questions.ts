@@ -25,7 +25,7 @@ export const SESSIONS_PER_MESSAGE = 100
 
 export const BRANCHES_PER_MESSAGE = 400
 
-export type Question =
+export type AdminRequest =
   /**
    * Requests the programs of these sessions, and the direct sessions (branches) of those with these `ids`.
    */
@@ -64,7 +64,7 @@ export type Question =
       readonly detail: string
     }
 
-export interface Answer {
+export interface AdminResponse {
   readonly programs?: readonly SessionProgram[]
   readonly sessions?: readonly SessionFacts[]
   readonly branches?: readonly BranchFacts[]
@@ -89,53 +89,53 @@ export interface BranchFacts extends Pick<SessionFacts, 'session' | 'held' | 'wa
   readonly id: string
 }
 
-export type QuestionMessage =
-  | { readonly kind: 'node-question'; readonly ask: number; readonly question: Question }
-  | { readonly kind: 'node-answer'; readonly ask: number; readonly answer: Answer }
+export type AdminMessage =
+  | { readonly kind: 'node-question'; readonly ask: number; readonly question: AdminRequest }
+  | { readonly kind: 'node-answer'; readonly ask: number; readonly answer: AdminResponse }
 
 interface Pending {
   readonly to: NodeId
   readonly until: Instant
-  readonly onAnswer: (answer: Answer | undefined) => void
+  readonly onAnswer: (answer: AdminResponse | undefined) => void
 }
 
-const LIMIT_MS: Millis = 1_000
+const TIMEOUT_MS: Millis = 1_000
 /** Maximum outstanding requests. Further ones fail without being sent. */
 const PENDING_MAX = 10_000
 
-export interface QuestionsContext {
-  send(to: NodeId, message: QuestionMessage, now: Instant): void
-  answer(question: Question, from: NodeId, now: Instant): Answer
+export interface AdminRpcContext {
+  send(to: NodeId, message: AdminMessage, now: Instant): void
+  answer(question: AdminRequest, from: NodeId, now: Instant): AdminResponse
 }
 
-export class Questions {
-  readonly #context: QuestionsContext
+export class AdminRpc {
+  readonly #context: AdminRpcContext
   readonly #pending = new Map<number, Pending>()
   #lastAsk = 0
 
-  constructor(context: QuestionsContext) {
+  constructor(context: AdminRpcContext) {
     this.#context = context
   }
 
   /** Sends a request. `onAnswer` is called once, with the response or with `undefined` on timeout. */
-  ask(to: NodeId, question: Question, onAnswer: Pending['onAnswer'], now: Instant): void {
+  ask(to: NodeId, question: AdminRequest, onAnswer: Pending['onAnswer'], now: Instant): void {
     if (this.#pending.size >= PENDING_MAX) {
       onAnswer(undefined)
       return
     }
     this.#lastAsk += 1
-    this.#pending.set(this.#lastAsk, { to, until: now + LIMIT_MS, onAnswer })
+    this.#pending.set(this.#lastAsk, { to, until: now + TIMEOUT_MS, onAnswer })
     this.#context.send(to, { kind: 'node-question', ask: this.#lastAsk, question }, now)
   }
 
   /** Sends a one-way notification. */
-  tell(to: NodeId, question: Question, now: Instant): void {
+  notify(to: NodeId, question: AdminRequest, now: Instant): void {
     this.#context.send(to, { kind: 'node-question', ask: 0, question }, now)
   }
 
   /** Returns false if the message is not an admin request or response. */
   receive(from: NodeId, message: unknown, now: Instant): boolean {
-    if (!isQuestionMessage(message)) return false
+    if (!isAdminMessage(message)) return false
     if (message.kind === 'node-question') {
       const answer = this.#context.answer(message.question, from, now)
       if (message.ask > 0)
@@ -159,7 +159,7 @@ export class Questions {
     return oldest?.until
   }
 
-  #end(ask: number, answer: Answer | undefined): void {
+  #end(ask: number, answer: AdminResponse | undefined): void {
     const pending = this.#pending.get(ask)
     this.#pending.delete(ask)
     pending?.onAnswer(answer)
@@ -167,7 +167,7 @@ export class Questions {
 }
 
 const number = isUint()
-const isWords = isText(2_048)
+const isDetail = isText(2_048)
 
 export const isProgram: Check<Program> = hasShape<Program>(
   { name: isText(64) },
@@ -177,7 +177,7 @@ export const isProgram: Check<Program> = hasShape<Program>(
 const sessionProgram = { session: number, program: isProgram }
 const isSessionProgram = hasShape<SessionProgram>(sessionProgram, { id: isText(64) })
 
-const isQuestion = isOpenUnion<Question>({
+const isAdminRequest = isOpenUnion<AdminRequest>({
   programs: [
     { sessions: isListOf(number, SESSIONS_PER_MESSAGE) },
     { ids: isListOf(isText(64), SESSIONS_PER_MESSAGE) },
@@ -189,7 +189,7 @@ const isQuestion = isOpenUnion<Question>({
     { release: isText(64), joined: number },
     { access: isText(64), knowsJoints: isFlag },
   ],
-  revoke: [{ detail: isWords }, { session: number, id: isText(64), lock: number }],
+  revoke: [{ detail: isDetail }, { session: number, id: isText(64), lock: number }],
 })
 
 const isSessionFacts = hasShape<SessionFacts>(
@@ -202,22 +202,22 @@ const isBranchFacts = hasShape<BranchFacts>(
   {},
 )
 
-const isAnswer = hasShape<Answer>(
+const isAdminResponse = hasShape<AdminResponse>(
   {},
   {
     programs: isListOf(isSessionProgram, SESSIONS_PER_MESSAGE),
     sessions: isListOf(isSessionFacts, SESSIONS_PER_MESSAGE),
     branches: isListOf(isBranchFacts, BRANCHES_PER_MESSAGE),
     counts: hasShape<MemberCounts>({ grants: number, waitedMs: number }, {}),
-    fault: isWords,
+    fault: isDetail,
   },
 )
 
-const isMessage = isOpenUnion<QuestionMessage>({
-  'node-question': [{ ask: number, question: isQuestion }, {}],
-  'node-answer': [{ ask: number, answer: isAnswer }, {}],
+const isMessage = isOpenUnion<AdminMessage>({
+  'node-question': [{ ask: number, question: isAdminRequest }, {}],
+  'node-answer': [{ ask: number, answer: isAdminResponse }, {}],
 })
 
-function isQuestionMessage(value: unknown): value is QuestionMessage {
+function isAdminMessage(value: unknown): value is AdminMessage {
   return isMessage(value)
 }

@@ -8,18 +8,18 @@ import type { NodeMachineOptions } from '../model/options.ts'
 import { type RestartParts, Restoring } from './restoring.ts'
 import { WRITE_THE_LIST, WRITE_TO_SAVE } from './saved-record.ts'
 import { Saving } from './saving.ts'
-import { SessionList } from './session-list.ts'
+import { SavedSessions } from './session-list.ts'
 
 export class Restart {
   readonly restoring: Restoring
-  readonly list: SessionList
+  readonly list: SavedSessions
   readonly saving: Saving
   readonly #node: RestartParts
 
   constructor(node: RestartParts, options: NodeMachineOptions) {
     this.#node = node
     this.restoring = new Restoring(node, options)
-    this.list = new SessionList(node, this.restoring)
+    this.list = new SavedSessions(node, this.restoring)
     this.saving = new Saving(node, this.restoring, this.list)
   }
 

@@ -13,7 +13,7 @@ import type { SessionNumber } from '../model/inputs.ts'
 import type { NodeMachineOptions } from '../model/options.ts'
 import type { Route } from '../routes/route-table.ts'
 import type { Routes } from '../routes/routes.ts'
-import type { SessionDesk } from '../sessions/session-desk.ts'
+import type { SessionManager } from '../sessions/session-desk.ts'
 import { type Saved, type SavedProgram, type SavedRecord, UNKNOWN } from './saved-record.ts'
 
 /**
@@ -23,13 +23,13 @@ import { type Saved, type SavedProgram, type SavedRecord, UNKNOWN } from './save
 const FIRST_RESTORED: SessionNumber = 1_000_000_000
 
 /** A marker file that is newer than the record's save by more than this belongs to a different save. */
-const MARK_LAG_MS: Millis = 5_000
+const MARKER_LAG_MS: Millis = 5_000
 
 /** The parts of the node that a restart uses. */
 export interface RestartParts {
   readonly engine: LockEngine
   readonly record: SavedRecord
-  readonly desk: SessionDesk
+  readonly sessionManager: SessionManager
   readonly routes: Routes
   /** How long the next incarnation waits for saved sessions. 0 if this one saves none. */
   readonly keptMs: Millis
@@ -48,30 +48,30 @@ export class Restoring {
   readonly #node: RestartParts
   readonly #keptMs: Millis
   /** True if the record does not say which sessions hold leases from the previous incarnation. */
-  waitsWhole: boolean
+  waitsFullLease: boolean
   /** What is left to restore, in this order. */
   #steps: Steps<unknown>[] = []
   /** Their persistent locks become orphans if these saved sessions do not return (K7). */
-  #testators: readonly SavedProgram[] = []
+  #sessionsWithPersistentLocks: readonly SavedProgram[] = []
   #nextSession: SessionNumber = FIRST_RESTORED
   #keptUntil: Instant | undefined
 
   constructor(node: RestartParts, { markedAt, timeOfDay }: NodeMachineOptions) {
     const own = node.record.saved
-    const isOfOther = markedAt !== undefined && markedAt - (own?.at ?? -Infinity) > MARK_LAG_MS
+    const isOfOther = markedAt !== undefined && markedAt - (own?.at ?? -Infinity) > MARKER_LAG_MS
     const saved = isOfOther ? UNKNOWN : own && inFormat2(own)
     this.#node = node
     this.#keptMs = saved?.keptMs ?? 0
     this.awaited = new Set(saved?.ids)
-    this.waitsWhole = saved !== undefined && saved.ids === undefined
+    this.waitsFullLease = saved !== undefined && saved.ids === undefined
     if (saved === undefined) return
     const ageMs = timeOfDay === undefined || saved.at === undefined ? 0 : timeOfDay - saved.at
     const { orphans = [] } = saved
     const isStale = Math.abs(ageMs) > saved.keptMs // K5
     const kept = isStale ? orphans.map(withStaleLocks) : orphans
-    this.#testators = kept.filter(({ bequests }) => bequests !== undefined)
+    this.#sessionsWithPersistentLocks = kept.filter(({ bequests }) => bequests !== undefined)
     this.#steps.push(this.#restore(kept, isStale ? {} : saved))
-    node.record.carryOn(saved)
+    node.record.carryForward(saved)
   }
 
   /** True while the calls of sessions must wait (K3). */
@@ -81,7 +81,7 @@ export class Restoring {
 
   /** True once no client relies on a lease from the previous incarnation, and the orphans are restored. */
   get isOver(): boolean {
-    return !this.waitsWhole && this.awaited.size === 0 && !this.holdsCalls
+    return !this.waitsFullLease && this.awaited.size === 0 && !this.holdsCalls
   }
 
   /** Restores one lock or value block. Call this only in an active single-node view. */
@@ -99,18 +99,18 @@ export class Restoring {
       engine.restoreValue(value)
       yield
     }
-    record.observe('locks-restored', yield* this.#leaveOrphans(orphans))
+    record.observe('locks-restored', yield* this.#createOrphans(orphans))
   }
 
   /** Returns the number of orphans. */
-  *#leaveOrphans(programs: readonly SavedProgram[]): Steps<number> {
-    const { engine, desk } = this.#node
+  *#createOrphans(programs: readonly SavedProgram[]): Steps<number> {
+    const { engine, sessionManager } = this.#node
     let count = 0
     for (const { program, locks } of programs) {
       if (locks.length === 0) continue
       const session = this.#nextSession++
       engine.handle({ kind: 'session-opened', session, label: 'before the restart' }, yield)
-      if (program !== undefined) desk.remember(session, program)
+      if (program !== undefined) sessionManager.remember(session, program)
       for (const lock of locks)
         if (engine.restore(session, { ...lock, persistent: true }, yield)) count += 1
       engine.handle({ kind: 'session-closed', session }, yield)
@@ -118,13 +118,13 @@ export class Restoring {
     return count
   }
 
-  #bequeath(): void {
+  #orphanPersistentLocks(): void {
     const { table } = this.#node.routes
-    const missing = this.#testators
-      .filter(({ id = '' }) => this.awaited.has(id) && table.ofId(id).every(bringsNothing))
+    const missing = this.#sessionsWithPersistentLocks
+      .filter(({ id = '' }) => this.awaited.has(id) && table.ofId(id).every(cannotReclaim))
       .map((one) => ({ ...one, locks: one.bequests ?? [] }))
-    this.#testators = []
-    if (missing.length > 0) this.#steps.push(this.#leaveOrphans(missing))
+    this.#sessionsWithPersistentLocks = []
+    if (missing.length > 0) this.#steps.push(this.#createOrphans(missing))
   }
 
   /** Call this with each input. */
@@ -132,8 +132,8 @@ export class Restoring {
     if (this.isOver) return
     this.#keptUntil ??= now + this.#keptMs // K2
     if (now < this.#keptUntil) return
-    this.#bequeath()
-    this.waitsWhole = false
+    this.#orphanPersistentLocks()
+    this.waitsFullLease = false
     this.awaited.clear()
     // Only a single-node cluster can restore saved state.
     if (!this.#node.isAlone()) this.#steps = []
@@ -145,13 +145,13 @@ export class Restoring {
   }
 
   deadline(): Instant | undefined {
-    return this.waitsWhole || this.awaited.size > 0 ? this.#keptUntil : undefined
+    return this.waitsFullLease || this.awaited.size > 0 ? this.#keptUntil : undefined
   }
 }
 
 /** True if the client no longer relies on this route's lease, and has not sent its ledger over it (K7). */
-function bringsNothing({ hasCalledRoll, phase }: Route): boolean {
-  return hasCalledRoll && phase !== 'reclaiming'
+function cannotReclaim({ hasStartedPoll, phase }: Route): boolean {
+  return hasStartedPoll && phase !== 'reclaiming'
 }
 
 function withStaleLocks({ locks, bequests, ...whose }: SavedProgram): SavedProgram {
@@ -170,13 +170,13 @@ function inFormat2(saved: Saved): Saved {
   const { format, keptMs, sessions, isStale, at } = saved
   if (format !== undefined) return saved
   const orphans = isStale === true ? [] : sessions.map((one) => ({ ...one, locks: orphansOf(one) })) // K6
-  const mayBeTrusted = sessions.length === 0 || sessions.some(({ ticket }) => ticket !== undefined)
+  const mayHaveLease = sessions.length === 0 || sessions.some(({ ticket }) => ticket !== undefined)
   return {
     keptMs,
     sessions: [],
     orphans,
     ...(at !== undefined && { at }),
-    ...(!mayBeTrusted && { ids: [] }),
+    ...(!mayHaveLease && { ids: [] }),
   }
 }
 

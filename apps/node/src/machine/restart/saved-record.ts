@@ -127,7 +127,7 @@ export class SavedRecord {
   /** The node adds this to each record that it writes. */
   #saved: Saved | undefined
   /** Wall-clock time minus this incarnation's monotonic time. */
-  #dayOffset: number | undefined
+  #wallClockOffset: number | undefined
 
   constructor(record: unknown, outbox: Outbox) {
     this.#outbox = outbox
@@ -152,14 +152,14 @@ export class SavedRecord {
   }
 
   noteTime(timeOfDay: number | undefined, now: Instant): void {
-    if (timeOfDay !== undefined) this.#dayOffset = timeOfDay - now
+    if (timeOfDay !== undefined) this.#wallClockOffset = timeOfDay - now
   }
 
   /**
    * Carries the previous incarnation's session list, but not its orphans, into every record that this one
    * writes (K6).
    */
-  carryOn({ keptMs, ids, at }: Saved): void {
+  carryForward({ keptMs, ids, at }: Saved): void {
     this.#saved = defined<Saved>({ format: 2, keptMs, sessions: [], ids, at })
   }
 
@@ -168,7 +168,8 @@ export class SavedRecord {
     write: number,
     now: Instant,
   ): void {
-    const at = this.#dayOffset === undefined ? undefined : Math.round(this.#dayOffset + now)
+    const at =
+      this.#wallClockOffset === undefined ? undefined : Math.round(this.#wallClockOffset + now)
     const format = saved.orphans?.some(needsFormat3) ? 3 : 2
     this.#saved = defined<Saved>({ format, sessions: [], ...saved, at })
     this.store(write)

@@ -11,12 +11,12 @@ import { defined } from '@holdfast/primitives/internal'
 import type { NodeInput, SessionNumber } from '../model/inputs.ts'
 import type { RestartParts, Restoring } from './restoring.ts'
 import { type SavedProgram, WRITE_TO_SAVE } from './saved-record.ts'
-import type { SessionList } from './session-list.ts'
+import type { SavedSessions } from './session-list.ts'
 
 export class Saving {
   readonly #node: RestartParts
   readonly #restoring: Restoring
-  readonly #list: SessionList
+  readonly #list: SavedSessions
   /** How long the next incarnation waits for the sessions. 0 if this one saves nothing. */
   #keptMs: Millis
   #sessions: readonly SessionNumber[] = []
@@ -27,7 +27,7 @@ export class Saving {
    */
   phase: 'before' | 'writing' | 'over' = 'before'
 
-  constructor(node: RestartParts, restoring: Restoring, list: SessionList) {
+  constructor(node: RestartParts, restoring: Restoring, list: SavedSessions) {
     this.#node = node
     this.#restoring = restoring
     this.#list = list
@@ -45,7 +45,7 @@ export class Saving {
 
   /** Begins the write. Ends the sessions at once when there is nothing to save. Call this only in a recovered view. */
   begin(now: Instant): void {
-    const { engine, desk, routes, record } = this.#node
+    const { engine, sessionManager, routes, record } = this.#node
     const listed = [...routes.table.all()].filter(({ session, phase, isGivenUp }) => {
       const { held, waiting } = engine.countsOf(session)
       return !isGivenUp && (phase !== 'serving' || held + waiting > 0)
@@ -57,12 +57,12 @@ export class Saving {
         locks,
         bequests,
         id: bequests && routes.table.get(session)?.id,
-        program: desk.programOf(session),
+        program: sessionManager.programOf(session),
       }),
     )
     if (listed.length + orphans.length === 0) {
       this.#list.clear()
-      desk.lifetimes.closeAlone([], 0, now)
+      sessionManager.lifetimes.closeForRestart([], 0, now)
       return
     }
     this.#sessions = sessions
@@ -87,8 +87,8 @@ export class Saving {
   end(isStored: boolean, now: Instant): void {
     if (this.phase !== 'writing') return
     this.phase = 'over'
-    const { desk, record } = this.#node
+    const { sessionManager, record } = this.#node
     if (isStored) record.observe('locks-saved', this.#locks)
-    desk.lifetimes.closeAlone(isStored ? this.#sessions : [], this.#keptMs, now)
+    sessionManager.lifetimes.closeForRestart(isStored ? this.#sessions : [], this.#keptMs, now)
   }
 }

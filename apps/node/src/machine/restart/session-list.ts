@@ -13,7 +13,7 @@ import { WRITE_THE_LIST } from './saved-record.ts'
 /**
  * The marker file covers `keptMs` plus this long after a write, so the node rewrites it within this interval.
  */
-const MARK_MS: Millis = 5_000
+const MARKER_SLACK_MS: Millis = 5_000
 
 type OnEnd = (isSaved: boolean, now: Instant) => void
 
@@ -23,12 +23,12 @@ interface Listed {
   isWritten: boolean
 }
 
-export class SessionList {
+export class SavedSessions {
   readonly #node: RestartParts
   readonly #restoring: Restoring
   /** Ordered by lease expiry, earliest first. */
   readonly #listed = new Map<string, Listed>()
-  #asks: { readonly id: string; readonly onEnd: OnEnd }[] = []
+  #saveRequests: { readonly id: string; readonly onEnd: OnEnd }[] = []
   /** The write that is under way. */
   #writing: { readonly at: Instant; readonly listed: readonly Listed[] } | undefined
   #isChanged = false
@@ -50,7 +50,7 @@ export class SessionList {
     this.#peerHeardAt = now
   }
 
-  #mayPromise(now: Instant): boolean {
+  #mayGrantLease(now: Instant): boolean {
     const { keptMs, isAlone, stays } = this.#node
     return (
       keptMs > 0 && !this.#isFrozen && now >= this.#peerHeardAt + keptMs && isAlone() && stays()
@@ -58,7 +58,7 @@ export class SessionList {
   }
 
   ask(id: string, onEnd: OnEnd, now: Instant): void {
-    if (!this.#mayPromise(now) || this.#restoring.waitsWhole) {
+    if (!this.#mayGrantLease(now) || this.#restoring.waitsFullLease) {
       onEnd(false, now)
       return
     }
@@ -67,14 +67,18 @@ export class SessionList {
       return
     }
     this.#renew(id, this.#listed.get(id) ?? { until: now, isWritten: false }, now)
-    this.#asks.push({ id, onEnd })
+    this.#saveRequests.push({ id, onEnd })
     this.#isChanged = true
   }
 
   /** Returns the extended lease duration for this session, or 0, and records that lease as granted. */
   promiseMs(id: string, now: Instant): Millis {
     const listed = this.#listed.get(id)
-    if (listed?.isWritten !== true || now > this.#writtenAt + MARK_MS || !this.#mayPromise(now))
+    if (
+      listed?.isWritten !== true ||
+      now > this.#writtenAt + MARKER_SLACK_MS ||
+      !this.#mayGrantLease(now)
+    )
       return 0 // K1
     this.#renew(id, listed, now)
     return this.#node.keptMs
@@ -87,7 +91,7 @@ export class SessionList {
   }
 
   /** Removes a session whose client no longer relies on any lock. */
-  strike(id: string): void {
+  remove(id: string): void {
     if (this.#listed.delete(id)) this.#isChanged = true
   }
 
@@ -106,18 +110,18 @@ export class SessionList {
     const { record, keptMs } = this.#node
     if (
       this.#isFrozen ||
-      (this.#listed.size === 0 && record.saved === undefined && this.#asks.length === 0)
+      (this.#listed.size === 0 && record.saved === undefined && this.#saveRequests.length === 0)
     )
       return
     for (const [id, { until }] of this.#listed) {
       if (until > now) break
-      this.strike(id)
+      this.remove(id)
     }
     if (this.#writing !== undefined) return
     if (this.#listed.size === 0) {
       this.#answer(now)
       if (this.#restoring.isOver && record.saved !== undefined) record.forget()
-    } else if (this.#isChanged || now >= this.#triedAt + MARK_MS / 2) {
+    } else if (this.#isChanged || now >= this.#triedAt + MARKER_SLACK_MS / 2) {
       this.#isChanged = false
       this.#triedAt = now
       this.#writing = { at: now, listed: [...this.#listed.values()] }
@@ -140,12 +144,12 @@ export class SessionList {
 
   /** Responds to the save requests that are not waiting for another write. */
   #answer(now: Instant): void {
-    const asks = this.#asks
-    this.#asks = []
-    for (const ask of asks) {
+    const saveRequests = this.#saveRequests
+    this.#saveRequests = []
+    for (const ask of saveRequests) {
       const isSaved = this.promiseMs(ask.id, now) > 0
       if (!isSaved && this.#isChanged && this.#listed.has(ask.id) && !this.#isFrozen)
-        this.#asks.push(ask)
+        this.#saveRequests.push(ask)
       else ask.onEnd(isSaved, now)
     }
   }
@@ -155,7 +159,7 @@ export class SessionList {
     if (first === undefined || this.#isFrozen) return undefined
     return earliestOf(
       first.until,
-      this.#writing === undefined ? this.#triedAt + MARK_MS / 2 : undefined,
+      this.#writing === undefined ? this.#triedAt + MARKER_SLACK_MS / 2 : undefined,
     )
   }
 }

@@ -22,7 +22,7 @@ import type { Membership, View } from '@holdfast/membership'
 import type { Epoch, Instant, Millis, NodeId } from '@holdfast/primitives'
 import { isUnfinished, type Route, type RouteTable } from './route-table.ts'
 
-export interface CalmContext {
+export interface ReclaimBarrierContext {
   readonly membership: Membership
   /** True while clients may still hold leases from this node's previous incarnation. */
   awaitsClients(): boolean
@@ -36,29 +36,29 @@ type Report =
   | { readonly stage: 'awaiting'; readonly routes: Set<Route> }
   | { readonly stage: 'said' }
 
-export class Calm {
+export class ReclaimBarrier {
   /** Turns true once in each view. */
-  isCalm = false
+  hasGraceElapsed = false
   /**
    * True once a view containing this node has been active. Only then is it included in every later broadcast
    * round.
    */
   isEstablished = false
-  readonly #node: CalmContext
+  readonly #node: ReclaimBarrierContext
   #view: View | undefined
   /**
    * Also cleared once this node must wait for clients itself, because that wait covers any earlier grace
    * period.
    */
-  #isNewcomer = true
+  #isJoining = true
   /** The grace period that starts when the next view is known to be active. */
-  #owedMs: Millis = 0
+  #pendingGraceMs: Millis = 0
   #graceUntil: Instant | undefined
   #report: Report = { stage: 'not-due' }
   /** The members that have sent `reclaims-done` in this view. */
   readonly #done = new Set<NodeId>()
 
-  constructor(node: CalmContext) {
+  constructor(node: ReclaimBarrierContext) {
     this.#node = node
   }
 
@@ -66,18 +66,19 @@ export class Calm {
     const { timing, former } = view
     const rho = Math.max(timing.rho, former?.rho ?? 0)
     const graceMs = Math.max(timing.graceMs ?? 0, former?.graceMs ?? 0)
-    if (owesGrace(view)) this.#owedMs = Math.max(this.#owedMs, (graceMs * (1 + rho)) / (1 - rho))
+    if (needsGrace(view))
+      this.#pendingGraceMs = Math.max(this.#pendingGraceMs, (graceMs * (1 + rho)) / (1 - rho))
     this.#view = view
-    this.isCalm = false
+    this.hasGraceElapsed = false
     this.#report = { stage: 'not-due' }
     this.#done.clear()
   }
 
   /** Returns true once in each view: when this node has to send `reclaims-done`. */
   watch(routes: RouteTable, now: Instant): boolean {
-    if (this.#isNewcomer) this.#isNewcomer = !this.#hasArrived()
-    this.isCalm ||= this.#hasCalmedDown(now)
-    if (this.#report.stage === 'said' || !(this.isCalm || this.#isNewcomer)) return false
+    if (this.#isJoining) this.#isJoining = !this.#coversEarlierGrace()
+    this.hasGraceElapsed ||= this.#checkGraceElapsed(now)
+    if (this.#report.stage === 'said' || !(this.hasGraceElapsed || this.#isJoining)) return false
     if (this.#report.stage === 'not-due')
       this.#report = { stage: 'awaiting', routes: new Set([...routes.all()].filter(isUnfinished)) }
     if (this.#report.routes.size > 0) return false
@@ -85,9 +86,9 @@ export class Calm {
     return true
   }
 
-  #hasArrived(): boolean {
-    const areAllCalm = this.isCalm && this.areAllDone(this.#view?.epoch ?? 0)
-    return areAllCalm || this.#owedMs > 0 || this.#node.awaitsClients()
+  #coversEarlierGrace(): boolean {
+    const hasElapsedEverywhere = this.hasGraceElapsed && this.areAllDone(this.#view?.epoch ?? 0)
+    return hasElapsedEverywhere || this.#pendingGraceMs > 0 || this.#node.awaitsClients()
   }
 
   /**
@@ -95,10 +96,10 @@ export class Calm {
    * waiting for its new routes.
    */
   get takesAttaches(): boolean {
-    return this.isEstablished && (!this.#isNewcomer || this.#hasArrived())
+    return this.isEstablished && (!this.#isJoining || this.#coversEarlierGrace())
   }
 
-  #hasCalmedDown(now: Instant): boolean {
+  #checkGraceElapsed(now: Instant): boolean {
     const { membership } = this.#node
     if (
       this.#view === undefined ||
@@ -108,8 +109,9 @@ export class Calm {
       return false
     this.isEstablished = true
     // A further view does not shorten the wait.
-    if (this.#owedMs > 0) this.#graceUntil = Math.max(this.#graceUntil ?? now, now + this.#owedMs)
-    this.#owedMs = 0
+    if (this.#pendingGraceMs > 0)
+      this.#graceUntil = Math.max(this.#graceUntil ?? now, now + this.#pendingGraceMs)
+    this.#pendingGraceMs = 0
     if (now < (this.#graceUntil ?? now)) return false
     this.#graceUntil = undefined
     return !this.#node.awaitsClients()
@@ -139,7 +141,7 @@ export class Calm {
  * have had no members to wait it out, as after all nodes crashed. So a view that shares no member with the
  * last active one needs it too.
  */
-function owesGrace({ ghosts, members, lastActive }: View): boolean {
+function needsGrace({ ghosts, members, lastActive }: View): boolean {
   if (ghosts.length > 0) return true
   return lastActive > 0 && members.every(({ joined }) => joined > lastActive)
 }

@@ -16,34 +16,34 @@ interface Due {
   readonly route: Route
 }
 
-export class MoveLimit {
+export class MoveTimeout {
   /** A route that has served is unfinished again when it is replaced. Only its newest entry counts. */
   readonly #newest = new WeakMap<Route, Due>()
   /** Deadlines on the pausable clock of `#elapsedMs`. */
   readonly #dues = new Schedule<Due>(
     (due) => isUnfinished(due.route) && this.#newest.get(due.route) === due,
   )
-  #calmBeforeMs: Millis = 0
-  #calmSince: Instant | undefined
+  #accumulatedMs: Millis = 0
+  #runningSince: Instant | undefined
 
   get hasUnfinished(): boolean {
     return this.#dues.next() !== undefined
   }
 
-  #calmMs(now: Instant): Millis {
-    return this.#calmBeforeMs + now - (this.#calmSince ?? now)
+  #elapsedMs(now: Instant): Millis {
+    return this.#accumulatedMs + now - (this.#runningSince ?? now)
   }
 
-  setCalm(isCalm: boolean, now: Instant): void {
-    this.#calmBeforeMs = this.#calmMs(now)
-    this.#calmSince = isCalm ? now : undefined
+  setGraceElapsed(hasGraceElapsed: boolean, now: Instant): void {
+    this.#accumulatedMs = this.#elapsedMs(now)
+    this.#runningSince = hasGraceElapsed ? now : undefined
   }
 
   /** Call this when the route becomes unfinished. */
   begin(route: Route, now: Instant): void {
     const due = { route }
     this.#newest.set(route, due)
-    this.#dues.add(due, this.#calmMs(now) + MOVE_MS_MAX)
+    this.#dues.add(due, this.#elapsedMs(now) + MOVE_MS_MAX)
   }
 
   /** Returns a route that has timed out, and restarts its timeout. */
@@ -54,9 +54,9 @@ export class MoveLimit {
   }
 
   deadline(): Instant | undefined {
-    const [dueMs, since] = [this.#dues.next(), this.#calmSince]
+    const [dueMs, since] = [this.#dues.next(), this.#runningSince]
     return dueMs === undefined || since === undefined
       ? undefined
-      : since + dueMs - this.#calmBeforeMs
+      : since + dueMs - this.#accumulatedMs
   }
 }

@@ -21,7 +21,7 @@ interface Round {
   waitsFor: Set<NodeId>
 }
 
-export class Rounds {
+export class BroadcastRounds {
   readonly #send: (to: NodeId, message: RouteMessage) => void
   readonly #byAsk = new Map<number, Round>()
   #members: readonly NodeId[] = []
@@ -56,7 +56,7 @@ export class Rounds {
   }
 
   /** Completes the polls of these routes without waiting for responses. */
-  endRollCalls(routes: ReadonlySet<Route>): void {
+  endPolls(routes: ReadonlySet<Route>): void {
     for (const [ask, { what, route, onEnd }] of routes.size > 0 ? this.#byAsk : []) {
       if (what === 'roll-call' && routes.has(route) && this.#byAsk.delete(ask)) onEnd()
     }

@@ -38,7 +38,7 @@ export interface Route {
   hasRecords: boolean
   /** True once the client has sent `close`, which makes polling the members unnecessary. */
   isGivenUp: boolean
-  hasCalledRoll: boolean
+  hasStartedPoll: boolean
   /** Why the node has ended the session here. */
   endedFor?: Extract<SessionEvent, { readonly kind: 'closed' }>['reason']
 }
@@ -82,7 +82,7 @@ export class RouteTable {
       entriesLeft: 0,
       hasRecords: true,
       isGivenUp: false,
-      hasCalledRoll: false,
+      hasStartedPoll: false,
     }
     this.#bySession.set(route.session, route)
     this.#byId.set(route.id, [...this.ofId(route.id), route])

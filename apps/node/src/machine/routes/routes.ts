@@ -20,13 +20,13 @@ import type { View } from '@holdfast/membership'
 import type { Epoch, Instant, Millis, NodeId } from '@holdfast/primitives'
 import { Fifo } from '@holdfast/primitives/internal'
 import type { SessionNumber } from '../model/inputs.ts'
-import { Calm, type CalmContext } from './calm.ts'
-import { MOVE_MS_MAX, MoveLimit } from './move-limit.ts'
-import { Rounds } from './rounds.ts'
+import { ReclaimBarrier, type ReclaimBarrierContext } from './calm.ts'
+import { MOVE_MS_MAX, MoveTimeout } from './move-limit.ts'
+import { BroadcastRounds } from './rounds.ts'
 import type { RouteAsk, RouteMessage } from './route-messages.ts'
 import { type Route, RouteTable } from './route-table.ts'
 
-export interface RoutesContext extends CalmContext {
+export interface RoutesContext extends ReclaimBarrierContext {
   readonly self: string
   send(to: NodeId, message: RouteMessage, now: Instant): void
   /** Ends the session here, and has the engine forget its locks. */
@@ -36,7 +36,7 @@ export interface RoutesContext extends CalmContext {
   revoke(session: SessionNumber, detail: string, now: Instant): void
 }
 
-interface Asked {
+interface PendingRequest {
   readonly from: NodeId
   readonly message: RouteAsk
   /** The requesting route, if it is local. */
@@ -48,27 +48,29 @@ const BAN_MS: Millis = 60_000
 const TOO_SLOW = `the session has not finished its move to another connection within ${MOVE_MS_MAX / 1_000} s`
 const BANS_MAX = 10_000
 /** Maximum messages sent or delivered locally per step. */
-const PORTION = 200
+const BATCH_SIZE = 200
 
 export class Routes {
   readonly table: RouteTable = new RouteTable()
-  readonly calm: Calm
-  readonly limit: MoveLimit = new MoveLimit()
-  readonly rounds: Rounds = new Rounds((to, message) => this.#outgoing.push([to, message]))
+  readonly barrier: ReclaimBarrier
+  readonly limit: MoveTimeout = new MoveTimeout()
+  readonly rounds: BroadcastRounds = new BroadcastRounds((to, message) =>
+    this.#outgoing.push([to, message]),
+  )
   readonly #node: RoutesContext
   /** Messages wait here until the lock layer may work. */
   #outgoing = new Fifo<readonly [NodeId, RouteMessage]>()
   /** Requests that this node has not answered yet, by session id. */
-  readonly #asked = new Map<string, readonly Asked[]>()
+  readonly #pendingRequests = new Map<string, readonly PendingRequest[]>()
   readonly #bans = new Map<string, { readonly detail: string; readonly until: Instant }>()
-  #rollCalls = 0
+  #openPolls = 0
   #view:
     | { readonly epoch: Epoch; readonly self: NodeId; readonly members: readonly NodeId[] }
     | undefined
 
   constructor(node: RoutesContext) {
     this.#node = node
-    this.calm = new Calm(node)
+    this.barrier = new ReclaimBarrier(node)
   }
 
   // --- steps of a route ------------------------------------------------------------------------------
@@ -82,31 +84,31 @@ export class Routes {
    * Called when the client no longer relies on this route's lease. Returns true if its locks may be freed
    * immediately; otherwise starts the poll.
    */
-  onPromiseOver(session: SessionNumber): boolean {
+  onLeaseEnded(session: SessionNumber): boolean {
     const route = this.table.get(session)
     if (route === undefined) return true
-    if (route.isGivenUp && route.phase === 'serving' && !route.hasCalledRoll) return true // P2
-    this.#callRoll(route)
+    if (route.isGivenUp && route.phase === 'serving' && !route.hasStartedPoll) return true // P2
+    this.#startPoll(route)
     return false
   }
 
-  #callRoll(route: Route): void {
-    if (route.hasCalledRoll) return
-    route.hasCalledRoll = true
-    this.#rollCalls += 1
+  #startPoll(route: Route): void {
+    if (route.hasStartedPoll) return
+    route.hasStartedPoll = true
+    this.#openPolls += 1
     // After `confirm` the client relies on no lower route, so this poll covers those too.
     const passed = route.phase === 'attached' ? 0 : route.number
     this.rounds.begin('roll-call', route, () => {
-      this.#rollCalls -= 1
+      this.#openPolls -= 1
       this.#node.free(route.session)
       const lower = this.table.ofId(route.id).filter(({ number }) => number < passed)
-      this.rounds.endRollCalls(new Set(lower))
+      this.rounds.endPolls(new Set(lower))
     })
   }
 
   /** True while any route is unfinished or waiting for its poll. */
   get isEnding(): boolean {
-    return this.#rollCalls > 0 || this.limit.hasUnfinished
+    return this.#openPolls > 0 || this.limit.hasUnfinished
   }
 
   /** The engine has dropped its records of a replaced route. */
@@ -126,7 +128,7 @@ export class Routes {
   }
 
   #onFinished(route: Route): void {
-    this.calm.onFinished(route)
+    this.barrier.onFinished(route)
     this.#answerDue(route.id)
   }
 
@@ -168,9 +170,9 @@ export class Routes {
       .filter(([to, { kind }]) => kind === 'route-ban' && to === this.#view?.self)
     this.#view = { epoch: view.epoch, self, members }
     this.#outgoing = new Fifo()
-    this.#asked.clear()
-    this.calm.install(view)
-    this.limit.setCalm(false, now)
+    this.#pendingRequests.clear()
+    this.barrier.install(view)
+    this.limit.setGraceElapsed(false, now)
     this.rounds.install(members)
     // Resend the bans, which a new member has not received.
     for (const [, message] of bans)
@@ -186,17 +188,17 @@ export class Routes {
   work(now: Instant): void {
     const view = this.#view
     if (view === undefined) return
-    const wasCalm = this.calm.isCalm
-    if (this.calm.watch(this.table, now)) {
+    const hadGraceElapsed = this.barrier.hasGraceElapsed
+    if (this.barrier.watch(this.table, now)) {
       for (const to of view.members) this.#outgoing.push([to, { kind: 'reclaims-done' }])
     }
-    if (this.calm.isCalm && !wasCalm) {
-      this.limit.setCalm(true, now)
-      for (const id of [...this.#asked.keys()]) this.#answerDue(id)
+    if (this.barrier.hasGraceElapsed && !hadGraceElapsed) {
+      this.limit.setGraceElapsed(true, now)
+      for (const id of [...this.#pendingRequests.keys()]) this.#answerDue(id)
     }
     const overdue = this.limit.takeOverdue(now)
     if (overdue !== undefined) this.ban(overdue.id, TOO_SLOW)
-    for (let left = PORTION; left > 0 && this.hasWork; left -= 1) {
+    for (let left = BATCH_SIZE; left > 0 && this.hasWork; left -= 1) {
       const [to, message] = this.#outgoing.take() as readonly [NodeId, RouteMessage]
       if (to === view.self) this.receive(to, view.epoch, message, now)
       else this.#node.send(to, message, now)
@@ -206,7 +208,7 @@ export class Routes {
   receive(from: NodeId, epoch: Epoch, message: RouteMessage, now: Instant): void {
     if (message.kind === 'route-ban') this.#onBan(message.id, message.detail, now)
     else if (epoch !== this.#view?.epoch) return
-    else if (message.kind === 'reclaims-done') this.calm.onDone(from)
+    else if (message.kind === 'reclaims-done') this.barrier.onDone(from)
     else if (message.kind === 'route-answer') this.rounds.onAnswer(from, message.ask)
     else {
       const own = from === this.#view.self ? this.rounds.routeOf(message.ask) : undefined
@@ -214,48 +216,48 @@ export class Routes {
     }
   }
 
-  #onAsk(asked: Asked, now: Instant): void {
-    const { what, id } = asked.message
-    for (const route of what === 'move' ? this.#earlier(asked) : []) {
+  #onAsk(request: PendingRequest, now: Instant): void {
+    const { what, id } = request.message
+    for (const route of what === 'move' ? this.#earlier(request) : []) {
       if (route.phase === 'replaced') continue
       if (route.phase === 'serving') this.limit.begin(route, now)
       route.phase = 'replaced'
       this.#node.replace(route.session)
-      this.#callRoll(route)
+      this.#startPoll(route)
     }
-    this.#asked.set(id, [...(this.#asked.get(id) ?? []), asked])
+    this.#pendingRequests.set(id, [...(this.#pendingRequests.get(id) ?? []), request])
     this.#answerDue(id)
   }
 
   /**
    * The routes that the requester supersedes. Includes equal numbers, which only a faulty client produces.
    */
-  #earlier({ message, own }: Asked): readonly Route[] {
+  #earlier({ message, own }: PendingRequest): readonly Route[] {
     return this.table
       .ofId(message.id)
       .filter((route) => route !== own && route.number <= message.route)
   }
 
   #answerDue(id: string): void {
-    const waiting: Asked[] = []
-    for (const asked of this.#asked.get(id) ?? []) {
-      if (this.#mayAnswer(asked))
-        this.#outgoing.push([asked.from, { kind: 'route-answer', ask: asked.message.ask }])
-      else waiting.push(asked)
+    const waiting: PendingRequest[] = []
+    for (const request of this.#pendingRequests.get(id) ?? []) {
+      if (this.#mayAnswer(request))
+        this.#outgoing.push([request.from, { kind: 'route-answer', ask: request.message.ask }])
+      else waiting.push(request)
     }
-    if (waiting.length > 0) this.#asked.set(id, waiting)
-    else this.#asked.delete(id)
+    if (waiting.length > 0) this.#pendingRequests.set(id, waiting)
+    else this.#pendingRequests.delete(id)
   }
 
-  #mayAnswer(asked: Asked): boolean {
-    const { what, id, route } = asked.message
+  #mayAnswer(request: PendingRequest): boolean {
+    const { what, id, route } = request.message
     if (what === 'move')
-      return this.#earlier(asked).every(
+      return this.#earlier(request).every(
         ({ phase, hasRecords }) => phase !== 'replaced' || !hasRecords,
       ) // P3
     // Only higher routes delay a response, so polls cannot form a wait cycle.
     return (
-      this.calm.isCalm &&
+      this.barrier.hasGraceElapsed &&
       this.table.ofId(id).every(({ number, phase }) => number <= route || phase === 'serving')
     )
   }

@@ -20,7 +20,7 @@ export function isNewWork(call: EngineCall): boolean {
 }
 
 /** Returns an error message if the query has options that apply only to lock queries. */
-export function queryFault({ what, scope, filter, after, limit }: Query): string | undefined {
+export function queryError({ what, scope, filter, after, limit }: Query): string | undefined {
   if (what === 'locks') return undefined
   const isPlain = filter === undefined && limit === undefined
   if (what === 'sessions') {

@@ -9,11 +9,11 @@ import type { Routes } from '../routes/routes.ts'
 
 export type SessionQuery = Extract<SessionCall, { readonly kind: 'query' }>
 /** Admin calls that change state. */
-export type SessionOrder = Extract<SessionCall, { readonly kind: 'order' | 'revoke' }>
+export type AdminCall = Extract<SessionCall, { readonly kind: 'order' | 'revoke' }>
 export type CloseReason = Extract<SessionEvent, { readonly kind: 'closed' }>['reason']
 
 /** The node components that the session manager depends on. */
-export interface SessionDeskContext {
+export interface SessionManagerContext {
   readonly self: NodeName
   readonly limits: NodeLimits
   readonly engine: LockEngine
@@ -28,7 +28,7 @@ export interface SessionDeskContext {
    * Like `authorityMs`, for a session that can fail over. Extended by the grace period, or by being saved in
    * a single-node cluster.
    */
-  promiseTo(id: string, now: Instant): Millis
+  availableLeaseMs(id: string, now: Instant): Millis
   readonly routes: Routes
   readonly membership: Membership
   readonly idOf: ((secret: string) => string) | undefined
@@ -57,5 +57,5 @@ export interface SessionDeskContext {
   hasSaved(): boolean
   answer(session: SessionNumber, query: SessionQuery, now: Instant): void
   /** Executes an admin command and responds to the session. */
-  order(session: SessionNumber, order: SessionOrder, now: Instant): void
+  order(session: SessionNumber, order: AdminCall, now: Instant): void
 }

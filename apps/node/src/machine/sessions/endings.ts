@@ -5,53 +5,53 @@
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { SessionNumber } from '../model/inputs.ts'
 
-interface Ending {
+interface EndedSession {
   readonly until: Instant
   /** True if the client may outlive its connection. */
   readonly outlives: boolean
 }
 
 /** The sessions that have ended, until `takeDue` returns them. */
-export class Endings {
-  readonly #trusted = new Map<SessionNumber, Ending>()
+export class EndedSessions {
+  readonly #leased = new Map<SessionNumber, EndedSession>()
   #nextAt: Instant = Number.POSITIVE_INFINITY
   /** Sessions whose leases have expired or been given up. */
   #due: SessionNumber[] = []
 
   /** `until`: when the lease expires if the client never learns that the session ended. */
   add(session: SessionNumber, until: Instant, outlives: boolean): void {
-    this.#trusted.set(session, { until, outlives })
+    this.#leased.set(session, { until, outlives })
     this.#nextAt = Math.min(this.#nextAt, until)
   }
 
   /** The caller frees the locks of this session by itself. */
   forget(session: SessionNumber): void {
-    this.#trusted.delete(session)
+    this.#leased.delete(session)
     this.#due = this.#due.filter((one) => one !== session)
   }
 
   shorten(sessions: readonly SessionNumber[], byMs: Millis): void {
     for (const session of sessions) {
-      const ending = this.#trusted.get(session)
+      const ending = this.#leased.get(session)
       if (ending !== undefined) this.add(session, ending.until - byMs, ending.outlives)
     }
   }
 
   /** The connection has ended. The locks are due at once if the program ended with it. */
   gone(session: SessionNumber): void {
-    if (this.#trusted.get(session)?.outlives === false) this.confirm(session)
+    if (this.#leased.get(session)?.outlives === false) this.confirm(session)
   }
 
   /** The client no longer relies on the session's remaining locks. */
   confirm(session: SessionNumber): void {
-    if (this.#trusted.delete(session)) this.#due.push(session)
+    if (this.#leased.delete(session)) this.#due.push(session)
   }
 
   /** Marks sessions with expired leases as due. */
   pass(now: Instant): void {
     if (now < this.#nextAt) return
     this.#nextAt = Number.POSITIVE_INFINITY
-    for (const [session, { until }] of this.#trusted) {
+    for (const [session, { until }] of this.#leased) {
       if (until <= now) this.confirm(session)
       else this.#nextAt = Math.min(this.#nextAt, until)
     }
@@ -64,11 +64,11 @@ export class Endings {
   }
 
   get size(): number {
-    return this.#due.length + this.#trusted.size
+    return this.#due.length + this.#leased.size
   }
 
   /** When the next lease expires. */
   deadline(): Instant | undefined {
-    return this.#trusted.size === 0 ? undefined : this.#nextAt
+    return this.#leased.size === 0 ? undefined : this.#nextAt
   }
 }

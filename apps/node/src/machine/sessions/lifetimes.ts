@@ -13,73 +13,75 @@ import type { Instant, Millis } from '@holdfast/primitives'
 import { earliestOf } from '@holdfast/primitives'
 import type { SessionNumber } from '../model/inputs.ts'
 import { shortenForDrift } from './client-clocks.ts'
-import type { CloseReason, SessionDeskContext } from './desk-context.ts'
-import { Endings } from './endings.ts'
+import type { CloseReason, SessionManagerContext } from './desk-context.ts'
+import { EndedSessions } from './endings.ts'
 import { FirstLeases } from './first-leases.ts'
-import { Promises } from './promises.ts'
+import { SessionLeases } from './promises.ts'
 import type { RouteCalls } from './route-calls.ts'
 import type { Sessions } from './sessions.ts'
 
 export class Lifetimes {
-  readonly #context: SessionDeskContext
+  readonly #context: SessionManagerContext
   readonly #sessions: Sessions
-  readonly #mayPromise: RouteCalls['mayPromise']
+  readonly #mayGrantLease: RouteCalls['mayGrantLease']
   readonly #onReplaced: (session: SessionNumber) => void
-  readonly #promises = new Promises()
-  readonly #endings = new Endings()
+  readonly #leases = new SessionLeases()
+  readonly #endedSessions = new EndedSessions()
   readonly #firstLeases: FirstLeases
 
   constructor(
-    context: SessionDeskContext,
+    context: SessionManagerContext,
     sessions: Sessions,
-    desk: Pick<RouteCalls, 'mayPromise'> & { onReplaced(session: SessionNumber): void },
+    sessionManager: Pick<RouteCalls, 'mayGrantLease'> & {
+      onReplaced(session: SessionNumber): void
+    },
   ) {
     this.#context = context
     this.#sessions = sessions
     this.#firstLeases = new FirstLeases(context.membership, context.self)
-    this.#mayPromise = desk.mayPromise
-    this.#onReplaced = desk.onReplaced
+    this.#mayGrantLease = sessionManager.mayGrantLease
+    this.#onReplaced = sessionManager.onReplaced
   }
 
   /** The number of ended sessions whose leases may still be valid. */
   get endingCount(): number {
-    return this.#endings.size
+    return this.#endedSessions.size
   }
 
   /** Removes and returns the ended sessions whose leases are over. */
   takeDue(now: Instant): readonly SessionNumber[] {
-    this.#endings.pass(now)
-    return this.#endings.takeDue()
+    this.#endedSessions.pass(now)
+    return this.#endedSessions.takeDue()
   }
 
   deadline(): Instant | undefined {
     return earliestOf(
       this.#sessions.deadline(),
-      this.#promises.deadline(),
-      this.#endings.deadline(),
+      this.#leases.deadline(),
+      this.#endedSessions.deadline(),
     )
   }
 
   /** A dead client must not keep a lock that is granted after its last lease expired. */
   onGrant(session: SessionNumber, now: Instant): void {
-    if (this.#promises.isOver(session) && this.#isSilent(session, now))
+    if (this.#leases.isOver(session) && this.#isSilent(session, now))
       this.#endIfHolding(session, now)
   }
 
   /** Grants the session the longest possible lease, and returns its duration. */
-  promise(session: SessionNumber, now: Instant): Millis {
-    const { limits, routes, authorityMs, promiseTo } = this.#context
+  grantLease(session: SessionNumber, now: Instant): Millis {
+    const { limits, routes, authorityMs, availableLeaseMs } = this.#context
     const [open, route] = [this.#sessions.get(session), routes.table.get(session)]
-    if (route !== undefined && (open === undefined || !this.#mayPromise(route, now))) return 0
-    const mayActMs = route === undefined ? authorityMs(now) : promiseTo(route.id, now)
+    if (route !== undefined && (open === undefined || !this.#mayGrantLease(route, now))) return 0
+    const mayActMs = route === undefined ? authorityMs(now) : availableLeaseMs(route.id, now)
     if (route !== undefined && mayActMs > 0 && !this.#firstLeases.admits(route, now)) return 0
-    const trustedMs = Math.min(
+    const grantedMs = Math.min(
       mayActMs,
       open?.outliveMs || Number.POSITIVE_INFINITY,
       limits.sessionLeaseMs,
     )
-    if (open !== undefined && trustedMs > 0) this.#promises.make(session, now + trustedMs)
-    return trustedMs
+    if (open !== undefined && grantedMs > 0) this.#leases.make(session, now + grantedMs)
+    return grantedMs
   }
 
   forClients(length: Millis): Millis {
@@ -94,10 +96,10 @@ export class Lifetimes {
       this.#context.onGivenUp(route.id)
     }
     if (!this.#sessions.end(session)) {
-      this.#endings.confirm(session)
+      this.#endedSessions.confirm(session)
       return
     }
-    this.#context.outbox.tell(session, { kind: 'closed', reason: 'asked' })
+    this.#context.outbox.notify(session, { kind: 'closed', reason: 'asked' })
     this.#freeAt(session, now, false)
   }
 
@@ -108,9 +110,9 @@ export class Lifetimes {
    */
   gone(session: SessionNumber, now: Instant): void {
     const outlives = this.#sessions.get(session)?.outliveMs !== 0
-    const until = outlives ? this.#promises.until(session) : now
+    const until = outlives ? this.#leases.until(session) : now
     if (this.#sessions.end(session)) this.#freeAt(session, until ?? now, outlives)
-    this.#endings.gone(session)
+    this.#endedSessions.gone(session)
   }
 
   /**
@@ -119,9 +121,9 @@ export class Lifetimes {
    */
   replace(session: SessionNumber): void {
     if (this.#sessions.end(session))
-      this.#context.outbox.tell(session, { kind: 'closed', reason: 'continued' })
-    this.#promises.forget(session)
-    this.#endings.forget(session)
+      this.#context.outbox.notify(session, { kind: 'closed', reason: 'continued' })
+    this.#leases.forget(session)
+    this.#endedSessions.forget(session)
     this.#onReplaced(session)
   }
 
@@ -142,23 +144,23 @@ export class Lifetimes {
    * Ends the sessions of a single-node cluster. The next incarnation honours the `saved` ones for `forMs`, so
    * shutdown need only wait for the other holders' leases.
    */
-  closeAlone(saved: readonly SessionNumber[], forMs: Millis, now: Instant): void {
+  closeForRestart(saved: readonly SessionNumber[], forMs: Millis, now: Instant): void {
     const { engine, outbox } = this.#context
     const end = (session: SessionNumber, until: Instant, more = {}): void => {
       if (!this.#sessions.end(session)) return
-      outbox.tell(session, { kind: 'closed', reason: 'node-stopped', ...more })
+      outbox.notify(session, { kind: 'closed', reason: 'node-stopped', ...more })
       this.#freeAt(session, until, true)
     }
     const kept = { keptMs: this.forClients(forMs) }
-    for (const one of saved) end(one, this.#promises.until(one) ?? now, kept)
-    this.#endings.shorten(saved, forMs) // The next start covers only `forMs` of each last promise.
+    for (const one of saved) end(one, this.#leases.until(one) ?? now, kept)
+    this.#endedSessions.shorten(saved, forMs) // The next start covers only `forMs` of each last promise.
     for (const one of this.#sessions.numbers()) if (!engine.holds(one)) end(one, now)
     this.closeAll('node-stopped', now)
   }
 
   expire(now: Instant): void {
-    this.#endings.pass(now)
-    for (const session of this.#promises.pass(now)) this.#endIfHolding(session, now)
+    this.#endedSessions.pass(now)
+    for (const session of this.#leases.pass(now)) this.#endIfHolding(session, now)
     for (const session of this.#sessions.expired(now)) {
       this.endByNode(session, 'session-expired', now)
     }
@@ -184,14 +186,14 @@ export class Lifetimes {
     const outlives =
       (this.#sessions.get(session)?.outliveMs ?? 0) > 0 ||
       this.#context.routes.table.get(session) !== undefined
-    const words = detail === undefined ? {} : { detail }
+    const detailField = detail === undefined ? {} : { detail }
     // The locks of a route are lost only if no other route has taken them by the time that they are freed.
     const route = this.#context.routes.table.get(session)
     if (route === undefined) this.countLost(session, reason)
     else route.endedFor = reason
     this.#sessions.end(session)
-    this.#context.outbox.tell(session, { kind: 'closed', reason, ...words })
-    this.#freeAt(session, this.#promises.until(session) ?? now, outlives)
+    this.#context.outbox.notify(session, { kind: 'closed', reason, ...detailField })
+    this.#freeAt(session, this.#leases.until(session) ?? now, outlives)
   }
 
   countLost(session: SessionNumber, why: CloseReason | undefined): void {
@@ -201,7 +203,7 @@ export class Lifetimes {
   }
 
   #freeAt(session: SessionNumber, at: Instant, outlives: boolean): void {
-    this.#promises.forget(session)
-    this.#endings.add(session, at, outlives)
+    this.#leases.forget(session)
+    this.#endedSessions.add(session, at, outlives)
   }
 }

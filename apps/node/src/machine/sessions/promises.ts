@@ -2,7 +2,7 @@ import type { Instant } from '@holdfast/primitives'
 import { Schedule } from '@holdfast/primitives/internal'
 import type { SessionNumber } from '../model/inputs.ts'
 
-interface PromiseEnd {
+interface LeaseExpiry {
   readonly session: SessionNumber
   readonly until: Instant
 }
@@ -14,21 +14,21 @@ interface PromiseEnd {
  * Invariant: a recorded expiry never moves backwards. If a shorter lease replaced a longer one and its pong
  * were lost, the node would free locks that the client still relies on.
  */
-export class Promises {
-  readonly #untils = new Map<SessionNumber, Instant>()
-  readonly #ends = new Schedule<PromiseEnd>(({ session, until }) => this.until(session) === until)
+export class SessionLeases {
+  readonly #expiries = new Map<SessionNumber, Instant>()
+  readonly #ends = new Schedule<LeaseExpiry>(({ session, until }) => this.until(session) === until)
   /** Sessions whose last lease has expired. */
   readonly #over = new Set<SessionNumber>()
 
   make(session: SessionNumber, until: Instant): void {
     if (until <= (this.until(session) ?? Number.NEGATIVE_INFINITY)) return
-    this.#untils.set(session, until)
+    this.#expiries.set(session, until)
     this.#ends.add({ session, until }, until)
     this.#over.delete(session)
   }
 
   until(session: SessionNumber): Instant | undefined {
-    return this.#untils.get(session)
+    return this.#expiries.get(session)
   }
 
   /** True from the expiry of the session's lease until the next one is granted. */
@@ -42,14 +42,14 @@ export class Promises {
     for (let end = this.#ends.takeDue(now); end !== undefined; end = this.#ends.takeDue(now)) {
       const { session } = end
       passed.push(session)
-      this.#untils.delete(session)
+      this.#expiries.delete(session)
       this.#over.add(session)
     }
     return passed
   }
 
   forget(session: SessionNumber): void {
-    this.#untils.delete(session)
+    this.#expiries.delete(session)
     this.#over.delete(session)
   }
 

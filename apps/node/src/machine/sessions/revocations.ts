@@ -15,10 +15,10 @@ import type { SessionCall } from '@holdfast/session'
 import { REVOKED_MAX } from '@holdfast/session/internal'
 import type { SessionNumber } from '../model/inputs.ts'
 import type { Outbox } from '../peers/outbox.ts'
-import type { Question } from '../peers/questions.ts'
+import type { AdminRequest } from '../peers/questions.ts'
 import type { Routes } from '../routes/routes.ts'
 
-export type Revocation = Extract<Question, { readonly kind: 'revoke' }>
+export type Revocation = Extract<AdminRequest, { readonly kind: 'revoke' }>
 export type GiveUp = Extract<SessionCall, { readonly kind: 'give-up' }>
 export type OrphanRevoked = Extract<EngineInput, { readonly kind: 'orphan-revoked' }>
 
@@ -40,10 +40,10 @@ export interface RevocationsContext {
 }
 
 export class Revocations {
-  readonly #desk: RevocationsContext
+  readonly #sessionManager: RevocationsContext
 
-  constructor(desk: RevocationsContext) {
-    this.#desk = desk
+  constructor(sessionManager: RevocationsContext) {
+    this.#sessionManager = sessionManager
   }
 
   /** Notifies the client. Returns an error message if the revocation is impossible. */
@@ -51,33 +51,33 @@ export class Revocations {
     { session, lock, detail }: Revocation & { readonly session: SessionNumber },
     now: Instant,
   ): string | undefined {
-    const { engine, outbox, isOpen, isSaving } = this.#desk
+    const { engine, outbox, isOpen, isSaving } = this.#sessionManager
     if (isSaving()) return 'its node stops: try again after the next start'
     if (lock !== undefined && engine.isOrphan(session, lock)) {
-      this.#desk.enqueue({ kind: 'orphan-revoked', session, lock })
+      this.#sessionManager.enqueue({ kind: 'orphan-revoked', session, lock })
       return undefined
     }
     if (
       !isOpen(session) &&
       lock === undefined &&
-      this.#desk.routes.table.get(session) !== undefined
+      this.#sessionManager.routes.table.get(session) !== undefined
     ) {
-      this.#desk.end(session, detail, now)
+      this.#sessionManager.end(session, detail, now)
       return undefined
     }
     if (!isOpen(session))
       return engine.holds(session) ? NOT_CONNECTED : 'there is no such session any more'
     if (lock === undefined) {
-      this.#desk.end(session, detail, now)
+      this.#sessionManager.end(session, detail, now)
       return undefined
     }
-    if ((this.#desk.routes.table.get(session)?.phase ?? 'serving') !== 'serving')
+    if ((this.#sessionManager.routes.table.get(session)?.phase ?? 'serving') !== 'serving')
       return 'the session is moving: try again'
     const locks = engine.subtreeOf(session, lock)
     if (locks.length === 0) return 'the session has no such lock any more'
     if (locks.length > REVOKED_MAX)
       return 'too many locks are below this one: take the whole session'
-    outbox.tell(session, { kind: 'revoking', locks, detail })
+    outbox.notify(session, { kind: 'revoking', locks, detail })
     outbox.observe({ kind: 'locks-lost', why: 'revoked', count: locks.length })
     return undefined
   }
@@ -87,7 +87,7 @@ export class Revocations {
    * repeats the revocation for the whole set.
    */
   onGivenUp(session: SessionNumber, { locks }: GiveUp, now: Instant): void {
-    const { engine, outbox, isOpen } = this.#desk
+    const { engine, outbox, isOpen } = this.#sessionManager
     const all = new Set<number>()
     for (const lock of locks) {
       if (!all.has(lock)) for (const one of engine.subtreeOf(session, lock)) all.add(one)
@@ -98,7 +98,7 @@ export class Revocations {
     if (isWhole) engine.handle({ kind: 'locks-revoked', session, locks }, now)
     if (isSure || !isOpen(session)) return
     const detail = 'taken with the lock above it'
-    if (all.size > REVOKED_MAX) this.#desk.end(session, detail, now)
-    else outbox.tell(session, { kind: 'revoking', locks: [...all], detail })
+    if (all.size > REVOKED_MAX) this.#sessionManager.end(session, detail, now)
+    else outbox.notify(session, { kind: 'revoking', locks: [...all], detail })
   }
 }

@@ -35,39 +35,39 @@ export interface RouteCallsContext {
   /** The duration of the lease that a voter grants to a member. */
   promiseMs(): Millis
   onServing(route: Route): void
-  tell(session: SessionNumber, event: SessionEvent): void
+  notify(session: SessionNumber, event: SessionEvent): void
   end(session: SessionNumber, reason: 'refused' | 'revoked', detail: string, now: Instant): void
   /** Puts the input behind the calls that wait for the lock engine. */
   enqueue(input: RouteInput): void
 }
 
 export class RouteCalls {
-  readonly #desk: RouteCallsContext
+  readonly #sessionManager: RouteCallsContext
 
-  constructor(desk: RouteCallsContext) {
-    this.#desk = desk
+  constructor(sessionManager: RouteCallsContext) {
+    this.#sessionManager = sessionManager
   }
 
   take(open: OpenSession, call: RouteCall, now: Instant): void {
-    const route = this.#desk.routes.table.get(open.session)
-    let fault: string | undefined
+    const route = this.#sessionManager.routes.table.get(open.session)
+    let error: string | undefined
     if (call.kind === 'ticket') this.#onTicket(open, call, now)
-    else if (call.kind === 'spare') open.isSpare = open.id === undefined && !open.hasCalled
-    else if (call.kind === 'attach') fault = this.#attach(open, call, now)
+    else if (call.kind === 'spare') open.isStandby = open.id === undefined && !open.hasCalled
+    else if (call.kind === 'attach') error = this.#attach(open, call, now)
     else if (call.kind === 'confirm' && route?.phase === 'attached') this.#confirm(route, call, now)
     else if (call.kind !== 'confirm' && route?.phase === 'replaying')
-      fault = this.#replay(route, call, now)
-    else fault = `${call.kind} came out of turn`
-    if (fault !== undefined) this.#desk.end(open.session, 'refused', fault, now)
+      error = this.#replay(route, call, now)
+    else error = `${call.kind} came out of turn`
+    if (error !== undefined) this.#sessionManager.end(open.session, 'refused', error, now)
   }
 
   #onTicket(open: OpenSession, { ticket, outliveMs }: Call<'ticket'>, now: Instant): void {
-    const { engine, routes, idOf } = this.#desk
+    const { engine, routes, idOf } = this.#sessionManager
     const { session } = open
     const offer = offerIn(ticket)
     open.outliveMs = outliveMs
     if (offer === undefined) {
-      open.hasHeirs = ticket !== undefined
+      open.expectsV1Failover = ticket !== undefined
 
       return
     }
@@ -82,12 +82,16 @@ export class RouteCalls {
       { kind: 'session-route', session, route: { id: route.id, number: 1 }, replays: false },
       now,
     )
-    this.#desk.tell(session, { kind: 'attached', id: route.id, ...this.#desk.facts(open) })
+    this.#sessionManager.notify(session, {
+      kind: 'attached',
+      id: route.id,
+      ...this.#sessionManager.facts(open),
+    })
   }
 
   #firstIdIn(secret: string): string | undefined {
     const first = firstSecretIn(secret)
-    return first && this.#desk.idOf?.(first)
+    return first && this.#sessionManager.idOf?.(first)
   }
 
   #attach(
@@ -95,7 +99,7 @@ export class RouteCalls {
     { secret, route: number, locks, outliveMs }: Call<'attach'>,
     now: Instant,
   ): string | undefined {
-    const { self, engine, routes, idOf, takesSessions } = this.#desk
+    const { self, engine, routes, idOf, takesSessions } = this.#sessionManager
     const { session } = open
     open.version = 2
     if (idOf === undefined || open.id !== undefined || open.hasCalled || number < 2)
@@ -104,23 +108,27 @@ export class RouteCalls {
     const branchOf = this.#firstIdIn(secret)
     const ban = routes.banOf(branchOf ?? id) ?? routes.banOf(id)
     if (ban !== undefined) {
-      this.#desk.end(session, 'revoked', ban, now)
+      this.#sessionManager.end(session, 'revoked', ban, now)
       return undefined
     }
-    if (!takesSessions(now) || !routes.calm.takesAttaches)
+    if (!takesSessions(now) || !routes.barrier.takesAttaches)
       return `node ${self} takes no sessions now`
     const counts = routes.table.ofId(id).map((earlier) => engine.countsOf(earlier.session))
     const here = counts.reduce((sum, { held, waiting }) => sum + held + waiting, 0)
     if (!engine.hasRoomFor(locks - here)) return `node ${self} has no room for ${locks} more locks`
-    Object.assign(open, { id, branchOf, outliveMs, isSpare: false })
+    Object.assign(open, { id, branchOf, outliveMs, isStandby: false })
     const route = routes.table.add({ session, id, branchOf, number, phase: 'attached' }, now)
     routes.limit.begin(route, now)
-    this.#desk.tell(session, { kind: 'attached', id, ...this.#desk.facts(open) })
+    this.#sessionManager.notify(session, {
+      kind: 'attached',
+      id,
+      ...this.#sessionManager.facts(open),
+    })
     return undefined
   }
 
   #confirm(route: Route, { entries }: Call<'confirm'>, now: Instant): void {
-    const { engine, routes, tell } = this.#desk
+    const { engine, routes, notify } = this.#sessionManager
     const { session, id, number } = route
     const replays = entries !== undefined
     route.entriesLeft = entries ?? 0
@@ -130,16 +138,16 @@ export class RouteCalls {
       if (route.phase !== 'moving') return
       route.phase = 'replaying'
       route.activeAt = Number.POSITIVE_INFINITY
-      tell(session, { kind: 'replay' })
+      notify(session, { kind: 'replay' })
     })
     if (replays) return
     // The client has nothing that an earlier route could report, so it need not wait for a silent member.
-    tell(session, { kind: 'replay' })
+    notify(session, { kind: 'replay' })
     this.#serve(route)
   }
 
   #replay(route: Route, call: Call<'reclaim' | 'reclaims-end'>, now: Instant): string | undefined {
-    const { enqueue } = this.#desk
+    const { enqueue } = this.#sessionManager
     const { session } = route
     route.activeAt = now
     route.entriesLeft -= call.kind === 'reclaim' ? call.entries.length : 0
@@ -151,7 +159,7 @@ export class RouteCalls {
     else {
       route.phase = 'reclaiming'
       enqueue({ kind: 'reclaims-end', session })
-      this.#tellWithheld(route)
+      this.#notifyWithheld(route)
     }
     return undefined
   }
@@ -161,7 +169,7 @@ export class RouteCalls {
    * the client knows.
    */
   withhold(session: SessionNumber, locks: readonly number[], detail: string): void {
-    const route = this.#desk.routes.table.get(session)
+    const route = this.#sessionManager.routes.table.get(session)
     if (route?.phase !== 'replaying') return
     route.entriesLeft -= locks.length
     route.withheld ??= { locks: new Set(), detail }
@@ -169,16 +177,20 @@ export class RouteCalls {
   }
 
   /** The ledger must not change while the client is sending it, so the loss is reported afterwards. */
-  #tellWithheld({ session, withheld }: Route): void {
+  #notifyWithheld({ session, withheld }: Route): void {
     if (withheld === undefined) return
     const [all, { detail }] = [[...withheld.locks], withheld]
     for (let at = 0; at < all.length; at += REVOKED_MAX) {
-      this.#desk.tell(session, { kind: 'revoking', locks: all.slice(at, at + REVOKED_MAX), detail })
+      this.#sessionManager.notify(session, {
+        kind: 'revoking',
+        locks: all.slice(at, at + REVOKED_MAX),
+        detail,
+      })
     }
   }
 
   onGivenUp(session: SessionNumber, locks: readonly number[]): void {
-    const route = this.#desk.routes.table.get(session)
+    const route = this.#sessionManager.routes.table.get(session)
     if (route?.withheld === undefined) return
     for (const lock of locks) route.withheld.locks.delete(lock)
     this.#serveIfDone(route)
@@ -194,7 +206,7 @@ export class RouteCalls {
     isOpen: boolean,
     now: Instant,
   ): void {
-    const { routes, end } = this.#desk
+    const { routes, end } = this.#sessionManager
     const route = routes.table.get(output.session)
     if (output.step === 'forgotten') routes.onForgotten(output.session)
     else if (!isOpen) return
@@ -202,31 +214,33 @@ export class RouteCalls {
     else if (route?.phase === 'reclaiming') {
       // A client may send its `give-up` only after `resumed`. For the other members the route is unfinished until then.
       route.isReclaimed = true
-      if (route.withheld !== undefined) this.#desk.tell(route.session, { kind: 'resumed' })
+      if (route.withheld !== undefined)
+        this.#sessionManager.notify(route.session, { kind: 'resumed' })
       this.#serveIfDone(route)
     }
   }
 
   #serve(route: Route): void {
-    this.#desk.routes.onServing(route)
-    this.#desk.onServing(route)
-    if (route.withheld === undefined) this.#desk.tell(route.session, { kind: 'resumed' })
+    this.#sessionManager.routes.onServing(route)
+    this.#sessionManager.onServing(route)
+    if (route.withheld === undefined)
+      this.#sessionManager.notify(route.session, { kind: 'resumed' })
   }
 
   /** True if this session's calls may reach the engine. During replay these are its resent calls. */
   takesCalls(session: SessionNumber, now: Instant): boolean {
-    const route = this.#desk.routes.table.get(session)
+    const route = this.#sessionManager.routes.table.get(session)
     if (route?.phase === 'replaying') route.activeAt = now
     if (route?.phase === 'reclaiming') return route.isReclaimed === true
     return route === undefined || route.phase === 'serving' || route.phase === 'replaying'
   }
 
   /** False if the client has stalled in its failover. */
-  mayPromise(route: Route, now: Instant): boolean {
+  mayGrantLease(route: Route, now: Instant): boolean {
     if (route.phase === 'serving') return true
     // The wait for the client begins with its first ping after `replay`.
     route.activeAt = Math.min(route.activeAt, now)
     const waitsForClient = route.phase === 'attached' || route.phase === 'replaying'
-    return !waitsForClient || now <= route.activeAt + this.#desk.promiseMs()
+    return !waitsForClient || now <= route.activeAt + this.#sessionManager.promiseMs()
   }
 }

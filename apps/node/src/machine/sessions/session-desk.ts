@@ -10,8 +10,8 @@ import type { Program, SessionCall, SessionEvent } from '@holdfast/session'
 import { refusalOf } from '@holdfast/session/internal'
 import { isAlone } from '../model/engine-view.ts'
 import type { NodeInput, SessionNumber } from '../model/inputs.ts'
-import { countsAfterEnd, isForEngine, isNewWork, queryFault, withoutCycle } from './call-rules.ts'
-import type { SessionDeskContext, SessionQuery } from './desk-context.ts'
+import { countsAfterEnd, isForEngine, isNewWork, queryError, withoutCycle } from './call-rules.ts'
+import type { SessionManagerContext, SessionQuery } from './desk-context.ts'
 import { LeavingNotices } from './leaving-notices.ts'
 import { Lifetimes } from './lifetimes.ts'
 import { type GiveUp, type OrphanRevoked, Revocations } from './revocations.ts'
@@ -32,12 +32,12 @@ interface WaitingCall {
 
 type Opening = Extract<NodeInput, { readonly kind: 'session-opened' }>
 
-export class SessionDesk {
+export class SessionManager {
   readonly lifetimes: Lifetimes
   readonly revocations: Revocations
   readonly routeCalls: RouteCalls
   readonly notices: LeavingNotices
-  readonly #context: SessionDeskContext
+  readonly #context: SessionManagerContext
   readonly #sessions: Sessions
 
   /** Calls queued for the lock engine: round-robin across sessions, FIFO within each. */
@@ -51,11 +51,11 @@ export class SessionDesk {
 
   #isDrained = false
 
-  constructor(context: SessionDeskContext) {
+  constructor(context: SessionManagerContext) {
     this.#context = context
     this.#sessions = new Sessions(context.limits.sessionLeaseMs, (one) => context.engine.knows(one))
     this.lifetimes = new Lifetimes(context, this.#sessions, {
-      mayPromise: (route, now) => this.routeCalls.mayPromise(route, now),
+      mayGrantLease: (route, now) => this.routeCalls.mayGrantLease(route, now),
       onReplaced: (session) =>
         this.#backlog.put({ session, call: { kind: 'session-replaced', session } }),
     })
@@ -73,15 +73,15 @@ export class SessionDesk {
         (context.routes.table.get(session) === undefined
           ? !this.#wouldGiveUp(session)
           : context.mayMove(now)),
-      tell: (session, now) =>
-        this.tell(session, { kind: 'leaving', forMs: this.#leavesIn(now) ?? 0 }, now),
+      notify: (session, now) =>
+        this.notify(session, { kind: 'leaving', forMs: this.#leavesIn(now) ?? 0 }, now),
     })
   }
 
   /** A client of protocol version 1 drops its locks on `leaving`, because no node can resume its session. */
   #wouldGiveUp(session: SessionNumber): boolean {
     const { engine } = this.#context
-    return this.#sessions.get(session)?.hasHeirs === true && engine.holds(session)
+    return this.#sessions.get(session)?.expectsV1Failover === true && engine.holds(session)
   }
 
   #createRouteCalls(): RouteCalls {
@@ -97,7 +97,7 @@ export class SessionDesk {
         authorityMs(now) > 0 && (this.#leavesIn(now) === undefined || awaitsSessions()),
       promiseMs: () => membership.timing.promiseMs,
       onServing: ({ id }) => onServing(id),
-      tell: (session, event) => this.#sessions.has(session) && outbox.tell(session, event),
+      notify: (session, event) => this.#sessions.has(session) && outbox.notify(session, event),
       end: (session, reason, detail, now) => this.lifetimes.endByNode(session, reason, now, detail),
       enqueue: (call) => this.#backlog.put({ session: call.session, call }),
     })
@@ -109,7 +109,7 @@ export class SessionDesk {
     const full = `node ${self} serves ${limits.sessionsMax} sessions already`
     const detail = isFull ? full : engine.memoryFault
     if (detail !== undefined) {
-      outbox.tell(session, { kind: 'closed', reason: 'refused', detail })
+      outbox.notify(session, { kind: 'closed', reason: 'refused', detail })
       return
     }
     // The client chooses the label, and other nodes accept only 64 characters of it.
@@ -118,11 +118,11 @@ export class SessionDesk {
     engine.handle({ kind: 'session-opened', session, label }, now)
     const leaseMs = limits.sessionLeaseMs
     const opened = { kind: 'opened', session: `${self}/${session}`, leaseMs, node: self } as const
-    outbox.tell(session, opened)
+    outbox.notify(session, opened)
     const forMs = this.#leavesIn(now)
     if (forMs === undefined) return
     if (this.#context.awaitsSessions()) this.notices.begin([session], now)
-    else outbox.tell(session, { kind: 'leaving', forMs })
+    else outbox.notify(session, { kind: 'leaving', forMs })
   }
 
   /** Tells all sessions that the node leaves. */
@@ -208,14 +208,14 @@ export class SessionDesk {
     const program = isJoint === true ? this.idOf(session) : undefined
     if (program !== undefined)
       this.#context.engine.handle({ kind: 'session-joint', session, program }, now)
-    const trustedMs = this.lifetimes.promise(session, now)
+    const grantedMs = this.lifetimes.grantLease(session, now)
     // The session lease expires before the node's lease does, so the client must learn the cause in advance.
     const threat = this.#context.threat(now)
-    this.#context.outbox.tell(session, {
+    this.#context.outbox.notify(session, {
       kind: 'pong',
       call,
       sent,
-      authorityMs: this.lifetimes.forClients(trustedMs),
+      authorityMs: this.lifetimes.forClients(grantedMs),
       ...(threat !== undefined && { threat }),
     })
   }
@@ -227,10 +227,10 @@ export class SessionDesk {
   #save(session: SessionNumber, call: number, now: Instant): void {
     const { self, routes, membership, save } = this.#context
     const onEnd = (isSaved: boolean, at: Instant): void => {
-      const keptMs = isSaved ? this.lifetimes.promise(session, at) : 0
+      const keptMs = isSaved ? this.lifetimes.grantLease(session, at) : 0
       const isEnough = keptMs >= 2 * membership.timing.promiseMs
       const refusal = refusalOf({ call }, `node ${self} cannot save this session now`)
-      this.tell(
+      this.notify(
         session,
         isEnough ? { kind: 'saved', call, keptMs: this.lifetimes.forClients(keptMs) } : refusal,
         at,
@@ -256,8 +256,8 @@ export class SessionDesk {
     return open.branchOf === undefined && this.#isInUse(open)
   }
 
-  #isInUse({ session, isSpare }: OpenSession): boolean {
-    return !isSpare && this.#context.routes.table.get(session)?.phase !== 'attached'
+  #isInUse({ session, isStandby }: OpenSession): boolean {
+    return !isStandby && this.#context.routes.table.get(session)?.phase !== 'attached'
   }
 
   /** The sessions whose `idOf` has this prefix. Includes disconnected ones, which may be failing over. */
@@ -292,10 +292,10 @@ export class SessionDesk {
     this.#sessions.remember(session, program)
   }
 
-  tell(session: SessionNumber, event: SessionEvent, now: Instant): void {
+  notify(session: SessionNumber, event: SessionEvent, now: Instant): void {
     const open = this.#sessions.get(session)
     if (open === undefined) return
-    this.#context.outbox.tell(
+    this.#context.outbox.notify(
       session,
       open.program.user === undefined ? withoutCycle(event) : event,
     )
@@ -306,7 +306,7 @@ export class SessionDesk {
   /** True when no call and no end of a session waits for the lock engine. */
   isBacklogEmpty(now: Instant): boolean {
     for (const session of this.lifetimes.takeDue(now)) {
-      if (this.#context.routes.onPromiseOver(session)) this.free(session)
+      if (this.#context.routes.onLeaseEnded(session)) this.free(session)
     }
     return this.#backlog.size === 0
   }
@@ -344,9 +344,9 @@ export class SessionDesk {
   }
 
   #query(session: SessionNumber, query: SessionQuery, now: Instant): void {
-    const fault = queryFault(query)
+    const error = queryError(query)
     const mayAct = this.#context.authorityMs(now) > 0
-    if (fault !== undefined) this.#context.outbox.tell(session, refusalOf(query, fault))
+    if (error !== undefined) this.#context.outbox.notify(session, refusalOf(query, error))
     else if (isForEngine(query, mayAct)) this.#lockCall(session, query, now)
     else this.#context.answer(session, query, now)
   }
@@ -357,12 +357,12 @@ export class SessionDesk {
     const isUnwelcome =
       isNewWork(call) && this.#leavesIn(now) !== undefined && !this.notices.isServed(session, now)
     if (!this.routeCalls.takesCalls(session, now)) {
-      outbox.tell(session, refusalOf(call, 'the session is moving: wait for `resumed`'))
+      outbox.notify(session, refusalOf(call, 'the session is moving: wait for `resumed`'))
     } else if (isTooLate && this.#context.routes.table.get(session) !== undefined) return
     else if (isTooLate || isUnwelcome) {
       const state = this.#isDrained ? 'drained' : 'leaving the cluster'
       const reason = `node ${self} is ${state}: connect to another node`
-      outbox.tell(session, refusalOf(call, reason, 'leaving'))
+      outbox.notify(session, refusalOf(call, reason, 'leaving'))
     } else if (this.#context.takesCalls() && this.isBacklogEmpty(now)) {
       engine.handle({ kind: 'call', session, call }, now)
     } else this.#addToBacklog({ session, call }, now)
@@ -379,7 +379,7 @@ export class SessionDesk {
       this.#backlog.put(waiting)
     } else {
       const reason = `node ${self} cannot act now and ${limits.heldCallsMax} calls wait: try again later`
-      outbox.tell(waiting.session, refusalOf(waiting.call, reason))
+      outbox.notify(waiting.session, refusalOf(waiting.call, reason))
     }
   }
 }

@@ -26,13 +26,13 @@ export interface OpenSession {
   /** For a direct session (branch): the id of the client's primary session. Operators see only that id. */
   branchOf: string | undefined
   /** True for a standby connection, which only waits for an `attach`. */
-  isSpare: boolean
+  isStandby: boolean
   /** As in `SessionReport`. */
   isTokenRemoved?: boolean
   /** True once the engine has got a call. */
   hasCalled: boolean
   /** True for a client of version 1 that would try to continue its session elsewhere. */
-  hasHeirs: boolean
+  expectsV1Failover: boolean
   /**
    * The client's protocol version. Version 1 validates events strictly, so it must get no new field, kind or
    * enum value.
@@ -77,9 +77,9 @@ export class Sessions {
       version: 1,
       id: undefined,
       branchOf: undefined,
-      isSpare: false,
+      isStandby: false,
       hasCalled: false,
-      hasHeirs: false,
+      expectsV1Failover: false,
       ...links,
     }
     this.#sessions.set(session, entry)

@@ -2,15 +2,15 @@ import type { MembershipFact } from '@holdfast/membership'
 import type { NodeName } from '@holdfast/primitives'
 
 const NODES_MAX = 1_024
-const WORDS_MAX = 300
+const REASON_LENGTH_MAX = 300
 
 /** The result of the last attempt to reach each other node, for the status. */
 export class DialResults {
   readonly #last = new Map<NodeName, string>()
 
-  note(node: NodeName, words: string): void {
+  note(node: NodeName, reason: string): void {
     if (this.#last.size >= NODES_MAX && !this.#last.has(node)) this.#last.clear()
-    this.#last.set(node, words.slice(0, WORDS_MAX))
+    this.#last.set(node, reason.slice(0, REASON_LENGTH_MAX))
   }
 
   onFact(fact: MembershipFact): void {

@@ -5,33 +5,33 @@
  */
 import type { View } from '@holdfast/membership'
 import type { Epoch, Instant, NodeId, NodeName } from '@holdfast/primitives'
-import type { Question, Questions } from '../peers/questions.ts'
+import type { AdminRequest, AdminRpc } from '../peers/questions.ts'
 
-type ReleaseNotice = Extract<Question, { readonly kind: 'release' }>
+type ReleaseNotice = Extract<AdminRequest, { readonly kind: 'release' }>
 
 export class Releases {
   readonly own: string | undefined
   readonly #self: NodeName
-  readonly #questions: Questions
+  readonly #rpc: AdminRpc
   readonly #notices = new Map<NodeId, ReleaseNotice>()
   /** The members that were admitted up to this view know the release of this node. */
   #informedUpTo: Epoch = 0
   #access: { readonly access?: string } = {}
 
-  constructor(self: NodeName, own: string | undefined, questions: Questions) {
+  constructor(self: NodeName, own: string | undefined, rpc: AdminRpc) {
     this.#self = self
     this.own = own
-    this.#questions = questions
+    this.#rpc = rpc
   }
 
   /** Sends the notice to the members that have not been sent it yet. */
-  tell({ members, epoch }: View, now: Instant): void {
+  notify({ members, epoch }: View, now: Instant): void {
     const { joined = 0 } = members.find(({ node }) => node === this.#self) ?? {}
     for (const member of members) {
       if (this.own === undefined || member.node === this.#self) continue
       if (member.joined <= this.#informedUpTo) continue
       const notice = { release: this.own, joined, knowsJoints: true, ...this.#access }
-      this.#questions.tell(member.id, { kind: 'release', ...notice }, now)
+      this.#rpc.notify(member.id, { kind: 'release', ...notice }, now)
     }
     this.#informedUpTo = epoch
   }
@@ -40,7 +40,7 @@ export class Releases {
     const hasLinks = view?.epoch === this.#informedUpTo
     this.#access = { access }
     this.#informedUpTo = 0
-    if (hasLinks) this.tell(view, now)
+    if (hasLinks) this.notify(view, now)
   }
 
   /** The members whose announced access file differs from this node's, including having none. */

@@ -27,11 +27,15 @@ export function troubleOf(situation: Situation): Trouble | undefined {
   if (membership.epoch === 0) return beforeFirstView(situation)
   if (!quorum.isQuorate) return withoutQuorum(situation)
   if (state === 'witness') return undefined
-  const namesake = membership.members.find(({ node, isSelf }) => node === self && !isSelf)
-  if (state === 'joining' && namesake && situation.missing.every(({ node }) => node === self)) {
-    return behindNamesake(situation, namesake.address)
+  const sameNameMember = membership.members.find(({ node, isSelf }) => node === self && !isSelf)
+  if (
+    state === 'joining' &&
+    sameNameMember &&
+    situation.missing.every(({ node }) => node === self)
+  ) {
+    return nameInUse(situation, sameNameMember.address)
   }
-  if (state === 'joining' && situation.missing.length > 0) return notLetIn(situation)
+  if (state === 'joining' && situation.missing.length > 0) return notAdmitted(situation)
   const why = `${self} hears a quorum and waits for its support`
   return { why, help: 'wait: this takes a few seconds' }
 }
@@ -46,7 +50,7 @@ function whileLeaving({ self, membership }: Situation): Trouble {
  * Two processes cannot listen on one address, so a member with this node's name and address is its dead
  * predecessor.
  */
-function behindNamesake({ self, membership }: Situation, address: string): Trouble {
+function nameInUse({ self, membership }: Situation, address: string): Trouble {
   if (address === membership.self.address) {
     return {
       why: `${self} has started again, and waits until the locks of its earlier process have run out`,
@@ -71,8 +75,8 @@ function onStore(
     }
   }
   if (state === 'joining' && wait !== undefined) return beforeEntry(situation, wait)
-  const namesake = membership.members.find(({ node, isSelf }) => node === self && !isSelf)
-  if (state === 'joining' && namesake) return behindNamesake(situation, namesake.address)
+  const sameNameMember = membership.members.find(({ node, isSelf }) => node === self && !isSelf)
+  if (state === 'joining' && sameNameMember) return nameInUse(situation, sameNameMember.address)
   if (state === 'joining') {
     return {
       why: `${self} at ${membership.self.address} has asked for admission, and waits for the members`,
@@ -130,7 +134,7 @@ function beforeEntry(
  * Explains to clients that a store outage is about to end the node's lease, and with it their locks.
  * `undefined` otherwise.
  */
-export function lossThroughStore(
+export function storeOutageReason(
   membership: Membership,
   storeName: string,
   now: Instant,
@@ -146,14 +150,15 @@ export function lossThroughStore(
 
 const NAMED_MAX = 12
 
-const TO_FOUND = 'a new cluster needs the same --peers on all first voters, and --join on none'
+const BOOTSTRAP_HELP =
+  'a new cluster needs the same --peers on all first voters, and --join on none'
 
 function beforeFirstView({ self, quorum, missing }: Situation): Trouble {
   const names = listed(missing)
   if (!quorum.voters.some(({ node }) => node === self)) {
     const wish = `${self} wants to join a cluster`
     return missing.length === 0
-      ? { why: `${wish}, and its peers know no cluster either`, help: TO_FOUND }
+      ? { why: `${wish}, and its peers know no cluster either`, help: BOOTSTRAP_HELP }
       : {
           why: `${wish}, and no member has answered`,
           help: `make sure that ${names} runs and can be reached`,
@@ -163,7 +168,7 @@ function beforeFirstView({ self, quorum, missing }: Situation): Trouble {
     const why = `${self} has heard all first voters and waits for the first view`
     return {
       why,
-      help: `wait until all of them have run for 11 s, which --quick-start spares a test; ${TO_FOUND}`,
+      help: `wait until all of them have run for 11 s, which --quick-start spares a test; ${BOOTSTRAP_HELP}`,
     }
   }
   return {
@@ -183,7 +188,7 @@ function withoutQuorum({ self, quorum, missing }: Situation): Trouble {
   }
 }
 
-function notLetIn({ self, missing }: Situation): Trouble {
+function notAdmitted({ self, missing }: Situation): Trouble {
   return {
     why: `${self} has asked for admission, and waits for ${listed(missing)}`,
     help: `make sure that ${self} and ${listed(missing)} can reach each other`,

@@ -23,15 +23,15 @@ import { ConnectError } from '../../base/errors.ts'
 import { createGuardedClock } from '../../base/guarded-clock.ts'
 import { createPortOpener, type DialOptions, dialOnce } from '../dial.ts'
 import type { DialNext } from '../driver.ts'
-import { withTokenNews } from '../token-news.ts'
-import { LastingDriver, type LastingReceiver } from './lasting-driver.ts'
-import type { DialOrder, DialResult, FromThread, ToThread } from './thread-messages.ts'
+import { withTokenReporting } from '../token-news.ts'
+import { FailoverDriver, type FailoverReceiver } from './lasting-driver.ts'
+import type { DialRequest, DialResult, FromThread, ToThread } from './thread-messages.ts'
 
 /**
  * After a ping from the program the thread waits this many ping intervals, because the next one may be
  * slightly late.
  */
-const PATIENT_PAUSES = 1.25
+const PING_DELAY_FACTOR = 1.25
 
 /**
  * A lower bound on how far the program's clock is ahead of this thread's: Bun and Deno restart the clock in
@@ -51,7 +51,7 @@ function readings(): ClockReadings {
  */
 const TOKEN_MS = 100
 
-function createTokenSource({ port, dialing }: DialOrder): () => Promise<string> {
+function createTokenSource({ port, dialing }: DialRequest): () => Promise<string> {
   let last = dialing.token ?? ''
   let onAnswer: (() => void) | undefined
   port.on('message', (message: ToThread) => {
@@ -69,40 +69,40 @@ function createTokenSource({ port, dialing }: DialOrder): () => Promise<string> 
   }
 }
 
-async function connect(order: DialOrder): Promise<void> {
-  const { addresses, dialing, port, limits } = order
-  const tell = (message: DialResult): void => port.postMessage(message)
+async function connect(request: DialRequest): Promise<void> {
+  const { addresses, dialing, port, limits } = request
+  const post = (message: DialResult): void => port.postMessage(message)
   const givenUp = new AbortController()
   port.once('close', () => givenUp.abort())
   try {
     const { port: first, at } = await dialOnce(addresses, dialing, givenUp.signal)
-    tell({ kind: 'dialed', at })
+    post({ kind: 'dialed', at })
     const given = [...addresses.slice(at + 1), ...addresses.slice(0, at + 1)].filter(
       (one) => !dialing.tokens.has(one),
     )
-    const token = order.asksForToken ? createTokenSource(order) : dialing.token
+    const token = request.asksForToken ? createTokenSource(request) : dialing.token
     const openPort = createPortOpener(given, defined<DialOptions>({ ...dialing, token }))
     const others = new Map(dialing.tokens)
     const dial: DialNext = (signal, onFailed) => openPort(signal, others, onFailed, true)
     const clock = createGuardedClock({ now: sharedNow, readings })
     serve(
-      new LastingDriver({ port: withTokenNews(first, token), dial, clock }, limits),
+      new FailoverDriver({ port: withTokenReporting(first, token), dial, clock }, limits),
       others,
-      order,
+      request,
     )
   } catch (error) {
-    if (ConnectError.is(error)) tell({ kind: 'not-dialed', attempts: error.attempts })
-    else tell({ kind: 'failed', error })
+    if (ConnectError.is(error)) post({ kind: 'not-dialed', attempts: error.attempts })
+    else post({ kind: 'failed', error })
   }
 }
 
 function serve(
-  node: LastingDriver,
+  node: FailoverDriver,
   others: Map<string, string>,
-  { port, news, limits, done }: DialOrder,
+  { port, news, limits, done }: DialRequest,
 ): void {
-  const tell = (message: FromThread): void => port.postMessage(message)
-  const tellNews = (message: StandInNews): void =>
+  const post = (message: FromThread): void => port.postMessage(message)
+  const postUpdate = (message: StandInNews): void =>
     news.postMessage(message.kind === 'ended' ? message : { ...message, at: message.at + leadMs })
   const standIn = new StandIn(limits, sharedNow())
   let timer: NodeJS.Timeout | undefined
@@ -117,17 +117,17 @@ function serve(
     const at = sharedNow()
     const call = standIn.ping(at)
     if (call === undefined) return
-    tellNews({ kind: 'asked', at })
+    postUpdate({ kind: 'asked', at })
     node.send(call)
   }
   const flush = (): void => {
-    if (events.length > 0) tell({ kind: 'events', events })
+    if (events.length > 0) post({ kind: 'events', events })
     events = []
   }
   const send = (call: SessionCall): void => {
     if (call.kind === 'ping') {
       standIn.heardProgram(call.call, sharedNow())
-      pingAfter(PATIENT_PAUSES)
+      pingAfter(PING_DELAY_FACTOR)
     }
     node.send(call)
   }
@@ -146,28 +146,28 @@ function serve(
       for (const [address, token] of message) others.set(address, token)
     } else if (Array.isArray(message)) for (const call of message) send(call)
   })
-  const hear = (event: SessionEvent): void => {
+  const handleEvent = (event: SessionEvent): void => {
     standIn.answer(event)
     if (isForStandIn(event)) return
     if (event.kind === 'opened') pingAfter(1)
     if (events.push(event) === 1) queueMicrotask(flush)
   }
-  const receiver: LastingReceiver = {
-    onEvent: hear,
+  const receiver: FailoverReceiver = {
+    onEvent: handleEvent,
     onNews(message) {
       standIn.heardNews(message)
-      tellNews(message)
+      postUpdate(message)
     },
     onClose(reason) {
       clearTimeout(timer)
       flush()
-      tellNews({ kind: 'ended', end: { reason: 'connection-lost', detail: reason } })
-      tell({ kind: 'closed', reason })
+      postUpdate({ kind: 'ended', end: { reason: 'connection-lost', detail: reason } })
+      post({ kind: 'closed', reason })
     },
   }
   // The program listens by the time of its first call. Deno would drop an event that came before.
   port.once('message', () => node.receive(receiver))
 }
 
-const orders: MessagePort = workerData
-orders.on('message', (order: DialOrder) => void connect(order))
+const requests: MessagePort = workerData
+requests.on('message', (request: DialRequest) => void connect(request))

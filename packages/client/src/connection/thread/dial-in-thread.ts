@@ -11,7 +11,7 @@ import { type Dial, type Dialing, OUTLIVE_MS } from '../dial.ts'
 import type { TokenSource } from '../fresh-token.ts'
 import { THREAD_CODE } from './thread-code.ts'
 import { threadFlags } from './thread-flags.ts'
-import type { DialOrder, DialResult, ThreadLimits } from './thread-messages.ts'
+import type { DialRequest, DialResult, ThreadLimits } from './thread-messages.ts'
 import { ThreadedPort } from './threaded-port.ts'
 
 /** All connections of the process share one thread. It is kept running, so that reconnecting is fast. */
@@ -23,7 +23,7 @@ let thread: MessagePort | undefined
  */
 function startThread(): MessagePort {
   const start = threadScript(import.meta)
-  const { port1: orders, port2: theirs } = new MessageChannel()
+  const { port1: requests, port2: theirs } = new MessageChannel()
   const started = new Worker(start, {
     eval: true,
     workerData: theirs,
@@ -37,7 +37,7 @@ function startThread(): MessagePort {
   })
   // Open connections keep the process alive, as sockets do; the thread alone does not.
   started.unref()
-  return orders
+  return requests
 }
 
 /** A bundler leaves the thread's file behind, and in a CommonJS bundle `url` is absent. */
@@ -61,10 +61,14 @@ export function createThreadDial(limits: ThreadLimits, token?: TokenSource): Dia
     const news = new MessageChannel()
     const done = new Int32Array(new SharedArrayBuffer(4))
     const theirs = { port: calls.port2, news: news.port2, done }
-    const terms = { dialing: cloneable(dialing), limits, asksForToken: typeof token === 'function' }
-    const order: DialOrder = { addresses, ...terms, ...theirs }
+    const params = {
+      dialing: cloneable(dialing),
+      limits,
+      asksForToken: typeof token === 'function',
+    }
+    const request: DialRequest = { addresses, ...params, ...theirs }
     thread ??= startThread()
-    thread.postMessage(order, [calls.port2, news.port2])
+    thread.postMessage(request, [calls.port2, news.port2])
     const { port1: port } = calls
     try {
       const first = await dialResult(port, signal)

@@ -9,22 +9,22 @@ import {
 import { connectionOf, Driver, type DriverOptions } from '../driver.ts'
 import type { ThreadLimits } from './thread-messages.ts'
 
-export interface LastingReceiver {
+export interface FailoverReceiver {
   onEvent(event: SessionEvent): void
-  onNews(news: StandInNews): void
+  onNews(update: StandInNews): void
   /** No node can resume the session. */
   onClose(reason: string): void
 }
 
-export class LastingDriver extends Driver<LastingInput, LastingOutput> {
-  #receiver: LastingReceiver | undefined
+export class FailoverDriver extends Driver<LastingInput, LastingOutput> {
+  #receiver: FailoverReceiver | undefined
 
   constructor(options: DriverOptions, limits: ThreadLimits) {
     const [secret, first] = [randomBytes(24).toString('hex'), connectionOf(options.port)]
     super(createLastingSession({ secret, limits, first, lasts: limits.lasts }), options)
   }
 
-  receive(receiver: LastingReceiver): void {
+  receive(receiver: FailoverReceiver): void {
     this.#receiver = receiver
     this.listen()
   }

@@ -17,18 +17,18 @@ export function threadFlags({
   env,
 }: Pick<NodeJS.Process, 'execArgv' | 'env'>): WorkerOptions {
   const { NODE_OPTIONS = '', ...others } = env
-  const words = [...wordsOf(NODE_OPTIONS), ...execArgv]
-  const flags = words.map((word, at) =>
-    HAS_VALUE.test(word) ? `${word === '-C' ? '--conditions' : word}=${words[at + 1]}` : word,
+  const args = [...splitArgs(NODE_OPTIONS), ...execArgv]
+  const flags = args.map((arg, at) =>
+    HAS_VALUE.test(arg) ? `${arg === '-C' ? '--conditions' : arg}=${args[at + 1]}` : arg,
   )
   if (flags.every((flag) => YARN.test(flag) || !UNWANTED.test(flag))) return {}
   return { execArgv: flags.filter((flag) => NEEDED.test(flag) || YARN.test(flag)), env: others }
 }
 
 /** Splits as Node.js does: at blanks outside of double quotes. Inside of them a backslash escapes. */
-function wordsOf(options: string): readonly string[] {
-  const words = options.match(/(?:"(?:\\.|[^"\\])*"|[^ "])+/g) ?? []
-  return words.map((word) =>
-    word.replace(/"((?:\\.|[^"\\])*)"/g, (_, quoted: string) => quoted.replace(/\\(.)/g, '$1')),
+function splitArgs(options: string): readonly string[] {
+  const args = options.match(/(?:"(?:\\.|[^"\\])*"|[^ "])+/g) ?? []
+  return args.map((arg) =>
+    arg.replace(/"((?:\\.|[^"\\])*)"/g, (_, quoted: string) => quoted.replace(/\\(.)/g, '$1')),
   )
 }

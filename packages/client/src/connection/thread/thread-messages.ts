@@ -13,7 +13,7 @@ import type { Dialing } from '../dial.ts'
 export type ThreadLimits = ClientLimits & StandInLimits & { readonly lasts: boolean }
 
 /** Asks for a session. The thread opens its first connection, and all later ones. */
-export interface DialOrder {
+export interface DialRequest {
   readonly addresses: readonly string[]
   readonly dialing: Dialing
   readonly limits: ThreadLimits

@@ -4,12 +4,12 @@ import type { Instant } from '@holdfast/primitives'
 import type { SessionCall, SessionPort, SessionPortEvents, StandInNews } from '@holdfast/session'
 import { queueMicrotask, sharedNow } from '@holdfast/transport/timers'
 import { freshToken, type TokenSource } from '../fresh-token.ts'
-import type { DialOrder, FromThread, ToThread } from './thread-messages.ts'
+import type { DialRequest, FromThread, ToThread } from './thread-messages.ts'
 
 /** Timeout for the last calls to reach the socket. They normally take far less than a millisecond. */
 const LAST_CALLS_MS = 200
 
-type OwnEnds = Pick<DialOrder, 'port' | 'news' | 'done'>
+type OwnEnds = Pick<DialRequest, 'port' | 'news' | 'done'>
 
 export class ThreadedPort implements SessionPort {
   readonly lasts = true
@@ -24,22 +24,22 @@ export class ThreadedPort implements SessionPort {
   }
 
   setOthers(tokens: ReadonlyMap<string, string>): void {
-    if (!this.#isClosed) this.#tell(new Map(tokens))
+    if (!this.#isClosed) this.#post(new Map(tokens))
   }
 
   /** Calls of one turn travel in one message. */
   send(call: SessionCall): void {
     if (this.#isClosed) return
-    if (call.kind === 'ping') this.#tell(sharedNow())
+    if (call.kind === 'ping') this.#post(sharedNow())
     if (this.#calls.push(call) === 1) queueMicrotask(() => this.#flush())
   }
 
   #flush(): void {
-    if (this.#calls.length > 0) this.#tell(this.#calls)
+    if (this.#calls.length > 0) this.#post(this.#calls)
     this.#calls = []
   }
 
-  #tell(message: ToThread): void {
+  #post(message: ToThread): void {
     this.#ends.port.postMessage(message)
   }
 
@@ -51,25 +51,25 @@ export class ThreadedPort implements SessionPort {
     }
     this.#ends.port.on('message', (message: FromThread) => {
       if (message.kind === 'closed') end(message.reason)
-      if (message.kind === 'wants-token') void this.#tellToken()
+      if (message.kind === 'wants-token') void this.#postToken()
       if (message.kind === 'events' && !this.#isClosed) events.onEvents(message.events)
     })
     this.#ends.port.once('close', () => end('the thread of the connection has ended'))
   }
 
   /** Without an answer the thread takes the last token. */
-  async #tellToken(): Promise<void> {
+  async #postToken(): Promise<void> {
     if (typeof this.#token !== 'function') return
     const token = await freshToken(this.#token, undefined).catch(() => undefined)
-    if (token !== undefined && !this.#isClosed) this.#tell({ token })
+    if (token !== undefined && !this.#isClosed) this.#post({ token })
   }
 
   *readNews(now: Instant): Iterable<StandInNews> {
     for (;;) {
       const received = receiveMessageOnPort(this.#ends.news)
       if (received === undefined) return
-      const news = received.message as StandInNews
-      yield news.kind === 'ended' ? news : { ...news, at: now - (sharedNow() - news.at) }
+      const update = received.message as StandInNews
+      yield update.kind === 'ended' ? update : { ...update, at: now - (sharedNow() - update.at) }
     }
   }
 
@@ -77,7 +77,7 @@ export class ThreadedPort implements SessionPort {
   close(): void {
     if (this.#isClosed) return
     this.#flush()
-    this.#tell('close')
+    this.#post('close')
     this.#end()
     Atomics.wait(this.#ends.done, 0, 0, LAST_CALLS_MS)
   }

@@ -23,8 +23,8 @@ export function restoreLock(
   // The client itself remembers the queue position of a waiting request.
   if ('order' in saved) return true
   if (!tables.isOpen) return restoreBeforeOpen(tables, session, saved)
-  const { token, heldMs = 0, value = emptyValue, orphan = false, handOver, ...terms } = saved
-  tables.holders.calls.restore(session, { ...terms, kind: 'request', call: 0, noQueue: true })
+  const { token, heldMs = 0, value = emptyValue, orphan = false, handOver, ...params } = saved
+  tables.holders.calls.restore(session, { ...params, kind: 'request', call: 0, noQueue: true })
   tables.handleOwnMessages()
   const held = tables.holders.registry.lockOf(session, saved.lock)
   const copy = held && tables.masters.copies.get(tables.view.self, held.number)

@@ -11,7 +11,7 @@ import type { HeldLock } from '../../holder/lock.ts'
 import { stayingAsOrphans } from '../../holder/subtree.ts'
 import type { MasterCopy } from '../../master/resource.ts'
 import { flag, has } from '../../model/flags.ts'
-import { termsAt } from '../../model/hand-over.ts'
+import { handOverParamsAt } from '../../model/hand-over.ts'
 import { nameOf } from '../../model/resource-key.ts'
 import { emptyValue } from '../../model/value-block.ts'
 import { wholeMs } from '../../services/lock-times.ts'
@@ -27,26 +27,26 @@ type Locks = ReadonlyMap<HeldLock, MasterCopy>
 /** See `LockEngine.save`. */
 export function saveOrphans(
   tables: Tables,
-  goingOn: ReadonlySet<number>,
+  liveSessions: ReadonlySet<number>,
 ): ReadonlyMap<number, SavedSession> {
   const { registry } = tables.holders
   const staying = [...stayingAsOrphans(registry.locks.each())]
   // Every other session ends and leaves orphans too. That may already be in progress.
-  const coming = staying.filter(({ session }) => !goingOn.has(session))
+  const coming = staying.filter(({ session }) => !liveSessions.has(session))
   const orphans = new Set([...coming, ...registry.orphans])
-  const bequests = staying.filter((held) => !orphans.has(held))
+  const persistentLocks = staying.filter((held) => !orphans.has(held))
   const saved = new Map<number, SavedSession>()
-  let room = savedBytesMax
+  let capacity = savedBytesMax
   const add = (field: 'locks' | 'bequests', session: number, held: readonly HeldLock[]): void => {
     const locks = withCopies(tables, held)
     const bytes = sessionBytes + bytesOf(locks)
-    if (locks.size === 0 || bytes > room) return
-    room -= bytes
+    if (locks.size === 0 || bytes > capacity) return
+    capacity -= bytes
     const list = [...locks].map(([one, copy]) => savedLock(tables, one, copy, locks))
     saved.set(session, { locks: [], ...saved.get(session), [field]: list })
   }
   for (const [session, held] of bySession(orphans)) add('locks', session, held)
-  for (const [session, held] of bySession(bequests)) add('bequests', session, held)
+  for (const [session, held] of bySession(persistentLocks)) add('bequests', session, held)
   return saved
 }
 
@@ -86,20 +86,20 @@ function bytesOf(locks: Locks): number {
 function savedLock({ now }: Tables, held: HeldLock, copy: MasterCopy, locks: Locks): SavedLock {
   const { granted: mode = 'NL', range, token, resource } = copy
   return defined<SavedLock>({
-    ...placeOf(held, locks),
+    ...identityOf(held, locks),
     ...traitsOf(held.traits),
     mode,
     range,
     useValue: held.value.block !== undefined,
     token,
-    handOver: held.survival?.handOver && termsAt(held.survival.handOver, now),
+    handOver: held.survival?.handOver && handOverParamsAt(held.survival.handOver, now),
     heldMs: wholeMs(now, held.grantedAt),
     value: resource.value === emptyValue ? undefined : resource.value,
   })
 }
 
 /** An orphan may have outlived its parent. Then its name has the whole path. */
-function placeOf({ sessionLock: lock, key, parent, owner, priority }: HeldLock, locks: Locks) {
+function identityOf({ sessionLock: lock, key, parent, owner, priority }: HeldLock, locks: Locks) {
   const resource = nameOf(key)
   if (parent === undefined || !locks.has(parent)) return { lock, resource, owner, priority }
   const { space, name } = resource

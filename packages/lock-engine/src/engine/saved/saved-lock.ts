@@ -10,7 +10,7 @@ import {
   isToken,
   isUint,
 } from '@holdfast/primitives/internal'
-import { type HandOverTerms, isHandOverTerms } from '../../model/hand-over.ts'
+import { type HandOverParams, isHandOverParams } from '../../model/hand-over.ts'
 import { levelsMax, nameBytesMax } from '../../model/limits.ts'
 import type { LockCall, ResourceName, SpaceAttributes, ValueBlock } from '../../model/messages.ts'
 import { isRange } from '../../model/range.ts'
@@ -27,12 +27,12 @@ export const savedFieldBytes = 280
 export const savedLocksMax: number = Math.floor(savedBytesMax / savedFieldBytes)
 
 type Request = Extract<LockCall, { readonly kind: 'request' }>
-type Place = 'lock' | 'resource' | 'parent' | 'mode' | 'range' | 'owner' | 'priority'
+type LockFields = 'lock' | 'resource' | 'parent' | 'mode' | 'range' | 'owner' | 'priority'
 type Traits = 'useValue' | 'notify' | 'noDeadlockBlock' | 'persistent' | 'alone' | 'keep'
-type WaitingTerms = 'anyOrder' | 'alternatePR' | 'alternateCW'
+type WaitOptions = 'anyOrder' | 'alternatePR' | 'alternateCW'
 
 /** The request that restores a lock, with the state of its grant. */
-export interface SavedLock extends Pick<Request, Place | Traits> {
+export interface SavedLock extends Pick<Request, LockFields | Traits> {
   readonly token?: bigint
   /** The age of the lock at the save. */
   readonly heldMs?: number
@@ -41,11 +41,11 @@ export interface SavedLock extends Pick<Request, Place | Traits> {
   /** The session orphaned this lock, and is still open. */
   readonly orphan?: boolean
   /** Downtime does not count against the TTL. */
-  readonly handOver?: HandOverTerms
+  readonly handOver?: HandOverParams
 }
 
 /** A request that waited, in format 1. */
-export interface SavedRequest extends Pick<Request, Place | Traits | WaitingTerms> {
+export interface SavedRequest extends Pick<Request, LockFields | Traits | WaitOptions> {
   /** The queue position on its resource. */
   readonly order: number
 }
@@ -112,7 +112,7 @@ const isSavedLock = hasShape<SavedLock>(needed, {
   token: isToken,
   heldMs: isUint(),
   orphan: isFlag,
-  handOver: isHandOverTerms,
+  handOver: isHandOverParams,
   value: isSavedValueBlock,
 })
 

@@ -43,12 +43,12 @@ export function saveValues(
   sessions: ReadonlySet<number>,
 ): { readonly values: readonly SavedValue[]; readonly hasAllValues: boolean } {
   const saved: SavedValue[] = []
-  let room = savedBytesMax
+  let capacity = savedBytesMax
   const staying = stayingAsOrphans(holders.registry.locks.each())
   for (const held of holders.registry.locks.each()) {
     const { session, key, survival, value } = held
     if (sessions.has(session) && survival === undefined && !staying.has(held)) continue
-    room -= savedFieldBytes + 2 * key.length + (value.block?.bytes.length ?? 0)
+    capacity -= savedFieldBytes + 2 * key.length + (value.block?.bytes.length ?? 0)
   }
   // A value that nobody has written is valid, too, but matters least.
   const resources = [...masters.trees.resources].sort(
@@ -62,8 +62,9 @@ export function saveValues(
     const writers = all.flatMap(({ route, session, sessionLock: lock, grantedCall: call }) =>
       route !== undefined && sessions.has(session) ? { id: route.id, lock, call } : [],
     )
-    room -= (1 + writers.length) * savedFieldBytes + 2 * key.length + value.bytes.length
-    if (room < 0 || saved.length === savedLocksMax) return { values: saved, hasAllValues: false }
+    capacity -= (1 + writers.length) * savedFieldBytes + 2 * key.length + value.bytes.length
+    if (capacity < 0 || saved.length === savedLocksMax)
+      return { values: saved, hasAllValues: false }
     saved.push({
       resource: nameOf(key),
       value: writers.length < all.length ? invalidated(value) : value,

@@ -23,7 +23,7 @@ import {
   retryLater,
   stepDown,
 } from '../leader-contact.ts'
-import { type Power, powerOf, type Voice, votersAmong } from '../substitutes.ts'
+import { type Capability, capabilityOf, type Responder, votersAmong } from '../substitutes.ts'
 import { hasVotingName, type Reply, save, sendWhenStored, type VoterState } from '../voter-state.ts'
 import {
   askVoters,
@@ -105,7 +105,7 @@ export function onPreVoteGranted(
   const { storageId } = message
   if (storageId === undefined) return
   remember(current.granted, { node: from.node, storageId })
-  if (powerTogether(state, current.granted) !== undefined) standForElection(state)
+  if (jointCapability(state, current.granted) !== undefined) standForElection(state)
 }
 
 /**
@@ -137,17 +137,20 @@ export function onPromise(state: VoterState, from: ProcessId, message: MessageOf
   if (compareBallots(message.ballot, current.ballot) !== 0) return
   if (message.storageId === undefined) return
   remember(current.promises, toReply(state, from, message))
-  const power = powerTogether(state, current.promises)
-  if (power === 'go on') lead(state, current.ballot, current.promises)
-  if (power === 'found') found(state, current.ballot, current.promises)
+  const capability = jointCapability(state, current.promises)
+  if (capability === 'go on') lead(state, current.ballot, current.promises)
+  if (capability === 'found') bootstrap(state, current.ballot, current.promises)
 }
 
-function powerTogether(state: VoterState, voices: readonly Voice[]): Power | undefined {
-  return powerOf(state.memory.view, state.options.genesis, voices)
+function jointCapability(
+  state: VoterState,
+  responders: readonly Responder[],
+): Capability | undefined {
+  return capabilityOf(state.memory.view, state.options.genesis, responders)
 }
 
 /** Proposes the first view of a cluster. Every disk that the view lists must accept it. */
-function found(state: VoterState, ballot: Ballot, promises: readonly Reply[]): void {
+function bootstrap(state: VoterState, ballot: Ballot, promises: readonly Reply[]): void {
   state.role.current = { kind: 'leader', ballot, proposal: undefined }
   state.timers.set('election', state.now + electionWaitMs(state))
   propose(state, firstView(state, promises))

@@ -57,7 +57,7 @@ export function newestAccepted(
 }
 
 /** True while this node proposes the first view of a cluster. */
-export function isFounding(state: VoterState): boolean {
+export function isBootstrapping(state: VoterState): boolean {
   const { current } = state.role
   if (current.kind !== 'leader' || current.proposal === undefined) return false
   return current.proposal.view.clusterId !== state.memory.view?.clusterId
@@ -102,7 +102,7 @@ export function onAccepted(
   if (compareBallots(message.ballot, current.ballot) !== 0) return
   const { proposal } = current
   // All disks that a first view lists must accept it.
-  const isFirst = isFounding(state)
+  const isFirst = isBootstrapping(state)
   const deciding = isFirst ? proposal.view : state.memory.view
   if (deciding === undefined || !isVoterOf(deciding, from.node, message.storageId)) return
   remember(proposal.accepts, toReply(state, from, message))

@@ -1,5 +1,5 @@
 import type { Instant, Millis } from '@holdfast/primitives'
-import { PROMISES_MAX } from '../../model/limits.ts'
+import { LEASE_GRANTS_MAX } from '../../model/limits.ts'
 import type { Outstanding } from '../../model/messages.ts'
 import { type ProcessId, processKey } from '../../model/view.ts'
 
@@ -21,26 +21,26 @@ export interface Supporter {
  * process. `undefined` when there was no earlier incarnation.
  */
 export function createSupporter(quarantineUntil: Instant | undefined): Supporter {
-  const promises = new Map<string, { readonly process: ProcessId; readonly until: Instant }>()
+  const grants = new Map<string, { readonly process: ProcessId; readonly until: Instant }>()
 
   const forgetPast = (now: Instant): void => {
-    for (const [key, { until }] of promises) if (until <= now) promises.delete(key)
+    for (const [key, { until }] of grants) if (until <= now) grants.delete(key)
   }
 
   return {
     support(process, promiseMs, now) {
       const key = processKey(process)
-      const before = promises.get(key)
-      if (promises.size >= PROMISES_MAX) forgetPast(now)
-      if (before === undefined && promises.size >= PROMISES_MAX) return false
+      const before = grants.get(key)
+      if (grants.size >= LEASE_GRANTS_MAX) forgetPast(now)
+      if (before === undefined && grants.size >= LEASE_GRANTS_MAX) return false
       // After a timing change, a shorter grant must not cut an earlier, longer one short.
       const until = Math.max(before?.until ?? now, now + promiseMs)
-      promises.set(key, { process, until })
+      grants.set(key, { process, until })
       return true
     },
     outstanding(now) {
       forgetPast(now)
-      const members = [...promises.values()].map(({ process: { node, incarnation }, until }) => {
+      const members = [...grants.values()].map(({ process: { node, incarnation }, until }) => {
         return { node, incarnation, ms: until - now }
       })
       return { everyoneMs: Math.max(0, (quarantineUntil ?? now) - now), members }

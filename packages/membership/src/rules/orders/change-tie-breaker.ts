@@ -1,6 +1,6 @@
 import { votesOf } from '../../model/quorum.ts'
 import { memberOf, type View } from '../../model/view.ts'
-import type { OrderReader } from './order.ts'
+import type { CommandParser } from './order.ts'
 
 /** The argument that removes the tie breaker, so that neither half wins an even split. */
 const NOBODY = 'none'
@@ -13,20 +13,20 @@ const NOBODY = 'none'
  * afterwards, and the leader that activates the new view waits for all earlier leases (the "full wait"). So
  * the two halves of an even partition never act at the same time.
  */
-export const changeTieBreaker: OrderReader = ([node, ...rest]) => {
+export const changeTieBreaker: CommandParser = ([node, ...rest]) => {
   if (node === undefined || rest.length > 0) return undefined
   if (node === NOBODY) {
     return {
       isAboutVoters: true,
       isDone: (view) => view.tieBreaker === undefined,
-      faultOf: () => undefined,
-      carryOut: withoutTieBreaker,
+      errorOf: () => undefined,
+      execute: withoutTieBreaker,
     }
   }
   return {
     isAboutVoters: true,
     isDone: (view) => view.tieBreaker === node && votesOf(view, node) > 0,
-    faultOf(view) {
+    errorOf(view) {
       const member = memberOf(view, node)
       if (votesOf(view, node) > 0 || (member !== undefined && member.votes > 0)) return undefined
       return member === undefined
@@ -34,7 +34,7 @@ export const changeTieBreaker: OrderReader = ([node, ...rest]) => {
         : `${node} was started without a vote, so no tie can go to it: name another node`
     },
     // The next view gives the tie breaker a vote if it has none.
-    carryOut: (view) => (view.tieBreaker === node ? view : { ...view, tieBreaker: node }),
+    execute: (view) => (view.tieBreaker === node ? view : { ...view, tieBreaker: node }),
   }
 }
 

@@ -1,11 +1,11 @@
 import { VOTERS_DEFAULT, VOTERS_MAX } from '../../model/limits.ts'
-import type { OrderReader } from './order.ts'
+import type { CommandParser } from './order.ts'
 
 /**
  * Changes the maximum number of voters. `electorate.ts` then chooses the next view's voters as it does when
  * nodes come and go, so this command needs no safety argument of its own.
  */
-export const changeVotersMax: OrderReader = ([count = '', ...rest]) => {
+export const changeVotersMax: CommandParser = ([count = '', ...rest]) => {
   if (!/^\d{1,9}$/.test(count) || rest.length > 0) return undefined
   const votersMax = Number(count)
   const isAllowed = votersMax >= 1 && votersMax <= VOTERS_MAX
@@ -13,8 +13,8 @@ export const changeVotersMax: OrderReader = ([count = '', ...rest]) => {
     isAboutVoters: true,
     isDone: (view) =>
       (view.votersMax ?? VOTERS_DEFAULT) === votersMax && view.voters.length <= votersMax,
-    faultOf: () =>
+    errorOf: () =>
       isAllowed ? undefined : `a cluster has 1 to ${VOTERS_MAX} voters, not ${count}`,
-    carryOut: (view) => (view.votersMax === votersMax ? view : { ...view, votersMax }),
+    execute: (view) => (view.votersMax === votersMax ? view : { ...view, votersMax }),
   }
 }

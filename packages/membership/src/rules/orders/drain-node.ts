@@ -1,36 +1,36 @@
 import { memberOf, type View, type ViewMember } from '../../model/view.ts'
-import type { OrderReader } from './order.ts'
+import type { CommandParser } from './order.ts'
 
 /**
  * Keeps new work from a member before a planned restart, until `resume`. The member keeps its vote. The
  * command applies to one incarnation only, since its purpose is the restart.
  */
-export const drainNode: OrderReader = ([node, ...rest]) => {
+export const drainNode: CommandParser = ([node, ...rest]) => {
   if (node === undefined || rest.length > 0) return undefined
   return {
     isDone: (view) => memberOf(view, node)?.drained === true,
-    faultOf: (view) => absenceOf(view, node) ?? lonelinessOf(view, node),
-    carryOut: (view) => withMember(view, node, (member) => ({ ...member, drained: true })),
+    errorOf: (view) => notMemberError(view, node) ?? lastWorkerError(view, node),
+    execute: (view) => withMember(view, node, (member) => ({ ...member, drained: true })),
   }
 }
 
-export const resumeNode: OrderReader = ([node, ...rest]) => {
+export const resumeNode: CommandParser = ([node, ...rest]) => {
   if (node === undefined || rest.length > 0) return undefined
   return {
     isDone: (view) => {
       const member = memberOf(view, node)
       return member !== undefined && member.drained !== true
     },
-    faultOf: (view) => absenceOf(view, node),
-    carryOut: (view) => withMember(view, node, ({ drained: _, ...member }) => member),
+    errorOf: (view) => notMemberError(view, node),
+    execute: (view) => withMember(view, node, ({ drained: _, ...member }) => member),
   }
 }
 
-function absenceOf(view: View, node: string): string | undefined {
+function notMemberError(view: View, node: string): string | undefined {
   return memberOf(view, node) === undefined ? `${node} is no member of the cluster` : undefined
 }
 
-function lonelinessOf(view: View, node: string): string | undefined {
+function lastWorkerError(view: View, node: string): string | undefined {
   const works = view.members.some(
     (member) => member.node !== node && !member.leaving && member.drained !== true,
   )

@@ -1,7 +1,7 @@
 import { isQuorum } from '../../model/quorum.ts'
 import type { View } from '../../model/view.ts'
 import type { State } from '../state.ts'
-import { readOrder } from './read-order.ts'
+import { parseCommand } from './read-order.ts'
 
 /**
  * Applies all admin commands that reached the leader to the planned view, and adds each to `reasons`.
@@ -9,11 +9,11 @@ import { readOrder } from './read-order.ts'
  * After a removal, the voters are chosen again for the same view. Otherwise removing one of three would
  * briefly leave two, and if one of those then lost its disk, the other would have no quorum.
  */
-export function orderedView(state: State, base: View, planned: View, reasons: string[]): View {
+export function applyCommands(state: State, base: View, planned: View, reasons: string[]): View {
   const texts = new Set([...state.pending.orders.values()].flat())
   let view = planned
   for (const text of texts) {
-    const next = carriedOut(state, view, text)
+    const next = applyCommand(state, view, text)
     if (next === undefined) continue
     reasons.push(`ordered: ${text}`)
     view = next
@@ -27,11 +27,11 @@ export function orderedView(state: State, base: View, planned: View, reasons: st
  * The view after one command. `undefined` when it changes nothing now, or when the reachable voters would not
  * be a quorum.
  */
-function carriedOut(state: State, view: View, text: string): View | undefined {
-  const order = readOrder(text)
-  if (typeof order === 'string' || order.isDone(view)) return undefined
-  if (order.faultOf(view) !== undefined) return undefined
-  const next = order.carryOut(view)
+function applyCommand(state: State, view: View, text: string): View | undefined {
+  const command = parseCommand(text)
+  if (typeof command === 'string' || command.isDone(view)) return undefined
+  if (command.errorOf(view) !== undefined) return undefined
+  const next = command.execute(view)
   if (next === view) return undefined
   if (view.voters.length === 0) return next
   const heard = next.voters.map(({ node }) => node).filter((node) => !state.voters.isSuspect(node))

@@ -2,16 +2,16 @@ import { changeTieBreaker } from './change-tie-breaker.ts'
 import { changeTiming } from './change-timing.ts'
 import { changeVotersMax } from './change-voters-max.ts'
 import { drainNode, resumeNode } from './drain-node.ts'
-import type { Order, OrderReader } from './order.ts'
+import type { AdminCommand, CommandParser } from './order.ts'
 import { removeNode } from './remove-node.ts'
 
-interface OrderForm {
+interface CommandSyntax {
   /** The syntax, as shown to operators. */
   readonly usage: string
-  readonly read: OrderReader
+  readonly read: CommandParser
 }
 
-const forms: Readonly<Record<string, OrderForm>> = {
+const forms: Readonly<Record<string, CommandSyntax>> = {
   timing: { usage: 'timing default|fast|wan', read: changeTiming },
   remove: { usage: 'remove NODE', read: removeNode },
   voters: { usage: 'voters COUNT', read: changeVotersMax },
@@ -21,10 +21,10 @@ const forms: Readonly<Record<string, OrderForm>> = {
 }
 
 /** Parses an admin command. Returns an error message when it is invalid. */
-export function readOrder(text: string): Order | string {
-  const [name = '', ...words] = text.trim().split(/\s+/)
+export function parseCommand(text: string): AdminCommand | string {
+  const [name = '', ...tokens] = text.trim().split(/\s+/)
   const form = Object.hasOwn(forms, name) ? forms[name] : undefined
   const usages = Object.values(forms).map(({ usage }) => `"${usage}"`)
   if (form === undefined) return `this node knows no order "${name}", only ${usages.join(', ')}`
-  return form.read(words) ?? `"${text}" is not right: write "${form.usage}"`
+  return form.read(tokens) ?? `"${text}" is not right: write "${form.usage}"`
 }

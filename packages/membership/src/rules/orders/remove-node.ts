@@ -2,14 +2,14 @@ import { isNodeName } from '@holdfast/primitives/internal'
 import { namesOf } from '../../model/cluster-order.ts'
 import { memberOf } from '../../model/view.ts'
 import { withoutTieBreaker } from './change-tie-breaker.ts'
-import type { OrderReader } from './order.ts'
+import type { CommandParser } from './order.ts'
 
 /** Takes the vote of a node that will not come back, so that the others do not need it for a quorum. */
-export const removeNode: OrderReader = ([node, ...rest]) => {
+export const removeNode: CommandParser = ([node, ...rest]) => {
   if (!isNodeName(node) || rest.length > 0) return undefined
   return {
     isAboutVoters: true,
-    mistakeIn(view) {
+    usageErrorIn(view) {
       const isKnown = view.tieBreaker === node || namesOf(view).has(node)
       return isKnown ? undefined : `the cluster knows no node ${node}`
     },
@@ -17,8 +17,8 @@ export const removeNode: OrderReader = ([node, ...rest]) => {
       memberOf(view, node) === undefined &&
       view.tieBreaker !== node &&
       view.voters.every((voter) => voter.node !== node),
-    faultOf: (view) => memberOf(view, node) && `${node} is a member of the cluster: stop it first`,
-    carryOut(view) {
+    errorOf: (view) => memberOf(view, node) && `${node} is a member of the cluster: stop it first`,
+    execute(view) {
       const base = view.tieBreaker === node ? withoutTieBreaker(view) : view
       return { ...base, voters: view.voters.filter((voter) => voter.node !== node) }
     },

@@ -51,7 +51,7 @@ export abstract class Behaviour implements Workload {
     if (this.chance(75)) client.retire()
   }
 
-  onPowerless(client: Client): void {
+  onNoAuthority(client: Client): void {
     if (this.chance(50)) client.close()
   }
 
@@ -104,7 +104,7 @@ export abstract class Behaviour implements Workload {
   }
 
   /** Draws what an unlock does with the value block. */
-  protected lastWords(lock: ClientLock): Pick<UnlockOptions, 'value' | 'invalidate'> {
+  protected drawUnlockValue(lock: ClientLock): Pick<UnlockOptions, 'value' | 'invalidate'> {
     const { options, nextValue } = this.setup
     const { granted, pending, useValue } = lock
     if (!useValue || granted === undefined || pending !== undefined) return {}

@@ -8,9 +8,9 @@ import type { LockMode, LockRange } from '@holdfast/session'
 import { contains } from '../../base/parts.ts'
 import { mayWriteValue, weakerOf } from '../../checkers/lock-modes.ts'
 import type { ClientLock, ConvertOptions, RequestOptions } from '../contract.ts'
-import type { TermName, WorkloadOptions } from './workload.ts'
+import type { OptionName, WorkloadOptions } from './workload.ts'
 
-type Terms = Pick<
+type CallOptions = Pick<
   RequestOptions,
   | 'noQueue'
   | 'tellHolders'
@@ -35,7 +35,7 @@ export function drawRequest(
   const mode = random.pick(options.modes)
   const chance = (share: number): boolean => random.chance(share, 100)
   const expedite = mode === 'NL' && chance(options.terms.expedite)
-  const terms = expedite ? { noQueue: false } : drawTerms(options, random, mode)
+  const terms = expedite ? { noQueue: false } : drawCallOptions(options, random, mode)
   return {
     mode,
     useValue: chance(options.useValueShare),
@@ -61,10 +61,10 @@ export function drawConversion(
   const inside = range === undefined || contains(lock.range, range)
   const weaker = weakerOf(lock.granted, mode) === mode
   const invalidate = mayWriteValue(lock.granted) && chance(options.invalidateShare)
-  const spoils = invalidate && weaker && mode !== 'EX' ? { invalidate } : {}
+  const invalidation = invalidate && weaker && mode !== 'EX' ? { invalidate } : {}
   // A conversion that never waits has no options for waiting.
-  if (weaker && inside) return { mode, noQueue: false, queueFair: false, ...part, ...spoils }
-  const { range: _drawn, ...terms } = drawTerms(options, random, mode)
+  if (weaker && inside) return { mode, noQueue: false, queueFair: false, ...part, ...invalidation }
+  const { range: _drawn, ...terms } = drawCallOptions(options, random, mode)
   const demote = !terms.noQueue && chance(options.terms.demote) ? { demote: true } : {}
   // With both `anyOrder` and `queueFair`, a conversion stays queued. The checkers know such calls and leave
   // them out.
@@ -72,9 +72,9 @@ export function drawConversion(
   return { mode, queueFair, ...terms, ...demote, ...part }
 }
 
-function drawTerms(options: WorkloadOptions, random: Random, mode: LockMode): Terms {
-  const has = (name: TermName): boolean => random.chance(options.terms[name], 100)
-  const flag = <Name extends TermName>(name: Name): Partial<Record<Name, true>> =>
+function drawCallOptions(options: WorkloadOptions, random: Random, mode: LockMode): CallOptions {
+  const has = (name: OptionName): boolean => random.chance(options.terms[name], 100)
+  const flag = <Name extends OptionName>(name: Name): Partial<Record<Name, true>> =>
     has(name) ? ({ [name]: true } as Partial<Record<Name, true>>) : {}
   const noQueue = random.chance(options.noQueueShare, 100)
   const range = random.chance(options.rangeShare, 100)

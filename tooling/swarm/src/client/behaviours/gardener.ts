@@ -7,7 +7,7 @@ import { Worker } from './worker.ts'
 const LOCKS_MAX = 12
 
 /** Client kind `gardener`: builds trees of locks, converts inner locks, and unlocks whole subtrees. */
-export class Gardener extends Worker {
+export class TreeBuilder extends Worker {
   protected override act(client: Client): void {
     const { random, options } = this.setup
     const locks = [...client.locks.values()].filter(({ unlocking }) => !unlocking)
@@ -16,10 +16,10 @@ export class Gardener extends Worker {
     if (picked !== undefined && cut === 0) client.cancel(picked, { subtree: true })
     else if (picked !== undefined && cut === 1) {
       client.unlock(picked, { subtree: random.pick(['with', 'below']) })
-    } else if (client.locks.size < LOCKS_MAX && options.locksMax > 0) this.ask(client)
+    } else if (client.locks.size < LOCKS_MAX && options.locksMax > 0) this.requestLock(client)
   }
 
-  protected override ask(client: Client): void {
+  protected override requestLock(client: Client): void {
     const { options, random } = this.setup
     const parents = [...client.locks.values()].filter((lock) => this.#mayHaveBelow(lock))
     const parent = parents.length > 0 && this.chance(80) ? random.pick(parents) : undefined
@@ -49,7 +49,7 @@ export class Gardener extends Worker {
     const { options, random } = this.setup
     if (this.chance(Math.max(20, options.convertShare))) {
       this.convert(client, lock, random.pick(options.modes))
-    } else if (!hasLocksBelow(client, lock)) client.unlock(lock, this.lastWords(lock))
+    } else if (!hasLocksBelow(client, lock)) client.unlock(lock, this.drawUnlockValue(lock))
     else if (this.chance(30)) client.unlock(lock, {})
     else this.held(client, lock)
   }

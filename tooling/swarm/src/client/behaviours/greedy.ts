@@ -9,11 +9,11 @@ const PAUSE_MS = 500
 export class Greedy extends Behaviour {
   protected begin(client: Client): void {
     this.again(client, PAUSE_MS, () => {
-      if (client.locks.size === 0) this.#ask(client)
+      if (client.locks.size === 0) this.#requestBurst(client)
     })
   }
 
-  #ask(client: Client): void {
+  #requestBurst(client: Client): void {
     const [space = 'a'] = this.setup.options.spaces
     for (let index = 0; index < BURST; index += 1) {
       client.request({

@@ -2,7 +2,7 @@ import type { Client } from '../contract.ts'
 import { Behaviour } from './behaviour.ts'
 
 /** Client kind `keeper`: holds NL locks on the hot resources, so that these are never deleted. */
-export class Keeper extends Behaviour {
+export class NullLockHolder extends Behaviour {
   protected begin(client: Client): void {
     const { spaces, hotNames } = this.setup.options
     for (const space of spaces) {

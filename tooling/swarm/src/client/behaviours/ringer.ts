@@ -11,13 +11,13 @@ const searchPauseMs = 100
  * and requests that of the next party. Sometimes a party cancels the request just before the deadlock search
  * would deny it. A party with an explicit owner sends its second request through another node.
  */
-export class Ringer extends Behaviour {
+export class Deadlocker extends Behaviour {
   #first: ClientLock | undefined
   #second: { readonly client: Client; readonly lock: ClientLock } | undefined
 
   protected begin(client: Client): void {
-    const { rings } = this.setup
-    if (!rings.clients.includes(client)) rings.clients.push(client)
+    const { waitCycles } = this.setup
+    if (!waitCycles.clients.includes(client)) waitCycles.clients.push(client)
     this.#first = undefined
     this.#second = undefined
     client.later(drawExponential(this.setup.random, this.setup.options.ringMs / 4), () => {
@@ -47,17 +47,17 @@ export class Ringer extends Behaviour {
   protected held(client: Client, lock: ClientLock): void {
     const { options, random } = this.setup
     // The other parties get their first locks in this time.
-    if (lock === this.#first) client.later(random.below(30), () => this.#askNext(client, lock))
+    if (lock === this.#first) client.later(random.below(30), () => this.#requestNext(client, lock))
     else client.later(random.below(options.ringMs), () => this.#end(client))
   }
 
-  #askNext(client: Client, first: ClientLock): void {
-    const { options, place, rings, random } = this.setup
+  #requestNext(client: Client, first: ClientLock): void {
+    const { options, place, waitCycles, random } = this.setup
     if (this.settling || first.unlocking || this.#first !== first) return
     const { owner } = first.belief
-    const others = rings.clients.filter((other) => other.trusted)
-    const asker = owner === undefined || others.length === 0 ? client : random.pick(others)
-    const lock = asker.request({
+    const others = waitCycles.clients.filter((other) => other.trusted)
+    const requester = owner === undefined || others.length === 0 ? client : random.pick(others)
+    const lock = requester.request({
       resource: this.#resource(place + 1),
       mode: 'EX',
       noQueue: false,
@@ -66,8 +66,8 @@ export class Ringer extends Behaviour {
       priority: random.pick([128, 128, 10, 200]),
       ...(owner === undefined ? {} : { owner }),
     })
-    this.#second = { client: asker, lock }
-    if (asker !== client) this.#watch(client, lock)
+    this.#second = { client: requester, lock }
+    if (requester !== client) this.#watch(client, lock)
     if (!this.chance(options.ringBreakShare)) return
     const { deadlockMs = 1_000 } = options.opened ?? {}
     // The search begins when a call has waited for `deadlockMs` and a pause has passed. The search takes a few

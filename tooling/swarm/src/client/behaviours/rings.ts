@@ -1,6 +1,6 @@
 import type { Client } from '../contract.ts'
 
 /** The clients that take part in a world's wait cycles. */
-export interface Rings {
+export interface WaitCycles {
   readonly clients: Client[]
 }

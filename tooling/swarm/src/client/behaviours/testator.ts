@@ -8,7 +8,7 @@ const modes: readonly LockMode[] = ['EX', 'PW', 'PR', 'PR', 'CR']
  * Client kind `testator`: takes persistent locks, leaves them as orphans, and adopts the orphans of others by
  * name, mode and owner. Some of the locks have a parent, and some cover only a range.
  */
-export class Testator extends Behaviour {
+export class OrphanMaker extends Behaviour {
   protected begin(client: Client): void {
     const { options } = this.setup
     this.again(client, options.thinkMs, () => this.#act(client))
@@ -20,7 +20,7 @@ export class Testator extends Behaviour {
       if (lock.pending !== undefined || lock.unlocking || !client.locks.has(lock.lock)) return
       const what = random.below(100)
       if (this.settling || what < 30) this.giveUp(client, lock)
-      else if (what < 44) this.#below(client, lock)
+      else if (what < 44) this.#requestChild(client, lock)
       else if (what < 61) this.#die(client)
       else if (what < 70 && !hasBelow(client, lock)) client.unlock(lock, { orphan: true })
     })
@@ -32,11 +32,11 @@ export class Testator extends Behaviour {
       if (this.chance(20)) this.#die(client)
       return
     }
-    const { resource, owner } = this.#estate()
+    const { resource, owner } = this.#drawTarget()
     const named = { resource, mode: this.#mode(), useValue: true, ...owner }
     if (this.chance(50)) {
       const lock = client.adopt({ ...named, notify: this.chance(50), persistent: this.chance(50) })
-      this.#mayRegret(client, lock)
+      this.#maybeAbortAdoption(client, lock)
     } else {
       const range = this.chance(30) ? { range: { start: 0n, end: BigInt(random.below(3)) } } : {}
       client.request({
@@ -57,7 +57,7 @@ export class Testator extends Behaviour {
   }
 
   /** Sometimes gives an orphan back before the node has answered the adoption. */
-  #mayRegret(client: Client, lock: ClientLock): void {
+  #maybeAbortAdoption(client: Client, lock: ClientLock): void {
     if (!this.chance(20)) return
     client.later(this.setup.random.below(5), () => {
       if (lock.pending?.kind === 'adopt') client.unlock(lock, { orphan: true })
@@ -68,7 +68,7 @@ export class Testator extends Behaviour {
    * One of the names always has the same owner, because an adoption does not tell the owner of the adopted
    * lock.
    */
-  #estate(): { resource: ResourceName; owner: { owner?: string } } {
+  #drawTarget(): { resource: ResourceName; owner: { owner?: string } } {
     const { random, options } = this.setup
     const index = random.below(3)
     const resource = { space: random.pick(options.spaces), name: `estate-${index}` }
@@ -80,7 +80,7 @@ export class Testator extends Behaviour {
     return options.soleHeirs ? 'EX' : random.pick(modes)
   }
 
-  #below(client: Client, parent: ClientLock): void {
+  #requestChild(client: Client, parent: ClientLock): void {
     const { owner } = parent.belief
     client.request({
       resource: { space: parent.resource.space, name: 'below' },

@@ -51,10 +51,10 @@ export class Worker extends Behaviour {
     if (picked !== undefined && this.chance(options.cancelShare)) client.cancel(picked)
     else if (picked !== undefined && this.chance(options.unlockPendingShare)) {
       client.unlock(picked, {})
-    } else if (client.locks.size < options.locksMax) this.ask(client)
+    } else if (client.locks.size < options.locksMax) this.requestLock(client)
   }
 
-  protected ask(client: Client): void {
+  protected requestLock(client: Client): void {
     const { options, random } = this.setup
     const resource = this.resource(this.chance(options.hotShare))
     client.request({ resource, ...drawRequest(options, random) })
@@ -66,7 +66,7 @@ export class Worker extends Behaviour {
       client.later(random.below(options.holdMs), () => this.#useAgain(client, lock))
     } else if (this.chance(options.convertShare)) {
       this.convert(client, lock, random.pick(options.modes))
-    } else client.unlock(lock, this.lastWords(lock))
+    } else client.unlock(lock, this.drawUnlockValue(lock))
   }
 
   /** Meanwhile the client may have unlocked the unused lock, because another client wants it. */

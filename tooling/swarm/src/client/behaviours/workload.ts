@@ -1,7 +1,7 @@
 import type { Millis, Random } from '@holdfast/primitives'
 import type { LockMode } from '@holdfast/session'
 import type { Client, ClientBehaviour } from '../contract.ts'
-import type { Rings } from './rings.ts'
+import type { WaitCycles } from './rings.ts'
 
 /** The kinds of clients. A client stays of one kind. */
 export const kinds = ['worker', 'keeper', 'gardener', 'ringer', 'testator', 'greedy'] as const
@@ -36,7 +36,7 @@ export interface WorkloadOptions {
   readonly ownerShare: number
   readonly aloneShare: number
   /** How often each of the rarer options of a call is drawn. */
-  readonly terms: Readonly<Record<TermName, number>>
+  readonly terms: Readonly<Record<OptionName, number>>
   /** The depth of the trees of `TreeBuilder` clients. */
   readonly levels: number
   /** The number of parties in a wait cycle. */
@@ -59,7 +59,7 @@ export interface WorkloadOptions {
   readonly soleHeirs?: boolean
 }
 
-export const termNames = [
+export const optionNames = [
   'timeoutMs',
   'alternatePR',
   'alternateCW',
@@ -75,7 +75,7 @@ export const termNames = [
   'masterHere',
   'keep',
 ] as const
-export type TermName = (typeof termNames)[number]
+export type OptionName = (typeof optionNames)[number]
 
 export interface Workload extends ClientBehaviour {
   /** Makes no new requests, and unlocks all locks: those held now and those granted later. */
@@ -90,7 +90,7 @@ export interface WorkloadSetup {
   readonly kind: Kind
   /** The client's index among the clients of its kind. */
   readonly place: number
-  readonly rings: Rings
+  readonly waitCycles: WaitCycles
   /** Connects the client again after this delay. */
   readonly reconnect: (client: Client, delayMs: Millis) => void
   readonly nextValue: () => Uint8Array

@@ -4,7 +4,7 @@
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
-import { type Change, compareCheckouts, hasTarget, lineOfChange } from './beside.ts'
+import { type Change, compareCheckouts, hasTarget, lineOfChange } from './compare-checkouts.ts'
 import { measureNames, nameTable } from './measure/names.ts'
 import { measureRanges, rangeTable } from './measure/ranges.ts'
 import type { Row } from './measure/row.ts'

@@ -7,7 +7,7 @@ import { type Stages, startProfile } from './measure/profile.ts'
 import { tableOf } from './measure/table.ts'
 import { connectTo, unlocking } from './rows/client.ts'
 import { openEcho } from './rows/echo.ts'
-import { startChild } from './sides/start-side.ts'
+import { startChild } from './sides/start-child.ts'
 
 const IN_FLIGHT = [1, 128]
 

@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url'
 import type { Cluster } from '@holdfast/client'
 import { expect, vi } from 'vitest'
 import { openCluster } from '../src/access/open-cluster.ts'
-import type { ShellState } from '../src/shell/world.ts'
+import type { ShellState } from '../src/shell/shell-state.ts'
 import { launchPlayCluster } from './play-cluster.ts'
 import { runLines } from './run-lines.ts'
 

@@ -3,8 +3,8 @@ import type { Access } from '../src/access/access.ts'
 import { EXIT } from '../src/io/exit-code.ts'
 import { checkScript, runScript } from '../src/shell/script.ts'
 import { Shell } from '../src/shell/shell.ts'
+import type { ShellState } from '../src/shell/shell-state.ts'
 import { createTextOutput } from '../src/shell/text-output.ts'
-import type { ShellState } from '../src/shell/world.ts'
 
 export interface Ran {
   readonly code: number

@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises'
 import { wordsOf, wordsOfEvent } from '@holdfast/lock-engine/internal/script'
 import { describe, expect, test } from 'vitest'
 import { commands } from '../src/shell/commands.ts'
-import { eventTable } from '../src/shell/event-words.ts'
+import { eventTable } from '../src/shell/event-syntax.ts'
 import { helpText } from '../src/shell/help.ts'
 
 const page = await readFile(new URL('../../docs/shell.md', import.meta.url), 'utf8')

@@ -10,9 +10,9 @@ import { describe, expect, test } from 'vitest'
 import { formatComparison } from '../src/shell/comparison.ts'
 import { completeLine } from '../src/shell/complete.ts'
 import { EventBuffer, type Received } from '../src/shell/event-buffer.ts'
-import { eventTable, type ShellEvent } from '../src/shell/event-words.ts'
+import { eventTable, type ShellEvent } from '../src/shell/event-syntax.ts'
 import { listen, Unmet } from '../src/shell/listen.ts'
-import { type SessionEntry, ShellState } from '../src/shell/world.ts'
+import { type SessionEntry, ShellState } from '../src/shell/shell-state.ts'
 
 const names = { ...anyNames, lockName: (number: number) => `l${number}` }
 

@@ -14,7 +14,7 @@ import {
 } from '@holdfast/lock-engine/internal/script'
 import { describe, expect, test } from 'vitest'
 import { type Command, commands } from '../src/shell/commands.ts'
-import { eventTable } from '../src/shell/event-words.ts'
+import { eventTable } from '../src/shell/event-syntax.ts'
 import { callOf, checkLine, stepOf } from '../src/shell/interpret.ts'
 import { readLine } from '../src/shell/json-line.ts'
 

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { History } from '../src/readings/history.ts'
+import { History } from '../src/queries/history.ts'
 import { serve } from './served.ts'
 
 test('the history keeps 15 minutes, marks a gap, and tells a page only what is new', () => {

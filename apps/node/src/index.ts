@@ -21,4 +21,4 @@ export type {
 } from './options/options.ts'
 export type { LocalConnectOptions, Node } from './run/create-node.ts'
 export { createNode } from './run/create-node.ts'
-export type { StartEnd } from './run/start.ts'
+export type { StartEnd } from './run/incarnation.ts'

@@ -5,8 +5,8 @@ import { Writable } from 'node:stream'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { watchCertificates } from '../src/daemon/certificates.ts'
 import { createLog } from '../src/daemon/log.ts'
-import { warmUp } from '../src/daemon/rehearsal.ts'
 import { watchTrouble } from '../src/daemon/trouble-watch.ts'
+import { warmUp } from '../src/daemon/warm-up.ts'
 import { folderOfTest } from './folder.ts'
 
 function logTo(stream: Writable) {

@@ -11,7 +11,7 @@ import { expect, onTestFinished, test, vi } from 'vitest'
 import { createGateway, GATEWAY_LIMITS } from '../src/gateway/gateway.ts'
 import { createNode } from '../src/index.ts'
 import { EarlyChannels } from '../src/run/early-channels.ts'
-import { bothProtocols } from '../src/run/way-in.ts'
+import { bothProtocols } from '../src/run/transport-setup.ts'
 import { MemoryNodes, patient } from './memory-nodes.ts'
 
 const tokens = { client: 'a-token-for-the-clients', peer: 'a-token-for-the-nodes' }

@@ -15,7 +15,7 @@ import {
 import { testCluster } from '@holdfast/client/testing'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { createNode } from '../src/index.ts'
-import { SessionManager } from '../src/machine/sessions/session-desk.ts'
+import { SessionManager } from '../src/machine/sessions/session-manager.ts'
 import { Releases } from '../src/machine/status/releases.ts'
 import { connectTo, holdAll, namesOf, nodeOf, nodes, useNodes, warm } from './busy-programs.ts'
 

@@ -1,7 +1,7 @@
 /** The locks of a busy program are one party, on whichever connection they are. */
 import type { Cluster } from '@holdfast/client'
 import { expect, test, vi } from 'vitest'
-import { SessionManager } from '../src/machine/sessions/session-desk.ts'
+import { SessionManager } from '../src/machine/sessions/session-manager.ts'
 import { Releases } from '../src/machine/status/releases.ts'
 import { connectTo, namesOf, nodeOf, pairs, useNodes, warm } from './busy-programs.ts'
 

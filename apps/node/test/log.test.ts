@@ -1,7 +1,7 @@
 import { Writable } from 'node:stream'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { createLog, type LogOptions } from '../src/daemon/log.ts'
-import { PeerWatch } from '../src/gateway/peer-news.ts'
+import { PeerWatch } from '../src/gateway/peer-watch.ts'
 import type { NodeEvent } from '../src/index.ts'
 
 beforeEach(() => void vi.useFakeTimers())

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { logMessageOf } from '../src/daemon/log-words.ts'
+import { logMessageOf } from '../src/daemon/log-messages.ts'
 import { createNode } from '../src/index.ts'
 
 test('a long wait and a revocation each leave one line with the name of the lock', async () => {

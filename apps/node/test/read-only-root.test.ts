@@ -2,7 +2,7 @@
 import { connect } from '@holdfast/client'
 import { expect, test, vi } from 'vitest'
 import { createNode, type NodeEvent } from '../src/index.ts'
-import { bootstrapDelayMs } from '../src/run/listen-first.ts'
+import { bootstrapDelayMs } from '../src/run/bootstrap-delay.ts'
 import { folderOfTest } from './folder.ts'
 
 // The folders for marks may exist, but take no file.

@@ -3,6 +3,6 @@
  * @module
  */
 export { readLine } from './lines/read-line.ts'
-export type { AgentLine } from './lines/words.ts'
+export type { AgentLine } from './lines/types.ts'
 export { SpaceCounts } from './rules/space-counts.ts'
 export { ServedProgram } from './serve/served-program.ts'

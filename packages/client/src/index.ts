@@ -98,7 +98,7 @@ export type {
   RecoveryNews,
 } from './lockspace/open-lockspace.ts'
 export type { ClusterOptions, LeavingNode } from './session/cluster-options.ts'
-export type { OtherNodes } from './session/other-nodes.ts'
+export type { OtherNodes } from './session/node-discovery.ts'
 export {
   type NumberlessCall,
   openRawSession,

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { isAddress, readAddresses } from '../src/connection/addresses.ts'
-import { otherAddresses } from '../src/session/other-nodes.ts'
+import { otherAddresses } from '../src/session/node-discovery.ts'
 
 test.each([
   ['localhost', 'ws://localhost:7400'],

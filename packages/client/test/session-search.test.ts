@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { SessionSearch } from '../src/keeper/session-search.ts'
+import { SessionSearch } from '../src/manager/session-search.ts'
 import type { Session } from '../src/session/session.ts'
 
 /** A session on a node that cannot grant, which the test ends. */

@@ -31,7 +31,7 @@ import { dirname, join } from 'node:path'
 import { messageOf } from '@holdfast/primitives/internal'
 import { type Codec, createCodec } from '@holdfast/transport/internal'
 import { type FolderLock, lockFolder } from './folder-lock.ts'
-import { openWithRetry } from './open-patiently.ts'
+import { openWithRetry } from './open-with-retry.ts'
 import { CONTENT_BYTES_MAX, RecordSlot, type SlotRead } from './record-slot.ts'
 import { StoreError, type StoreErrorCode } from './store-error.ts'
 

@@ -2,6 +2,8 @@
  * What only the sibling packages need. It may change with any release.
  * @module
  */
+
+export { foundingTime } from './bootstrap-time.ts'
 export {
   CLIENT_VARIABLES,
   type ClientSettings,
@@ -10,7 +12,6 @@ export {
   tokenSourceOf,
 } from './client-settings.ts'
 export { type FolderLock, lockFolder } from './folder-lock.ts'
-export { foundingTime } from './founding-time.ts'
 export {
   readPath,
   readPemFile,

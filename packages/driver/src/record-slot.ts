@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import { constants } from 'node:fs'
 import { type FileHandle, open, stat } from 'node:fs/promises'
-import { openWithRetry } from './open-patiently.ts'
+import { openWithRetry } from './open-with-retry.ts'
 
 /**
  * One of the two files of a record: a header of 56 bytes, then the content.

@@ -1,8 +1,8 @@
 import { checkNodeVersion } from '@holdfast/primitives/internal'
 import { defaultName } from '@holdfast/store/internal/own-place'
 import { type Backing, storeBacking, voterBacking } from './backing.ts'
+import { type IncarnationOptions, type MemberIncarnation, startIncarnation } from './incarnation.ts'
 import { checkOptions, type JoinOptions } from './options.ts'
-import { type IncarnationOptions, type MemberIncarnation, startIncarnation } from './start.ts'
 
 /** This process in its cluster. After an eviction it joins again by itself. */
 export interface Member extends AsyncDisposable {

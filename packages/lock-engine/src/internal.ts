@@ -2,7 +2,7 @@
  * What only the sibling packages need. It may change with any release.
  * @module
  */
-export type { LockSummary } from './inspect/places.ts'
+export type { LockSummary } from './inspect/lock-summary.ts'
 export {
   type Claim,
   commonMode,
@@ -15,7 +15,7 @@ export { refusalOf } from './model/events.ts'
 export { counterMax, usesFrom } from './model/fencing-tokens.ts'
 export { flagsMax } from './model/flags.ts'
 export { type HandOverParams, handOverMsMax, isHandOverParams } from './model/hand-over.ts'
-export { leaveError } from './model/leave-fault.ts'
+export { leaveError } from './model/leave-error.ts'
 export { canWrite, isCompatible, lockModes } from './model/lock-mode.ts'
 export { textOfUtf8, utf8Of } from './model/names.ts'
 export { orphanNotReady } from './model/orphan-not-ready.ts'

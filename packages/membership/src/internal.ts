@@ -6,5 +6,5 @@
 export { type Electorate, isQuorum } from './model/quorum.ts'
 export { formatRefusal } from './model/record-formats.ts'
 export { sharedRecordRefusal } from './model/shared-record.ts'
-export { driftUpgradeCommand, nameTiming, TIMINGS } from './model/timing-words.ts'
+export { driftUpgradeCommand, nameTiming, TIMINGS } from './model/timing-profiles.ts'
 export { isNewcomer } from './model/view.ts'

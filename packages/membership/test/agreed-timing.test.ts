@@ -5,8 +5,8 @@ import {
   TIMING_WAN,
 } from '@holdfast/membership'
 import { describe, expect, it } from 'vitest'
+import { changeTiming } from '../src/rules/admin-commands/change-timing.ts'
 import { formerTimingOverAt, nextTiming } from '../src/rules/agreed-timing.ts'
-import { changeTiming } from '../src/rules/orders/change-timing.ts'
 import type { State } from '../src/rules/state.ts'
 import { viewOf } from './world/lone-voter.ts'
 import { started, type World } from './world/world.ts'

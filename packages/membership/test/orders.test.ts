@@ -1,8 +1,8 @@
 import type { View } from '@holdfast/membership'
 import { describe, expect, it } from 'vitest'
 import { ADMIN_COMMANDS_MAX } from '../src/model/limits.ts'
-import { parseCommand } from '../src/rules/orders/read-order.ts'
-import { removeNode } from '../src/rules/orders/remove-node.ts'
+import { parseCommand } from '../src/rules/admin-commands/parse-command.ts'
+import { removeNode } from '../src/rules/admin-commands/remove-node.ts'
 import {
   createLoneVoter,
   type LoneVoter,

@@ -1,7 +1,7 @@
 import { foundAnew } from '@holdfast/membership'
 import { createRandom } from '@holdfast/primitives'
 import { describe, expect, it } from 'vitest'
-import { firstView } from '../src/by-voters/founding.ts'
+import { firstView } from '../src/by-voters/bootstrap.ts'
 import { capabilityOf, successorOf } from '../src/by-voters/substitutes.ts'
 import type { Reply, VoterState } from '../src/by-voters/voter-state.ts'
 import { isView } from '../src/model/check-view.ts'

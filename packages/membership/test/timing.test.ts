@@ -7,7 +7,7 @@ import {
   waitMs,
 } from '@holdfast/membership'
 import { describe, expect, it } from 'vitest'
-import { nameTiming, parseTiming } from '../src/model/timing-words.ts'
+import { nameTiming, parseTiming } from '../src/model/timing-profiles.ts'
 
 describe('the lengths of the protocol', () => {
   it('of all profiles may be used', () => {

@@ -20,6 +20,7 @@ export {
 } from './check.ts'
 export { type Draft, defined } from './defined.ts'
 export type { Unchecked } from './deprecated.ts'
+export { visible, visibleJson } from './escape-text.ts'
 export { Fifo } from './fifo.ts'
 export { Inbox, type InboxLimits } from './inbox.ts'
 export { invariant, unreachable } from './invariant.ts'
@@ -45,7 +46,7 @@ export {
   secret,
   worded,
 } from './shape.ts'
-export { faultIn, optionFaults } from './shape-fault.ts'
+export { faultIn, optionFaults } from './shape-errors.ts'
 export {
   encodingFault,
   encodingOf,
@@ -56,5 +57,4 @@ export {
   readVariables,
   readWhole,
   readWord,
-} from './typed.ts'
-export { visible, visibleJson } from './visible.ts'
+} from './user-input.ts'

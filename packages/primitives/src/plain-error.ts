@@ -1,5 +1,5 @@
+import { visible } from './escape-text.ts'
 import { isError } from './realms.ts'
-import { visible } from './visible.ts'
 
 /** How deep `toJSON` follows fields and causes. */
 const DEPTH_MAX = 8

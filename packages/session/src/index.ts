@@ -16,7 +16,7 @@ export type {
   Opened,
   RecoveryEvent,
   StandInNews,
-} from './contract/session-words.ts'
+} from './contract/session-types.ts'
 // Only for programs of earlier releases.
 export {
   /** @deprecated Internal to Holdfast. */ type AnswerKinds,
@@ -40,9 +40,9 @@ export {
   /** @deprecated Internal to Holdfast. */ visible,
   /** @deprecated Internal to Holdfast. */ wordsOfProgram,
 } from './internal.ts'
-export type { SessionMachine, SessionMachineOptions } from './machine/machine-face.ts'
+export type { SessionMachine, SessionMachineOptions } from './machine/machine-interface.ts'
 export { createSessionMachine } from './machine/session-machine.ts'
-export type { EndReason, LockEnd, SessionEnd } from './model/ends.ts'
+export type { EndReason, LockEnd, SessionEnd } from './model/end-reasons.ts'
 export { CLIENT_LIMITS, type ClientLimits } from './model/limits.ts'
 export {
   type GrantTerms,

@@ -4,19 +4,19 @@
  */
 
 export { callFault } from './checks/check-call.ts'
-export type { AnswerKinds, AnswerTo } from './contract/session-words.ts'
+export type { AnswerKinds, AnswerTo } from './contract/session-types.ts'
 export { asksForParty, type Holdings } from './ledger/holdings.ts'
 export type { Queued } from './ledger/ledger.ts'
 export { isFirstCall } from './ledger/session-lock.ts'
+export { isForStandIn, STAND_IN_CALL, StandIn, type StandInLimits } from './machine/keepalive.ts'
 export { KeptUses } from './machine/kept-uses.ts'
-export type { RoutedInput, RoutedOutput, RoutedSession } from './machine/machine-face.ts'
+export type { RoutedInput, RoutedOutput, RoutedSession } from './machine/machine-interface.ts'
 export { createRoutedSession } from './machine/session-machine.ts'
-export { isForStandIn, STAND_IN_CALL, StandIn, type StandInLimits } from './machine/stand-in.ts'
+export { visible, wordsOfProgram } from './model/describe-program.ts'
 export { clientLimits, isClientLimits, REVOKED_MAX } from './model/limits.ts'
 export { refusalOf } from './model/messages.ts'
-export { visible, wordsOfProgram } from './model/program-words.ts'
 export { firstSecretIn, offerIn, secretOfBranch, ticketOf } from './model/ticket.ts'
-export { createLastingSession } from './route/lasting-session.ts'
+export { createLastingSession } from './route/failover-proxy.ts'
 export type {
   Connection,
   ConnectionInput,
@@ -24,4 +24,4 @@ export type {
   LastingInput,
   LastingOutput,
   LastingSession,
-} from './route/words.ts'
+} from './route/types.ts'

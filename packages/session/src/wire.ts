@@ -19,11 +19,11 @@ import {
 } from '@holdfast/transport/internal'
 import { isSessionCall } from './checks/check-call.ts'
 import { isSessionEvent } from './checks/check-event.ts'
+import { fragmentsOf, listOf, Reassembler } from './frames/fragments.ts'
 import { hotCalls } from './frames/hot-calls.ts'
 import { hotEvents } from './frames/hot-events.ts'
 import { hotCallsWithOptions } from './frames/hot-options.ts'
 import { hotCallsWithRanges, hotEventsWithRanges } from './frames/hot-ranges.ts'
-import { fragmentsOf, listOf, Reassembler } from './frames/pieces.ts'
 import type { PeerVersion } from './frames/wire-version.ts'
 import type { SessionCall, SessionEvent } from './model/messages.ts'
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import type { LockCall, SessionOutput } from '../src/index.ts'
-import { AHEAD_MAX } from '../src/route/line.ts'
+import { AHEAD_MAX } from '../src/route/node-connection.ts'
 import { type Bench, readyBench } from './session-bench.ts'
 
 /** The calls that were sent, oldest first, without pings. */

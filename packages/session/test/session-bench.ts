@@ -1,6 +1,6 @@
 import type { SessionInput, SessionOutput } from '../src/contract/inputs-outputs.ts'
-import type { CompletionEvent, StandInNews } from '../src/contract/session-words.ts'
-import type { SessionMachine, SessionMachineOptions } from '../src/machine/machine-face.ts'
+import type { CompletionEvent, StandInNews } from '../src/contract/session-types.ts'
+import type { SessionMachine, SessionMachineOptions } from '../src/machine/machine-interface.ts'
 import { createSessionMachine } from '../src/machine/session-machine.ts'
 import { CLIENT_LIMITS } from '../src/model/limits.ts'
 import type { LockCall, PlainCall, SessionCall, SessionEvent } from '../src/model/messages.ts'

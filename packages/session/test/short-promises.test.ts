@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { StandIn } from '../src/index.ts'
-import { SessionLease } from '../src/route/trust.ts'
+import { SessionLease } from '../src/route/session-lease.ts'
 import { LastingBench } from './lasting-bench.ts'
 import { bench, opened } from './session-bench.ts'
 

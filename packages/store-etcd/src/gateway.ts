@@ -3,7 +3,7 @@ import { Agent, request } from 'node:http'
 import { Agent as SecureAgent } from 'node:https'
 import { text } from 'node:stream/consumers'
 import { StoreSetupError } from '@holdfast/store'
-import { diagnoseDisconnect, setupErrorIn } from './faults.ts'
+import { diagnoseDisconnect, setupErrorIn } from './errors.ts'
 import type { Settings } from './settings.ts'
 
 /** A status code of gRPC. */

@@ -2,7 +2,7 @@ import { type Store, type StoredRecord, StoreSetupError, type StoreTimeline } fr
 import { RIGHTS, TABLE_DEFECT } from './catalog.ts'
 import { Connections } from './driver/connections.ts'
 import { literal, SECRET, type Statement } from './driver/transaction.ts'
-import { explain, keyError } from './faults.ts'
+import { explain, keyError } from './errors.ts'
 import { type PostgresPool, readSettings } from './settings.ts'
 import { Table } from './table.ts'
 import { isUnsupported, TIMELINE_ID, Timelines } from './timeline.ts'

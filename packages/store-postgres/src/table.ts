@@ -2,7 +2,6 @@
 import { StoreSetupError } from '@holdfast/store'
 import type { CatalogSnapshot, Row } from './catalog.ts'
 import * as catalog from './catalog.ts'
-import { type Choice, choose, type Inspection, isUsable, tableIn } from './choice.ts'
 import type { Connections } from './driver/connections.ts'
 import type { Statement } from './driver/transaction.ts'
 import {
@@ -14,9 +13,10 @@ import {
   rivalTableError,
   serverError,
   tableError,
-} from './faults.ts'
+} from './errors.ts'
 import { Grants } from './grants.ts'
 import type { Settings } from './settings.ts'
+import { type Choice, choose, type Inspection, isUsable, tableIn } from './table-choice.ts'
 
 const NAME = /^(?:(?:([a-z_]\w{0,62})|"((?:[^"\0]|"")+)")\.)?([a-z_]\w{0,62})$/i
 const MAY_NOT_MAKE = ['42501', '3F000']

@@ -5,7 +5,7 @@
 import type { StoreTimeline } from '@holdfast/store'
 import type { Connections } from './driver/connections.ts'
 import { literal, type Statement } from './driver/transaction.ts'
-import { codeOf, fsyncError, refuse } from './faults.ts'
+import { codeOf, fsyncError, refuse } from './errors.ts'
 import type { TableLocation } from './table.ts'
 
 /** The name of a WAL file begins with its timeline. `pg_control_checkpoint()` shows a promotion only minutes later. */

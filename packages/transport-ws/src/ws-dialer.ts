@@ -12,9 +12,9 @@ import {
   SUBPROTOCOLS,
 } from '@holdfast/transport/internal/sockets'
 import type { ClientOptions, WebSocket } from 'ws'
+import { solveChallenge } from './challenge.ts'
 import { failureOfResponse } from './failure.ts'
 import { ENDS_HEADER, PROOF_HEADER } from './headers.ts'
-import { solveChallenge } from './ticket.ts'
 import { bytesOf, createWebSocketChannel } from './ws-channel.ts'
 import { wsLibrary } from './ws-library.ts'
 import { type SocketSettings, socketSettings } from './ws-settings.ts'

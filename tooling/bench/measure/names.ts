@@ -1,8 +1,8 @@
 /** The CPU cost of a lock as a function of how many other names are locked, and the memory per held lock. */
 import { createRandom } from '@holdfast/primitives'
 import { heapBytes } from './heap-bytes.ts'
-import { SingleNodeEngine } from './lone-node.ts'
 import { measureRounds } from './rounds.ts'
+import { SingleNodeEngine } from './single-node-engine.ts'
 import { tableOf } from './table.ts'
 
 export interface NameRow {

@@ -2,8 +2,8 @@
 
 import { createRandom, type Random } from '@holdfast/primitives'
 import type { LockRange } from '@holdfast/session'
-import { SingleNodeEngine } from './lone-node.ts'
 import { measureRounds } from './rounds.ts'
+import { SingleNodeEngine } from './single-node-engine.ts'
 import { tableOf } from './table.ts'
 
 export interface RangeRow {

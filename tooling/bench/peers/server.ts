@@ -5,7 +5,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import getPort from 'get-port'
 import type { Pair } from '../measure/lanes.ts'
 import { NotMeasured } from '../measure/row.ts'
-import { makeTempDir, removeTempDir } from './folder.ts'
+import { makeTempDir, removeTempDir } from './temp-dir.ts'
 
 export interface Server extends AsyncDisposable {
   readonly port: number

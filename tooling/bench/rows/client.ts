@@ -9,7 +9,7 @@ import { openEtcdLocks, startEtcd } from '../peers/etcd.ts'
 import { openRedisLocks, type RedisLocks, startRedis } from '../peers/redis.ts'
 import type { BaselineLocks, Server } from '../peers/server.ts'
 import { openZooKeeperLocks, startZooKeeper } from '../peers/zookeeper.ts'
-import { type BenchChild, startChild } from '../sides/start-side.ts'
+import { type BenchChild, startChild } from '../sides/start-child.ts'
 import { CLIENT_TOKEN } from '../sides/tokens.ts'
 import { type Echo, openEcho } from './echo.ts'
 

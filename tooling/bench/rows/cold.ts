@@ -6,10 +6,10 @@
 import getPort from 'get-port'
 import { type Compared, compared, inMs, medians } from '../measure/compare.ts'
 import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
-import { makeTempDir, removeTempDir } from '../peers/folder.ts'
 import { startRedis } from '../peers/redis.ts'
 import { untilListening } from '../peers/server.ts'
-import { type BenchChild, startChild } from '../sides/start-side.ts'
+import { makeTempDir, removeTempDir } from '../peers/temp-dir.ts'
+import { type BenchChild, startChild } from '../sides/start-child.ts'
 
 const ROUNDS = 9
 const QUIET_ROUNDS = 3

@@ -8,7 +8,7 @@ import { compared, inMs, WARM_UP_MS } from '../measure/compare.ts'
 import { type Pair, runLanes } from '../measure/lanes.ts'
 import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
 import { holdMany, openSessions } from '../sides/hold-many.ts'
-import { startChild } from '../sides/start-side.ts'
+import { startChild } from '../sides/start-child.ts'
 import { CLIENT_TOKEN } from '../sides/tokens.ts'
 import { unlocking } from './client.ts'
 

@@ -7,7 +7,7 @@ import { cpuTimeOf, withChildren } from '../measure/system.ts'
 import { openPostgresLocks, type PostgresLocks, startPostgres } from '../peers/postgres.ts'
 import { callerAt } from '../sides/bare-socket.ts'
 import { startDaemons, warmUpMsOf } from '../sides/daemons.ts'
-import { startChild } from '../sides/start-side.ts'
+import { startChild } from '../sides/start-child.ts'
 import { thousands } from './client.ts'
 
 const CLIENTS = 64

@@ -5,7 +5,7 @@ import { decode, encode } from '@msgpack/msgpack'
 import { WebSocket } from 'ws'
 import type { Pair } from '../measure/lanes.ts'
 import { MessageBatch, messagesOf } from '../sides/message-batch.ts'
-import { startChild } from '../sides/start-side.ts'
+import { startChild } from '../sides/start-child.ts'
 
 export interface Echo extends AsyncDisposable {
   /** Two sequential round trips. */

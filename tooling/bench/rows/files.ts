@@ -3,7 +3,7 @@ import { fileLocks, type OpenFile } from '@holdfast/client/files'
 import { type Compared, compare, inMs, median } from '../measure/compare.ts'
 import { latencies, type Pair } from '../measure/lanes.ts'
 import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
-import { startChild } from '../sides/start-side.ts'
+import { startChild } from '../sides/start-child.ts'
 import { connectTo, unlocking } from './client.ts'
 
 export const fileRows: readonly Row[] = [

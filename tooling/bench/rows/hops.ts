@@ -10,7 +10,7 @@ import { cpuTimeOf } from '../measure/system.ts'
 import { openRedisLocks, startRedis } from '../peers/redis.ts'
 import { callerAt } from '../sides/bare-socket.ts'
 import { type Daemons, startDaemons, warmUpMsOf } from '../sides/daemons.ts'
-import { startChild } from '../sides/start-side.ts'
+import { startChild } from '../sides/start-child.ts'
 import { thousands, unlocking } from './client.ts'
 
 const MANY = 128

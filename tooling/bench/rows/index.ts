@@ -1,11 +1,11 @@
 import type { Row } from '../measure/row.ts'
 import { agentRows } from './agent.ts'
-import { stressRows } from './burdens.ts'
 import { clientRows } from './client.ts'
 import { coldRows } from './cold.ts'
 import { consoleRows } from './console.ts'
 import { contendedRows } from './contended.ts'
 import { embeddedRows } from './embedded.ts'
+import { eventLoopRows } from './event-loop-delay.ts'
 import { fileRows } from './files.ts'
 import { footprintRows } from './footprint.ts'
 import { hopRows } from './hops.ts'
@@ -18,7 +18,7 @@ import { replicaRows } from './replicas.ts'
 import { rightsRows } from './rights.ts'
 import { scaleRows } from './scale.ts'
 import { storeRows } from './store.ts'
-import { eventLoopRows } from './turns.ts'
+import { stressRows } from './stress.ts'
 
 /** The rows of `pnpm bench cluster`. Their nodes are daemons. */
 const clusterRows: readonly Row[] = [

@@ -1,10 +1,10 @@
 /** Heap usage of locks and names, compared with Redis keys. */
 
 import { heapBytes } from '../measure/heap-bytes.ts'
-import { SingleNodeEngine } from '../measure/lone-node.ts'
 import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
+import { SingleNodeEngine } from '../measure/single-node-engine.ts'
 import { openRedisLocks, setKeys, startRedis } from '../peers/redis.ts'
-import { startChild } from '../sides/start-side.ts'
+import { startChild } from '../sides/start-child.ts'
 
 export const memoryRows: readonly Row[] = [
   {

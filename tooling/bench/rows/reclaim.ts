@@ -4,9 +4,9 @@ import { type AddressInfo, createConnection, createServer, type Socket } from 'n
 import { connect, type Lock } from '@holdfast/client'
 import getPort from 'get-port'
 import type { Row } from '../measure/row.ts'
-import { type BenchChild, startChild } from '../sides/start-side.ts'
+import { type BenchChild, startChild } from '../sides/start-child.ts'
 import { CLIENT_TOKEN } from '../sides/tokens.ts'
-import { BOUND_MS } from './turns.ts'
+import { BOUND_MS } from './event-loop-delay.ts'
 
 const LOCKS = 50_000
 const WITHIN_MS = 2_000

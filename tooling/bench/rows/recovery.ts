@@ -4,9 +4,9 @@ import type { Lock } from '@holdfast/client'
 import { median } from '../measure/compare.ts'
 import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
 import { type Daemons, startDaemons } from '../sides/daemons.ts'
-import { startChild } from '../sides/start-side.ts'
-import { inBatches } from './burdens.ts'
+import { startChild } from '../sides/start-child.ts'
 import { thousands } from './client.ts'
+import { inBatches } from './stress.ts'
 
 const LOCKS = 200_000
 const WAIT_MS = 100

@@ -3,7 +3,7 @@ import { compare, type Round } from '../measure/compare.ts'
 import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
 import { startPostgres } from '../peers/postgres.ts'
 import { warmUpMsOf } from '../sides/daemons.ts'
-import { startChild } from '../sides/start-side.ts'
+import { startChild } from '../sides/start-child.ts'
 import { thousands } from './client.ts'
 
 const IN_FLIGHT = 16

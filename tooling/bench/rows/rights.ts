@@ -4,8 +4,8 @@ import { connect } from '@holdfast/client'
 import { accessFileAt } from '@holdfast/node/daemon'
 import { type Compared, compared, medians, WARM_UP_MS } from '../measure/compare.ts'
 import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
-import { makeTempDir } from '../peers/folder.ts'
-import { startChild } from '../sides/start-side.ts'
+import { makeTempDir } from '../peers/temp-dir.ts'
+import { startChild } from '../sides/start-child.ts'
 import { connectTo, costOf, unlocking } from './client.ts'
 
 /** Host noise exceeds the target bound, so the sides alternate in many short rounds. */

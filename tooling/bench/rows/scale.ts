@@ -2,12 +2,12 @@
  * Whether a lock costs the same when there are many others. Holdfast is measured against itself.
  */
 import { totalmem } from 'node:os'
-import { SingleNodeEngine } from '../measure/lone-node.ts'
 import type { NameRow } from '../measure/names.ts'
 import { measureRanges } from '../measure/ranges.ts'
 import { measureRounds } from '../measure/rounds.ts'
 import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
-import { startChild } from '../sides/start-side.ts'
+import { SingleNodeEngine } from '../measure/single-node-engine.ts'
+import { startChild } from '../sides/start-child.ts'
 
 /** The heap in which five million names fit, with memory left for the machine. */
 const LARGE_HEAP_BYTES = 12 * 2 ** 30

@@ -6,7 +6,7 @@ import getPort from 'get-port'
 import { type Compared, compared, inMs, median, medians, WARM_UP_MS } from '../measure/compare.ts'
 import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
 import { startPostgres } from '../peers/postgres.ts'
-import { startChild } from '../sides/start-side.ts'
+import { startChild } from '../sides/start-child.ts'
 import { PEER_TOKEN } from '../sides/tokens.ts'
 import { rate, thousands, unlocking } from './client.ts'
 

@@ -7,8 +7,8 @@ import { createInterface } from 'node:readline'
 import type { Round } from '../measure/compare.ts'
 import { ROOT } from '../measure/root.ts'
 import { NotMeasured } from '../measure/row.ts'
-import { makeTempDir } from '../peers/folder.ts'
 import { findProgram } from '../peers/server.ts'
+import { makeTempDir } from '../peers/temp-dir.ts'
 import { CLIENT_TOKEN } from './tokens.ts'
 
 export interface Agent extends AsyncDisposable {

@@ -7,7 +7,7 @@ import { type Cluster, connect } from '@holdfast/client'
 import getPort from 'get-port'
 import { ROOT } from '../measure/root.ts'
 import type { TransportName } from '../measure/row.ts'
-import { makeTempDir, removeTempDir } from '../peers/folder.ts'
+import { makeTempDir, removeTempDir } from '../peers/temp-dir.ts'
 import { CLIENT_TOKEN, PEER_TOKEN } from './tokens.ts'
 
 export interface Daemons extends AsyncDisposable {

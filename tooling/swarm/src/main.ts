@@ -4,7 +4,7 @@
  */
 import process from 'node:process'
 import { type Arguments, readArguments } from './cli/args.ts'
-import { findPlantedBugs } from './cli/hunt.ts'
+import { findPlantedBugs } from './cli/find-planted-bugs.ts'
 import { replay } from './cli/replay.ts'
 import { plants } from './plants/plants.ts'
 

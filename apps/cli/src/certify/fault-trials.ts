@@ -5,10 +5,10 @@
 import type { LockReport } from '@holdfast/client'
 import { sessionOf } from '@holdfast/console/internal'
 import { signalEach } from '../processes/work.ts'
-import type { ObservedLock } from './holding.ts'
-import type { Trial, TrialRun } from './play.ts'
+import type { ObservedLock } from './observed-lock.ts'
 import type { Puppet, PuppetOptions } from './puppet.ts'
 import type { Rival } from './rival.ts'
+import type { Trial, TrialRun } from './trial-run.ts'
 
 /**
  * Longer than a lease and than the agent's timeout for silent clients. A lock still valid after this long has

@@ -7,7 +7,7 @@ import { createInterface } from 'node:readline'
 import { setTimeout as delay, setImmediate as turn } from 'node:timers/promises'
 import { listProcesses } from '../processes/process-list.ts'
 import { signalEach } from '../processes/work.ts'
-import { ObservedLock } from './holding.ts'
+import { ObservedLock } from './observed-lock.ts'
 
 const OUTPUT_KEPT = 600
 

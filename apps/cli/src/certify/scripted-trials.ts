@@ -1,7 +1,6 @@
 /** Trials against a mock agent, for races that real faults cannot hit reliably. */
 import { join } from 'node:path'
-import { Breach, type ObservedLock } from './holding.ts'
-import type { Trial, TrialRun } from './play.ts'
+import { Breach, type ObservedLock } from './observed-lock.ts'
 import type { Puppet } from './puppet.ts'
 import {
   type Ping,
@@ -10,6 +9,7 @@ import {
   type ScriptedConnection,
   TOKEN,
 } from './scripted-agent.ts'
+import type { Trial, TrialRun } from './trial-run.ts'
 
 const SHORT_MS = 2_000
 /** A lease so long that it never expires during a trial. */

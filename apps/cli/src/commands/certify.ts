@@ -2,9 +2,9 @@
  * `holdfast certify`: runs the conformance tests (trials) against a client program, and reports the results.
  */
 import { nearestName } from '@holdfast/primitives/internal'
-import { runTrials, TRIALS, type Verdict } from '../certify/jury.ts'
-import type { Trial } from '../certify/play.ts'
 import { startStage } from '../certify/stage.ts'
+import type { Trial } from '../certify/trial-run.ts'
+import { runTrials, TRIALS, type Verdict } from '../certify/trial-runner.ts'
 import { EXIT, ExitError, usageError } from '../io/exit-code.ts'
 import { wrap } from '../io/fit-text.ts'
 import { type Terminal, toJson } from '../io/terminal.ts'

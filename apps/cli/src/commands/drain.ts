@@ -3,8 +3,8 @@ import type { Cluster } from '@holdfast/client'
 import { EXIT } from '../io/exit-code.ts'
 import type { Terminal } from '../io/terminal.ts'
 import { assertGranting } from '../io/trouble.ts'
+import { runAdminCommand } from './admin-command.ts'
 import { sessionsIfKnown } from './find-sessions.ts'
-import { runAdminCommand } from './give-order.ts'
 
 /**
  * Keeps new work from a node, and waits until no program has a lock there. If the operator ends the command

@@ -25,7 +25,6 @@ import {
 } from './find-sessions.ts'
 import { assertSeesAllSessions } from './limited-user.ts'
 import { readLocksFlags } from './locks-flags.ts'
-import { whose } from './show.ts'
 import {
   ACK_TIMEOUT_MS,
   assertReason,
@@ -38,7 +37,8 @@ import {
   type RevokeFlags,
   reportStillHeld,
   whileHeld,
-} from './taken-locks.ts'
+} from './revoked-locks.ts'
+import { whose } from './show.ts'
 
 /** A session, or one of its locks. */
 type Target = OfSession & Pick<LockReport, 'program'> & Pick<SessionReport, 'branches'>

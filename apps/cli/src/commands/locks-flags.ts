@@ -1,7 +1,7 @@
 import { type LockQueryFilter, nameOfBytes, type ResourceAddress } from '@holdfast/client'
 import { defined } from '@holdfast/primitives/internal'
 import { usageError } from '../io/exit-code.ts'
-import { readGivenName, readGivenSpace } from '../io/given-name.ts'
+import { readGivenName, readGivenSpace } from '../io/name-argument.ts'
 import { isId } from './find-sessions.ts'
 
 export interface LocksFlags {

@@ -9,7 +9,7 @@ import {
   writeProgram,
   writeQueue,
   writeRanges,
-} from '../io/lock-words.ts'
+} from '../io/format-lock.ts'
 import { formatMillis } from '../io/table.ts'
 
 /** How many locks one cell names. */

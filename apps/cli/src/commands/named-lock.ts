@@ -10,7 +10,7 @@ import type { Cluster, LockQueryFilter, ResourceAddress, ResourceName } from '@h
 import { Fault, readName, writeName, writeResource } from '@holdfast/lock-engine/internal/script'
 import { ExitError, usageError } from '../io/exit-code.ts'
 import { GAP } from '../io/fit-text.ts'
-import { typedName } from '../io/lock-words.ts'
+import { typedName } from '../io/format-lock.ts'
 import type { Terminal } from '../io/terminal.ts'
 import { findLocks } from './find-locks.ts'
 import { NameCandidates } from './limited-user.ts'

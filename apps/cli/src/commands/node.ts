@@ -4,7 +4,7 @@ import { runDaemon } from '@holdfast/node/internal/daemon'
 import { readConfiguration } from '@holdfast/node/internal/settings'
 import { readVariables } from '@holdfast/primitives/internal'
 import { usageError } from '../io/exit-code.ts'
-import { readGivenFile } from '../io/given-file.ts'
+import { readGivenFile } from '../io/file-argument.ts'
 import { warnOn } from '../io/warning.ts'
 
 const warn = warnOn(false)

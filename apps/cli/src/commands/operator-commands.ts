@@ -7,7 +7,7 @@ import { EXIT, exitCodeHelp } from '../io/exit-code.ts'
 import type { Terminal } from '../io/terminal.ts'
 import { wholeNumber } from '../io/whole-number.ts'
 import type { ReleaseFlags } from './release.ts'
-import type { RevokeFlags } from './taken-locks.ts'
+import type { RevokeFlags } from './revoked-locks.ts'
 import type { WatchFlags } from './watch.ts'
 
 type OnExitCode = (code: number) => void
@@ -172,7 +172,7 @@ function addAdminCommand(
     .argument(...words)
     .action(async (text: string, flags: GlobalOptions) => {
       const order = `${name} ${text}`
-      const { runAdminCommand } = await import('./give-order.ts')
+      const { runAdminCommand } = await import('./admin-command.ts')
       await on(flags, async (cluster, terminal) => {
         await runAdminCommand(cluster, order, terminal)
         terminal.tell(done(text), { order })

@@ -8,7 +8,6 @@ import type { Terminal } from '../io/terminal.ts'
 import { findLocks } from './find-locks.ts'
 import { idOf } from './locks-table.ts'
 import { type NamedLock, resolveLock } from './named-lock.ts'
-import { whoHas, whose } from './show.ts'
 import {
   ACK_TIMEOUT_MS,
   assertReason,
@@ -20,7 +19,8 @@ import {
   type RevokeFlags,
   reportStillHeld,
   whileHeld,
-} from './taken-locks.ts'
+} from './revoked-locks.ts'
+import { whoHas, whose } from './show.ts'
 
 export interface ReleaseFlags extends RevokeFlags {
   readonly force?: boolean

@@ -3,7 +3,7 @@ import { lastingIdOf, nameOfSession, type OfSession } from '@holdfast/console/in
 import { writeBytes, writeResource } from '@holdfast/lock-engine/internal/script'
 import { EXIT } from '../io/exit-code.ts'
 import { wrap } from '../io/fit-text.ts'
-import { writeLabel, writeProgram, writeRanges } from '../io/lock-words.ts'
+import { writeLabel, writeProgram, writeRanges } from '../io/format-lock.ts'
 import { formatMillis } from '../io/table.ts'
 import { type Terminal, toJson } from '../io/terminal.ts'
 import { findLocks } from './find-locks.ts'

@@ -2,7 +2,7 @@
 import type { LockReport } from '@holdfast/client'
 import { nameOfSession, type Summary, type Survey } from '@holdfast/console/internal'
 import type { Column } from '../io/fit-table.ts'
-import { writeBriefly, writeLabel, writeProgram, writeRanges } from '../io/lock-words.ts'
+import { writeBriefly, writeLabel, writeProgram, writeRanges } from '../io/format-lock.ts'
 import { formatMillis } from '../io/table.ts'
 import { markOf, RESOURCE } from './locks-table.ts'
 

@@ -3,7 +3,7 @@ import type { Cluster } from '@holdfast/client'
 import { EXIT, ExitError } from '../io/exit-code.ts'
 import { type Terminal, toJson } from '../io/terminal.ts'
 import { awaitMembers } from '../io/trouble.ts'
-import { runAdminCommand } from './give-order.ts'
+import { runAdminCommand } from './admin-command.ts'
 
 /** Arguments without a profile name change only those values of the current timing. */
 export async function timing(

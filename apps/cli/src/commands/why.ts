@@ -13,7 +13,7 @@ import {
 import { writeResource } from '@holdfast/lock-engine/internal/script'
 import { EXIT } from '../io/exit-code.ts'
 import { wrap } from '../io/fit-text.ts'
-import { releaseCommand } from '../io/lock-words.ts'
+import { releaseCommand } from '../io/format-lock.ts'
 import { formatMillis } from '../io/table.ts'
 import { type Terminal, toJson } from '../io/terminal.ts'
 import { findLocks, untilKnown } from './find-locks.ts'

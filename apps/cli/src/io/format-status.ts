@@ -1,5 +1,5 @@
 import type { NodeStatus } from '@holdfast/client'
-import { adviceOnStore, storeLines } from './store-words.ts'
+import { adviceOnStore, storeLines } from './format-store.ts'
 import { formatMillis, formatTable } from './table.ts'
 import type { Paint } from './terminal.ts'
 

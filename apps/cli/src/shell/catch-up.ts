@@ -1,6 +1,6 @@
 import type { NumberlessCall, RawEvent } from '@holdfast/client'
 import { delay } from '../io/timer.ts'
-import type { SessionEntry } from './world.ts'
+import type { SessionEntry } from './shell-state.ts'
 
 export type Report = Extract<RawEvent, { kind: 'report' }>
 type Query = Omit<Extract<NumberlessCall, { kind: 'query' }>, 'kind' | 'what' | 'scope'>

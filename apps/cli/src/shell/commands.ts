@@ -19,8 +19,8 @@ import {
   textKind,
   withinWord,
 } from '@holdfast/lock-engine/internal/script'
-import { type NodeCallKind, nodeCallSyntax } from './call-words.ts'
-import { eventTable } from './event-words.ts'
+import { type NodeCallKind, nodeCallSyntax } from './call-syntax.ts'
+import { eventTable } from './event-syntax.ts'
 
 /** The commands that the shell carries out itself. */
 export type Step =

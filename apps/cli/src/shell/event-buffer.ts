@@ -4,7 +4,7 @@ import {
   writeSubject,
 } from '@holdfast/lock-engine/internal/script'
 import { after } from '../io/timer.ts'
-import type { ShellEvent } from './event-words.ts'
+import type { ShellEvent } from './event-syntax.ts'
 
 export type Received = AnyHeard<ShellEvent>
 

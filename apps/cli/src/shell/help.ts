@@ -7,7 +7,7 @@ import {
   wordsOfEvent,
 } from '@holdfast/lock-engine/internal/script'
 import { type Command, commands } from './commands.ts'
-import { eventTable } from './event-words.ts'
+import { eventTable } from './event-syntax.ts'
 
 const COLUMNS = 80
 /** A longer form gets a line of its own, so that the explanations keep half of the width. */

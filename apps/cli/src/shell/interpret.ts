@@ -11,7 +11,7 @@ import {
   streamOf,
 } from '@holdfast/lock-engine/internal/script'
 import type { Command, Step } from './commands.ts'
-import { eventTable } from './event-words.ts'
+import { eventTable } from './event-syntax.ts'
 
 export type Line = AnyLine<Command>
 type Invocation = Pick<Line, 'command' | 'given'>

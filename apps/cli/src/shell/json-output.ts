@@ -1,7 +1,7 @@
 import { type Compared, writeHex, writeSubject } from '@holdfast/lock-engine/internal/script'
 import type { Received } from './event-buffer.ts'
 import type { Diagnostic, Output } from './output.ts'
-import { isGone, type ShellState } from './world.ts'
+import { isGone, type ShellState } from './shell-state.ts'
 
 /** The shell's JSON output: one object per line, with the grammar's argument names as keys. */
 export function createJsonOutput(print: (text: string) => void): Output {

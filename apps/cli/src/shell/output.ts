@@ -1,6 +1,6 @@
 import type { Compared } from '@holdfast/lock-engine/internal/script'
 import type { Received } from './event-buffer.ts'
-import type { ShellState } from './world.ts'
+import type { ShellState } from './shell-state.ts'
 
 /** The location of a script line: `file:12`. Absent for interactive input. */
 export interface SourceLocation {

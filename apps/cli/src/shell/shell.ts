@@ -17,14 +17,14 @@ import { describeTrouble } from '../io/trouble.ts'
 import { catchUp, type Report } from './catch-up.ts'
 import type { Step } from './commands.ts'
 import { EventBuffer, type Received } from './event-buffer.ts'
-import { eventTable, type ShellEvent } from './event-words.ts'
+import { eventTable, type ShellEvent } from './event-syntax.ts'
 import { helpText } from './help.ts'
 import { callOf, type Line, stepOf } from './interpret.ts'
 import { LineFailure } from './line-failure.ts'
 import { type ListenStep, listen, Unmet } from './listen.ts'
 import { membersOf, openSession } from './open-session.ts'
 import type { Output } from './output.ts'
-import { type SessionEntry, ShellState } from './world.ts'
+import { type SessionEntry, ShellState } from './shell-state.ts'
 
 export interface ShellOptions {
   readonly access: Access

@@ -8,14 +8,14 @@ import {
   writeResource,
 } from '@holdfast/lock-engine/internal/script'
 import type { LockReport } from '@holdfast/session'
+import { writeModes, writeQueue, writeRanges } from '../io/format-lock.ts'
 import { formatStatus } from '../io/format-status.ts'
-import { writeModes, writeQueue, writeRanges } from '../io/lock-words.ts'
 import { formatMillis, formatTable } from '../io/table.ts'
 import type { Paint } from '../io/terminal.ts'
 import { formatComparison } from './comparison.ts'
 import type { Received } from './event-buffer.ts'
 import type { Diagnostic, Output, SourceLocation } from './output.ts'
-import { isGone, type LockEntry, type ShellState } from './world.ts'
+import { isGone, type LockEntry, type ShellState } from './shell-state.ts'
 
 export interface TextOutputOptions {
   readonly paint: Paint

@@ -5,9 +5,9 @@ import { stripVTControlCharacters } from 'node:util'
 import { EXIT } from '../io/exit-code.ts'
 import { paintFor } from '../io/terminal.ts'
 import { findFreePorts } from '../processes/free-ports.ts'
-import { DemoProcesses } from './cast.ts'
+import { DemoProcesses } from './demo-processes.ts'
 import { createLedger, type Ledger } from './ledger.ts'
-import { judge, play, type Stage } from './plot.ts'
+import { judge, play, type Stage } from './scenario.ts'
 import { createScreen, type Screen } from './screen.ts'
 
 export interface StoryOptions {

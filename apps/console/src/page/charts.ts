@@ -1,5 +1,5 @@
 import UPlot from 'uplot'
-import type { Sample } from '../model/answers.ts'
+import type { Sample } from '../model/responses.ts'
 import { count, duration } from './parts.ts'
 
 interface Measure {

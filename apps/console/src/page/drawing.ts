@@ -2,7 +2,7 @@
 import { Graph, layout } from '@dagrejs/dagre'
 import { html, nothing, svg, type TemplateResult } from 'lit-html'
 import { repeat } from 'lit-html/directives/repeat.js'
-import type { Arrow, Box, Chain } from '../model/answers.ts'
+import type { Arrow, Box, Chain } from '../model/responses.ts'
 import { type Content, duration, hrefOf, note } from './parts.ts'
 
 interface Point {

@@ -1,5 +1,5 @@
 import { html, nothing, type TemplateResult } from 'lit-html'
-import type { Chain, LockList, QueryResult, State, Usage } from '../model/answers.ts'
+import type { Chain, LockList, QueryResult, State, Usage } from '../model/responses.ts'
 import { drawChain } from './drawing.ts'
 import { type Content, count, FRESH_MS, lockLink, reading } from './parts.ts'
 import { locksTable, membersTable, sessionsTable, waitsTable } from './tables.ts'

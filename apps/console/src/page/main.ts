@@ -1,6 +1,6 @@
 /** Browser entry point: polls the server every second and renders the responses. */
 import { render } from 'lit-html'
-import type { Chain, LockList, QueryResult, State } from '../model/answers.ts'
+import type { Chain, LockList, QueryResult, State } from '../model/responses.ts'
 import { Charts } from './charts.ts'
 import { type Actions, layout, type PageState } from './layout.ts'
 import { chosenKey } from './parts.ts'

@@ -1,7 +1,7 @@
 /** Small parts of the page. lit-html puts each value in as text, never as markup. */
 import { html, nothing, type TemplateResult } from 'lit-html'
 import { repeat } from 'lit-html/directives/repeat.js'
-import type { LockLink, QueryResult } from '../model/answers.ts'
+import type { LockLink, QueryResult } from '../model/responses.ts'
 
 export type Content = TemplateResult | string | typeof nothing
 

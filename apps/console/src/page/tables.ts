@@ -1,5 +1,5 @@
 import { html, nothing } from 'lit-html'
-import type { Health, LockList, LockRow, MemberRow, SessionRow, Usage } from '../model/answers.ts'
+import type { Health, LockList, LockRow, MemberRow, SessionRow, Usage } from '../model/responses.ts'
 import {
   type Column,
   type Content,

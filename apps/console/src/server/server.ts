@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { createServer, type IncomingMessage } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import type { Cluster } from '@holdfast/client'
-import { ConsoleQueries } from '../readings/readings.ts'
+import { ConsoleQueries } from '../queries/console-queries.ts'
 import { type File, loadFiles, POLICY } from './files.ts'
 import { refusalOf } from './guard.ts'
 

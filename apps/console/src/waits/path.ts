@@ -2,7 +2,7 @@
  * Follows waits to their root cause: to a wait cycle if one is reachable, otherwise along the longest waits.
  */
 import type { LockReport } from '@holdfast/client'
-import type { Circle, WaitGraph } from './circles.ts'
+import type { Circle, WaitGraph } from './cycles.ts'
 import { keyOfSession, type Step, type Wait } from './waits.ts'
 
 /** The blocker of each step waits for the call of the next one. */

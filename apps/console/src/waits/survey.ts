@@ -1,6 +1,6 @@
 /** The contention analysis shared by `status`, `watch`, `locks`, `why` and the console. */
 import type { LockReport, SessionReport } from '@holdfast/client'
-import { CIRCLE_MS, type Circle, findCircles } from './circles.ts'
+import { CIRCLE_MS, type Circle, findCircles } from './cycles.ts'
 import { addTo, emptySummary, type Summary } from './summary.ts'
 import { findWaits, keyOf, keyOfSession, type Wait } from './waits.ts'
 

@@ -3,7 +3,7 @@ import { encodingFault, nearestName, readVariables } from '@holdfast/primitives/
 import { defaultName } from '@holdfast/store/internal/own-place'
 import { z } from 'zod'
 import { missingOptions, storeOptionErrors } from '../options/check-options.ts'
-import { validationErrors } from '../options/option-faults.ts'
+import { validationErrors } from '../options/validation-errors.ts'
 import { type Diagnostics, type Entry, normalizeKey, readEntries } from './config-file.ts'
 import type { NodeSettings } from './node-settings.ts'
 import { flagOf, type Setting, settings, variableOf } from './setting.ts'

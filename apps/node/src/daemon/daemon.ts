@@ -11,10 +11,10 @@ import { renewCertificates, tlsOf, watchCertificates } from './certificates.ts'
 import { type GivenSettings, withDefaults } from './deprecated.ts'
 import { createLog, type Log } from './log.ts'
 import type { NodeSettings } from './node-settings.ts'
-import { warmUp } from './rehearsal.ts'
 import { readSettingFile } from './setting-file.ts'
 import { keepHeapSmall } from './small-heap.ts'
 import { watchTrouble } from './trouble-watch.ts'
+import { warmUp } from './warm-up.ts'
 
 /** How `runDaemon` runs a node. */
 export interface DaemonOptions {

@@ -2,7 +2,6 @@ import type { Writable } from 'node:stream'
 import { showKey } from '@holdfast/lock-engine/internal'
 import { visible, visibleJson } from '@holdfast/primitives/internal'
 import type { NodeEvent } from '../options/events.ts'
-import { LogRateLimit } from './line-limit.ts'
 import {
   isRecurring,
   type Level,
@@ -10,7 +9,8 @@ import {
   levelOf,
   levels,
   logMessageOf,
-} from './log-words.ts'
+} from './log-messages.ts'
+import { LogRateLimit } from './log-rate-limit.ts'
 
 /** A log with one line per event, as text or JSON. */
 export interface Log {

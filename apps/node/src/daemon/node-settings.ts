@@ -1,5 +1,5 @@
 /** The settings of a node, grouped by when the node needs them. `setting.ts` has the schema and the help text of each. */
-import type { Level } from './log-words.ts'
+import type { Level } from './log-messages.ts'
 
 /** Another node, with its address and its votes. */
 export interface PeerSetting {

@@ -19,7 +19,7 @@ import {
   timingName,
   whole,
 } from '../options/option-schema.ts'
-import { levels } from './log-words.ts'
+import { levels } from './log-messages.ts'
 import type { NodeSettings } from './node-settings.ts'
 
 /** A setting of the node. Its flag and its variable have the same name as its key. */

@@ -4,12 +4,12 @@ import { refusalOf } from '@holdfast/session/internal'
 import { createCallReader, createEventWriter, PeerVersion } from '@holdfast/session/wire'
 import type { Channel } from '@holdfast/transport'
 import { setTimeout } from '@holdfast/transport/timers'
-import { forProtocolV1 } from './first-version.ts'
-import type { ClientDispatcher } from './front-desk.ts'
-import { FlushScheduler } from './next-write.ts'
+import { FlushScheduler } from './flush-scheduler.ts'
 import { type Pausable, pausable } from './pausable.ts'
-import { type SessionLifecycleEvent, SessionWatch } from './session-news.ts'
-import { type Reader, SlowReaders, type UnreadLimits } from './unread.ts'
+import { forProtocolV1 } from './protocol-v1.ts'
+import type { ClientDispatcher } from './session-dispatcher.ts'
+import { type SessionLifecycleEvent, SessionWatch } from './session-watch.ts'
+import { type Reader, SlowReaders, type UnreadLimits } from './slow-readers.ts'
 
 /** Limits on the resources that clients may consume on a node. */
 export interface GatewayLimits extends UnreadLimits {

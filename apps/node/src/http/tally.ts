@@ -3,7 +3,7 @@ import { lockModes, type Outcome, type SessionEvent } from '@holdfast/session'
 import type { PacketCodec } from '@holdfast/transport'
 import { performance } from '@holdfast/transport/timers'
 import type { NodeInput } from '../machine/index.ts'
-import type { CloseReason } from '../machine/sessions/desk-context.ts'
+import type { CloseReason } from '../machine/sessions/manager-context.ts'
 import type { NodeEvent } from '../options/events.ts'
 
 /** Numbers by their labels. Each set of labels is small and fixed. */

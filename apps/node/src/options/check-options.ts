@@ -3,9 +3,9 @@ import { checkTiming, type MembershipTiming } from '@holdfast/membership'
 import { TIMINGS } from '@holdfast/membership/internal'
 import { isLoopback } from '@holdfast/transport-ws/internal'
 import { NodeError } from './errors.ts'
-import { validationErrors } from './option-faults.ts'
 import { optionsSchema, tlsSchema } from './option-schema.ts'
 import type { NodeOptions, NodeStoreOptions, NodeTls } from './options.ts'
+import { validationErrors } from './validation-errors.ts'
 
 /** The timing in the options; `undefined` when the node uses that of its cluster. */
 export function timingOf({ timing }: NodeOptions): MembershipTiming | undefined {

@@ -1,8 +1,8 @@
 import type { PeerFact } from '@holdfast/driver'
 import type { Incarnation, Millis } from '@holdfast/primitives'
 import type { LockMode } from '@holdfast/session'
-import type { PeerReachabilityEvent } from '../gateway/peer-news.ts'
-import type { SessionLifecycleEvent } from '../gateway/session-news.ts'
+import type { PeerReachabilityEvent } from '../gateway/peer-watch.ts'
+import type { SessionLifecycleEvent } from '../gateway/session-watch.ts'
 import type { NodeFact } from '../machine/index.ts'
 
 /** Who has made a call: the user, the id of the token, and the address of the connection. */

@@ -8,7 +8,7 @@ import { z } from 'zod'
 import { NodeError } from '../options/errors.ts'
 import { type JsonFile, parseJson } from '../options/json-text.ts'
 import { optionFields } from '../options/option-schema.ts'
-import { countTypo, patternTypo, patternWarning, type SourceValue, tokenTypo } from './slips.ts'
+import { countTypo, patternTypo, patternWarning, type SourceValue, tokenTypo } from './typos.ts'
 import type { UserEntry } from './user.ts'
 
 /** Bounded because the node tries every token when a client connects. */

@@ -16,7 +16,7 @@ import {
   type Guard,
   GuardedDispatcher,
   type GuardedNode,
-} from './guarded-desk.ts'
+} from './guarded-dispatcher.ts'
 import { Users } from './users.ts'
 
 /**

@@ -10,8 +10,8 @@ import type { LockEngine } from '@holdfast/lock-engine'
 import type { LockSummary } from '@holdfast/lock-engine/internal'
 import type { SessionCall, SessionEvent } from '@holdfast/session'
 import { refusalOf } from '@holdfast/session/internal'
-import { type Caller, type Forbidden, toLock } from './decide.ts'
-import { asDowngrade, asSplit, type Convert } from './giving-up.ts'
+import { type Caller, type Forbidden, toLock } from './authorize.ts'
+import { asDowngrade, asSplit, type Convert } from './downgrades.ts'
 
 type Reclaim = Extract<SessionCall, { readonly kind: 'reclaim' }>
 type Completion = Extract<SessionEvent, { readonly kind: 'completion' }>

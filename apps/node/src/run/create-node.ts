@@ -18,9 +18,9 @@ import { checkOptions, checkTls } from '../options/check-options.ts'
 import { messageOf, NodeError } from '../options/errors.ts'
 import type { NodeOptions, NodeTls, StoreNodeOptions } from '../options/options.ts'
 import type { Access } from '../rights/access.ts'
-import { registerOf, withName } from './on-store.ts'
-import { type RunningIncarnation, type StartEnd, startIncarnation } from './start.ts'
-import { type IncarnationOptions, renewTls } from './way-in.ts'
+import { type RunningIncarnation, type StartEnd, startIncarnation } from './incarnation.ts'
+import { registerOf, withName } from './store-mode.ts'
+import { type IncarnationOptions, renewTls } from './transport-setup.ts'
 
 /** A node that runs in this process. */
 export interface Node extends AsyncDisposable {

@@ -3,7 +3,7 @@ import { messageOf, nearestName } from '@holdfast/primitives/internal'
 import { type LockRange, nameOfBytes, nameOfText } from '@holdfast/session'
 import { FORMS, type Form, isCount } from './fields.ts'
 import { bytesOfHex } from './hex.ts'
-import { type CallLine, PROTOCOL_VERSION, type ProgramLine } from './words.ts'
+import { type CallLine, PROTOCOL_VERSION, type ProgramLine } from './types.ts'
 
 type Fields = Record<string, unknown>
 

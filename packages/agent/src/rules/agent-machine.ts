@@ -26,12 +26,12 @@ import {
   type InvalidLine,
   PROTOCOL_VERSION,
   type ProgramLine,
-} from '../lines/words.ts'
+} from '../lines/types.ts'
 import { Calls, DEFAULT_SPACE } from './calls.ts'
 import { Gate } from './gate.ts'
-import { Sublease } from './loan.ts'
 import type { SpaceCounts } from './space-counts.ts'
-import type { AgentInput, AgentOutput, OpenCall } from './words.ts'
+import { Sublease } from './sublease.ts'
+import type { AgentInput, AgentOutput, OpenCall } from './types.ts'
 
 /** A program that holds a lock may stay silent for this long, or until its deadline if that is later. */
 const SILENCE_MS: Millis = 3_000

@@ -1,6 +1,6 @@
 /** The locks and open calls of a program. Each call ends in one completion, unless the program gets `closed`. */
-import type { CallLine, CallResult } from '../lines/words.ts'
-import type { CallOutput, OpenCall, ProgramLock } from './words.ts'
+import type { CallLine, CallResult } from '../lines/types.ts'
+import type { CallOutput, OpenCall, ProgramLock } from './types.ts'
 
 const OPEN_CALLS_MAX = 10_000
 export const DEFAULT_SPACE = 'default'

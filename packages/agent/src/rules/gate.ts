@@ -15,8 +15,8 @@
  * keep the session alive.
  */
 import type { Instant } from '@holdfast/primitives'
-import type { Sublease } from './loan.ts'
-import type { PortCommand } from './words.ts'
+import type { Sublease } from './sublease.ts'
+import type { PortCommand } from './types.ts'
 
 export class Gate<Port> {
   readonly #sublease: Sublease

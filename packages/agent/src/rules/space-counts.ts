@@ -1,4 +1,4 @@
-import type { CallResult } from '../lines/words.ts'
+import type { CallResult } from '../lines/types.ts'
 
 const SPACES_MAX = 4_096
 

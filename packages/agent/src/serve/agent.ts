@@ -1,5 +1,5 @@
 import type { Readable, Writable } from 'node:stream'
-import type { EndCause } from '../lines/words.ts'
+import type { EndCause } from '../lines/types.ts'
 import { SpaceCounts } from '../rules/space-counts.ts'
 import { type AgentOptions, ServedProgram } from './served-program.ts'
 import { StreamWire } from './stream-wire.ts'

@@ -3,7 +3,7 @@
  * sends.
  */
 import { readLine } from '../lines/read-line.ts'
-import type { ProgramLine } from '../lines/words.ts'
+import type { ProgramLine } from '../lines/types.ts'
 
 const LINE_BYTES_MAX = 16_384
 const LINE_FEED = 10

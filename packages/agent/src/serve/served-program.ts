@@ -12,10 +12,10 @@ import type { Instant } from '@holdfast/primitives'
 import { messageOf } from '@holdfast/primitives/internal'
 import type { SessionCall, SessionPort, SessionPortEvents } from '@holdfast/session'
 import { delay } from '@holdfast/transport/timers'
-import type { EndCause, Hello, ProgramLine } from '../lines/words.ts'
+import type { EndCause, Hello, ProgramLine } from '../lines/types.ts'
 import { AgentMachine } from '../rules/agent-machine.ts'
 import type { SpaceCounts } from '../rules/space-counts.ts'
-import type { AgentInput, AgentOutput } from '../rules/words.ts'
+import type { AgentInput, AgentOutput } from '../rules/types.ts'
 import { makeCall } from './session-call.ts'
 
 /** How an agent reaches the nodes. */

@@ -2,9 +2,9 @@
 import { SessionClosedError } from '@holdfast/client'
 import type { Session } from '@holdfast/client/internal'
 import type { LockCall } from '@holdfast/session'
-import { callResultOf } from '../lines/ending.ts'
-import type { CallResult } from '../lines/words.ts'
-import type { AgentInput, OpenCall, ProgramLock } from '../rules/words.ts'
+import { callResultOf } from '../lines/call-result.ts'
+import type { CallResult } from '../lines/types.ts'
+import type { AgentInput, OpenCall, ProgramLock } from '../rules/types.ts'
 
 type Emit = (input: AgentInput<never>) => void
 

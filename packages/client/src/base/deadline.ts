@@ -1,6 +1,6 @@
 import { type Check, isShape } from '@holdfast/primitives/internal'
 import { isSignal, isTimeLeft } from './check-options.ts'
-import { timeoutClock } from './limit-clock.ts'
+import { timeoutClock } from './timeout-clock.ts'
 
 /** Timeout and cancellation for a whole call, even if it waits several times. */
 export interface WaitOptions {

@@ -2,20 +2,20 @@ import { inspect } from 'node:util'
 import type { NodeName } from '@holdfast/primitives'
 import { checkNodeVersion } from '@holdfast/primitives/internal'
 import type { LockReport, NodeStatus, SessionEnd, SessionReport } from '@holdfast/session'
+import { inContext } from '../base/callbacks.ts'
 import { CallRefusedError, SessionClosedError } from '../base/errors.ts'
 import { type Name, nameOf } from '../base/name.ts'
-import { inContext } from '../base/tell-callback.ts'
 import type { DialBranch } from '../connection/direct.ts'
-import { SessionManager } from '../keeper/session-keeper.ts'
 import { type Lockspace, NamedLockspace, type PurgeOptions } from '../lockspace/lockspace.ts'
 import {
   type OpenLockspace,
   type OpenLockspaceOptions,
   openLockspace,
 } from '../lockspace/open-lockspace.ts'
-import { queryAny } from '../session/ask-any.ts'
+import { SessionManager } from '../manager/session-manager.ts'
 import type { ClusterOptions, LeavingNode } from '../session/cluster-options.ts'
 import { pagesOf } from '../session/lists.ts'
+import { queryAny } from '../session/query-any.ts'
 import { type LockQuery, listLocks } from './lock-list.ts'
 
 /**

@@ -18,7 +18,7 @@ import { isAddress, isLocalAddress } from './addresses.ts'
 import { createChannelPort } from './channel-port.ts'
 import { firstToAnswer } from './first-to-answer.ts'
 import { freshToken, type TokenSource } from './fresh-token.ts'
-import { withTokenReporting } from './token-news.ts'
+import { withTokenReporting } from './token-reporting.ts'
 
 export interface DialOptions {
   /** The name of the cluster. Default `holdfast`. */

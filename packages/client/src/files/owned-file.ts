@@ -7,12 +7,12 @@
  */
 import { randomBytes } from 'node:crypto'
 import { type Check, type Draft, isShape, isWord } from '@holdfast/primitives/internal'
+import { ContextAbortController } from '../base/callbacks.ts'
 import { assertOptions, isSignal, isTimeLeft } from '../base/check-options.ts'
 import { deadline, type WaitOptions } from '../base/deadline.ts'
 import { LockDeniedError, textOfResource } from '../base/errors.ts'
 import { type Name, nameOf, resourceOf } from '../base/name.ts'
 import { eitherSignal, onAbort } from '../base/on-abort.ts'
-import { ContextAbortController } from '../base/tell-callback.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import type { Lock } from '../lock/lock.ts'
 import type { AcquireOptions } from '../lock/request-options.ts'

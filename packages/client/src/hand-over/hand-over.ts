@@ -19,7 +19,7 @@ import { GrantedLock, type Lock } from '../lock/lock.ts'
 import { LockRecord } from '../lock/lock-record.ts'
 import type { AcquireOptions } from '../lock/request-options.ts'
 import { type Lockspace, NamedLockspace } from '../lockspace/lockspace.ts'
-import { repeatInAnySession } from '../session/ask-any.ts'
+import { repeatInAnySession } from '../session/query-any.ts'
 import type { Session } from '../session/session.ts'
 import { textOfTicket, ticketOf } from './ticket.ts'
 

@@ -8,12 +8,12 @@ import type {
   ResourceName,
   ValueBlock,
 } from '@holdfast/session'
+import { runCallbackSafely } from '../base/callbacks.ts'
 import { LockLostError, LockUnlockedError } from '../base/errors.ts'
-import { runCallbackSafely } from '../base/tell-callback.ts'
 import type { Session } from '../session/session.ts'
 import type { Conversions } from './conversions.ts'
 import type { Completion } from './lock-handle.ts'
-import type { LockTreeNode } from './tree-place.ts'
+import type { LockTreeNode } from './lock-tree-node.ts'
 
 /** The callbacks that a program gives to `enqueue`. */
 export interface HandleCallbacks {

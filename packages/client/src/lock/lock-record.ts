@@ -12,9 +12,9 @@ import {
   type ValueBlock,
 } from '@holdfast/session'
 import { queueMicrotask } from '@holdfast/transport/timers'
+import { ContextAbortController, inContext } from '../base/callbacks.ts'
 import { LockLostError, type LockSubject, LockUnlockedError } from '../base/errors.ts'
 import { rangeOf } from '../base/name.ts'
-import { ContextAbortController, inContext } from '../base/tell-callback.ts'
 import type { Session } from '../session/session.ts'
 import { Conversions } from './conversions.ts'
 import type { CancelFlags, ConvertFlags, UnlockFlags } from './granted-lock-options.ts'
@@ -27,8 +27,8 @@ import type {
   Phase,
 } from './lock-record-parts.ts'
 import { newerToken, runLockCallback } from './lock-record-parts.ts'
+import { LockTreeNode, willBeRefused } from './lock-tree-node.ts'
 import { traceEnd } from './traces.ts'
-import { LockTreeNode, willBeRefused } from './tree-place.ts'
 
 /** The state behind each lock. `enqueue` returns it as a `LockHandle`, and `acquire` wraps it in a `Lock`. */
 export class LockRecord implements LockHandle, LockListener {

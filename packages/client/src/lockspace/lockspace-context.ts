@@ -1,4 +1,4 @@
-import type { SessionManager } from '../keeper/session-keeper.ts'
+import type { SessionManager } from '../manager/session-manager.ts'
 import type { Session } from '../session/session.ts'
 
 /** A lockspace with the program's options for it, and its session manager. */

@@ -14,7 +14,7 @@ import type {
   EnqueueOptions,
 } from '../lock/request-options.ts'
 import { isTraced, traceAcquire, traceEnqueued } from '../lock/traces.ts'
-import { repeatInAnySession } from '../session/ask-any.ts'
+import { repeatInAnySession } from '../session/query-any.ts'
 import { WITHOUT_HOLDER, whoHas } from '../session/who-has.ts'
 import { acquire, acquireHandOver, acquireOrphan, type Redemption } from './acquire.ts'
 import { firstCall, newLock } from './first-call.ts'

@@ -13,15 +13,15 @@ import { performance, timeOfDay } from '@holdfast/transport/timers'
 import { assertOptions, assertWork, isSignal, isTimeLeft } from '../base/check-options.ts'
 import { deadline, type WaitOptions } from '../base/deadline.ts'
 import { LockTimeoutError } from '../base/errors.ts'
-import { timeoutClock } from '../base/limit-clock.ts'
 import { type Name, resourceOf } from '../base/name.ts'
 import { eitherSignal, untilAbort } from '../base/on-abort.ts'
+import { timeoutClock } from '../base/timeout-clock.ts'
 import type { Lock } from '../lock/lock.ts'
 import type { AcquireOptions } from '../lock/request-options.ts'
 import { bytes } from '../lock/values.ts'
 import type { LockBody, Lockspace } from '../lockspace/lockspace.ts'
 import { acquireNested, runInsideRecipe } from './nested-calls.ts'
-import { RunMarker } from './run-mark.ts'
+import { RunMarker } from './run-marker.ts'
 
 /** How long other programs are kept from starting a job. */
 export interface RunOnceOptions {

@@ -19,7 +19,7 @@ import { eitherSignal } from '../base/on-abort.ts'
 import type { Lock } from '../lock/lock.ts'
 import { INNER_TRY, traceFailure } from '../lock/traces.ts'
 import type { LockBody, Lockspace } from '../lockspace/lockspace.ts'
-import { derivedName } from './name-beside.ts'
+import { derivedName } from './derived-name.ts'
 import { runAndUnlock, waitUnlessSelfBlocked } from './nested-calls.ts'
 
 /** The size of a semaphore. */

@@ -2,7 +2,7 @@
 import type { Millis, NodeName } from '@holdfast/primitives'
 import type { ClientLimits, SessionPort } from '@holdfast/session'
 import type { ConnectError } from '../base/errors.ts'
-import type { OtherNodes } from './other-nodes.ts'
+import type { OtherNodes } from './node-discovery.ts'
 import type { SessionClock } from './session-driver.ts'
 
 /** How a cluster object opens its sessions. */

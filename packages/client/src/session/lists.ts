@@ -2,8 +2,8 @@
 import type { Millis } from '@holdfast/primitives'
 import { delay, performance } from '@holdfast/transport/timers'
 import { CallRefusedError } from '../base/errors.ts'
-import { type AnySession, repeatInAnySession } from './ask-any.ts'
 import { type Items, type Page, type Query, retryPauseMs } from './pages.ts'
+import { type AnySession, repeatInAnySession } from './query-any.ts'
 import type { Session } from './session.ts'
 
 /**

@@ -1,7 +1,7 @@
 /** Describes which nodes a cluster on a store is waiting for, for use in timeout errors. */
 import type { NodeStatus } from '@holdfast/session'
 import { delay } from '@holdfast/transport/timers'
-import { statusAt } from './other-nodes.ts'
+import { statusAt } from './node-discovery.ts'
 import type { Session } from './session.ts'
 
 /** The longest wait for the status, in ms. */

@@ -1,13 +1,13 @@
 import { setImmediate } from '@holdfast/transport/timers'
 import { textOfResource } from '../base/errors.ts'
-import { useTimeoutClock } from '../base/limit-clock.ts'
 import { type Name, resourceOf } from '../base/name.ts'
+import { useTimeoutClock } from '../base/timeout-clock.ts'
 import { type Cluster, createCluster } from '../cluster/cluster.ts'
 import type { Lock } from '../lock/lock.ts'
 import type { AcquireOptions } from '../lock/request-options.ts'
 import type { ClusterOptions } from '../session/cluster-options.ts'
 import { TestNode } from './test-node.ts'
-import { waitAsProgram } from './time-limits.ts'
+import { waitAsProgram } from './timeouts.ts'
 
 /**
  * A `Cluster` for the code under test, with ways to inject contention and lock loss. `close` disconnects all

@@ -22,7 +22,7 @@ import {
   setTimeout,
 } from '@holdfast/transport/timers'
 import { RisingTokens } from './rising-tokens.ts'
-import { CallTimeouts } from './time-limits.ts'
+import { CallTimeouts } from './timeouts.ts'
 
 const NODE = 'test'
 /** The sessions' clock is frozen, so any duration will do. */

@@ -6,7 +6,7 @@ import { type LockRequest, readRequest } from './arguments.ts'
 import { LockTree } from './lock-tree.ts'
 import { joinPieces } from './long-names.ts'
 import { nameOf, reportedName } from './resource-name.ts'
-import { runCallback, runUnderLock } from './run-under.ts'
+import { runCallback, runUnderLock } from './run-under-lock.ts'
 import { asInterface } from './web-idl.ts'
 import type { LockManagerSnapshot } from './web-locks-api.ts'
 

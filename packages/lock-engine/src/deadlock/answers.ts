@@ -16,7 +16,7 @@ import {
   waitTextMax,
 } from '../protocol/deadlock-messages.ts'
 import type { Blocker, Member, Party, QueuedCall, Wait } from '../protocol/waits.ts'
-import { bytesOf } from './cycle-words.ts'
+import { bytesOf } from './format-cycle.ts'
 import { groupPrefix, type WaitFound, type WaitGraph } from './graph.ts'
 
 type GraphRequest = Extract<DeadlockMessage, { readonly kind: 'deadlock-ask' }>

@@ -21,11 +21,11 @@ import {
   waitsPerMessageMax,
 } from '../protocol/deadlock-messages.ts'
 import type { LockVersion } from '../protocol/waits.ts'
-import { formatCycle, stepsOfCycle } from './cycle-words.ts'
+import { CollectedGraph } from './collected-graph.ts'
 import { type Deadlock, findCycles } from './cycles.ts'
+import { formatCycle, stepsOfCycle } from './format-cycle.ts'
 import type { Suspect } from './graph.ts'
-import { findOwnWaits } from './joint.ts'
-import { CollectedGraph } from './reading.ts'
+import { findOwnWaits } from './joint-parties.ts'
 import type { SearchLimits } from './search-limits.ts'
 
 type Reply = Extract<DeadlockMessage, { readonly kind: 'deadlock-told' }>

@@ -15,8 +15,9 @@ import { partyLengthMax, unknownCycle, waitTextMax } from '../protocol/deadlock-
 import { reasonLengthMax } from '../protocol/lock-messages.ts'
 import type { LockVersion, Party, QueuedCall, Wait } from '../protocol/waits.ts'
 import type { ClusterView, Services } from '../services/services.ts'
-import { BlockerGroups } from './crowds.ts'
-import { cycleSeparator } from './cycle-words.ts'
+import { BlockerGroups } from './blocker-groups.ts'
+import { countsAsWaiter, partyOf } from './edge-rules.ts'
+import { cycleSeparator } from './format-cycle.ts'
 import {
   type Incremental,
   isJoint,
@@ -26,8 +27,7 @@ import {
   type WaitFound,
   type WaitGraph,
 } from './graph.ts'
-import { QueueOrder } from './line.ts'
-import { countsAsWaiter, partyOf } from './seen.ts'
+import { QueueOrder } from './queue-order.ts'
 
 /** A lock at one end of a new edge. */
 interface Watched extends Omit<Suspect, 'party'> {

@@ -56,8 +56,8 @@ import type { SearchLimits } from '../deadlock/search-limits.ts'
 import { atOrBelow } from '../holder/subtree.ts'
 import { type Census, takeCensus } from '../inspect/census.ts'
 import { checkTables } from '../inspect/invariants.ts'
+import { type LockSummary, summariesOf, summaryOf } from '../inspect/lock-summary.ts'
 import { findLongWaits, type LongWait } from '../inspect/long-waits.ts'
-import { type LockSummary, summariesOf, summaryOf } from '../inspect/places.ts'
 import {
   countsOf,
   describeTables,
@@ -91,7 +91,7 @@ import type { SavedLock, SavedRequest, SavedSession, SavedValue } from './saved/
 import { restoreValue, saveValues } from './saved/values.ts'
 import { SessionInputs } from './session-inputs.ts'
 import { noView, Tables } from './tables.ts'
-import { UnchunkedSteps } from './whole-steps.ts'
+import { UnchunkedSteps } from './unchunked-steps.ts'
 
 /** The settings of one engine. */
 export interface LockEngineOptions {

@@ -47,7 +47,7 @@ import { LoneIndex } from './lone-index.ts'
 import { LockRegistry } from './registry.ts'
 import { lookUp, sendFollowUps, sendPending } from './requests.ts'
 import { SessionCalls } from './session-calls.ts'
-import { WaitTimeouts } from './wait-clocks.ts'
+import { WaitTimeouts } from './wait-timeouts.ts'
 
 /** Reads the master table of the same engine. Returns nothing when this node does not master the tree. */
 type MasteryOf = (root: ResourceKey) => Mastery | undefined

@@ -1,7 +1,7 @@
 import { invariant } from '@holdfast/primitives/internal'
 import type { HolderTable } from '../holder/holder-table.ts'
 import { haveSameOwner } from '../master/claims.ts'
-import { grantableMode } from '../master/grant-test.ts'
+import { grantableMode } from '../master/grant-rules.ts'
 import type { MasterTable } from '../master/master-table.ts'
 import type { MasterCopy, Resource } from '../master/resource.ts'
 import { isOrphan, isStranded } from '../master/survival.ts'

@@ -2,7 +2,7 @@ import type { Epoch } from '@holdfast/primitives'
 import { eraOf } from '../model/fencing-tokens.ts'
 import { counterOf, type LoneLock, type SharedFields } from '../model/lone-lock.ts'
 import type { EngineView } from '../model/view.ts'
-import { iterateBounded } from '../services/present.ts'
+import { iterateBounded } from '../services/bounded-iteration.ts'
 
 /** Bounds the cache of shared objects. Otherwise lockspaces that are used once would leak memory. */
 const COMMONS_MAX = 4_096

@@ -4,7 +4,7 @@ import { isCompatible } from '../model/lock-mode.ts'
 import type { HypotheticalRequest } from '../model/messages.ts'
 import { overlaps } from '../model/range.ts'
 import { haveSameOwner } from './claims.ts'
-import { isBlocking } from './grant-test.ts'
+import { isBlocking } from './grant-rules.ts'
 import type { MasterCopy, Resource } from './resource.ts'
 
 /** The locks whose granted mode conflicts with the call. */

@@ -7,8 +7,8 @@
 import type { Instant } from '@holdfast/primitives'
 import type { LockId } from '../model/lock-id.ts'
 import type { LockMode } from '../model/lock-mode.ts'
+import type { LockParams } from '../model/lock-params.ts'
 import type { LockRange } from '../model/messages.ts'
-import type { LockParams } from '../model/terms.ts'
 import type { Survivor } from './survival.ts'
 
 /** The fields that a lock has all its life. */

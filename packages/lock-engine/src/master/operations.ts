@@ -4,8 +4,8 @@ import { isSilent } from '../model/conversion.ts'
 import type { CycleStep } from '../model/events.ts'
 import { flag, has } from '../model/flags.ts'
 import { canWrite, canWriteValue, type LockMode, lockModes } from '../model/lock-mode.ts'
+import type { LockParams } from '../model/lock-params.ts'
 import { orphanNotReady } from '../model/orphan-not-ready.ts'
-import type { LockParams } from '../model/terms.ts'
 import { invalidated, valueMove, written } from '../model/value-block.ts'
 import type { HolderMessage, RequestFields } from '../protocol/lock-messages.ts'
 import { notifyBlockers, notifyKeptLocks } from './blocking.ts'
@@ -15,7 +15,7 @@ import {
   grantableMode,
   isBlocking,
   isConversionDeadlock,
-} from './grant-test.ts'
+} from './grant-rules.ts'
 import {
   applyParams,
   type Denial,

@@ -1,6 +1,6 @@
 import { flag, has } from '../model/flags.ts'
 import { showKey } from '../model/resource-key.ts'
-import { isBlocking } from './grant-test.ts'
+import { isBlocking } from './grant-rules.ts'
 import type { MasterCopy, WantingCopy } from './resource.ts'
 import { isOrphan } from './survival.ts'
 

@@ -2,9 +2,9 @@
 
 import { flag, has } from './flags.ts'
 import { canWriteValue, isDownConversion, type LockMode, rankOf } from './lock-mode.ts'
+import type { LockParams } from './lock-params.ts'
 import type { LockRange } from './messages.ts'
 import { covers, isSame } from './range.ts'
-import type { LockParams } from './terms.ts'
 
 /** The mode and the part of a resource that a lock has or wants. */
 export interface Claim {

@@ -30,10 +30,10 @@ import { type HandOverParams, isHandOverId, isHandOverParams } from '../model/ha
 import { labelLengthMax, ownerLengthMax, priorityMax, valueBytesMax } from '../model/limits.ts'
 import type { LockId } from '../model/lock-id.ts'
 import { type LockMode, lockModes } from '../model/lock-mode.ts'
+import type { LockParams } from '../model/lock-params.ts'
 import type { LockRange } from '../model/messages.ts'
 import { isRange } from '../model/range.ts'
 import { isKey, type ResourceKey } from '../model/resource-key.ts'
-import type { LockParams } from '../model/terms.ts'
 import { isCycleSteps } from './deadlock-messages.ts'
 
 export interface RequestFields extends LockParams {

@@ -18,11 +18,11 @@ import { flagsMax } from '../model/flags.ts'
 import { type HandOverParams, isHandOverParams } from '../model/hand-over.ts'
 import type { LockId } from '../model/lock-id.ts'
 import type { LockMode } from '../model/lock-mode.ts'
+import type { LockParams } from '../model/lock-params.ts'
 import type { LockRange, ValueBlock } from '../model/messages.ts'
 import { isRange } from '../model/range.ts'
 import { isKey, type ResourceKey } from '../model/resource-key.ts'
 import type { Route } from '../model/route.ts'
-import type { LockParams } from '../model/terms.ts'
 import type { Mastery } from '../model/view.ts'
 import {
   isLabel,

@@ -13,12 +13,12 @@ import type { HeldLock } from '../holder/lock.ts'
 import type { SessionCalls } from '../holder/session-calls.ts'
 import type { QueryMessage } from '../protocol/query-messages.ts'
 import type { ClusterView, Services } from '../services/services.ts'
-import { QueryResponder } from './answering.ts'
-import { QueryRequester } from './asking.ts'
-import type { MasteredLocks } from './locks-here.ts'
+import type { MasteredLocks } from './mastered-locks.ts'
 import { NodeNames } from './node-names.ts'
 import { type PurgeCall, Purges } from './purges.ts'
 import type { QueryCall } from './query-call.ts'
+import { QueryRequester } from './requester.ts'
+import { QueryResponder } from './responder.ts'
 
 export class Queries {
   readonly #engine: Services & ClusterView

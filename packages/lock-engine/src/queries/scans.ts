@@ -1,6 +1,6 @@
 import type { MasterCopy } from '../master/resource.ts'
 import type { QueryFilter } from '../protocol/query-messages.ts'
-import type { MasteredLocks } from './locks-here.ts'
+import type { MasteredLocks } from './mastered-locks.ts'
 
 /** A search for locks that another node reads page by page. */
 export class Scan {

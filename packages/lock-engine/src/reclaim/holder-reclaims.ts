@@ -12,10 +12,10 @@
  */
 import type { NodeId } from '@holdfast/primitives'
 import { defined, isToken } from '@holdfast/primitives/internal'
-import { newLockError, widestAttributes } from '../holder/check-call.ts'
 import { type HeldLock, noValue } from '../holder/lock.ts'
 import { newLock } from '../holder/new-lock.ts'
 import type { SessionLocks } from '../holder/registry.ts'
+import { newLockError, widestAttributes } from '../holder/validate-call.ts'
 import { valueBytesMax } from '../model/limits.ts'
 import type { LockCall } from '../model/messages.ts'
 import {

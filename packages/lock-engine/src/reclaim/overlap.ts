@@ -7,9 +7,10 @@
  * serialize such calls (C5 in `moves.md`), except those before 0.2.0. The original outcome is then unknown,
  * so the session must end.
  */
-import { writerError } from '../holder/check-call.ts'
+
 import type { HeldLock } from '../holder/lock.ts'
 import { atOrBelow } from '../holder/subtree.ts'
+import { writerError } from '../holder/validate-call.ts'
 import type { LockCall } from '../model/messages.ts'
 
 /** True if the outcome of a replayed call depends on how far another call had progressed. */

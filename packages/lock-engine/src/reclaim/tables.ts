@@ -2,7 +2,7 @@
 import type { LoneLocks } from '../lone/lone-locks.ts'
 import type { MasterServices } from '../master/master-services.ts'
 import type { CurrentTakeovers } from '../takeover/current-takeovers.ts'
-import type { InheritedOrphans } from '../takeover/left-orphans.ts'
+import type { InheritedOrphans } from '../takeover/inherited-orphans.ts'
 import type { LockTables } from '../takeover/lock-tables.ts'
 import type { MasterTakeover } from '../takeover/master-takeover.ts'
 

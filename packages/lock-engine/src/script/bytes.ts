@@ -7,7 +7,7 @@
  */
 import type { ResourceName } from '../model/messages.ts'
 import { textOfUtf8, utf8Of } from '../model/names.ts'
-import { Fault } from './fault.ts'
+import { Fault } from './script-error.ts'
 
 const COUNT_MAX = 2n ** 64n - 1n
 const prefixes = /^(text|hex|count):/

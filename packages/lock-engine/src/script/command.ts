@@ -1,8 +1,5 @@
-import { type CallKind, callSyntax } from './call-words.ts'
-import { type EventTable, type EventWords, eventTable, wordsOfEvent } from './event-words.ts'
-import { Fault } from './fault.ts'
-import { carrierOf, outcomeKind, type Subject, subjectKind } from './heard.ts'
-import { type Kind, listKind, readLabel, textKind, timeKind } from './kind.ts'
+import { type CallKind, callSyntax } from './call-syntax.ts'
+import { type EventTable, type EventWords, eventTable, wordsOfEvent } from './event-syntax.ts'
 import { anyNames, type Names } from './names.ts'
 import {
   type AnyFields,
@@ -12,7 +9,10 @@ import {
   readAt,
   type Word,
   wordsOf,
-} from './word.ts'
+} from './parameter.ts'
+import { carrierOf, outcomeKind, type Subject, subjectKind } from './received-event.ts'
+import { Fault } from './script-error.ts'
+import { type Kind, listKind, readLabel, textKind, timeKind } from './value-types.ts'
 
 /** A command, which is the first word of a line. */
 export interface Command {

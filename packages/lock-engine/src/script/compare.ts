@@ -1,5 +1,5 @@
 /** Compares a received event with a script's `expect` line. */
-import type { Heard } from './heard.ts'
+import type { Heard } from './received-event.ts'
 
 /** The expected event, in printed form. */
 export interface Wanted {

@@ -3,7 +3,7 @@
  * that people can write and read.
  */
 export { readBytes, readName, writeBytes, writeHex, writeName, writeResource } from './bytes.ts'
-export { type CallKind, flag, spaceWord } from './call-words.ts'
+export { type CallKind, flag, spaceWord } from './call-syntax.ts'
 export {
   type Command,
   callCommands,
@@ -30,8 +30,27 @@ export {
   switchWord,
   textWord,
   wordsOfEvent,
-} from './event-words.ts'
-export { Fault, type FaultOptions, pointAt } from './fault.ts'
+} from './event-syntax.ts'
+export { anyNames, type Names } from './names.ts'
+export {
+  type AnyFields,
+  type Fields,
+  type GivenWord,
+  type Group,
+  isNeeded,
+  named,
+  type Word,
+  wordsOf,
+} from './parameter.ts'
+export {
+  commandNamed,
+  isPrefix,
+  type Line,
+  orRather,
+  parseLine,
+  readGiven,
+  unknownWord,
+} from './parse.ts'
 export {
   carrierOf,
   type Heard,
@@ -41,7 +60,9 @@ export {
   streamOf,
   writeHeard,
   writeSubject,
-} from './heard.ts'
+} from './received-event.ts'
+export { Fault, type FaultOptions, pointAt } from './script-error.ts'
+export { quoted, splitWords, type TypedWord } from './tokenizer.ts'
 export {
   type Kind,
   listKind,
@@ -57,25 +78,4 @@ export {
   timeKind,
   valueKind,
   wholeKind,
-} from './kind.ts'
-export { anyNames, type Names } from './names.ts'
-export {
-  commandNamed,
-  isPrefix,
-  type Line,
-  orRather,
-  parseLine,
-  readGiven,
-  unknownWord,
-} from './parse.ts'
-export { quoted, splitWords, type TypedWord } from './typed-words.ts'
-export {
-  type AnyFields,
-  type Fields,
-  type GivenWord,
-  type Group,
-  isNeeded,
-  named,
-  type Word,
-  wordsOf,
-} from './word.ts'
+} from './value-types.ts'

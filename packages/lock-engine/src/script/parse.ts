@@ -1,8 +1,8 @@
 import { nearestName } from '@holdfast/primitives/internal'
 import { type Command, wordsAfter } from './command.ts'
-import { Fault, type SourceToken } from './fault.ts'
-import { splitWords, type TypedWord } from './typed-words.ts'
-import { type Given, type GivenWord, isNeeded, type Word } from './word.ts'
+import { type Given, type GivenWord, isNeeded, type Word } from './parameter.ts'
+import { Fault, type SourceToken } from './script-error.ts'
+import { splitWords, type TypedWord } from './tokenizer.ts'
 
 /** A parsed line whose names are not yet resolved. */
 export interface Line<Known extends Command = Command> {

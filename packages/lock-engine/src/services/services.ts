@@ -9,8 +9,8 @@ import type { DeadlockMessage } from '../protocol/deadlock-messages.ts'
 import type { LockMessage } from '../protocol/lock-messages.ts'
 import type { QueryMessage } from '../protocol/query-messages.ts'
 import type { RouteMessage } from '../protocol/route-messages.ts'
+import type { Capacity } from './capacity.ts'
 import type { LockTimes } from './lock-times.ts'
-import type { Capacity } from './room.ts'
 
 /** A message from the engine of one node to that of another. */
 export type EngineMessage = LockMessage | DeadlockMessage | QueryMessage | RouteMessage

@@ -2,7 +2,7 @@
 import type { HolderTable } from '../holder/holder-table.ts'
 import type { SessionLocks } from '../holder/registry.ts'
 import type { LoneLocks } from '../lone/lone-locks.ts'
-import { leaveError } from '../model/leave-fault.ts'
+import { leaveError } from '../model/leave-error.ts'
 import { modeOf } from '../model/lone-lock.ts'
 import { nameOf } from '../model/resource-key.ts'
 import type { Job } from '../services/long-work.ts'

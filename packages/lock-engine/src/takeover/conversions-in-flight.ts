@@ -25,7 +25,7 @@ import type { Claim } from '../model/conversion.ts'
 import { lockKey } from '../model/lock-id.ts'
 import { canWrite, canWriteValue } from '../model/lock-mode.ts'
 import type { ConversionInFlight, WriterRecord } from '../protocol/transfer.ts'
-import { inferConverted } from './fitting-claims.ts'
+import { inferConverted } from './infer-conversions.ts'
 import type { RebuiltLock, RebuiltResource } from './rebuild-state.ts'
 import { hasWholeResource } from './surviving-value.ts'
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
-import { formatCycle } from '../../src/deadlock/cycle-words.ts'
 import type { Cycle } from '../../src/deadlock/cycles.ts'
 import { DeadlockSearch } from '../../src/deadlock/deadlock-search.ts'
+import { formatCycle } from '../../src/deadlock/format-cycle.ts'
 import type { WaitGraph } from '../../src/deadlock/graph.ts'
 import { type DeadlockMessage, isDeadlockMessage } from '../../src/protocol/deadlock-messages.ts'
 import type { Blocker } from '../../src/protocol/waits.ts'

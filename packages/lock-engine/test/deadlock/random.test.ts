@@ -1,7 +1,7 @@
 /** Random waits that change while searches run, against an onlooker who sees all tables at once. */
 import { createRandom, type Random } from '@holdfast/primitives'
 import { afterEach, describe, expect, test, vi } from 'vitest'
-import { QueueOrder } from '../../src/deadlock/line.ts'
+import { QueueOrder } from '../../src/deadlock/queue-order.ts'
 import { TablesGraph } from '../../src/deadlock/tables-graph.ts'
 import { MasterTable } from '../../src/master/master-table.ts'
 import type { MasterCopy } from '../../src/master/resource.ts'

@@ -20,14 +20,13 @@ import type { MembershipOptions } from '../model/options.ts'
 import { checkStoreTiming, storeTimingOf } from '../model/store-timing.ts'
 import { isMember, memberOf, type ProcessId, type View } from '../model/view.ts'
 import type { Agreement, HeartbeatPart } from '../rules/agreement.ts'
-import { reachesQuorum, review } from '../rules/review.ts'
+import { reachesQuorum, review } from '../rules/proposal-batching.ts'
 import { commonState, startUnlessInvalid } from '../rules/start.ts'
 import { isSelfMember, isWitness } from '../rules/state.ts'
-import { onResponse, timeOutRequest } from './answers.ts'
-import { forgetCluster } from './entry.ts'
+import { forgetCluster } from './bootstrap.ts'
 import { fitsConfirmation, watchFailover } from './failover.ts'
 import { awaitGhosts, grantsToGhosts, noteInstalled, watchGhosts } from './ghosts.ts'
-import { chooseLeader, hasOwnStore, noteStoreOf, successionOrder } from './line.ts'
+import { chooseLeader, hasOwnStore, noteStoreOf, successionOrder } from './leader-choice.ts'
 import {
   ageWrites,
   forgetWrites,
@@ -38,10 +37,11 @@ import {
 } from './outage.ts'
 import { plan, propose } from './plan.ts'
 import { sendDueRequest } from './requests.ts'
-import { noteVisibilityOf, probeFirst, screen } from './sight.ts'
+import { onResponse, timeOutRequest } from './responses.ts'
 import { initialVisibility, type StoreState } from './store-state.ts'
+import { reportWait, storeStatus } from './store-status.ts'
 import { adoptTimeline, noteTimelineOf } from './timeline.ts'
-import { reportWait, storeStatus } from './waiting.ts'
+import { noteVisibilityOf, probeFirst, screen } from './write-visibility.ts'
 export function startByStore(options: MembershipOptions, now: Instant): StoreState {
   const memory = { storageId: undefined, promised: undefined, accepted: undefined, view: undefined }
   const state: StoreState = Object.assign(commonState(options, memory, undefined, now), {

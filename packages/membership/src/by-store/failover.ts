@@ -38,14 +38,14 @@ import { byNode, type Ghost, isMember, type View, type ViewMember } from '../mod
 import { waitOutMs } from '../rules/agreed-timing.ts'
 import { ERA_MS } from '../rules/era.ts'
 import { loseMembership } from '../rules/installation.ts'
-import { finalLeavers } from '../rules/review.ts'
-import { leaseWaitMs } from './deaths.ts'
+import { finalLeavers } from '../rules/proposal-batching.ts'
+import { leaseWaitMs } from './dead-processes.ts'
 import { outageOf, outwaitMs } from './outage.ts'
 import { withStoreParameters } from './plan.ts'
 import { leapOverRecord, mayOverwrite } from './rival-record.ts'
-import { mayBeRelocatedCopy } from './sight.ts'
 import { type FoundRecord, hasLease, type StoreState, storeParametersOf } from './store-state.ts'
 import { isFailingOver, isOffTimeline, onTimeline } from './timeline.ts'
+import { mayBeRelocatedCopy } from './write-visibility.ts'
 
 /** For a non-member: the instant from which nobody acts on writes that the store may have lost. */
 export function lostWritesOverAt(state: StoreState, found: FoundRecord): Instant {

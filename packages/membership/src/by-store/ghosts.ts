@@ -31,7 +31,7 @@ import { waitOutMs } from '../rules/agreed-timing.ts'
 import { fenceGhosts } from '../rules/fencing.ts'
 import { outstandingFor } from '../rules/lease/supporter.ts'
 import { isLeader } from '../rules/state.ts'
-import { harmlessAt, leaseWaitMs } from './deaths.ts'
+import { harmlessAt, leaseWaitMs } from './dead-processes.ts'
 import { outwaitMs } from './outage.ts'
 import { type StoreState, storeParametersOf } from './store-state.ts'
 /** Call this with each view that this process learns. */

@@ -5,14 +5,14 @@ import type { Instant } from '@holdfast/primitives'
 import { SHARED_FORMAT, type SharedRecord, serialOf } from '../model/shared-record.ts'
 import { keepaliveMs, requestMs } from '../model/store-timing.ts'
 import { isMember, type View } from '../model/view.ts'
-import { entryAt, entryView } from './entry.ts'
+import { entryAt, entryView } from './bootstrap.ts'
 import { failoverView, fitsConfirmation, mayFailOver } from './failover.ts'
-import { areMostBehind, keepaliveAt } from './line.ts'
+import { areMostBehind, keepaliveAt } from './leader-choice.ts'
 import { outageOf } from './outage.ts'
 import { viewToPutBack } from './rival-record.ts'
-import { knownWriteOf, lacks, mayPutBack } from './sight.ts'
 import { type KnownWrite, type StoreState, storeTiming } from './store-state.ts'
 import { isFailingOver, isOffTimeline } from './timeline.ts'
+import { knownWriteOf, lacks, mayPutBack } from './write-visibility.ts'
 
 /** How often a member that does not write reads within one outage time. */
 const READS_PER_OUTAGE = 6

@@ -1,6 +1,6 @@
 /** Updates a voter's state when it learns a decided view. */
 
-import { yieldsTo } from '../model/cluster-order.ts'
+import { yieldsTo } from '../model/cluster-precedence.ts'
 import { isMember, isPeer, isSameElectorate, type View } from '../model/view.ts'
 import { longestLeaseMs, waitOutMs } from '../rules/agreed-timing.ts'
 import { forgetLeader, restartElectionTimer } from './leader-contact.ts'

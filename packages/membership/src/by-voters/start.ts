@@ -1,7 +1,7 @@
 /** Startup in a cluster with voters: loads the record, and sets the first election timer. */
 
 import type { Instant } from '@holdfast/primitives'
-import { namesOf } from '../model/cluster-order.ts'
+import { namesOf } from '../model/cluster-precedence.ts'
 import { type LoadedRecord, loadRecord } from '../model/durable-record.ts'
 import type { MembershipOptions } from '../model/options.ts'
 import type { View } from '../model/view.ts'
@@ -11,8 +11,8 @@ import { watchView } from '../rules/installation.ts'
 import { commonState, startUnlessInvalid } from '../rules/start.ts'
 import { type DurableState, isVoter } from '../rules/state.ts'
 import { startFullWait } from './adoption.ts'
+import { isBootstrapProposer } from './bootstrap.ts'
 import { byVoters } from './by-voters.ts'
-import { isBootstrapProposer } from './founding.ts'
 import { restartElectionTimer } from './leader-contact.ts'
 import { newStorageId } from './substitutes.ts'
 import { bootstrapFingerprint, save, type VoterState } from './voter-state.ts'

@@ -1,6 +1,6 @@
 import type { Epoch, Incarnation, Millis, NodeName } from '@holdfast/primitives'
 import type { DurableRecord } from './durable-record.ts'
-import type { MembershipFact } from './facts.ts'
+import type { MembershipFact } from './events.ts'
 import type { MembershipMessage } from './messages.ts'
 import type { SharedRecord } from './shared-record.ts'
 import type { ProcessId, View } from './view.ts'

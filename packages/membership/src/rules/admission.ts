@@ -5,8 +5,8 @@ import type { MessageOf } from '../model/messages.ts'
 import { votesOf } from '../model/quorum.ts'
 import { isMember, isVoterOf, memberOf, type ProcessId, type View } from '../model/view.ts'
 import { backoffMs } from './back-off.ts'
+import { sendView } from './catch-up.ts'
 import { protocolsOf } from './protocol.ts'
-import { sendView } from './spread.ts'
 import {
   destination,
   isAdmitted,

@@ -20,7 +20,7 @@
  */
 import type { Instant, Millis } from '@holdfast/primitives'
 import { isSameTiming, type MembershipTiming, waitMs, withLegacyRho } from '../model/timing.ts'
-import { nameTiming } from '../model/timing-words.ts'
+import { nameTiming } from '../model/timing-profiles.ts'
 import type { View } from '../model/view.ts'
 import { halt, type State } from './state.ts'
 

@@ -2,8 +2,8 @@ import type { NodeName } from '@holdfast/primitives'
 import { isQuorum } from '../model/quorum.ts'
 import { isSameProcess, type View, type ViewMember } from '../model/view.ts'
 import { lateMembers } from './activation.ts'
-import { type BadLink, minimumVertexCover } from './cut.ts'
 import { electorateOf, passesRateLimit, type State } from './state.ts'
+import { type BadLink, minimumVertexCover } from './vertex-cover.ts'
 
 /**
  * The members that the leader should evict, each with the reason, based on its own failure detector and the

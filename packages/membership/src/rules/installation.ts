@@ -3,10 +3,10 @@
 import { withSettled } from '../model/deprecated.ts'
 import { memberOf, processKey, type View } from '../model/view.ts'
 import { noteActive, reportActivated } from './active-epoch.ts'
+import { answerCommands } from './admin-commands/forward-commands.ts'
 import { formerTimingOverAt } from './agreed-timing.ts'
 import { countEvictions } from './back-off.ts'
 import { reviewNotes } from './notes.ts'
-import { answerCommands } from './orders/own-orders.ts'
 import { end, epochOf, isAdmitted, isSelfMember, isWitness, type State } from './state.ts'
 
 /**

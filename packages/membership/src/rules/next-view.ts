@@ -12,10 +12,10 @@ import {
   type View,
   type ViewMember,
 } from '../model/view.ts'
+import { applyCommands } from './admin-commands/apply-commands.ts'
 import { nextTiming } from './agreed-timing.ts'
 import { foundedAfter } from './era.ts'
 import { bringsNotes, isTimeForNotes, notesAfter } from './notes.ts'
-import { applyCommands } from './orders/ordered-view.ts'
 import { inSharedProtocol, inSpokenProtocol } from './protocol.ts'
 import type { State } from './state.ts'
 import type { PendingJoin } from './state-parts.ts'

@@ -1,6 +1,6 @@
 import type { Instant, NodeName } from '@holdfast/primitives'
 import type { DurableRecord } from '../model/durable-record.ts'
-import type { MembershipFact } from '../model/facts.ts'
+import type { MembershipFact } from '../model/events.ts'
 import { HELD_BACK_MAX } from '../model/limits.ts'
 import type { Destination, MembershipMessage } from '../model/messages.ts'
 import type { MembershipOutput } from '../model/outputs.ts'

@@ -30,7 +30,7 @@ import {
   isValue,
   isValueBlock,
   spaceAttributes,
-} from './check-words.ts'
+} from './check-fields.ts'
 
 /** The string literals allowed in a field of a call. */
 type LiteralOf<Kind extends SessionCall['kind'], Field extends string> =

@@ -41,7 +41,7 @@ import {
   isResource,
   isValueBlock,
   spaceAttributes,
-} from './check-words.ts'
+} from './check-fields.ts'
 
 const isReason = isText(2_048)
 

@@ -1,8 +1,8 @@
 /** What the session machine keeps for programs that were written against an earlier release. */
 import type { Instant } from '@holdfast/primitives'
 import type { NumberMap } from '@holdfast/primitives/internal'
-import type { SessionEnd } from '../model/ends.ts'
-import type { Asked, AskedOfLock, LockListener } from './session-words.ts'
+import type { SessionEnd } from '../model/end-reasons.ts'
+import type { Asked, AskedOfLock, LockListener } from './session-types.ts'
 
 /** @deprecated No lock has a backup. A session reclaims its locks instead: see `docs/moves.md`. */
 export type BackupState = 'held' | 'asked' | 'going' | 'none'

@@ -1,6 +1,6 @@
 /** The inputs and outputs of the session state machine. */
 import type { Millis } from '@holdfast/primitives'
-import type { LockEnd, SessionEnd } from '../model/ends.ts'
+import type { LockEnd, SessionEnd } from '../model/end-reasons.ts'
 import type { LockMode, SessionCall, SessionEvent } from '../model/messages.ts'
 import type { DeprecatedInput, DeprecatedOutput } from './deprecated-members.ts'
 import type {
@@ -12,7 +12,7 @@ import type {
   Opened,
   RecoveryEvent,
   StandInNews,
-} from './session-words.ts'
+} from './session-types.ts'
 
 /** An input to the session state machine. */
 export type SessionInput =

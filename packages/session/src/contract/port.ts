@@ -1,7 +1,7 @@
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { OrOneByOne } from '../model/deprecated-types.ts'
 import type { SessionCall, SessionEvent } from '../model/messages.ts'
-import type { StandInNews } from './session-words.ts'
+import type { StandInNews } from './session-types.ts'
 
 /** The fields of a request that a node can grant synchronously. */
 export type PlainRequest = Pick<

@@ -3,12 +3,12 @@
  * node knows them all.
  */
 import type { Claim } from '@holdfast/lock-engine/internal'
-import type { AskedOfLock } from '../contract/session-words.ts'
+import type { AskedOfLock } from '../contract/session-types.ts'
 import type { ResourceName } from '../model/messages.ts'
-import { isOfLock } from './call-ends.ts'
+import { isOfLock } from './completions.ts'
 import type { Ledger, OpenCall } from './ledger.ts'
+import { isBelowUnlock } from './send-rules.ts'
 import { isFirstCall, isOfParty, modeOf, parentOf } from './session-lock.ts'
-import { isBelowUnlock } from './turns.ts'
 
 /** The locks of a session in one lockspace. */
 export interface SpaceUse {

@@ -12,10 +12,10 @@ import type {
   CompletionEvent,
   Event,
   LockListener,
-} from '../contract/session-words.ts'
-import type { LockEnd, SessionEnd } from '../model/ends.ts'
+} from '../contract/session-types.ts'
+import type { LockEnd, SessionEnd } from '../model/end-reasons.ts'
 import type { LockCall, PlainCall, SessionEvent } from '../model/messages.ts'
-import { answersTo, endedLost, endedWithSession, isOfLock, withoutNoted } from './call-ends.ts'
+import { answersTo, endedLost, endedWithSession, isOfLock, withoutNoted } from './completions.ts'
 import {
   applyParams,
   isFirstCall,

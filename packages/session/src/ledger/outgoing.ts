@@ -10,11 +10,11 @@
  */
 import type { Instant } from '@holdfast/primitives'
 import { Fifo } from '@holdfast/primitives/internal'
-import type { CompletionEvent } from '../contract/session-words.ts'
+import type { CompletionEvent } from '../contract/session-types.ts'
 import type { LockCall } from '../model/messages.ts'
 import type { OpenCall } from './ledger.ts'
+import { turnOf } from './send-rules.ts'
 import { isFirstCall, parentOf, type SessionLock } from './session-lock.ts'
-import { turnOf } from './turns.ts'
 
 /** Carries calls to the node. */
 export interface CallSink {

@@ -4,7 +4,7 @@ import { valueMove } from '@holdfast/lock-engine/internal'
 import { type LedgerEntry, lockModes, type Noted } from '@holdfast/lock-engine/messages'
 import type { Instant } from '@holdfast/primitives'
 import { type Draft, defined } from '@holdfast/primitives/internal'
-import type { CompletionEvent, LockListener } from '../contract/session-words.ts'
+import type { CompletionEvent, LockListener } from '../contract/session-types.ts'
 import type { LockCall, LockMode, ResourceName } from '../model/messages.ts'
 
 export type FirstCall = Extract<LockCall, { readonly kind: 'request' | 'adopt' }>

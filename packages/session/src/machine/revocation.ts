@@ -7,7 +7,7 @@
  * it. So their calls complete at once, and their later events are dropped.
  */
 
-import type { Event } from '../contract/session-words.ts'
+import type { Event } from '../contract/session-types.ts'
 import type { Ledger } from '../ledger/ledger.ts'
 import { parentOf, type SessionLock } from '../ledger/session-lock.ts'
 import { REVOKED_MAX } from '../model/limits.ts'

@@ -20,11 +20,11 @@
 
 import { earliestOf, type Instant, type Millis } from '@holdfast/primitives'
 import { DeprecatedMembers } from '../contract/deprecated-members.ts'
-import type { Asked, Event, LockListener, Opened } from '../contract/session-words.ts'
-import { endedLost, endedRefused, toEnd, whyRefused } from '../ledger/call-ends.ts'
+import type { Asked, Event, LockListener, Opened } from '../contract/session-types.ts'
+import { endedLost, endedRefused, toEnd, whyRefused } from '../ledger/completions.ts'
 import { Holdings } from '../ledger/holdings.ts'
 import type { Ledger } from '../ledger/ledger.ts'
-import type { SessionEnd } from '../model/ends.ts'
+import type { SessionEnd } from '../model/end-reasons.ts'
 import {
   CLIENT_LIMITS,
   type ClientLimits,
@@ -32,8 +32,8 @@ import {
   pingIntervalWithoutLease,
 } from '../model/limits.ts'
 import type { SessionEvent } from '../model/messages.ts'
-import { FailoverManager } from '../route/mover.ts'
-import type { ConnectionOutput } from '../route/words.ts'
+import { FailoverManager } from '../route/failover.ts'
+import type { ConnectionOutput } from '../route/types.ts'
 import { Discards } from './discards.ts'
 import type {
   RoutedInput,
@@ -42,7 +42,7 @@ import type {
   RoutedSession,
   SessionMachine,
   SessionMachineOptions,
-} from './machine-face.ts'
+} from './machine-interface.ts'
 import { giveUp } from './revocation.ts'
 
 /** Events that stay in order behind a grant that waits for a valid lease. */

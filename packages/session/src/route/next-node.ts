@@ -8,8 +8,8 @@
 import { earliestOf, type Instant, type Millis } from '@holdfast/primitives'
 import type { ClientLimits } from '../model/limits.ts'
 import type { SessionEvent } from '../model/messages.ts'
-import { NodeConnection } from './line.ts'
-import { type Connection, OWN_CALL, type Put } from './words.ts'
+import { NodeConnection } from './node-connection.ts'
+import { type Connection, OWN_CALL, type Put } from './types.ts'
 
 /**
  * `move`: fail over now, because the current node is failing or leaving. `spare`: keep a standby connection.

@@ -12,7 +12,7 @@ import type { Ledger, OpenCall } from '../ledger/ledger.ts'
 import { entryOf, isGranted, parentOf, type SessionLock } from '../ledger/session-lock.ts'
 import type { LockCall, SessionCall, SessionEvent } from '../model/messages.ts'
 import { RECLAIMS_MAX } from '../model/route-messages.ts'
-import { OWN_CALL } from './words.ts'
+import { OWN_CALL } from './types.ts'
 
 /** A `reclaim` has at most about so many bytes, so that it fits into a frame. */
 const BYTES_MAX = 24_000

@@ -3,10 +3,10 @@
  * standby connection. A single-node cluster must save the session to disk instead.
  */
 import type { Instant } from '@holdfast/primitives'
-import type { Event } from '../contract/session-words.ts'
-import type { NodeConnection } from './line.ts'
+import type { Event } from '../contract/session-types.ts'
 import type { NextNode } from './next-node.ts'
-import { type FailoverOwner, OWN_SAVE } from './words.ts'
+import type { NodeConnection } from './node-connection.ts'
+import { type FailoverOwner, OWN_SAVE } from './types.ts'
 
 export class Saves {
   /** True once the program has asked. */

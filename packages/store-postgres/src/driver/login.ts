@@ -2,7 +2,7 @@
 import { Socket } from 'node:net'
 import { StoreSetupError } from '@holdfast/store'
 import type { Client } from 'pg'
-import { refuse } from '../faults.ts'
+import { refuse } from '../errors.ts'
 import type { Settings } from '../settings.ts'
 
 /** Each PostgreSQL and each pooler answers this request for TLS with one byte, before any login. */

@@ -2,7 +2,7 @@ import { uptime } from 'node:os'
 import type { Nearby, RegisterAnswer, RegisterRequest, SharedRecord } from '@holdfast/membership'
 import { sharedRecordRefusal } from '@holdfast/membership/internal'
 import { type Store, type StoredRecord, StoreSetupError } from '../store.ts'
-import { ProcessMarkers } from './marks.ts'
+import { ProcessMarkers } from './process-markers.ts'
 import { Secrets } from './secrets.ts'
 import { TimelineGuard } from './timeline-guard.ts'
 

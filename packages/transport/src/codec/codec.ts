@@ -4,7 +4,7 @@ import { Decoder, Encoder, type ExtensionCodecType } from '@msgpack/msgpack'
 import type { ByteReader } from './byte-reader.ts'
 import type { ByteWriter } from './byte-writer.ts'
 import { type CodecLimits, codecLimits } from './limits.ts'
-import { sanitize } from './readable.ts'
+import { sanitize } from './sanitize.ts'
 import { createScanner, type RefusedReason } from './scan.ts'
 
 /** The value of a frame, or the reason why the frame was refused. */

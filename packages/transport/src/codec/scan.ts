@@ -1,5 +1,5 @@
+import { createDuplicateKeyDetector, type DuplicateKeyDetector } from './duplicate-keys.ts'
 import { createHeadTables, KIND } from './head-byte.ts'
-import { createDuplicateKeyDetector, type DuplicateKeyDetector } from './key-ledger.ts'
 import type { CodecLimits } from './limits.ts'
 import { isUtf8 } from './utf8.ts'
 

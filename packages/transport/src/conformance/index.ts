@@ -7,16 +7,16 @@
  *     })
  */
 import { afterEach, beforeEach, describe } from 'vitest'
+import { describeBackpressure } from './backpressure.ts'
+import { describeBuffering } from './buffering.ts'
 import { describeCancellation } from './cancellation.ts'
-import { describeClosing } from './ends.ts'
+import { describeClosing } from './closing.ts'
 import type { TransportFixture } from './fixture.ts'
 import { describeFrames } from './frames.ts'
 import { describeIdentity } from './identity.ts'
-import { describeBuffering } from './keeping.ts'
 import { describeLinkOnTop } from './link-on-top.ts'
 import { describeManyChannels } from './many-channels.ts'
 import { describePausing } from './pausing.ts'
-import { describeBackpressure } from './pressure.ts'
 import { describeRefusals } from './refusals.ts'
 import { createWorld, type World } from './world.ts'
 

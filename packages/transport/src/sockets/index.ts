@@ -2,13 +2,13 @@
  * What adapters over TCP, TLS and Unix sockets share: listening, the limits on connections, and the proof of the
  * token. An adapter adds a `SocketProtocol`.
  */
+
+export type { Admitted, Door, Verdict } from './acceptor.ts'
 export { type AdmissionLimits, admissionLimits } from './admission.ts'
 export { bearer } from './bearer.ts'
 export { CLOSE_MS, createReading, placeOf } from './channel-parts.ts'
 export { endsAtListener, isDirect } from './direct.ts'
-export type { Admitted, Door, Verdict } from './door.ts'
 export { failureOfConnection, failureOfStatus, SHOWN_MAX } from './failure.ts'
-export { lookupInTurn } from './lookup-in-turn.ts'
 export { isLoopback } from './loopback.ts'
 export type {
   Refusal,
@@ -20,6 +20,7 @@ export type {
 export { roleOf, SUBPROTOCOLS } from './options.ts'
 export { type Answer, answerChallenge, SCHEME } from './proof.ts'
 export type { Dial, Side, SocketProtocol } from './protocol.ts'
+export { lookupInTurn } from './round-robin-lookup.ts'
 export { socketPathOf } from './socket-path.ts'
 export { socketTransport } from './socket-transport.ts'
 export { dialerTls } from './tls.ts'

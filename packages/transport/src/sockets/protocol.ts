@@ -2,7 +2,7 @@
 import type { EventEmitter } from 'node:events'
 import type { Socket } from 'node:net'
 import type { Channel, DialTarget, TransportLimits } from '../transport.ts'
-import type { Door } from './door.ts'
+import type { Door } from './acceptor.ts'
 import type { SocketTransportOptions } from './options.ts'
 
 /** One way to carry frames over a socket. Several protocols can share a port. */

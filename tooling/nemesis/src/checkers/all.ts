@@ -2,9 +2,9 @@ import type { Event } from '../history/event.ts'
 import { allServed } from './all-served.ts'
 import type { Checker, Violation } from './checker.ts'
 import { noLostUpdate } from './no-lost-update.ts'
+import { notifiedInTime } from './notified-in-time.ts'
 import { oneHolder } from './one-holder.ts'
 import { tokensRise } from './tokens-rise.ts'
-import { notifiedInTime } from './told-in-time.ts'
 
 const checkers: readonly Checker[] = [
   oneHolder,

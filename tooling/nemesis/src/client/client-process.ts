@@ -1,4 +1,4 @@
-import type { ConnectionSettings } from './contact.ts'
+import type { ConnectionSettings } from './connection-settings.ts'
 import { type Program, startProgram } from './program.ts'
 
 /** The settings of a client program. */

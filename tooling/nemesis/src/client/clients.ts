@@ -1,10 +1,10 @@
 import { join } from 'node:path'
 import { now } from '../history/event.ts'
-import type { HistoryWriter } from '../history/pen.ts'
+import type { HistoryWriter } from '../history/history-writer.ts'
 import { addHost } from '../network/hosts.ts'
-import { hostOf, type NodeSet } from '../processes/crew.ts'
+import { hostOf, type NodeSet } from '../processes/node-set.ts'
 import { type ClientProcess, type ClientSettings, startClient } from './client-process.ts'
-import { locationOf, type Placement, placements } from './seats.ts'
+import { locationOf, type Placement, placements } from './placements.ts'
 
 type CommonSettings = Omit<ClientSettings, 'name' | 'addresses' | 'home' | 'token' | 'history'>
 

@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto'
 import { setTimeout as delay } from 'node:timers/promises'
 import { type Lock, LockLostError } from '@holdfast/client'
-import { type ConnectionSettings, connectBy } from './contact.ts'
+import { type ConnectionSettings, connectBy } from './connection-settings.ts'
 
 export type LeadersOrder = 'start' | 'look' | 'stop'
 

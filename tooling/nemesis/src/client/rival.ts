@@ -5,7 +5,7 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Cluster, Lock } from '@holdfast/client'
 import { now } from '../history/event.ts'
-import { type ConnectionSettings, connectBy, findOutliveMs } from './contact.ts'
+import { type ConnectionSettings, connectBy, findOutliveMs } from './connection-settings.ts'
 
 export type RivalCommand =
   /** Opens a new session and asks for the lock in EX. Does not wait for the grant. */

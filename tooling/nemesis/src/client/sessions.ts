@@ -1,5 +1,5 @@
 import type { Cluster } from '@holdfast/client'
-import { type ConnectionSettings, connectBy } from './contact.ts'
+import { type ConnectionSettings, connectBy } from './connection-settings.ts'
 
 interface Session {
   readonly cluster: Cluster

@@ -2,9 +2,9 @@ import { setTimeout as delay } from 'node:timers/promises'
 import type { Cluster, Lock } from '@holdfast/client'
 import type { Random } from '@holdfast/primitives'
 import { now } from '../history/event.ts'
-import type { HistoryWriter } from '../history/pen.ts'
+import type { HistoryWriter } from '../history/history-writer.ts'
 import type { StoreClient } from '../store/store-client.ts'
-import type { HeldLockRecorder } from './beliefs.ts'
+import type { HeldLockRecorder } from './held-lock-recorder.ts'
 import { restsMs, type Task, usesMs } from './workload.ts'
 
 export interface Use {

@@ -6,9 +6,9 @@ import { setTimeout as delay } from 'node:timers/promises'
 import type { Lock } from '@holdfast/client'
 import { embed } from '@holdfast/node'
 import { postgres } from '@holdfast/store-postgres'
-import { HeldLockRecorder } from '../client/beliefs.ts'
+import { HeldLockRecorder } from '../client/held-lock-recorder.ts'
 import { now } from '../history/event.ts'
-import { openHistoryWriter } from '../history/pen.ts'
+import { openHistoryWriter } from '../history/history-writer.ts'
 
 export interface ReplicaSettings {
   readonly name: string

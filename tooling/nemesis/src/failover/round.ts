@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { type Program, startProgram } from '../client/program.ts'
-import { prove } from '../faults/stage.ts'
+import { prove } from '../faults/testbed.ts'
 import { now } from '../history/event.ts'
 import type { ActiveImpairment, Port, Switch } from '../network/switch.ts'
 import { Database, recordAt, SERVERS, STORE_URL } from './database.ts'

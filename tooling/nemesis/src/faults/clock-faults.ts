@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Fault } from './fault.ts'
-import { prove, running } from './stage.ts'
+import { prove, running } from './testbed.ts'
 
 const HOUR_MS = 3_600_000
 /** Clock steps, both shorter than a lease and far longer. They sum to zero. */

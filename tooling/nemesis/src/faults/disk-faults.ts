@@ -1,9 +1,9 @@
 import { rm, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import type { Member, NodeSet } from '../processes/crew.ts'
+import type { Member, NodeSet } from '../processes/node-set.ts'
 import type { Fault } from './fault.ts'
-import { FAULT_DURATION_MS, prove, running, type Testbed } from './stage.ts'
+import { FAULT_DURATION_MS, prove, running, type Testbed } from './testbed.ts'
 
 /** More bytes than the disk of a node can hold. */
 const FILLING = Buffer.alloc(4 * 1_024 * 1_024)

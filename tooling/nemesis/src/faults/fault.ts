@@ -1,4 +1,4 @@
-import type { Testbed } from './stage.ts'
+import type { Testbed } from './testbed.ts'
 
 export interface Fault {
   readonly name: string

@@ -1,8 +1,8 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import type { ActiveImpairment, Port } from '../network/switch.ts'
-import type { Member } from '../processes/crew.ts'
+import type { Member } from '../processes/node-set.ts'
 import type { Fault } from './fault.ts'
-import { FAULT_DURATION_MS, impairFor, prove, type Testbed } from './stage.ts'
+import { FAULT_DURATION_MS, impairFor, prove, type Testbed } from './testbed.ts'
 
 /** Partitions nodes from each other. The clients on their hosts still reach all nodes. */
 const PEERS_LOST = { net: 'peers', lossPercent: 100 } as const

@@ -1,6 +1,6 @@
-import type { Member, NodeSet } from '../processes/crew.ts'
+import type { Member, NodeSet } from '../processes/node-set.ts'
 import type { Fault } from './fault.ts'
-import { awaitHealthy, prove } from './stage.ts'
+import { awaitHealthy, prove } from './testbed.ts'
 
 /** A cluster that grows and shrinks at random stays between these sizes. */
 const NODES_MIN = 3

@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { stateOf } from '../processes/daemon.ts'
 import type { Fault } from './fault.ts'
-import { FAULT_DURATION_MS, prove, running, type Testbed } from './stage.ts'
+import { FAULT_DURATION_MS, prove, running, type Testbed } from './testbed.ts'
 
 const kill: Fault = {
   name: 'kill',

@@ -1,5 +1,5 @@
 import { Command, InvalidArgumentError, Option } from 'commander'
-import { allFaults } from '../faults/menu.ts'
+import { allFaults } from '../faults/all-faults.ts'
 
 export interface Arguments {
   /** How long to inject faults, in ms. `undefined`: each fault once. */

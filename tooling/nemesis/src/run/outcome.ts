@@ -1,7 +1,7 @@
 import { judge, type NamedViolation } from '../checkers/all.ts'
 import type { Event } from '../history/event.ts'
 import { readUses } from '../history/uses.ts'
-import { type ClientCoverage, countClients, findMissingKind } from './census.ts'
+import { type ClientCoverage, countClients, findMissingKind } from './client-coverage.ts'
 import { countFailures, longestStall } from './measures.ts'
 import type { InjectedFault } from './run.ts'
 

@@ -2,7 +2,7 @@ import type { Random } from '@holdfast/primitives'
 import { addressOf, cabling, createUnderlay, joinNetwork, LOOPBACK } from '../network/hosts.ts'
 import { openSwitch, type Switch } from '../network/switch.ts'
 import { makeCertificate } from '../processes/certificate.ts'
-import { NodeSet } from '../processes/crew.ts'
+import { NodeSet } from '../processes/node-set.ts'
 
 /** The port of this process at the switch. */
 const OWN_PORT = 250

@@ -1,7 +1,7 @@
 import { createServer, type Socket } from 'node:net'
 import { createInterface } from 'node:readline'
 import { now } from '../history/event.ts'
-import type { HistoryWriter } from '../history/pen.ts'
+import type { HistoryWriter } from '../history/history-writer.ts'
 
 /** A call of a client to the store. Each call is one line, and its answer is one line. */
 export type StoreCall =

@@ -1,6 +1,6 @@
 import type { Incarnation, Instant } from '@holdfast/primitives'
+import { DefaultMap } from '../base/default-map.ts'
 import type { AuthorityFact, EventFact } from '../base/facts.ts'
-import { DefaultMap } from '../base/records.ts'
 import { type Checker, Violation } from './checker.ts'
 
 const NAME = 'authority'

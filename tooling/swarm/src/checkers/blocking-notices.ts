@@ -1,7 +1,7 @@
 import type { LedgerEntry } from '@holdfast/lock-engine/messages'
 import type { Incarnation } from '@holdfast/primitives'
 import type { LockMode } from '@holdfast/session'
-import { DefaultMap } from '../base/records.ts'
+import { DefaultMap } from '../base/default-map.ts'
 import { type Checker, Violation } from './checker.ts'
 import { areCompatible } from './lock-modes.ts'
 

@@ -1,5 +1,5 @@
+import { DefaultMap } from '../base/default-map.ts'
 import type { Belief, KeptFact, OrphanFact } from '../base/facts.ts'
-import { DefaultMap } from '../base/records.ts'
 import { type Checker, Violation } from './checker.ts'
 import { claimText, conflict } from './conflict.ts'
 

@@ -1,5 +1,5 @@
 import type { LockMode, LockRange } from '@holdfast/session'
-import { overlap } from '../base/parts.ts'
+import { overlap } from '../base/ranges.ts'
 import { areCompatible } from './lock-modes.ts'
 
 export interface Claim {

@@ -3,8 +3,8 @@
  * limitation that allows it, and a test verifies the quote. The summary of a run counts the uses.
  */
 import type { Millis, Random } from '@holdfast/primitives'
+import { DefaultMap } from '../base/default-map.ts'
 import type { CallFact, EventFact } from '../base/facts.ts'
-import { DefaultMap } from '../base/records.ts'
 import type { Checker } from './checker.ts'
 
 interface Exemption<Facts> {

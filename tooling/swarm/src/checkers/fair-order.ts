@@ -1,6 +1,6 @@
 import type { Instant } from '@holdfast/primitives'
+import { DefaultMap } from '../base/default-map.ts'
 import type { Belief, GrantFact, RequestFact } from '../base/facts.ts'
-import { DefaultMap } from '../base/records.ts'
 import { type Checker, Violation } from './checker.ts'
 import { conflict } from './conflict.ts'
 

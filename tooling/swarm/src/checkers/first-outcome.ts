@@ -1,5 +1,5 @@
 import type { SessionCall } from '@holdfast/session'
-import { DefaultMap } from '../base/records.ts'
+import { DefaultMap } from '../base/default-map.ts'
 import { type Checker, Violation } from './checker.ts'
 import { createExemptions, type IsExempt } from './exemptions.ts'
 import { KnownRoutes } from './known-routes.ts'

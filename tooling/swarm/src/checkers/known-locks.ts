@@ -3,8 +3,8 @@
 import type { LedgerEntry } from '@holdfast/lock-engine/messages'
 import type { Incarnation } from '@holdfast/primitives'
 import type { LockMode, LockRange, SessionCall } from '@holdfast/session'
+import { DefaultMap } from '../base/default-map.ts'
 import type { CallFact, EventFact } from '../base/facts.ts'
-import { DefaultMap } from '../base/records.ts'
 
 type AcquiringCall = Extract<SessionCall, { readonly kind: 'request' | 'convert' | 'adopt' }>
 

@@ -4,8 +4,8 @@
  * client session.
  */
 import { offerIn } from '@holdfast/session/internal'
+import { DefaultMap } from '../base/default-map.ts'
 import type { CallFact } from '../base/facts.ts'
-import { DefaultMap } from '../base/records.ts'
 
 export interface KnownRoute {
   readonly secret: string

@@ -1,7 +1,7 @@
 import { OWN_CANCEL } from '@holdfast/node/internal/rights'
 import type { Incarnation } from '@holdfast/primitives'
 import type { LockMode, Outcome, SessionCall, SessionEvent } from '@holdfast/session'
-import { DefaultMap } from '../base/records.ts'
+import { DefaultMap } from '../base/default-map.ts'
 import { type Checker, Violation } from './checker.ts'
 
 const NAME = 'one-completion'

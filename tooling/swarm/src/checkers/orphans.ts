@@ -1,8 +1,8 @@
 import type { Incarnation, Instant, NodeId } from '@holdfast/primitives'
 import type { LockMode } from '@holdfast/session'
+import { DefaultMap } from '../base/default-map.ts'
 import type { Belief, GrantFact, OrphanFact, PurgeScope } from '../base/facts.ts'
-import { sameRange } from '../base/parts.ts'
-import { DefaultMap } from '../base/records.ts'
+import { sameRange } from '../base/ranges.ts'
 import { type Checker, Violation } from './checker.ts'
 import { createExemptions, type IsExempt } from './exemptions.ts'
 

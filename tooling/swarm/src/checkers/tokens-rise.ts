@@ -1,6 +1,6 @@
 import type { LockMode } from '@holdfast/session'
+import { DefaultMap } from '../base/default-map.ts'
 import type { Belief, GrantFact, KeptFact } from '../base/facts.ts'
-import { DefaultMap } from '../base/records.ts'
 import { type Checker, Violation } from './checker.ts'
 import { type Claim, conflict } from './conflict.ts'
 import { carriesToken, weakerOf } from './lock-modes.ts'

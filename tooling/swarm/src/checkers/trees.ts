@@ -1,6 +1,6 @@
 import type { Incarnation } from '@holdfast/primitives'
 import type { SessionCall } from '@holdfast/session'
-import { DefaultMap } from '../base/records.ts'
+import { DefaultMap } from '../base/default-map.ts'
 import { type Checker, Violation } from './checker.ts'
 
 const NAME = 'trees'

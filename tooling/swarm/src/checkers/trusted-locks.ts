@@ -1,6 +1,6 @@
 import type { Instant } from '@holdfast/primitives'
+import { DefaultMap } from '../base/default-map.ts'
 import type { Belief, KeptFact, MasteredFact, SessionLease, SettledFact } from '../base/facts.ts'
-import { DefaultMap } from '../base/records.ts'
 import { type Checker, Violation } from './checker.ts'
 import { claimText } from './conflict.ts'
 import { KnownRoutes } from './known-routes.ts'

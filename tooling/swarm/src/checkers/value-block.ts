@@ -1,7 +1,7 @@
 import type { Epoch, Instant } from '@holdfast/primitives'
 import type { LockMode } from '@holdfast/session'
+import { DefaultMap } from '../base/default-map.ts'
 import type { AuthorityFact, Belief, GrantFact, OrphanFact, WriteFact } from '../base/facts.ts'
-import { DefaultMap } from '../base/records.ts'
 import { type Checker, Violation } from './checker.ts'
 import { type Claim, conflict } from './conflict.ts'
 import { createExemptions, type IsExempt } from './exemptions.ts'

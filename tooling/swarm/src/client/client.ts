@@ -6,7 +6,6 @@
 import type { Millis } from '@holdfast/primitives'
 import type { LockCall, PlainCall, SessionOutput } from '@holdfast/session'
 import type { Completion } from '../base/completion.ts'
-import { ResponseHandler } from './answers.ts'
 import { inputOf, keepsOrder, numberOf } from './call-fields.ts'
 import type {
   AdoptOptions,
@@ -22,8 +21,9 @@ import type {
   RequestOptions,
   UnlockOptions,
 } from './contract.ts'
-import { ClientLockTable } from './lock-book.ts'
+import { ClientLockTable } from './lock-table.ts'
 import { ClientProcess, ROUNDING_MS } from './process.ts'
+import { ResponseHandler } from './response-handler.ts'
 import { VirtualSession } from './session.ts'
 
 export function createClient(setup: ClientSetup): Client {

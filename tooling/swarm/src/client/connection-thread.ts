@@ -14,7 +14,7 @@ import {
 } from '@holdfast/session/internal'
 import type { ClientSetup } from './contract.ts'
 import { type ClientProcess, createAlarm } from './process.ts'
-import type { SessionTransport } from './wires.ts'
+import type { SessionTransport } from './session-transport.ts'
 
 export interface ConnectionThreadSetup extends ClientSetup {
   readonly process: ClientProcess

@@ -17,7 +17,7 @@ import { Violation } from '../checkers/checker.ts'
 import { ClientSessionChecker } from '../checkers/client-session.ts'
 import { ConnectionThread } from './connection-thread.ts'
 import { createAlarm, ROUNDING_MS } from './process.ts'
-import { SessionTransport, type SessionTransportSetup } from './wires.ts'
+import { SessionTransport, type SessionTransportSetup } from './session-transport.ts'
 
 export interface SessionSetup
   extends Omit<SessionTransportSetup, 'whenRunning' | 'put' | 'onRoute'> {

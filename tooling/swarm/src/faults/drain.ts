@@ -1,7 +1,7 @@
 import type { Random } from '@holdfast/primitives'
 import type { World } from '../world/world.ts'
+import { broadcastCommand } from './admin-commands.ts'
 import type { Fault } from './fault.ts'
-import { broadcastCommand } from './orders.ts'
 
 /** How many times the operator checks that the node grants new locks again. */
 const CHECKS = 20

@@ -1,4 +1,5 @@
 import type { FaultName } from '../base/fault-names.ts'
+import { changeTieBreaker, changeVoters, remove, retime } from './admin-commands.ts'
 import {
   clientBlock,
   clientClockStep,
@@ -27,7 +28,6 @@ import {
   strayDatagrams,
 } from './network-faults.ts'
 import { crashLoop, move, replace, retire } from './operator-faults.ts'
-import { changeTieBreaker, changeVoters, remove, retime } from './orders.ts'
 import {
   crash,
   crashAll,

@@ -1,7 +1,8 @@
 /** Actions of operators and their tools, other than to stop and start a node. */
+
+import { votersShrink } from './admin-commands.ts'
 import type { Fault } from './fault.ts'
 import { mayLoseDisk } from './lose-disk.ts'
-import { votersShrink } from './orders.ts'
 
 /** The process of a node dies soon after each start, and a supervisor starts it again each time. */
 export const crashLoop: Fault = (world, random) => {

@@ -1,9 +1,9 @@
 import type { Bug } from './plant.ts'
 
 const order = 'packages/client/src/session/call-order.ts'
-const branches = 'packages/client/src/keeper/branches.ts'
-const party = 'packages/client/src/session/joint-party.ts'
-const joint = 'packages/lock-engine/src/deadlock/joint.ts'
+const branches = 'packages/client/src/manager/branches.ts'
+const party = 'packages/client/src/session/shared-deadlock-party.ts'
+const joint = 'packages/lock-engine/src/deadlock/joint-parties.ts'
 
 const bugs: readonly Bug[] = [
   {
@@ -54,7 +54,7 @@ const bugs: readonly Bug[] = [
   {
     name: 'idle-first-session-gives-up',
     seed: 49,
-    file: 'packages/session/src/route/mover.ts',
+    file: 'packages/session/src/route/failover.ts',
     find: ' && this.#options.isRelied?.() !== true',
     replace: '',
     note: 'a first session without locks ends during the grace, and with it the locks of its branches',
@@ -99,7 +99,7 @@ const bugs: readonly Bug[] = [
   {
     name: 'branches-leave-alone',
     file: 'packages/client/src/lockspace/leave-together.ts',
-    find: "if (refusal !== undefined) throw",
+    find: 'if (refusal !== undefined) throw',
     replace: 'if (false) throw',
     note: 'a leave that one session refuses frees the NL locks of the others',
   },

@@ -42,8 +42,9 @@ export const callPlants: readonly Bug[] = [
   {
     name: 'any-order-waiters-skipped',
     file: 'packages/lock-engine/src/master/granting.ts',
-    find: "if (calls === undefined || calls.size === 0) return { isGranted: false, visits: 0 }",
-    replace: "  if (calls === undefined || calls.size < 2) return { isGranted: false, visits: 0 }\n",
+    find: 'if (calls === undefined || calls.size === 0) return { isGranted: false, visits: 0 }',
+    replace:
+      '  if (calls === undefined || calls.size < 2) return { isGranted: false, visits: 0 }\n',
     note: 'a waiter that keeps to no order is passed over at wake-up when it is the only one',
     schedule: 'ranges-lose-masters',
   },
@@ -68,9 +69,9 @@ export const callPlants: readonly Bug[] = [
     name: 'adopts-what-is-held',
     seed: 10,
     file: 'packages/lock-engine/src/master/operations.ts',
-    find: "const orphan = resource.orphans?.oldest(mode, selector)",
+    find: 'const orphan = resource.orphans?.oldest(mode, selector)',
     replace:
-      "const orphan = resource.orphans?.oldest(mode, selector) ?? [...resource.copies()].find((one) => one.granted === mode)",
+      'const orphan = resource.orphans?.oldest(mode, selector) ?? [...resource.copies()].find((one) => one.granted === mode)',
     note: 'a lock is given to an adopter though its holder lives, or though it was adopted already',
   },
   {
@@ -94,7 +95,7 @@ export const callPlants: readonly Bug[] = [
   {
     name: 'time-limit-too-early',
     seed: 9,
-    file: 'packages/lock-engine/src/holder/wait-clocks.ts',
+    file: 'packages/lock-engine/src/holder/wait-timeouts.ts',
     find: 'clock.endsAt = now + clock.leftMs',
     replace: 'clock.endsAt = now + clock.leftMs / 2',
     note: 'a call times out before it has waited for so long',

@@ -2,7 +2,7 @@ import type { Bug } from './plant.ts'
 
 const machine = 'packages/session/src/machine/session-machine.ts'
 const ledger = 'packages/session/src/ledger/ledger.ts'
-const lease = 'packages/session/src/route/trust.ts'
+const lease = 'packages/session/src/route/session-lease.ts'
 
 /** Bugs in the client's session state machine. */
 export const clientPlants: readonly Bug[] = [
@@ -60,8 +60,8 @@ export const clientPlants: readonly Bug[] = [
   {
     name: 'stand-in-trusts-a-whole-lease',
     file: lease,
-    find: "this.extend(update.at, update.authorityMs)",
-    replace: "this.extend(update.at, this.#leaseMs)",
+    find: 'this.extend(update.at, update.authorityMs)',
+    replace: 'this.extend(update.at, this.#leaseMs)',
     note: 'a program that has blocked trusts its locks for a whole lease, although the node may act for a shorter time',
     schedule: 'sleepy-clients',
   },

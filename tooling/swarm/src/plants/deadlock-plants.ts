@@ -17,7 +17,7 @@ export const deadlockPlants: readonly Bug[] = [
     file: 'packages/lock-engine/src/deadlock/batch.ts',
     find: 'const { wait, master } = cycle[0].read\n',
     replace:
-      "const { wait, master } = cycle[0].read\n      const second = cycle.at(-1)?.read ?? cycle[0].read\n      this.#ask(second.master, { kind: \"deadlock-victim\", ask: this.#context.nextAsk(), wait: versionOf(second.wait), cycle: [...formatCycle(cycle), \"and so on\"] })\n",
+      'const { wait, master } = cycle[0].read\n      const second = cycle.at(-1)?.read ?? cycle[0].read\n      this.#ask(second.master, { kind: "deadlock-victim", ask: this.#context.nextAsk(), wait: versionOf(second.wait), cycle: [...formatCycle(cycle), "and so on"] })\n',
     note: 'two calls of one cycle lose',
     schedule: 'quiet-rings',
   },
@@ -34,7 +34,7 @@ export const deadlockPlants: readonly Bug[] = [
   {
     name: 'queue-order-not-an-edge',
     seed: 17,
-    file: 'packages/lock-engine/src/deadlock/line.ts',
+    file: 'packages/lock-engine/src/deadlock/queue-order.ts',
     find: '  return isBefore(copy, waiter) ? blockerOf(copy, false) : undefined\n',
     replace: '  return undefined\n',
     note: 'who waits behind another one in a queue is not seen to wait for it',
@@ -44,8 +44,8 @@ export const deadlockPlants: readonly Bug[] = [
     name: 'waiters-lose-for-others',
     seed: 5,
     file: 'packages/lock-engine/src/deadlock/cycles.ts',
-    find: "this.#firstToLose(holding.size > 0 ? holding.keys() : component, component)",
-    replace: "this.#firstToLose(component, component)",
+    find: 'this.#firstToLose(holding.size > 0 ? holding.keys() : component, component)',
+    replace: 'this.#firstToLose(component, component)',
     note: 'a party that only stands in a queue before a deadlock loses',
     schedule: 'quiet-rings',
   },

@@ -1,7 +1,7 @@
 import type { Bug } from './plant.ts'
 
 const routes = 'apps/node/src/machine/routes/routes.ts'
-const grace = 'apps/node/src/machine/routes/calm.ts'
+const grace = 'apps/node/src/machine/routes/reclaim-barrier.ts'
 const lifetimes = 'apps/node/src/machine/sessions/lifetimes.ts'
 const layer = 'apps/node/src/machine/locks/lock-layer.ts'
 const letGo = "route.isGivenUp && route.phase === 'serving' && !route.hasStartedPoll"
@@ -12,8 +12,8 @@ export const freeingPlants: readonly Bug[] = [
     name: 'session-expires-early',
     seed: 3,
     file: lifetimes,
-    find: "this.#leases.pass(now)",
-    replace: "this.#leases.pass(now + 100)",
+    find: 'this.#leases.pass(now)',
+    replace: 'this.#leases.pass(now + 100)',
     note: 'a node ends the session of a silent program, and frees its locks while the program trusts them',
     schedule: 'sleepy-clients',
   },
@@ -38,7 +38,7 @@ export const freeingPlants: readonly Bug[] = [
   {
     name: 'roll-call-before-promise-ends',
     file: lifetimes,
-    find: "outlives ? this.#leases.until(session) : now",
+    find: 'outlives ? this.#leases.until(session) : now',
     replace: 'now',
     note: 'a node calls the roll when a connection ends, and the client has not attached elsewhere yet',
     schedule: 'operator-revokes',
@@ -55,7 +55,7 @@ export const freeingPlants: readonly Bug[] = [
   {
     name: 'round-survives-a-view',
     seed: 2,
-    file: 'apps/node/src/machine/routes/rounds.ts',
+    file: 'apps/node/src/machine/routes/broadcast-rounds.ts',
     find: 'for (const [ask, round] of this.#byAsk) this.#ask(ask, round)',
     replace: `for (const [ask, round] of [...this.#byAsk]) {
       const lost = [...round.waitsFor].filter((id) => !members.includes(id))
@@ -108,7 +108,7 @@ export const freeingPlants: readonly Bug[] = [
   {
     name: 'reclaims-done-before-activation',
     file: grace,
-    find: "|| !(this.hasGraceElapsed || this.#isJoining)",
+    find: '|| !(this.hasGraceElapsed || this.#isJoining)',
     replace: '',
     note: 'a member says `reclaims-done` while clients may still come from a lost node',
     schedule: 'all-crash-in-grace',
@@ -136,7 +136,7 @@ export const freeingPlants: readonly Bug[] = [
     name: 'open-without-reclaims-done',
     seed: 4,
     file: layer,
-    find: "||\n      !routes.barrier.areAllDone(epoch)",
+    find: '||\n      !routes.barrier.areAllDone(epoch)',
     replace: '',
     note: 'a master opens as soon as the view is active',
     schedule: 'moves-in-recovery',
@@ -193,7 +193,7 @@ export const freeingPlants: readonly Bug[] = [
   {
     name: 'node-leaves-with-routes',
     seed: 2,
-    file: 'apps/node/src/machine/departure/departure.ts',
+    file: 'apps/node/src/machine/shutdown/graceful-shutdown.ts',
     find: 'times.isHandedOver && this.#isQuiet',
     replace: 'times.isHandedOver',
     note: 'a node leaves while clients still trust it, and no view waits for that',
@@ -202,7 +202,7 @@ export const freeingPlants: readonly Bug[] = [
   {
     name: 'no-wait-for-the-grace',
     file: grace,
-    find: "if (needsGrace(view))",
+    find: 'if (needsGrace(view))',
     replace: 'if (false)',
     note: 'the members are calm while clients trust a lost node for its grace',
     schedule: 'all-crash-in-grace',
@@ -227,7 +227,7 @@ export const freeingPlants: readonly Bug[] = [
   },
   {
     name: 'founder-ignores-the-grace',
-    file: 'packages/membership/src/by-store/entry.ts',
+    file: 'packages/membership/src/by-store/bootstrap.ts',
     find: ' + (timing.graceMs ?? 0)',
     replace: '',
     note: 'a node founds a cluster on an empty store while clients trust the last one for its grace',

@@ -1,6 +1,6 @@
 import type { Bug } from './plant.ts'
 
-const turns = 'packages/session/src/ledger/turns.ts'
+const turns = 'packages/session/src/ledger/send-rules.ts'
 const callsOverlap = {
   file: turns,
   find: "if (call.kind === 'cancel') return 'now'",
@@ -76,7 +76,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'question-meets-a-view',
-    file: 'packages/client/src/session/ask-any.ts',
+    file: 'packages/client/src/session/query-any.ts',
     find: "error.refusal === 'changed'",
     replace: 'false',
     note: 'a question of a program fails because a node joins or leaves',
@@ -93,7 +93,7 @@ const bugs: readonly Bug[] = [
     name: 'revoked-request-waits-on',
     seed: 4,
     file: 'packages/session/src/machine/revocation.ts',
-    find: "ledger.revokeLocks(gone, detail)",
+    find: 'ledger.revokeLocks(gone, detail)',
     replace:
       "ledger.revokeLocks(new Set([...gone].filter((one) => ledger.locks.get(one)?.state === 'held')), detail)",
     note: 'a program is granted a lock that it has given up for an operator',
@@ -103,7 +103,7 @@ const bugs: readonly Bug[] = [
     name: 'old-news-of-the-thread',
     seed: 16,
     file: 'packages/client/src/connection/thread/threaded-port.ts',
-    find: "now - (sharedNow() - update.at)",
+    find: 'now - (sharedNow() - update.at)',
     replace: 'now',
     note: 'a program that has blocked counts the promises to its thread from the moment at which it reads them',
     schedule: 'operator-revokes',
@@ -118,7 +118,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'orphans-leave-with-their-node',
-    file: 'packages/lock-engine/src/takeover/left-orphans.ts',
+    file: 'packages/lock-engine/src/takeover/inherited-orphans.ts',
     find: "return isOrphan(copy) || waiting.includes('orphan') || has(traits, flag.persistent)",
     replace: 'return false',
     note: 'the masters free the orphans of a node that has left in order',

@@ -91,7 +91,7 @@ export const lockPlants: readonly Bug[] = [
   },
   {
     name: 'conversion-deadlock-unseen',
-    file: 'packages/lock-engine/src/master/grant-test.ts',
+    file: 'packages/lock-engine/src/master/grant-rules.ts',
     find: 'if (!resource.conversions.conflict(copy, granted, range)) return false',
     replace: 'return false',
     note: 'two readers that both want to write wait for ever',
@@ -165,7 +165,7 @@ export const lockPlants: readonly Bug[] = [
   {
     name: 'new-requests-overtake',
     seed: 2,
-    file: 'packages/lock-engine/src/master/grant-test.ts',
+    file: 'packages/lock-engine/src/master/grant-rules.ts',
     find: "if (occasion === 'new') return resource.waiting.size === 0",
     replace: "if (occasion === 'new') return true",
     note: 'a new request is granted past those who wait',

@@ -21,7 +21,7 @@ export const membershipPlants: readonly Bug[] = [
   {
     name: 'clock-stops-in-suspend',
     seed: 219,
-    file: 'packages/membership/src/rules/self-watch.ts',
+    file: 'packages/membership/src/rules/local-health.ts',
     find: '  else state.lease.age(lostMs)\n',
     replace: '',
     note: 'a suspended machine believes its lease when it wakes',
@@ -165,8 +165,8 @@ export const membershipPlants: readonly Bug[] = [
   {
     name: 'founded-anew-with-old-timing',
     file: 'packages/membership/src/by-voters/found-anew.ts',
-    find: "Math.max(promiseMsMax, longestLeaseMs(view))",
-    replace: "longestLeaseMs(view)",
+    find: 'Math.max(promiseMsMax, longestLeaseMs(view))',
+    replace: 'longestLeaseMs(view)',
     note: 'a survivor that has missed an order waits only for the shorter promises that it knows',
     schedule: 'survivor-missed-order',
   },
@@ -188,7 +188,7 @@ export const membershipPlants: readonly Bug[] = [
   },
   {
     name: 'namesake-never-gives-way',
-    file: 'packages/membership/src/by-voters/namesakes.ts',
+    file: 'packages/membership/src/by-voters/same-name-clusters.ts',
     find: 'if (isAlive || isReplaced(own, other)) moveTo(state, other)',
     replace: 'if (isReplaced(own, other)) moveTo(state, other)',
     note: 'two clusters of one name go on serving after they have met',
@@ -239,7 +239,7 @@ export const membershipPlants: readonly Bug[] = [
   {
     name: 'no-restart-quarantine',
     file: 'packages/membership/src/rules/start.ts',
-    find: "grantedMs === undefined ? undefined : now + grantedMs",
+    find: 'grantedMs === undefined ? undefined : now + grantedMs',
     replace: 'undefined',
     note: 'a restarted voter forgets whom it supported',
     schedule: 'witness-restarts',
@@ -247,7 +247,7 @@ export const membershipPlants: readonly Bug[] = [
   {
     name: 'support-after-accepting',
     seed: 292,
-    file: 'packages/membership/src/by-voters/support.ts',
+    file: 'packages/membership/src/by-voters/lease-grants.ts',
     find: 'const mayBeReplaced = accepted !== undefined',
     replace: 'const mayBeReplaced = false',
     note: 'a voter supports the old view after it accepted the next',
@@ -256,16 +256,16 @@ export const membershipPlants: readonly Bug[] = [
   {
     name: 'promises-forgotten-at-install',
     file: 'packages/membership/src/rules/lease/supporter.ts',
-    find: "if (until <= now) grants.delete(key)",
-    replace: "grants.delete(key)",
+    find: 'if (until <= now) grants.delete(key)',
+    replace: 'grants.delete(key)',
     note: 'a voter forgets its promises when it is asked for them',
     schedule: 'join-during-isolation',
   },
   {
     name: 'no-joined-epoch',
     file: 'packages/membership/src/rules/installation.ts',
-    find: "const isSameMembership = isListed && slot.joined === state.life.joined",
-    replace: "const isSameMembership = isListed",
+    find: 'const isSameMembership = isListed && slot.joined === state.life.joined',
+    replace: 'const isSameMembership = isListed',
     note: 'a late request admits a removed process again, and it goes on with what it had',
     also: [
       {
@@ -287,8 +287,8 @@ export const membershipPlants: readonly Bug[] = [
   {
     name: 'votes-for-whoever-comes',
     file: 'packages/membership/src/rules/back-off.ts',
-    find: "return leaseDurations * state.timing.promiseMs",
-    replace: "  return 0 * leaseDurations\n",
+    find: 'return leaseDurations * state.timing.promiseMs',
+    replace: '  return 0 * leaseDurations\n',
     note: 'nodes that die soon after each start get votes, and the others come to need them',
     schedule: 'loopers-with-disks',
   },
@@ -303,14 +303,14 @@ export const membershipPlants: readonly Bug[] = [
   {
     name: 'departed-voter-counts',
     file: 'packages/membership/src/by-voters/electorate.ts',
-    find: "&& (!isAbsent(node) || state.pending.joins.has(node))",
+    find: '&& (!isAbsent(node) || state.pending.joins.has(node))',
     replace: '',
     note: 'a cluster that shrinks quickly counts on nodes that have just left',
     schedule: 'shrinks-quickly',
   },
   {
     name: 'no-roll-call',
-    file: 'packages/membership/src/by-voters/roll-call.ts',
+    file: 'packages/membership/src/by-voters/voter-poll.ts',
     find: 'return isQuorum(next, names)',
     replace: 'return true',
     note: 'the only vote passes to a node that has just died',
@@ -318,7 +318,7 @@ export const membershipPlants: readonly Bug[] = [
   },
   {
     name: 'removal-takes-no-vote',
-    file: 'packages/membership/src/rules/orders/remove-node.ts',
+    file: 'packages/membership/src/rules/admin-commands/remove-node.ts',
     find: 'voters: view.voters.filter((voter) => voter.node !== node)',
     replace: 'voters: view.voters',
     note: 'a node that an operator removed is still needed',

@@ -11,8 +11,8 @@ export const movePlants: readonly Bug[] = [
   {
     name: 'reclaim-after-a-gap',
     seed: 5,
-    file: 'packages/session/src/route/mover.ts',
-    find: "now < this.conn.lease.until || this.ledger.isEmpty",
+    file: 'packages/session/src/route/failover.ts',
+    find: 'now < this.conn.lease.until || this.ledger.isEmpty',
     replace: 'true',
     note: 'a client reclaims although no node has promised anything for a while',
     schedule: 'next-node-lost',
@@ -20,7 +20,7 @@ export const movePlants: readonly Bug[] = [
   {
     name: 'newcomer-promises',
     file: routeCalls,
-    find: "|| !routes.barrier.takesAttaches",
+    find: '|| !routes.barrier.takesAttaches',
     replace: '',
     note: 'a node takes a session while some members do not know that node, so their roll calls miss it',
     schedule: 'newcomer-unknown',
@@ -28,7 +28,7 @@ export const movePlants: readonly Bug[] = [
   {
     name: 'old-trust-kept',
     seed: 3,
-    file: 'packages/session/src/route/trust.ts',
+    file: 'packages/session/src/route/session-lease.ts',
     find: "if (update.kind === 'moved') this.withdraw()",
     replace: '',
     note: 'after its `confirm` a client still trusts the longer promise of the last node',
@@ -37,7 +37,7 @@ export const movePlants: readonly Bug[] = [
   {
     name: 'hang-up-frees-a-route',
     file: 'apps/node/src/machine/sessions/lifetimes.ts',
-    find: "const until = outlives ? this.#leases.until(session) : now",
+    find: 'const until = outlives ? this.#leases.until(session) : now',
     replace: `    const until = outlives ? this.#leases.until(session) : now
     const route = this.#context.routes.table.get(session)
     if (route !== undefined && !outlives) route.isGivenUp = true
@@ -89,7 +89,7 @@ export const movePlants: readonly Bug[] = [
   {
     name: 'replaced-route-freed-at-once',
     file: routes,
-    find: "this.#node.replace(route.session)\n      this.#startPoll(route)",
+    find: 'this.#node.replace(route.session)\n      this.#startPoll(route)',
     replace: 'this.#node.replace(route.session)\n      this.#node.free(route.session)',
     note: 'the last node sweeps before the client has reclaimed',
     schedule: 'broken-moves',
@@ -124,7 +124,7 @@ export const movePlants: readonly Bug[] = [
   },
   {
     name: 'replay-before-all-answer',
-    file: 'apps/node/src/machine/routes/rounds.ts',
+    file: 'apps/node/src/machine/routes/broadcast-rounds.ts',
     find: 'round.waitsFor.size > 0',
     replace: "(round.what !== 'move' && round.waitsFor.size > 0)",
     note: 'the replay begins while the last node still has its records',

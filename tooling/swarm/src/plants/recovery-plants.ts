@@ -45,9 +45,9 @@ export const recoveryPlants: readonly Bug[] = [
     name: 'ghost-locks-freed-at-install',
     seed: 2,
     file: 'packages/recovery/src/coordinator.ts',
-    find: "yield* sendBatch(round, context)",
+    find: 'yield* sendBatch(round, context)',
     replace:
-      "  yield* context.tables.activate(context.now) ?? []\n  yield* sendBatch(round, context)\n",
+      '  yield* context.tables.activate(context.now) ?? []\n  yield* sendBatch(round, context)\n',
     note: "a dead node's locks freed before it has provably stopped; needs a node that is cut off, not dead",
   },
   {
@@ -70,7 +70,7 @@ export const recoveryPlants: readonly Bug[] = [
     name: 'takeover-without-activation',
     seed: 2,
     file: 'apps/node/src/machine/locks/lock-layer.ts',
-    find: "||\n      !routes.barrier.areAllDone(epoch) ||\n      !membership.mayTakeOver(now)",
+    find: '||\n      !routes.barrier.areAllDone(epoch) ||\n      !membership.mayTakeOver(now)',
     replace: '',
     note: 'N3: a node takes over as soon as it has installed a view',
   },
@@ -105,7 +105,11 @@ export const recoveryPlants: readonly Bug[] = [
     find: ' && !hasTransfers',
     replace: '',
     also: [
-      { file: 'packages/lock-engine/src/services/present.ts', find: 'left -= 1', replace: '' },
+      {
+        file: 'packages/lock-engine/src/services/bounded-iteration.ts',
+        find: 'left -= 1',
+        replace: '',
+      },
     ],
     note: 'a program takes locks faster than its node reports them to their new masters',
     schedule: 'busy-recovery',

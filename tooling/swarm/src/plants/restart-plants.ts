@@ -2,7 +2,7 @@ import type { Bug } from './plant.ts'
 
 const restart = 'apps/node/src/machine/restart/restoring.ts'
 const node = 'apps/node/src/machine/node-parts.ts'
-const list = 'apps/node/src/machine/restart/session-list.ts'
+const list = 'apps/node/src/machine/restart/saved-sessions.ts'
 const schedule = 'restarts-alone'
 
 /** Bugs in how a single-node cluster saves sessions across a restart. */
@@ -45,7 +45,7 @@ export const restartPlants: readonly Bug[] = [
     name: 'long-promise-before-the-write',
     seed: 57,
     file: list,
-    find: "listed?.isWritten !== true ||\n      now > this.#writtenAt + MARKER_SLACK_MS",
+    find: 'listed?.isWritten !== true ||\n      now > this.#writtenAt + MARKER_SLACK_MS',
     replace: 'listed === undefined',
     note: 'a node promises to outlive its crash, and its disk does not have the session',
     schedule: 'crashes-alone',
@@ -63,8 +63,8 @@ export const restartPlants: readonly Bug[] = [
     name: 'start-clears-the-list',
     seed: 14,
     file: restart,
-    find: "node.record.carryForward(saved)",
-    replace: "node.record.carryForward({ ...saved, ids: [] })",
+    find: 'node.record.carryForward(saved)',
+    replace: 'node.record.carryForward({ ...saved, ids: [] })',
     note: 'after a second crash the next start does not wait for the sessions of the first one',
     schedule: 'crashes-twice-alone',
   },

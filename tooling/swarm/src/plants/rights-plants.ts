@@ -1,13 +1,13 @@
 import type { Bug } from './plant.ts'
 
-const desk = 'apps/node/src/rights/guarded-desk.ts'
+const desk = 'apps/node/src/rights/guarded-dispatcher.ts'
 const lost = 'apps/node/src/rights/lost-rights.ts'
 
 const bugs: readonly Bug[] = [
   {
     name: 'sessions-keep-their-rights',
     file: desk,
-    find: "for (const dispatcher of guard.open) dispatcher.onUsersChanged()",
+    find: 'for (const dispatcher of guard.open) dispatcher.onUsersChanged()',
     replace: '',
     note: 'a change of the access file reaches only new connections',
   },

@@ -7,7 +7,7 @@ export const storePlants: readonly Bug[] = [
   {
     name: 'outage-from-answer',
     seed: 15,
-    file: `${folder}/by-store/answers.ts`,
+    file: `${folder}/by-store/responses.ts`,
     find: 'noteWrite(state, own, sentAt)',
     replace: 'noteWrite(state, own, state.now)',
     note: 'the outage time counts from the answer to a write',
@@ -15,10 +15,10 @@ export const storePlants: readonly Bug[] = [
   },
   {
     name: 'reads-renew-outage',
-    file: `${folder}/by-store/answers.ts`,
-    find: "checkMembership(state, memory.view, record)",
+    file: `${folder}/by-store/responses.ts`,
+    find: 'checkMembership(state, memory.view, record)',
     replace:
-      "{ checkMembership(state, memory.view, record); (state.outage.writtenAt = state.now); state.lease.limit(state.now + outageOf(memory.view)) }\n",
+      '{ checkMembership(state, memory.view, record); (state.outage.writtenAt = state.now); state.lease.limit(state.now + outageOf(memory.view)) }\n',
     note: 'a read counts for the outage time',
     schedule: 'member-unseen',
   },
@@ -41,7 +41,7 @@ export const storePlants: readonly Bug[] = [
   },
   {
     name: 'newcomer-waits-one-promise',
-    file: `${folder}/by-store/entry.ts`,
+    file: `${folder}/by-store/bootstrap.ts`,
     find: 'Math.max(outageOf(view), earlierMs)',
     replace: 'view.timing.promiseMs',
     note: 'a newcomer that hears nobody takes over after one promise',
@@ -49,7 +49,7 @@ export const storePlants: readonly Bug[] = [
   },
   {
     name: 'newcomer-ignores-beats',
-    file: `${folder}/by-store/answers.ts`,
+    file: `${folder}/by-store/responses.ts`,
     find: 'since: now, isChange',
     replace: 'since: found?.since ?? now, isChange',
     note: "a write does not start a newcomer's wait anew",
@@ -58,7 +58,7 @@ export const storePlants: readonly Bug[] = [
   {
     name: 'newcomer-ignores-earlier-views',
     seed: 3,
-    file: `${folder}/by-store/entry.ts`,
+    file: `${folder}/by-store/bootstrap.ts`,
     find: 'Math.max(outageOf(view), earlierMs)',
     replace: 'outageOf(view)',
     note: 'a newcomer waits only for the members of a view that was never active',
@@ -196,8 +196,8 @@ export const storePlants: readonly Bug[] = [
   {
     name: 'store-readmission-unnoticed',
     file: `${folder}/rules/installation.ts`,
-    find: "const isSameMembership = isListed && slot.joined === state.life.joined",
-    replace: "const isSameMembership = isListed",
+    find: 'const isSameMembership = isListed && slot.joined === state.life.joined',
+    replace: 'const isSameMembership = isListed',
     also: [
       {
         file: `${folder}/rules/admission.ts`,
@@ -211,7 +211,7 @@ export const storePlants: readonly Bug[] = [
   {
     name: 'reads-are-trusted',
     seed: 34,
-    file: `${folder}/by-store/answers.ts`,
+    file: `${folder}/by-store/responses.ts`,
     find: '  noteRecord(state, record)\n  if (state.life.ended) return\n  if (memory',
     replace:
       '  noteRecord(state, record)\n  if (record) learnWithActive(state, record.view, record.active)\n  if (state.life.ended) return\n  if (memory',
@@ -221,7 +221,7 @@ export const storePlants: readonly Bug[] = [
   {
     name: 'unknown-taken-for-done',
     seed: 4,
-    file: `${folder}/by-store/answers.ts`,
+    file: `${folder}/by-store/responses.ts`,
     find: '    onFailure(state, open, answer.reason)\n',
     replace: '    if (open.next) onSwapped(state, open.next, open)\n',
     note: 'a write without an answer counts as done',

@@ -19,7 +19,7 @@ const bugs: readonly Bug[] = [
   {
     name: 'used-ticket-fits-the-next',
     file: 'packages/lock-engine/src/master/orphans.ts',
-    find: "selector.id",
+    find: 'selector.id',
     replace: '0',
     note: 'a ticket that was redeemed also takes the next hand-over of its lock',
     schedule: 'tickets-in-restarts',

@@ -14,8 +14,8 @@ import { webLocks } from '@holdfast/client/web-locks'
 import type { Millis, Random } from '@holdfast/primitives'
 import { Violation } from '../checkers/checker.ts'
 import { areCompatible } from '../checkers/lock-modes.ts'
-import type { Entry, Held, ProgramChecker } from './ledger.ts'
 import type { Process } from './process.ts'
+import type { Entry, Held, ProgramChecker } from './program-checker.ts'
 import { delay, performance, setTimeout } from './virtual-system.ts'
 
 export interface JobContext {

@@ -4,7 +4,7 @@
  */
 import type { LockHandle } from '@holdfast/client'
 import { drawHoldMs, type Job, type JobContext } from './jobs.ts'
-import type { Entry } from './ledger.ts'
+import type { Entry } from './program-checker.ts'
 import { delay } from './virtual-system.ts'
 
 const NAMES = ['a', 'b']

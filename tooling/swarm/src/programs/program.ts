@@ -7,8 +7,8 @@ import { Violation } from '../checkers/checker.ts'
 import { busyJobs, openingJobs } from './busy-jobs.ts'
 import { sessionClockOf } from './clock-steps.ts'
 import { ABORT_REASON, type Job, type JobContext } from './jobs.ts'
-import type { ProgramChecker } from './ledger.ts'
 import { currentProcess, type Process } from './process.ts'
+import type { ProgramChecker } from './program-checker.ts'
 import { delay, performance } from './virtual-system.ts'
 
 /** The errors that other programs cause by their locks. */

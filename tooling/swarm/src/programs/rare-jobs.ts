@@ -22,7 +22,7 @@ import {
   MODES,
   take,
 } from './jobs.ts'
-import type { Entry, Held } from './ledger.ts'
+import type { Entry, Held } from './program-checker.ts'
 import { delay } from './virtual-system.ts'
 
 const NAMES = ['a', 'b']

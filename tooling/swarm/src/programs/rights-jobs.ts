@@ -7,7 +7,7 @@ import type { Millis } from '@holdfast/primitives'
 import { Violation } from '../checkers/checker.ts'
 import { TEAM_SPACES } from './access-file.ts'
 import { drawHoldMs, holding, type Job, type JobContext, take } from './jobs.ts'
-import type { Entry } from './ledger.ts'
+import type { Entry } from './program-checker.ts'
 import { delay } from './virtual-system.ts'
 
 /** Where nothing fails, a node has cancelled a waiting call so soon, also that of a session which moves. */

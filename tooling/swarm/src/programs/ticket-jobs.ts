@@ -5,7 +5,7 @@
 import { handOver, type Lock, LockLostError, OrphanNotFoundError, redeem } from '@holdfast/client'
 import { Violation } from '../checkers/checker.ts'
 import { drawHoldMs, drawSignal, holding, type Job, type JobContext, take } from './jobs.ts'
-import type { Entry, OpenTicket } from './ledger.ts'
+import type { Entry, OpenTicket } from './program-checker.ts'
 import { delay } from './virtual-system.ts'
 
 /** The share of a ticket's lifetime that is certain, because a node's clock may run fast. */

@@ -5,7 +5,7 @@
  */
 
 import { Violation } from '../checkers/checker.ts'
-import { breakTheRest, type Core, chooseCore } from '../faults/core.ts'
+import { breakTheRest, type Core, chooseCore } from '../faults/healthy-core.ts'
 import { runFaults } from '../schedules/run-faults.ts'
 import {
   leftBehind,

@@ -52,8 +52,7 @@ function prepare(options: SwarmOptions): SwarmOptions {
 
 async function findFailure(world: World, hasPrograms: boolean): Promise<Failure | undefined> {
   try {
-    if (hasPrograms)
-      await (await import('../programs/live-with-programs.ts')).runWithPrograms(world)
+    if (hasPrograms) await (await import('../programs/run-with-programs.ts')).runWithPrograms(world)
     else runPhases(world)
     return undefined
   } catch (error) {

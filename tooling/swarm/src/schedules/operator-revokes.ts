@@ -1,5 +1,5 @@
 import { pathKey } from '../base/path-key.ts'
-import { callAsOperator, drawSession } from '../faults/orders.ts'
+import { callAsOperator, drawSession } from '../faults/admin-commands.ts'
 import { delayLink, estatesLag, withMovingClients } from './moves.ts'
 import type { Schedule } from './schedule.ts'
 import { inRounds, type Stage } from './stage.ts'

@@ -1,4 +1,4 @@
-import { changeTiming } from '../faults/orders.ts'
+import { changeTiming } from '../faults/admin-commands.ts'
 import { type Schedule, staged, voters } from './schedule.ts'
 import { inRounds } from './stage.ts'
 

@@ -1,5 +1,5 @@
 import type { NodeName } from '@holdfast/primitives'
-import { broadcastCommand } from '../faults/orders.ts'
+import { broadcastCommand } from '../faults/admin-commands.ts'
 import { type Schedule, staged } from './schedule.ts'
 import { inRounds } from './stage.ts'
 

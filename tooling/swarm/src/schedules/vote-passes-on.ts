@@ -1,5 +1,5 @@
 import type { WorldNode } from '../base/world-node.ts'
-import { broadcastCommand } from '../faults/orders.ts'
+import { broadcastCommand } from '../faults/admin-commands.ts'
 import { type Schedule, staged, voters } from './schedule.ts'
 import { inRounds, type Stage } from './stage.ts'
 

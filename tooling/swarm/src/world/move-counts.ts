@@ -1,5 +1,5 @@
 import type { SessionCall } from '@holdfast/session'
-import { DefaultMap } from '../base/records.ts'
+import { DefaultMap } from '../base/default-map.ts'
 import type { Checker } from '../checkers/checker.ts'
 import type { WorkCounts } from './counts.ts'
 

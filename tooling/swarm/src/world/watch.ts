@@ -5,6 +5,7 @@ import type { NodeInput, NodeMachine, NodeOutput } from '@holdfast/node/internal
 import type { Epoch, Incarnation, Instant } from '@holdfast/primitives'
 import type { LockCall, SessionCall } from '@holdfast/session'
 import type { Observer } from '@holdfast/simulator'
+import { DefaultMap } from '../base/default-map.ts'
 import type {
   AuthorityFact,
   CallFact,
@@ -15,12 +16,11 @@ import type {
   SessionLease,
 } from '../base/facts.ts'
 import { parentKey, pathKey } from '../base/path-key.ts'
-import { DefaultMap } from '../base/records.ts'
 import type { WorldNode } from '../base/world-node.ts'
 import type { Checker, Hooks } from '../checkers/checker.ts'
 import type { KnownLocks } from '../checkers/known-locks.ts'
-import { WaitObserver } from '../onlooker/onlooker.ts'
-import { countMessages, RouteReader, type RouteReaderSetup } from '../onlooker/route-reader.ts'
+import { WaitObserver } from '../observer/observer.ts'
+import { countMessages, RouteReader, type RouteReaderSetup } from '../observer/route-reader.ts'
 import { createCounter, type WorkCounts } from './counts.ts'
 import { createMoveCounter } from './move-counts.ts'
 

@@ -28,7 +28,7 @@ import { createNodeProgram } from './node-program.ts'
 import { type ClientOptions, NO_CUTS_MS, type SwarmOptions } from './options.ts'
 import type { Carried } from './packet-path.ts'
 import { pressSwitch } from './power-switch.ts'
-import { SimMarkerFiles } from './sim-marks.ts'
+import { SimMarkerFiles } from './sim-marker-files.ts'
 import { SimStore } from './sim-store.ts'
 import { createWatch, type Watch } from './watch.ts'
 

@@ -4,7 +4,7 @@ import { createFairOrder } from '../../src/checkers/fair-order.ts'
 import { createOrphans } from '../../src/checkers/orphans.ts'
 import { createServiceExclusion } from '../../src/checkers/service-exclusion.ts'
 import { createTokensRise } from '../../src/checkers/tokens-rise.ts'
-import { ClientLockTable } from '../../src/client/lock-book.ts'
+import { ClientLockTable } from '../../src/client/lock-table.ts'
 import { belief, grant, installed, process } from './made-up.ts'
 
 describe('compatible-grants', () => {

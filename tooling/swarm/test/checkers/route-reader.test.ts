@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest'
-import { RouteReader } from '../../src/onlooker/route-reader.ts'
+import { RouteReader } from '../../src/observer/route-reader.ts'
 
 test.each([
   ['goes on', undefined, 1],

@@ -3,8 +3,8 @@ import type { Command } from 'commander'
 import { readAccess } from '../../access/access.ts'
 import { type GlobalOptions, terminalFor, withAccess } from '../../access/global-options.ts'
 import { exitCodeHelp, usageError } from '../../io/exit-code.ts'
+import { FlockCommand } from './flock-flags.ts'
 import type { RunFlags } from './options.ts'
-import { FlockCommand } from './spelling.ts'
 
 export function addRun(program: Command, onExitCode: (code: number) => void): void {
   const command = new FlockCommand('run').copyInheritedSettings(program)

@@ -4,7 +4,7 @@ import type { LockMode, RangeLike } from '@holdfast/client'
 import { Fault, rangeKind, readRange } from '@holdfast/lock-engine/internal/script'
 import { parseDuration } from '../../io/duration.ts'
 import { EXIT, usageError } from '../../io/exit-code.ts'
-import { assertName, shortName } from '../../io/given-name.ts'
+import { assertName, shortName } from '../../io/name-argument.ts'
 import { wholeNumber } from '../../io/whole-number.ts'
 import { realPathOf } from './file.ts'
 

@@ -14,7 +14,7 @@ import {
 import { visible } from '@holdfast/session/internal'
 import type { Access } from '../../access/access.ts'
 import { EXIT, ExitError } from '../../io/exit-code.ts'
-import { typedName } from '../../io/lock-words.ts'
+import { typedName } from '../../io/format-lock.ts'
 import type { Terminal } from '../../io/terminal.ts'
 import { delay } from '../../io/timer.ts'
 import { printExitError } from '../../io/warning.ts'

@@ -5,7 +5,7 @@
 import type { LockEngine } from '@holdfast/lock-engine'
 import type { NodeName } from '@holdfast/primitives'
 import type { SessionReport } from '@holdfast/session'
-import { BRANCHES_PER_MESSAGE, type BranchFacts } from '../peers/questions.ts'
+import { BRANCHES_PER_MESSAGE, type BranchFacts } from '../peers/admin-rpc.ts'
 import type { RouteTable } from '../routes/route-table.ts'
 
 /** This node's branches of the sessions with these ids. */

@@ -4,7 +4,7 @@ import type { NodeName } from '@holdfast/primitives'
 import { defined } from '@holdfast/primitives/internal'
 import type { LockName, LockReport, Program } from '@holdfast/session'
 import type { SessionNumber } from '../model/inputs.ts'
-import { SESSIONS_PER_MESSAGE } from '../peers/questions.ts'
+import { SESSIONS_PER_MESSAGE } from '../peers/admin-rpc.ts'
 
 /** How many sessions of one report get the names of their programs. Locks of further sessions have none. */
 const NAMED_MAX = 1_000

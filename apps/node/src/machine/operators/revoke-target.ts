@@ -1,7 +1,7 @@
 /** Parses the session or lock that an operator wants to revoke, and forwards the revocation to its node. */
 import type { NodeName } from '@holdfast/primitives'
 import { defined } from '@holdfast/primitives/internal'
-import type { AdminResponse } from '../peers/questions.ts'
+import type { AdminResponse } from '../peers/admin-rpc.ts'
 import type { Revocation } from '../sessions/revocations.ts'
 
 export const NO_SUCH_SESSION = 'there is no such session any more'

@@ -7,8 +7,8 @@ import type { NodeInput } from '../model/inputs.ts'
 import type { NodeMachineOptions } from '../model/options.ts'
 import { type RestartParts, Restoring } from './restoring.ts'
 import { WRITE_THE_LIST, WRITE_TO_SAVE } from './saved-record.ts'
+import { SavedSessions } from './saved-sessions.ts'
 import { Saving } from './saving.ts'
-import { SavedSessions } from './session-list.ts'
 
 export class Restart {
   readonly restoring: Restoring

@@ -13,7 +13,7 @@ import type { SessionNumber } from '../model/inputs.ts'
 import type { NodeMachineOptions } from '../model/options.ts'
 import type { Route } from '../routes/route-table.ts'
 import type { Routes } from '../routes/routes.ts'
-import type { SessionManager } from '../sessions/session-desk.ts'
+import type { SessionManager } from '../sessions/session-manager.ts'
 import { type Saved, type SavedProgram, type SavedRecord, UNKNOWN } from './saved-record.ts'
 
 /**

@@ -50,8 +50,8 @@ import {
   isUint,
 } from '@holdfast/primitives/internal'
 import type { Program } from '@holdfast/session'
+import { isProgram } from '../peers/admin-rpc.ts'
 import type { Outbox } from '../peers/outbox.ts'
-import { isProgram } from '../peers/questions.ts'
 
 /** A saved session and its client's identity. */
 export interface SavedProgram extends SavedSession {

@@ -11,7 +11,7 @@ import { defined } from '@holdfast/primitives/internal'
 import type { NodeInput, SessionNumber } from '../model/inputs.ts'
 import type { RestartParts, Restoring } from './restoring.ts'
 import { type SavedProgram, WRITE_TO_SAVE } from './saved-record.ts'
-import type { SavedSessions } from './session-list.ts'
+import type { SavedSessions } from './saved-sessions.ts'
 
 export class Saving {
   readonly #node: RestartParts

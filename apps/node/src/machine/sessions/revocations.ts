@@ -14,8 +14,8 @@ import type { Instant } from '@holdfast/primitives'
 import type { SessionCall } from '@holdfast/session'
 import { REVOKED_MAX } from '@holdfast/session/internal'
 import type { SessionNumber } from '../model/inputs.ts'
+import type { AdminRequest } from '../peers/admin-rpc.ts'
 import type { Outbox } from '../peers/outbox.ts'
-import type { AdminRequest } from '../peers/questions.ts'
 import type { Routes } from '../routes/routes.ts'
 
 export type Revocation = Extract<AdminRequest, { readonly kind: 'revoke' }>

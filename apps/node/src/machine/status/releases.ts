@@ -5,7 +5,7 @@
  */
 import type { View } from '@holdfast/membership'
 import type { Epoch, Instant, NodeId, NodeName } from '@holdfast/primitives'
-import type { AdminRequest, AdminRpc } from '../peers/questions.ts'
+import type { AdminRequest, AdminRpc } from '../peers/admin-rpc.ts'
 
 type ReleaseNotice = Extract<AdminRequest, { readonly kind: 'release' }>
 

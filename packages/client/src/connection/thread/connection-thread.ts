@@ -23,8 +23,8 @@ import { ConnectError } from '../../base/errors.ts'
 import { createGuardedClock } from '../../base/guarded-clock.ts'
 import { createPortOpener, type DialOptions, dialOnce } from '../dial.ts'
 import type { DialNext } from '../driver.ts'
-import { withTokenReporting } from '../token-news.ts'
-import { FailoverDriver, type FailoverReceiver } from './lasting-driver.ts'
+import { withTokenReporting } from '../token-reporting.ts'
+import { FailoverDriver, type FailoverReceiver } from './failover-driver.ts'
 import type { DialRequest, DialResult, FromThread, ToThread } from './thread-messages.ts'
 
 /**

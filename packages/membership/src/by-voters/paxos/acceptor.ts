@@ -8,7 +8,7 @@
  */
 
 import { type Ballot, compareBallots } from '../../model/ballot.ts'
-import { isReplaced } from '../../model/cluster-order.ts'
+import { isReplaced } from '../../model/cluster-precedence.ts'
 import type { MessageOf } from '../../model/messages.ts'
 import { isVoterOf, type ProcessId, type View } from '../../model/view.ts'
 import { learn } from '../../rules/installation.ts'

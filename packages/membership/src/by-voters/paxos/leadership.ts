@@ -12,8 +12,8 @@ import type { MessageOf } from '../../model/messages.ts'
 import { memberOf, type ProcessId } from '../../model/view.ts'
 import { tryActivate } from '../../rules/activation.ts'
 import { epochOf, isVoter, send } from '../../rules/state.ts'
+import { firstView } from '../bootstrap.ts'
 import { repeatCommit, startActivation } from '../commit.ts'
-import { firstView } from '../founding.ts'
 import {
   electionWaitMs,
   forgetLeader,

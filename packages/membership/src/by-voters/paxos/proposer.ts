@@ -16,8 +16,8 @@ import { learn } from '../../rules/installation.ts'
 import { electorateOf, epochOf, isVoter, peersOf, send } from '../../rules/state.ts'
 import { startActivation } from '../commit.ts'
 import { retryLater } from '../leader-contact.ts'
-import { moveTo } from '../namesakes.ts'
-import { nominate } from '../succession.ts'
+import { nominate } from '../leader-transfer.ts'
+import { moveTo } from '../same-name-clusters.ts'
 import type { Proposal, Reply, VoterState } from '../voter-state.ts'
 
 /** How many replies the leader keeps per request. Further ones replace the oldest. */

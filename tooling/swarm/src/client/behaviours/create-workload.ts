@@ -1,8 +1,8 @@
-import { TreeBuilder } from './gardener.ts'
+import { Deadlocker } from './deadlocker.ts'
 import { Greedy } from './greedy.ts'
-import { NullLockHolder } from './keeper.ts'
-import { Deadlocker } from './ringer.ts'
-import { OrphanMaker } from './testator.ts'
+import { NullLockHolder } from './null-lock-holder.ts'
+import { OrphanMaker } from './orphan-maker.ts'
+import { TreeBuilder } from './tree-builder.ts'
 import { Worker } from './worker.ts'
 import type { Kind, Workload, WorkloadSetup } from './workload.ts'
 

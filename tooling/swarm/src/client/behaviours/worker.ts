@@ -3,7 +3,7 @@ import { drawExponential } from '@holdfast/simulator'
 import { weakerOf } from '../../checkers/lock-modes.ts'
 import type { Client, ClientLock } from '../contract.ts'
 import { Behaviour } from './behaviour.ts'
-import { drawConversion, drawRequest } from './draw-terms.ts'
+import { drawConversion, drawRequest } from './draw-lock-options.ts'
 
 /** Requests locks at random, converts them, reacts to blocking notices, and unlocks them. */
 export class Worker extends Behaviour {

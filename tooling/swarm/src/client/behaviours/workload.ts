@@ -1,7 +1,7 @@
 import type { Millis, Random } from '@holdfast/primitives'
 import type { LockMode } from '@holdfast/session'
 import type { Client, ClientBehaviour } from '../contract.ts'
-import type { WaitCycles } from './rings.ts'
+import type { WaitCycles } from './wait-cycles.ts'
 
 /** The kinds of clients. A client stays of one kind. */
 export const kinds = ['worker', 'keeper', 'gardener', 'ringer', 'testator', 'greedy'] as const

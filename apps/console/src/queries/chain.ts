@@ -1,0 +1,147 @@
+/** Builds the wait-for graph starting at one lock, for the drawing. */
+import type { LockReport, ResourceName } from '@holdfast/client'
+import type { Arrow, Box, Chain } from '../model/responses.ts'
+import { WaitGraph } from '../waits/cycles.ts'
+import { pathFrom } from '../waits/path.ts'
+import { keyOf, keyOfSession, nameOfSession, type Step, type Wait } from '../waits/waits.ts'
+import { hostAndPidOf, linkOf, programOf } from './rows.ts'
+import type { Snapshot } from './snapshot.ts'
+
+/** The limit on arrows of one kind into or out of a box. Arrows on the path to a wait cycle are exempt. */
+const FAN_MAX = 2
+const BOXES_MAX = 40
+
+/** `locks` are those of the resource. They show its holders when no call waits. */
+export function chainOf(
+  resource: ResourceName,
+  locks: readonly LockReport[],
+  snapshot: Snapshot,
+): Chain {
+  const key = keyOf(resource)
+  const waits = snapshot.waits.filter(({ call }) => keyOf(call.resource) === key)
+  const drawing = new Drawing(snapshot, waits)
+  drawing.addLock(resource)
+  const { waiting = 0 } = snapshot.contended.find((one) => keyOf(one.resource) === key) ?? {}
+  if (waits.length > 0) drawing.followQueue(waits, waiting)
+  else drawing.followHolders(locks.filter(({ granted }) => granted !== undefined))
+  return { name: linkOf(resource).name, ...drawing.finish() }
+}
+
+class Drawing {
+  readonly #graph: WaitGraph
+  /** The step of each call that is in a wait cycle. */
+  readonly #steps: ReadonlyMap<LockReport, Step>
+  /** The calls and holders on the path to the root cause. Exempt from `FAN_MAX`. */
+  readonly #onPath: ReadonlySet<LockReport>
+  readonly #boxes = new Map<string, Box>()
+  readonly #arrows = new Map<string, Arrow>()
+  /** The waits to draw. Drawing one adds those of its blockers. */
+  readonly #due = new Set<Wait>()
+  #hasMore = false
+
+  constructor({ waits, sessions, circles }: Snapshot, starts: readonly Wait[]) {
+    this.#graph = new WaitGraph(waits, sessions)
+    this.#steps = new Map(circles.flat().map((step) => [step.call, step]))
+    const { steps } = pathFrom(starts, this.#graph, circles)
+    this.#onPath = new Set(steps.flatMap(({ call, blocker }) => [call, blocker]))
+  }
+
+  addLock(resource: ResourceName): string {
+    const { key, name } = linkOf(resource)
+    this.#boxes.set(key, { id: key, key, title: name, detail: '' })
+    return key
+  }
+
+  /** Draws the longest wait and those on the path to a wait cycle. One box stands for all others. */
+  followQueue(waits: readonly Wait[], waiting: number): void {
+    const drawn = waits.filter(({ call }, at) => at === 0 || waiting <= 2 || this.#matters(call))
+    for (const wait of drawn) this.#due.add(wait)
+    const next = waits.find((wait) => !drawn.includes(wait))
+    if (next === undefined) return
+    const count = waiting - drawn.length
+    const title = `${count.toLocaleString('en')} more ${count === 1 ? 'call' : 'calls'}`
+    this.#boxes.set('rest', { id: 'rest', title, detail: '', isRest: true })
+    const { resource, forMs } = next.call
+    this.#addArrow({ from: 'rest', to: keyOf(resource), words: 'queued', forMs, isInCircle: false })
+  }
+
+  #matters(call: LockReport): boolean {
+    return this.#steps.has(call) || this.#onPath.has(call)
+  }
+
+  /** Draws one call for each lock that these waits are for. */
+  #follow(waits: readonly Wait[]): void {
+    const byLock = Map.groupBy(waits, ({ call }) => keyOf(call.resource))
+    const firsts = [...byLock.values()].flatMap(
+      (all) => all.find(({ call }) => this.#matters(call)) ?? all.slice(0, 1),
+    )
+    for (const wait of this.#choose(firsts, ({ call }) => this.#matters(call))) this.#due.add(wait)
+  }
+
+  followHolders(holders: readonly LockReport[], inCircle?: LockReport): void {
+    for (const holder of this.#choose(
+      holders,
+      (one) => one === inCircle || this.#onPath.has(one),
+    )) {
+      const label = `${holder.orphan === true ? 'orphan' : 'held'} in ${holder.granted}`
+      // During a conversion the report has the time of the conversion.
+      const time = holder.queue === 'granted' ? { forMs: holder.forMs } : {}
+      const [from, to] = [this.addLock(holder.resource), this.#addProgram(holder)]
+      this.#addArrow({ from, to, words: label, ...time, isInCircle: holder === inCircle })
+      if (holder.orphan !== true) this.#followSession(to)
+    }
+  }
+
+  finish(): Omit<Chain, 'name'> {
+    for (const wait of this.#due) {
+      if (this.#boxes.size < BOXES_MAX) this.#addWait(wait)
+      else this.#hasMore = true
+    }
+    const [boxes, arrows] = [[...this.#boxes.values()], [...this.#arrows.values()]]
+    return { boxes, arrows, hasMore: this.#hasMore }
+  }
+
+  #followSession(from: string): void {
+    const waits = this.#graph.waitsOf(from)
+    this.#follow(waits)
+    for (const wait of waits) {
+      if (keyOfSession(wait.call) === from || !this.#due.has(wait)) continue
+      const isInCircle = this.#steps.has(wait.call)
+      this.#addArrow({ from, to: this.#addProgram(wait.call), words: 'runs', isInCircle })
+    }
+  }
+
+  #addWait({ call, holders, behind }: Wait): void {
+    const step = this.#steps.get(call)
+    const isInCircle = step !== undefined
+    const [from, to] = [this.#addProgram(call), this.addLock(call.resource)]
+    this.#addArrow({ from, to, words: `wants ${call.wanted}`, forMs: call.forMs, isInCircle })
+    this.followHolders(holders, step?.blocker)
+    if (behind === undefined) return
+    this.#addArrow({ from, to: this.#addProgram(behind), words: 'is behind', isInCircle })
+    this.#follow(this.#graph.waitsOf(keyOfSession(behind)).filter((wait) => wait.call === behind))
+  }
+
+  #addProgram(lock: LockReport): string {
+    const id = keyOfSession(lock)
+    this.#boxes.set(id, {
+      id,
+      title: programOf(lock),
+      detail: hostAndPidOf(lock),
+      session: nameOfSession(lock),
+    })
+    return id
+  }
+
+  /** At most one arrow per direction between two boxes. One in a wait cycle takes precedence. */
+  #addArrow(arrow: Arrow): void {
+    const ends = JSON.stringify([arrow.from, arrow.to])
+    if (arrow.isInCircle || !this.#arrows.has(ends)) this.#arrows.set(ends, arrow)
+  }
+
+  #choose<Item>(all: readonly Item[], matters: (item: Item) => boolean): readonly Item[] {
+    const chosen = all.filter((item, at) => at < FAN_MAX || matters(item))
+    if (chosen.length < all.length) this.#hasMore = true
+    return chosen
+  }
+}

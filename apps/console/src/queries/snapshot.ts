@@ -1,0 +1,60 @@
+/** Reads the sessions and the waits of the cluster. */
+import type { Cluster, SessionReport } from '@holdfast/client'
+import type { Part, Usage } from '../model/responses.ts'
+import type { Circle } from '../waits/cycles.ts'
+import { type Survey, Surveyor } from '../waits/survey.ts'
+import { keyOfSession } from '../waits/waits.ts'
+import { listLocks } from './locks.ts'
+import { linkOf, lockRow, programOf, sessionRow } from './rows.ts'
+
+export interface Snapshot extends Survey {
+  readonly sessions: readonly SessionReport[]
+  /** True when a node has said that sessions or locks may be missing. */
+  readonly isPartial: boolean
+  /** The part of this that the page gets. */
+  readonly use: Usage
+}
+
+/** Beyond this many locks on contended resources, a program's further calls in one queue are only counted. */
+const CONTENDED_MAX = 20_000
+
+export async function takeSnapshot(cluster: Cluster): Promise<Snapshot> {
+  let isPartial = false
+  const onPartial = (): void => {
+    isPartial = true
+  }
+  const sessions: SessionReport[] = []
+  for await (const session of cluster.sessions({ onPartial })) sessions.push(session)
+  sessions.sort((a, b) => b.waiting - a.waiting || b.held - a.held)
+  const surveyor = new Surveyor(CONTENDED_MAX)
+  for await (const lock of listLocks(cluster, { contended: true }, onPartial)) {
+    if (!surveyor.add(lock)) break
+  }
+  const survey = surveyor.finish(sessions)
+  const { waits, circles, contended, isCut } = survey
+  const use = {
+    held: sessions.reduce((sum, { held }) => sum + held, 0),
+    waiting: contended.reduce((sum, { waiting }) => sum + waiting, 0),
+    longestWaitMs: waits[0]?.call.forMs ?? 0,
+    waits: partOf(contended, 10, lockRow),
+    circles: partOf(circles, 1, cycleRow),
+    sessions: partOf(sessions, 100, sessionRow),
+    isPartial: isPartial || isCut,
+  }
+  return { ...survey, sessions, isPartial, use }
+}
+
+function partOf<Item, Row>(
+  all: readonly Item[],
+  most: number,
+  rowOf: (item: Item) => Row,
+): Part<Row> {
+  return { rows: all.slice(0, most).map(rowOf), count: all.length }
+}
+
+function cycleRow(circle: Circle): Usage['circles']['rows'][number] {
+  const [lock = { key: '', name: '' }] = circle.map(({ call }) => linkOf(call.resource))
+  const calls = circle.flatMap(({ call, blocker }) => [call, blocker])
+  const names = new Map(calls.map((one) => [keyOfSession(one), programOf(one)]))
+  return { lock, programs: [...names.values()] }
+}

@@ -1,0 +1,385 @@
+/**
+ * Manages a node's sessions: opens them, answers calls that need no lock, and queues lock calls until the
+ * engine accepts them. `lifetimes.ts` grants their leases and ends them.
+ */
+
+import type { EngineCall } from '@holdfast/lock-engine'
+import type { Instant, Millis } from '@holdfast/primitives'
+import { Inbox } from '@holdfast/primitives/internal'
+import type { Program, SessionCall, SessionEvent } from '@holdfast/session'
+import { refusalOf } from '@holdfast/session/internal'
+import { isAlone } from '../model/engine-view.ts'
+import type { NodeInput, SessionNumber } from '../model/inputs.ts'
+import { countsAfterEnd, isForEngine, isNewWork, queryError, withoutCycle } from './call-rules.ts'
+import { LeavingNotices } from './leaving-notices.ts'
+import { Lifetimes } from './lifetimes.ts'
+import type { SessionManagerContext, SessionQuery } from './manager-context.ts'
+import { type GiveUp, type OrphanRevoked, Revocations } from './revocations.ts'
+import { RouteCalls, type RouteInput } from './route-calls.ts'
+import { type OpenSession, Sessions } from './sessions.ts'
+
+type Ping = Extract<SessionCall, { readonly kind: 'ping' }>
+type Introduction = Extract<SessionCall, { readonly kind: 'introduce' }>
+
+/** A drained node keeps the locks of its sessions for as long as their programs want them. */
+const DRAINED_FOR_MS: Millis = 365 * 24 * 3_600_000
+
+/** A call for the lock engine. Without a `call` it stands for the end of the session. */
+interface WaitingCall {
+  readonly session: SessionNumber
+  readonly call: EngineCall | GiveUp | OrphanRevoked | RouteInput | undefined
+}
+
+type Opening = Extract<NodeInput, { readonly kind: 'session-opened' }>
+
+export class SessionManager {
+  readonly lifetimes: Lifetimes
+  readonly revocations: Revocations
+  readonly routeCalls: RouteCalls
+  readonly notices: LeavingNotices
+  readonly #context: SessionManagerContext
+  readonly #sessions: Sessions
+
+  /** Calls queued for the lock engine: round-robin across sessions, FIFO within each. */
+  readonly #backlog: Inbox<WaitingCall> = new Inbox<WaitingCall>({
+    // A session's end overtakes other sessions' calls, because its client may already have told others that
+    // its locks are free.
+    laneOf: ({ session, call }) =>
+      call === undefined && !this.#backlog.has(session) ? undefined : session,
+    overtakes: () => false,
+  })
+
+  #isDrained = false
+
+  constructor(context: SessionManagerContext) {
+    this.#context = context
+    this.#sessions = new Sessions(context.limits.sessionLeaseMs, (one) => context.engine.knows(one))
+    this.lifetimes = new Lifetimes(context, this.#sessions, {
+      mayGrantLease: (route, now) => this.routeCalls.mayGrantLease(route, now),
+      onReplaced: (session) =>
+        this.#backlog.put({ session, call: { kind: 'session-replaced', session } }),
+    })
+    this.revocations = new Revocations({
+      ...context,
+      isOpen: (session) => this.#sessions.has(session),
+      end: (session, detail, now) => this.lifetimes.revoke(session, detail, now),
+      enqueue: (call) => this.#backlog.put({ session: call.session, call }),
+    })
+    this.routeCalls = this.#createRouteCalls()
+    this.notices = new LeavingNotices({
+      lasts: (session) => context.routes.table.get(session) !== undefined,
+      isReady: (session, now) =>
+        !context.awaitsSessions() &&
+        (context.routes.table.get(session) === undefined
+          ? !this.#wouldGiveUp(session)
+          : context.mayMove(now)),
+      notify: (session, now) =>
+        this.notify(session, { kind: 'leaving', forMs: this.#leavesIn(now) ?? 0 }, now),
+    })
+  }
+
+  /** A client of protocol version 1 drops its locks on `leaving`, because no node can resume its session. */
+  #wouldGiveUp(session: SessionNumber): boolean {
+    const { engine } = this.#context
+    return this.#sessions.get(session)?.expectsV1Failover === true && engine.holds(session)
+  }
+
+  #createRouteCalls(): RouteCalls {
+    const { self, membership, saves, outbox, authorityMs, onServing, awaitsSessions } =
+      this.#context
+    return new RouteCalls({
+      ...this.#context,
+      facts: ({ isEmbedded }) => ({
+        saves: saves && !isEmbedded,
+        hasOthers: !isAlone(membership.view, self),
+      }),
+      takesSessions: (now) =>
+        authorityMs(now) > 0 && (this.#leavesIn(now) === undefined || awaitsSessions()),
+      promiseMs: () => membership.timing.promiseMs,
+      onServing: ({ id }) => onServing(id),
+      notify: (session, event) => this.#sessions.has(session) && outbox.notify(session, event),
+      end: (session, reason, detail, now) => this.lifetimes.endByNode(session, reason, now, detail),
+      enqueue: (call) => this.#backlog.put({ session: call.session, call }),
+    })
+  }
+
+  open({ session, label, from, login, isEmbedded = false }: Opening, now: Instant): void {
+    const { self, limits, engine, outbox } = this.#context
+    const isFull = this.#sessions.size + this.lifetimes.endingCount >= limits.sessionsMax
+    const full = `node ${self} serves ${limits.sessionsMax} sessions already`
+    const detail = isFull ? full : engine.memoryFault
+    if (detail !== undefined) {
+      outbox.notify(session, { kind: 'closed', reason: 'refused', detail })
+      return
+    }
+    // The client chooses the label, and other nodes accept only 64 characters of it.
+    const program = { name: label.slice(0, 64), ...(from === undefined ? {} : { from }), ...login }
+    this.#sessions.open({ session, program, isEmbedded }, now)
+    engine.handle({ kind: 'session-opened', session, label }, now)
+    const leaseMs = limits.sessionLeaseMs
+    const opened = { kind: 'opened', session: `${self}/${session}`, leaseMs, node: self } as const
+    outbox.notify(session, opened)
+    const forMs = this.#leavesIn(now)
+    if (forMs === undefined) return
+    if (this.#context.awaitsSessions()) this.notices.begin([session], now)
+    else outbox.notify(session, { kind: 'leaving', forMs })
+  }
+
+  /** Tells all sessions that the node leaves. */
+  leave(now: Instant): void {
+    this.notices.begin(this.#sessions.numbers(), now)
+  }
+
+  /** True while an operator has drained this node. */
+  get isDrained(): boolean {
+    return this.#isDrained
+  }
+
+  /**
+   * Starts or ends the draining. A drained node grants its sessions no new locks, so their programs use other
+   * nodes.
+   */
+  setDrained(isDrained: boolean, now: Instant): void {
+    if (isDrained === this.#isDrained) return
+    this.#isDrained = isDrained
+    if (isDrained) this.leave(now)
+    else this.#endIdleSessions(now)
+  }
+
+  /**
+   * Ends the sessions without locks that were told to use another node, so that their programs can connect again.
+   */
+  #endIdleSessions(now: Instant): void {
+    const { engine } = this.#context
+    if (this.#leavesIn(now) === undefined) this.notices.end()
+    for (const session of this.#sessions.numbers()) {
+      const isIdle = !engine.holds(session) && engine.countsOf(session).waiting === 0
+      const detail = 'the node takes new locks again: connect anew'
+      if (isIdle) this.lifetimes.endByNode(session, 'node-stopped', now, detail)
+    }
+  }
+
+  #leavesIn(now: Instant): Millis | undefined {
+    return this.#context.leavesIn(now) ?? (this.#isDrained ? DRAINED_FOR_MS : undefined)
+  }
+
+  call(session: SessionNumber, call: SessionCall, now: Instant): void {
+    const open = this.#sessions.heard(session, now)
+    if (call.kind === 'close') this.lifetimes.close(session, now)
+    if (open === undefined) return
+    switch (call.kind) {
+      case 'ping':
+        this.#pong(session, call, now)
+        break
+      case 'close':
+        break
+      case 'ticket':
+      case 'spare':
+      case 'attach':
+      case 'confirm':
+      case 'reclaim':
+      case 'reclaims-end':
+        this.routeCalls.take(open, call, now)
+        break
+      case 'introduce':
+        this.#introduce(session, call)
+        break
+      case 'query':
+        this.#query(session, call, now)
+        break
+      case 'order':
+      case 'revoke':
+        this.#context.order(session, call, now)
+        break
+      case 'save':
+        this.#save(session, call.call, now)
+        break
+      case 'give-up':
+        this.routeCalls.onGivenUp(session, call.locks)
+        if (this.routeCalls.takesCalls(session, now)) this.#backlog.put({ session, call })
+        break
+      default:
+        open.hasCalled = true
+        this.#lockCall(session, call, now)
+    }
+  }
+
+  #pong(session: SessionNumber, { call, sent, isJoint }: Ping, now: Instant): void {
+    const program = isJoint === true ? this.idOf(session) : undefined
+    if (program !== undefined)
+      this.#context.engine.handle({ kind: 'session-joint', session, program }, now)
+    const grantedMs = this.lifetimes.grantLease(session, now)
+    // The session lease expires before the node's lease does, so the client must learn the cause in advance.
+    const threat = this.#context.threat(now)
+    this.#context.outbox.notify(session, {
+      kind: 'pong',
+      call,
+      sent,
+      authorityMs: this.lifetimes.forClients(grantedMs),
+      ...(threat !== undefined && { threat }),
+    })
+  }
+
+  /**
+   * After a crash the next incarnation grants nothing for one node lease (`promiseMs`). Saving helps only if
+   * the session lease lasts twice that.
+   */
+  #save(session: SessionNumber, call: number, now: Instant): void {
+    const { self, routes, membership, save } = this.#context
+    const onEnd = (isSaved: boolean, at: Instant): void => {
+      const keptMs = isSaved ? this.lifetimes.grantLease(session, at) : 0
+      const isEnough = keptMs >= 2 * membership.timing.promiseMs
+      const refusal = refusalOf({ call }, `node ${self} cannot save this session now`)
+      this.notify(
+        session,
+        isEnough ? { kind: 'saved', call, keptMs: this.lifetimes.forClients(keptMs) } : refusal,
+        at,
+      )
+    }
+    const id = routes.table.get(session)?.id
+    if (id === undefined) onEnd(false, now)
+    else save(id, onEnd, now)
+  }
+
+  /** Queues the release of an ended session's locks behind its pending calls. */
+  free(session: SessionNumber): void {
+    this.#backlog.put({ session, call: undefined })
+  }
+
+  /** By rising number. */
+  openSessions(): Iterable<OpenSession> {
+    return this.#sessions.values()
+  }
+
+  /** False for a standby connection, a direct session (branch), or an unconfirmed route. */
+  isListed(open: OpenSession): boolean {
+    return open.branchOf === undefined && this.#isInUse(open)
+  }
+
+  #isInUse({ session, isStandby }: OpenSession): boolean {
+    return !isStandby && this.#context.routes.table.get(session)?.phase !== 'attached'
+  }
+
+  /** The sessions whose `idOf` has this prefix. Includes disconnected ones, which may be failing over. */
+  findById(id: string): readonly SessionNumber[] {
+    const open = [...this.#sessions.values()].filter((one) => this.#isInUse(one))
+    const ended = [...this.#context.routes.table.all()].filter(({ phase }) => phase !== 'replaced')
+    const found = [...open, ...ended].filter((one) => (one.branchOf ?? one.id)?.startsWith(id))
+    return found.map(({ session }) => session)
+  }
+
+  /** The id by which operators know an open session, or an ended one whose route is still there. */
+  idOf(session: SessionNumber): string | undefined {
+    const known = this.#sessions.get(session) ?? this.#context.routes.table.get(session)
+    return known?.branchOf ?? known?.id
+  }
+
+  /** True while there is enough session capacity that branches cannot displace other clients. */
+  get hasRoomForBranches(): boolean {
+    return this.#sessions.size < this.#context.limits.sessionsMax / 2
+  }
+
+  get(session: SessionNumber): OpenSession | undefined {
+    return this.#sessions.get(session)
+  }
+
+  programOf(session: SessionNumber): Program | undefined {
+    return this.#sessions.programOf(session)
+  }
+
+  /** Records the program of a session from a previous incarnation or a departed node, for lock listings. */
+  remember(session: SessionNumber, program: Program): void {
+    this.#sessions.remember(session, program)
+  }
+
+  notify(session: SessionNumber, event: SessionEvent, now: Instant): void {
+    const open = this.#sessions.get(session)
+    if (open === undefined) return
+    this.#context.outbox.notify(
+      session,
+      open.program.user === undefined ? withoutCycle(event) : event,
+    )
+    if (event.kind === 'completion' && event.outcome === 'granted')
+      this.lifetimes.onGrant(session, now)
+  }
+
+  /** True when no call and no end of a session waits for the lock engine. */
+  isBacklogEmpty(now: Instant): boolean {
+    for (const session of this.lifetimes.takeDue(now)) {
+      if (this.#context.routes.onLeaseEnded(session)) this.free(session)
+    }
+    return this.#backlog.size === 0
+  }
+
+  /** Passes the next queued call to the lock engine. Returns false if there is none. */
+  giveNext(now: Instant): boolean {
+    const next = this.isBacklogEmpty(now) ? undefined : this.#backlog.take()
+    if (next === undefined) return false
+    const { session, call } = next
+    const { engine, routes } = this.#context
+    if (call === undefined) {
+      this.lifetimes.countLost(session, routes.table.get(session)?.endedFor)
+      engine.handle({ kind: 'session-closed', session }, now)
+      routes.onFreed(session)
+    } else if (call.kind === 'give-up') this.revocations.onGivenUp(session, call, now)
+    else if (!('call' in call)) engine.handle(call, now)
+    else if (this.#sessions.has(session) || countsAfterEnd(call))
+      engine.handle({ kind: 'call', session, call }, now)
+    return true
+  }
+
+  /** True when no call waits, and no ended session still has locks. */
+  get isQuiet(): boolean {
+    return this.lifetimes.endingCount + this.#backlog.size === 0 && !this.#context.routes.isEnding
+  }
+
+  get count(): number {
+    return [...this.#sessions.values()].filter((open) => this.isListed(open)).length
+  }
+
+  /** Merges the client's self-description into its connection metadata. */
+  #introduce(session: SessionNumber, { kind: _, call: __, ...program }: Introduction): void {
+    const known = this.#sessions.get(session)
+    if (known !== undefined) known.program = { ...known.program, ...program }
+  }
+
+  #query(session: SessionNumber, query: SessionQuery, now: Instant): void {
+    const error = queryError(query)
+    const mayAct = this.#context.authorityMs(now) > 0
+    if (error !== undefined) this.#context.outbox.notify(session, refusalOf(query, error))
+    else if (isForEngine(query, mayAct)) this.#lockCall(session, query, now)
+    else this.#context.answer(session, query, now)
+  }
+
+  #lockCall(session: SessionNumber, call: EngineCall, now: Instant): void {
+    const { self, engine, outbox } = this.#context
+    const isTooLate = this.#context.hasSaved() && call.kind !== 'query'
+    const isUnwelcome =
+      isNewWork(call) && this.#leavesIn(now) !== undefined && !this.notices.isServed(session, now)
+    if (!this.routeCalls.takesCalls(session, now)) {
+      outbox.notify(session, refusalOf(call, 'the session is moving: wait for `resumed`'))
+    } else if (isTooLate && this.#context.routes.table.get(session) !== undefined) return
+    else if (isTooLate || isUnwelcome) {
+      const state = this.#isDrained ? 'drained' : 'leaving the cluster'
+      const reason = `node ${self} is ${state}: connect to another node`
+      outbox.notify(session, refusalOf(call, reason, 'leaving'))
+    } else if (this.#context.takesCalls() && this.isBacklogEmpty(now)) {
+      engine.handle({ kind: 'call', session, call }, now)
+    } else this.#addToBacklog({ session, call }, now)
+  }
+
+  /**
+   * Queues a call for the engine. `heldCallsMax` applies only while the node has no lease or is under memory
+   * pressure.
+   */
+  #addToBacklog(waiting: WaitingCall & { readonly call: EngineCall }, now: Instant): void {
+    const { self, limits, engine, outbox } = this.#context
+    const isLimited = this.#context.authorityMs(now) === 0 || engine.memoryFault !== undefined
+    if (!isLimited || this.#backlog.size < limits.heldCallsMax) {
+      this.#backlog.put(waiting)
+    } else {
+      const reason = `node ${self} cannot act now and ${limits.heldCallsMax} calls wait: try again later`
+      outbox.notify(waiting.session, refusalOf(waiting.call, reason))
+    }
+  }
+}

@@ -1,0 +1,128 @@
+/**
+ * Graceful shutdown of a node. `shutdown-deadlines.ts` limits how long each step may take.
+ *
+ * 1. Hand the node's trees over to other masters, and send `leaving` to its sessions.
+ * 2. When the drain period ends, close the remaining sessions. A single-node cluster saves them
+ *    (`../restart/`).
+ * 3. Wait, with a timeout, until only orphans remain and their masters know of them.
+ * 4. Pass `handed-over` to the membership, which sends the leave message.
+ */
+
+import type { Membership } from '@holdfast/membership'
+import type { Instant, Millis, NodeName } from '@holdfast/primitives'
+import type { LockLayer } from '../locks/lock-layer.ts'
+import { isAlone, othersStay } from '../model/engine-view.ts'
+import type { NodeInput } from '../model/inputs.ts'
+import type { AdminHandler } from '../operators/admin-handler.ts'
+import type { Outbox } from '../peers/outbox.ts'
+import type { Saving } from '../restart/saving.ts'
+import type { Routes } from '../routes/routes.ts'
+import type { SessionManager } from '../sessions/session-manager.ts'
+import { longestSessionLeaseMs, ShutdownDeadlines } from './shutdown-deadlines.ts'
+
+/** The node components that shutdown depends on. */
+export interface ShutdownContext {
+  readonly self: NodeName
+  readonly membership: Membership
+  readonly locks: LockLayer
+  readonly sessionManager: SessionManager
+  readonly routes: Routes
+  readonly operators: AdminHandler
+  readonly saving: Saving
+  readonly outbox: Outbox
+  isActing(): boolean
+}
+
+export class GracefulShutdown {
+  readonly times: ShutdownDeadlines
+  readonly #node: ShutdownContext
+
+  constructor(node: ShutdownContext, drainMs: Millis | undefined) {
+    this.#node = node
+    this.times = new ShutdownDeadlines(
+      drainMs,
+      () => node.membership.timing.promiseMs,
+      () => longestSessionLeaseMs(node.membership.view ?? node.membership),
+    )
+  }
+
+  /** True if the node is shutting down and will save its sessions for its next incarnation. */
+  get willSave(): boolean {
+    const { self, membership, saving } = this.#node
+    return this.times.underWay && saving.isPossible && isAlone(membership.view, self)
+  }
+
+  begin(input: Extract<NodeInput, { readonly kind: 'leave' }>, now: Instant): void {
+    const { membership, locks, sessionManager, operators, saving } = this.#node
+    saving.onLeave(input, now)
+    if (this.times.start(locks.engine.lockCount, now)) {
+      sessionManager.leave(now)
+      operators.announcePrograms(now)
+    }
+    membership.handle(input, now)
+  }
+
+  /**
+   * True when sessions should migrate. A replay before the trees have new masters would keep those trees
+   * closed.
+   */
+  mayMove(now: Instant): boolean {
+    const { self, membership } = this.#node
+    return (
+      !this.times.underWay ||
+      this.times.isHandedOver ||
+      this.times.isLate(now) ||
+      isAlone(membership.view, self)
+    )
+  }
+
+  /** The longest session lease that may be granted now, in ms. */
+  maxLeaseMs(now: Instant): Millis {
+    // A client's lease must still be valid when it learns that its session is saved.
+    return this.times.maxLeaseMs(now, this.willSave)
+  }
+
+  /** Takes the steps that are due. Call this after each input. */
+  watch(now: Instant): void {
+    const { times } = this
+    if (!times.underWay) return
+    const { self, membership, locks, sessionManager, routes, outbox, isActing } = this.#node
+    // A session must receive the response to its last unlock before it is closed.
+    locks.routeOutputs(now)
+    const movesResources = !times.isHandedOver && othersStay(membership.view, self)
+    // In a single-node cluster the node takes over its own resources, and can save them only afterwards.
+    const awaitsSave = this.willSave && !locks.isRecovered
+    if (
+      times.prolong(isActing() && (movesResources || awaitsSave || routes.limit.hasUnfinished), now)
+    ) {
+      outbox.observe({ kind: 'handing-over', locks: locks.engine.lockCount })
+    }
+    if (times.endsDrainTime(now)) this.#endSessions(now)
+    if (!times.mayGo(times.isHandedOver && this.#isQuiet, now)) return
+    sessionManager.lifetimes.closeAll('node-stopped', now)
+    membership.handle({ kind: 'handed-over' }, now)
+  }
+
+  #endSessions(now: Instant): void {
+    const { sessionManager, locks, saving } = this.#node
+    if (this.willSave && locks.isRecovered) saving.begin(now)
+    else sessionManager.lifetimes.closeAll('node-stopped', now)
+  }
+
+  /** In a single-node cluster the node remains the master of its orphans, even after saving them. */
+  get #isQuiet(): boolean {
+    const { sessionManager, locks, saving } = this.#node
+    if (!sessionManager.isQuiet) return false
+    return saving.phase === 'over' || (this.#doMastersKnowOrphans && locks.engine.quiet)
+  }
+
+  /**
+   * True when the masters of this node's orphans have their last state, and have opened their trees. No master confirms a
+   * down-conversion or the end of a session, so the node waits until its links are empty.
+   */
+  get #doMastersKnowOrphans(): boolean {
+    const { membership, locks } = this.#node
+    if (!locks.engine.hasOrphans) return true
+    return this.times.handedOverIn === membership.view?.epoch && locks.links.pending === 0
+  }
+}

@@ -1,0 +1,76 @@
+/** Inputs and outputs of the state machine that serves one program. */
+import type { Instant } from '@holdfast/primitives'
+import type { LockMode, ResourceName, SessionCall } from '@holdfast/session'
+import type {
+  AgentLine,
+  CallLine,
+  CallResult,
+  EndCause,
+  Hello,
+  ProgramLine,
+} from '../lines/types.ts'
+
+/** A lock of the program, from its request until it is gone. */
+export interface ProgramLock {
+  /** The program's id for the lock. */
+  readonly own: number
+  /** The session's id for the lock. Never reused. */
+  readonly number: number
+  readonly resource: ResourceName
+  readonly parent: ProgramLock | undefined
+  /** The request or adoption, while it is open. */
+  first: OpenCall | undefined
+  /** How many calls on this lock are open. */
+  calls: number
+  /** True from the line that grants the lock, until it is unlocked or lost. */
+  isHeld: boolean
+}
+
+export interface OpenCall {
+  readonly line: CallLine
+  readonly lock: ProgramLock | undefined
+  /** True once the call has been submitted to the current session. */
+  isSent: boolean
+}
+
+/** A command from the session to one of its node connections, identified by `port`. */
+export type PortCommand<Port> =
+  | { readonly kind: 'send'; readonly port: Port; readonly call: SessionCall }
+  | { readonly kind: 'hang-up'; readonly port: Port; readonly reason: string }
+
+export type AgentInput<Port> =
+  | { readonly kind: 'tick' }
+  | { readonly kind: 'line'; readonly line: ProgramLine }
+  /** The program has closed its connection, or has died. Never report this when the agent closed it. */
+  | { readonly kind: 'program-gone' }
+  /** The agent stops, or the nodes refuse the program. */
+  | { readonly kind: 'stop'; readonly why: EndCause }
+  /** Answers `connect`. */
+  | { readonly kind: 'connected' }
+  /** Answers `find-session`: the session takes requests. */
+  | { readonly kind: 'session-ready' }
+  /** Precedes the session's `close`, and replaces the individual events for its locks and calls. */
+  | { readonly kind: 'session-ended'; readonly why: EndCause }
+  /** The expiry of the session lease. When it has changed, this precedes any other input. */
+  | { readonly kind: 'trust'; readonly until: Instant }
+  | { readonly kind: 'completed'; readonly open: OpenCall; readonly result: CallResult }
+  | { readonly kind: 'blocking'; readonly lock: ProgramLock; readonly mode: LockMode }
+  | { readonly kind: 'unlocked'; readonly lock: ProgramLock }
+  | { readonly kind: 'lost'; readonly lock: ProgramLock; readonly why: EndCause }
+  | PortCommand<Port>
+
+export type CallOutput =
+  | { readonly kind: 'write'; readonly line: AgentLine }
+  /** Answer with `session-ready`, or with `stop`. */
+  | { readonly kind: 'find-session' }
+  /** Make this call in the session, and answer with `completed`. */
+  | { readonly kind: 'call'; readonly open: OpenCall }
+
+export type AgentOutput<Port> =
+  | CallOutput
+  /** Reach a node for this program. Answer with `connected`, or with `stop`. */
+  | { readonly kind: 'connect'; readonly hello: Hello }
+  | { readonly kind: 'close-session' }
+  /** The program no longer relies on any lock, and the last line is written. Close its connection. */
+  | { readonly kind: 'finished' }
+  | PortCommand<Port>

@@ -1,0 +1,66 @@
+/**
+ * Fails calls that have timed out without any node completing them. The client first queries a node's status,
+ * so that the error can give a reason. 100,000 timeouts may expire at once, so the calls share one query, and
+ * are failed in batches that leave time for pings.
+ */
+import type { NodeStatus } from '@holdfast/session'
+import { delay, setImmediate } from '@holdfast/transport/timers'
+import { queryAny } from '../session/query-any.ts'
+import { textOfStoreWait } from '../session/store-wait.ts'
+import type { SessionManager } from './session-manager.ts'
+
+/** Fails one call. `reason` explains why no node has granted the lock. */
+type EndCall = (reason: string) => void
+
+/**
+ * How long the client waits for the reason, in ms. Together with the lag of the timeout's timer, which rounds
+ * up, it stays below 250.
+ */
+const REASON_MS = 145
+/** How many calls end in one turn of the event loop. */
+const BATCH_SIZE = 500
+
+/** The calls that wait for the status query in flight. */
+const waiting = new WeakMap<SessionManager, EndCall[]>()
+
+export function endOverdue(manager: SessionManager, end: EndCall): void {
+  const calls = waiting.get(manager)
+  if (calls === undefined) void endAll(manager, [end])
+  else calls.push(end)
+}
+
+async function endAll(manager: SessionManager, calls: EndCall[]): Promise<void> {
+  waiting.set(manager, calls)
+  const reason = await findReason(manager)
+  waiting.delete(manager)
+  for (const [at, end] of calls.entries()) {
+    if (at % BATCH_SIZE === BATCH_SIZE - 1) await new Promise((resolve) => setImmediate(resolve))
+    end(reason)
+  }
+}
+
+async function findReason(manager: SessionManager): Promise<string> {
+  const over = delay(REASON_MS, undefined)
+  const asking = queryAny(() => manager.any(undefined), { kind: 'query', what: 'status' })
+  const answered = await Promise.race([asking.catch(() => over), over])
+  const status = answered?.status
+  if (status === undefined) return refusalIn(manager) ?? 'no node has answered'
+  const trouble = textOfStoreWait(status) ?? troubleIn(status)
+  if (trouble !== undefined) return trouble
+  // A healthy node may still complete the call itself, and it knows who holds the lock.
+  await over
+  return `${status.node} is busy with earlier calls, or with a change of the cluster`
+}
+
+/** A node that is up may turn the program away, as after a change of the token. */
+function refusalIn({ failure }: SessionManager): string | undefined {
+  return failure?.attempts.find(({ code, mayPass }) => code === 'refused' || !mayPass)?.detail
+}
+
+function troubleIn({ node, members, trouble, unfenced }: NodeStatus): string | undefined {
+  if (trouble !== undefined) return trouble.why
+  if (unfenced !== undefined)
+    return `the cluster waits for the fence to stop ${unfenced.join(' and ')}`
+  const isDrained = members.some((member) => member.node === node && member.state === 'drained')
+  return isDrained ? `${node} is drained, and grants no new locks` : undefined
+}

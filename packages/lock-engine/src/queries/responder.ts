@@ -1,0 +1,161 @@
+/** Answers queries of other members for the locks that this node masters. */
+import type { Instant, NodeId } from '@holdfast/primitives'
+import type { MasterCopy, Resource } from '../master/resource.ts'
+import { internalSession } from '../model/lock-id.ts'
+import {
+  type LockInfo,
+  type QueryFilter,
+  type QueryMessage,
+  replyBytesMax,
+} from '../protocol/query-messages.ts'
+import type { ClusterView, Services } from '../services/services.ts'
+import { describeLock, sizeOf } from './lock-info.ts'
+import { isChosen, type MasteredLocks } from './mastered-locks.ts'
+import { Scan, Scans } from './scans.ts'
+
+type QueryRequest = Extract<QueryMessage, { readonly kind: 'query-ask' }>
+
+/** Maximum queued requests. A further one is answered as if its scan had been dropped. */
+const requestsMax = 1_024
+
+/**
+ * Finding a lock costs one visit. Describing it and sending it to the session costs one more per this many
+ * bytes.
+ */
+const bytesPerVisit = 8
+
+export class QueryResponder {
+  readonly #engine: Services & ClusterView
+  readonly #locks: MasteredLocks
+  readonly #scans: Scans
+  #requests: { readonly from: NodeId; readonly ask: QueryRequest }[] = []
+  #left = 0
+
+  constructor(engine: Services & ClusterView, locks: MasteredLocks) {
+    this.#engine = engine
+    this.#locks = locks
+    this.#left = engine.limits.queryLookMax
+    this.#scans = new Scans(engine.limits.scansMax)
+  }
+
+  /** A view change drops all requests and scans. */
+  install(): void {
+    this.#requests = []
+    this.#scans.clear()
+  }
+
+  /** Refills the visit budget, once per event-loop turn. A long reply borrows from later turns. */
+  tick(): void {
+    const { queryLookMax } = this.#engine.limits
+    this.#left = Math.min(queryLookMax, this.#left + queryLookMax)
+    this.#proceed()
+  }
+
+  deadline(): Instant | undefined {
+    return this.#requests.length === 0 ? undefined : this.#engine.now
+  }
+
+  onAsk(from: NodeId, ask: QueryRequest): void {
+    if (this.#requests.length >= requestsMax) this.#giveUp(from, ask)
+    else this.#requests.push({ from, ask })
+    this.#proceed()
+  }
+
+  /** Serves queued requests while budget remains. */
+  #proceed(): void {
+    while (this.#left > 0) {
+      const next = this.#requests.shift()
+      if (next === undefined) return
+      this.#answer(next.from, next.ask)
+    }
+  }
+
+  #giveUp(to: NodeId, { ask }: QueryRequest): void {
+    this.#engine.send(to, { kind: 'query-told', ask, locks: [], gone: true })
+  }
+
+  #answer(to: NodeId, ask: QueryRequest): void {
+    const scan =
+      ask.scan === undefined ? new Scan(this.#locks, ask.filter) : this.#scans.take(ask.scan)
+    if (scan === undefined) {
+      this.#giveUp(to, ask)
+      return
+    }
+    const { locks, isOver } = this.#collectPage(scan, ask.limit)
+    // Charged only now, so that a reply, once started, is as full as possible.
+    for (const info of locks) this.#left -= sizeOf(info) / bytesPerVisit
+    this.#engine.send(to, {
+      kind: 'query-told',
+      ask: ask.ask,
+      locks,
+      ...(isOver ? {} : { scan: this.#scans.keep(scan) }),
+      ...(this.#engine.isOpen ? {} : { partial: true }),
+    })
+  }
+
+  #collectPage(
+    scan: Scan,
+    locksMax: number,
+  ): { readonly locks: readonly LockInfo[]; readonly isOver: boolean } {
+    const locks: LockInfo[] = []
+    const positions = new QueuePositions()
+    let bytes = 0
+    while (locks.length < locksMax && this.#left > 0) {
+      const { value: found, done } = scan.next()
+      if (done === true) return { locks, isOver: true }
+      this.#left -= 1
+      const copy = found === undefined ? undefined : this.#locks.findAgain(found)
+      if (copy === undefined || !isAskedFor(copy, scan.filter)) continue
+      const info = this.#describeOne(copy, scan.filter, positions)
+      bytes += sizeOf(info)
+      if (locks.length > 0 && bytes > replyBytesMax) {
+        scan.putBack(copy)
+        break
+      }
+      locks.push(info)
+    }
+    return { locks, isOver: false }
+  }
+
+  #describeOne(copy: MasterCopy, { details }: QueryFilter, positions: QueuePositions): LockInfo {
+    const { now } = this.#engine
+    const position = positions.of(copy)
+    if (!details) return describeLock(copy, { now, position })
+    // The details of a lock cost up to one visit per lock on its resource.
+    this.#left -= copy.resource.size
+    return describeLock(copy, { now, position, masters: this.#locks.masters })
+  }
+}
+
+function isAskedFor(copy: MasterCopy, filter: QueryFilter): boolean {
+  const { holder, session, lock } = filter
+  if (copy.session === internalSession || !isChosen(copy.resource, filter)) return false
+  if (holder !== undefined && copy.holder !== holder) return false
+  if (session !== undefined && copy.session !== session) return false
+  return lock === undefined || copy.sessionLock === lock
+}
+
+/** The positions of locks in their queues. Counts a resource once, because nothing changes during an answer. */
+class QueuePositions {
+  readonly #known = new Map<Resource, ReadonlyMap<MasterCopy, number>>()
+
+  of(copy: MasterCopy): number | undefined {
+    if (copy.queue === 'granted') return undefined
+    const { resource } = copy
+    const known = this.#known.get(resource) ?? positionsIn(resource)
+    this.#known.set(resource, known)
+    return known.get(copy)
+  }
+}
+
+function positionsIn({ converting, waiting }: Resource): ReadonlyMap<MasterCopy, number> {
+  const positions = new Map<MasterCopy, number>()
+  for (const queue of [converting, waiting]) {
+    let position = 0
+    for (const copy of queue) {
+      positions.set(copy, position)
+      position += 1
+    }
+  }
+  return positions
+}

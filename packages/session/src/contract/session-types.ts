@@ -1,0 +1,87 @@
+/** The types of calls, events and lease updates of the session state machine. */
+
+import type { Claim } from '@holdfast/lock-engine/internal'
+import type { Instant, Millis } from '@holdfast/primitives'
+import type { LockEnd, SessionEnd } from '../model/end-reasons.ts'
+import type { LockCall, LockMode, PlainCall, SessionEvent } from '../model/messages.ts'
+
+export type Event<Kind extends SessionEvent['kind']> = Extract<
+  SessionEvent,
+  { readonly kind: Kind }
+>
+/** The event that ends a call on a lock. */
+export type CompletionEvent = Event<'completion'>
+/** The first event of a session. */
+export type Opened = Event<'opened'>
+/** The event that reports a membership change. */
+export type RecoveryEvent = Event<'recovery'>
+/** The events that can answer a call that names no lock. */
+export type Answer = Event<
+  'report' | 'purged' | 'space' | 'ordered' | 'revoked' | 'saved' | 'refused'
+>
+
+/** Receives a lock's unsolicited events, from its grant on. */
+export interface LockListener {
+  /** If set, the listener is notified of the loss as soon as the program discards the lockspace. */
+  readonly resource?: { readonly space: string; readonly name: string }
+  /** The id of the parent lock. Used for a lock that is added by `hold`. */
+  readonly parentNumber?: number | undefined
+  /** @deprecated The machine does not read it. */
+  readonly claim?: Claim
+  /** The lock blocks a request in this mode. */
+  heardBlocking(wanted: LockMode): void
+  /** The program has unlocked the lock, or a lock above it. */
+  heardUnlocked(): void
+  /** The lock is lost, and must no longer be relied on. */
+  heardLost(end: LockEnd): void
+}
+
+/** A call that names a lock, and its listeners. */
+export interface AskedOfLock {
+  readonly kind: 'call'
+  readonly call: LockCall
+  readonly listener?: LockListener
+  /** Called once, with the completion of the call. */
+  readonly onEnd?: (completion: CompletionEvent) => void
+}
+
+/** A call that names no lock. */
+export interface AskedOfNode {
+  readonly kind: 'call'
+  readonly call: PlainCall
+  /** Called once, with the answer. `undefined` when the session ended before the answer. */
+  readonly onEnd?: (answer: Answer | undefined) => void
+}
+
+export type Asked = AskedOfLock | AskedOfNode
+
+/**
+ * A lease update: what a session's port has sent or received on its program's behalf. Times are on the
+ * program's clock.
+ */
+export type StandInNews =
+  | { readonly kind: 'asked'; readonly at: Instant }
+  /** `at`: when the ping was sent. */
+  | { readonly kind: 'answered'; readonly at: Instant; readonly authorityMs: Millis }
+  /** The session has failed over. Only this lease counts from now on, even if an earlier one is longer. */
+  | { readonly kind: 'moved'; readonly at: Instant; readonly authorityMs: Millis }
+  /**
+   * The connection has closed. This becomes the reason for the loss, unless the session fails over in time.
+   */
+  | { readonly kind: 'ended'; readonly end: SessionEnd & { readonly keptMs?: Millis } }
+
+/** The kind of event that answers each call, unless the node refuses the call. */
+export interface AnswerKinds {
+  readonly query: 'report'
+  readonly purge: 'purged'
+  readonly 'open-space': 'space'
+  readonly 'leave-space': 'space'
+  readonly order: 'ordered'
+  readonly revoke: 'revoked'
+  readonly save: 'saved'
+}
+
+/** The events that can answer a call of this kind. */
+export type AnswerTo<Call extends { readonly kind: PlainCall['kind'] }> = Event<
+  AnswerKinds[Call['kind']]
+>

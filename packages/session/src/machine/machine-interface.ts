@@ -1,0 +1,75 @@
+/** The interface of the session state machine. */
+
+import type { Instant, Machine } from '@holdfast/primitives'
+import type { DeprecatedMembers, DeprecatedOptions } from '../contract/deprecated-members.ts'
+import type { SessionInput, SessionOutput } from '../contract/inputs-outputs.ts'
+import type { LockListener } from '../contract/session-types.ts'
+import type { Holdings } from '../ledger/holdings.ts'
+import type { Queued } from '../ledger/ledger.ts'
+import type { SessionEnd } from '../model/end-reasons.ts'
+import type { SessionCall } from '../model/messages.ts'
+import type { ConnectionInput, ConnectionOutput, FailoverOptions } from '../route/types.ts'
+
+/** A session as its program sees it. */
+export interface SessionMachine extends Machine<SessionInput, SessionOutput>, DeprecatedMembers {
+  /** A number for the next call or lock. Numbers rise and are never used again. */
+  nextNumber(): number
+  /**
+   * The expiry of the session lease, on the program's clock. The program may rely on its locks until then.
+   */
+  readonly trustedUntil: Instant
+  readonly ended: SessionEnd | undefined
+  /** True when the node may grant new locks to this session. The node's last message counts. */
+  readonly canGrant: boolean
+  /**
+   * True during a failover, while the session looks for another node or resumes there. `authority` or `ended`
+   * follows.
+   */
+  readonly isMoving?: boolean
+  /** True when the session holds no lock, and no call waits. */
+  readonly isIdle?: boolean
+  /**
+   * Backpressure: true while the node has many unread calls. The program should then wait for the output
+   * `room` before it requests new locks.
+   */
+  readonly isCrowded: boolean
+  /** Adds a lock that the node granted without a call of the session. */
+  hold(lock: number, listener: LockListener): void
+  /** Removes a lock that the node freed without a call of the session. */
+  letGo(lock: number): void
+}
+
+/** The options of a session machine. */
+export interface SessionMachineOptions extends DeprecatedOptions {
+  /** Lets several sessions share one counter for call and lock ids. */
+  readonly numbers?: { last: number }
+}
+
+/** An `event` or `disconnected` without a connection is about the session as a whole. */
+export type RoutedInput =
+  | SessionInput
+  | ConnectionInput
+  | { readonly kind: 'end'; readonly end: SessionEnd }
+/** Here a `send` names its connection. */
+export type RoutedOutput = SessionOutput | ConnectionOutput | Queued
+
+/** A session state machine that also manages its connections. */
+export interface RoutedSession
+  extends Omit<SessionMachine, 'handle' | 'drain'>,
+    Machine<RoutedInput, RoutedOutput> {
+  readonly holdings: Holdings
+  /** True while a connection to another node is ready for a move. */
+  readonly hasSpare: boolean
+  /** The part of `isMoving` in which the session has left its node. A node that only leaves still answers. */
+  readonly isBetweenNodes: boolean
+  /**
+   * Makes deadlock detection merge this session with its program's others. Every ping carries the flag, so
+   * later nodes learn it too.
+   */
+  join(now: Instant): void
+}
+
+export interface RoutedOptions extends SessionMachineOptions, FailoverOptions {
+  /** The call `introduce`, which each node gets first. */
+  readonly introduction?: SessionCall
+}

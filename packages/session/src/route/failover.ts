@@ -1,0 +1,411 @@
+/**
+ * Carries a session's calls and events, and fails it over when its connection or node fails. A *route* is the
+ * session's attachment to one node. See `../../docs/moves.md` for the rules and the proof.
+ *
+ *     serving ── disconnect, node leaves or stalls ──► attach ──► confirm ──► replay ──► serving
+ *
+ * Invariants:
+ *
+ * - C1: Successive leases leave no gap. After a gap, only a session without locks or lock calls may fail
+ *   over. Otherwise it could reclaim a lock that was freed and granted to another program in between.
+ * - C2: The session confirms only its newest attach. From then on it relies only on that node's lease, and
+ *   ignores earlier nodes. Otherwise, if the new node died, its locks could be freed while the client still
+ *   relied on the old node's longer lease.
+ * - C3: The client closes no connection whose lease it relies on, and sends `close` only when the session has
+ *   ended. Either could make a node free locks that are still in use.
+ * - C4: Calls keep their order: those in the ledger first, then those made during the failover.
+ */
+
+import { earliestOf, type Instant } from '@holdfast/primitives'
+import type { Asked, CompletionEvent, Event } from '../contract/session-types.ts'
+import { toEnd } from '../ledger/completions.ts'
+import { Ledger, type OpenCall } from '../ledger/ledger.ts'
+import { type CallSink, Outgoing } from '../ledger/outgoing.ts'
+import type { SessionEnd } from '../model/end-reasons.ts'
+import type { SessionCall, SessionEvent } from '../model/messages.ts'
+import { ticketOf } from '../model/ticket.ts'
+import { type Goal, NextNode } from './next-node.ts'
+import { AHEAD_MAX, NodeConnection } from './node-connection.ts'
+import { replay, settle, weightOf } from './replay.ts'
+import { Saves } from './saves.ts'
+import {
+  type ConnectionInput,
+  type FailoverOptions,
+  type FailoverOwner,
+  OWN_CALL,
+} from './types.ts'
+
+/** A session that only waits for locks gives up on its node after this many pings without a renewal. */
+const PINGS_WITHOUT_RENEWAL_MAX = 3
+const FAILOVER_REASONS: readonly string[] = ['authority-lost', 'node-evicted', 'node-stopped']
+
+export class FailoverManager implements CallSink {
+  readonly ledger: Ledger
+  /** The connection of the current route. */
+  conn: NodeConnection
+  readonly #options: FailoverOptions
+  readonly #owner: FailoverOwner
+  readonly #outgoing = new Outgoing(this)
+  readonly #saves: Saves
+  readonly #next: NextNode
+  /** The earlier connections with `outliveMs` 0, each with the instant by which its node has ended the session there. */
+  readonly #earlier = new Map<NodeConnection, Instant>()
+  #route = 0
+  #phase: 'serving' | 'moving' | 'replaying' | 'over' = 'serving'
+  #introduction: SessionCall | undefined
+  /** The calls that had no answer at the last `confirm`, until their replay begins. */
+  #unanswered: readonly OpenCall[] = []
+  #replay: Iterator<SessionCall> | undefined
+  /** Since when the ledger has not been empty at any ping. */
+  #busySince: Instant | undefined
+  /** The event with which the current node has closed the session. */
+  #lastEvent: Event<'closed'> | undefined
+  #wantsStandby: boolean
+  #watchedAt: Instant = 0
+
+  constructor(options: FailoverOptions, owner: FailoverOwner) {
+    const { limits, first } = options
+    this.#options = options
+    this.#owner = owner
+    this.#wantsStandby = options.keepsSpare === true
+    this.ledger = new Ledger({
+      put: owner.emit,
+      onQueued: owner.onQueued,
+      onSettled: (lock) => this.#outgoing.onSettled(lock),
+    })
+    this.conn = new NodeConnection(first, limits.guardMs, owner.put)
+    this.#saves = new Saves(owner)
+    this.#next = new NextNode({
+      limits,
+      put: owner.put,
+      current: () => this.conn,
+      attach: (conn, now) => this.#attach(conn, now),
+    })
+  }
+
+  /** Sends the first calls of the session, once. */
+  begin(introduction: SessionCall | undefined): void {
+    if (this.#route > 0) return
+    const { conn } = this
+    const { offer } = this.#options
+    this.#route = 1
+    this.#introduction = introduction
+    if (introduction !== undefined) conn.send(introduction)
+    if (offer === undefined) return
+    const { outliveMs } = conn.params
+    conn.send({ kind: 'ticket', call: OWN_CALL, outliveMs, ticket: ticketOf(offer) })
+  }
+
+  deadline(): Instant | undefined {
+    const { attached, end, lease } = this.conn
+    if (this.#phase === 'over' || attached === undefined) return undefined
+    const due = end === undefined ? lease.stalledAt : lease.until
+    const own = due !== undefined && due > this.#watchedAt ? due : undefined
+    return earliestOf(this.#next.deadline(), own)
+  }
+
+  // --- calls ---------------------------------------------------------------------------------------
+
+  call(asked: Asked, now: Instant): void {
+    const { call } = asked
+    const open = this.ledger.add(asked)
+    if (call.kind === 'save' && this.#options.offer !== undefined) {
+      this.#saves.ask(call.call, this.conn, this.#next, now)
+      this.#watch(now)
+    }
+    // Status queries bypass the queue: a program makes them precisely when its calls are stuck.
+    else if (call.kind === 'query' && call.what === 'status' && this.conn.end === undefined)
+      this.send(open, now)
+    else this.#outgoing.put(open, now) // C4
+  }
+
+  ping(call: number, now: Instant, isJoint = false): void {
+    this.conn.ping(now, call, isJoint)
+    this.#next.onPing(now)
+    this.#busySince = this.ledger.isEmpty ? undefined : (this.#busySince ?? now)
+    const isBusy = now - (this.#busySince ?? now) >= this.#options.limits.backUpAfterMs
+    const isNeeded = isBusy || this.#options.isRelied?.() === true
+    this.#wantsStandby ||= isNeeded && this.conn.attached?.hasOthers === true
+  }
+
+  get isServing(): boolean {
+    return this.#phase === 'serving' && this.#replay === undefined && this.conn.end === undefined
+  }
+
+  get isOpen(): boolean {
+    return this.isServing && this.conn.unread < AHEAD_MAX
+  }
+
+  get canMove(): boolean {
+    return this.conn.attached !== undefined
+  }
+
+  get hasSpare(): boolean {
+    return this.#next.hasSpare
+  }
+
+  /**
+   * Backpressure: the program should request no new locks. Half of the window is reserved for calls on its
+   * existing locks.
+   */
+  get isCrowded(): boolean {
+    return this.conn.unread + this.#outgoing.length >= AHEAD_MAX / 2
+  }
+
+  send(open: OpenCall, now: Instant): void {
+    this.ledger.setState(open, 'sent')
+    this.conn.send(open.asked.call, 1)
+    if (this.conn.wantsPing) this.#owner.ping(now)
+  }
+
+  complete(completion: CompletionEvent, now: Instant): void {
+    this.#owner.handleEvent(completion, now)
+  }
+
+  /** Sends what has had to wait. Call this after each input that is no call. */
+  flush(now: Instant): void {
+    while (this.#replay !== undefined && this.conn.unread < AHEAD_MAX) {
+      const next = this.#replay.next()
+      if (next.done === true) this.#replay = undefined
+      else this.conn.send(next.value, weightOf(next.value))
+      if (this.conn.wantsPing) this.#owner.ping(now)
+    }
+    this.#outgoing.flush(now)
+  }
+
+  // --- events --------------------------------------------------------------------------------------
+
+  take(input: ConnectionInput, now: Instant): void {
+    if (this.#phase === 'over') {
+      if (input.kind === 'dialed')
+        this.#owner.put({ kind: 'hang-up', connection: input.connection })
+      return
+    }
+    if (input.kind === 'event') this.#onEvent(input.connection, input.event, now)
+    else if (input.kind === 'disconnected') this.#onDisconnected(input, now)
+    else if (input.kind === 'dialed') this.#next.onDialed(input)
+    else if (input.kind === 'not-dialed') this.#next.onNotDialed(input.goesOn, now)
+    else if (input.kind === 'clock-jumped')
+      for (const conn of [this.conn, this.#next.conn])
+        conn?.lease.age(input.lostMs ?? Infinity, now)
+    if (input.kind !== 'event' || input.event.kind !== 'completion') this.#watch(now)
+  }
+
+  #onEvent(connection: number, event: SessionEvent, now: Instant): void {
+    const next = this.#next.conn
+    if (connection === this.conn.params.connection) {
+      if (this.conn.end === undefined) this.#onOwnEvent(event, now)
+    } else if (connection !== next?.params.connection) {
+      if (event.kind === 'closed') this.#forget(connection) // C2
+    } else if (event.kind === 'closed' && event.reason === 'revoked') this.#onClosed(event, now)
+    else if (this.#next.onEvent(next, event, now)) this.#confirm(next, now)
+  }
+
+  #forget(connection: number): void {
+    for (const conn of this.#earlier.keys())
+      if (conn.params.connection === connection && this.#earlier.delete(conn))
+        conn.hangUp({ close: false })
+  }
+
+  #onOwnEvent(event: SessionEvent, now: Instant): void {
+    const { kind } = event
+    if (kind === 'pong') this.#onPong(event, now)
+    else if (kind === 'replay' || kind === 'resumed') this.#onStep(kind, now)
+    else if (kind === 'closed') this.#onClosed(event, now)
+    else if (kind === 'queued') this.ledger.onEvent(event, now)
+    else if (kind === 'saved' || kind === 'refused') this.#onAnswer(event, now)
+    else this.#passOn(event, now)
+  }
+
+  #passOn(event: SessionEvent, now: Instant): void {
+    const { conn } = this
+    if (event.kind === 'opened' && conn.opened === undefined) conn.open(event, now)
+    else if (event.kind === 'attached' && this.#options.offer !== undefined) conn.attached = event
+    else if (event.kind === 'leaving') conn.isLeaving = true
+    else if (event.kind === 'space' && event.call === OWN_CALL) return
+    this.#owner.handleEvent(event, now)
+  }
+
+  #onAnswer(answer: Event<'saved' | 'refused'>, now: Instant): void {
+    if (this.#saves.onAnswer(answer, this.conn, now)) return
+    if (answer.call !== OWN_CALL) this.#owner.handleEvent(answer, now)
+    else if (answer.kind === 'refused')
+      this.#onClosed({ kind: 'closed', reason: 'refused', detail: answer.reason }, now)
+  }
+
+  #onPong(pong: Event<'pong'>, now: Instant): void {
+    const at = this.conn.onPong(pong, now)
+    if (at === undefined) return
+    this.#owner.onNews?.({ kind: 'answered', at, authorityMs: pong.authorityMs })
+    this.#owner.handleEvent(pong, now)
+  }
+
+  #onClosed(event: Event<'closed'>, now: Instant): void {
+    const { conn } = this
+    const { lease } = conn
+    if (conn.attached === undefined || !FAILOVER_REASONS.includes(event.reason)) {
+      // The program must stop using its locks before the node receives `close`.
+      this.#owner.onNews?.({ kind: 'ended', end: toEnd(event) })
+      conn.attached = undefined
+      this.#owner.handleEvent(event, now)
+      return
+    }
+    const { keptMs } = event
+    if (keptMs !== undefined && lease.ackedPingAt < lease.until) {
+      // Safe to count from this ping: the node's next incarnation starts after every ping that this one has
+      // answered.
+      lease.prolong(lease.ackedPingAt, keptMs)
+      this.#owner.onNews?.({ kind: 'answered', at: lease.ackedPingAt, authorityMs: keptMs })
+    }
+    conn.hangUp({ close: false })
+    this.#lastEvent = event
+    this.#onConnectionEnded(toEnd(event), now)
+  }
+
+  #onDisconnected(
+    { connection, reason, isOwn }: Extract<ConnectionInput, { kind: 'disconnected' }>,
+    now: Instant,
+  ): void {
+    const conns = [this.conn, this.#next.conn, ...this.#earlier.keys()]
+    const conn = conns.find((one) => one?.params.connection === connection)
+    if (conn === undefined || conn.end !== undefined) return
+    conn.end = reason
+    const isOld = now >= (this.#earlier.get(conn) ?? Number.POSITIVE_INFINITY)
+    this.#earlier.delete(conn)
+    // With `outliveMs` 0 a live node may have freed the locks. So they survive only if the disconnect proves
+    // that the node has died.
+    const mayBeFreed = conn.params.outliveMs === 0 && (isOwn || conn.params.mayBreak) && !isOld
+    if (conn === this.#next.conn) this.#next.drop(now)
+    else if (!this.canMove || (mayBeFreed && !this.ledger.isEmpty)) this.#giveUp(reason, now)
+    else if (conn === this.conn)
+      this.#onConnectionEnded({ reason: 'connection-lost', detail: reason }, now)
+  }
+
+  #onConnectionEnded(end: SessionEnd, now: Instant): void {
+    this.conn.lease.end = end
+    this.#owner.onNews?.({ kind: 'ended', end })
+    this.#owner.handleEvent({ kind: 'moving' }, now)
+  }
+
+  // --- moving --------------------------------------------------------------------------------------
+
+  #mayMove(now: Instant): boolean {
+    return this.canMove && (now < this.conn.lease.until || this.ledger.isEmpty) // C1
+  }
+
+  #watch(now: Instant): void {
+    if (this.#phase === 'over') return
+    this.#watchedAt = now
+    const { end, lease } = this.conn
+    const isStalled = now >= (lease.stalledAt ?? Number.POSITIVE_INFINITY)
+    const mayMove = this.#mayMove(now)
+    // A saved session keeps trying even without locks, because a restarted single-node cluster would wait for
+    // it.
+    const isNeeded = now < lease.until && (!this.ledger.isEmpty || this.#saves.isWanted)
+    if (end !== undefined && (!mayMove || (!isNeeded && this.#isSearchExhausted)))
+      this.#giveUp(end, now)
+    else if (
+      !mayMove &&
+      this.canMove &&
+      isStalled &&
+      lease.pingsWithoutRenewal > PINGS_WITHOUT_RENEWAL_MAX
+    )
+      this.#giveUp('the node answers no more', now)
+    else this.#search(mayMove, isStalled, now)
+  }
+
+  get #isSearchExhausted(): boolean {
+    return this.#next.isBackingOff && this.#options.isRelied?.() !== true
+  }
+
+  #search(mayMove: boolean, isStalled: boolean, now: Instant): void {
+    const { end, isLeaving } = this.conn
+    const isInTrouble = end !== undefined || isLeaving || isStalled
+    this.#wantsStandby ||= this.#saves.wantsStandby
+    const standby: Goal = this.#wantsStandby && this.canMove ? 'spare' : undefined
+    this.#next.watch(mayMove && isInTrouble ? 'move' : standby, now)
+    this.#saves.watch(this.#next, now)
+  }
+
+  #attach(conn: NodeConnection, now: Instant): void {
+    this.#route += 1
+    if (this.#introduction !== undefined) conn.send(this.#introduction)
+    conn.send({
+      kind: 'attach',
+      call: OWN_CALL,
+      secret: this.#options.offer?.secret ?? '',
+      route: this.#route,
+      locks: this.ledger.locks.size,
+      outliveMs: conn.params.outliveMs,
+    })
+    this.#saves.onAttach(conn, this.conn)
+    conn.ping(now)
+  }
+
+  #confirm(next: NodeConnection, now: Instant): void {
+    const last = this.conn
+    const { lastGrant } = next.lease
+    // Without locks no deadline presses, so the session can try another node.
+    if (this.ledger.isEmpty && this.#next.hasQuickTry && next.isMuchShorterThan(last)) {
+      this.#next.drop(now)
+      return
+    }
+    if (lastGrant === undefined || !this.#mayMove(now) || !next.isBetterThan(last, now)) {
+      this.#next.drop(now)
+      return
+    }
+    this.#owner.onNews?.({ kind: 'moved', ...lastGrant }) // C2
+    this.#next.take(now)
+    this.conn = next
+    this.#phase = 'moving'
+    this.#replay = undefined
+    this.#lastEvent = undefined
+    this.#leave(last, now)
+    this.#saves.onMoved(now)
+    for (const event of settle(this.ledger)) this.#owner.handleEvent(event, now)
+    this.#unanswered = this.ledger.sentCalls()
+    const { isEmpty, grantedCount } = this.ledger
+    next.send({ kind: 'confirm', call: OWN_CALL, ...(!isEmpty && { entries: grantedCount }) })
+  }
+
+  /**
+   * With `outliveMs` 0 a node before 0.2.0 frees the locks on disconnect. So the old connection stays open
+   * until `closed`.
+   */
+  #leave(conn: NodeConnection, now: Instant): void {
+    if (conn.params.outliveMs > 0) conn.hangUp({ close: false })
+    else if (conn.end === undefined) this.#earlier.set(conn, now + 2 * (conn.opened?.leaseMs ?? 0))
+  }
+
+  #onStep(step: 'replay' | 'resumed', now: Instant): void {
+    const { opened } = this.conn
+    if (step === 'replay' && this.#phase === 'moving') {
+      this.#phase = 'replaying'
+      this.#replay = replay(this.ledger, this.#unanswered, now)
+      this.#unanswered = []
+    } else if (step === 'resumed' && this.#phase === 'replaying' && opened !== undefined) {
+      this.#phase = 'serving'
+      const { session, leaseMs, node } = opened
+      this.#owner.handleEvent({ kind: 'moved', session, leaseMs, node }, now)
+    }
+  }
+
+  // --- the end -------------------------------------------------------------------------------------
+
+  #giveUp(reason: string, now: Instant): void {
+    if (this.#lastEvent !== undefined) this.#owner.handleEvent(this.#lastEvent, now)
+    this.#owner.onBroken(reason)
+  }
+
+  /** Call this when the session ends. A persistent lock whose unlock was not sent would stay as an orphan. */
+  sendLastCalls(): void {
+    if (this.#phase !== 'serving') return
+    for (const { asked } of this.#outgoing.takeAll()) this.conn.send(asked.call)
+  }
+
+  /** `close`: the program has been notified of the end, so the nodes may free its locks (C3). */
+  end(how: { readonly close: boolean }): void {
+    this.#phase = 'over'
+    for (const conn of [this.conn, this.#next.conn, ...this.#earlier.keys()]) conn?.hangUp(how)
+  }
+}

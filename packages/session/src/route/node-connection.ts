@@ -1,0 +1,98 @@
+/**
+ * One connection of a session to a node, with its lease and flow control.
+ *
+ * A burst of calls would delay the pongs, and the client would suspect the node. So at most `AHEAD_MAX` calls
+ * may be sent but unread. The node answers pings in order, so each pong acknowledges the calls before its
+ * ping. A call that is waiting for its lock has been read, and delays no other.
+ */
+import type { Instant, Millis } from '@holdfast/primitives'
+import type { Event, Opened } from '../contract/session-types.ts'
+import type { SessionCall } from '../model/messages.ts'
+import { SessionLease } from './session-lease.ts'
+import { type Connection, OWN_CALL, type Put } from './types.ts'
+
+/** More calls than a fast network carries while an answer is in flight. */
+export const AHEAD_MAX = 4_096
+/** A ping follows each quarter, so that its answer comes before the limit is reached. */
+const CALLS_PER_PING = AHEAD_MAX / 4
+
+export class NodeConnection {
+  readonly params: Connection
+  readonly lease: SessionLease
+  opened: Opened | undefined
+  /** Absent when the session cannot fail over from this connection. */
+  attached: Event<'attached'> | undefined
+  isLeaving = false
+  /** Why the connection has ended. */
+  end: string | undefined
+  readonly #put: Put
+  /** How many calls were sent, how many before the last ping, and how many the node has certainly read. */
+  #sent = 0
+  #pinged = 0
+  #read = 0
+
+  constructor(params: Connection, guardMs: Millis, put: Put) {
+    this.params = params
+    this.lease = new SessionLease(guardMs)
+    this.#put = put
+  }
+
+  open(opened: Opened, now: Instant): void {
+    this.opened = opened
+    this.lease.begin(opened.leaseMs, now)
+  }
+
+  /** `weight`: for how many calls this one counts. */
+  send(call: SessionCall, weight = 0): void {
+    this.#sent += weight
+    if (this.end === undefined)
+      this.#put({ kind: 'send', connection: this.params.connection, call })
+  }
+
+  get unread(): number {
+    return this.#sent - this.#read
+  }
+
+  get wantsPing(): boolean {
+    return this.#sent - this.#pinged >= CALLS_PER_PING
+  }
+
+  ping(now: Instant, call: number = OWN_CALL, isJoint = false): void {
+    if (this.end !== undefined) return
+    // Round down, because a later send time would extend the lease.
+    const sent = Math.floor(now)
+    this.#pinged = this.#sent
+    this.lease.asked({ call, at: sent, after: this.#sent })
+    this.send({ kind: 'ping', call, sent, ...(isJoint && { isJoint }) })
+  }
+
+  /** Returns when the ping was sent, or `undefined` for a pong that answers none. */
+  onPong(pong: Event<'pong'>, now: Instant): Instant | undefined {
+    const ping = this.lease.answered(pong, now)
+    this.#read = Math.max(this.#read, ping?.after ?? 0)
+    return ping?.at
+  }
+
+  /**
+   * Whether to fail over to this node. One whose own lease is about to expire must not cost the session the
+   * time to find a better one.
+   */
+  isBetterThan(last: NodeConnection, now: Instant): boolean {
+    const { until } = this.lease
+    const leftMs = Math.min(last.lease.until - now, last.lease.lastGrant?.authorityMs ?? 0)
+    const isEnough = until > now && until - now >= leftMs / 2
+    return isEnough && (last.end !== undefined || last.isLeaving || this.lease.outlasts(last.lease))
+  }
+
+  /** True when this node promises less than half of what that one did while it was healthy. */
+  isMuchShorterThan(last: NodeConnection): boolean {
+    return (this.lease.lastGrant?.authorityMs ?? 0) < (last.lease.lastGrant?.authorityMs ?? 0) / 2
+  }
+
+  /** With `close` the node need not wait for the session lease to expire. */
+  hangUp({ close }: { readonly close: boolean }): void {
+    if (close) this.send({ kind: 'close', call: OWN_CALL })
+    if (this.end === undefined) this.#put({ kind: 'hang-up', connection: this.params.connection })
+    this.end ??= 'the client has closed the connection'
+  }
+}

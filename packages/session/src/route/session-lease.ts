@@ -1,0 +1,223 @@
+/**
+ * The session lease granted by one node: until when the program may rely on its locks. Each pong renews it.
+ *
+ * Invariant: the lease expires on the client before the cluster can free the locks. So it is counted from
+ * when the ping was sent, and shortened for clock drift, detected clock jumps and `guardMs`. If it were
+ * counted from the pong's arrival, a pong delayed in the network or by a stall would let the program use a
+ * lock already granted to another.
+ */
+import type { Instant, Millis } from '@holdfast/primitives'
+import type { Event, StandInNews } from '../contract/session-types.ts'
+import type { SessionEnd } from '../model/end-reasons.ts'
+import { maxPingInterval } from '../model/limits.ts'
+import { ClockJumps } from './clock-jumps.ts'
+
+/**
+ * The clock drift that every client allows for, fixed by the wire protocol. The node subtracts the rest of
+ * the cluster's `rho` from each duration that it sends. That covers a slewing time daemon, for older clients
+ * too.
+ */
+const RHO = 0.01
+/**
+ * A node is suspected when the lease has not been renewed for this fraction of its duration. The rest is the
+ * time left for failover.
+ */
+const SUSPECT_PART = 1 / 3
+/** Two pongs backed by the same node lease differ by less than this fraction of their duration. */
+const GROWTH_PART = 1 / 20
+/**
+ * A node subtracts less for drift from a shorter lease. So even an unrenewed expiry creeps forward, but by
+ * less than this fraction of the elapsed time.
+ */
+const CREEP_PART = 1 / 3
+const NEVER: Instant = Number.NEGATIVE_INFINITY
+
+/** A ping without an answer. */
+interface Ping {
+  readonly call: number
+  /** When it was sent. */
+  readonly at: Instant
+  /** The clock jumps since then. `at` is too coarse to tell a ping before a jump from one right after it. */
+  lostMs?: Millis
+  /** How many calls were sent before it. */
+  readonly after: number
+}
+
+/**
+ * When the lease granted by a pong expires, on the client's clock.
+ *
+ * The node read the ping no earlier than the client sent it. From then on it keeps the session open for
+ * `leaseMs`, and may act for `authorityMs`, both on its own clock. That clock may be the fastest allowed and
+ * the client's the slowest. So the client scales the shorter duration down to expire in time even then (the
+ * lease inequality).
+ */
+export function leaseExpiry(sent: Instant, authorityMs: Millis, leaseMs: Millis): Instant {
+  return sent + (Math.min(authorityMs, leaseMs) * (1 - RHO)) / (1 + RHO)
+}
+
+export class SessionLease {
+  until: Instant = NEVER
+  /** The last lease grant that clearly extended all earlier ones, and when it was requested. */
+  lastGrant: { readonly at: Instant; readonly authorityMs: Millis } | undefined
+  /** When the ping was sent that the node has answered last. */
+  ackedPingAt: Instant = NEVER
+  roundTripMs: Millis = 0
+  /** Why the lease is no longer renewed. */
+  end: SessionEnd | undefined
+  /** How many pings were sent since the last renewal. */
+  pingsWithoutRenewal = 0
+  readonly #guardMs: Millis
+  #leaseMs: Millis = 0
+  /** One ping may overtake another while the connection is full. */
+  #pings: Ping[] = []
+  /** Why the node's own lease is at risk, according to the last pong. */
+  #threat: string | undefined
+  #unrenewedSince: Instant = 0
+  #grownTo: Instant = NEVER
+  /** When the node last showed that it knows this session. */
+  #knownAt: Instant = 0
+  /** When the last ping was sent, by the program or its keepalive thread. */
+  #pingSentAt: Instant = 0
+  /** The send time of the ping behind the current lease, and the longest gap between two pings since. */
+  #confirmed = { at: 0, pauseMs: 0 }
+  readonly #jumps = new ClockJumps()
+
+  /** `guardMs`: as in `ClientLimits`. */
+  constructor(guardMs: Millis) {
+    this.#guardMs = guardMs
+  }
+
+  begin(leaseMs: Millis, now: Instant): void {
+    this.#leaseMs = leaseMs
+    this.#knownAt = now
+    this.#confirmed.at = now
+    this.#pingSentAt = now
+  }
+
+  /** When the session times out, even without locks, unless the node answers before. */
+  get sessionTimeoutAt(): Instant {
+    return this.#knownAt + this.#leaseMs
+  }
+
+  /** When the next ping is due at the latest. */
+  get pingBy(): Instant {
+    return (
+      this.#pingSentAt + maxPingInterval(this.lastGrant?.authorityMs ?? Number.POSITIVE_INFINITY)
+    )
+  }
+
+  asked(ping: Ping): void {
+    this.#noteAsked(ping.at)
+    this.#pings.push(ping)
+    if (this.pingsWithoutRenewal === 0) this.#unrenewedSince = ping.at
+    this.pingsWithoutRenewal += 1
+  }
+
+  #noteAsked(at: Instant): void {
+    this.#confirmed.pauseMs = Math.max(this.#confirmed.pauseMs, at - this.#pingSentAt)
+    this.#pingSentAt = at
+  }
+
+  /**
+   * Applies a pong, and returns its ping. Uses the locally recorded send time, not the `sent` that the node
+   * echoes.
+   */
+  answered({ call, authorityMs, threat }: Event<'pong'>, now: Instant): Ping | undefined {
+    const index = this.#pings.findIndex((one) => one.call === call)
+    const [ping] = index < 0 ? [] : this.#pings.splice(index, 1)
+    if (ping === undefined) return undefined
+    this.#knownAt = now
+    this.#threat = threat
+    this.ackedPingAt = ping.at
+    this.roundTripMs = now - ping.at
+    this.extend(ping.at, authorityMs, ping.lostMs ?? 0)
+    return ping
+  }
+
+  /** Returns true when the lease was extended. */
+  prolong(
+    askedAt: Instant,
+    forMs: Millis,
+    lostMs: Millis = this.#jumps.lostSince(askedAt),
+  ): boolean {
+    const until = leaseExpiry(askedAt - lostMs, forMs, this.#leaseMs) - this.#guardMs
+    if (forMs === 0 || until <= this.until) return false
+    this.until = until
+    this.#confirmed = { at: askedAt, pauseMs: 0 }
+    return true
+  }
+
+  /** Applies a pong's lease grant, and records it as a renewal if it clearly extends the lease. */
+  extend(askedAt: Instant, authorityMs: Millis, lostMs?: Millis): void {
+    if (!this.prolong(askedAt, authorityMs, lostMs)) return
+    const { until } = this
+    const creepMs = (askedAt - (this.lastGrant?.at ?? askedAt)) * CREEP_PART
+    if (until <= this.#grownTo + Math.max(authorityMs * GROWTH_PART, creepMs)) return
+    this.lastGrant = { at: askedAt, authorityMs }
+    this.#grownTo = until
+    this.pingsWithoutRenewal = 0
+  }
+
+  /** Applies a lease update from a port that fails over by itself. */
+  applyUpdate(update: StandInNews): void {
+    if (update.kind === 'moved') this.withdraw()
+    if (update.kind === 'ended') this.end ??= update.end
+    else if (update.kind === 'asked') this.#noteAsked(update.at)
+    else {
+      this.#knownAt = Math.max(this.#knownAt, update.at)
+      this.extend(update.at, update.authorityMs)
+    }
+  }
+
+  /** Discards all lease grants so far: they came from another node, or were made to a standby connection. */
+  withdraw(): void {
+    this.until = NEVER
+    this.#grownTo = NEVER
+    this.lastGrant = undefined
+    this.end = undefined
+  }
+
+  /** The pings so far will get no answer, because the port has left their node. */
+  dropPings(): void {
+    this.#pings = []
+  }
+
+  /** Treats a clock jump as elapsed time: for the current lease, and for every grant in flight. */
+  age(lostMs: Millis, now: Instant): void {
+    this.until -= lostMs
+    this.#grownTo -= lostMs
+    this.#jumps.add(lostMs, now)
+    for (const ping of this.#pings) ping.lostMs = (ping.lostMs ?? 0) + lostMs
+  }
+
+  /** True when this lease clearly expires later than the other. */
+  outlasts(other: SessionLease): boolean {
+    return this.until > other.until + (this.lastGrant?.authorityMs ?? 0) * GROWTH_PART
+  }
+
+  /**
+   * From this time on the node is suspected to be hung or partitioned. Never reached while the program sends
+   * no pings.
+   */
+  get stalledAt(): Instant | undefined {
+    if (this.lastGrant === undefined || this.pingsWithoutRenewal === 0) return undefined
+    return this.#unrenewedSince + this.lastGrant.authorityMs * SUSPECT_PART
+  }
+
+  /**
+   * Why the lease expired. The program is blamed if it sent no ping for most of the time since the last
+   * successful one.
+   */
+  expiryReason(now: Instant, usualPauseMs: Millis): SessionEnd {
+    // A session expires because its program sends nothing, so the program is to blame.
+    if (this.end !== undefined && this.end.reason !== 'session-expired') return this.end
+    if (this.#threat !== undefined) return { reason: 'authority-lost', detail: this.#threat }
+    const silentMs = Math.max(this.#confirmed.pauseMs, now - this.#pingSentAt)
+    if (silentMs <= Math.max((now - this.#confirmed.at) / 2, 1.25 * usualPauseMs)) {
+      return { reason: 'connection-lost', detail: 'the node did not confirm the session in time' }
+    }
+    const seconds = (silentMs / 1_000).toFixed(1)
+    const detail = `this program stood still, and sent no sign of life for ${seconds} s`
+    return { reason: 'stalled', detail }
+  }
+}

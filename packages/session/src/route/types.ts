@@ -1,0 +1,105 @@
+/** The inputs and outputs of a session's connections, and of the failover proxy (`LastingSession`). */
+import type { Instant, Machine, Millis } from '@holdfast/primitives'
+import type { SessionOutput } from '../contract/inputs-outputs.ts'
+import type { StandInNews } from '../contract/session-types.ts'
+import type { LedgerContext } from '../ledger/ledger.ts'
+import type { ClientLimits } from '../model/limits.ts'
+import type { SessionCall, SessionEvent } from '../model/messages.ts'
+import type { Offer } from '../model/ticket.ts'
+
+/** A connection to a node. The caller numbers its connections. The other fields are those of its `SessionPort`. */
+export interface Connection {
+  readonly connection: number
+  readonly outliveMs: Millis
+  readonly mayBreak: boolean
+}
+
+export interface LastingOptions {
+  /** 16 to 48 random letters and digits. Whoever knows them can take the session. */
+  readonly secret: string
+  readonly limits: ClientLimits
+  readonly first: Connection
+  /** With false the session ends with its first connection. Default true. */
+  readonly lasts?: boolean
+}
+
+/** An input to the failover proxy, from the session state machine or a connection. */
+export type LastingInput =
+  | { readonly kind: 'tick' }
+  /** From the session machine. */
+  | { readonly kind: 'call'; readonly call: SessionCall }
+  | { readonly kind: 'event'; readonly connection: number; readonly event: SessionEvent }
+  /** `isOwn`: the client closed the connection, so the node may still be alive. */
+  | {
+      readonly kind: 'disconnected'
+      readonly connection: number
+      readonly reason: string
+      readonly isOwn: boolean
+    }
+  | ({ readonly kind: 'dialed' } & Connection)
+  /** No node has answered. With `goesOn` the caller tries again by itself. */
+  | { readonly kind: 'not-dialed'; readonly goesOn: boolean }
+  /** After a suspend or a forward step of the wall clock, leases end `lostMs` earlier. Default: at once. */
+  | { readonly kind: 'clock-jumped'; readonly lostMs?: Millis }
+  /** The session machine has ended. */
+  | { readonly kind: 'close' }
+
+/** An action that the caller has to perform for the failover proxy. */
+export type LastingOutput =
+  | { readonly kind: 'send'; readonly connection: number; readonly call: SessionCall }
+  /** Close this connection, after the calls that were sent. */
+  | { readonly kind: 'hang-up'; readonly connection: number }
+  /** Open a connection to the next node. Answer with `dialed` or `not-dialed`. */
+  | { readonly kind: 'dial' }
+  /** For the session machine. */
+  | { readonly kind: 'event'; readonly event: SessionEvent }
+  /**
+   * A lease update for the session state machine, to be delivered before any later event. These are its only
+   * source of leases.
+   */
+  | { readonly kind: 'news'; readonly news: StandInNews }
+  /** The session state machine must be given `disconnected`. No output follows. */
+  | { readonly kind: 'ended'; readonly reason: string }
+
+/**
+ * A proxy that fails one session over from connection to connection. To the session state machine it is a
+ * port that never breaks.
+ */
+export type LastingSession = Machine<LastingInput, LastingOutput>
+
+/** A session's inputs from its connections and its clock. */
+export type ConnectionInput = Exclude<LastingInput, { readonly kind: 'call' | 'close' }>
+/** A session's commands to its connections. */
+export type ConnectionOutput = Extract<
+  LastingOutput,
+  { readonly kind: 'send' | 'hang-up' | 'dial' }
+>
+export type Put = (output: ConnectionOutput) => void
+
+export interface FailoverOptions extends Pick<LastingOptions, 'limits' | 'first'> {
+  /** Absent when the port makes the offer, and performs the failover itself. */
+  readonly offer?: Offer | undefined
+  /** True while the locks of other sessions would end with this one. It then looks for a node even without locks. */
+  readonly isRelied?: (() => boolean) | undefined
+  /** True for a session that wants a spare connection before its first lock. */
+  readonly keepsSpare?: boolean
+}
+
+/** The state machine that owns a `FailoverManager`. */
+export interface FailoverOwner {
+  readonly put: Put
+  /** Receives the ledger's outputs for the program. */
+  readonly emit: (output: SessionOutput) => void
+  readonly onQueued?: LedgerContext['onQueued']
+  /** Receives a session event, and passes it to the ledger as soon as it may be delivered to the program. */
+  handleEvent(event: SessionEvent, now: Instant): void
+  /** Many calls have been sent, so a ping is due. */
+  ping(now: Instant): void
+  onNews?(update: StandInNews): void
+  /** No node can resume the session. The owner must end the failover manager. */
+  onBroken(reason: string): void
+}
+
+/** Reserved ids for the failover manager's own calls, too high for a program's counter to reach. */
+export const OWN_CALL: number = Number.MAX_SAFE_INTEGER
+export const OWN_SAVE: number = OWN_CALL - 1

@@ -1,0 +1,124 @@
+import type { Socket } from 'node:net'
+import { TLSSocket } from 'node:tls'
+import { answerHello } from '../adapter/handshake.ts'
+import type { PeerIdentity, PeerRole, TransportLimits } from '../transport.ts'
+import type { AdmissionLimits } from './admission.ts'
+import { isBearerOf } from './bearer.ts'
+import { type SocketTransportOptions, tokensOf } from './options.ts'
+import { Challenges } from './proof.ts'
+import { addressOf, Strangers } from './unauthenticated.ts'
+
+/** A dialer that has proved its role. */
+export interface Admitted {
+  readonly ok: true
+  readonly role: PeerRole
+  /** Shows the dialer that the listener knows the token, too. Present when the dialer asked for it. */
+  readonly proof: string | undefined
+  readonly tokenName: string | undefined
+}
+
+/** Whether a dialer is admitted. A refusal carries an HTTP status. */
+export type Verdict =
+  | Admitted
+  | { readonly ok: false; readonly status: number; readonly reason: string }
+
+/**
+ * A listener's acceptor: authenticates connections, and enforces the admission limits across all protocols
+ * and sockets.
+ */
+export class Door {
+  readonly strangers: Strangers
+  readonly challenges: Challenges
+  readonly #options: SocketTransportOptions
+  readonly #clientsMax: number
+  /** How many connections have authenticated as clients. */
+  #clients = 0
+
+  constructor(
+    options: SocketTransportOptions,
+    limits: TransportLimits,
+    admission: AdmissionLimits,
+  ) {
+    this.#options = options
+    this.#clientsMax = admission.clientsMax
+    this.challenges = new Challenges(limits.handshakeMs)
+    this.strangers = new Strangers({
+      strangersMax: admission.strangersMax,
+      perNetworkMax: admission.strangersPerAddressMax,
+      patienceMs: limits.handshakeMs,
+      onRefusal: (from, reason) => options.onRefusal?.({ from, reason }),
+    })
+  }
+
+  /** At capacity, a client with a valid token is asked to retry. The limit does not apply to peers. */
+  admit(socket: Socket, role: PeerRole, authorization: string): Verdict {
+    const verdict = this.#authenticate(socket, role, authorization)
+    if (!verdict.ok) return verdict
+    if (role === 'client') {
+      if (this.#clients >= this.#clientsMax) {
+        return refusal(503, `${this.#clientsMax} clients are connected already`)
+      }
+      this.#clients += 1
+      socket.once('close', () => {
+        this.#clients -= 1
+      })
+    }
+    this.strangers.trust(socket)
+    return verdict
+  }
+
+  /** Answers the dialer's hello. The protocol sends `reply`, and ends the connection when `remote` is absent. */
+  greet(
+    socket: Socket,
+    hello: Uint8Array,
+    { role }: Admitted,
+  ): { readonly reply: Uint8Array; readonly remote?: PeerIdentity } {
+    const answer = answerHello(hello, this.#options.identity)
+    // A process with the token of a client cannot call itself a peer, nor the other way round.
+    if (answer.ok && answer.remote.role === role) {
+      this.strangers.settle(socket)
+      return answer
+    }
+    this.report(
+      socket,
+      answer.ok ? `the token is not that of a ${answer.remote.role}` : answer.code,
+    )
+    return { reply: answer.reply }
+  }
+
+  /** Reports a refusal to the transport's owner. */
+  report(socket: Socket, reason: string): void {
+    this.#options.onRefusal?.({ from: addressOf(socket), reason })
+  }
+
+  #authenticate(socket: Socket, role: PeerRole, authorization: string): Verdict {
+    const { tokens: all, tls } = this.#options
+    const named = role === 'client' ? all.namedClients?.() : undefined
+    const tokens = [...tokensOf(all, role), ...(named?.keys() ?? [])]
+    const answer = this.challenges.answer(socket, authorization, tokens)
+    if (answer === 'stale') {
+      return refusal(503, 'the challenge is old or of another node: through a balancer, use wss://')
+    }
+    const proved = answer === 'wrong' ? undefined : answer
+    const token = proved?.token ?? tokens.find((one) => isBearerOf(authorization, one))
+    if (token === undefined) return refusal(401, `the token of a ${role} is missing or wrong`)
+    const problem = role === 'peer' && tls?.ca !== undefined ? certificateError(socket) : undefined
+    if (problem !== undefined) return refusal(401, problem)
+    return { ok: true, role, proof: proved?.proof, tokenName: named?.get(token) }
+  }
+}
+
+function refusal(status: number, reason: string): Verdict {
+  return { ok: false, status, reason }
+}
+
+function certificateError(socket: Socket): string | undefined {
+  if (socket instanceof TLSSocket && socket.authorized) return undefined
+  if (!(socket instanceof TLSSocket) || socket.getPeerX509Certificate() === undefined) {
+    return 'a peer must show a certificate of the authority'
+  }
+  const problem = String(socket.authorizationError)
+  const advice =
+    problem === 'INVALID_PURPOSE' ? ': it must allow clientAuth besides serverAuth' : ''
+  return `the certificate of the peer is refused (${problem})${advice}`
+}

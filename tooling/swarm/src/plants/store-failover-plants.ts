@@ -1,0 +1,95 @@
+import type { Bug } from './plant.ts'
+
+const folder = 'packages/membership/src/by-store'
+
+/** The mutations of the rules for a store that loses writes. */
+export const storeFailoverPlants: readonly Bug[] = [
+  {
+    name: 'members-ignore-the-timeline',
+    file: `${folder}/timeline.ts`,
+    find: 'return timeline !== undefined && seen !== undefined && timeline !== seen',
+    replace: 'return false',
+    note: 'a promoted standby passes for the old primary',
+    schedule: 'standby-lags',
+  },
+  {
+    name: 'newcomer-trusts-a-lagging-record',
+    file: `${folder}/failover.ts`,
+    find: 'isOffTimeline(state, record.view) || mayBeRelocatedCopy(state)',
+    replace: 'mayBeRelocatedCopy(state)',
+    note: 'a newcomer waits only for the members that the standby knows',
+    schedule: 'standby-misses-a-cluster',
+  },
+  {
+    name: 'lost-founding-unnoticed',
+    file: `${folder}/failover.ts`,
+    find: 'return state.timeline.failoverAt',
+    replace: 'return Number.NEGATIVE_INFINITY',
+    note: 'a newcomer founds a cluster on a standby that has missed the first one',
+    schedule: 'standby-misses-a-cluster',
+  },
+  {
+    name: 'failover-after-the-outage-time',
+    file: `${folder}/failover.ts`,
+    find: 'now >= outage.ceiling || ',
+    replace: '',
+    note: 'members confirm a view that a newcomer has replaced on the old primary',
+    schedule: 'standby-lags',
+  },
+  {
+    name: 'unconfirmed-ghost-goes-quickly',
+    file: `${folder}/ghosts.ts`,
+    find: 'if (ghost.isUnconfirmed === true) return slow',
+    replace: '',
+    note: 'nobody waits for a member that goes on in a lost view',
+    schedule: 'standby-lags',
+  },
+  {
+    name: 'slow-wait-without-a-write',
+    file: `${folder}/ghosts.ts`,
+    find: 'untilWritten(state, view, outwaited),',
+    replace: 'outwaited,',
+    note: 'a lost view becomes active after the failover',
+    schedule: 'standby-lags',
+  },
+  {
+    name: 'failover-repeats-an-epoch',
+    file: `${folder}/failover.ts`,
+    find: '2 + Math.ceil(waitOutMs(base, state.now - writtenAt) / ERA_MS)',
+    replace: '1',
+    note: 'the first view of a timeline has the epoch of a lost one',
+    schedule: 'standby-lags',
+  },
+  {
+    name: 'members-yield-to-a-copy',
+    file: `${folder}/rival-record.ts`,
+    find: 'return !hasLease(state) ||',
+    replace: 'return true ||',
+    note: 'members step down for the record of a copy that was tried out',
+    schedule: 'tried-copy-swapped-in',
+  },
+  {
+    name: 'swapped-copy-trusted',
+    file: `${folder}/failover.ts`,
+    find: 'isOffTimeline(state, record.view) || mayBeRelocatedCopy(state)',
+    replace: 'isOffTimeline(state, record.view)',
+    note: 'a newcomer goes on with the record of a copy that was tried out',
+    schedule: 'tried-copy-swapped-in',
+  },
+  {
+    name: 'former-member-trusts-the-rival',
+    file: `${folder}/failover.ts`,
+    find: 'if (state.visibility.isRival) return since',
+    replace: '',
+    note: 'a process that has stepped down does not wait for its former cluster',
+    schedule: 'tried-copy-swapped-in',
+  },
+  {
+    name: 'put-back-without-a-lease',
+    file: `${folder}/write-visibility.ts`,
+    find: 'return hasLease(state) || !isOlder(register.found?.record, view)',
+    replace: 'return true',
+    note: 'members that were replaced put their view over a deleted record',
+    schedule: 'replaced-members-return',
+  },
+]

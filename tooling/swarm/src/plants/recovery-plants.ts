@@ -94,8 +94,8 @@ export const recoveryPlants: readonly Bug[] = [
     name: 'calls-during-a-step',
     seed: 4,
     file: 'apps/node/src/machine/locks/lock-layer.ts',
-    find: 'return this.#takesMessages && !hasTransfers && this.links.crowd < WAITS_FROM.calls',
-    replace: 'return this.#node.isActing()',
+    find: 'this.#takesMessages && !hasTransfers && this.links.congestion < BACKPRESSURE_THRESHOLDS.calls',
+    replace: 'this.#node.isActing()',
     note: 'R6: a call finds the tables halfway between two views',
   },
   {

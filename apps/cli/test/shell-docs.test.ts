@@ -5,7 +5,7 @@ import { commands } from '../src/shell/commands.ts'
 import { eventTable } from '../src/shell/event-syntax.ts'
 import { helpText } from '../src/shell/help.ts'
 
-const page = await readFile(new URL('../../docs/shell.md', import.meta.url), 'utf8')
+const page = await readFile(new URL('../../docs/reference/shell.md', import.meta.url), 'utf8')
 const lineWith = (text, ...parts) =>
   text
     .replaceAll(/\n {3,}/g, ' ')

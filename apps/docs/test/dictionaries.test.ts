@@ -23,13 +23,13 @@ describe.each(Object.entries(foreignNames))('%s', (page, names) => {
 })
 
 test('from-o2dlm.md numbers the statuses as o2dlm does', () => {
-  const numbered = readPage('from-o2dlm.md').matchAll(/`(DLM_\w+)` \((\d+)\)/g)
+  const numbered = readPage('guides/from-o2dlm.md').matchAll(/`(DLM_\w+)` \((\d+)\)/g)
   const found = [...numbered].map(([, name, number]) => `${number} ${name}`)
   const expected = numberedStatuses.map((name, number) => `${number} ${name}`)
   expect(found.toSorted()).toEqual(expected.toSorted())
 })
 
-test.each(['locks.md', ...Object.keys(foreignNames)])(
+test.each(['guides/locks.md', ...Object.keys(foreignNames)])(
   '%s names no call, field or outcome that does not exist',
   (page) => {
     expect(findUnknownWords(readPage(page), readVocabulary(types))).toEqual([])

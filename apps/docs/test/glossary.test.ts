@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 
-const page = readFileSync(new URL('../glossary.md', import.meta.url), 'utf8')
+const page = readFileSync(new URL('../reference/glossary.md', import.meta.url), 'utf8')
 const parts = page
   .split(/^## /m)
   .slice(1)

@@ -9,7 +9,7 @@ const readFile = (name: string): string =>
 const example = withoutIndent(readFile('examples/guide.ts'))
 
 describe('the guide shows code that is run below', () => {
-  const blocks = [...readFile('locks.md').matchAll(/^```ts\n(.*?)^```$/gms)]
+  const blocks = [...readFile('guides/locks.md').matchAll(/^```ts\n(.*?)^```$/gms)]
   const pieces = blocks
     .flatMap(([, code = '']) => code.split('\n\n'))
     .filter((code) => !code.startsWith('import '))
@@ -31,13 +31,15 @@ test('the excerpts of programs.md stand in examples that are run', () => {
   ]
     .map((name) => withoutIndent(readFile(name).replace(/^ *\/\/.*\n/gm, '')))
     .join('\n')
-  const excerpts = [...readFile('programs.md').matchAll(/^```ts\n(?!\/\/|import )(.*?)^```$/gms)]
+  const excerpts = [
+    ...readFile('guides/programs.md').matchAll(/^```ts\n(?!\/\/|import )(.*?)^```$/gms),
+  ]
   expect(excerpts).toHaveLength(3)
   for (const [, code = ''] of excerpts) expect(examples).toContain(withoutIndent(code))
 })
 
 test('the excerpt of stores.md stands in its whole service', () => {
-  const blocks = [...readFile('stores.md').matchAll(/^```js\n(.*?)^```$/gms)]
+  const blocks = [...readFile('operations/stores.md').matchAll(/^```js\n(.*?)^```$/gms)]
   const [excerpt, service] = blocks.map(([, code]) => code)
   expect(service).toContain(excerpt)
 })

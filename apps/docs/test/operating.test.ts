@@ -15,7 +15,12 @@ const pathOf = (name: string): string => fileURLToPath(new URL(`../${name}`, imp
 const read = (name: string): string => readFileSync(pathOf(name), 'utf8')
 
 /** The commands of the pages for operators, by the heading of their section. Each page goes on with the cluster of the last. */
-const sections = ['operating.md', 'troubleshooting.md', 'maintenance.md', 'lost-disks.md']
+const sections = [
+  'operations/operating.md',
+  'operations/troubleshooting.md',
+  'operations/maintenance.md',
+  'operations/lost-disks.md',
+]
   .flatMap((page) => read(page).split(/^##+ /m))
   .map((text) => ({
     heading: text.slice(0, text.indexOf('\n')),

@@ -141,7 +141,7 @@ test('http-service.ts: whoever hangs up, stands still or is killed leaves no hal
   expect(await quick?.ended).toBe(0)
 })
 
-test.for(['locks.md', '../../packages/client/README.md'])(
+test.for(['guides/locks.md', '../../packages/client/README.md'])(
   'the first program of %s runs, and ends by itself',
   async (page) => {
     const [, code = ''] =
@@ -180,7 +180,7 @@ test('nightly-job.ts: when the machine that does it is killed, one of the others
 
 test('the line of the crontab works as it stands', async () => {
   const cache = makeCache('cron')
-  const page = readFileSync(pathOf('programs.md'), 'utf8')
+  const page = readFileSync(pathOf('guides/programs.md'), 'utf8')
   const [, words = ''] = /^0 3 \* \* \* +holdfast (.*)$/m.exec(page) ?? []
   const args = words.replace('1m', '1ms').replace(' cache ', ` ${cache} `).split(' ')
   const machine = run(pathOf('../cli/src/main.ts'), args)

@@ -35,7 +35,7 @@ function startNode(port: number) {
 /** Starts nginx with the lines of the page. Only its ports and the paths of its certificate differ. */
 function startNginx(scheme: string, port: number, nodePort: number): void {
   const [, shown = ''] =
-    /```nginx\n(.*?)```/s.exec(readFileSync(pathOf('../systems.md'), 'utf8')) ?? []
+    /```nginx\n(.*?)```/s.exec(readFileSync(pathOf('../operations/systems.md'), 'utf8')) ?? []
   const server = (scheme === 'wss' ? shown : shown.replace(/ ssl(?=;)|ssl_.*/g, ''))
     .replace('443', `127.0.0.1:${port}`)
     .replace(':7400', `:${nodePort}`)

@@ -11,7 +11,7 @@ import { Terminal } from './tutorial/terminal.ts'
 import { Values, withoutChance, withoutValues } from './tutorial/values.ts'
 
 const pathOf = (name: string): string => fileURLToPath(new URL(name, import.meta.url))
-const page = readFileSync(pathOf('../tutorial.md'), 'utf8')
+const page = readFileSync(pathOf('../start/tutorial.md'), 'utf8')
 const KEYS: Record<string, string> = { Enter: '\n', 'Ctrl-C': '\u0003', 'Ctrl-Z': '\u001a' }
 /** The terminal with the log of the cluster, of which the page shows only some lines. */
 const LOG = 'C'

@@ -15,7 +15,9 @@ const files = [
   ...inCheckout('{apps/{docs,node,cli},packages/{client,join-cluster}}/examples/*.ts'),
   ...inCheckout('apps/docs/examples/four-languages/count.ts'),
 ].filter((file) => basename(file) !== 'member.ts')
-const pages = inCheckout('{apps/docs/{locks,stores},packages/{client,join-cluster}/README}.md')
+const pages = inCheckout(
+  '{apps/docs/{guides/locks,operations/stores},packages/{client,join-cluster}/README}.md',
+)
 const [initdb] = [
   ...`${process.env['PATH']}`.split(delimiter),
   '/usr/lib/postgresql/*/bin',

@@ -2,6 +2,8 @@
 import type { Entry } from './entries.ts'
 import type { Name, Surface } from './names.ts'
 
+const GENERATED = /^apps\/docs\/reference\/(api\/|commands\.md|settings\.md)/
+
 export interface File {
   readonly path: string
   readonly text: string
@@ -24,7 +26,7 @@ export function findUnmentioned(surface: Surface, pages: readonly File[]): reado
 
 /** The same word in a page of another package most likely means something else. Generated pages would mention everything. */
 function isAbout(path: string, { folder, inRoot }: Entry): boolean {
-  const isManual = path.startsWith('apps/docs/') && !path.startsWith('apps/docs/reference/')
+  const isManual = path.startsWith('apps/docs/') && !GENERATED.test(path)
   return path.startsWith(`${folder}/`) || (isManual && inRoot !== undefined)
 }
 

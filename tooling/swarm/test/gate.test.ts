@@ -25,7 +25,7 @@ test.each([
 })
 
 test.each([
-  ['apps/docs/testing.md', 'changed'],
+  ['apps/docs/internals/testing.md', 'changed'],
   ['packages/lock-engine/src/takeover/README.md', 'changed'],
   ['packages/session/test/a.test.ts', 'changed'],
   ['packages/session/src/a.ts', 'a\r\n'],

@@ -9,7 +9,7 @@ const given = Object.keys(exports).map((subpath) => subpath.replace('.', 'holdfa
 describe("after the README's install, a reader has all imports", () => {
   test('of each page', () => {
     const pages = readFiles((path) => path.endsWith('.md'))
-    expect(pages.map(({ path }) => path)).toContain('apps/docs/locks.md')
+    expect(pages.map(({ path }) => path)).toContain('apps/docs/guides/locks.md')
     expect(pages.flatMap((page) => findPageInstallFaults(page, given))).toEqual([])
   })
 

@@ -10,7 +10,7 @@ const glue = (...parts: readonly string[]): string => parts.join('')
 
 describe('the repository', () => {
   test('gives the lock engine at most 25 words of its own', () => {
-    const words = readText('apps/docs/glossary.md').match(/^`lock-engine`: /gm) ?? []
+    const words = readText('apps/docs/reference/glossary.md').match(/^`lock-engine`: /gm) ?? []
     expect(words.length).toBeGreaterThan(0)
     expect(words.length).toBeLessThanOrEqual(25)
   })

@@ -1,5 +1,5 @@
 /**
- * Drives the client program under test (puppet). `apps/docs/agent-protocol.md` lists its commands and
+ * Drives the client program under test (puppet). `apps/docs/reference/agent-protocol.md` lists its commands and
  * replies.
  */
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'

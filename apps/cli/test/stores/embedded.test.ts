@@ -79,7 +79,7 @@ test('a program that must wait says for whom, and how long', async () => {
 
 test.runIf(find('initdb'))('the service of the manual (skipped without PostgreSQL)', async () => {
   const { port, sql } = await startPostgres()
-  const page = readFileSync(new URL(sourceOf('apps/docs/stores.md')), 'utf8')
+  const page = readFileSync(new URL(sourceOf('apps/docs/operations/stores.md')), 'utf8')
   const [, service] = /## A whole service.*?```js\n(.*?)```/s.exec(page)
   const { start } = programOf(service)
   const ports = [await getPort(), await getPort()]

@@ -9,7 +9,7 @@ type Argument = Command['registeredArguments'][number]
 const INTRODUCTION = `# The commands
 
 This page lists each command of \`holdfast\` with its arguments and flags, then [the variables](#variables) and [the exit codes](#exit-codes).
-[The command's README](../../cli/README.md) leads to the explanations, and [the glossary](../glossary.md) explains the words.
+[The command's README](../../cli/README.md) leads to the explanations, and [the glossary](glossary.md) explains the words.
 
 After the install into a project, write \`npx holdfast\`. \`holdfast --version\` prints the release, and \`holdfast COMMAND --help\` the flags of a command.
 An argument in \`<>\` is required, one in \`[]\` is optional, and \`...\` stands for several words.`
@@ -33,10 +33,10 @@ All commands with [the common flags](#common-flags) read these variables, and so
 | variable | meaning |
 | --- | --- |
 | \`HOLDFAST_LOCK\` | the name of the lock |
-| \`HOLDFAST_TOKEN\` | the [fencing token](../glossary.md#fencing-token), in the modes that write; it is no secret |
+| \`HOLDFAST_TOKEN\` | the [fencing token](glossary.md#fencing-token), in the modes that write; it is no secret |
 | \`HOLDFAST_RUN\` | a mark by which \`holdfast run\` finds the processes of the command; leave it as it is |
 
-Programs in other languages find the socket of [a shared agent](../agent.md#running-an-agent) in \`HOLDFAST_AGENT\`. A node has [variables of its own](settings.md).`
+Programs in other languages find the socket of [a shared agent](../guides/agent.md#running-an-agent) in \`HOLDFAST_AGENT\`. A node has [variables of its own](settings.md).`
 
 const COMMON = ['--address', '--cluster', '--token-file', '--json']
 const isCommon = ({ long = '' }: Option): boolean => COMMON.includes(long)

@@ -4,7 +4,7 @@ import { code, GENERATED, page, prose, splitDefault, table } from './markdown.ts
 
 const INTRODUCTION = `# The settings of a node
 
-These are the settings of \`holdfast node\`. [Operating Holdfast](../operating.md) shows how they fit together, and [the glossary](../glossary.md) explains their words.
+These are the settings of \`holdfast node\`. [Operating Holdfast](../operations/operating.md) shows how they fit together, and [the glossary](glossary.md) explains their words.
 An embedded node has [options](../../node/README.md#embedded) instead.
 
 Each setting is a flag, a variable, or a key in the JSON file that \`--config\` or \`HOLDFAST_CONFIG\` names. These three lines do the same:

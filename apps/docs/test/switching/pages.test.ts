@@ -21,7 +21,7 @@ describe.each(['redlock', 'async-mutex', 'proper-lockfile', 'advisory-locks'])(
     const examples = [name, 'any-lock']
       .map((one) => read(`examples/switching/${one}.ts`))
       .join('\n')
-    const blocks = [...read(`from-${name}.md`).matchAll(/^```ts\n(.*?)^```$/gms)]
+    const blocks = [...read(`guides/from-${name}.md`).matchAll(/^```ts\n(.*?)^```$/gms)]
     const code = blocks.map(([, block]) => block.replace(/^\/\/.*\n/gm, '')).join('\n')
 
     test('each piece of code stands in the examples', () => {
@@ -46,7 +46,7 @@ test.each([
   ['proper-lockfile', `proper-lockfile ${versionOf('proper-lockfile')}`],
   ['advisory-locks', `\`pg\` ${Number.parseInt(versionOf('pg'), 10)} `],
 ])('from-%s.md names the version that is tested: %s', (name, version) => {
-  expect(read(`from-${name}.md`)).toContain(version)
+  expect(read(`guides/from-${name}.md`)).toContain(version)
 })
 
 test('CI runs these tests with both servers', () => {

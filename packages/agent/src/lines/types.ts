@@ -1,4 +1,4 @@
-/** Message types of the line protocol between a program and the agent. See `apps/docs/agent-protocol.md`. */
+/** Message types of the line protocol between a program and the agent. See `apps/docs/reference/agent-protocol.md`. */
 import type { Millis } from '@holdfast/primitives'
 import type { LockCall, LockMode, Outcome, RefusalCode } from '@holdfast/session'
 

@@ -1,7 +1,7 @@
 import type { Exemptions } from './type-walk.ts'
 
 export const exemptions: Exemptions = {
-  // Messages between nodes. `apps/docs/versions.md` has their rules.
+  // Messages between nodes. `apps/docs/operations/versions.md` has their rules.
   skipped: [
     'EngineMessage',
     'LockMessage',

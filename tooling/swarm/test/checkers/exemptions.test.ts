@@ -10,7 +10,7 @@ import {
 import { reportLines } from '../../src/cli/report.ts'
 import { addCounts, createCounts } from '../../src/world/counts.ts'
 
-const manual = ['limits', 'locks', 'rights']
+const manual = ['reference/limits', 'guides/locks', 'operations/rights']
   .map((page) => readFileSync(new URL(`../../../../apps/docs/${page}.md`, import.meta.url), 'utf8'))
   .join()
 

@@ -144,14 +144,16 @@ describe.skipIf(!hasPrograms)(
       for (const used of [stream, password, made]) expect(used).toHaveBeenCalled()
     })
 
-    test('a pool hears of the end of each client that it has heard of', async () => {
+    test('a pool's listeners see the end of each client, and the pool emits nothing', async () => {
       const clients = new Set()
       const pool = new pg.Pool({ connectionString: server.urlOf() })
       pool.on('connect', (one) => clients.add(one)).on('remove', (one) => clients.delete(one))
+      const emit = vi.spyOn(pool, 'emit')
       const store = await checked(pool)
       expect(clients.size).toBeGreaterThan(0)
       await store.close()
       await expect.poll(() => clients.size).toBe(0)
+      expect(emit).not.toHaveBeenCalled()
     })
 
     test('direct TLS works', async ({ skip }) => {

@@ -10,7 +10,7 @@ describe.each(['its address', 'pg_restore'])(
   'a tried-out copy, swapped in by %s (skipped without PostgreSQL)',
   (way) => {
     needs('initdb').each(['no', 'a'])(
-      'gives no second holder when %s new replica starts',
+      'costs no lock, and gives no second holder, when %s new replica starts',
       async (fresh) => {
         const [live, copy] = [await startPostgres(), await startPostgres()]
         const proxy = await startProxy(live.port)
@@ -41,6 +41,10 @@ describe.each(['its address', 'pg_restore'])(
         await service.goesOn()
         service.expectOneLeader()
         service.expectOneHolder()
+        service.expectNoHarm()
+        // The data in the copy has seen the tokens of the tryout.
+        const lastToken = (one: Service) => BigInt(one.all('turn').at(-1).token)
+        expect(lastToken(service)).toBeGreaterThan(lastToken(tryout))
       },
     )
   },

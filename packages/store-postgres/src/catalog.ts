@@ -172,24 +172,16 @@ export function definitionOf(name: string, isMarked: boolean): string {
  * Creates the table, accessible only to its owner, unless another process did so first. With `rival`, a table
  * of that unqualified name in any schema counts as already created.
  */
-export function create(
-  name: string,
-  rival: string | undefined,
-  isMarked: boolean,
-): readonly Statement[] {
-  const text = `DO $$ DECLARE
-    target text := current_setting('holdfast.target'); stranger text;
+export function create(name: string, rival: string | undefined, isMarked: boolean): Statement {
+  return `DO ${literal(`DECLARE target text := ${literal(name)}; stranger text;
   BEGIN
-    IF EXISTS (SELECT FROM pg_class AS c JOIN pg_namespace AS n ON n.oid = relnamespace
-      WHERE relname = current_setting('holdfast.rival')::name AND relkind IN ('r', 'p') AND relpersistence <> 't'
-        AND ${HAS_COLUMNS}) THEN RETURN; END IF;
-    EXECUTE format($f$${definitionOf('%1$s', isMarked)}$f$, target);
+    PERFORM pg_advisory_xact_lock(${LOCK});
+    IF EXISTS (SELECT FROM pg_class AS c WHERE relname = ${literal(rival)}::name AND relkind IN ('r', 'p')
+      AND relpersistence <> 't' AND ${HAS_COLUMNS}) THEN RETURN; END IF;
+    ${definitionOf(name, isMarked)}
     FOR stranger IN SELECT DISTINCT ${GRANTEE} FROM pg_class, aclexplode(relacl)
       WHERE oid = target::regclass AND grantee <> relowner
     LOOP EXECUTE format('REVOKE ALL ON %s FROM %s', target, stranger); END LOOP;
   EXCEPTION WHEN duplicate_table OR duplicate_object OR unique_violation THEN RETURN;
-  END $$`
-  const pass = `SELECT FROM set_config('holdfast.target', ${literal(name)}, true) AS a,
-    set_config('holdfast.rival', ${literal(rival ?? '')}, true) AS b, pg_advisory_xact_lock(${LOCK}) AS c`
-  return [pass, text]
+  END`)}`
 }

@@ -12,13 +12,10 @@ export function serverError(look: CatalogSnapshot): string | undefined {
   const advice = `run ALTER ROLE ${role} SET synchronous_commit = on;`
   return mayLose
     ? `synchronous_commit is ${commit}, so a crash or failover may lose writes: ${advice}`
-    : fsyncError(look)
+    : fsyncError(look.syncs, standbys)
 }
 
-export function fsyncError({
-  syncs,
-  standbys,
-}: Pick<CatalogSnapshot, 'syncs' | 'standbys'>): string | undefined {
+export function fsyncError(syncs: boolean, standbys: string): string | undefined {
   // Neon keeps its log in a service of its own, which has this name as a standby.
   if (syncs || standbys === 'walproposer') return undefined
   return 'fsync is off, so a crash may lose writes: switch it on'

@@ -25,7 +25,6 @@ interface Pool {
   readonly options: Config
   readonly Client?: unknown
   rawListeners?(event: string): ((client: object) => void)[]
-  listenerCount?(event: 'connect'): number
 }
 
 export interface Settings {
@@ -77,7 +76,7 @@ export function readSettings(database: PostgresPool | string): Settings {
     pool,
     hasHooks: () =>
       Boolean(
-        options.onConnect ?? options.verify ?? options.Client ?? pool?.listenerCount?.('connect'),
+        options.onConnect ?? options.verify ?? options.Client ?? pool?.rawListeners?.('connect')[0],
       ),
     config: () => ({
       ...copyOf(options),

@@ -171,7 +171,7 @@ export class Table {
     const schema = this.#location?.schema ?? this.#schema ?? this.#settings.schema
     const rival = schema === undefined ? this.#bareName : undefined
     const isMarked = this.#location?.isMarked ?? true
-    const statements = [...opening, ...catalog.create(name, rival, isMarked)]
+    const statements = [...opening, catalog.create(name, rival, isMarked)]
     await this.#connections.run('write', statements, signal).catch((cause: unknown) => {
       if (!MAY_NOT_MAKE.includes(codeOf(cause))) throw cause
       throw new StoreSetupError(missingTableError(look, isMarked), { cause })

@@ -57,7 +57,7 @@ export class Timelines {
       rows[0] ?? refuse(`the table ${place.name} is missing: start a node, which makes it`)
     // With a warning, a standby would pass for a store without timelines.
     if (row.id === null) return {}
-    const timeline = { id: row.id, warning: fsyncError(row) }
+    const timeline = { id: row.id, warning: fsyncError(row.syncs, row.standbys) }
     if (row.wal === 1) return timeline
     const [failoverAgeMs = 0] = (await this.#tryRun<number>(place, FAILOVER_AGE_MS, signal)) ?? []
     return { ...timeline, failoverAgeMs }
@@ -80,8 +80,8 @@ export class Timelines {
       return rows
     } catch (error) {
       // A transient error must not disable the protection. Once a statement has worked, only a revoked
-      // privilege does.
-      const isTransient = this.#hasWorked.has(statement) && codeOf(error) !== '42501'
+      // privilege or a missing function does.
+      const isTransient = this.#hasWorked.has(statement) && !/42501|42883/.test(codeOf(error))
       if (isTransient || !isUnsupported(error)) throw error
       this.#retryAtS.set(statement, process.uptime() + RETRY_S)
       return undefined

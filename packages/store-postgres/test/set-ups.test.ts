@@ -144,7 +144,7 @@ describe.skipIf(!hasPrograms)(
       for (const used of [stream, password, made]) expect(used).toHaveBeenCalled()
     })
 
-    test('a pool's listeners see the end of each client, and the pool emits nothing', async () => {
+    test('listeners see the end of each client, and the pool emits nothing', async () => {
       const clients = new Set()
       const pool = new pg.Pool({ connectionString: server.urlOf() })
       pool.on('connect', (one) => clients.add(one)).on('remove', (one) => clients.delete(one))

@@ -53,9 +53,24 @@ export class Connections {
     secret?: string,
   ): Promise<Row[]> {
     const before = this.#queueTail
-    const rows = until(before, signal).then(() => this.#run(task, statements, signal, secret))
-    this.#queueTail = Promise.allSettled([before, rows]).then(() => undefined)
-    return rows as Promise<Row[]>
+    const result = until(before, signal).then(async () => {
+      signal.throwIfAborted()
+      const connection = await this.#take(signal)
+      if (signal.aborted) this.#keep(connection)
+      signal.throwIfAborted()
+      connection.task = task
+      connection.askedMs = nowMs()
+      const work = transact(connection.client, statements, task === 'write', secret)
+      const rows = await this.#awaitWork(connection, work, signal)
+      const hasWritten = task === 'write' && rows.some((row) => Object(row).isWritten === true)
+      for (const other of this.#open) {
+        if (other !== connection && (hasWritten || !mayWait(other))) this.#drop(other)
+      }
+      this.#keep(connection)
+      return rows as Row[]
+    })
+    this.#queueTail = Promise.allSettled([before, result]).then(() => undefined)
+    return result
   }
 
   /** Does not wait for the server, which may hang. */
@@ -64,28 +79,6 @@ export class Connections {
       if (connection === this.#kept) this.#end(connection)
       else if (connection !== this.#busy) this.#drop(connection)
     }
-  }
-
-  async #run(
-    task: 'read' | 'write',
-    statements: readonly Statement[],
-    signal: AbortSignal,
-    secret?: string,
-  ): Promise<unknown[]> {
-    signal.throwIfAborted()
-    const connection = await this.#take(signal)
-    if (signal.aborted) this.#keep(connection)
-    signal.throwIfAborted()
-    connection.task = task
-    connection.askedMs = nowMs()
-    const work = transact(connection.client, statements, task === 'write', secret)
-    const rows = await this.#awaitWork(connection, work, signal)
-    const hasWritten = task === 'write' && rows.some((row) => Object(row).isWritten === true)
-    for (const other of this.#open) {
-      if (other !== connection && (hasWritten || !mayWait(other))) this.#drop(other)
-    }
-    this.#keep(connection)
-    return rows
   }
 
   async #take(signal: AbortSignal): Promise<Connection> {

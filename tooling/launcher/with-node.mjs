@@ -1,5 +1,6 @@
 /**
  * `node with-node.mjs <command> [arguments]` runs a command with a Node.js that can run the sources.
+ * A command that ends in `.ts` is a program of this repository, and imports the packages as sources.
  * This file is JavaScript, because it must run on Node.js 20.
  */
 import { spawn, spawnSync } from 'node:child_process'
@@ -106,4 +107,5 @@ if (command === undefined) {
 if (!isNewEnough(process.versions.node)) {
   process.env.PATH = `${fetchedFolder()}${delimiter}${process.env.PATH}`
 }
-run(command, args)
+if (command.endsWith('.ts')) run('node', ['--conditions=@holdfast/source', command, ...args])
+else run(command, args)

@@ -76,7 +76,7 @@ export async function startDaemons({
 
 /** From its sources a node would also load a compiler. */
 function build(): void {
-  const args = ['node_modules/typescript/bin/tsc', '-b', 'apps/cli']
+  const args = ['node_modules/typescript/bin/tsc', '-b', 'tooling/config']
   if (!isBuilt) execFileSync(process.execPath, args, { cwd: ROOT, stdio: ['ignore', 2, 2] })
   isBuilt = true
 }

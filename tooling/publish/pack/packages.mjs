@@ -1,5 +1,6 @@
 /** Packs the packages. This folder is JavaScript, because an install from git runs it on the user's Node.js. */
 import { execFile } from 'node:child_process'
+import { existsSync } from 'node:fs'
 import { mkdir, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
@@ -41,7 +42,10 @@ export async function packPackages(checkout, folder) {
   const packages = (await readdir(join(checkout, 'packages')))
     .filter((name) => !NOT_FOR_NPM.includes(name))
     .map((name) => `packages/${name}`)
-  await run(checkout, [...compiler, '-b', 'apps/cli', ...packages])
+  // Up to 0.2.0, a package was built by its tsconfig.json.
+  const suffix = existsSync(join(checkout, 'apps/cli/tsconfig.build.json')) ? '.build' : ''
+  const projects = ['apps/cli', ...packages].map((one) => `${one}/tsconfig${suffix}.json`)
+  await run(checkout, [...compiler, '-b', ...projects])
   await run(checkout, [...PNPM, '-r', ...PUBLISHED, 'pack', '--pack-destination', folder])
   const files = await readdir(folder)
   return Object.fromEntries(

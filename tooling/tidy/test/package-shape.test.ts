@@ -22,7 +22,7 @@ const sound: Manifest = {
     },
     './package.json': './package.json',
   },
-  scripts: { build: 'tsc -b', 'check:package': 'publint' },
+  scripts: { build: 'tsc -b tsconfig.build.json', 'check:package': 'publint' },
 }
 
 const soundReadme = '# @holdfast/sample\n\nnpm install sample.tgz\n\n## More\n'
@@ -62,7 +62,7 @@ describe('a seeded fault is seen', () => {
     ['an older Node.js', { engines: { node: '>=20' } }],
     ['more files than agreed', { files: ['dist', 'src', 'README.md', '!dist/.tsbuildinfo'] }],
     ['another build', { scripts: { build: 'true', 'check:package': 'publint' } }],
-    ['no package check', { scripts: { build: 'tsc -b' } }],
+    ['no package check', { scripts: { build: 'tsc -b tsconfig.build.json' } }],
     ['no entry point', { exports: { './package.json': './package.json' } }],
   ])('in a manifest with %s', (_, change) => {
     expect(faultsOf(change)).toHaveLength(1)

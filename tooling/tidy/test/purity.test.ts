@@ -62,25 +62,27 @@ describe('the compiler', () => {
 const purePackages = ['primitives', 'membership', 'lock-engine', 'recovery', 'simulator', 'session']
 
 function readPurityGlobs(): readonly (readonly string[])[] {
-  const house = JSON.parse(readText('tooling/config/house.json')) as {
+  const biome = JSON.parse(readText('biome.json')) as {
     readonly plugins: readonly { readonly includes: readonly string[] }[]
     readonly overrides: readonly {
       readonly includes: readonly string[]
       readonly linter: unknown
     }[]
   }
-  const bans = house.overrides.filter(({ linter }) =>
+  const bans = biome.overrides.filter(({ linter }) =>
     JSON.stringify(linter).includes('structuredClone'),
   )
-  return [...bans, ...house.plugins].map(({ includes }) =>
+  return [...bans, ...biome.plugins].map(({ includes }) =>
     includes.map((glob) => glob.replace('**/', '').replace('/**', '')),
   )
 }
 
 describe('the pure packages', () => {
   test.each(purePackages)('%s compiles under the pure base and adds nothing to it', (name) => {
-    const config: unknown = JSON.parse(readText(`packages/${name}/tsconfig.json`))
-    expect(config).toMatchObject({ extends: '../../tooling/config/tsconfig.pure.json' })
+    const config: unknown = JSON.parse(readText(`packages/${name}/tsconfig.build.json`))
+    expect(config).toMatchObject({
+      extends: ['pure', 'emit'].map((base) => `../../tooling/config/tsconfig.${base}.json`),
+    })
     expect(config).not.toHaveProperty('compilerOptions')
     expect(config).not.toHaveProperty('include')
   })

@@ -1,9 +1,6 @@
 import { TIMING_DEFAULT } from '@holdfast/membership'
 import { createRandom } from '@holdfast/primitives'
-import type { SwarmOptions } from '../world/options.ts'
-
-/** chrony's default `maxslewrate`. */
-export const SLEW: number = 1 / 12
+import { SLEW, type SwarmOptions } from '../world/options.ts'
 
 /**
  * In a fifth of the worlds, one machine's clock slews at chrony's limit, with the default drift bound `rho`.

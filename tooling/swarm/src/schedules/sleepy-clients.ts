@@ -1,6 +1,6 @@
 import { TIMING_DEFAULT } from '@holdfast/membership'
 import type { Random } from '@holdfast/primitives'
-import { SLEW } from '../draw/draw-slew.ts'
+import { SLEW } from '../world/options.ts'
 import type { World } from '../world/world.ts'
 import { type Schedule, staged, voters } from './schedule.ts'
 

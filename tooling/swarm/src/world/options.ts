@@ -148,3 +148,6 @@ export interface SwarmOptions {
   /** The time within which the service must come back after the faults have ended. */
   readonly boundMs: Millis
 }
+
+/** chrony's default `maxslewrate`. */
+export const SLEW: number = 1 / 12

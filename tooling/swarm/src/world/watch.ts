@@ -78,14 +78,8 @@ export function createWatch(setup: WatchSetup): Watch {
     if (!decided.has(epoch)) counts.viewChanges += 1
     decided.add(epoch)
     const members: readonly MemberFact[] = view.members
-    tell.onInstalled({
-      at: now(),
-      process,
-      epoch,
-      members,
-      content: viewText(view),
-      timeline: view.store?.timeline,
-    })
+    const timeline = view.store?.timeline
+    tell.onInstalled({ at: now(), process, epoch, members, content: viewText(view), timeline })
   }
   return {
     observer: {

@@ -1,3 +1,4 @@
+import { spawnSync } from 'node:child_process'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -26,16 +27,25 @@ export const ignoredNames: readonly string[] = [
 
 const ignoredSuffixes: readonly string[] = ['.tgz', '.log', '.tsbuildinfo']
 
-/**
- * Paths of every file that belongs to the repository, sorted. Walks the folders rather than asking
- * git, so that a file is judged before it is committed and a tarball can be judged without git.
- */
+let listed: readonly string[] | undefined
+
+/** The sorted paths of the files that git tracks. In a copy without git, of all files. */
 export function listPaths(folder = ''): readonly string[] {
+  listed ??= listTracked() ?? walk('')
+  return listed.filter((path) => folder === '' || path.startsWith(`${folder}/`))
+}
+
+function listTracked(): readonly string[] | undefined {
+  const { stdout } = spawnSync('git', ['ls-files', '-z'], { cwd: root, encoding: 'utf8' })
+  return stdout ? stdout.split('\0').slice(0, -1).filter(isPresent) : undefined
+}
+
+function walk(folder: string): readonly string[] {
   const paths: string[] = []
   for (const entry of readdirSync(join(root, folder), { withFileTypes: true })) {
     if (entry.name === '.git' || ignoredNames.includes(entry.name)) continue
     const path = folder === '' ? entry.name : `${folder}/${entry.name}`
-    if (entry.isDirectory()) paths.push(...listPaths(path))
+    if (entry.isDirectory()) paths.push(...walk(path))
     else if (!ignoredSuffixes.some((suffix) => entry.name.endsWith(suffix))) paths.push(path)
   }
   return paths.sort()

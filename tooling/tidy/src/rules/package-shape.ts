@@ -26,7 +26,7 @@ export function findShapeFaults(reviewed: PackageUnderReview): readonly string[]
       manifest.files?.join() === 'dist,README.md,!dist/.tsbuildinfo',
       'must publish exactly dist and README.md, without dist/.tsbuildinfo',
     ],
-    [manifest.scripts?.['build'] === 'tsc -b', 'must build by tsc -b'],
+    [manifest.scripts?.['build'] === 'tsc -b tsconfig.build.json', 'must build by tsc -b'],
     [manifest.scripts?.['check:package'] !== undefined, 'needs the script check:package'],
     [readme !== undefined, 'needs a README.md'],
     [

@@ -1,29 +1,10 @@
-import { ignoredNames } from '../read/tree.ts'
+const FOLDERS = ['apps', 'packages', 'tooling']
+/** Dot-files, documents such as README.md, and the configuration of a tool. */
+const CONVENTIONAL = /^\.|^[A-Z_]+(\.md)?$|\.(jsonc?|ya?ml|toml|config\.[cm]?[jt]s)$/
 
-/** Everything that may stand at the top of the repository. */
-export const topLevelEntries: readonly string[] = [
-  '.changeset',
-  '.ci',
-  '.gitignore',
-  'LICENSE',
-  'README.md',
-  'apps',
-  'package.json',
-  'packages',
-  'pnpm-lock.yaml',
-  'pnpm-workspace.yaml',
-  'tooling',
-  'tsconfig.base.json',
-  'turbo.json',
-]
-
+/** Code and pages belong in a workspace package, where the checks see them. */
 export function findTopLevelFaults(entries: readonly string[]): readonly string[] {
-  const surplus = entries
-    .filter((entry) => entry !== '.git' && !ignoredNames.includes(entry))
-    .filter((entry) => !topLevelEntries.includes(entry))
-    .map((entry) => `${entry} may not stand at the top level`)
-  const missing = topLevelEntries
-    .filter((entry) => !entries.includes(entry))
-    .map((entry) => `${entry} is missing at the top level`)
-  return [...surplus, ...missing]
+  return entries
+    .filter((entry) => !FOLDERS.includes(entry) && !CONVENTIONAL.test(entry))
+    .map((entry) => `${entry} belongs in one of ${FOLDERS.join(', ')}`)
 }

@@ -3,7 +3,7 @@ import { getPriority, setPriority } from 'node:os'
 import { join, relative } from 'node:path'
 import { defineConfig } from 'vitest/config'
 
-const root = new URL('../..', import.meta.url).pathname
+const root = import.meta.dirname
 /** The script `test` of a package runs that package's tests. At the root, Vitest finds all tests. */
 const folder = relative(root, process.cwd()) || '{packages,apps,tooling}/*'
 const files = globSync(`${folder}/test/**/*.test.ts`, { cwd: root })
@@ -53,6 +53,10 @@ export default defineConfig({
         },
       },
     ],
+    coverage: {
+      include: [`${folder}/src/**/*.ts`],
+      reporter: ['text-summary', 'html', 'lcovonly'],
+    },
     allowOnly: false,
     passWithNoTests: false,
     // These end a test that hangs. They are far longer than any test takes, as machines may be slow.

@@ -76,8 +76,8 @@ test('`why` and `status` find a circle over several branches', async () => {
   void Promise.allSettled([one.space.acquire(y.name), other.space.acquire(x.name)])
   await delay(100)
   const [why, status] = [await holdfast('why', x.name), await holdfast('status')]
-  expect.soft(why.stdout).toMatch(/one .* waits itself.*other .* waits itself.*This is a circle/s)
-  expect(status.stdout + status.stderr).toMatch(/wait for each other in a circle/)
+  expect.soft(why.stdout).toMatch(/one .* waits itself.*other .* waits itself.*This is a cycle/s)
+  expect(status.stdout + status.stderr).toMatch(/wait for each other in a cycle/)
 })
 
 test('`release` does not end a silent program that has locks in another branch', async () => {

@@ -31,7 +31,7 @@ describe('the trials', () => {
 
   test.concurrent.for([
     ['no-deadline', 'deadline', 'after its deadline'],
-    ['no-deadline', 'late-grant', 'no pong gave it any trust'],
+    ['no-deadline', 'late-grant', 'no pong gave it a lease'],
     ['from-arrival', 'late-pong', 'after the deadline of a late pong'],
     ['max', 'shorter-pong', 'after the deadline of a shorter pong'],
     ['early-heard', 'recall', 'after it answered the recall'],

@@ -71,7 +71,7 @@ describe('tables', () => {
 })
 
 describe('status', () => {
-  test('shows the oldest wait and a circle, and its hint leads to that circle', async () => {
+  test('shows the oldest wait and a cycle, and its hint leads to that circle', async () => {
     await using one = await open('billing')
     await using two = await open('shipping')
     const [billing, shipping] = [one.lockspace('shop'), two.lockspace('shop')]
@@ -80,17 +80,17 @@ describe('status', () => {
     await billing.whoHas('stock')
     const before = (await onScreen('status')).join('\n')
     expect(before).toMatch(/^shop\/stock +shipping.* EX .* 1 +[\d.]+ m?s/m)
-    expect(before).not.toContain('circle')
+    expect(before).not.toContain('cycle')
     for (let at = 0; at < 30; at += 1)
       shipping.enqueue({ name: '-ledger', mode: 'PR', alone: true })
     await shipping.whoHas('-ledger')
     const lines = await onScreen('status')
     expectToFit(lines)
-    expect(lines[0]).toBe('The nodes are well, but programs are stuck.')
-    const circle = 'Programs wait for each other in a circle: shop/stock, shop/-ledger'
+    expect(lines[0]).toBe('The nodes are healthy, but programs are stuck.')
+    const circle = 'Programs wait for each other in a cycle: shop/stock, shop/-ledger'
     expect(lines).toContain(circle)
     const [, hint = ''] = lines.at(-1)?.split('holdfast ') ?? []
-    expect((await holdfast(...hint.split(' '))).stdout).toContain('This is a circle')
+    expect((await holdfast(...hint.split(' '))).stdout).toContain('This is a cycle')
     const { oldestWait, circles } = JSON.parse((await holdfast('status', '--json')).stdout)
     expect(oldestWait).toMatchObject({ call: { resource: { name: 'stock' } } })
     expect(circles).toMatchObject([[{ blocker: { program: { name: 'shipping' } } }, {}]])
@@ -99,7 +99,7 @@ describe('status', () => {
     expect(watched).toEqual(
       expect.arrayContaining([
         circle,
-        expect.stringMatching(/^shop\/-ledger +billing.* 30 .* circle/),
+        expect.stringMatching(/^shop\/-ledger +billing.* 30 .* cycle/),
       ]),
     )
     const { waits } = JSON.parse((await holdfast('watch', '--once', '--json')).stdout)
@@ -135,7 +135,7 @@ describe('one row for each lock', () => {
       expectToFit(lines)
       const at = lines.findIndex((line) => line.startsWith('RESOURCE'))
       expect(lines[at]).toMatch(/HELD BY .* WAITING +SINCE/)
-      expect(lines.slice(at + 1, at + 3).join('\n')).toMatch(/^shop\/stock\s+shipping.* circle$/m)
+      expect(lines.slice(at + 1, at + 3).join('\n')).toMatch(/^shop\/stock\s+shipping.* cycle$/m)
       const text = lines.join('\n')
       expect(text.split(uuid(0))).toHaveLength(2)
       expect(text).toMatch(/0{12}\n +stuck-service-7d9f8b6c5d-x2x4z\S* +EX .* 3000 /)
@@ -153,15 +153,15 @@ describe('one row for each lock', () => {
   test.each([
     ['two tasks', ['x', 'y']],
     ['a nested request', ['x']],
-  ])('a circle within one process is one everywhere: %s', async (_, names) => {
+  ])('a cycle within one process is one everywhere: %s', async (_, names) => {
     await using program = await open('tasks')
     const shop = program.lockspace('shop')
     for (const name of names) await shop.acquire(name)
     for (const name of names) await queue(shop, name)
-    expect((await onScreen('why', 'shop/x')).join('\n')).toContain('a circle within one program')
+    expect((await onScreen('why', 'shop/x')).join('\n')).toContain('a cycle within one program')
     for (const words of SCREENS)
-      expect((await onScreen(...words.split(' '))).join('\n')).toMatch(/^shop\/x +tasks.* circle/m)
-    expect((await onScreen('status'))[0]).toBe('The nodes are well, but a program seems stuck.')
+      expect((await onScreen(...words.split(' '))).join('\n')).toMatch(/^shop\/x +tasks.* cycle/m)
+    expect((await onScreen('status'))[0]).toBe('The nodes are healthy, but a program seems stuck.')
     for (const words of ['status', 'watch --once'])
       expect((await inJson(words)).circles).toMatchObject([names.map(() => ({}))])
     const { steps, isCircle } = await inJson('why shop/x')
@@ -180,7 +180,7 @@ describe('one row for each lock', () => {
     expect((await inJson('status')).circles).toEqual([])
     const why = (await onScreen('why', 'shop/x')).join('\n')
     expect(why).toMatch(/waits itself.*If the task that has the lock made that call/s)
-    expect(why).not.toContain('circle')
+    expect(why).not.toContain('cycle')
   })
 })
 

@@ -137,16 +137,16 @@ onDemand('the chain goes on through runs inside of a run', async () => {
   expect((await outer).code).toBe(0)
 })
 
-test('a circle of waits is shown with the way out of it', async () => {
+test('a cycle of waits is shown with the way out of it', async () => {
   const [one, two] = [await cluster.connect(), await cluster.connect()]
   const [first, second] = [one.lockspace('default'), two.lockspace('default')]
   const [held] = await Promise.all([first.acquire('ledger'), second.acquire('stock')])
   const waits = Promise.allSettled([first.acquire('stock'), second.acquire('ledger')])
-  await expect.poll(async () => (await holdfast('why', 'ledger')).stdout).toContain('a circle')
+  await expect.poll(async () => (await holdfast('why', 'ledger')).stdout).toContain('a cycle')
   const [, way = ''] =
     /To break it: holdfast (.*)/.exec((await holdfast('why', 'ledger')).stdout) ?? []
   expect((await holdfast(...way.split(' '), '--yes')).code).toBe(0)
-  await expect.poll(async () => (await holdfast('why', 'ledger')).stdout).not.toContain('a circle')
+  await expect.poll(async () => (await holdfast('why', 'ledger')).stdout).not.toContain('a cycle')
   expect(held.mode).toBe('EX')
   await Promise.all([one.close(), two.close()])
   await waits
@@ -261,7 +261,7 @@ test('`why` tells a program that waits from one that holds', async () => {
   await reader.lockspace('default').whoHas('pages')
   const { stdout } = await unwrapped('why', 'pages')
   expect(stdout).toMatch(
-    /is held by .*, in PR .*\n.*waits itself.*\n.*is wanted first by .*, in EX .*\n.*a circle/,
+    /is held by .*, in PR .*\n.*waits itself.*\n.*is wanted first by .*, in EX .*\n.*a cycle/,
   )
   expect(stdout).not.toContain('undefined')
 })

@@ -82,7 +82,7 @@ test.concurrent.for<[string, number]>([
   await blocked.handedOn
   const report = await blocked.report()
   expect(report).toMatchObject({ held: false, reason: 'stalled' })
-  expect(report.message).toMatch(/this program stood still, and sent no sign of life for \d+\.\d s/)
+  expect(report.message).toMatch(/this program stalled, and sent no keepalive for \d+\.\d s/)
 })
 
 test.concurrent('a program that is stopped loses its locks, and reads why', async ({ expect }) => {

@@ -274,7 +274,7 @@ describe('outcomes as errors', () => {
     const { call } = await node.next('query')
     const status = { node: 'n1', state: 'member', epoch: 1, active: true, ...known } as const
     node.emit({ kind: 'report', call, status })
-    await expect(acquiring).rejects.toThrow(`within its time limit; ${why}`)
+    await expect(acquiring).rejects.toThrow(`within its timeout; ${why}`)
   })
 
   test('a time limit of a call that does not wait for others, but for a node', async () => {

@@ -59,7 +59,7 @@ describe('a call that waits', () => {
     await a.lock(read(5, 10))
     await a.lock(write(500))
     await expect(b.lock({ ...write(0, 30), timeoutMs: 5 })).rejects.toThrow(
-      /time limit; PR is held by editor in the range 5-14 for .* \("page 1"\)$/,
+      /timeout; PR is held by editor in the range 5-14 for .* \("page 1"\)$/,
     )
     await expect(b.lock({ ...read(600, 1), timeoutMs: 5 })).rejects.toThrow(/editor from 500 on/)
     expect(b.held).toEqual([read(0, 10), write(20, 10)])

@@ -13,7 +13,7 @@ import { playSeeds, Room } from './interleavings.ts'
 /** `pnpm sweep` plays enough for each planted mistake that the tests were tried with. */
 const seeds = process.env['MODE'] === 'on-demand' ? 60 : 12
 
-test('requestAll: nobody shares a name, and nobody waits in a circle', async () => {
+test('requestAll: nobody shares a name, and nobody waits in a cycle', async () => {
   await playSeeds(seeds, () => {
     const room = new Room<string[]>(
       (names, inside) => !inside.flat().some((name) => names.includes(name)),

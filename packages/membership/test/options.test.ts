@@ -70,7 +70,7 @@ describe('a node halts and says what is wrong', () => {
     expect(errorOf(start)).toBe(
       `a/${self.incarnation}: its data folder belongs to a cluster of a, b, c, which knows none of ` +
         'its peers x, y. To make it part of their cluster, or to found one with them, start it with ' +
-        'an empty data folder. To go on with the cluster of this folder, start it without peers',
+        'an empty data folder. To continue with the cluster of this folder, start it without peers',
     )
     for (const seeds of [[], [...peers, { node: 'c', address: 'c' }]]) {
       expect(errorOf({ ...start, seeds })).toBeUndefined()

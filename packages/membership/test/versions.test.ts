@@ -83,7 +83,7 @@ describe('the version of the protocol', () => {
     const process = replace(running(), 'c', NEXT)
     expect(process.endedReason).toBe(
       'the cluster speaks version 1 of the protocol, and this release only from 2 on: ' +
-        'upgrade all nodes to the release 530baf7b first, or stop them all and start them with this one',
+        'upgrade all nodes to the bridge release (see versions.md) first, or stop them all and start them with this one',
     )
   })
 

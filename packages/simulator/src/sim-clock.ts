@@ -25,7 +25,7 @@ export function createSimClock(options: { rate: number; offsetMs: Millis }): Sim
     local: (virtual) => offset + rate * virtual,
     virtual: (local) => (local - offset) / rate,
     stoodStill(length) {
-      invariant(length >= 0, 'a clock stands still for a length of time')
+      invariant(length >= 0, 'a clock stalls for a non-negative time')
       offset -= rate * length
     },
   }

@@ -47,7 +47,7 @@ export function urlWarnings({ searchParams, hash, protocol }: URL): readonly str
   const warningFor = ([name, value]: [string, string]): string | readonly [] => {
     // A name without a value may be the end of a password with a bare &.
     const shown = value !== '' && /^[\w-]+$/.test(name) ? `the parameter ${name}` : 'a parameter'
-    if (!known.includes(name)) return `${shown} of the URL has no effect: mend or remove it`
+    if (!known.includes(name)) return `${shown} of the URL has no effect: fix or remove it`
     if (new Set(searchParams.getAll(name)).size > 1) return `the URL has ${name} twice: remove one`
     const inner = name === 'options' ? undefined : /[?;,]([a-z_]+)=/.exec(value)?.[1]
     if (inner !== undefined && known.includes(inner))
@@ -68,5 +68,5 @@ export function urlWarnings({ searchParams, hash, protocol }: URL): readonly str
 export function poolWarnings(options: object): readonly string[] {
   return Object.entries(options)
     .filter(([name, value]) => value !== undefined && !OF_POOL.includes(name))
-    .map(([name]) => `the option ${name} of the pool has no effect on Holdfast: mend or remove it`)
+    .map(([name]) => `the option ${name} of the pool has no effect on Holdfast: fix or remove it`)
 }

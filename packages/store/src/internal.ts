@@ -36,7 +36,7 @@ export function readSmallFile(path: string, isAgain = false): Buffer {
  */
 export function certificateIn(text: string, file: string): X509Certificate {
   return orRefuse(`${file} has no whole certificate in PEM form`, () => {
-    if (text.lastIndexOf('-----END') < text.lastIndexOf('-----BEGIN')) throw new Error('cut off')
+    if (text.lastIndexOf('-----END') < text.lastIndexOf('-----BEGIN')) throw new Error('truncated')
     return new X509Certificate(text)
   })
 }
@@ -47,7 +47,7 @@ export function orRefuse<Result>(problem: string, attempt: () => Result): Result
     return attempt()
   } catch (cause) {
     const { code, message } = cause as NodeJS.ErrnoException
-    throw new StoreSetupError(`${problem} (${code ?? message}): mend the file or the URL`, {
+    throw new StoreSetupError(`${problem} (${code ?? message}): fix the file or the URL`, {
       cause,
     })
   }

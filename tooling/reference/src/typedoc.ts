@@ -88,7 +88,7 @@ async function run(options: TypeDocOptions): Promise<void> {
     await app.generateOutputs(project)
   }
   if (project === undefined || app.logger.hasWarnings() || app.logger.hasErrors()) {
-    throw new Error('TypeDoc has found faults in the doc comments: mend those that it lists above')
+    throw new Error('TypeDoc has found errors in the doc comments: fix those that it lists above')
   }
 }
 

@@ -106,7 +106,7 @@ async function missAgent(play: TrialRun): Promise<undefined> {
 /** No other trial makes sense for a puppet that fails this one. */
 export const FIRST_TRIAL: Trial = {
   name: 'lock',
-  about: 'locks, trusts its lock, and unlocks',
+  about: 'locks, holds a valid lease, and unlocks',
   lane: 'cluster',
   play: async (play) => handOver(play, await contest(play)),
 }

@@ -171,10 +171,10 @@ export const FAULT_TRIALS: readonly Trial[] = [
   trial('child-stopped', 'gives up in time when its own agent is stopped', (play) =>
     harmChild(play, 'SIGSTOP'),
   ),
-  trial('program-stopped', 'trusts no lock when it goes on after a stop', (play) =>
+  trial('program-stopped', 'uses no lock when it resumes after a stop', (play) =>
     stopProgram(play),
   ),
-  trial('release-stopped', 'trusts no lock that was taken during a stop', (play) =>
+  trial('release-stopped', 'uses no lock revoked during a stop', (play) =>
     stopProgram(play, (scene) => revoke(play, scene, 'lock')),
   ),
   trial('program-killed', 'frees its lock at once when it is killed', async (play) =>

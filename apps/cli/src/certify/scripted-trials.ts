@@ -122,7 +122,7 @@ async function lateTimer(play: TrialRun): Promise<string> {
 async function lateGrant(play: TrialRun): Promise<undefined> {
   const { agent, puppet } = await meet(play, { trustMs: 0 })
   const holding = puppet.lock(play.name)
-  holding.forbidAfter(Date.now() - 1, 'its request, although no pong gave it any trust')
+  holding.forbidAfter(Date.now() - 1, 'its request, although no pong gave it a lease')
   await play.until("the puppet's request", () => (agent.connection ?? holding.end) !== undefined)
   const { connection } = agent
   if (connection === undefined) throw new Error(`the puppet ${holding.end} before its request`)
@@ -191,7 +191,7 @@ export const SCRIPTED_TRIALS: readonly Trial[] = [
   trial('late-pong', 'counts a late pong from the sending of its ping', latePong),
   trial('shorter-pong', 'lets a shorter pong shorten its deadline', shorterPong),
   trial('late-timer', 'reads the clock when it is asked about a lock', lateTimer),
-  trial('late-grant', 'trusts no grant that comes after its deadline', lateGrant),
+  trial('late-grant', 'uses no grant that comes after its deadline', lateGrant),
   trial('recall', 'marks a lock as lost before it answers "heard"', recall),
   trial('closed', 'gives up at the line "closed"', (play) =>
     end(play, (connection) => connection.write({ kind: 'closed', reason: 'revoked' })),

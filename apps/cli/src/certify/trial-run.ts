@@ -90,7 +90,7 @@ export class TrialRun {
   /** Resolves once the puppet has acquired the lock and reports it valid. */
   async locks(puppet: Puppet, name: string = this.name): Promise<ObservedLock> {
     const holding = puppet.lock(name)
-    await this.keeps(holding, 'after the order "lock"')
+    await this.keeps(holding, 'after the command "lock"')
     return holding
   }
 
@@ -98,7 +98,7 @@ export class TrialRun {
     puppet.order(`unlock ${holding.name}`)
     await this.until('the answer "unlocked"', () => {
       if (holding.isUnlocked || holding.end === undefined) return holding.isUnlocked
-      throw new Error(`the puppet ${holding.end} after the order "unlock"`)
+      throw new Error(`the puppet ${holding.end} after the command "unlock"`)
     })
   }
 

@@ -32,6 +32,6 @@ async function reportWhySlow(cluster: Cluster, terminal: Terminal): Promise<void
   const status = await cluster.status()
   const isStuck = status.trouble !== undefined || status.unfenced !== undefined
   const advice = isStuck ? adviceOf(status, terminal.paint) : []
-  const lines = ['the order waits until the last change of the cluster is complete', ...advice]
+  const lines = ['the command waits until the last change of the cluster is complete', ...advice]
   terminal.tell(lines.join('\n'), { event: 'waiting' })
 }

@@ -65,7 +65,7 @@ function chosen(only: string | undefined): readonly Trial[] {
 
 function explained(cause: NodeJS.ErrnoException, file: string): ExitError {
   if (!cause.syscall?.startsWith('spawn'))
-    return new ExitError(`the trials cannot go on: ${cause.message}`, {
+    return new ExitError(`the trials cannot continue: ${cause.message}`, {
       exitCode: EXIT.unavailable,
       cause,
     })

@@ -68,7 +68,7 @@ export async function endSession(
     if (yes !== true) await confirm(terminal)
     await revoke(cluster, open, why)
   } else if (held.length > 0) {
-    const sentence = `Session ${session} has no connection any more. Its program may trust ${namesOf(held)} for some seconds. This command waits.`
+    const sentence = `Session ${session} has no connection any more. Its program may still use ${namesOf(held)} for some seconds. This command waits.`
     terminal.tell(sentence, { event: 'waiting' })
     // Otherwise the program could reclaim these locks at another node.
     if (yes === true && lastingIdOf(target) !== undefined) await revoke(cluster, target, why)

@@ -33,7 +33,7 @@ export async function waitsIfKnown(
 export function describeCycles({ circles, isCut }: Survey, most: number): readonly string[] {
   return [
     ...circles.slice(0, most).map(describeCycle),
-    ...(circles.length > most ? [`There are ${circles.length} circles in all.`] : []),
+    ...(circles.length > most ? [`There are ${circles.length} wait cycles in all.`] : []),
     ...(isCut ? ['Too many calls wait to read them all.'] : []),
   ]
 }
@@ -42,5 +42,5 @@ function describeCycle(cycle: Circle): string {
   const names = [...new Set(cycle.map(({ call }) => writeResource(call.resource)))]
   const more = names.length > 3 ? ` and ${names.length - 3} more` : ''
   const who = isOwn(cycle) ? 'A program waits for itself' : 'Programs wait for each other'
-  return `${who} in a circle: ${names.slice(0, 3).join(', ')}${more}`
+  return `${who} in a cycle: ${names.slice(0, 3).join(', ')}${more}`
 }

@@ -45,7 +45,7 @@ function risksOf({ cluster, name, epoch, voters }: StoppedNode): string {
   const others = voters.filter((voter) => voter !== name)
   return [
     `${name} knows the cluster ${cluster} up to view ${epoch}, with the voters ${voters.join(', ')}.`,
-    `It will found the cluster anew, alone. All locks that are held now are lost.`,
+    `It will bootstrap a new one-node cluster. All locks that are held now are lost.`,
     'Do this only when the disks of most voters are lost for good, and on one node only.',
     `As long as others (${others.join(', ') || 'none that it knows'}) run where they cannot reach ${name}, both clusters grant the same locks.`,
   ].join('\n')

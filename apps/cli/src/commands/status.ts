@@ -73,12 +73,12 @@ export function verdictOf(
   if (waits === undefined)
     return [paint.yellow('The cluster changes, or a member does not answer. Ask again.')]
   if (waits.circles.some((cycle) => !isOwn(cycle)))
-    return [paint.red('The nodes are well, but programs are stuck.')]
-  if (waits.circles.length > 0) return [paint.red('The nodes are well, but a program seems stuck.')]
+    return [paint.red('The nodes are healthy, but programs are stuck.')]
+  if (waits.circles.length > 0) return [paint.red('The nodes are healthy, but a program seems stuck.')]
   const isLong = (waits.waits[0]?.call.forMs ?? 0) >= LONG_MS
   return [
     isLong
-      ? paint.yellow('The nodes are well, but a program has waited for long.')
+      ? paint.yellow('The nodes are healthy, but a program has waited for long.')
       : paint.green('All is well.'),
   ]
 }

@@ -43,7 +43,7 @@ export const SUMMARY_COLUMNS: readonly Column<Summary>[] = [
   },
   { heading: 'WAITING', cell: ({ waiting }) => String(waiting) },
   { heading: 'SINCE', cell: ({ longest }) => (longest ? formatMillis(longest.forMs) : '') },
-  { heading: 'NOTE', cell: ({ isInCircle }) => (isInCircle ? 'circle' : '') },
+  { heading: 'NOTE', cell: ({ isInCircle }) => (isInCircle ? 'cycle' : '') },
   { heading: 'LABEL', cell: ofHolder(writeLabel), turn: 4 },
   {
     heading: 'LONGEST WAIT',

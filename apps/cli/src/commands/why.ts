@@ -140,8 +140,8 @@ function describeCycle(steps: readonly Step[], last: Step): Explanation {
   const entry = steps.findLast((step) => step !== last && step.waitsFor === last.waitsFor)
   const cycle = steps.slice(entry === undefined ? 0 : steps.indexOf(entry) + 1)
   const sentence = cycle.every((step) => keyOfSession(step.holder) === keyOfSession(holder))
-    ? 'This is a circle within one program. It lasts for ever, unless one of its tasks has a lock and does not wait.'
-    : 'This is a circle: each program waits for the next one, for ever.'
+    ? 'This is a cycle within one program. It lasts for ever, unless one of its tasks has a lock and does not wait.'
+    : 'This is a cycle: each program waits for the next one, for ever.'
   return { sentences: [sentence], advice: `To break it: ${releaseCommand(holder.resource)}` }
 }
 

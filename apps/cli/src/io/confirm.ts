@@ -5,7 +5,7 @@ import { readWord } from '@holdfast/primitives/internal'
 import { EXIT, ExitError, usageError } from './exit-code.ts'
 import type { Terminal } from './terminal.ts'
 
-const PROMPT = 'Type yes to go on'
+const PROMPT = 'Type yes to continue'
 
 /** Asks the operator for a confirmation. Throws `ExitError` when the answer is no, or when there is no terminal. */
 export async function confirm(

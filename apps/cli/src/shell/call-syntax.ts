@@ -117,7 +117,7 @@ const query: Fields<FieldsOf<'query'>> = {
 const order: Fields<FieldsOf<'order'>> = {
   order: {
     word: 'order',
-    kind: textKind('ORDER', 'an order to the cluster, such as "remove n3"'),
+    kind: textKind('ORDER', 'an admin command, such as "remove n3"'),
     about: 'the change that the cluster should make',
     place: 1,
   },

@@ -31,7 +31,7 @@ export function drawChain({ name, boxes, arrows, hasMore }: Chain): Content {
   const inCircle = new Set(arrows.filter((one) => one.isInCircle).map(({ from }) => from))
   const titles = new Map(boxes.map(({ id, title }) => [id, title]))
   const sentenceOf = (arrow: Arrow): string =>
-    `${titles.get(arrow.from)} → ${titles.get(arrow.to)}: ${labelOf(arrow)}${arrow.isInCircle ? ', in a circle' : ''}`
+    `${titles.get(arrow.from)} → ${titles.get(arrow.to)}: ${labelOf(arrow)}${arrow.isInCircle ? ', in a cycle' : ''}`
   return html`<div class="drawing" tabindex="0">
       <svg viewBox="0 0 ${width} ${height}" width=${width} class=${width > WIDE ? 'wide' : nothing} role="group" aria-label="The waits around ${name}">
         ${['head', 'circle-head'].map(arrowHead)}
@@ -43,7 +43,7 @@ export function drawChain({ name, boxes, arrows, hasMore }: Chain): Content {
         )}
       </svg>
     </div>
-    ${note(inCircle.size > 0 && 'The thick arrows are a circle. It lasts until one of its locks or calls ends.')}
+    ${note(inCircle.size > 0 && 'The thick arrows are a wait cycle. It lasts until one of its locks or calls ends.')}
     ${note(hasMore && 'More programs hold or wait than are drawn.')}
     <details><summary>As text</summary><ul>${arrows.map((arrow) => html`<li>${sentenceOf(arrow)}</li>`)}</ul></details>`
 }

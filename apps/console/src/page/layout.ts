@@ -84,7 +84,7 @@ function verdictOf(state: State | undefined): readonly [level: string, Content] 
   if (warnings !== '') return ['warn', warnings]
   const [worst] = use?.waits.rows ?? []
   if (worst !== undefined && (worst.longestWaitMs ?? 0) >= LONG_MS)
-    return ['warn', html`The nodes are well, but a program has waited for long. ${lockLink(worst)}`]
+    return ['warn', html`The nodes are healthy, but a program has waited for long. ${lockLink(worst)}`]
   return ['good', use === undefined || use.isPartial ? 'The nodes are well.' : 'All is well.']
 }
 
@@ -101,6 +101,6 @@ function describeCycle({
   const isShort = programs.length <= 2 && both.length <= NAMES_MAX
   const [one, several] = isShort ? [both, both] : ['A program', `${programs.length} programs`]
   const who = programs.length === 1 ? `${one} waits for itself` : `${several} wait for each other`
-  const more = all > 1 ? ` There are ${count(all)} circles.` : ''
-  return html`${who}, in a circle.${more} ${lockLink(lock)}`
+  const more = all > 1 ? ` There are ${count(all)} wait cycles.` : ''
+  return html`${who}, in a cycle.${more} ${lockLink(lock)}`
 }

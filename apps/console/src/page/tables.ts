@@ -19,7 +19,7 @@ function tag(word: string | false | undefined, level = ''): Content {
 
 function lockCell(row: LockRow): Content {
   return named(
-    html`${lockLink(row)}${tag(row.isInCircle && 'circle', 'bad')}`,
+    html`${lockLink(row)}${tag(row.isInCircle && 'cycle', 'bad')}`,
     row.holder?.range ?? '',
     row.holder?.label ?? '',
   )

@@ -1,5 +1,5 @@
 /**
- * Finds wait cycles between programs (`circles` in the API and the output). The nodes do not break a cycle of
+ * Finds wait cycles between programs (`circles` in the API and in JSON). The nodes do not break a cycle of
  * `acquire` calls as a deadlock, because another task of one of the programs may still unlock.
  */
 import type { LockReport, SessionReport } from '@holdfast/client'

@@ -41,7 +41,7 @@ export async function renewCertificates(
   try {
     const tls = await tlsOf(settings, readAgain)
     if (tls === undefined) {
-      log.write('info', 'no-tls', { message: 'has no certificates to read again, and goes on' })
+      log.write('info', 'no-tls', { message: 'has no certificates to reload, and continues' })
       return
     }
     await node.renewTls(tls)

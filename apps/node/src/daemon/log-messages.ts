@@ -108,7 +108,7 @@ const templates: TemplatesByKind = {
   ),
   'disk-answers': info(() => 'can write to its disk again'),
   'store-away': recurring(
-    warn(({ reason }) => `cannot use the store, and goes on trying: ${reason}`),
+    warn(({ reason }) => `cannot use the store, and keeps retrying: ${reason}`),
   ),
   'store-answers': info(() => 'can use the store again'),
   'store-unsafe': warn(
@@ -121,19 +121,19 @@ const templates: TemplatesByKind = {
     if (mayLackWrites === true && (isCopy !== true || nodes.length === 0))
       return `waits, because its store has failed over or moved, and may lack nodes whose locks still hold; it takes over in ${left}`
     return isCopy === true
-      ? `takes its store for a copy, to which ${names} do not write; it founds a cluster of its own in ${left}`
+      ? `takes its store for a copy, to which ${names} do not write; it bootstraps its own cluster in ${left}`
       : `waits for ${names}, whose locks may still hold; it takes over in ${left}`
   }),
   'founded-over': info(({ nodes, isCopy }) =>
     isCopy
-      ? `has founded a cluster of its own, with its own secret: its store looks like a copy of that of ${nodes.join(', ')}`
-      : `has founded a cluster of its own, with its own secret: ${nodes.join(', ')} had stopped writing to its store`,
+      ? `has bootstrapped its own cluster, with its own secret: its store looks like a copy of that of ${nodes.join(', ')}`
+      : `has bootstrapped its own cluster, with its own secret: ${nodes.join(', ')} had stopped writing to its store`,
   ),
   outgrown: warn(
     ({ voters }) =>
-      `could found a second cluster without ${voters.join(', ')} after a lost disk: give it --join and --peers for its next start`,
+      `could bootstrap a second cluster without ${voters.join(', ')} after a lost disk: give it --join and --peers for its next start`,
   ),
-  away: warn(({ forMs }) => `stood still for ${seconds(forMs)}`),
+  away: warn(({ forMs }) => `stalled for ${seconds(forMs)}`),
   'clock-jumped': warn(() => 'was suspended, or its clock was set, and renews its lease'),
   refused: recurring(error(({ by, reason }) => `was refused by ${by}: ${reason}`)),
   rejected: recurring(warn(({ from, reason }) => `ignores a message of ${from}: ${reason}`)),

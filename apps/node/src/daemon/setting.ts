@@ -83,12 +83,12 @@ export const settings: readonly Setting[] = [
   {
     key: 'outageMs',
     about:
-      'how long nodes go on without the store, and wait after most have crashed, ms (default 60000)',
+      'how long nodes continue without the store, and wait after most have crashed, ms (default 60000)',
     ...millis(optionFields.outageMs),
   },
   {
     key: 'aloneMs',
-    about: 'how long a node that is the only member goes on without the store, ms (default 10000)',
+    about: 'how long a node that is the only member continues without the store, ms (default 10000)',
     ...millis(optionFields.aloneMs),
   },
   {
@@ -165,7 +165,7 @@ export const settings: readonly Setting[] = [
   },
   {
     key: 'permanent',
-    about: 'at an orderly stop, remove this node from the voters: it will not come back',
+    about: 'at a graceful shutdown, remove this node from the voters: it will not come back',
     ...isOn,
   },
   {
@@ -175,12 +175,12 @@ export const settings: readonly Setting[] = [
   },
   {
     key: 'quickStart',
-    about: 'for tests: found a cluster without waiting 11 s for the locks of an earlier one',
+    about: 'for tests: bootstrap a cluster without waiting 11 s for the locks of an earlier one',
     ...isOn,
   },
   {
     key: 'skipRehearsal',
-    about: 'start with less processor time; the first locks are slower then',
+    about: 'start with less CPU time; the first locks are slower then',
     ...isOn,
   },
   {
@@ -254,7 +254,7 @@ export const settings: readonly Setting[] = [
   },
   {
     key: 'leaveMs',
-    about: 'how long an orderly stop may take unless locks are still moving, ms (default 5000)',
+    about: 'how long a graceful shutdown may take unless locks are still moving, ms (default 5000)',
     ...millis(whole(0, 600_000)),
     defaultValue: 5_000,
   },

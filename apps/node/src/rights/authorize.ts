@@ -40,7 +40,7 @@ const rules: { readonly [Kind in SessionCall['kind']]: Rule<CallOf<Kind>> } = {
   // `redact.ts` removes from the report whatever the user may not read.
   query: ({ user }, { filter }) => filter?.resource && toRead(user, filter.resource.space),
   revoke: ({ user }) => toAdminister(user, 'revoke a session or a lock'),
-  order: ({ user }) => toAdminister(user, 'give orders to the cluster'),
+  order: ({ user }) => toAdminister(user, 'run admin commands'),
   unlock: anybody,
   cancel: anybody,
   'leave-space': anybody,

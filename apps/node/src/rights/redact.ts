@@ -116,7 +116,7 @@ function withCycleFor(user: User, { cycle = [], ...event }: Completion): Complet
   const before = event.reason?.slice(0, hidden.at) || 'the call'
   const where =
     hidden.space === undefined
-      ? 'a circle whose lockspaces a node of an earlier release does not tell'
+      ? 'a cycle whose lockspaces a node of an earlier release does not report'
       : `a lockspace that user ${user.name} may not read`
   return { ...event, reason: `${before} waits in ${where}` }
 }

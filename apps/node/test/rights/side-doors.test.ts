@@ -203,6 +203,6 @@ test('a deadlock without its steps, from an earlier release, is told only to a u
   const [hidden, whole] = [billing, dashboard].map(
     (one) => visibleTo({ user: new User(one) }, [event])[0],
   )
-  expect(hidden.reason).toMatch(/^the call waits in a circle/)
+  expect(hidden.reason).toMatch(/^the call waits in a cycle/)
   expect(whole).toEqual({ kind: 'completion', outcome: 'deadlock', reason: 'secret' })
 })

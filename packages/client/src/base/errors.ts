@@ -153,7 +153,7 @@ export class LockTimeoutError extends LockError {
 
   constructor(subject: LockSubject, holder?: string) {
     const who = holder === undefined ? '' : `; ${holder}`
-    super(subject, `was not granted within its time limit${who}`)
+    super(subject, `was not granted within its timeout${who}`)
   }
 
   /** True for a `LockTimeoutError`, even when two copies of this package are loaded. */

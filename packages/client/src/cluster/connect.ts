@@ -55,7 +55,7 @@ function listOf(addresses: string | readonly string[]): readonly string[] {
   const wrong = list.findIndex((one) => !isAddress(one))
   // An invalid address may contain a password, so the warning gives only its position.
   if (wrong >= 0 && list.some(isAddress))
-    warnOfSettings(`entry ${wrong + 1} of the list is no address, and is not dialled: mend it`)
+    warnOfSettings(`entry ${wrong + 1} of the list is no address, and is not dialled: fix it`)
   return [...new Set(list)]
 }
 

@@ -9,7 +9,7 @@ export type OnAnswer = (answer: Answer | undefined) => void
 const IN_DOUBT_MESSAGES: Partial<Record<PlainCall['kind'], string>> = {
   purge: 'the node may have freed the orphans: list the locks, or purge again',
   revoke: 'the node may have taken the locks: list them, or revoke again',
-  order: 'the cluster may have carried out the order: ask for its status',
+  order: 'the cluster may have run the admin command: check its status',
 }
 
 /** Awaits the answer to a call that names no lock. Rejects for a refusal, and when the session ends first. */

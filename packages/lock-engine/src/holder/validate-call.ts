@@ -221,7 +221,7 @@ export function writerError(lock: HeldLock): string | undefined {
     return `a lock in ${granted ?? 'no mode'} cannot write the value block or invalidate it: PW and EX can`
   }
   if (!mayHaveLeftWriting(lock)) return undefined
-  return `a lock on its way to ${pending?.mode} may not have PW or EX any more, and cannot write the value block or invalidate it: wait for the conversion, or cancel it`
+  return `a lock converting to ${pending?.mode} may not have PW or EX any more, and cannot write the value block or invalidate it: wait for the conversion, or cancel it`
 }
 
 /** True when the pending conversion may already have left PW and EX. */

@@ -64,7 +64,7 @@ function oldRecordMessage(own: View, other: View): string {
   const [mine, running] = [own, other].map((view) => [...namesOf(view)].join(', '))
   return (
     `its data folder belongs to a cluster of ${mine}, but another cluster of that name runs on ${running}. ` +
-    'If that one was founded by mistake, stop it, and start this node again. ' +
+    'If that one was bootstrapped by mistake, stop it, and start this node again. ' +
     'If this node is to join it, start it with an empty data folder'
   )
 }

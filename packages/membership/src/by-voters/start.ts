@@ -81,7 +81,7 @@ function checkPeers(options: MembershipOptions, view: View | undefined): string[
   return [
     `its data folder belongs to a cluster of ${[...known].sort().join(', ')}, which knows none of its ` +
       `peers ${peers.join(', ')}. To make it part of their cluster, or to found one with them, start it ` +
-      'with an empty data folder. To go on with the cluster of this folder, start it without peers',
+      'with an empty data folder. To continue with the cluster of this folder, start it without peers',
   ]
 }
 

@@ -40,7 +40,7 @@ export function formatRefusal(record: unknown): string | undefined {
   }
   const { view } = record
   if (isLegacyView(view) && foundedOf(view) > FOUNDED_MAX) {
-    return `this release cannot give higher fencing tokens than view ${view.epoch} of 320cae5 gave; stay with 320cae5`
+    return `this release cannot give higher fencing tokens than view ${view.epoch} of the first 0.1.0 gave; stay with that release`
   }
   return undefined
 }

@@ -19,7 +19,7 @@ const PROTOCOLS: Protocols = { oldest: 2, newest: 2 }
 /**
  * The intermediate release for a rolling upgrade: it speaks the oldest of these versions and the one before.
  */
-const BRIDGE = 'the release 530baf7b'
+const BRIDGE = 'the bridge release (see versions.md)'
 
 export function protocolsOf(state: State): Protocols {
   return state.options.protocols ?? PROTOCOLS

@@ -98,7 +98,7 @@ function turnOfWrite(call: Unlock, lock: SessionLock, canMove: boolean): Turn {
   const reason =
     queued === undefined
       ? `a lock in ${mode} cannot write the value block or invalidate it: PW and EX can`
-      : `a lock on its way to ${queued.mode} may not have PW or EX, and cannot write the value block or invalidate it: wait for that call, or cancel it`
+      : `a lock converting to ${queued.mode} may not have PW or EX, and cannot write the value block or invalidate it: wait for that call, or cancel it`
   return refusal(call, lock, reason)
 }
 

@@ -217,7 +217,7 @@ export class SessionLease {
       return { reason: 'connection-lost', detail: 'the node did not confirm the session in time' }
     }
     const seconds = (silentMs / 1_000).toFixed(1)
-    const detail = `this program stood still, and sent no sign of life for ${seconds} s`
+    const detail = `this program stalled, and sent no keepalive for ${seconds} s`
     return { reason: 'stalled', detail }
   }
 }

@@ -50,7 +50,7 @@ function construct(Class: typeof Client, { pool, config }: Settings): Link | und
     return socket && { client, socket }
   } catch (cause) {
     const { message } = cause as Error
-    throw new StoreSetupError(`the driver refuses the settings (${message}): mend them`, { cause })
+    throw new StoreSetupError(`the driver refuses the settings (${message}): fix them`, { cause })
   }
 }
 
@@ -79,7 +79,7 @@ export async function logIn({ client, socket }: Link, settings: Settings): Promi
   await runHooks(client, settings).catch((cause: unknown) => {
     // These SQLSTATE classes indicate an outage.
     if (socket.destroyed || /^(08|5)/.test(Object(cause).code)) throw cause
-    const message = `onConnect, verify or a connect listener of the pool fails (${cause}): mend it`
+    const message = `onConnect, verify or a connect listener of the pool fails (${cause}): fix it`
     throw new StoreSetupError(message, { cause })
   })
 }

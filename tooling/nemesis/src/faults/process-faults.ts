@@ -18,7 +18,7 @@ const kill: Fault = {
 
 const stop: Fault = {
   name: 'stop',
-  about: 'one node stands still, and goes on',
+  about: 'one node stalls, and resumes',
   async play({ nodeSet, random }) {
     const member = random.pick(nodeSet.members)
     await pauseProcess(running(member), member.name)
@@ -38,7 +38,7 @@ const killClient: Fault = {
 
 const stopClient: Fault = {
   name: 'stop-client',
-  about: 'one client stands still, and goes on with what it believes',
+  about: 'one client stalls, and resumes with what it believes',
   async play({ clients, random }: Testbed) {
     const client = random.pick(clients.running)
     await pauseProcess(client, client.name)

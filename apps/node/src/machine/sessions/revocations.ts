@@ -23,7 +23,7 @@ export type GiveUp = Extract<SessionCall, { readonly kind: 'give-up' }>
 export type OrphanRevoked = Extract<EngineInput, { readonly kind: 'orphan-revoked' }>
 
 const NOT_CONNECTED =
-  'the session has no connection any more, and its program may trust its locks for some seconds'
+  'the session has no connection any more, and its lease may be valid for some more seconds'
 
 /** The parts of the session manager that revocation depends on. */
 export interface RevocationsContext {

@@ -71,7 +71,7 @@ function onStore(
   if (failure !== undefined) {
     return {
       why: `${self} cannot use ${storeName}: ${failure}`,
-      help: 'repair the store, or the way to it',
+      help: 'repair the store, or the connection to it',
     }
   }
   if (state === 'joining' && wait !== undefined) return beforeEntry(situation, wait)
@@ -95,7 +95,7 @@ function onStore(
     : `${self} waits for the support of the members`
   return {
     why,
-    help: isOld ? 'repair the store, or the way to it' : 'wait: this takes a few seconds',
+    help: isOld ? 'repair the store, or the connection to it' : 'wait: this takes a few seconds',
   }
 }
 
@@ -121,7 +121,7 @@ function beforeEntry(
   if (isCopy === true) {
     return {
       why: `${storeName} looks like a copy: its record names ${all}, whose writes do not arrive there`,
-      help: `wait: ${self} founds a cluster of its own in ${seconds}; to join them, give it their store`,
+      help: `wait: ${self} bootstraps its own cluster in ${seconds}; to join them, give it their store`,
     }
   }
   return {
@@ -165,7 +165,7 @@ function beforeFirstView({ self, quorum, missing }: Situation): Trouble {
         }
   }
   if (missing.length === 0) {
-    const why = `${self} has heard all first voters and waits for the first view`
+    const why = `${self} has heard from all initial voters and waits for the first view`
     return {
       why,
       help: `wait until all of them have run for 11 s, which --quick-start spares a test; ${BOOTSTRAP_HELP}`,

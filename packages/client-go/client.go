@@ -77,7 +77,7 @@ func (c *Client) Lock(ctx context.Context, name string, options *Options) (*Lock
 }
 
 // TryLock is like Lock, but fails with [ErrBusy] instead of joining a queue.
-// It still waits while the cluster cannot grant, so give it a time limit.
+// It still waits while the cluster cannot grant, so give it a timeout.
 func (c *Client) TryLock(ctx context.Context, name string, options *Options) (*Lock, error) {
 	lock, err := c.acquire(ctx, name, orZero(options), true)
 	return lock, describe("lock", name, forCaller(err))

@@ -16,7 +16,7 @@ var (
 	portable twoClocks
 )
 
-// twoClocks adds each jump ahead of the time of day to the monotonic clock,
+// twoClocks adds each forward step of the wall clock to the monotonic clock,
 // because that may have been a suspend.
 type twoClocks struct {
 	mu         sync.Mutex

@@ -23,7 +23,7 @@ type connection struct {
 	greeted  chan struct{}    // closed by the agent's hello, or by the end before it
 	refusal  error            // why no hello came
 	done     chan struct{}    // closed when all locks are marked as lost
-	wake     chan struct{}    // tells the writer of new lines
+	wake     chan struct{}    // notifies the writer of new lines
 	writeNow func([]byte) int // writes what fits without a wait
 
 	// mu guards the rest, and each Lock. Nobody waits while holding it.
@@ -70,7 +70,7 @@ func open(link io.ReadWriter, config Config, now func() time.Duration) *connecti
 	return c
 }
 
-// loss reads the clock, and tells why the connection has ended, if it has.
+// loss reads the clock, and reports why the connection has ended, if it has.
 func (c *connection) loss() *LostError {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -78,7 +78,7 @@ func (c *connection) loss() *LostError {
 	return c.ended
 }
 
-// failedWith tells whether err is an end after which a request may be made again.
+// failedWith reports whether err is an end after which a request may be made again.
 func (c *connection) failedWith(err error) bool {
 	lost := c.loss()
 	return lost != nil && err == error(lost) && forCaller(err) == err && lost.Reason != "revoked"
@@ -123,7 +123,7 @@ func (c *connection) write(link io.Writer) {
 		lines, c.out, c.writing = c.out, lines[:0], true
 		c.mu.Unlock()
 		if _, err := link.Write(lines); err != nil {
-			return // The reader ends the connection, after the agent's last words.
+			return // The reader ends the connection, after the agent's last lines.
 		}
 		c.mu.Lock()
 		c.writing = false
@@ -188,7 +188,7 @@ func (c *connection) greet(refusal error) {
 	}
 }
 
-// expire reads the clock, and ends the trust in all locks from the deadline on.
+// expire reads the clock, and invalidates all locks once the lease has expired.
 func (c *connection) expire() {
 	if c.held == 0 {
 		return

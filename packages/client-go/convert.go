@@ -55,7 +55,7 @@ func (l *Lock) convert(ctx context.Context, mode Mode, o ConvertOptions) error {
 	return l.confirm(ctx)
 }
 
-// startConversion gives up what the new terms lack, and only then tells the agent.
+// startConversion gives up what the new parameters lack, and only then notifies the agent.
 func (l *Lock) startConversion(m *message, o ConvertOptions) <-chan error {
 	before, span := l.has, l.has.span
 	if o.Range != nil {

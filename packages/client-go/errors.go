@@ -30,7 +30,7 @@ var (
 
 // A LostError says why a lock or a request was lost.
 type LostError struct {
-	Reason string // a word, such as "revoked" or "expired"
+	Reason string // a code, such as "revoked" or "expired"
 	Detail string // a sentence for people, or empty
 }
 

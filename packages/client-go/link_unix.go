@@ -13,7 +13,7 @@ func ownSession() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{Setsid: true}
 }
 
-// directWriter returns a write that never waits, and tells how many bytes it took.
+// directWriter returns a write that never waits, and reports how many bytes it took.
 func directWriter(link io.Writer) func([]byte) int {
 	var raw syscall.RawConn
 	if socket, ok := link.(*net.UnixConn); ok {

@@ -53,7 +53,7 @@ func (c lockContext) Err() error {
 	return c.Context.Err()
 }
 
-// Check reads the clock, and returns nil if the lock may be trusted. Otherwise
+// Check reads the clock, and returns nil if the lock's lease is valid. Otherwise
 // its error matches [ErrLost], [ErrUnlocked] or [ErrInDoubt]. It never waits.
 func (l *Lock) Check() error {
 	return describe("lock", l.name, l.state())
@@ -84,12 +84,12 @@ func (l *Lock) Value() (value []byte, valid bool) {
 	return append([]byte{}, l.value...), l.valid
 }
 
-// Blocking gives the mode that another call wants, when this lock is in its way.
+// Blocking gives the mode that another call wants, when this lock blocks it.
 // It needs [Options.Notify], keeps only the latest notice, and is closed with the lock's end.
 func (l *Lock) Blocking() <-chan Mode { return l.blocking }
 
 // BackUp returns nil when the lock would survive the crash of its node.
-// Only a node that is alone needs this call.
+// Only a single-node cluster needs this call.
 func (l *Lock) BackUp(ctx context.Context) error {
 	l.conn.mu.Lock()
 	result := l.conn.start(&message{Kind: "back-up"}, func(r *reply) error {
@@ -158,7 +158,7 @@ func (l *Lock) settleRequest(r *reply) error {
 	return l.gone
 }
 
-// release marks the lock as gone, and only then tells the agent.
+// release marks the lock as gone, and only then notifies the agent.
 func (l *Lock) release(value *bytes) <-chan error {
 	c := l.conn
 	c.mu.Lock()
@@ -252,7 +252,7 @@ func (l *Lock) notify(wanted Mode) {
 	l.blocking <- wanted
 }
 
-// giveUp tells the program. A loss counts even when an unlock is under way.
+// giveUp notifies the program. A loss counts even when an unlock is under way.
 func (l *Lock) giveUp(why error) {
 	if l.gone == nil {
 		l.cancel()

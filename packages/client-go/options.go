@@ -20,7 +20,7 @@ type Range struct{ Start, End uint64 }
 
 var whole = Range{0, math.MaxUint64}
 
-// Options are the terms of a request. Each field may be left out.
+// Options are the parameters of a request. Each field may be left out.
 type Options struct {
 	Space    string // the lockspace; the default is "default"
 	Mode     Mode   // the default is EX
@@ -31,9 +31,9 @@ type Options struct {
 	Notify   bool   // asks for the notices of [Lock.Blocking]
 }
 
-// ConvertOptions are the terms of a conversion. Each field may be left out.
+// ConvertOptions are the parameters of a conversion. Each field may be left out.
 type ConvertOptions struct {
-	Range      *Range // the default is the present range
+	Range      *Range // the default is the current range
 	Try        bool   // fails with [ErrBusy] instead of joining a queue
 	Value      []byte // is written from EX to any mode, or from PW to any but EX
 	Invalidate bool   // marks the value as not valid, where Value could be written

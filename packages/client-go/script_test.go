@@ -96,7 +96,7 @@ func (s *script) sync() {
 	equal(s.T, s.expect("heard")["recall"], 0.0)
 }
 
-// trust promises an hour, so that no timer of the client fires during a test.
+// trust grants a lease of an hour, so that no timer of the client fires during a test.
 func (s *script) trust() {
 	s.say(`"kind":"pong","sent":%d,"trustMs":3600000`, s.client.now().Milliseconds())
 }

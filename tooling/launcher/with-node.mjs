@@ -79,7 +79,7 @@ function fetchedFolder() {
 function run(command, args) {
   // Only a shell starts the `.cmd` files that pnpm writes on Windows.
   const shell = process.platform === 'win32' && command !== 'node'
-  // A terminal sends Ctrl-C to the command too, and a second one would cut its orderly stop short.
+  // A terminal sends Ctrl-C to the command too, and a second one would cut its graceful shutdown short.
   const typed = isatty(0) ? ['SIGINT', 'SIGQUIT'] : []
   for (const signal of ['SIGINT', 'SIGQUIT', 'SIGTERM', 'SIGHUP']) {
     process.on(signal, () => typed.includes(signal) || child.kill(signal))

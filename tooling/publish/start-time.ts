@@ -1,5 +1,5 @@
 /**
- * `pnpm start-time [holdfast.tgz ...]` installs each tarball, and prints the processor time (user and system) of its start.
+ * `pnpm start-time [holdfast.tgz ...]` installs each tarball, and prints the CPU time (user and system) of its start.
  * Without an argument it packs this checkout. The tarballs take turns, so that a busy machine slows all alike.
  */
 import { spawn, spawnSync } from 'node:child_process'

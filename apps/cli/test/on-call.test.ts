@@ -128,7 +128,7 @@ describe('one row for each lock', () => {
     await Promise.all([billing.acquire('ledger'), shipping.acquire('stock')])
     await queue(billing, 'stock')
     await queue(shipping, 'ledger')
-    // The longest wait of billing is for the hot lock, and leads to no circle.
+    // The longest wait of billing is for the hot lock, and leads to no cycle.
     expect(await inJson('why shop/ledger')).toMatchObject({ isCircle: true, steps: [{}, {}] })
     for (const words of SCREENS) {
       const lines = await onScreen(...words.split(' '))

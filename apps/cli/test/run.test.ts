@@ -281,7 +281,7 @@ onDemand.each(['SIGTERM', 'SIGKILL'] as const)(
     const expected = [`granted ${running.stdout().trim()}`, 'waiting ']
     await queues().toEqual(expected)
     await cluster.restartNode('n1', signal)
-    // Only an orderly restart leaves the token in the list as it was.
+    // Only a graceful restart leaves the token in the list as it was.
     if (signal === 'SIGKILL') expected[0] = expect.stringMatching(/^granted/)
     await queues().toEqual(expected)
     running.child.stdin?.end('go on\n')

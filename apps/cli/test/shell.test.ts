@@ -155,7 +155,7 @@ describe('the end of the input', () => {
 
   test('does not wait for them after `quit`, nor for a session that is closed', async () => {
     const lines = ['session a n1', 'request x r EX', 'session b', 'request y r EX']
-    // Without its time limit, a shell that waits never ends.
+    // Without its timeout, a shell that waits never ends.
     const { answered } = Shell.prototype
     using _ = vi.spyOn(Shell.prototype, 'answered').mockImplementation(function (this: Shell) {
       return answered.call(this, 3_600_000)

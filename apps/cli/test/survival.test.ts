@@ -12,7 +12,7 @@ import { Tunnel } from './tunnel.ts'
 const SPACE = 'test'
 const holderFile = new URL('./holder.ts', import.meta.url)
 
-/** Takes `count` locks, in portions that leave the program time for its pings. */
+/** Takes `count` locks, in chunks that leave the program time for its pings. */
 async function take(program: Cluster, count: number): Promise<readonly Lock[]> {
   const locks: Lock[] = []
   while (locks.length < count) {

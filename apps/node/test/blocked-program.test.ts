@@ -12,7 +12,7 @@ import type { BlockingOrder, BlockingReport } from './blocking-program.ts'
 
 const token = 'a-token-for-the-clients'
 const file = fileURLToPath(new URL('./blocking-program.ts', import.meta.url))
-/** So long a silent program trusts its locks at most. On a busy machine a test may stand still for some of it. */
+/** So long a silent program relies on its locks at most. On a busy machine a test may stall for some of it. */
 const promiseMs = 6_000
 /** Longer than a test may take. A program that loses its lock ends its block. */
 const LONG_MS = 660_000
@@ -35,7 +35,7 @@ interface Blocked {
   /** What the program says after the block. */
   report(): Promise<BlockingReport>
   readonly exit: Promise<unknown>
-  /** The time of day at which the other one got the lock. */
+  /** The wall-clock time at which the other one got the lock. */
   readonly handedOn: Promise<number>
 }
 

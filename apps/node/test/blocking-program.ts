@@ -18,7 +18,7 @@ export interface BlockingReport {
   readonly held: boolean
   /** A moment later. */
   readonly heldLater: boolean
-  /** The time of day at the end of the block. */
+  /** The wall-clock time at the end of the block. */
   readonly at: number
   readonly reason?: string
   readonly message?: string
@@ -32,7 +32,7 @@ process.stdout.write('"blocked"\n')
 
 const never = new Int32Array(new SharedArrayBuffer(4))
 const until = performance.now() + blockMs
-// It looks at its lock all the time, and that is no sign of life.
+// It looks at its lock all the time, and that is no keepalive.
 while (performance.now() < until && lock.held) Atomics.wait(never, 0, 0, 50)
 const [at, held] = [Date.now(), lock.held]
 await delay(300)

@@ -64,7 +64,7 @@ test.concurrent.for(globSync('*/one-*', { cwd: fixtures }))('%s', async (name, {
     const token = textOf(written, 'n1/client-token')
     await using cluster = await connect(node.address, { token })
     const space = cluster.lockspace('old')
-    // No other folder has locks: 320cae5 saved none, and a crash saves none.
+    // No other folder has locks: the first 0.1.0 saved none, and a crash saves none.
     if (name === '57f3d7ca/one-stopped') await (await space.acquireOrphan('orphan')).unlock()
     expect((await space.acquire('orphan')).token).toBeGreaterThan(lastTokenOf(written))
   }

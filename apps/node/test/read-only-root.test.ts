@@ -1,4 +1,4 @@
-/** A node that is alone can write only its data folder. */
+/** A single-node cluster can write only its data folder. */
 import { connect } from '@holdfast/client'
 import { expect, test, vi } from 'vitest'
 import { createNode, type NodeEvent } from '../src/index.ts'

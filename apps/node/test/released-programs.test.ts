@@ -1,4 +1,4 @@
-/** Programs as release 320cae5 let users write them. Do not bring them up to date. */
+/** Programs as the first 0.1.0 let users write them. Do not bring them up to date. */
 import { createCluster } from '@holdfast/client'
 import { createPortOpener, openRawSession } from '@holdfast/client/raw-session'
 import { createCallWriter, createEventReader } from '@holdfast/client/wire'

@@ -1,4 +1,4 @@
-/** A node that is alone restarts in order, with a real disk and real connections, while programs hold locks. */
+/** A single-node cluster restarts gracefully, with a real disk and real connections, while programs hold locks. */
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtemp, rm } from 'node:fs/promises'

@@ -31,7 +31,7 @@ test('the young generation stays small, and the heap of a quiet process shrinks'
     PROGRAM,
   ]
   const { young, share } = JSON.parse((await promisify(execFile)(process.execPath, words)).stdout)
-  // The news of a collection may come after the next one, so the space can double once more.
+  // The event of a collection may come after the next one, so the space can double once more.
   expect(young).toBeLessThanOrEqual(32)
   expect(share).toBeLessThan(0.5)
 })

@@ -11,7 +11,7 @@ import zipfile
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
-# Python 3.9 reads no TOML. Each field that the backend needs is a text on one line.
+# Python 3.9 reads no TOML. Each field that the backend needs is a string on one line.
 PROJECT = dict(re.findall(r'^([\w-]+) = "(.*)"$', (ROOT / "pyproject.toml").read_text(), re.M))
 STEM = f"{PROJECT['name']}-{PROJECT['version']}"
 WHEEL = b"Wheel-Version: 1.0\nGenerator: holdfast_build\nRoot-Is-Purelib: true\nTag: py3-none-any\n"

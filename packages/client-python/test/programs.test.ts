@@ -4,7 +4,7 @@ import { type SocketAgent, type Stage, startStage } from '@holdfast/cli/internal
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { folder, lacks, run, startPython, variables } from './python.ts'
 
-/** Writes the time of day before its last good check, when a check fails. */
+/** Writes the wall-clock time before its last good check, when a check fails. */
 const holder = (name: string) => `
 with lock("${name}") as held:
     print(held.token)

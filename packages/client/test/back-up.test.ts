@@ -1,4 +1,4 @@
-/** `lock.backUp()` and `backUpFirst` wait for a spare connection. The tests of `session` have the node that is alone. */
+/** `lock.backUp()` and `backUpFirst` wait for a spare connection. The tests of `session` have the single-node cluster. */
 import { expect, test } from 'vitest'
 import { LockLostError, LockUnlockedError } from '../src/base/errors.ts'
 import { leaderElection } from '../src/recipes/leader-election.ts'

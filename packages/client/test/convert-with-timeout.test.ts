@@ -9,7 +9,7 @@ import {
 } from '../src/index.ts'
 import { pause, SeveralNodes, until } from './several-nodes.ts'
 
-/** Most of these tests wait for a time limit, so they wait together. */
+/** Most of these tests wait for a timeout, so they wait together. */
 const it = test.concurrent
 
 /** The node grants the next conversion, and its answer is late. */

@@ -39,14 +39,14 @@ export class SeveralNodes {
   stalls: (line: Line, event: SessionEvent) => boolean = () => false
   readonly stalled: [Line, SessionEvent][] = []
   leaseMs = 60_000
-  /** For how long a program may trust its locks after a ping. */
+  /** For how long a program may rely on its locks after a ping. */
   authorityMs = 60_000
   outliveMs = 0
   /** Nodes of version 1 let no session move. */
   version = 2
   /** With true a busy session opens a spare connection by itself. */
   hasOthers = false
-  /** By how much the clock of the program is ahead, because the program stood still. */
+  /** By how much the clock of the program is ahead, because the program stalled. */
   skipped = 0
   /** How many moves have ended. */
   moves = 0

@@ -15,7 +15,7 @@ export interface FakeClock extends Clock {
   advance(ms: number): Promise<void>
   /** Runs what is due soon, until nothing is. */
   settle(): Promise<void>
-  /** The machine sleeps: boot clock and time of day go on, the monotonic clock does not. */
+  /** The machine sleeps: boot clock and wall-clock time go on, the monotonic clock does not. */
   suspend(ms: number): void
   setWall(byMs: number): void
   /** The process does not run for a while: time goes on, and nothing happens. */

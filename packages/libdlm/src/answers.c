@@ -1,4 +1,4 @@
-// Turns the agent's answers, and the lack of them, into the ends of the program's calls.
+// Turns the agent's answers, and the lack of them, into completions of the program's calls.
 #include "library.h"
 
 static int status_in(const char *line) {
@@ -62,7 +62,7 @@ static void on_lock_answer(struct handle *h, struct lock *lock, enum purpose pur
   if (before != NO_MODE && status == ECANCELED) guard_lose(h, "an operator has taken it");
   int mode = status && before == NO_MODE ? NO_MODE : mode_in(line, status ? before : lock->wanted);
   struct result result = result_in(line, lock, mode);
-  // After a master's death a conversion may fail in its new mode. The program would trust the old.
+  // After a master's death a conversion may fail in its new mode. The program would assume the old.
   if (status && before != NO_MODE && !(result.flags & DEMOTED) && !never_waits(mode, before))
     guard_lose(h, "a conversion has failed, and left it in another mode");
   tell_refusal(h, line);
@@ -90,7 +90,7 @@ bool on_completion(struct handle *h, const char *line) {
   enum purpose purpose = call->purpose;
   uint32_t id = call->id;
   struct lock *lock = find_lock(h, id);
-  // After an unlock the program hears only of the lock's end.
+  // After an unlock the program is notified only of the lock's end.
   bool is_awaited = lock && lock->call == call && !lock->is_unlocking;
   if (is_awaited && !status_in(line) && !guard_covers(h)) return false;
   drop_call(h, call);
@@ -117,7 +117,7 @@ void on_lost(struct handle *h, const char *line, const char *why) {
   if (lock && is_held(lock)) guard_lose(h, why);
 }
 
-// The program hears of a request's timeout at once. The end of a conversion must tell it which
+// The program learns of a request's timeout at once. The end of a conversion must tell it which
 // mode it has, so that waits for the cancel. Meanwhile the guard watches over the lock.
 static void expire(struct handle *h, struct call *call) {
   struct lock *lock = find_lock(h, call->id);
@@ -171,7 +171,7 @@ static void fail(struct handle *h, struct call *call, int failure) {
 }
 
 // For a connection that has ended while no lock was held. With the failure 0, the calls that
-// may go on stay for the next connection, in their order.
+// may continue stay for the next connection, in their order.
 void settle_calls(struct handle *h, int failure) {
   struct calls *queues[] = {&h->sent, &h->others, &h->requests};
   for (size_t at = 0; at < sizeof queues / sizeof *queues; at++) {

@@ -39,7 +39,7 @@ void put_hex(struct text *text, const char *key, const void *bytes, size_t lengt
   put(text, "\"");
 }
 
-// Returns the quote that ends a text, or the end of the line.
+// Returns the quote that ends a string, or the end of the line.
 static const char *end_of_text(const char *at) {
   while (*at && *at != '"') at += *at == '\\' && at[1] ? 2 : 1;
   return at;
@@ -47,7 +47,7 @@ static const char *end_of_text(const char *at) {
 
 static const char *after_blanks(const char *at) { return at + strspn(at, " \t\r"); }
 
-// Returns the start of the key's value, or an empty text.
+// Returns the start of the key's value, or an empty string.
 static const char *value_of(const char *line, const char *key) {
   size_t length = strlen(key);
   for (const char *at = strchr(line, '"'); at; at = strchr(at, '"')) {

@@ -52,7 +52,7 @@ struct lock {
   int last_status;
   char last_flags;
   bool is_unlocking;
-  // The lock is in somebody's way, but had no function to be told of that.
+  // The lock blocks another call, but had no blocking callback to notify.
   bool has_missed_notice;
   struct status_block *block;
   callback completed, blocking;

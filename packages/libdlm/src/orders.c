@@ -1,8 +1,8 @@
 // Checks what a program asks of a lock against the table, and makes the call.
 #include "library.h"
 
-// The cluster keeps a time limit only while it can grant. The library's own limit comes a little
-// later, so that even the shortest limit gets a lock that is free.
+// The cluster enforces a timeout only while it can grant. The library's own comes a little
+// later, so that even the shortest timeout gets a lock that is free.
 enum { GRACE_MS = 250 };
 #define CENTISECONDS_MAX (UINT64_C(1) << 40)
 

@@ -68,7 +68,7 @@ void say(const char *format, ...) {
   (void)written;
 }
 
-// No handler of the program may run, because it would still trust its locks.
+// No handler of the program may run, because it would still rely on its locks.
 void end_process(void) {
   kill(getpid(), SIGKILL);
   _exit(128 + SIGKILL);

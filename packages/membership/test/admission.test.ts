@@ -47,7 +47,7 @@ describe('a member that is asked for admission', () => {
     const reason = 'another live process has this name'
     expect(said(orders)).toEqual([['a', { kind: 'join-answer', outcome: 'duplicate', reason }]])
     expect(factsIn(orders)).toMatchObject([{ kind: 'conflict', node: 'a' }])
-    // The next start of the newcomer is judged anew.
+    // The next start of the joining node is judged anew.
     expect(said(voter.hear('a', joining, { life: 2 }))).toEqual([])
   })
 
@@ -66,7 +66,7 @@ describe('a member that is asked for admission', () => {
     }
     answers.push(ask(1))
     voter.passAlone(100)
-    // The next start of the newcomer is judged anew.
+    // The next start of the joining node is judged anew.
     answers.push(ask(2))
     expect(answers).toMatchObject(outcomes.map((outcome) => ['c', { outcome }]))
   })
@@ -163,7 +163,7 @@ describe('a process that asks for admission', () => {
     voter.passAlone(10)
     expect(voter.machine.status(voter.now).unheard).toEqual(['a', 'c'])
     voter.hear('a', { kind: 'heard' })
-    // Neither a stranger nor an earlier start counts.
+    // Neither a non-member nor an earlier start counts.
     voter.hear('d', { kind: 'heard' })
     voter.hear('c', { kind: 'heard' }, { life: 1 })
     expect(asked(voter.passAlone(1))).toEqual([])

@@ -13,7 +13,7 @@ import { nobody } from './world/roles.ts'
 /** The first view, seen from one of the first voters a, b and c. */
 const fromFounder = { round: 9, node: 'a' }
 
-/** What this founder asks: its ballot, and the list that all must share. */
+/** What this initial voter asks: its ballot, and the list that all must share. */
 function questionOf(founder: ReturnType<typeof startLoneVoter>): {
   ballot: object
   founding: string

@@ -24,7 +24,7 @@ describe('the lease of a member', () => {
     lease.echoed('b', 2, 330)
     lease.refresh(three)
     expect(lease.until).toBe(200 + length)
-    // Late copies take nothing away, and strangers add nothing.
+    // Late copies take nothing away, and non-members add nothing.
     lease.echoed('a', 1, 340)
     lease.echoed('b', 1, 340)
     lease.echoed('stranger', 3, 340)

@@ -37,7 +37,7 @@ describe('a member that leaves', () => {
     leave(world, 'a')
     world.start('a')
     const ms = world.runUntil(() => world.serves('a'), 5000)
-    // Quicker restarts would let the fencing tokens pass the time of day.
+    // Quicker restarts would let the fencing tokens pass the wall-clock time.
     expect(ms).toBeGreaterThan(500)
     expect(ms).toBeLessThan(800)
   })

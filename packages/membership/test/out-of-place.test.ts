@@ -5,7 +5,7 @@ import { introduction, next, nobody, own, roles } from './world/roles.ts'
 /**
  * Networks repeat messages, and bring them late: from another epoch, a preempted ballot, an earlier
  * start of a node, or a disk that votes no more. Such a message may tell that its sender lives, and
- * nothing else. So two equal voters, of which one hears it and the other only a sign of life, must do
+ * nothing else. So two equal voters, of which one hears it and the other only a heartbeat, must do
  * the same for ever after.
  */
 function stateAfter(voter: LoneVoter, from: string, body: object, envelope: object): unknown {

@@ -6,7 +6,7 @@ const running = (options: Partial<WorldOptions> = {}) => started({ seed: 6, ...o
 
 const votersOf = (world: World, node: string): string => world.votersAt(node).join('')
 
-/** An orderly stop, as `SIGTERM` brings about. */
+/** A graceful shutdown, as `SIGTERM` brings about. */
 function stop(world: World, ...nodes: readonly string[]): void {
   for (const node of nodes) world.input(node, { kind: 'leave' })
   world.run(400)

@@ -1,4 +1,4 @@
-/** The owner of a session stands still, and its stand-in asks the node. */
+/** The owner of a session stalls, and its keepalive thread pings the node. */
 import { expect, test } from 'vitest'
 import { isForStandIn, StandIn } from '../src/machine/keepalive.ts'
 import { CLIENT_LIMITS } from '../src/model/limits.ts'

@@ -21,7 +21,7 @@ export interface Bench {
   request(now: number): LockCall
   grant(call: LockCall, now: number): readonly SessionOutput[]
   tick(now: number): readonly SessionOutput[]
-  /** Tells what the stand-in did. */
+  /** Tells what the keepalive thread did. */
   heard(news: StandInNews): void
   disconnect(now: number): readonly SessionOutput[]
   put(call: LockCall | PlainCall): readonly SessionOutput[]

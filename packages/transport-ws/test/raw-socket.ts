@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { connect, type Socket } from 'node:net'
 
-/** What a stranger sees of the server. */
+/** What an unauthenticated client sees of the server. */
 export interface RawSocket {
   readonly socket: Socket
   /** Everything that the server sent until it closed the connection. */

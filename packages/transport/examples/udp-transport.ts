@@ -313,7 +313,7 @@ class UdpTransport implements Transport {
     }
     for (const end of this.#ends.values()) end.channel.close('the transport is closed')
     const socket = await this.#bound
-    // Behind what was posted before, the words of goodbye among it.
+    // Behind what was posted before, the close message among it.
     await new Promise<void>((resolve) => void setImmediate(resolve))
     if (socket !== undefined) await new Promise<void>((resolve) => void socket.close(resolve))
   }

@@ -3,7 +3,7 @@ import assert from 'node:assert'
 import { connect } from '@holdfast/client'
 import { requestAll } from '@holdfast/client/recipes'
 
-/** Longer than a session lives without a sign of life. */
+/** Longer than a session lives without a keepalive. */
 const BLOCKED_MS = 3_000
 /** `ws` masks a long frame in another way than a short one. */
 const NAME = 'long'.repeat(50)

@@ -1,7 +1,7 @@
 // Tests under Jest that fake the time of their program, which has a node and a lock.
 const { setTimeout: delay } = require('node:timers/promises')
 
-/** Longer than a session lives without a sign of life. */
+/** Longer than a session lives without a keepalive. */
 const LONG_MS = 4_000
 /** What the test fakes first, or loads first. */
 const isFakedBefore = process.env.FAKED === 'before'

@@ -2,7 +2,7 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { expect, test, vi } from 'vitest'
 
-/** Longer than a session lives without a sign of life. */
+/** Longer than a session lives without a keepalive. */
 const LONG_MS = 4_000
 /** What the test fakes first, or loads first. */
 const isFakedBefore = process.env.FAKED === 'before'

@@ -5,7 +5,7 @@ const { promisify } = require('node:util')
 
 const { ADDRESS } = process.env
 
-/** Waits for longer than a session lives without a sign of life. No fake reaches another process. */
+/** Waits for longer than a session lives without a keepalive. No fake reaches another process. */
 const waitLong = () => promisify(execFile)('sleep', ['3'])
 
 async function useValues({ json }, cluster) {

@@ -107,7 +107,7 @@ function ownAddresses(content) {
 }
 
 /**
- * esbuild calls a class `_Name` when it refers to itself, and logs would show that. Its option `keepNames` mends this,
+ * esbuild calls a class `_Name` when it refers to itself, and logs would show that. Its option `keepNames` fixes this,
  * but also renames each closure whenever one is made, which costs time in each call.
  * @type {(code: string) => string}
  */

@@ -74,7 +74,8 @@ export function verdictOf(
     return [paint.yellow('The cluster changes, or a member does not answer. Ask again.')]
   if (waits.circles.some((cycle) => !isOwn(cycle)))
     return [paint.red('The nodes are healthy, but programs are stuck.')]
-  if (waits.circles.length > 0) return [paint.red('The nodes are healthy, but a program seems stuck.')]
+  if (waits.circles.length > 0)
+    return [paint.red('The nodes are healthy, but a program seems stuck.')]
   const isLong = (waits.waits[0]?.call.forMs ?? 0) >= LONG_MS
   return [
     isLong

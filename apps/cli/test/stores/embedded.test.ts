@@ -63,7 +63,7 @@ test('a signal in closeOn lets the node leave in order, and then ends the proces
   await first.said('handlers 1')
   first.child.kill('SIGTERM')
   expect(await first.ended).toMatchObject({ signal: 'SIGTERM' })
-  // Another temporary folder has no mark, so only an orderly stop spares this process the hour.
+  // Another temporary folder has no mark, so only a graceful shutdown spares this process the hour.
   await start({ TMPDIR: newFolder() }).said('has')
 })
 

@@ -1,4 +1,4 @@
-/** Each fixture is the record that two nodes of 290adb28 left in a store when they were killed. */
+/** Each fixture is the record that two nodes of the third 0.1.0 left in a store when they were killed. */
 import { copyFileSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { embed } from '@holdfast/node'

@@ -84,7 +84,10 @@ function verdictOf(state: State | undefined): readonly [level: string, Content] 
   if (warnings !== '') return ['warn', warnings]
   const [worst] = use?.waits.rows ?? []
   if (worst !== undefined && (worst.longestWaitMs ?? 0) >= LONG_MS)
-    return ['warn', html`The nodes are healthy, but a program has waited for long. ${lockLink(worst)}`]
+    return [
+      'warn',
+      html`The nodes are healthy, but a program has waited for long. ${lockLink(worst)}`,
+    ]
   return ['good', use === undefined || use.isPartial ? 'The nodes are well.' : 'All is well.']
 }
 

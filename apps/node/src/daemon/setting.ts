@@ -88,7 +88,8 @@ export const settings: readonly Setting[] = [
   },
   {
     key: 'aloneMs',
-    about: 'how long a node that is the only member continues without the store, ms (default 10000)',
+    about:
+      'how long a node that is the only member continues without the store, ms (default 10000)',
     ...millis(optionFields.aloneMs),
   },
   {

@@ -32,10 +32,11 @@ export interface NodeEntryOptions {
    */
   readonly join?: boolean
   /**
-   * True lets a new cluster begin after half a second instead of 11 s. For tests and development. In the 11 s,
-   * all locks of an earlier cluster run out whose folders were lost. With `quickStart`, a hung node or a cut-off
-   * client of that cluster can still hold a lock that the new cluster grants. A node that has
-   * its folder never waits, nor does a node without `peerToken`, `tls` and `transport`. Default false.
+   * Bootstraps a new cluster after half a second instead of 11 s. For tests and development. The 11 s let all
+   * leases expire from an earlier cluster whose data directories were lost. With `quickStart`, a stalled node
+   * or partitioned client of that cluster may still hold a lock that the new cluster grants. A node with
+   * existing data never waits. Nor, normally, does one without `peerToken`, `tls` and `transport`. Default
+   * false.
    */
   readonly quickStart?: boolean
   /**

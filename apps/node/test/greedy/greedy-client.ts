@@ -1,5 +1,5 @@
 /**
- * Clients that send more than their share. They run in a thread of their own, so that the processor
+ * Clients that send more than their share. They run in a thread of their own, so that the CPU
  * time of the node's thread is the node's alone.
  */
 import { randomBytes } from 'node:crypto'

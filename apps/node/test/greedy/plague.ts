@@ -25,7 +25,7 @@ const token = 'a-token-for-the-clients'
 /** Long leases, because the clock says nothing on a busy machine. */
 const LEASE_MS = 120_000
 
-/** Ends when the greedy clients have their answers, or after `forMs` of processor time. */
+/** Ends when the greedy clients have their answers, or after `forMs` of CPU time. */
 export async function plague(
   greed: Omit<Greed, 'address' | 'token'>,
   forMs: number,

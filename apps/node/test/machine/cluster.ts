@@ -43,7 +43,7 @@ export class MachineCluster {
   now = 0
   latencyMs = 1
   diskMs = 0
-  /** The shortest time between two ticks of a node. So work in portions takes time. */
+  /** The shortest time between two ticks of a node. So work in chunks takes time. */
   turnMs = 0
   readonly nodes = new Map<string, Running>()
   /** The last record of each node. */

@@ -1,4 +1,4 @@
-/** A holder cannot move its lock to another node. The next one gets it sooner after an orderly stop than after a crash. */
+/** A holder cannot move its lock to another node. The next one gets it sooner after a graceful shutdown than after a crash. */
 import type { MembershipTiming } from '@holdfast/membership'
 import { TIMINGS } from '@holdfast/membership/internal'
 import { describe, expect, test } from 'vitest'

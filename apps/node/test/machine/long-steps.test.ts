@@ -8,7 +8,7 @@ import { MachineCluster, named } from './cluster.ts'
 
 const LOCKS = 3_000
 
-/** A node in a step of recovery is slow here: each of its portions takes `portionMs`. */
+/** A node in a step of recovery is slow here: each of its chunks takes `portionMs`. */
 class SlowCluster extends MachineCluster {
   portionMs = 0
   #freeAt = 0

@@ -37,11 +37,11 @@ test('when a node joins, messages about a third of all names do not pile up', ()
 
   cluster.mostWaiting = 0
   cluster.start('n3')
-  // A newcomer gets its share of the names in a later view.
+  // A joining node gets its share of the names in a later view.
   cluster.runUntil(() => hasRecovered(3))
   cluster.run(1_000)
   expect(hasRecovered(3)).toBe(true)
   expect(cluster.mostWaiting).toBeGreaterThan(LINK_LIMITS.windowMax)
-  // The newcomer does not read at first. Meanwhile it is told of few more names.
+  // The joining node does not read at first. Meanwhile it is told of few more names.
   expect(cluster.mostWaiting).toBeLessThan(1.5 * LINK_LIMITS.windowMax)
 })

@@ -1,4 +1,4 @@
-/** An orphan survives each orderly stop. */
+/** An orphan survives each graceful shutdown. */
 import { expect, test } from 'vitest'
 import { MachineCluster } from './cluster.ts'
 

@@ -22,7 +22,7 @@ export class Program {
   isEnded = false
   /** Sees each call on its way to a node. With true the connection breaks instead. */
   breaksAt: (call: SessionCall) => boolean = () => false
-  /** Until when the program may trust its locks. */
+  /** Until when the program may rely on its locks. */
   trustedUntil = 0
   readonly #cluster: MachineCluster
   readonly #machine: LastingSession

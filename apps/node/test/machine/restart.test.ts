@@ -1,4 +1,4 @@
-/** Locks survive the restart of a node that is alone. The names K1 to K6 are those of `restart/saved-record.ts`. */
+/** Locks survive the restart of a single-node cluster. The names K1 to K6 are those of `restart/saved-record.ts`. */
 import type { Recovery } from '@holdfast/recovery'
 import { expect, test, vi } from 'vitest'
 import { MachineCluster, type StartOptions } from './cluster.ts'
@@ -72,7 +72,7 @@ function leaveOrphans(cluster: MachineCluster, count: number): number {
   return session
 }
 
-// --- an orderly stop -----------------------------------------------------------------------------------
+// --- a graceful shutdown -----------------------------------------------------------------------------------
 
 test('the next start opens as soon as the program is back with its lock and value, and forgets the list', () => {
   const { cluster, holder } = held()

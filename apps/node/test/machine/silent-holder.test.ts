@@ -3,7 +3,7 @@ import { TIMING_DEFAULT, waitMs } from '@holdfast/membership'
 import { expect, test } from 'vitest'
 import { MachineCluster } from './cluster.ts'
 
-/** Gives how long its owner may trust the locks of the session, at the most. */
+/** Gives how long its owner may rely on the locks of the session, at the most. */
 function ping(cluster: MachineCluster, session: number): number {
   cluster.ping('n1', session)
   const pong = cluster.heard('n1', session).findLast((event) => event.kind === 'pong')

@@ -135,7 +135,7 @@ describe('calls that overlap, and whose answers are lost with the connection', (
     rival.take(1, 'job', { mode: 'NL' })
     for (let lock = 2; lock < 2_000; lock += 1) program.request(lock, `old ${lock}`, { parent: 1 })
     cluster.run(100)
-    // The node frees the locks in portions, and grants the later one meanwhile.
+    // The node frees the locks in chunks, and grants the later one meanwhile.
     cluster.turnMs = 100
     const below = program.call({ kind: 'unlock', lock: 1, subtree: 'below' })
     const later = program.request(5_000, 'new', { parent: 1 })

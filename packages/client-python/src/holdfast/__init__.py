@@ -15,7 +15,7 @@ from ._lock import lock
 from ._program import configure
 from ._terms import MODES
 
-#: The words that start the command `holdfast`. A program may replace them before its first lock.
+#: The arguments that start the command `holdfast`. Replace them before the first lock.
 COMMAND: list[str] = [shutil.which("holdfast") or "holdfast"]
 
 __all__ = [

@@ -1,6 +1,6 @@
 """One session with an agent: its lines, its pings and its deadline.
 
-A thread, the keeper, pings and handles the lines. To spare a hand-over between threads, the caller
+A keepalive thread pings and handles the lines. To avoid a thread switch, the caller
 of the only open call reads its own completion. It touches no line about other locks, because a
 KeyboardInterrupt could make it drop one.
 """
@@ -24,9 +24,9 @@ from ._terms import Fields
 from ._waiting import Answer, now
 
 PING_EVERY = 0.25
-#: How long a caller reads for itself, and the keeper leaves the socket to such callers.
+#: How long a caller reads for itself, and the keepalive thread leaves the socket to such callers.
 TURN = 0.005
-#: With `may_block`, a program that has stood still waits this long for proof of its locks.
+#: With `may_block`, a program that has stalled waits this long for proof of its locks.
 DOUBT = 2.0
 #: How long a child agent gets to end by itself.
 CHILD_ENDS_WITHIN = 3.0
@@ -36,7 +36,7 @@ _decode = json.JSONDecoder().raw_decode
 
 
 class Claim(Answer):
-    """A lock or a request, as its connection sees it. Its answer is the news of its loss."""
+    """A lock or a request, as its connection sees it. Its answer reports its loss."""
 
     connection: Connection | None = None
     is_granted = is_given_up = is_lost = False
@@ -50,7 +50,7 @@ class Claim(Answer):
             self.is_lost = True
 
     def news(self) -> Fields | None:
-        """Reads the clock first, because the keeper may be late."""
+        """Reads the clock first, because the keepalive thread may be late."""
         if self.connection is not None:
             self.connection.look_at_clock()
         return self.fields
@@ -90,7 +90,7 @@ class Connection:
         self.greeting = Answer()
         #: Why the connection has ended, as a line `closed`.
         self.end: Fields | None = None
-        #: The keeper closes a retired connection after its last lock.
+        #: The keepalive thread closes a retired connection after its last lock.
         self.is_retired = False
         self.keeper = threading.Thread(target=self._keep, name="holdfast", daemon=True)
         self._channel, self._descriptor = channel, channel.fileno()
@@ -173,7 +173,7 @@ class Connection:
     def _take_line_for(self, call: Call) -> bool:
         """Handles the next line if it is a pong or the call's completion.
 
-        The line stays in the socket until then. After an interrupt, the keeper handles it again.
+        The line stays in the socket until then. After an interrupt, it is handled again.
         """
         try:
             with self.guard:
@@ -291,7 +291,7 @@ class Connection:
         del self._calls[call.number]
 
     def _send(self, text: str) -> None:
-        """Never blocks, because a stopped agent must not hold up a time limit or a loss."""
+        """Never blocks, because a stopped agent must not hold up a timeout or a loss."""
         line = text.encode() + b"\n"
         self._unsent += line if self._unsent else line[self._write(line) :]
 
@@ -301,7 +301,7 @@ class Connection:
         except OSError as error:
             if error.errno is None:
                 raise  # A signal handler has raised it, as for an alarm.
-            return 0  # The socket is full, or the keeper will read its end.
+            return 0  # The socket is full, or the keepalive thread will read its end.
 
     def _poll(self, events: int, seconds: float) -> bool:
         poll = select.poll()

@@ -8,7 +8,7 @@ class LockError(Exception):
 
 
 class LockBusy(LockError):
-    """The time was up: another program had the lock, or the cluster could not grant."""
+    """The call timed out: another program had the lock, or the cluster could not grant."""
 
     __module__ = "holdfast"
 
@@ -20,7 +20,7 @@ class LockDeadlock(LockError):
 
 
 class LockLost(LockError):
-    """The lock may no longer be trusted: stop writing."""
+    """The lock is no longer valid: stop writing."""
 
     __module__ = "holdfast"
 

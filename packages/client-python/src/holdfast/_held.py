@@ -20,14 +20,14 @@ from ._terms import (
 )
 from ._waiting import Steps, now, run, run_async
 
-#: A call is sent with what remains of its time limit, and gets at least this long for its answer.
+#: A call is sent with what remains of its timeout, and gets at least this long for its answer.
 ANSWER_WITHIN = 1.0
 #: Longer than the cluster needs to replace a dead node.
 UNLOCK_WITHIN = 5.0
 
 
 def end_of_wait(seconds: float | None) -> float:
-    """When the client stops waiting. Only a cluster that can grant keeps the limit itself."""
+    """When the client stops waiting. Only a cluster that can grant enforces the timeout."""
     return math.inf if seconds is None else now() + max(seconds + 0.25, ANSWER_WITHIN)
 
 
@@ -111,7 +111,7 @@ class Grant:
         self._token = token
 
     def check(self) -> None:
-        """Reads the clock, and raises `LockLost` unless the program may trust the lock now.
+        """Reads the clock, and raises `LockLost` unless the program may rely on the lock now.
 
         The thread that has left the block learns only whether the lock was lost in it.
         """
@@ -249,7 +249,7 @@ class Held(Grant):
         run(self._unlock(value_words(self.mode, value, invalidate)))
 
     def back_up(self, timeout: float = 1) -> bool:
-        """Whether the program's locks are now ready for the crash of a node that is alone."""
+        """Whether the program's locks are now ready for the crash of a single-node cluster."""
         return run(self._back_up(timeout))
 
 

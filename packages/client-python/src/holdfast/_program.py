@@ -26,10 +26,10 @@ _opening = threading.RLock()
 def configure(
     *, name: str | None = None, token: str | None = None, may_block: float | None = None
 ) -> None:
-    """Replaces all settings for later locks. Present locks stay as they are.
+    """Replaces all settings for later locks. Existing locks stay as they are.
 
     Operators see `name`. The program has the rights of `token`, or else those of its agent.
-    It keeps its locks while the whole interpreter stands still for up to `may_block` seconds.
+    It keeps its locks while the whole interpreter stalls for up to `may_block` seconds.
     """
     global _settings
     check_text(name, "name")
@@ -108,7 +108,7 @@ def _after_fork() -> None:
 
 @atexit.register
 def _close_all() -> None:
-    """Tells the threads that still hold locks, and leaves no child behind."""
+    """Notifies the threads that still hold locks, and leaves no child behind."""
     own = [one for one in _connections if one.pid == os.getpid() and one.keeper.is_alive()]
     for connection in own:
         connection.close("exit", "the program is ending")

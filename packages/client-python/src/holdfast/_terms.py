@@ -1,4 +1,4 @@
-"""Checks the arguments of calls, and turns them into words: JSON fields, each after a comma.
+"""Checks the arguments of calls, and turns them into JSON fields, each after a comma.
 
 Words cost a lock much less time than `json.dumps` does.
 """
@@ -62,7 +62,7 @@ def range_words(ends: tuple[int, int]) -> str:
 
 
 def value_words(mode: str, value: bytes | None, invalidate: bool) -> str:
-    """The words with which a holder of `mode` writes the value."""
+    """The fields with which a holder of `mode` writes the value."""
     if value is None and not invalidate:
         return ""
     if mode not in ("PW", "EX"):
@@ -75,7 +75,7 @@ def value_words(mode: str, value: bytes | None, invalidate: bool) -> str:
 
 
 def wait_words(seconds: float | None) -> str:
-    """The words that let the cluster end a wait. The client alone keeps a limit of many days."""
+    """The fields that let the cluster end a wait. The client alone keeps a limit of many days."""
     if seconds is None or seconds > 1e6:
         return ""
     return f',"timeoutMs":{math.ceil(seconds * 1000)}' if seconds > 0 else ',"noQueue":true'

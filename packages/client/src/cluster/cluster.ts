@@ -54,8 +54,9 @@ export interface Cluster extends AsyncDisposable {
   /** The locks of the whole cluster, page by page: `for await (const lock of cluster.locks({}))`. */
   locks(query: LockQuery): AsyncIterable<LockReport>
   /**
-   * The sessions of the whole cluster with their programs. While a member cannot be asked, the list waits for
-   * 10 s, and then rejects with `CallRefusedError`. With `onPartial` it calls that instead, and goes on with what is known.
+   * Lists the sessions of the whole cluster with their programs. If a member is unreachable, waits for 10 s
+   * and then rejects with `CallRefusedError`. With `onPartial` it calls that instead, and continues with
+   * partial results.
    */
   sessions(options?: { readonly onPartial?: () => void }): AsyncIterable<SessionReport>
   /**

@@ -1,10 +1,11 @@
 /**
- * Sends the requests of a busy program straight to the directory node of their name, which then masters the name. The
- * program has a *branch* at each such node: a further session, which operators see as a part of the first one.
+ * Sends a busy program's requests straight to each resource's directory node, which then becomes its master.
+ * The program has a direct session (branch) at each such node. Operators see these as part of the primary
+ * session, `first`.
  *
- * The choice is only a hint, because each node relays a request for another master. Each session has its own lease and moves
- * by itself. But all lose their locks together, as the locks of one session do. So a branch gets requests only while it
- * could fail over (C6 in `moves.md`).
+ * The routing is only a hint, because any node forwards requests for another master. Each session has its own
+ * lease and fails over independently. But all lose their locks together, as the locks of one session do. So a
+ * branch gets requests only while it could fail over (C6 in `moves.md`).
  */
 import { directoryNode, keyOf } from '@holdfast/lock-engine/internal'
 import type { Instant, Millis, NodeName } from '@holdfast/primitives'

@@ -1,4 +1,4 @@
-/** Random waits that change while searches run, against an onlooker who sees all tables at once. */
+/** Random waits that change while searches run, against an observer who sees all tables at once. */
 import { createRandom, type Random } from '@holdfast/primitives'
 import { afterEach, describe, expect, test, vi } from 'vitest'
 import { QueueOrder } from '../../src/deadlock/queue-order.ts'

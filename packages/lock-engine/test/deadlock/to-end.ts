@@ -1,4 +1,4 @@
-/** Runs work in portions to its end, with nothing in between. */
+/** Runs work in chunks to its end, with nothing in between. */
 export function toEnd<Result>(work: Iterator<undefined, Result>): Result {
   for (;;) {
     const step = work.next()

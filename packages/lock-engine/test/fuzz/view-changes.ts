@@ -6,11 +6,11 @@ import type { Process } from '../harness/cluster.ts'
 import { modes } from '../harness/specification.ts'
 import { bytesOf, type Completion, type Session, type World } from '../harness/world.ts'
 import { byHash, Calls, type Kind } from './calls.ts'
+import { Guarantees, type NewLockCall } from './guarantees.ts'
 import { checkHeld, checkMasters, leftBehind } from './held.ts'
 import type { KnownLock } from './known-lock.ts'
 import { inWords, type LifeOptions, marksOf } from './life.ts'
 import { aboveOf, depthOf } from './names.ts'
-import { type NewLockCall, Promises } from './promises.ts'
 import { QueueOrder } from './queue-order.ts'
 import { Weather } from './weather.ts'
 
@@ -18,7 +18,7 @@ export class Run {
   readonly weather: Weather
   readonly #hasSlowLinks: boolean
   readonly #world: World
-  readonly #promises = new Promises()
+  readonly #promises = new Guarantees()
   readonly #kinds: readonly Kind[]
   readonly #order = new QueueOrder()
   /** Calls that have not ended, by session and call. */

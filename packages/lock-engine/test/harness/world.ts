@@ -352,7 +352,7 @@ export interface ViewOptions {
   readonly leaving?: readonly NodeId[]
   /** Nodes that live and are not taken into the view. */
   readonly without?: readonly NodeId[]
-  /** Leaving members that have died before their goodbye. */
+  /** Leaving members that have died before their leave message. */
   readonly evicted?: readonly NodeId[]
   /** The weights that are not 1. */
   readonly weights?: Readonly<Record<NodeId, number>>

@@ -7,11 +7,11 @@ import type { LockCall } from '../../src/index.ts'
 import { Cluster, type Process } from '../harness/cluster.ts'
 import { ViewChain } from '../harness/view-chain.ts'
 import type { Census } from './census.ts'
+import { eventInWords, stepInWords } from './format.ts'
 import { type Heard, ReferenceTable } from './reference-table.ts'
 import { resourceOf } from './rules.ts'
 import { engineTables, modelTables } from './tables.ts'
 import { TokenCheck } from './tokens.ts'
-import { eventInWords, stepInWords } from './words.ts'
 import { type Placed, type Shape, type Step, Workload } from './workload.ts'
 
 /** The first difference, and the steps up to it. */

@@ -1,9 +1,9 @@
 /** Every lock, as holders and masters see it and as the model does, as lines of text. */
 import type { LockMode, LockRange, ResourceName } from '../../src/model/messages.ts'
 import type { Process } from '../harness/cluster.ts'
+import { rangeInWords } from './format.ts'
 import type { ReferenceTable } from './reference-table.ts'
 import { allOfIt, type Lock, separator } from './rules.ts'
-import { rangeInWords } from './words.ts'
 
 export function engineTables(processes: readonly Process[]): readonly string[] {
   const held = processes.flatMap(({ engine }) => engine.held())

@@ -24,7 +24,7 @@ import type { Heard } from './cast.ts'
 import { held } from './held.ts'
 import { StepPlayer, variantsOf } from './steps.ts'
 
-/** A busy machine makes its next calls within this time limit, ms. The shortest pause for a `tick` outlasts it. */
+/** A busy machine makes its next calls within this timeout, ms. The shortest pause for a `tick` outlasts it. */
 const TIMEOUT_MS = 3_000
 /** A longer pause changes nothing, because each unused name has lost its master by then. */
 const PAUSE_MS_MAX = 20_000

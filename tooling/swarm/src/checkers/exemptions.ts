@@ -8,7 +8,7 @@ import type { CallFact, EventFact } from '../base/facts.ts'
 import type { Checker } from './checker.ts'
 
 interface Exemption<Facts> {
-  /** Words of `limits.md`, `locks.md` or `rights.md`. */
+  /** A quote from `limits.md`, `locks.md` or `rights.md`. */
   readonly limit: string
   applies(facts: Facts): boolean
 }

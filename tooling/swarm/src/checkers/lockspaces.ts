@@ -69,7 +69,7 @@ export function createLockspaces(): Checker {
     if (!open.has(key) && asked.isClosing !== true) open.set(key, opening)
   }
   const onClose = (prefix: string): void => {
-    forgetSession(prefix, open) // It hears on until it is closed.
+    forgetSession(prefix, open) // It receives events until it is closed.
     for (const [key, asked] of calls) if (key.startsWith(prefix)) asked.isClosing = true
   }
   return {

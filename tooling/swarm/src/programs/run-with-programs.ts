@@ -139,7 +139,7 @@ function createPrograms(
       jobs: menu,
       fate: random.pick(fates),
       leavesOrphan: mayLose === 'nothing' && at === 0,
-      // Busy programs take most of a world's processor time, so most worlds have just one.
+      // Busy programs take most of a world's CPU time, so most worlds have just one.
       isBusy: at === 1 || haste.chance(busyShare, 3),
       checker,
       random,

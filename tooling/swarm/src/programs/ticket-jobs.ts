@@ -41,7 +41,7 @@ const giver: Job = async (context) => {
   await Promise.all(takers.map((taking) => taking.catch(context.checkError)))
 }
 
-/** Resolves with `undefined` for a ticket that may be over, or that another call may have taken. */
+/** Resolves with `undefined` for a ticket that may have expired, or that another call may have taken. */
 async function redeemed(context: JobContext, ticket: OpenTicket): Promise<Lock | undefined> {
   const { cluster, checker, process, random } = context
   const limit = random.chance(1, 4) ? { signal: drawSignal(random) } : {}

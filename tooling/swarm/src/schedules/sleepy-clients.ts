@@ -8,9 +8,9 @@ import { type Schedule, staged, voters } from './schedule.ts'
 const RHO = 0.01
 
 /**
- * All clients want one lock, and sometimes sleep for longer than their sessions live. So the next client is
- * granted the lock at the moment when the node's promise to the sleeping client ends. The clocks of the nodes
- * are as fast as they may be. In every third world chrony slows the clients, under the shipped `rho`.
+ * All clients want one lock, and sometimes stall for longer than their sessions live. So the next client is
+ * granted the lock at the instant when the stalled client's lease expires at its node. The nodes' clocks run
+ * as fast as permitted. In every third world chrony slows the clients, under the shipped `rho`.
  */
 export const sleepyClients: Schedule = {
   name: 'sleepy-clients',
@@ -33,7 +33,7 @@ export const sleepyClients: Schedule = {
       nodes: world.nodes.map((node) => ({ ...node, clockRate: 1 + RHO })),
       nodeLimits: { ...options.nodeLimits, sessionLeaseMs: timing.promiseMs },
       clients,
-      // A pong that takes long shows whether the trust counts from the ping. But it would hide a slew.
+      // A slow pong shows whether the lease counts from the ping. But it would hide a slew.
       clientLatencyMs: isSlewed || options.clientLatencyMs === 0 ? 0 : timing.promiseMs / 10,
       workload: {
         ...workload,

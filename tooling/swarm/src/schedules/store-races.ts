@@ -86,7 +86,7 @@ const majorityCutOff = inRounds({
   },
 })
 
-/** Most members are cut off together. The last one evicts them, and provably dies before that view is active. */
+/** Most members are partitioned together. The last one evicts them, and provably dies before that view is active. */
 const ghostsOutliveMembers = inRounds({
   name: 'ghosts-outlive-members',
   prepare: (options) => stagedOnStore(options, 3, 0, { sharesMachine: true }),

@@ -153,7 +153,7 @@ export class Lifetimes {
     }
     const kept = { keptMs: this.forClients(forMs) }
     for (const one of saved) end(one, this.#leases.until(one) ?? now, kept)
-    this.#endedSessions.shorten(saved, forMs) // The next start covers only `forMs` of each last promise.
+    this.#endedSessions.shorten(saved, forMs) // The next start covers only `forMs` of each last lease.
     for (const one of this.#sessions.numbers()) if (!engine.holds(one)) end(one, now)
     this.closeAll('node-stopped', now)
   }

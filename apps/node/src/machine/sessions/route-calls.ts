@@ -115,7 +115,8 @@ export class RouteCalls {
       return `node ${self} takes no sessions now`
     const counts = routes.table.ofId(id).map((earlier) => engine.countsOf(earlier.session))
     const here = counts.reduce((sum, { held, waiting }) => sum + held + waiting, 0)
-    if (!engine.hasRoomFor(locks - here)) return `node ${self} has no capacity for ${locks} more locks`
+    if (!engine.hasRoomFor(locks - here))
+      return `node ${self} has no capacity for ${locks} more locks`
     Object.assign(open, { id, branchOf, outliveMs, isStandby: false })
     const route = routes.table.add({ session, id, branchOf, number, phase: 'attached' }, now)
     routes.limit.begin(route, now)

@@ -25,6 +25,7 @@ export function parseCommand(text: string): AdminCommand | string {
   const [name = '', ...tokens] = text.trim().split(/\s+/)
   const form = Object.hasOwn(forms, name) ? forms[name] : undefined
   const usages = Object.values(forms).map(({ usage }) => `"${usage}"`)
-  if (form === undefined) return `this node knows no admin command "${name}", only ${usages.join(', ')}`
+  if (form === undefined)
+    return `this node knows no admin command "${name}", only ${usages.join(', ')}`
   return form.read(tokens) ?? `"${text}" is not right: write "${form.usage}"`
 }

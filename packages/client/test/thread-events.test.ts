@@ -9,7 +9,7 @@ test("a program that never blocks still reads its thread's news, so that they do
     reads += 1
     return []
   }
-  // This clock stands still, so the trust never ends, and only a tick can make the client read.
+  // This clock stands still, so the lease never expires, and only a tick can make the client read.
   await using _cluster = await createCluster({
     openPort: async () => ({ ...(await node.openPort()), readNews }),
     clock: { now: () => 0, jumps: () => 0 },

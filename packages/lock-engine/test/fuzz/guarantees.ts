@@ -40,7 +40,7 @@ interface SubtreeCall {
   readonly shared: ReadonlySet<KnownLock>
 }
 
-export class Promises {
+export class Guarantees {
   readonly locks = new Map<string, KnownLock>()
   readonly #tokens = new Map<string, TokenStory>()
   readonly #values = new Map<string, ValueStory>()

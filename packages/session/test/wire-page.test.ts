@@ -17,13 +17,13 @@ test.each(['check-call.ts', 'check-event.ts'])(
   },
 )
 
-test('the example of trust on the page ends when the client stops trusting', () => {
+test('the lease in the example on the page expires when that of the client does', () => {
   const numberAfter = (words: string): number =>
     Number(new RegExp(`${words} ([\\d,]*\\d)`).exec(page)?.[1]?.replace(',', ''))
   const trust = new SessionLease(CLIENT_LIMITS.guardMs)
   trust.begin(numberAfter('leaseMs:'), 0)
   trust.extend(numberAfter('sent:'), numberAfter('authorityMs:'))
-  expect(Math.floor(trust.until)).toBe(numberAfter('trusts its locks until'))
+  expect(Math.floor(trust.until)).toBe(numberAfter('is valid until'))
 })
 
 test('the frames on the page about the wire are as they are sent', () => {

@@ -61,7 +61,7 @@ test('keeps its locks at SIGHUP without TLS, and when the reader of its log has 
   await using holder = await connect(address)
   const lock = await holder.lockspace('test').acquire('held')
   child.kill('SIGHUP')
-  await said('has no certificates to read again')
+  await said('has no certificates to reload')
   child.stdout?.destroy()
   // Each session makes the node write a line.
   for (const _ of [1, 2, 3]) await (await connect(address)).close()

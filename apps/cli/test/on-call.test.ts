@@ -71,7 +71,7 @@ describe('tables', () => {
 })
 
 describe('status', () => {
-  test('shows the oldest wait and a cycle, and its hint leads to that circle', async () => {
+  test('shows the oldest wait and a cycle, and its hint leads to that cycle', async () => {
     await using one = await open('billing')
     await using two = await open('shipping')
     const [billing, shipping] = [one.lockspace('shop'), two.lockspace('shop')]
@@ -116,7 +116,7 @@ describe('one row for each lock', () => {
     return space.whoHas(name)
   }
 
-  test('thousands of waiters and older waits hide no circle, and names stay whole', async () => {
+  test('thousands of waiters and older waits hide no cycle, and names stay whole', async () => {
     await using holder = await open('stuck-service-7d9f8b6c5d-x2x4z')
     await using one = await open('billing')
     await using two = await open('shipping')
@@ -172,7 +172,7 @@ describe('one row for each lock', () => {
     ])
   })
 
-  test('tasks that queue behind another program are no circle anywhere', async () => {
+  test('tasks that queue behind another program are no cycle anywhere', async () => {
     await using one = await open('web-1')
     await using two = await open('web-2')
     await one.lockspace('shop').acquire('x')

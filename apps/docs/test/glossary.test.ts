@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 const page = readFileSync(new URL('../reference/glossary.md', import.meta.url), 'utf8')
 const parts = page
   .split(/^## /m)
-  .slice(1)
+  .filter((part) => part.startsWith('Terms'))
   .map((part) => [...part.matchAll(/^### (.*)$/gm)].map(([, word = '']) => word))
 const words = parts.flat()
 

@@ -9,7 +9,7 @@ type Argument = Command['registeredArguments'][number]
 const INTRODUCTION = `# The commands
 
 This page lists each command of \`holdfast\` with its arguments and flags, then [the variables](#variables) and [the exit codes](#exit-codes).
-[The command's README](../../cli/README.md) leads to the explanations, and [the glossary](glossary.md) explains the words.
+[The command's README](../../cli/README.md) leads to the explanations, and [the glossary](glossary.md) explains the terms.
 
 After the install into a project, write \`npx holdfast\`. \`holdfast --version\` prints the release, and \`holdfast COMMAND --help\` the flags of a command.
 An argument in \`<>\` is required, one in \`[]\` is optional, and \`...\` stands for several words.`
@@ -21,12 +21,12 @@ All commands with [the common flags](#common-flags) read these variables, and so
 
 | variable | default | meaning |
 | --- | --- | --- |
-| \`HOLDFAST_ADDRESS\` | \`localhost\` | the nodes to try, between commas |
+| \`HOLDFAST_ADDRESS\` | \`localhost\` | the nodes to try, comma-separated |
 | \`HOLDFAST_CLUSTER\` | \`holdfast\` | the name of the cluster |
 | \`HOLDFAST_CLIENT_TOKEN\` | that of a local node of your account | the client token, or a user's access token |
 | \`HOLDFAST_CLIENT_TOKEN_FILE\` | none | a file with that secret; it wins over \`HOLDFAST_CLIENT_TOKEN\` |
-| \`HOLDFAST_TLS_CA\` | none | the certificate file of a private authority |
-| \`HOLDFAST_CLIENT_SETTINGS\` | \`/etc/holdfast/client.env\` | a file with the variables above; it counts only when you give no address, cluster or access token |
+| \`HOLDFAST_TLS_CA\` | none | the certificate file of a private CA |
+| \`HOLDFAST_CLIENT_SETTINGS\` | \`/etc/holdfast/client.env\` | a file with the variables above; it applies only when you give no address, cluster or access token |
 
 \`holdfast run\` gives these variables to its command:
 
@@ -34,7 +34,7 @@ All commands with [the common flags](#common-flags) read these variables, and so
 | --- | --- |
 | \`HOLDFAST_LOCK\` | the name of the lock |
 | \`HOLDFAST_TOKEN\` | the [fencing token](glossary.md#fencing-token), in the modes that write; it is no secret |
-| \`HOLDFAST_RUN\` | a mark by which \`holdfast run\` finds the processes of the command; leave it as it is |
+| \`HOLDFAST_RUN\` | a marker by which \`holdfast run\` finds the processes of the command; leave it as it is |
 
 Programs in other languages find the socket of [a shared agent](../guides/agent.md#running-an-agent) in \`HOLDFAST_AGENT\`. A node has [variables of its own](settings.md).`
 

@@ -4,7 +4,7 @@ import { code, GENERATED, page, prose, splitDefault, table } from './markdown.ts
 
 const INTRODUCTION = `# The settings of a node
 
-These are the settings of \`holdfast node\`. [Operating Holdfast](../operations/operating.md) shows how they fit together, and [the glossary](glossary.md) explains their words.
+These are the settings of \`holdfast node\`. [Operating Holdfast](../operations/operating.md) shows how they fit together, and [the glossary](glossary.md) explains their terms.
 An embedded node has [options](../../node/README.md#embedded) instead.
 
 Each setting is a flag, a variable, or a key in the JSON file that \`--config\` or \`HOLDFAST_CONFIG\` names. These three lines do the same:
@@ -15,7 +15,7 @@ HOLDFAST_NAME=n1 HOLDFAST_DATA_DIR=/var/lib/holdfast holdfast node
 holdfast node --config n1.json  # which holds { "name": "n1", "dataDir": "/var/lib/holdfast" }
 \`\`\`
 
-A flag wins over a variable, and a variable over the file. A wrong value or an unknown name stops the start.
+A flag wins over a variable, and a variable over the file. A wrong value or an unknown name prevents start-up.
 A switch needs no value as a flag, and is \`true\` or \`false\` elsewhere.
 Every account of a machine can read flags, so put secrets into variables or files.`
 

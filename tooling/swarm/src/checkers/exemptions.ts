@@ -68,11 +68,11 @@ export const EXEMPTIONS = {
     ({ hasThread, stalledMs, promiseMs }) => hasThread && stalledMs > promiseMs,
   ),
   'conversion-in-doubt': when<{ hasLimit: boolean }>(
-    'A conversion reaches its time limit while the node does not answer',
+    'A conversion times out while the node does not answer',
     ({ hasLimit }) => hasLimit,
   ),
   'purge-interrupted': when<{ isInDoubt: boolean; message: string }>(
-    'moves while its `purge`',
+    'fails over while its `purge`',
     ({ isInDoubt, message }) => isInDoubt || message.includes('the cluster has changed'),
   ),
   /** The new node had no capacity for a replayed request, so the replayed unlock finds no lock. */
@@ -88,15 +88,15 @@ export const EXEMPTIONS = {
 
   // --- a request loses its queue position ---
   'place-lost-in-faults': when<Faults>(
-    'before the client has heard of its place in the queue',
+    'before the client has learned its queue position',
     ({ mayLose }) => mayLose !== 'nothing',
   ),
   'moved-before-queued': when<{ hasMoved: boolean }>(
-    'before the client has heard of its place in the queue',
+    'before the client has learned its queue position',
     ({ hasMoved }) => hasMoved,
   ),
   'request-ended-unheard': when<{ mayHaveEnded: boolean; deadlocksSince: number }>(
-    'has ended unheard',
+    'but the reply was lost',
     ({ mayHaveEnded, deadlocksSince }) => mayHaveEnded || deadlocksSince > 0,
   ),
 

@@ -131,7 +131,7 @@ overrides:
   dd-trace>@datadog/wasm-js-rewriter: '-'
   dd-trace>oxc-parser: '-'
 
-pnpmfileChecksum: sha256-Fky8OE/+10LnzsUrxGrE9yweSwQaDAbsqPu4xbtRpRc=
+pnpmfileChecksum: sha256-wCxb+/6MZ1wAM7jcqPJwjHYTwFnClg7h6V+02G/tkgY=
 
 importers:
 

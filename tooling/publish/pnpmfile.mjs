@@ -1,11 +1,12 @@
 /** What differs between a package in the repository and the same package as it is published. pnpm asks this file before it packs. */
-import { join } from 'node:path'
 
 /** No program requires these, or their files are made elsewhere. */
 const AS_THEY_ARE = ['holdfast', '@holdfast/cli', '@holdfast/console']
 
 async function beforePacking({ scripts, devDependencies, exports, ...manifest }, folder) {
   const isBundled = !AS_THEY_ARE.includes(manifest.name)
+  // An install reads this file too, before esbuild is there.
+  const { writeBundles } = await import('./pack/bundles.mjs')
   if (isBundled) await writeBundles(manifest.name, folder)
   const published = Object.entries(exports).map(([subpath, target]) => {
     if (typeof target === 'string') return [subpath, target]
@@ -15,17 +16,6 @@ async function beforePacking({ scripts, devDependencies, exports, ...manifest },
   })
   const { ws: _inside, ...dependencies } = manifest.dependencies ?? {}
   return { ...manifest, dependencies, ...typesOf(exports), exports: Object.fromEntries(published) }
-}
-
-async function writeBundles(name, folder) {
-  // An install reads this file too, before esbuild is there.
-  const { writeCommonJs, writeThreadCode, writeWsLibrary } = await import('./pack/bundles.mjs')
-  const isClient = name === '@holdfast/client'
-  if (isClient || name === '@holdfast/transport-ws') {
-    await writeWsLibrary(join(folder, '../transport-ws'))
-  }
-  if (isClient) await writeThreadCode(folder)
-  await writeCommonJs(folder)
 }
 
 /** Node.js takes `module-sync` and bundlers take `module`. So a program that imports and requires gets one copy. */

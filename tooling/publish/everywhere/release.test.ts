@@ -1,7 +1,7 @@
 /** What `pnpm release` builds, and its package `holdfast` as it is installed. */
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { readdirSync, readFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { build } from 'esbuild'
@@ -98,21 +98,6 @@ test('a bundle that imports and requires has each class once', async () => {
   const options = { bundle: true, platform: 'node', outfile: join(folder, 'both.cjs') } as const
   await build({ stdin: { contents, resolveDir: folder }, ...options })
   expect(await node(['both.cjs'])).toBe('true\n')
-})
-
-test('the joined files export what the modules do, with the same names of classes', async () => {
-  const entries = readdirSync(join(folder, CONTENT)).filter((file) => file.endsWith('.d.ts'))
-  expect(entries).toContain('client.d.ts')
-  for (const entry of entries) {
-    const [, original] = readFileSync(join(folder, CONTENT, entry), 'utf8').split("'")
-    const said = await evaluate(`import assert from 'node:assert'
-      import { createRequire } from 'node:module'
-      const load = createRequire(import.meta.resolve('${CONTENT}/${entry}'))
-      const isClass = (value) => typeof value === 'function' && /^class\\b/.test(value)
-      const namesOf = (all) => Object.entries(all).map(([key, one]) => [key, isClass(one) && one.name])
-      assert.deepEqual(namesOf(load('./${entry.replace('.d.ts', '.js')}')), namesOf(load('${original}')))`)
-    expect(said, entry).toBe('')
-  }
 })
 
 test.each([

@@ -1,17 +1,36 @@
 /**
  * What a published package has beside the compiler's files, so that it needs no setting in a user's bundler or test runner.
- * Only esbuild and files in `dist` are needed, so this also works on an installed package.
  */
 import { mkdir, readFile, rename, writeFile } from 'node:fs/promises'
 import { isBuiltin } from 'node:module'
 import { dirname, join, posix, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { build } from 'esbuild'
+import { librariesOf, licenceOf, NOTICES, noticesOf } from './notices.mjs'
 
 /** Two folders deep, as the module that reads `package.json` by its own address. */
 const COMMON_JS = './dist/commonjs/all.cjs'
 /** This library reads globals that jsdom lacks, so it goes into the CommonJS form. */
 const INSIDE = '@msgpack/msgpack'
+/** This file of `@holdfast/transport-ws` becomes a copy of the library in the folder `WS`. */
+const WS_COPY = 'dist/ws-library.js'
+export const WS = besideThis('../../../packages/transport-ws/node_modules/ws')
+/** The entry of each package's worker thread. The module `thread-code.js` beside it gets the thread as a text. */
+export const THREADS = { '@holdfast/client': './dist/connection/thread/connection-thread.js' }
+
+/**
+ * Adds the bundles to a package of the workspace, and the notice of the libraries in them.
+ * @type {(name: string, folder: string) => Promise<void>}
+ */
+export async function writeBundles(name, folder) {
+  const thread = THREADS[name]
+  if (thread !== undefined || name === '@holdfast/transport-ws') {
+    await writeWsLibrary(join(WS, '../..'))
+  }
+  const inThread = thread === undefined ? [] : await writeThreadCode(folder, thread)
+  const libraries = [...inThread, ...(await writeCommonJs(folder))]
+  if (libraries.length > 0) await replace(join(folder, 'dist', NOTICES), noticesOf(libraries))
+}
 
 /** A second bundler cannot follow the `require` that esbuild would leave for a module of Node.js. */
 const withoutRequire = {
@@ -32,48 +51,44 @@ const withoutRequire = {
  * addons, jsdom gets its stub for browsers, and an ES bundle has no `require` for it.
  * @type {(folder: string) => Promise<void>}
  */
-export async function writeWsLibrary(folder) {
+async function writeWsLibrary(folder) {
   // `ws` loads HTTP and zlib, which a program with another kind of address never needs.
   const entry = "export const wsLibrary = () => require('ws')"
-  const code = await bundle(folder, entry, {
+  const { code } = await bundle(folder, entry, {
     format: 'esm',
     define: { 'process.env.WS_NO_BUFFER_UTIL': '"1"', 'process.env.WS_NO_UTF_8_VALIDATE': '"1"' },
     inject: [besideThis('timers-for-ws.mjs')],
     external: ['@holdfast/*'],
     plugins: [withoutRequire],
   })
-  await replace(join(folder, 'dist/ws-library.js'), code)
+  await replace(join(folder, WS_COPY), code)
 }
 
 /**
- * Gives the client its thread as a text, because a user's bundle leaves the thread's files behind.
- * @type {(folder: string, preloads?: readonly string[]) => Promise<void>}
+ * Gives a package its thread as a text, because a user's bundle leaves the thread's files behind.
+ * Resolves with the folders of the bundled libraries.
+ * @type {(folder: string, thread: string, preloads?: readonly string[]) => Promise<string[]>}
  */
-export async function writeThreadCode(folder, preloads = []) {
-  const files = [...preloads, './dist/connection/thread/connection-thread.js']
-  const entry = files.map((file) => `require(${JSON.stringify(file)})`).join('\n')
+export async function writeThreadCode(folder, thread, preloads = []) {
+  const entry = [...preloads, thread].map((file) => `require(${JSON.stringify(file)})`).join('\n')
   const options = { format: 'iife', minify: true, plugins: [withoutRequire] }
-  const code = JSON.stringify(await bundle(folder, entry, options))
-  const file = join(folder, 'dist/connection/thread/thread-code.js')
-  await replace(file, `export const THREAD_CODE = ${code}\n`)
+  const { code, libraries } = await bundle(folder, entry, options)
+  const file = join(folder, dirname(thread), 'thread-code.js')
+  await replace(file, `export const THREAD_CODE = ${JSON.stringify(code)}\n`)
+  return libraries
 }
 
 /**
  * Writes the package as CommonJS, for Jest, whose `require` reads no ES module. All subpaths share one file, and so their classes.
- * @type {(folder: string) => Promise<void>}
+ * Resolves with the folders of the bundled libraries.
+ * @type {(folder: string) => Promise<string[]>}
  */
-export async function writeCommonJs(folder) {
+async function writeCommonJs(folder) {
   const manifest = JSON.parse(await readFile(join(folder, 'package.json'), 'utf8'))
   const needed = Object.keys({ ...manifest.dependencies, ...manifest.peerDependencies })
   const modules = Object.values(manifest.exports).flatMap((target) => target.default ?? [])
-  const loaders = modules.map((file) => `'${file}': () => require('${file}')`)
-  const code = await bundle(folder, `module.exports = { ${loaders} }`, {
-    format: 'cjs',
-    external: needed.filter((name) => name !== INSIDE),
-    inject: [besideThis('globals-for-jest.mjs')],
-    define: { 'import.meta': 'importMeta' },
-    supported: { 'dynamic-import': false },
-  })
+  const external = needed.filter((name) => name !== INSIDE)
+  const { code, libraries } = await bundleCommonJs(folder, modules, { external })
   await replace(join(folder, COMMON_JS), code)
   const check = needed.includes('@holdfast/primitives')
     ? "require('@holdfast/primitives').checkNodeVersion(process.versions.node)\n"
@@ -83,9 +98,25 @@ export async function writeCommonJs(folder) {
     const text = `${check}module.exports = require('${all}')['${file}']()\n`
     await replace(join(folder, file.replace(/\.js$/, '.cjs')), text)
   }
+  return libraries
 }
 
-/** @type {(folder: string, contents: string, options: object) => Promise<string>} */
+/**
+ * One CommonJS module, which exports for each of these modules a function that loads it.
+ * @type {(folder: string, modules: readonly string[], options: object) => ReturnType<typeof bundle>}
+ */
+export function bundleCommonJs(folder, modules, options) {
+  const loaders = modules.map((file) => `'${file}': () => require('${file}')`)
+  return bundle(folder, `module.exports = { ${loaders} }`, {
+    format: 'cjs',
+    inject: [besideThis('globals-for-jest.mjs')],
+    define: { 'import.meta': 'importMeta' },
+    supported: { 'dynamic-import': false },
+    ...options,
+  })
+}
+
+/** @type {(folder: string, contents: string, options: object) => Promise<{ code: string, libraries: string[] }>} */
 async function bundle(folder, contents, options) {
   const { outputFiles, metafile } = await build({
     stdin: { contents, resolveDir: folder },
@@ -100,13 +131,11 @@ async function bundle(folder, contents, options) {
     ...options,
   })
   const paths = Object.keys(metafile.inputs)
-  const libraries = new Set(
-    paths.flatMap((path) => /^.*node_modules\/(?!@holdfast)(@[^/]+\/)?[^/]+/.exec(path)?.[0] ?? []),
-  )
-  const licences = [...libraries].map(
-    async (library) => `/*! ${await readFile(resolve(folder, library, 'LICENSE'), 'utf8')}*/\n`,
-  )
-  return [outputFiles[0].text, ...(await Promise.all(licences))].join('')
+  const libraries = librariesOf(paths).map((library) => resolve(folder, library))
+  // Bundlers keep such comments, so the licences follow the code into a user's bundle.
+  const licences = libraries.map((library) => `/*! ${licenceOf(library)}\n*/\n`)
+  if (paths.some((path) => path.endsWith(WS_COPY))) libraries.push(WS)
+  return { code: [outputFiles[0].text, ...licences].join(''), libraries }
 }
 
 /** Another pack or a test may read the file meanwhile. @type {(file: string, text: string) => Promise<void>} */

@@ -1,22 +1,27 @@
 /**
  * Joins the modules of the package `holdfast` into few files. Node.js spends more time on finding and reading
- * hundreds of modules than on running them. The modules stay in `node_modules`: the types, Jest, the console's page
- * and the helper processes of the command need them.
+ * hundreds of modules than on running them.
  */
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { dirname, join, relative, sep } from 'node:path'
 import { build } from 'esbuild'
+import { bundleCommonJs } from './bundles.mjs'
 
 /** Only some programs load these libraries, and those find them in a `node_modules`. */
-const OUTSIDE = ['pg', 'prom-client', 'cross-spawn']
-const COMMAND = 'node_modules/@holdfast/cli/dist/main.js'
+export const UNBUNDLED = ['prom-client', 'cross-spawn']
+/** The user installs `pg`. */
+const OUTSIDE = ['pg', ...UNBUNDLED]
+export const COMMAND = 'node_modules/@holdfast/cli/dist/main.js'
 
 /**
- * Writes `library/NAME.js` for each entry. The entries share files, and so their classes.
+ * Writes `library/NAME.js` for each entry, and `library/all.cjs` for Jest. The entries share files, and so their classes.
  * @type {(content: string, entries: Record<string, string>) => Promise<void>}
  */
 export async function writeLibrary(content, entries) {
   await writeFolder(content, 'library', { entryPoints: entries, plugins: [wholeClient] })
+  const options = { external: OUTSIDE, plugins: [versionCheckOutside] }
+  const { code } = await bundleCommonJs(content, Object.values(entries), options)
+  await writeFile(join(content, 'library/all.cjs'), code)
 }
 
 /**

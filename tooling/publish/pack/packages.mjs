@@ -7,6 +7,7 @@ import { promisify } from 'node:util'
 
 /** The command that runs pnpm on every machine. */
 export const PNPM = ['npx', '-y', 'pnpm@12']
+export const COMPILER = 'node_modules/typescript/bin/tsc'
 /** The clients in other languages. Their own tools install them from their folders. */
 const NOT_FOR_NPM = ['client-go', 'client-python', 'libdlm']
 /** Makes pnpm choose the packages that are published. */
@@ -22,13 +23,14 @@ export const PUBLISHED = [
 const OF_THE_USER =
   /^(NODE_ENV|npm_package_resolved|npm_config_(global|location|prefix|omit|dry_run|workspaces?|allow_scripts))$/i
 
-/** @type {(cwd: string, words: readonly string[]) => Promise<void>} */
+/** Resolves with the standard output. @type {(cwd: string, words: readonly string[]) => Promise<string>} */
 export async function run(cwd, [command, ...args]) {
   const kept = Object.entries(process.env).filter(([name]) => !OF_THE_USER.test(name))
   // On Windows npm and npx are scripts, which only a shell starts.
   const shell = process.platform === 'win32'
   const words = shell ? args.map((word) => `"${word}"`) : args
-  await promisify(execFile)(command, words, { cwd, env: Object.fromEntries(kept), shell })
+  const options = { cwd, env: Object.fromEntries(kept), shell }
+  return (await promisify(execFile)(command, words, options)).stdout
 }
 
 /**
@@ -37,7 +39,6 @@ export async function run(cwd, [command, ...args]) {
  */
 export async function packPackages(checkout, folder) {
   await mkdir(folder, { recursive: true })
-  const compiler = ['node', 'node_modules/typescript/bin/tsc']
   // The checkout of an older release has fewer packages.
   const packages = (await readdir(join(checkout, 'packages')))
     .filter((name) => !NOT_FOR_NPM.includes(name))
@@ -45,7 +46,7 @@ export async function packPackages(checkout, folder) {
   // Up to 0.2.0, a package was built by its tsconfig.json.
   const suffix = existsSync(join(checkout, 'apps/cli/tsconfig.build.json')) ? '.build' : ''
   const projects = ['apps/cli', ...packages].map((one) => `${one}/tsconfig${suffix}.json`)
-  await run(checkout, [...compiler, '-b', ...projects])
+  await run(checkout, ['node', COMPILER, '-b', ...projects])
   await run(checkout, [...PNPM, '-r', ...PUBLISHED, 'pack', '--pack-destination', folder])
   const files = await readdir(folder)
   return Object.fromEntries(

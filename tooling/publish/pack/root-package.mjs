@@ -1,13 +1,13 @@
 /**
  * Builds the content of the package `holdfast`. A git URL gives only the root of a repository, and the registry has
- * none of our packages. So the root carries them in a `node_modules` of its own, as they are published.
+ * none of our packages. So this installs them as they are published, bundles them, and removes what is then unused.
  */
 import { existsSync } from 'node:fs'
 import { copyFile, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises'
-import { createRequire } from 'node:module'
-import { join } from 'node:path'
+import { join, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { PNPM, PUBLISHED, packPackages, run } from './packages.mjs'
+import { librariesOf, NOTICES, noticesOf } from './notices.mjs'
+import { COMPILER, PNPM, PUBLISHED, packPackages, run } from './packages.mjs'
 
 export const CHECKOUT = fileURLToPath(new URL('../../..', import.meta.url))
 export const TARBALLS = join(CHECKOUT, 'tooling/publish/dist/tarballs')
@@ -17,7 +17,7 @@ const CONTENT = join(CHECKOUT, 'tooling/publish/dist/holdfast')
 const BESIDE_COMMAND = ['store-postgres', 'store-etcd', 'store-sqlite', 'join-cluster']
 
 /** For each name in `exports` of the root, the entry that it leads to. */
-const ENTRIES = {
+export const ENTRIES = {
   client: '@holdfast/client',
   recipes: '@holdfast/client/recipes',
   'web-locks': '@holdfast/client/web-locks',
@@ -37,13 +37,21 @@ export async function buildRootPackage() {
   await installPackages(await packPackages(CHECKOUT, TARBALLS))
   await admitNode20()
   await fixRelease()
+  await writeEntries()
   await writeBundles()
+}
+
+/** @type {() => Promise<void>} */
+async function writeEntries() {
   for (const [name, entry] of Object.entries(ENTRIES)) {
     // A bundler would drop the functions for Node.js 20 where no entry asks for them.
     await write(`${name}.js`, `import './node-version.cjs'\nexport * from './library/${name}.js'`)
     await write(`${name}.d.ts`, `export * from '${entry}'`)
     const check = "require('./node-version.cjs').checkNodeVersion(process.versions.node)"
-    await write(`${name}.cjs`, `${check}\nmodule.exports = require('${entry}')`)
+    await write(
+      `${name}.cjs`,
+      `${check}\nmodule.exports = require('./library/all.cjs')['${entry}']()`,
+    )
   }
   const command = "import './command/main.js'"
   await writeFile(join(CONTENT, 'main.js'), `#!/usr/bin/env node\n${command}\n`, { mode: 0o755 })
@@ -84,7 +92,6 @@ async function admitNode20() {
   for (const file of ['node-version.cjs', 'polyfills.cjs']) {
     await copyFile(new URL(file, import.meta.url), join(CONTENT, file))
   }
-  await pruneCoreJs()
   const check = "export { checkNodeVersion } from '../../../../node-version.cjs'"
   await replaceModule('primitives/dist/node-version.js', check)
 }
@@ -109,21 +116,24 @@ async function replaceModule(path, text) {
 /** @type {() => Promise<void>} */
 async function writeBundles() {
   // esbuild is there only after the install of the workspace.
-  const { writeCommonJs, writeThreadCode } = await import('./bundles.mjs')
-  const { writeCommand, writeLibrary } = await import('./few-files.mjs')
-  const folderOf = (name) => join(CONTENT, 'node_modules/@holdfast', name)
-  await writeThreadCode(folderOf('client'), [join(CONTENT, 'node-version.cjs')])
-  for (const name of ['primitives', 'client', 'node']) await writeCommonJs(folderOf(name))
+  const { THREADS, WS, writeThreadCode } = await import('./bundles.mjs')
+  const { COMMAND, writeCommand, writeLibrary } = await import('./few-files.mjs')
+  const { prune } = await import('./prune.mjs')
+  const preloads = [join(CONTENT, 'node-version.cjs')]
+  for (const [name, thread] of Object.entries(THREADS)) {
+    await writeThreadCode(join(CONTENT, 'node_modules', name), thread, preloads)
+  }
   await writeLibrary(CONTENT, ENTRIES)
   await writeCommand(CONTENT)
+  // `holdfast certify` starts its nodes and agents by this path.
+  await write(COMMAND, "import '../../../../main.js'")
+  await write(NOTICES, noticesOf([WS, ...(await installedLibraries())]))
+  await prune(CONTENT, join(CHECKOUT, COMPILER))
 }
 
-/** Thousands of files that nobody loads would slow each install. @type {() => Promise<void>} */
-async function pruneCoreJs() {
-  const require = createRequire(join(CONTENT, 'package.json'))
-  require('./polyfills.cjs')
-  const folder = join(CONTENT, 'node_modules/core-js')
-  const paths = (await readdir(folder, { recursive: true })).map((path) => join(folder, path))
-  const unused = paths.filter((path) => /\.(js|md)$/.test(path) && !(path in require.cache))
-  await Promise.all(unused.map((path) => rm(path)))
+/** All of them count, because a library's own build may contain its dependencies. @type {() => Promise<string[]>} */
+async function installedLibraries() {
+  const paths = await readdir(CONTENT, { recursive: true })
+  const folders = librariesOf(paths.map((path) => path.replaceAll(sep, '/')))
+  return folders.map((folder) => join(CONTENT, folder))
 }

@@ -22,6 +22,7 @@ catalog:
   commander: 15.1.0
   cross-spawn: 7.1.2
   dd-trace: 6.24.0
+  docsify: 5.1.0
   esbuild: 0.28.2
   etcd3: 1.1.2
   get-port: 7.2.0
@@ -32,6 +33,7 @@ catalog:
   pg: 8.23.1
   picocolors: 1.1.1
   playwright-core: 1.66.1
+  prismjs: 1.30.0
   prom-client: 15.1.3
   proper-lockfile: 4.1.2
   redlock: 5.0.0-beta.2
@@ -61,5 +63,6 @@ overrides:
   'dd-trace>@datadog/wasm-js-rewriter': '-'
   'dd-trace>oxc-parser': '-'
 allowBuilds:
+  docsify: false
   esbuild: false
   protobufjs: false

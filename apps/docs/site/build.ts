@@ -34,7 +34,6 @@ export function buildSite(): Site {
     name: 'Holdfast',
     loadSidebar: true,
     alias: { '/.*/_sidebar.md': '/_sidebar.md' },
-    collapsibleSidebarGroups: true,
     subMaxLevel: 2,
     auto2top: true,
     // Emoji would be loaded from a CDN.

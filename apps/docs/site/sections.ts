@@ -38,5 +38,5 @@ export function readSections(): readonly Section[] {
 export function sidebarOf(sections: readonly Section[]): string {
   const entry = (page: string): string =>
     `  - [${/^# (.*)/m.exec(read(page))?.[1]?.replaceAll('`', '') ?? page}](/${page})\n`
-  return sections.map(({ title, pages }) => `- ${title}\n${pages.map(entry).join('')}`).join('')
+  return sections.map(({ title, pages }) => `- **${title}**\n${pages.map(entry).join('')}`).join('')
 }

@@ -39,6 +39,7 @@ export interface Guard extends GuardedNode {
   readonly slots: Map<string, Set<QuotaSlot>>
 }
 
+/** Creates the access control state that all connections of a node share. */
 export function createGuard(node: GuardedNode, users: () => Users): Guard {
   return { ...node, users, open: new Set(), slots: new Map() }
 }
@@ -66,6 +67,7 @@ interface Waiting {
   readonly calls: Map<string, SessionCall>
 }
 
+/** Enforces a user's rights and quotas on one client connection. */
 export class GuardedDispatcher implements ClientDispatcher, RestrictedSession, Viewer {
   user: User
   readonly #guard: Guard

@@ -11,6 +11,7 @@ export interface Login {
   readonly tokenId: string
 }
 
+/** Looks up the users of an access file by name or by token. */
 export class Users {
   /** The digest of each token, which is its name for the transport. */
   readonly tokenNames: ReadonlyMap<string, string>

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** The manual's site in a real browser. */
 import getPort from 'get-port'
 import type { Page } from 'playwright-core'

@@ -32,6 +32,7 @@ export default defineConfig({
   ssr: { resolve: { conditions: ['@holdfast/source', 'node', 'default'] } },
   resolve: { conditions: ['@holdfast/source'] },
   test: {
+    tags: [{ name: 'slow', description: 'Runs in `pnpm test:slow`, not in `pnpm test`.' }],
     projects: [
       {
         extends: true,

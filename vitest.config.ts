@@ -32,7 +32,6 @@ export default defineConfig({
   ssr: { resolve: { conditions: ['@holdfast/source', 'node', 'default'] } },
   resolve: { conditions: ['@holdfast/source'] },
   test: {
-    tags: [{ name: 'slow', description: 'Runs in `pnpm test:slow`, not in `pnpm test`.' }],
     projects: [
       {
         extends: true,
@@ -54,6 +53,7 @@ export default defineConfig({
         },
       },
     ],
+    tags: [{ name: 'slow', description: 'Runs in `pnpm test:slow`, not in `pnpm test`.' }],
     coverage: {
       include: [`${folder}/src/**/*.ts`],
       reporter: ['text-summary', 'html', 'lcovonly'],

@@ -14,7 +14,7 @@
  */
 import { keyOf } from '@holdfast/lock-engine/internal'
 import type { Instant, Millis } from '@holdfast/primitives'
-import { BusyMap, Fifo } from '@holdfast/primitives/internal'
+import { BusyMap, Fifo, invariant } from '@holdfast/primitives/internal'
 import type { ResourceName } from '@holdfast/session'
 
 /** What `CallOrder` needs from a session. */
@@ -100,6 +100,7 @@ export class CallOrder {
   }
 
   leave(calls: TreeCalls): void {
+    invariant(calls.unsettled > 0, 'each call settles once')
     calls.unsettled -= 1
     for (let next = calls.waiting?.first; next !== undefined; next = calls.waiting?.first) {
       if (calls.unsettled > 0 && next.sender !== calls.sender) return

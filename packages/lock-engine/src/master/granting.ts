@@ -2,7 +2,7 @@
  * Grants, denials, and the grant pass: a walk over a resource's queues that grants whatever has become
  * grantable.
  */
-import type { Draft } from '@holdfast/primitives/internal'
+import { type Draft, invariant } from '@holdfast/primitives/internal'
 import { forgetsWhatItBlocks } from '../model/conversion.ts'
 import type { CycleStep } from '../model/events.ts'
 import { eraOf, hasTokenLeft, tokenOf, usesFrom } from '../model/fencing-tokens.ts'
@@ -87,6 +87,7 @@ export function lacksToken({ view }: MasterServices, mode: LockMode, { tree }: R
 /** A tree has one counter. So a name below the root can come and go without repeating a token. */
 export function nextToken(master: MasterServices, { tree }: Resource, flags: number): bigint {
   tree.counter += 1
+  invariant(hasTokenLeft(master.view, tree.counter - 1), 'a token stays within its era')
   const token = tokenOf(eraOf(master.view), tree.counter)
   if (has(flags, flag.keep)) tree.counter += usesFrom(token) - 1
   master.onTokenIssued(tree.counter)

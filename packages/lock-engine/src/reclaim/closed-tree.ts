@@ -10,6 +10,7 @@
  * orphan that the lock adopted.
  */
 import type { NodeId } from '@holdfast/primitives'
+import { invariant } from '@holdfast/primitives/internal'
 import { haveSameOwner } from '../master/claims.ts'
 import { newCopy } from '../master/new-copy.ts'
 import type { MasterCopy, Tree } from '../master/resource.ts'
@@ -29,6 +30,7 @@ export function reclaimInClosedTree(
   from: NodeId,
   reclaim: Reclaim,
 ): void {
+  invariant(tree.state === 'closed', 'only a closed tree takes an unverified claim')
   const { record } = reclaim
   const rebuilt = tables.takeover.master.rebuiltOf(
     tables.masters.trees.resourceIn(tree, record.key),

@@ -135,6 +135,7 @@ export function failoverView(state: StoreState, base: View): View {
   const epoch = base.epoch + 2 + Math.ceil(waitOutMs(base, state.now - writtenAt) / ERA_MS)
   const next = leapOverRecord(state, base, epoch)
   const missing = unconfirmed(state, base)
+  invariant(2 * missing.length < base.members.length, 'a majority has confirmed the timeline')
   const departed = finalLeavers(state, base)
   const evicted = missing.filter(({ node }) => !departed.includes(node))
   // The waits for earlier ghosts begin anew: a ghost may have written on a timeline that lost its eviction.

@@ -3,7 +3,7 @@
  * program's completions and lock events, and is replayed to the next node after a failover.
  */
 import type { Instant } from '@holdfast/primitives'
-import { NumberMap } from '@holdfast/primitives/internal'
+import { invariant, NumberMap } from '@holdfast/primitives/internal'
 import type { SessionOutput } from '../contract/inputs-outputs.ts'
 import type {
   Answer,
@@ -219,6 +219,7 @@ export class Ledger {
     this.grantedCount -= Number(isGranted(lock))
     lock.state = state
     this.grantedCount += Number(isGranted(lock))
+    invariant(this.heldCount >= 0, 'a lock stops being held only once')
     if (state === 'gone') this.locks.delete(number)
   }
 

@@ -7,6 +7,7 @@
  * stale write. No use begins once another session wants the lock, or the lock is lost.
  */
 import { usesFrom } from '@holdfast/lock-engine/internal'
+import { invariant } from '@holdfast/primitives/internal'
 
 /** The uses of a lock that stays with a program between them. Each use has a fencing token of its own. */
 export class KeptUses {
@@ -33,6 +34,7 @@ export class KeptUses {
 
   /** Begins the next use and returns its token. Call this only when `isReady`. */
   next(): bigint | undefined {
+    invariant(!this.#isInUse && this.#usesLeft > 0, 'each use of a kept lock has its own token')
     this.#isInUse = true
     if (this.#token === undefined) return undefined
     this.#usesLeft -= 1

@@ -1,5 +1,5 @@
 import type { Instant } from '@holdfast/primitives'
-import { Schedule } from '@holdfast/primitives/internal'
+import { invariant, Schedule } from '@holdfast/primitives/internal'
 import type { SessionNumber } from '../model/inputs.ts'
 
 interface LeaseExpiry {
@@ -41,6 +41,7 @@ export class SessionLeases {
     const passed: SessionNumber[] = []
     for (let end = this.#ends.takeDue(now); end !== undefined; end = this.#ends.takeDue(now)) {
       const { session } = end
+      invariant((this.until(session) ?? now) <= now, 'a lease ends only after its last renewal')
       passed.push(session)
       this.#expiries.delete(session)
       this.#over.add(session)

@@ -7,6 +7,7 @@
  * each decide its own view. A first view has no predecessor, and needs all of its own voters.
  */
 import type { NodeName } from '@holdfast/primitives'
+import { invariant } from '@holdfast/primitives/internal'
 import { compareBallots } from '../../model/ballot.ts'
 import type { MessageBody, MessageOf } from '../../model/messages.ts'
 import { isQuorum } from '../../model/quorum.ts'
@@ -76,6 +77,7 @@ export function askVoters(
 export function propose(state: VoterState, view: View): void {
   const { current } = state.role
   if (current.kind !== 'leader') return
+  invariant(current.proposal === undefined, 'a ballot has one proposal for each epoch')
   current.proposal = { view, accepts: [] }
   state.out.observe({ kind: 'proposed', epoch: view.epoch, reason: view.reason })
   repeatProposal(state)

@@ -41,7 +41,7 @@ interface StepLine extends Line {
 /** The name of the session that the shell opens for a call when there is none yet. */
 const FIRST_SESSION = 'main'
 
-/** Runs one line after the other. */
+/** The interpreter of `holdfast shell`: runs its input line by line. */
 export class Shell {
   readonly world: ShellState
   readonly #access: Access

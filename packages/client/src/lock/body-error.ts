@@ -1,3 +1,4 @@
+/** Turns an abort error from the callback (body) that ran under a lost lock into its `LockLostError`. */
 import { LockLostError } from '../base/errors.ts'
 import type { Lock } from './lock.ts'
 

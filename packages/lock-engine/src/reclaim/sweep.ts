@@ -2,9 +2,9 @@
  * When a session's attachment to a node (route) ends, the master frees the locks that were not reclaimed, as
  * if the session had ended. Persistent locks become orphans.
  *
- * Invariant: only copies that still belong to that route are freed. The sweep yields between locks, so it
- * rechecks `copy.route` each time. Otherwise it could free a writer again that recovery freed during a pause,
- * and invalidate the value block of the next holder.
+ * Invariant: only master copies of locks that still belong to that route are freed. The sweep yields between
+ * locks, so it rechecks `copy.route` each time. Otherwise it could free a PW or EX lock that recovery already
+ * freed during a pause, and invalidate the value block of the next holder.
  */
 import { pass } from '../master/granting.ts'
 import type { MasterCopy } from '../master/resource.ts'

@@ -1,4 +1,7 @@
-/** What the leader writes next, and when. Most rules here only spare the survivors the slow wait of `ghosts.ts`. */
+/**
+ * Decides which view the leader writes to the store next, and when. Most rules here are optimizations: they
+ * save the remaining members from waiting for the outage time after an eviction (`ghosts.ts`).
+ */
 import type { NodeName } from '@holdfast/primitives'
 import { keepaliveMs, requestMs } from '../model/store-timing.ts'
 import { type Ghost, isMember, type View, type ViewMember } from '../model/view.ts'

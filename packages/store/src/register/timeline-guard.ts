@@ -1,3 +1,4 @@
+/** Guards writes against a database failover or restore, each of which starts a new history (timeline). */
 import { createHash } from 'node:crypto'
 import type { SharedRecord } from '@holdfast/membership'
 import type { StoredRecord, StoreTimeline } from '../store.ts'

@@ -1,0 +1,92 @@
+/** Three daemons of 0.2.0 get this release and its bound on clock drift, while programs of both releases hold locks. */
+import { execFileSync, spawn, spawnSync } from 'node:child_process'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { connect } from '@holdfast/client'
+import getPort from 'get-port'
+import { afterAll, beforeAll, describe, expect, onTestFinished } from 'vitest'
+import { command, isOnDemand, SOURCE, watch } from './running.ts'
+import { needs, newFolder, startPostgres, urlAt } from './stores/servers.ts'
+
+const RELEASE = '70b42f09'
+const repository = join(import.meta.dirname, '../../..')
+const hasRelease = spawnSync('git', ['cat-file', '-e', RELEASE], { cwd: repository }).status === 0
+const access = { token: 'a-token-for-the-clients', patienceMs: 60_000 }
+
+describe.runIf(isOnDemand && hasRelease)('skipped without the history, or the store', () => {
+  let cwd: string
+  beforeAll(() => {
+    cwd = mkdtempSync(join(tmpdir(), 'holdfast-release-'))
+    const line = `git clone --quiet "$0" . && git checkout --quiet ${RELEASE}
+      npx -y pnpm@12 install --frozen-lockfile --ignore-scripts`
+    execFileSync('sh', ['-ec', line, repository], { cwd, stdio: 'pipe' })
+  })
+  afterAll(() => rmSync(cwd, { recursive: true }))
+
+  function start(file: string, args: readonly string[], variables = {}) {
+    const env = { ...process.env, HOLDFAST_CLIENT_TOKEN: access.token, ...variables }
+    const running = watch(spawn(process.execPath, [SOURCE, file, ...args], { env }))
+    onTestFinished(() => void running.child.kill('SIGKILL'))
+    return running
+  }
+
+  async function upgrade(settingsOf) {
+    const old = join(cwd, 'apps/cli/src/main.ts')
+    const ports = [await getPort(), await getPort(), await getPort()]
+    const addresses = ports.map((port) => `ws://127.0.0.1:${port}`)
+    const startNode = async (file: string, at: number) => {
+      const args = ['node', '--port', String(ports[at]), '--skip-rehearsal']
+      const node = start(file, args, settingsOf(at, addresses))
+      await node.said('has recovered')
+      await using cluster = await connect(addresses[at], access)
+      const whole = { active: true, members: { length: 3 } }
+      await expect.poll(() => cluster.status()).toMatchObject(whole)
+      return node
+    }
+    const nodes = await Promise.all(ports.map((_, at) => startNode(old, at)))
+    const where = ['--address', addresses.join()]
+    const holder = start(old, ['run', ...where, 'old', '--', 'sh', '-c', 'echo has; read line'])
+    await holder.said('has')
+    await using cluster = await connect(addresses, access)
+    const space = cluster.lockspace('upgrade')
+    const held = await space.acquire('held')
+    let last = 0n
+    const restart = async (at: number) => {
+      nodes[at].child.kill('SIGTERM')
+      expect(await nodes[at].ended).toMatchObject({ code: 0 })
+      nodes[at] = await startNode(command, at)
+      const token = await space.request('turn', (lock) => lock.token)
+      expect([held.held, token > last]).toEqual([true, true])
+      last = token
+    }
+    const timing = async (...args) => {
+      const ended = await start(command, ['timing', ...where, ...args]).ended
+      expect(ended).toMatchObject({ code: 0 })
+      return JSON.stringify(ended)
+    }
+    for (const at of [0, 1, 2]) await restart(at)
+    expect(await timing()).toContain('rho=0.01')
+    await timing('rho=0.05')
+    await restart(0)
+    expect(await timing()).not.toContain('rho=0.01')
+    holder.child.stdin.end('\n')
+    expect(await holder.ended).toMatchObject({ code: 0 })
+  }
+
+  needs()('on voters', async () => {
+    const folder = newFolder()
+    await upgrade((at, addresses) => ({
+      HOLDFAST_NAME: `n${at}`,
+      HOLDFAST_PEERS: addresses.map((address, each) => `n${each}=${address}`).join(),
+      HOLDFAST_DATA_DIR: join(folder, `n${at}`),
+      HOLDFAST_PEER_TOKEN: 'a-token-for-the-nodes',
+    }))
+  })
+
+  needs('initdb')('on PostgreSQL, where the record then names its timeline', async () => {
+    const { port, sql } = await startPostgres()
+    await upgrade(() => ({ HOLDFAST_STORE: urlAt(port) }))
+    expect(sql("SELECT record FROM holdfast WHERE cluster = 'holdfast'")).toContain('"timeline"')
+  })
+})

@@ -111,9 +111,9 @@ export const EXEMPTIONS = {
     'Two writers share a resource',
     ({ hadSeveralWriters }) => hadSeveralWriters,
   ),
-  'redeemer-node-lost': when<Faults & { viewsSince: number }>(
+  'redeemer-node-lost': when<Faults & { evictionsSince: number }>(
     'The ticket may work a second time',
-    ({ mayLose, viewsSince }) => mayLose !== 'nothing' && viewsSince > 0,
+    ({ mayLose, evictionsSince }) => mayLose !== 'nothing' && evictionsSince > 0,
   ),
   'nameless-orphan': when<{ hasEndedInMove: boolean }>(
     'may show the orphan without the name of its program',

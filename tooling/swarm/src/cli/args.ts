@@ -1,5 +1,6 @@
 import { Command, InvalidArgumentError } from 'commander'
 import type { ForcedOptions } from '../draw/draw-options.ts'
+import type { Plant } from '../plants/plant.ts'
 
 export interface Arguments {
   /** The number of seeds to run; with a planted bug, the maximum to try. */
@@ -22,8 +23,10 @@ export interface Arguments {
   readonly json: boolean
 }
 
-/** The options that the arguments force on each world. */
-export function forcedBy({ schedule, long, programs }: Arguments): ForcedOptions {
+/** The options that the arguments force on each world, with those that a planted bug needs. */
+export function forcedBy(given: Arguments, plant?: Plant): ForcedOptions {
+  const { long, schedule = plant?.schedule } = given
+  const programs = given.programs || plant?.programs === true
   return schedule === undefined ? { long, programs } : { long, programs, schedule }
 }
 

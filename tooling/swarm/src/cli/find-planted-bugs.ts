@@ -80,11 +80,7 @@ async function firstFailure(
   await playSeeds({
     ...options,
     plant: withoutBug ? undefined : plant.name,
-    forced: forcedBy({
-      ...options,
-      schedule: options.schedule ?? plant.schedule,
-      programs: options.programs || plant.programs === true,
-    }),
+    forced: forcedBy(options, plant),
     onResult({ seed, failure }) {
       if (failure !== undefined && seed < (find?.seed ?? Number.POSITIVE_INFINITY)) {
         find = { seed, ...failure }

@@ -10,11 +10,12 @@ const TRACE_ENTRIES_MAX = 400
 /** Runs one seed and prints what happens. Returns 0 when no property was violated. */
 export async function replay(options: Arguments, seed: number): Promise<number> {
   replaceSystem()
-  if (options.plant !== undefined) plantBug(findPlant(options.plant))
+  const plant = options.plant === undefined ? undefined : findPlant(options.plant)
+  if (plant !== undefined) plantBug(plant)
   // This import comes late, so that the planted bug is in place before its file is loaded.
   const { runSeed } = await import('../run/run-seed.ts')
   const given = {
-    ...forcedBy(options),
+    ...forcedBy(options, plant),
     traceEntriesMax: options.trace ? TRACE_ENTRIES_MAX : 0,
   }
   const result = await runSeed(seed, given)

@@ -45,8 +45,8 @@ export interface OpenTicket {
   /** How many calls of `redeem` have begun, and how many of them have found nothing. */
   attempts: number
   misses: number
-  /** The count of views when the call began that has redeemed it. */
-  redeemedInView?: number
+  /** The count of views with evicted members when the call that redeemed it began. */
+  evictionsAtRedemption?: number
 }
 
 export class ProgramChecker {

@@ -59,13 +59,17 @@ async function redeemed(context: JobContext, ticket: OpenTicket): Promise<Lock |
 }
 
 /** A ticket works once, and nobody has its lock in between. */
-function assertFirst({ checker, process }: JobContext, ticket: OpenTicket, view: number): void {
-  const { key, token, redeemedInView } = ticket
-  ticket.redeemedInView = view
+function assertFirst(
+  { checker, process }: JobContext,
+  ticket: OpenTicket,
+  evictions: number,
+): void {
+  const { key, token, evictionsAtRedemption } = ticket
+  ticket.evictionsAtRedemption = evictions
   checker.counts.redemptions += 1
-  if (redeemedInView !== undefined) {
-    const viewsSince = checker.counts.viewChanges - redeemedInView
-    if (checker.isExempt('redeemer-node-lost', { viewsSince })) return
+  if (evictionsAtRedemption !== undefined) {
+    const evictionsSince = checker.counts.evictions - evictionsAtRedemption
+    if (checker.isExempt('redeemer-node-lost', { evictionsSince })) return
 
     throw new Violation('programs', `${process.program} redeemed a used ticket for ${key}`)
   }
@@ -75,11 +79,11 @@ function assertFirst({ checker, process }: JobContext, ticket: OpenTicket, view:
 
 const taker: Job = async (context) => {
   const { checker, process, random } = context
-  const [ticket, view] = [checker.tickets.pop(), checker.counts.viewChanges]
+  const [ticket, evictions] = [checker.tickets.pop(), checker.counts.evictions]
   const lock = ticket && (await redeemed(context, ticket))
   if (ticket === undefined || lock === undefined) return
   const entry = { process, key: ticket.key, lock }
-  if (lock.held) assertFirst(context, ticket, view)
+  if (lock.held) assertFirst(context, ticket, evictions)
   checker.enter(entry)
   checker.assertNewest(entry)
   if (random.chance(1, 3)) await give(context, entry)

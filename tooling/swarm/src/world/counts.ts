@@ -21,6 +21,7 @@ const numbers = [
   'lostLocks',
   'refusals',
   'viewChanges',
+  'evictions',
   'recoveries',
   'starts',
   'sessions',

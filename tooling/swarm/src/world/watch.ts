@@ -76,6 +76,7 @@ export function createWatch(setup: WatchSetup): Watch {
     installed.set(process.incarnation, view.epoch)
     const epoch = offsetOf(node) + view.epoch
     if (!decided.has(epoch)) counts.viewChanges += 1
+    if (!decided.has(epoch) && view.ghosts.length > 0) counts.evictions += 1
     decided.add(epoch)
     const members: readonly MemberFact[] = view.members
     const timeline = view.store?.timeline

@@ -1,3 +1,4 @@
+/** Defines the `holdfast` command line and its subcommands, runs it, and maps errors to exit codes. */
 import { readFileSync } from 'node:fs'
 import { readPath } from '@holdfast/driver/internal'
 import { Command, CommanderError, Option } from 'commander'

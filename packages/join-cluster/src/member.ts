@@ -1,3 +1,4 @@
+/** `joinCluster`: cluster membership and a lease for this process, without the lock manager. */
 import { checkNodeVersion } from '@holdfast/primitives/internal'
 import { defaultName } from '@holdfast/store/internal/own-place'
 import { type Backing, storeBacking, voterBacking } from './backing.ts'

@@ -1,3 +1,4 @@
+/** The interface through which recovery rebuilds a node's lock tables after a view change. */
 import type { Epoch, Instant, NodeId, NodeName } from '@holdfast/primitives'
 import type { Unchecked } from '@holdfast/primitives/internal'
 

@@ -1,3 +1,4 @@
+/** The adapter interface that lets a state machine run as a process in the simulator. */
 import type {
   Incarnation,
   Instant,

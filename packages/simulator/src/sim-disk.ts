@@ -1,3 +1,4 @@
+/** A simulated disk that holds one record, with write latency, failures and writes lost in a crash. */
 import type { Instant, Millis, Random } from '@holdfast/primitives'
 import type { DeprecatedDisk } from './deprecated.ts'
 import { drawLatency, type Latency } from './latency.ts'

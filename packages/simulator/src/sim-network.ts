@@ -1,3 +1,4 @@
+/** A simulated network that delays, drops, duplicates and reorders packets. */
 import type { Instant, Millis, NodeName, Random } from '@holdfast/primitives'
 import type { DeprecatedNetwork } from './deprecated.ts'
 import { drawLatency, type Latency } from './latency.ts'

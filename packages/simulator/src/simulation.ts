@@ -1,3 +1,7 @@
+/**
+ * A deterministic discrete-event simulation of a cluster: nodes, clocks, disks and a network in virtual time,
+ * all driven by one seed.
+ */
 import {
   createRandom,
   type Instant,

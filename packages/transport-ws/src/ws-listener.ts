@@ -1,3 +1,4 @@
+/** The server side of the WebSocket transport: authenticates HTTP upgrades and opens channels. */
 import type { IncomingMessage } from 'node:http'
 import type { Socket } from 'node:net'
 import {

@@ -1,3 +1,4 @@
+/** Parses the flags of `holdfast locks` into a lock query. */
 import { type LockQueryFilter, nameOfBytes, type ResourceAddress } from '@holdfast/client'
 import { defined } from '@holdfast/primitives/internal'
 import { usageError } from '../io/exit-code.ts'

@@ -1,3 +1,4 @@
+/** The table that `holdfast locks` prints: its columns, row order and lock names. */
 import type { LockName, LockReport } from '@holdfast/client'
 import { nameOfSession, type OfSession, sessionOf } from '@holdfast/console/internal'
 import { writeBytes, writeResource } from '@holdfast/lock-engine/internal/script'

@@ -1,3 +1,4 @@
+/** `holdfast shell`: runs lock commands interactively, or from a script file or standard input. */
 import { createInterface } from 'node:readline'
 import { Readable } from 'node:stream'
 import { readTextStream } from '@holdfast/driver/internal'

@@ -1,3 +1,4 @@
+/** `holdfast status`: summarizes the cluster's health and lock contention, with advice on any problem. */
 import { hostname } from 'node:os'
 import type { Cluster, NodeStatus, SessionReport } from '@holdfast/client'
 import { isOwn, type Survey } from '@holdfast/console/internal'

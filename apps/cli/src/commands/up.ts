@@ -1,3 +1,4 @@
+/** `holdfast up`: runs a local development cluster, one process per node, until interrupted. */
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { StoreError } from '@holdfast/driver'

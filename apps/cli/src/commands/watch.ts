@@ -1,3 +1,4 @@
+/** `holdfast watch`: periodically shows the cluster's health, contended locks and busiest sessions. */
 import {
   CallRefusedError,
   type Cluster,

@@ -1,3 +1,4 @@
+/** `holdfast why`: explains why a lock is blocked by following its wait-for chain. */
 import type { Cluster, LockReport, SessionReport } from '@holdfast/client'
 import {
   HOLDERS_MAX,

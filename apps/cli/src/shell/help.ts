@@ -1,3 +1,4 @@
+/** Generates the shell's `help` output from the command definitions. */
 import {
   commandNamed,
   type EventWords,

@@ -1,3 +1,7 @@
+/**
+ * The demo's final check of the file that its workers wrote under a lock: no lost, duplicated, torn or
+ * reordered lines, and strictly increasing fencing tokens.
+ */
 import { type Line, parseLine } from './line.ts'
 
 /** The result of one check. */

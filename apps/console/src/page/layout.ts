@@ -1,3 +1,4 @@
+/** The web console's top-level page template, including the cluster health banner. */
 import { html, nothing, type TemplateResult } from 'lit-html'
 import type { Chain, LockList, QueryResult, State, Usage } from '../model/responses.ts'
 import { drawChain } from './drawing.ts'

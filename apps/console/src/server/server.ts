@@ -1,3 +1,4 @@
+/** The web console's HTTP server. It serves the page and cluster data on loopback, at a secret URL. */
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { createServer, type IncomingMessage } from 'node:http'

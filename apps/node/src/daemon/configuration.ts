@@ -1,3 +1,4 @@
+/** Merges flags, environment variables and the configuration file into validated node settings. */
 import { existsSync } from 'node:fs'
 import { encodingFault, nearestName, readVariables } from '@holdfast/primitives/internal'
 import { defaultName } from '@holdfast/store/internal/own-place'

@@ -1,3 +1,4 @@
+/** Runs a node as a standalone process: startup from its settings, logging, signals and shutdown. */
 import { join, resolve } from 'node:path'
 import { readTokenFile } from '@holdfast/driver/internal'
 import { TIMINGS } from '@holdfast/membership/internal'

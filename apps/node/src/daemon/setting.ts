@@ -1,3 +1,7 @@
+/**
+ * The table of daemon settings, with each one's parser, schema, default and help text. Flags and environment
+ * variables are derived from it.
+ */
 import { readAddresses } from '@holdfast/client/internal'
 import { readPath } from '@holdfast/driver/internal'
 import {

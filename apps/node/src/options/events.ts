@@ -1,3 +1,4 @@
+/** The events that a node reports to its host application and its log. */
 import type { PeerFact } from '@holdfast/driver'
 import type { Incarnation, Millis } from '@holdfast/primitives'
 import type { LockMode } from '@holdfast/session'

@@ -1,3 +1,4 @@
+/** The public option types of `createNode`. */
 import type { MembershipTiming } from '@holdfast/membership'
 import type { Incarnation, NodeName } from '@holdfast/primitives'
 import type { ClientLimits } from '@holdfast/session'

@@ -1,3 +1,4 @@
+/** Translates a node's options into those of the membership state machine. */
 import { randomBytes } from 'node:crypto'
 import { foundingTime } from '@holdfast/driver/internal'
 import type { MembershipOptions, StoreOptions } from '@holdfast/membership'

@@ -1,3 +1,4 @@
+/** Lists the locks of the cluster or of one node, with filters and pagination. */
 import { hasInName } from '@holdfast/lock-engine/internal'
 import type { LockFilter, LockReport } from '@holdfast/session'
 import { type Name, nameOf, type ResourceAddress, resourceOf } from '../base/name.ts'

@@ -1,3 +1,7 @@
+/**
+ * Implements `SessionPort` over a transport channel: encodes and batches calls to the node, and decodes its
+ * events.
+ */
 import type { Millis } from '@holdfast/primitives'
 import type { SessionCall, SessionPort, SessionPortEvents } from '@holdfast/session'
 import {

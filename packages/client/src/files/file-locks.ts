@@ -1,3 +1,4 @@
+/** The entry point for cluster-wide byte-range file locks with `fcntl` semantics. */
 import { isShape, option, worded } from '@holdfast/primitives/internal'
 import { assertOptions } from '../base/check-options.ts'
 import type { Name } from '../base/name.ts'

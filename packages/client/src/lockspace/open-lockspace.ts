@@ -1,3 +1,7 @@
+/**
+ * Opens and leaves a lockspace with cluster-wide attributes, reopens it in each new session, and delivers its
+ * recovery events.
+ */
 import { defined } from '@holdfast/primitives/internal'
 import type { RecoveryEvent } from '@holdfast/session'
 import { type SpaceAttributes, textOfName } from '@holdfast/session'

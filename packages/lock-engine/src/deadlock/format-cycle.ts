@@ -1,3 +1,4 @@
+/** Formats a deadlock's wait cycle as readable text of bounded size. */
 import type { CycleStep } from '../model/events.ts'
 import { cycleBytesMax, stepBytesMax, stepsMax } from '../protocol/deadlock-messages.ts'
 import type { Step } from './cycles.ts'

@@ -1,3 +1,4 @@
+/** Defines the commands of the lock script language, and converts parsed lines to calls and steps. */
 import { type CallKind, callSyntax } from './call-syntax.ts'
 import { type EventTable, type EventWords, eventTable, wordsOfEvent } from './event-syntax.ts'
 import { anyNames, type Names } from './names.ts'

@@ -1,3 +1,4 @@
+/** Parses one line of a lock script into its session, command and arguments. */
 import { nearestName } from '@holdfast/primitives/internal'
 import { type Command, wordsAfter } from './command.ts'
 import { type Given, type GivenWord, isNeeded, type Word } from './parameter.ts'

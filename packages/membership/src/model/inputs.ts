@@ -1,3 +1,4 @@
+/** The inputs of the membership state machine, including the store's responses. */
 import type { Incarnation, Millis, NodeName } from '@holdfast/primitives'
 import type { ProcessId } from './view.ts'
 

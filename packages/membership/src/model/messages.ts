@@ -1,3 +1,4 @@
+/** The messages of the membership protocol. */
 import type { Epoch, Incarnation, Millis, NodeName } from '@holdfast/primitives'
 import type { Ballot } from './ballot.ts'
 import type { View } from './view.ts'

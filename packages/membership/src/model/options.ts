@@ -1,3 +1,4 @@
+/** The startup configuration of the membership state machine. */
 import type { Incarnation, Millis, NodeName, Random } from '@holdfast/primitives'
 import type { StoreTiming } from './store-timing.ts'
 import type { MembershipTiming } from './timing.ts'

@@ -1,3 +1,4 @@
+/** The outputs of the membership state machine: effects for its caller to execute, and events. */
 import type { Epoch, Incarnation, Millis, NodeName } from '@holdfast/primitives'
 import type { DurableRecord } from './durable-record.ts'
 import type { MembershipFact } from './events.ts'

@@ -1,3 +1,6 @@
+/**
+ * Negotiates the cluster's protocol version for rolling upgrades, and halts a node that does not support it.
+ */
 import type { NodeName } from '@holdfast/primitives'
 import type { Protocols } from '../model/options.ts'
 import { isMember, type View } from '../model/view.ts'

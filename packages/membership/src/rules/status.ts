@@ -1,3 +1,4 @@
+/** Builds and formats a snapshot of the membership as this node sees it, for status displays. */
 import type { Epoch, Incarnation, Millis, NodeId, NodeName } from '@holdfast/primitives'
 import type { DeprecatedStatus } from '../model/deprecated.ts'
 import { votesOf } from '../model/quorum.ts'

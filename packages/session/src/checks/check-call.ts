@@ -1,3 +1,4 @@
+/** Validates the shape of the calls that a client sends to its node. */
 import { isPlainCall } from '@holdfast/lock-engine/internal'
 import type { LedgerEntry, LedgerPlace } from '@holdfast/lock-engine/messages'
 import {

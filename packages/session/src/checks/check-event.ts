@@ -1,3 +1,4 @@
+/** Validates the shape of the events that a node sends to a client. */
 import type { Noted } from '@holdfast/lock-engine/messages'
 import {
   type Check,

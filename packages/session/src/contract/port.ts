@@ -1,3 +1,6 @@
+/**
+ * The interface between a client session and its node, with an in-process fast path for uncontended locks.
+ */
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { OrOneByOne } from '../model/deprecated-types.ts'
 import type { SessionCall, SessionEvent } from '../model/messages.ts'

@@ -1,3 +1,4 @@
+/** A client session's limits, their defaults, and the calculation of its ping intervals. */
 import type { Millis } from '@holdfast/primitives'
 import { type Check, defined, isShape, option } from '@holdfast/primitives/internal'
 

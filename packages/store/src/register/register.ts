@@ -1,3 +1,7 @@
+/**
+ * A compare-and-swap register for the cluster's record in an external store. It executes the reads and writes
+ * that the membership state machine requests.
+ */
 import { uptime } from 'node:os'
 import type { Nearby, RegisterAnswer, RegisterRequest, SharedRecord } from '@holdfast/membership'
 import { sharedRecordRefusal } from '@holdfast/membership/internal'

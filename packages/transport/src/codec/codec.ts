@@ -1,3 +1,4 @@
+/** The MessagePack codec for frames. It checks incoming bytes against limits before decoding them. */
 import { InvariantViolation } from '@holdfast/primitives'
 import { isUint8Array, messageOf } from '@holdfast/primitives/internal'
 import { Decoder, Encoder, type ExtensionCodecType } from '@msgpack/msgpack'

@@ -1,3 +1,4 @@
+/** Validates the structure and size limits of an untrusted MessagePack frame before it is decoded. */
 import { createDuplicateKeyDetector, type DuplicateKeyDetector } from './duplicate-keys.ts'
 import { createHeadTables, KIND } from './head-byte.ts'
 import type { CodecLimits } from './limits.ts'

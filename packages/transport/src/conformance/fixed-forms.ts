@@ -1,3 +1,7 @@
+/**
+ * Randomized conformance tests for compact binary encodings of messages (fixed forms), which must decode to
+ * the same values as MessagePack.
+ */
 import { inspect } from 'node:util'
 import { createRandom, type Random } from '@holdfast/primitives'
 import type { Check } from '@holdfast/primitives/internal'

@@ -1,3 +1,4 @@
+/** Transport conformance tests for frame delivery: integrity, size limits and ordering. */
 import { expect, it } from 'vitest'
 import { deliver, isSame, numberOf, testFrame } from './probe.ts'
 import type { World } from './world.ts'

@@ -1,3 +1,4 @@
+/** Utilities for the transport conformance tests: a channel event recorder, timeouts and test frames. */
 import { clearInterval, clearTimeout, setInterval, setTimeout } from '../timers.ts'
 import type { Channel, SendResult } from '../transport.ts'
 

@@ -1,3 +1,4 @@
+/** Creates, connects and closes the transports of one conformance test. */
 import type { Channel, PeerIdentity, PeerRole, Transport, TransportLimits } from '../transport.ts'
 import type { TransportFixture } from './fixture.ts'
 import { bounded, type Probe, probe } from './probe.ts'

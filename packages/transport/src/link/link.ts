@@ -1,3 +1,7 @@
+/**
+ * The types of a link: ordered, exactly-once message delivery between two node incarnations over a lossy
+ * path, by sequence numbers, acknowledgements and retransmission.
+ */
 import type { Epoch, Instant, Millis } from '@holdfast/primitives'
 
 /** A message with the epoch that its sender had when it queued the message. */

@@ -1,3 +1,4 @@
+/** An in-process network that connects in-memory transports, with optional fault injection. */
 import type { Wait } from '../adapter/wait.ts'
 import { setImmediate } from '../timers.ts'
 import type { PeerIdentity, Transport, TransportLimits } from '../transport.ts'

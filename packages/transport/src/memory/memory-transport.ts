@@ -1,3 +1,4 @@
+/** Implements `Transport` on the in-memory network: listening, dialing and the handshake. */
 import { invariant } from '@holdfast/primitives/internal'
 import { answerHello, helloFrame, readAnswer } from '../adapter/handshake.ts'
 import { createOpening, type Opening } from '../adapter/opening.ts'

@@ -1,3 +1,7 @@
+/**
+ * The options shared by the socket transports, including TLS and authentication tokens, and the validation of
+ * those tokens.
+ */
 import { invariant } from '@holdfast/primitives/internal'
 import type { PeerIdentity, PeerRole, Transport, TransportLimits } from '../transport.ts'
 import type { AdmissionLimits } from './admission.ts'

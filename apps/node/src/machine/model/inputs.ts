@@ -1,3 +1,4 @@
+/** The inputs of the node's state machine, and the packet type that nodes exchange. */
 import type { RegisterAnswer } from '@holdfast/membership'
 import type { Incarnation, Millis, NodeName } from '@holdfast/primitives'
 import type { SessionCall } from '@holdfast/session'

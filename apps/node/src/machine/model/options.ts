@@ -1,3 +1,4 @@
+/** The configuration and limits of the node's state machine, and their defaults. */
 import type { EngineLimits } from '@holdfast/lock-engine'
 import type { MembershipOptions } from '@holdfast/membership'
 import type { Millis } from '@holdfast/primitives'

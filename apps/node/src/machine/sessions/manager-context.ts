@@ -1,3 +1,4 @@
+/** The interface through which the session manager uses the rest of the node. */
 import type { LockEngine } from '@holdfast/lock-engine'
 import type { Membership } from '@holdfast/membership'
 import type { Instant, Millis, NodeName } from '@holdfast/primitives'

@@ -31,18 +31,24 @@ export const TABLE_DEFECT = `CASE WHEN c.relkind NOT IN ('r', 'p') THEN 'foreign
     WHERE EXISTS (SELECT FROM unnest(polroles) AS r WHERE r = 0 OR pg_has_role(r, 'USAGE'))
   ) IS NOT TRUE THEN 'hidden' END`
 
-/**
- * A string that changes with the privileges on the relation `c`, and with each restore. Null while only its
- * owner has any.
- */
-export const RIGHTS = `CASE WHEN EXISTS (SELECT FROM aclexplode(c.relacl) WHERE grantee <> c.relowner)
-  THEN concat(c.oid, c.relacl) END`
-
 const IS_MARKED = `EXISTS (SELECT FROM pg_description WHERE objoid = c.oid AND description = '${MARKER_COMMENT}')`
 const HAS_COLUMNS = `(SELECT count(*) = 4 FROM pg_attribute WHERE attrelid = c.oid AND (attname = 'written'
   OR attname IN ('cluster', 'stamp', 'record') AND atttypid IN ('text'::regtype, 'varchar'::regtype)))`
 const NEEDED = "'{SELECT,INSERT,UPDATE}'"
 const GRANTEE = "CASE grantee WHEN 0 THEN 'PUBLIC' ELSE grantee::regrole::text END"
+
+/**
+ * Lists the other roles whose privileges on the relation `c` come from defaults or are too few for a node, or
+ * is null. Every role's defaults count, because a restore creates the table as one role and transfers it. On
+ * a marked table, exactly a node's privileges count as deliberate, unless a default grants just those.
+ */
+export const OPEN_TO: string = `(SELECT string_agg(${GRANTEE}, ', ' ORDER BY grantee)
+  FROM (SELECT grantee, array_agg(privilege_type) AS given FROM aclexplode(c.relacl)
+    WHERE grantee <> c.relowner AND pg_get_userbyid(grantee) <> current_user GROUP BY grantee) AS g
+  WHERE grantee = 0 OR NOT given @> ${NEEDED} OR EXISTS (SELECT FROM pg_default_acl, aclexplode(defaclacl) AS d
+    WHERE defaclobjtype = 'r' AND defaclnamespace IN (0, c.relnamespace) AND d.grantee = g.grantee GROUP BY defaclrole
+    HAVING NOT (given <@ ${NEEDED} AND ${IS_MARKED})
+      OR array_agg(privilege_type) <@ given AND array_agg(privilege_type) @> given))`
 
 /** A relation with the table's name, in any schema. Names are quoted for SQL, except `schema`. */
 export interface Relation {
@@ -55,7 +61,7 @@ export interface Relation {
   /** A newer table has a higher one, until a restore. */
   readonly oid: number
   readonly isMarked: boolean
-  readonly rights: string | null
+  readonly openTo: string | null
   readonly mayEnter: boolean
   readonly mayUse: boolean
   readonly fault: TableDefect | null
@@ -85,7 +91,7 @@ export function snapshotQuery(table: string, schema: string | undefined): Statem
     current_setting('synchronous_standby_names') AS standbys,
     (SELECT coalesce(json_agg(one), '[]') FROM (
       SELECT nspname AS schema, quote_ident(nspname) AS "quotedSchema", format('%I.%I', nspname, relname) AS name,
-        pg_table_is_visible(c.oid) AS "isVisible", ${IS_MARKED} AS "isMarked", ${RIGHTS} AS rights,
+        pg_table_is_visible(c.oid) AS "isVisible", ${IS_MARKED} AS "isMarked", ${OPEN_TO} AS "openTo",
         nspname = ANY (current_schemas(false)) AS "isOnPath", c.oid::bigint AS oid,
         has_schema_privilege(n.oid, 'USAGE') AS "mayEnter",
         has_table_privilege(c.oid, 'SELECT') AND has_table_privilege(c.oid, 'INSERT')
@@ -124,42 +130,6 @@ export function keyChanges(name: string): Statement {
       string_agg(format('DROP CONSTRAINT %I, ', conname), '') FILTER (WHERE condeferrable),
       CASE WHEN bool_or(contype = 'p' AND NOT condeferrable) THEN 'ADD UNIQUE' ELSE 'ADD PRIMARY KEY' END, ' (cluster)'))
     FROM pg_constraint WHERE conrelid = to_regclass(${literal(name)}) AND contype IN ('p', 'u')`
-}
-
-/** A role, or PUBLIC, whose privileges on the table do not look deliberately granted for a node. */
-export interface UnexpectedGrantee {
-  readonly name: string
-  /** True when they come from default privileges, and no node can depend on them. */
-  readonly isSpare: boolean
-  readonly isDefault: boolean
-  /** True when this node gets its privileges through it, and no other login does. */
-  readonly isMine: boolean
-  /** True when this node runs as the table's owner. */
-  readonly mayRevoke: boolean
-}
-
-/**
- * Selects each `UnexpectedGrantee`. Every role's default privileges count, because a restore creates the
- * table as one role and transfers it to another. On a marked table, exactly the privileges that a node needs
- * count as deliberate, unless a default grants just those.
- */
-export function unexpectedGrantees(name: string): Statement {
-  return `SELECT to_json(it) FROM (SELECT ${GRANTEE} AS name, isdefault AND NOT EXISTS (
-      SELECT FROM pg_roles AS r WHERE rolname !~ '^pg_' AND NOT pg_has_role(r.oid, relowner, 'USAGE')
-        AND (grantee = 0 OR pg_has_role(r.oid, grantee, 'MEMBER'))
-        AND (iswhole OR has_table_privilege(r.oid, c.oid, 'INSERT') AND has_table_privilege(r.oid, c.oid, 'UPDATE'))
-    ) AS "isSpare", isdefault AS "isDefault", pg_has_role(relowner, 'USAGE') AS "mayRevoke",
-    NOT (grantee = 0 OR pg_has_role(relowner, 'USAGE') OR NOT pg_has_role(grantee, 'USAGE') OR EXISTS (
-      SELECT FROM pg_roles AS r WHERE rolcanlogin AND rolname <> session_user
-        AND NOT pg_has_role(r.oid, relowner, 'USAGE') AND pg_has_role(r.oid, grantee, 'MEMBER'))) AS "isMine"
-    FROM pg_class AS c,
-      LATERAL (SELECT grantee, array_agg(privilege_type) @> ${NEEDED} AS iswhole, array_agg(privilege_type) AS given
-        FROM aclexplode(relacl) WHERE grantee <> relowner GROUP BY grantee) AS g,
-      LATERAL (SELECT iswhole AND given <@ ${NEEDED} AND ${IS_MARKED} AS isadvised) AS advice,
-      LATERAL (SELECT grantee = 0 OR EXISTS (SELECT FROM pg_default_acl, aclexplode(defaclacl) AS d
-        WHERE defaclobjtype = 'r' AND defaclnamespace IN (0, relnamespace) AND d.grantee = g.grantee GROUP BY defaclrole
-        HAVING NOT isadvised OR array_agg(privilege_type) <@ given AND array_agg(privilege_type) @> given) AS isdefault) AS origin
-    WHERE c.oid = to_regclass(${literal(name)}) AND (isdefault OR NOT iswhole) ORDER BY 1) AS it`
 }
 
 /** The DDL with which an administrator creates the table. */

@@ -1,5 +1,5 @@
 import { type Store, type StoredRecord, StoreSetupError, type StoreTimeline } from '@holdfast/store'
-import { RIGHTS, TABLE_DEFECT } from './catalog.ts'
+import { OPEN_TO, TABLE_DEFECT } from './catalog.ts'
 import { Connections } from './driver/connections.ts'
 import { literal, SECRET, type Statement } from './driver/transaction.ts'
 import { explain, keyError } from './errors.ts'
@@ -15,7 +15,7 @@ export interface PostgresOptions {
 
 interface Answer {
   readonly isFit: boolean
-  readonly rights: string | null
+  readonly openTo: string | null
   readonly records: readonly StoredRecord[] | null
   readonly isWritten: boolean
 }
@@ -40,14 +40,14 @@ function changeOf(table: string, cluster: string, { expected, stamp, timeline }:
  * the table at execution time, when it is locked.
  */
 function statementOf(table: string, cluster: string, swap: Swap | undefined): Statement {
-  const fit = `fit AS (SELECT oid, ${TABLE_DEFECT} IS NULL AS yes, ${RIGHTS} AS rights
+  const fit = `fit AS (SELECT oid, ${TABLE_DEFECT} IS NULL AS yes, ${OPEN_TO} AS roles
     FROM pg_class AS c WHERE oid = ${literal(table)}::text::regclass)`
   const done = swap === undefined ? '' : `, done AS (${changeOf(table, cluster, swap)} RETURNING 1)`
   const result =
     swap === undefined
       ? `'records', (SELECT json_agg(it) FROM (SELECT stamp, record AS text FROM ${table} WHERE cluster = ${literal(cluster)}) AS it)`
       : "'isWritten', (SELECT count(*) = 1 FROM done)"
-  return `WITH ${fit}${done} SELECT json_build_object('isFit', (SELECT yes FROM fit), 'rights', (SELECT rights FROM fit), ${result})`
+  return `WITH ${fit}${done} SELECT json_build_object('isFit', (SELECT yes FROM fit), 'openTo', (SELECT roles FROM fit), ${result})`
 }
 
 /**
@@ -72,7 +72,7 @@ export function postgres(database: PostgresPool | string, options: PostgresOptio
       throw new StoreSetupError(keyError(name, `REINDEX TABLE ${name}`))
     if (answer?.isWritten || answer?.records) seen.add(cluster)
     if (answer?.isFit) {
-      void table.grants.inspect(place, answer.rights)
+      table.warnIfOpen(name, answer.openTo)
       return answer
     }
     await table.check(cluster, false, signal)
@@ -89,7 +89,6 @@ export function postgres(database: PostgresPool | string, options: PostgresOptio
     place: () =>
       table.place && `${settings.server}/${table.place.database}?table=${table.place.name}`,
     check: async (cluster, signal) => void (await table.check(cluster, true, signal).catch(fail)),
-    noteStart: (incarnation, signal) => table.grants.noteStart(incarnation, signal),
     read: async (cluster, signal) => (await execute(cluster, signal).catch(fail)).records?.[0],
     timeline,
     async swap(cluster, expected, next, signal) {
@@ -101,10 +100,7 @@ export function postgres(database: PostgresPool | string, options: PostgresOptio
         return mayDiffer && (await timeline(signal)).id !== next.timeline ? false : fail(error)
       }
     },
-    async close() {
-      table.grants.close()
-      connections.close()
-    },
+    close: async () => connections.close(),
   }
 }
 

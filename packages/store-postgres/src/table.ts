@@ -14,7 +14,6 @@ import {
   serverError,
   tableError,
 } from './errors.ts'
-import { Grants } from './grants.ts'
 import type { Settings } from './settings.ts'
 import { type Choice, choose, type Inspection, isUsable, tableIn } from './table-choice.ts'
 
@@ -42,7 +41,6 @@ export interface TableLocation {
 }
 
 export class Table {
-  readonly grants: Grants
   readonly #connections: Connections
   readonly #settings: Settings
   readonly #bareName: string
@@ -55,7 +53,6 @@ export class Table {
     const [, plain, quoted, name] =
       NAME.exec(table) ??
       refuse('table must be a plain name such as holdfast, or myschema.holdfast')
-    this.grants = new Grants(connections, settings)
     this.#connections = connections
     this.#settings = settings
     this.#bareName = String(name).toLowerCase()
@@ -94,10 +91,17 @@ export class Table {
     }
     refuseAny(tableError(relation, look.role))
     const { database } = look
-    const place = this.#location ?? { database, schema, name, isMarked, opening }
-    this.#location = place
-    await this.grants.inspect(place, relation.rights, signal)
-    return place
+    this.#location ??= { database, schema, name, isMarked, opening }
+    this.warnIfOpen(name, relation.openTo)
+    return this.#location
+  }
+
+  /** Revoking is left to the operator, because the catalog does not show which roles run nodes. */
+  warnIfOpen(name: string, roles: string | null): void {
+    if (roles === null) return
+    this.#settings.warn(
+      `${name} holds the secret of the nodes, and is open to ${roles}: unless nodes depend on that, run REVOKE ALL ON ${name} FROM ${roles};`,
+    )
   }
 
   /**

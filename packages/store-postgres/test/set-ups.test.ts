@@ -144,6 +144,18 @@ describe.skipIf(!hasPrograms)(
       for (const used of [stream, password, made]) expect(used).toHaveBeenCalled()
     })
 
+    test('a subclass of Pool may have its own constructor, which runs only once', async () => {
+      const made = vi.fn()
+      class Database extends pg.Pool {
+        constructor(role: string) {
+          super({ connectionString: server.urlOf(role) })
+          made()
+        }
+      }
+      await checked(new Database('admin'))
+      expect(made).toHaveBeenCalledOnce()
+    })
+
     test('listeners see the end of each client, and the pool emits nothing', async () => {
       const clients = new Set()
       const pool = new pg.Pool({ connectionString: server.urlOf() })

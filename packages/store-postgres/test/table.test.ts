@@ -159,16 +159,15 @@ describe.skipIf(!hasPostgres)('the table (skipped where PostgreSQL is not instal
     expect(await mayRead('report')).toBe(false)
   })
 
-  test('an earlier table loses the default rights that no node can need, and names the others', async () => {
+  test('an earlier table keeps its privileges, and a warning names those from defaults', async () => {
     const warnings = watchWarnings()
     await sql(`ALTER DEFAULT PRIVILEGES IN SCHEMA public GRANT SELECT ON TABLES TO report;
       ALTER DEFAULT PRIVILEGES IN SCHEMA public GRANT ALL ON TABLES TO bob;
       ${EARLIER} GRANT SELECT, INSERT, UPDATE ON holdfast TO ann`)
     await (await checked(urlOf())).check('shop', patient())
-    expect(await Promise.all(['ann', 'bob', 'report'].map(mayRead))).toEqual([true, true, false])
-    expect(warnings().map((one) => one.replace(/.* (ran|run) /, '$1 '))).toEqual([
-      'ran REVOKE ALL ON public.holdfast FROM report;',
-      'run REVOKE ALL ON public.holdfast FROM bob;',
+    expect(await Promise.all(['ann', 'bob', 'report'].map(mayRead))).toEqual([true, true, true])
+    expect(warnings().map(statementsIn)).toEqual([
+      'REVOKE ALL ON public.holdfast FROM bob, report;',
     ])
   })
 

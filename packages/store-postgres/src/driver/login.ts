@@ -20,6 +20,8 @@ export interface Link {
 /** Makes a client that is not yet connected. */
 export async function newLink(settings: Settings): Promise<Link> {
   const { pool, warn } = settings
+  // `pool.Client` is undocumented, and so optional. It finds a pg that is bundled or cannot be imported from
+  // here. A private `new pool.constructor()` would too, but a subclass may take other arguments.
   const Own = (pool?.options.Client ?? pool?.Client) as typeof Client | undefined
   const own = Own && construct(Own, settings)
   if (own !== undefined) return own

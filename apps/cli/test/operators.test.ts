@@ -1,6 +1,10 @@
+// @module-tag slow
+import { once } from 'node:events'
+import { createConnection, createServer } from 'node:net'
 import { hostname, userInfo } from 'node:os'
+import { pipeline } from 'node:stream'
 import type { Cluster, SessionReport } from '@holdfast/client'
-import { afterAll, describe, expect, test, vi } from 'vitest'
+import { afterAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { drain } from '../src/commands/drain.ts'
 import type { Terminal } from '../src/io/terminal.ts'
 import { holdfast } from './in-process.ts'
@@ -205,6 +209,16 @@ test('timing shows the timing, and changes single values of it', async () => {
   await expect.poll(async () => (await holdfast('timing')).stdout).toBe('default\n')
 })
 
+async function tunnelTo(address: string): Promise<string> {
+  const port = Number(new URL(address).port)
+  const server = createServer((near) => {
+    pipeline(near, createConnection(port, '127.0.0.1'), near, () => undefined)
+  })
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  onTestFinished(() => void server.close())
+  return `ws://127.0.0.1:${server.address().port}`
+}
+
 test('a drained node is shown, until it grants locks again', async () => {
   expect((await holdfast('drain', 'n9')).code).toBe(64)
   expect(await inJson('drain', 'n3')).toMatchObject({
@@ -216,7 +230,10 @@ test('a drained node is shown, until it grants locks again', async () => {
   for (const command of ['status', 'members']) {
     expect((await holdfast(command)).stdout).toContain(hint)
   }
-  const alone = ['--address', cluster.addresses[2] ?? '', '-w', '1s', 'x', '--', 'true']
+  // A program with one address discovers the other nodes, but not through a tunnel.
+  const n3 = cluster.addressOf('n3')
+  expect((await cluster.holdfast(['run', '--address', n3, 'x', 'true']).ended).code).toBe(0)
+  const alone = ['--address', await tunnelTo(n3), '-w', '1s', 'x', '--', 'true']
   const waited = await holdfast('run', ...alone)
   expect([waited.code, waited.stderr]).toEqual([69, expect.stringContaining('n3 is drained')])
   await holdfast('resume', 'n3')

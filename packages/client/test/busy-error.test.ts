@@ -3,7 +3,8 @@ import { busyError } from '../src/session/who-has.ts'
 
 it('a time-out asks a silent node all its questions at once, so that their waits do not add up', async () => {
   const asked: string[] = []
-  const session = { ask: ({ what }) => new Promise(() => asked.push(what)) }
+  const ask = ({ what }) => new Promise(() => asked.push(what))
+  const session = { ask, page: ask }
   const ending = busyError('timed-out', {
     session,
     resource: { space: 's', name: 'a' },

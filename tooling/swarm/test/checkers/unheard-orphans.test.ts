@@ -10,7 +10,8 @@ import { belief, grant } from './made-up.ts'
 function waitingClient() {
   const orphans = createOrphans()
   const clock = { now: () => 80, at: () => undefined, random: createRandom(1) }
-  const link = { ...clock, node: { name: 'n1', incarnation: 'n1-1' }, session: 1, label: 'a' }
+  const node = { name: 'n1', incarnation: 'n1-1', give: () => undefined }
+  const link = { ...clock, node, session: 1, label: 'a' }
   let tell: (event: object) => void
   const client = createClient({
     ...clock,

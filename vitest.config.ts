@@ -1,58 +1,54 @@
 import { globSync, readFileSync } from 'node:fs'
-import { getPriority, setPriority } from 'node:os'
-import { join, relative } from 'node:path'
+import { join, relative, sep } from 'node:path'
 import { defineConfig } from 'vitest/config'
 
 const root = import.meta.dirname
-/** The script `test` of a package runs that package's tests. At the root, Vitest finds all tests. */
-const folder = relative(root, process.cwd()) || '{packages,apps,tooling}/*'
-const files = globSync(`${folder}/test/**/*.test.ts`, { cwd: root })
-/** The tests of these folders need no real clock. */
-const inVirtualTime = globSync(
-  [
-    'packages/{lock-engine,membership,primitives,recovery,session,simulator}',
-    'tooling/{swarm,tidy}',
-  ],
-  { cwd: root },
-)
-// Turbo runs two packages at once, and the one with real leases must get the processor first.
-if (inVirtualTime.includes(folder)) setPriority(Math.max(10, getPriority()))
-/** The tests of these folders wait for real timers, but each has its own nodes and its own ports. */
-const selfContained = ['packages/{client,transport,transport-tcp,transport-ws}', 'apps/node']
-const sharingGlobs = [...inVirtualTime, ...selfContained].map((one) => `${one}/test/**/*.test.ts`)
-/** A file that replaces modules or methods through `vi` shares no process. */
-const sharing = globSync(sharingGlobs, { cwd: root }).filter(
-  (file) => files.includes(file) && !/\bvi\./.test(readFileSync(join(root, file), 'utf8')),
-)
+/** In a package, Vitest runs the tests of that package. At the root, it runs all. */
+const folder = relative(root, process.cwd()).replaceAll(sep, '/') || '{packages,apps,tooling}/*'
+const files = globSync(`${folder}/test/**/*.test.ts`, { cwd: root }).map((path) => ({
+  path: path.replaceAll(sep, '/'),
+  text: readFileSync(join(root, path), 'utf8'),
+}))
 
-export default defineConfig({
+/** Node.js imports the modules itself, which is much faster than Vite's transform. */
+const native = { experimental: { viteModuleRunner: false, nodeLoader: false } }
+/** Files share processes where they can, because loading the sources takes longer than most tests. */
+const PROJECTS = {
+  isolated: native,
+  mocking: {},
+  shared: { ...native, isolate: false },
+  // The swarm replaces modules of the client for its whole process.
+  swarm: { ...native, isolate: false },
+}
+
+/** The tests of these folders leave no global state behind. */
+const SELF_CONTAINED =
+  /^(apps\/node|tooling\/tidy|packages\/(client|lock-engine|membership|primitives|recovery|session|simulator|transport(-\w+)?))\//
+
+function projectOf({ path, text }: (typeof files)[number]): keyof typeof PROJECTS {
+  if (/\bvi\.(mock|doMock|resetModules)\b/.test(text)) return 'mocking'
+  if (/\bvi\s*\.(?!fn|waitFor|waitUntil)/.test(text)) return 'isolated'
+  if (path.startsWith('tooling/swarm/')) return 'swarm'
+  return SELF_CONTAINED.test(path) ? 'shared' : 'isolated'
+}
+
+/** Vitest loads a file even if `--tags-filter` skips all its tests, and some files start a cluster when loaded. */
+function hasTestsFor(mode: string, text: string): boolean {
+  if (mode === 'quick') return !/^\/\/ @module-tag slow$/m.test(text)
+  return mode !== 'slow' || /@module-tag|\btags:/.test(text)
+}
+
+export default defineConfig(({ mode }) => ({
   root,
   // Tests run on the sources. The condition stands in both places because Vitest resolves what the
   // tests import under `ssr`.
   ssr: { resolve: { conditions: ['@holdfast/source', 'node', 'default'] } },
   resolve: { conditions: ['@holdfast/source'] },
   test: {
-    projects: [
-      {
-        extends: true,
-        test: {
-          name: 'alone',
-          include: files,
-          exclude: sharing,
-        },
-      },
-      {
-        extends: true,
-        test: {
-          name: 'together',
-          include: sharing,
-          // These files share processes, because loading and optimising the sources takes longer than most tests.
-          isolate: false,
-          // Node.js imports the modules itself. Vite would turn each use of an imported name into the call of a getter.
-          experimental: { viteModuleRunner: false, nodeLoader: false },
-        },
-      },
-    ],
+    projects: Object.entries(PROJECTS).map(([name, options]) => {
+      const own = files.filter((file) => projectOf(file) === name && hasTestsFor(mode, file.text))
+      return { extends: true, test: { name, include: own.map(({ path }) => path), ...options } }
+    }),
     tags: [{ name: 'slow', description: 'Runs in `pnpm test:slow`, not in `pnpm test`.' }],
     coverage: {
       include: [`${folder}/src/**/*.ts`],
@@ -72,4 +68,4 @@ export default defineConfig({
     // The tests start hundreds of processes. Without the cache, each of them strips the types of the sources again.
     env: { NODE_COMPILE_CACHE: join(root, 'node_modules/.cache/compiled') },
   },
-})
+}))

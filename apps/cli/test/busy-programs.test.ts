@@ -1,3 +1,4 @@
+// @module-tag slow
 /** The commands and the log treat a program with branches as one. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { connect } from '@holdfast/client'

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { afterAll, expect, test } from 'vitest'
 import { holdfast } from './in-process.ts'
 import { startPlayCluster } from './play-cluster.ts'

@@ -1,3 +1,4 @@
+// @module-tag slow
 import stringWidth from 'string-width'
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { holdfast } from './in-process.ts'

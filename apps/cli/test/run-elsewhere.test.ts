@@ -1,3 +1,4 @@
+// @module-tag slow
 /** `holdfast run` on imitated systems, and when it crashes. */
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** `holdfast run --fcntl` beside a program with `fileLocks`. */
 import { existsSync } from 'node:fs'
 import { link, rm, writeFile } from 'node:fs/promises'

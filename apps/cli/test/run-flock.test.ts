@@ -1,3 +1,4 @@
+// @module-tag slow
 /** `holdfast run --file` beside the real `flock`. Without that program, the expected values still count. */
 import { spawnSync } from 'node:child_process'
 import { describe, expect, test } from 'vitest'

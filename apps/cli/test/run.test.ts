@@ -1,3 +1,4 @@
+// @module-tag slow
 /** `holdfast run` on one node. The work of a command is all of its processes: they are told, waited for and ended together. */
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Plays the scenarios of the lock engine that kill, freeze and start real nodes. `pnpm scenarios` runs this file. */
 import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'

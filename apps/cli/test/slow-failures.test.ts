@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Failures that take long waits, or need a cluster of their own kind. `pnpm scenarios` runs this file. */
 import { spawn } from 'node:child_process'
 import { readdir, rm } from 'node:fs/promises'

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { expect } from 'vitest'
 import { isRunning, onDemand, type Running, startCommand } from './running.ts'
 

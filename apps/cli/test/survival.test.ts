@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * A lock lives as long as its program, on real nodes and with default options. `failure.test.ts` has the trials that the test
  * command runs. `pnpm scenarios` runs this file.

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { readdir, readFile, rename, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { connect } from '@holdfast/client'

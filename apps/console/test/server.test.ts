@@ -1,3 +1,4 @@
+// @module-tag slow
 import { once } from 'node:events'
 import { request } from 'node:http'
 import { expect, test, vi } from 'vitest'

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Each program of the page `programs.md` in several processes, one of which ends at the worst moment. */
 import { randomInt } from 'node:crypto'
 import {

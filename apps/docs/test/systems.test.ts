@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Runs the programs that the page on systems names. A test is skipped where its program is not installed. */
 import { execFile, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** A program that may block its event loop keeps its locks meanwhile: see `mayBlockMs` of `connect`. */
 import { type ChildProcess, execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** An operator changes both tokens, with the restarts that the page on operating names. */
 import { join } from 'node:path'
 import { connect } from '@holdfast/client'

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { connect } from '@holdfast/client'
 import { describe, expect, test } from 'vitest'
 import { createNode } from '../src/index.ts'

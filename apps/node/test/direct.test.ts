@@ -1,3 +1,4 @@
+// @module-tag slow
 /** A busy program sends its calls straight to the masters, and nobody notices anything but the speed. */
 import { once } from 'node:events'
 import { connect as connectTcp, createServer } from 'node:net'

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Nothing that a client or a peer does during a node's start halts the node. */
 import { once } from 'node:events'
 import { connect as connectTcp } from 'node:net'

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { join } from 'node:path'
 import { connect } from '@holdfast/client'
 import { sqlite } from '@holdfast/store-sqlite'

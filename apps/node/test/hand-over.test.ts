@@ -1,3 +1,4 @@
+// @module-tag slow
 /** A lock goes from one program to another by a ticket. */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { isLockMessage, type LockMessage } from '@holdfast/lock-engine'
 import type { Random } from '@holdfast/primitives'
 import {

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** The locks of a busy program are one party, on whichever connection they are. */
 import type { Cluster } from '@holdfast/client'
 import { expect, test, vi } from 'vitest'

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** A busy program leaves a lockspace on all its connections, or on none. */
 import { LockLostError } from '@holdfast/client'
 import { expect, test, vi } from 'vitest'

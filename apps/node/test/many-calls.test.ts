@@ -1,3 +1,4 @@
+// @module-tag slow
 import { getEventListeners } from 'node:events'
 import { connect, LockTimeoutError } from '@holdfast/client'
 import { afterAll, expect, test } from 'vitest'

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Today's nodes start on the data folders that the releases wrote (`folders/write-folders.ts`). */
 import { createHash } from 'node:crypto'
 import { cpSync, globSync, readFileSync, statSync, writeFileSync } from 'node:fs'

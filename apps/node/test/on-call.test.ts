@@ -1,3 +1,4 @@
+// @module-tag slow
 import { expect, test } from 'vitest'
 import { logMessageOf } from '../src/daemon/log-messages.ts'
 import { createNode } from '../src/index.ts'

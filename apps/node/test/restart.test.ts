@@ -1,3 +1,4 @@
+// @module-tag slow
 /** A single-node cluster restarts gracefully, with a real disk and real connections, while programs hold locks. */
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { type Cluster, connect, type Lock, LockQuotaError } from '@holdfast/client'
 import { expect, test } from 'vitest'
 import { heapBytesMax, MIB } from '../src/host/heap-size.ts'

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** A program with one `unix:` address keeps its locks when its node goes, as it does with any other address. */
 import { once } from 'node:events'
 import { mkdir, symlink } from 'node:fs/promises'

@@ -34,47 +34,60 @@ describe.skipIf(!hasGo)('the sources (skipped where go is not installed)', () =>
     expect(await run(['gofmt', '-s', '-d', '.'])).toBe('')
   })
 
-  test.for(['linux', 'darwin', 'windows'])('go vet finds nothing for %s', async (GOOS) => {
-    expect(await run(['go', 'vet', './...'], { ...process.env, GOOS })).toBe('')
-  })
+  test.for(['linux', 'darwin', 'windows'])(
+    'go vet finds nothing for %s',
+    { tags: 'slow' },
+    async (GOOS) => {
+      expect(await run(['go', 'vet', './...'], { ...process.env, GOOS })).toBe('')
+    },
+  )
 
   test.skipIf(!has('staticcheck'))(
-    'staticcheck finds nothing (skipped where it is not installed)',
+    'staticcheck finds nothing (skipped where staticcheck is not installed)',
+    { tags: 'slow' },
     async () => {
       expect(await run(['staticcheck', '-checks', 'all', './...'])).toBe('')
     },
   )
 })
 
-describe.skipIf(!hasGo)('on a cluster (skipped where go is not installed)', () => {
-  let stage: Stage
-  beforeAll(async () => {
-    stage = await startStage()
-  })
-  afterAll(() => stage.close())
+describe.skipIf(!hasGo)(
+  'on a cluster (skipped where go is not installed)',
+  { tags: 'slow' },
+  () => {
+    let stage: Stage
+    beforeAll(async () => {
+      stage = await startStage()
+    })
+    afterAll(() => stage.close())
 
-  test.skipIf(!has('gcc'))('go test -race (skipped where gcc is not installed)', async () => {
-    const { socket } = await stage.startAgent()
-    const words = ['go', 'test', '-race', '-count=1', '-timeout=5m', '-v', '.']
-    const output = await run(words, { ...stage.env, STAGE_AGENT: socket })
-    expect(output).toContain('--- PASS: TestGoroutinesTakeTurnsWithRisingTokens')
-    expect(output).not.toContain('--- SKIP')
-  })
+    test.skipIf(!has('gcc'))('go test -race (skipped where gcc is not installed)', async () => {
+      const { socket } = await stage.startAgent()
+      const words = ['go', 'test', '-race', '-count=1', '-timeout=5m', '-v', '.']
+      const output = await run(words, { ...stage.env, STAGE_AGENT: socket })
+      expect(output).toContain('--- PASS: TestGoroutinesTakeTurnsWithRisingTokens')
+      expect(output).not.toContain('--- SKIP')
+    })
 
-  test('a new module gets the client and runs the example, as the README says', async () => {
-    const folder = join(stage.folder, 'shop')
-    mkdirSync(folder)
-    cpSync(join(MODULE, 'examples/invoice/main.go'), join(folder, 'main.go'))
-    const [, steps = ''] = /```sh\n(.*?)```/s.exec(README) ?? []
-    const script = `${steps.replace('/path/to/holdfast', '"$1"')}go run .`
-    const output = await run(['sh', '-ec', script, 'sh', join(MODULE, '../..')], stage.env, folder)
-    expect(output).toMatch(/^billed with token [1-9]\d*$/m)
-  })
+    test('a new module gets the client and runs the example, as the README says', async () => {
+      const folder = join(stage.folder, 'shop')
+      mkdirSync(folder)
+      cpSync(join(MODULE, 'examples/invoice/main.go'), join(folder, 'main.go'))
+      const [, steps = ''] = /```sh\n(.*?)```/s.exec(README) ?? []
+      const script = `${steps.replace('/path/to/holdfast', '"$1"')}go run .`
+      const output = await run(
+        ['sh', '-ec', script, 'sh', join(MODULE, '../..')],
+        stage.env,
+        folder,
+      )
+      expect(output).toMatch(/^billed with token [1-9]\d*$/m)
+    })
 
-  test('holdfast certify passes the puppet', async () => {
-    const puppet = join(stage.folder, 'puppet')
-    await run(['go', 'build', '-o', puppet, './internal/puppet'])
-    const output = await run([stage.holdfast, 'certify', puppet], stage.env)
-    expect(output).toMatch(/^\d+ passed: the client is certified$/m)
-  })
-})
+    test('holdfast certify passes the puppet', async () => {
+      const puppet = join(stage.folder, 'puppet')
+      await run(['go', 'build', '-o', puppet, './internal/puppet'])
+      const output = await run([stage.holdfast, 'certify', puppet], stage.env)
+      expect(output).toMatch(/^\d+ passed: the client is certified$/m)
+    })
+  },
+)

@@ -36,7 +36,7 @@ describe.skipIf(lacks('python3'))('with a cluster (needs python3)', () => {
       ...more,
     })
 
-  describe.skipIf(lacks('pytest'))('pytest (needs pytest)', () => {
+  describe.skipIf(lacks('pytest'))('pytest (needs pytest)', { tags: 'slow' }, () => {
     test.concurrent.each([
       'test/test_processes.py',
       'test/test_calls.py test/test_tasks.py test/test_unchanged.py',
@@ -62,7 +62,9 @@ describe.skipIf(lacks('python3'))('with a cluster (needs python3)', () => {
     }
   })
 
-  test.concurrent('a holder whose agent is stopped trusts its lock only before the next grant', async (context) => {
+  test.concurrent('a holder whose agent is stopped trusts its lock only before the next grant', {
+    tags: 'slow',
+  }, async (context) => {
     const { env, pids } = stage.childAgents()
     const program = startPython(holder('agent-stopped'), env, context)
     await program.next()
@@ -72,7 +74,9 @@ describe.skipIf(lacks('python3'))('with a cluster (needs python3)', () => {
     expect(Number(await program.next())).toBeLessThan(grantedAt)
   })
 
-  test.concurrent('a stopped program loses its lock, and no later check passes', async (context) => {
+  test.concurrent('a stopped program loses its lock, and no later check passes', {
+    tags: 'slow',
+  }, async (context) => {
     const program = startPython(holder('program-stopped'), agent.env, context)
     await program.next()
     program.child.kill('SIGSTOP')
@@ -85,6 +89,7 @@ describe.skipIf(lacks('python3'))('with a cluster (needs python3)', () => {
   // The first is Patroni's report 879.
   test.for(['restart', 'kill'])(
     'holder and waiter get over the %s of their node',
+    { tags: 'slow' },
     async (fault, context) => {
       await stage.whole()
       const text = `with lock("${fault}") as held:\n  print(held.token)\n  input()\nprint("kept")`
@@ -100,7 +105,7 @@ describe.skipIf(lacks('python3'))('with a cluster (needs python3)', () => {
   )
 
   // Kazoo's report 83. The majority comes back only after the answers.
-  test('time limits end while the cluster has no majority', async (context) => {
+  test('time limits end while the cluster has no majority', { tags: 'slow' }, async (context) => {
     await stage.whole()
     const text = `
 def attempt(timeout):

@@ -9,12 +9,17 @@ test.skipIf(lacks('ruff'))('ruff finds no fault of form or style (needs ruff)', 
   expect(await run(['ruff', 'check', '--no-cache'])).toMatch(/All checks passed/)
 })
 
-test.skipIf(lacks('mypy'))('mypy --strict finds no fault (needs mypy)', async () => {
-  expect(await run(['mypy', '--strict', '--cache-dir', devNull])).toMatch(/^Success/)
-})
+test.skipIf(lacks('mypy'))(
+  'mypy --strict finds no fault (needs mypy)',
+  { tags: 'slow' },
+  async () => {
+    expect(await run(['mypy', '--strict', '--cache-dir', devNull])).toMatch(/^Success/)
+  },
+)
 
 test.skipIf(lacks('python3', ['-c', 'import ensurepip']))(
   'pip installs the folder, its archive and a link, with no index (needs python3 and its venv)',
+  { tags: 'slow' },
   async () => {
     const home = await mkdtemp(join(tmpdir(), 'holdfast-venv-'))
     onTestFinished(() => rm(home, { recursive: true }))

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Each lock that the unlock of a subtree frees counts as unlocked before that, and no other lock does. */
 import { expect, test } from 'vitest'
 import type { Lock } from '../src/lock/lock.ts'

@@ -36,7 +36,13 @@ describe('the C sources', () => {
     expect(await run('clang-format', ['--dry-run', '--Werror', ...files])).toBe('')
   })
 
-  test('pass cppcheck', async ({ skip }) => {
+  test('compile', async ({ skip }) => {
+    skip(process.platform !== 'linux' || !has('cc'), 'needs cc on Linux')
+    const flags = '-fsyntax-only -std=gnu11 -D_GNU_SOURCE -DTHREADED=1 -Wall -Werror'
+    expect(await run('cc', [...flags.split(' '), ...globSync('src/*.c', { cwd: folder })])).toBe('')
+  })
+
+  test('pass cppcheck', { tags: 'slow' }, async ({ skip }) => {
     skip(!has('cppcheck'), 'cppcheck is not on the PATH')
     const checks = [
       '--enable=warning,style,performance,portability',
@@ -53,7 +59,7 @@ describe('the C sources', () => {
   })
 })
 
-describe.skipIf(!canBuild)('the libraries', () => {
+describe.skipIf(!canBuild)('the libraries (needs cc and libdlm-dev)', { tags: 'slow' }, () => {
   let built: string
   let stage: Stage
   let agent: SocketAgent

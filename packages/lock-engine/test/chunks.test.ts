@@ -1,3 +1,4 @@
+// @module-tag slow
 import { expect, test } from 'vitest'
 import { moveNote, nameIndexedBy } from './harness/directory-node.ts'
 import { outcomes, World } from './harness/world.ts'

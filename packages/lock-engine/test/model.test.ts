@@ -1,3 +1,4 @@
+// @module-tag slow
 import { test } from 'vitest'
 import { partOf } from './harness/sweep.ts'
 import { expectAgreement } from './model/agreement.ts'

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { describe, expect, test } from 'vitest'
 import { nameIndexedBy } from './harness/directory-node.ts'
 import { lastOutcome, outcomes, World } from './harness/world.ts'

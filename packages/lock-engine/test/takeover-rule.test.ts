@@ -1,3 +1,4 @@
+// @module-tag slow
 /** The rule by which names move when the view changes. */
 import { createRandom } from '@holdfast/primitives'
 import { expect, test } from 'vitest'

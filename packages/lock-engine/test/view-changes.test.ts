@@ -1,3 +1,4 @@
+// @module-tag slow
 import { expect, test } from 'vitest'
 import { kinds } from './fuzz/calls.ts'
 import type { LifeOptions } from './fuzz/life.ts'

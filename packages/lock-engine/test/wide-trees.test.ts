@@ -1,3 +1,4 @@
+// @module-tag slow
 /** A tree with more resources, and locks, than the call of a function can have arguments. */
 import { expect, test } from 'vitest'
 import { createLockEngine, type EngineInput, type EngineMember } from '../src/index.ts'

@@ -1,3 +1,4 @@
+// @module-tag slow
 import type { Random } from '@holdfast/primitives'
 import {
   type Draws,

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { execFileSync } from 'node:child_process'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { checked, EARLIER, patient, recordAt, statementsIn, watchWarnings } from './fixtures.ts'

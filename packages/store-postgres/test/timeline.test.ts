@@ -1,3 +1,4 @@
+// @module-tag slow
 import { execFileSync } from 'node:child_process'
 import type { Store } from '@holdfast/store'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'

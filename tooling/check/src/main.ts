@@ -1,10 +1,15 @@
-/** `pnpm test`: turbo runs the gates, and this program adds them up. Arguments such as `--force` go to turbo. */
-import { spawnSync } from 'node:child_process'
+/**
+ * `main.ts quick` is `pnpm test`, and `main.ts slow` is `pnpm test:slow`. Turbo runs the gates, and this program
+ * adds them up. Further arguments, such as `--force`, go to turbo.
+ */
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { existsSync, globSync, readFileSync, rmSync } from 'node:fs'
 import { stripVTControlCharacters } from 'node:util'
-import { gates, root } from './gates.ts'
-import { findToolchains } from './toolchains.ts'
-import { addUp, type Run } from './total.ts'
+import { packageOf, quickGates, REPORT, root, slowFiles, slowGates } from './gates.ts'
+import { addUp, describeSkips, type Run } from './total.ts'
+
+const HEARTBEAT_MS = 10_000
 
 /** A task in the summary that turbo writes. */
 interface Task {
@@ -20,29 +25,59 @@ function toRun({ task, directory, logFile, execution }: Task): Run {
   return { task, folder: directory, isOk: execution?.exitCode === 0, log }
 }
 
-process.chdir(root)
-// The summary and the logs of an earlier run must not count for this one.
-for (const old of globSync(['.turbo/runs', '*/*/.turbo'])) rmSync(old, { recursive: true })
-const flags = ['--summarize', '--continue=always', '--output-logs=errors-only']
-const { status } = spawnSync(
-  'turbo',
-  ['run', ...Object.keys(gates), ...flags, ...process.argv.slice(2)],
-  {
-    stdio: 'inherit',
+/** Resolves with true if all tasks succeed. */
+async function runTurbo(args: readonly string[]): Promise<boolean> {
+  const flags = ['--summarize', '--continue=always', '--log-order=stream', '--log-prefix=none']
+  const turbo = spawn('turbo', ['run', ...args, ...flags], {
+    stdio: ['ignore', 'pipe', 'inherit'],
     env: {
       ...process.env,
       NODE_RELEASE: process.version,
-      TOOLCHAINS: findToolchains(),
       NODE_COMPILE_CACHE: `${root}node_modules/.cache/compiled`,
       TURBO_TELEMETRY_DISABLED: '1',
     },
-  },
-)
+  })
+  const heartbeat = setInterval(
+    () => console.log(`still running, ${Math.round(process.uptime())} s`),
+    HEARTBEAT_MS,
+  )
+  turbo.stdout.on('data', () => heartbeat.refresh()).pipe(process.stdout)
+  const [code] = await once(turbo, 'close')
+  clearInterval(heartbeat)
+  return code === 0
+}
+
+function describeSlowTier(): readonly string[] {
+  const names = new Set(slowFiles.map((file) => packageOf(file).split('/')[1]))
+  return [
+    `the tests tagged slow, in ${slowFiles.length} files of ${[...names].sort().join(', ')}`,
+    'simulated clusters, real network faults, package checks and unused code',
+  ]
+}
+
+function printList(title: string, items: readonly string[]): void {
+  if (items.length > 0) console.log(title)
+  for (const item of items)
+    console.log(`- ${item.replace(/(.{1,78})(?: |$)/g, '$1\n  ').trimEnd()}`)
+}
+
+const [tier, ...args] = process.argv.slice(2)
+const gates = tier === 'slow' ? slowGates : quickGates
+process.chdir(root)
+// The summary and the logs of an earlier run must not count for this one.
+for (const old of [REPORT, ...globSync(['.turbo/runs', '*/*/.turbo'])]) {
+  rmSync(old, { recursive: true, force: true })
+}
+const isOk = await runTurbo([...Object.keys(gates), ...args])
 const tasks = globSync('.turbo/runs/*.json').flatMap(
   (summary): readonly Task[] => JSON.parse(readFileSync(summary, 'utf8')).tasks,
 )
 const runs = tasks.filter(({ command }) => command !== '<NONEXISTENT>').map(toRun)
-const { passed, failed, skipped, faults } = addUp(gates, runs)
-for (const fault of faults) console.log(`✗ ${fault}`)
-console.log(`${passed} passed, ${failed} failed${skipped > 0 ? `, ${skipped} skipped` : ''}`)
-process.exitCode = status === 0 && failed === 0 ? 0 : 1
+const tests = existsSync(REPORT) ? JSON.parse(readFileSync(REPORT, 'utf8')) : undefined
+const total = addUp(gates, runs, tests)
+if (tier !== 'slow')
+  printList('Left to `pnpm test:slow`, as they take minutes:', describeSlowTier())
+printList('Skipped:', describeSkips(total))
+printList('Failed:', total.faults)
+console.log(`${total.passed} passed, ${total.failed} failed, ${total.skipped.length} skipped`)
+process.exitCode = isOk && total.failed === 0 ? 0 : 1

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** The packages as they are published, in a project of somebody else. `pnpm consumers` tests more of that. */
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'

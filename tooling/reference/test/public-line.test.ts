@@ -1,3 +1,4 @@
+// @module-tag slow
 import { basename, join } from 'node:path'
 import ts from 'typescript'
 import { describe, expect, test } from 'vitest'

@@ -35,5 +35,5 @@ test.each([
 
 test('CI plays the gate after the tests', () => {
   const script = readFileSync(new URL('../../../.ci/run', import.meta.url), 'utf8')
-  expect(script).toMatch(/^set -e[\s\S]* test\n.* swarm --gate\n$/m)
+  expect(script).toMatch(/^set -e[\s\S]* test\n.* test:slow\n.* swarm --gate\n$/m)
 })

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Worlds with programs need the hooks of a worker process, so this test plays them as the command does. */
 import { expect, test } from 'vitest'
 import { playSeeds } from '../src/cli/pool.ts'

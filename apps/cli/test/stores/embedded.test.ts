@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Programs that embed their node, as real processes. */
 import { spawn } from 'node:child_process'
 import { readFileSync, utimesSync, writeFileSync } from 'node:fs'

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Each fixture is the record that two nodes of the third 0.1.0 left in a store when they were killed. */
 import { copyFileSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'

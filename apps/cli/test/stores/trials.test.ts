@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Services on real stores, with real faults. These trials take minutes, so `pnpm test` leaves them to `pnpm stores`. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { createNode } from '@holdfast/node'

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Three daemons of the third 0.1.0 on a store are upgraded one by one, while programs of both releases hold locks. */
 import { execFileSync, spawn, spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** from-advisory-locks.md, on a real PostgreSQL. */
 import { LockDeadlockError, LockLostError } from 'holdfast'
 import { embed } from 'holdfast/node'

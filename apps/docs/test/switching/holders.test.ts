@@ -1,3 +1,4 @@
+// @module-tag slow
 /** What becomes of each kind of lock when its process blocks, is killed, or ends. */
 import { existsSync, mkdtempSync, rmdirSync, rmSync, utimesSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Three processes update one file by three paths, while the first node is killed. `pnpm sweep` runs this. */
 import { fork } from 'node:child_process'
 import { once } from 'node:events'

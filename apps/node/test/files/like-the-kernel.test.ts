@@ -1,3 +1,4 @@
+// @module-tag slow
 /** The same random calls on the kernel's `F_OFD_SETLK`, and on three nodes. Each answer and each owner's ranges must agree. */
 import { execFileSync, spawnSync } from 'node:child_process'
 import { join } from 'node:path'

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Members that crash soon after each start, and a client of a healthy node that asks for new names meanwhile. */
 import { expect, test } from 'vitest'
 import { MachineCluster } from './cluster.ts'

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Work on thousands of locks takes many turns. The node answers pings meanwhile, and loses no call. */
 
 import { LINK_LIMITS } from '@holdfast/transport/link'

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** A node with very many names tells other nodes of them as fast as they read, however many there are. */
 import { LINK_LIMITS } from '@holdfast/transport/link'
 import { expect, test } from 'vitest'

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Each failed attempt of a move leaves a route. Those routes must go soon when the attempts end. */
 import { expect, test } from 'vitest'
 import { MachineCluster } from './cluster.ts'

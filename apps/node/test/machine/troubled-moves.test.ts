@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Moves that leave a living node behind, that end halfway, or that never end. */
 import { describe, expect, test } from 'vitest'
 import { MachineCluster } from './cluster.ts'

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Clients that saturate a node hold up neither a recovery nor the end of another session. */
 import { expect, test } from 'vitest'
 import type { NodeInput } from '../../src/machine/index.ts'

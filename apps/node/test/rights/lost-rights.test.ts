@@ -1,3 +1,4 @@
+// @module-tag slow
 /** A user loses a lockspace: it may give up there, takes nothing, and keeps all else. */
 import { fileLocks } from '@holdfast/client/files'
 import { webLocks } from '@holdfast/client/web-locks'

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** The search costs the same on any machine: the tests count the locks, parties and edges that it reads. */
 import { describe, expect, test } from 'vitest'
 import { createLockEngine, type EngineOutput } from '../../src/index.ts'

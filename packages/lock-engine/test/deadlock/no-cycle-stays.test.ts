@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * `docs/deadlock.md`, "Why every cycle that lasts is broken", says that new edges are enough to
  * begin a search. Here random calls run on real tables, until nothing more happens. Then the test

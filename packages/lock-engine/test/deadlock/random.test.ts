@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Random waits that change while searches run, against an observer who sees all tables at once. */
 import { createRandom, type Random } from '@holdfast/primitives'
 import { afterEach, describe, expect, test, vi } from 'vitest'

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { createRandom, type Random } from '@holdfast/primitives'
 import { describe, expect, test } from 'vitest'
 import { IntervalTree } from '../../src/master/interval-tree.ts'

@@ -3,6 +3,7 @@
 import getPort from 'get-port'
 import type { Page } from 'playwright-core'
 import { afterAll, describe, expect, onTestFinished, test } from 'vitest'
+// @boundaries-ignore Both packages start Chromium in the same way.
 import { browserPath, launch } from '../../console/test/browser.ts'
 import { buildSite } from '../site/build.ts'
 import { readSections } from '../site/sections.ts'

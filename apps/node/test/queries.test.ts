@@ -144,11 +144,9 @@ describe('queries at real nodes', () => {
     const [mine, theirs] = clusters.map((cluster) => cluster.lockspace('q'))
     await using _held = await mine?.acquire('g', { range: { start: 0, end: 100 } })
     const waiter = theirs?.enqueue({ name: 'g', mode: 'PW', range: { start: 40, end: 60 } })
-    // On a busy machine the call may time out before the waiter is queued, or the lookup may be late.
-    const options = { range: { start: 500, end: 600 }, timeoutMs: 50 }
-    await expect
-      .poll(() => theirs?.acquire('g', options).catch(String))
-      .toMatch(/limit; [^;]* is ahead in the queue, and waits for PW in the range 40-60$/)
+    await expect(
+      theirs?.acquire('g', { range: { start: 500, end: 600 }, timeoutMs: 50 }),
+    ).rejects.toThrow(/timeout; [^;]* is ahead in the queue, and waits for PW in the range 40-60$/)
     await waiter?.unlock()
   })
 

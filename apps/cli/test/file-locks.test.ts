@@ -1,3 +1,4 @@
+// @module-tag slow
 import { fileLocks } from '@holdfast/client/files'
 import { expect, test } from 'vitest'
 import { holdfast } from './in-process.ts'

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** What can go wrong before the command of `holdfast run` starts is no bug of holdfast. */
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** What programs call themselves and their locks cannot write a line, or steer the terminal. */
 import { beforeAll, expect, test, vi } from 'vitest'
 import { safeOutput } from '../src/io/terminal.ts'

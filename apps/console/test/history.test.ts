@@ -1,3 +1,4 @@
+// @module-tag slow
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { History } from '../src/queries/history.ts'
 import { serve } from './served.ts'

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** A client whose connection is cut, or falls silent, goes on with its locks in another one. */
 import { createServer, type Server, type Socket, connect as tcpConnect } from 'node:net'
 import { setTimeout as delay } from 'node:timers/promises'

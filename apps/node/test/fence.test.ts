@@ -1,3 +1,4 @@
+// @module-tag slow
 /** What the answer of the option `fence` does to the locks of a node that is cut off. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { TIMING_FAST } from '@holdfast/membership'

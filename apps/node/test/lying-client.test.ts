@@ -1,3 +1,4 @@
+// @module-tag slow
 /** A client claims locks that it never had, over the gateway of a real node. */
 import { randomUUID } from 'node:crypto'
 import { connect } from '@holdfast/client'

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Three whole nodes in this process, of which one leaves, dies or is cut off. */
 import { test } from 'vitest'
 import type { Node, NodeEvent } from '../src/index.ts'

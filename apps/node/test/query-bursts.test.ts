@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Queries give complete answers under load. */
 import { expect, test } from 'vitest'
 import { namesOf } from './busy-programs.ts'

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Programs as the first 0.1.0 let users write them. Do not bring them up to date. */
 import { createCluster } from '@holdfast/client'
 import { createPortOpener, openRawSession } from '@holdfast/client/raw-session'

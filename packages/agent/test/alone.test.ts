@@ -1,3 +1,4 @@
+// @module-tag slow
 import { createNode } from '@holdfast/node'
 import { expect, test } from 'vitest'
 import { runServed } from '../examples/alone.ts'

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** A program takes locks for years. So nothing of a lock may stay in its memory, also when the work listens to the signal. */
 import { getEventListeners } from 'node:events'
 import { setFlagsFromString } from 'node:v8'

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** A job that a clock starts on three machines, whose clocks differ. */
 import { createRandom } from '@holdfast/primitives'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Each call can end while nodes answer and none can grant. */
 import { expect, test, vi } from 'vitest'
 import { CallRefusedError, LockTimeoutError } from '../src/base/errors.ts'

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { foundAnew, type View } from '@holdfast/membership'
 import { describe, expect, it } from 'vitest'
 import { started, World } from './world/world.ts'

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { TIMING_DEFAULT } from '@holdfast/membership'
 import { describe, expect, it } from 'vitest'
 import type { Process } from './world/host.ts'

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { expect, test } from 'vitest'
 import { createRandom, NumberMap } from '../src/index.ts'
 

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { inspect } from 'node:util'
 import { defaultLimits } from '@holdfast/lock-engine'
 import { createRandom } from '@holdfast/primitives'

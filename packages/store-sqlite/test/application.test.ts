@@ -1,3 +1,4 @@
+// @module-tag slow
 import { execFileSync, execSync, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import * as fs from 'node:fs'

@@ -16,17 +16,22 @@ interface Task {
   readonly task: string
   readonly directory: string
   readonly command: string
-  readonly logFile: string
+  readonly logFile: string | null
   readonly execution?: { readonly exitCode: number | null }
 }
 
-function toRun({ task, directory, logFile, execution }: Task): Run {
-  const log = existsSync(logFile) ? stripVTControlCharacters(readFileSync(logFile, 'utf8')) : ''
+function readIfPresent(path: string): string | undefined {
+  return existsSync(path) ? readFileSync(path, 'utf8') : undefined
+}
+
+function toRun({ task, directory, logFile, execution }: Task, output: string): Run {
+  // Turbo writes no log file for Vitest, which it does not cache.
+  const text = logFile === null ? output : readIfPresent(logFile)
+  const log = stripVTControlCharacters(text ?? '')
   return { task, folder: directory, isOk: execution?.exitCode === 0, log }
 }
 
-/** Resolves with true if all tasks succeed. */
-async function runTurbo(args: readonly string[]): Promise<boolean> {
+async function runTurbo(args: readonly string[]): Promise<{ isOk: boolean; output: string }> {
   const flags = ['--summarize', '--continue=always', '--log-order=stream', '--log-prefix=none']
   const turbo = spawn('turbo', ['run', ...args, ...flags], {
     stdio: ['ignore', 'pipe', 'inherit'],
@@ -41,10 +46,15 @@ async function runTurbo(args: readonly string[]): Promise<boolean> {
     () => console.log(`still running, ${Math.round(process.uptime())} s`),
     HEARTBEAT_MS,
   )
-  turbo.stdout.on('data', () => heartbeat.refresh()).pipe(process.stdout)
+  let output = ''
+  turbo.stdout.on('data', (chunk) => {
+    output += chunk
+    heartbeat.refresh()
+    process.stdout.write(chunk)
+  })
   const [code] = await once(turbo, 'close')
   clearInterval(heartbeat)
-  return code === 0
+  return { isOk: code === 0, output }
 }
 
 function describeSlowTier(): readonly string[] {
@@ -68,11 +78,13 @@ process.chdir(root)
 for (const old of [REPORT, ...globSync(['.turbo/runs', '*/*/.turbo'])]) {
   rmSync(old, { recursive: true, force: true })
 }
-const isOk = await runTurbo([...Object.keys(gates), ...args])
+const { isOk, output } = await runTurbo([...Object.keys(gates), ...args])
 const tasks = globSync('.turbo/runs/*.json').flatMap(
   (summary): readonly Task[] => JSON.parse(readFileSync(summary, 'utf8')).tasks,
 )
-const runs = tasks.filter(({ command }) => command !== '<NONEXISTENT>').map(toRun)
+const runs = tasks
+  .filter(({ command }) => command !== '<NONEXISTENT>')
+  .map((task) => toRun(task, output))
 const tests = existsSync(REPORT) ? JSON.parse(readFileSync(REPORT, 'utf8')) : undefined
 const total = addUp(gates, runs, tests)
 if (tier !== 'slow')

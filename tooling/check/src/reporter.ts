@@ -50,10 +50,10 @@ export default class ProgressReporter implements Reporter {
 }
 
 /** `skipIf` takes no reason, so a test gives it in its name: "(needs go)" or "(skipped without go)". */
-function skipReason({ fullName, module, options }: TestCase): string {
+function skipReason({ fullName, module }: TestCase): string {
   const named = /\((?:skipped |(?=needs ))([^)]+)\)/.exec(fullName)?.[1]
   if (named !== undefined) return named
-  if (options.mode === 'run') return 'their setup failed'
+  if (!module.ok()) return 'their file failed'
   return /on-?demand|isSweep|\bneeds\(/i.test(readFileSync(module.moduleId, 'utf8'))
     ? 'on demand, by pnpm sweep, pnpm scenarios or pnpm stores'
     : 'this platform or store lacks a feature'

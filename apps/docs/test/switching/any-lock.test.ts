@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Holdfast's side of the differences that several pages name. The test of each page has the other side. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { LockLostError, LockTimeoutError, OrphanNotFoundError } from 'holdfast'

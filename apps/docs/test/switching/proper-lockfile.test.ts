@@ -1,3 +1,4 @@
+// @module-tag slow
 /** from-proper-lockfile.md, with the package proper-lockfile in a temporary folder. */
 import {
   existsSync,

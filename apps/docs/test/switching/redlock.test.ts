@@ -1,3 +1,4 @@
+// @module-tag slow
 /** from-redlock.md, with the package redlock on a real Redis. */
 import { LockLostError, LockTimeoutError, LockUnlockedError } from 'holdfast'
 import { Redis } from 'ioredis'

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** A holder cannot move its lock to another node. The next one gets it sooner after a graceful shutdown than after a crash. */
 import type { MembershipTiming } from '@holdfast/membership'
 import { TIMINGS } from '@holdfast/membership/internal'

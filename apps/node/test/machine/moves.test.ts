@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Masteries that follow the work, from the count of a call to the agreed view and back. */
 import { expect, test } from 'vitest'
 import { MachineCluster } from './cluster.ts'

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { createRandom } from '@holdfast/primitives'
 import { describe, expect, test } from 'vitest'
 import type { LockFilter, LockReport } from '../../src/model/messages.ts'

@@ -78,6 +78,7 @@ const templates: TemplatesByKind = {
   ),
   'quorum-lost': warn(({ votes, total }) => `hears ${votes} of ${total} votes, which is no quorum`),
   'quorum-regained': info(({ votes, total }) => `hears a quorum again: ${votes} of ${total} votes`),
+  'peer-unreachable': error(({ why, help }) => `grants nothing: ${why}; to help: ${help}`),
   'peer-gone': warn(({ node, reason }) => `cannot reach ${node}: ${reason}`),
   'peer-back': info(({ node, awayMs }) => `reaches ${node} again after ${seconds(awayMs)}`),
   oversized: error(

@@ -81,6 +81,7 @@ async function leave(node: Node, withinMs: number): Promise<void> {
 const TROUBLES: readonly string[] = [
   'awaits',
   'duplicate-name',
+  'peer-unreachable',
   'record-put-back',
   'store-unsafe',
   'refused',

@@ -83,7 +83,8 @@ export class StoreTransport implements RenewableTransport {
       this.peerAddress = advertise ?? url
       if (advertise === undefined && isLoopback(host)) this.#register.noteLoopback()
       if (tls !== undefined || isLoopback(host)) return this.peerAddress
-      this.#ofClients = this.#create('127.0.0.1', bound)
+      // A service mesh may deliver the connections of peers to loopback.
+      this.#ofClients = this.#create('127.0.0.1', bound, this.#ofPeers)
       return await this.#ofClients.listen()
     } catch (error) {
       await this.close()
@@ -91,11 +92,11 @@ export class StoreTransport implements RenewableTransport {
     }
   }
 
-  #create(host: string, port: number): RenewableTransport {
+  #create(host: string, port: number, secure?: RenewableTransport): RenewableTransport {
     const { peerToken, tls } = this.#options
     const { secret } = this.#register
     const { advertise: _, tokens, ...rest } = transportOptions(this.#options, this.local)
-    const transport = bothProtocols({
+    const options = {
       ...rest,
       listen: { host, port },
       tokens: {
@@ -105,7 +106,8 @@ export class StoreTransport implements RenewableTransport {
         },
       },
       ...(tls === undefined && !isLoopback(host) && { sharedKey: secret }),
-    })
+    }
+    const transport = bothProtocols(options, false, secure)
     transport.onChannel((channel) => this.#accept(channel))
     return transport
   }

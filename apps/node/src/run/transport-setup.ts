@@ -35,10 +35,12 @@ export function defaultTransport(options: IncarnationOptions, identity: PeerIden
 export function bothProtocols(
   options: SocketTransportOptions,
   isPlain = false,
+  secure?: RenewableTransport,
 ): RenewableTransport {
   return socketTransport(
     options,
     isPlain ? [tcpProtocol, webSocketProtocol] : [webSocketProtocol, tcpProtocol],
+    secure,
   )
 }
 

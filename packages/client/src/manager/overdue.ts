@@ -57,8 +57,9 @@ function refusalIn({ failure }: SessionManager): string | undefined {
   return failure?.attempts.find(({ code, mayPass }) => code === 'refused' || !mayPass)?.detail
 }
 
-function troubleIn({ node, members, trouble, unfenced }: NodeStatus): string | undefined {
-  if (trouble !== undefined) return trouble.why
+function troubleIn({ node, members, trouble, unfenced, store }: NodeStatus): string | undefined {
+  // A node on a store is often embedded, so the reader of the error is also its operator.
+  if (trouble !== undefined) return store ? `${trouble.why}; to help: ${trouble.help}` : trouble.why
   if (unfenced !== undefined)
     return `the cluster waits for the fence to stop ${unfenced.join(' and ')}`
   const isDrained = members.some((member) => member.node === node && member.state === 'drained')

@@ -12,6 +12,8 @@ import { listenerTls } from './tls.ts'
 
 /** A refusal must still reach a dialer that has ended its half of the connection. */
 const SERVER_SETTINGS = { allowHalfOpen: true, noDelay: true }
+/** The first byte of a TLS connection: the type of a handshake record. */
+const TLS_HANDSHAKE = 0x16
 
 /** Listens on a port, a Unix socket or both. Gives each connection to a protocol, by its first byte. */
 export class Listener {
@@ -21,11 +23,18 @@ export class Listener {
   readonly #handlers: ReadonlyMap<number | undefined, (socket: Socket) => void>
   readonly #port: Server
   readonly #local = createServer(SERVER_SETTINGS)
+  readonly #secure: Listener | undefined
 
-  constructor(side: Side, protocols: readonly [SocketProtocol, ...SocketProtocol[]]) {
+  /** `secure` takes over the connections that begin with TLS, and authenticates them as its own. */
+  constructor(
+    side: Side,
+    protocols: readonly [SocketProtocol, ...SocketProtocol[]],
+    secure?: Listener,
+  ) {
     const { options, limits } = side
     const admission = admissionLimits(options.admission)
     this.#side = side
+    this.#secure = secure
     this.#schemes = protocols[0].schemes
     this.#acceptor = new Door(options, limits, admission)
     this.#handlers = new Map(
@@ -46,6 +55,11 @@ export class Listener {
     const drop = (): void => void socket.destroy()
     socket.on('error', drop).once('end', drop)
     socket.once('data', (bytes: Buffer) => {
+      if (bytes[0] === TLS_HANDSHAKE && this.#secure !== undefined) {
+        this.#acceptor.strangers.settle(socket)
+        socket.off('end', drop).pause().unshift(bytes)
+        return this.#secure.#adopt(socket)
+      }
       const take = this.#handlers.get(bytes[0]) ?? this.#handlers.get(undefined)
       if (take === undefined) {
         this.#acceptor.report(socket, 'the dialer speaks another protocol')
@@ -55,6 +69,11 @@ export class Listener {
       take(socket)
       socket.resume()
     })
+  }
+
+  #adopt(socket: Socket): void {
+    if (this.#port.listening) this.#port.emit('connection', socket)
+    else socket.destroy()
   }
 
   renewTls(tls: TlsSettings): void {

@@ -17,19 +17,23 @@ type Protocols = readonly [SocketProtocol, ...SocketProtocol[]]
 /**
  * A transport that dials and serves each of these protocols. Peers and clients use one port, and the token proves the
  * role in `channel.remote`. `listen` resolves with an address of the first protocol.
+ *
+ * `secure` is another socket transport, which already listens with TLS. It gets the TLS connections that arrive here.
  */
 export function socketTransport(
   options: SocketTransportOptions,
   protocols: Protocols,
+  secure?: RenewableTransport,
 ): RenewableTransport {
   checkTokens(options.tokens)
-  return new SocketTransport(options, protocols)
+  return new SocketTransport(options, protocols, secure)
 }
 
 class SocketTransport implements RenewableTransport {
   readonly local: PeerIdentity
   readonly limits: TransportLimits
   readonly #protocols: Protocols
+  readonly #secure: Listener | undefined
   #options: SocketTransportOptions
   /** The open connections, each with the function that closes it. */
   readonly #connections = new Map<EventEmitter, () => void>()
@@ -39,7 +43,8 @@ class SocketTransport implements RenewableTransport {
   #accept: ((channel: Channel) => void) | undefined
   #closed: Promise<void> | undefined
 
-  constructor(options: SocketTransportOptions, protocols: Protocols) {
+  constructor(options: SocketTransportOptions, protocols: Protocols, secure?: RenewableTransport) {
+    this.#secure = secure instanceof SocketTransport ? secure.#listener : undefined
     this.#protocols = protocols
     this.local = options.identity
     this.limits = transportLimits(options.limits)
@@ -69,7 +74,7 @@ class SocketTransport implements RenewableTransport {
       if (this.#accept === undefined) channel.close('nobody takes channels here')
       else this.#accept(channel)
     })
-    this.#listener = new Listener(side, this.#protocols)
+    this.#listener = new Listener(side, this.#protocols, this.#secure)
     const starting = this.#listener.start(options.signal)
     this.#started = starting.catch(() => undefined)
     return await starting

@@ -61,6 +61,14 @@ export type NodeFact =
       readonly program: string
       readonly detail: string
     }
+  /** A node on a store grants nothing, because it cannot connect to this peer. `help` names the options to check. */
+  | {
+      readonly kind: 'peer-unreachable'
+      readonly node: NodeName
+      readonly address: string
+      readonly why: string
+      readonly help: string
+    }
   /** Two processes, at these addresses, use the name of one node. */
   | {
       readonly kind: 'duplicate-name'

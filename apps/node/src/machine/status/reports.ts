@@ -26,6 +26,7 @@ import type { NodeFact } from '../model/outputs.ts'
 import type { DialResults } from './dial-results.ts'
 import type { Releases } from './releases.ts'
 import { troubleOf } from './trouble.ts'
+import type { UnreachablePeers } from './unreachable-peers.ts'
 
 /** The parts of the status that come from the node's options. */
 export interface Role {
@@ -44,6 +45,7 @@ export function roleOf(options: NodeMachineOptions): Role {
 interface StatusSource extends Role {
   readonly membership: Membership
   readonly dialResults: DialResults
+  readonly unreachable: UnreachablePeers
   readonly releases: Releases
   readonly acting: boolean
   readonly departing: boolean
@@ -68,6 +70,7 @@ export function nodeStatus(source: StatusSource, now: Instant): NodeStatus {
     membership: status,
     missing,
     storeName: source.storeName(),
+    unreachable: source.unreachable.diagnose(membership, now),
   })
   const witnesses = quorum.voters
     .filter(({ isWitness, isHeard }) => isWitness && isHeard)

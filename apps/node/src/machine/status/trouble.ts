@@ -11,12 +11,14 @@ export interface Situation {
   readonly membership: MembershipStatus
   readonly missing: readonly MissingReport[]
   readonly storeName: string
+  readonly unreachable: Trouble | undefined
 }
 
 export function troubleOf(situation: Situation): Trouble | undefined {
-  const { self, state, quorum, membership } = situation
+  const { self, state, quorum, membership, unreachable } = situation
   if (state === 'member') return undefined
   if (state === 'leaving') return whileLeaving(situation)
+  if (unreachable !== undefined) return { why: unreachable.why, help: unreachable.help }
   if (membership.store !== undefined) return onStore(situation, membership.store)
   if (membership.isDiskHung) {
     return {

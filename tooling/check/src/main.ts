@@ -16,7 +16,7 @@ interface Task {
   readonly task: string
   readonly directory: string
   readonly command: string
-  readonly logFile: string | null
+  readonly logFile?: string
   readonly execution?: { readonly exitCode: number | null }
 }
 
@@ -26,14 +26,14 @@ function readIfPresent(path: string): string | undefined {
 
 function toRun({ task, directory, logFile, execution }: Task, output: string): Run {
   // Turbo writes no log file for Vitest, which it does not cache.
-  const text = logFile === null ? output : readIfPresent(logFile)
+  const text = logFile ? readIfPresent(logFile) : output
   const log = stripVTControlCharacters(text ?? '')
   return { task, folder: directory, isOk: execution?.exitCode === 0, log }
 }
 
 async function runTurbo(args: readonly string[]): Promise<{ isOk: boolean; output: string }> {
   const flags = ['--summarize', '--continue=always', '--log-order=stream', '--log-prefix=none']
-  const turbo = spawn('turbo', ['run', ...args, ...flags], {
+  const turbo = spawn('turbo', ['run', ...flags, ...args], {
     stdio: ['ignore', 'pipe', 'inherit'],
     env: {
       ...process.env,

@@ -1,6 +1,6 @@
 // @module-tag slow
 /** Programs that embed their node, as real processes. */
-import { spawn } from 'node:child_process'
+import { spawn, spawnSync } from 'node:child_process'
 import { readFileSync, utimesSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
@@ -33,7 +33,7 @@ function programOf(text: string) {
     onTestFinished(() => running.child.kill('SIGTERM') && running.ended)
     return running
   }
-  return { file, start }
+  return { cwd, file, start }
 }
 
 const HOLDER = `
@@ -66,6 +66,25 @@ test('a signal in closeOn lets the node leave in order, and then ends the proces
   expect(await first.ended).toMatchObject({ signal: 'SIGTERM' })
   // Another temporary folder has no mark, so only a graceful shutdown spares this process the hour.
   await start({ TMPDIR: newFolder() }).said('has')
+})
+
+const UNSHARE = ['--map-current-user', '--keep-caps', '--net', '--pid', '--kill-child']
+const withNamespaces = test.runIf(spawnSync('unshare', [...UNSHARE, 'ip', 'link']).status === 0)
+
+/** Runs a program as process 1, in a network where no node of another test can be reached. */
+function runContained(text: string) {
+  const { cwd, file } = programOf(text)
+  const line = ['sh', '-c', 'ip link set lo up && exec "$@"', '-', process.execPath, SOURCE, file]
+  const { child, ended } = watch(spawn('unshare', [...UNSHARE, ...line], { cwd }))
+  onTestFinished(() => void child.kill('SIGKILL'))
+  return ended
+}
+
+withNamespaces('closeOn ends process 1 (skipped without namespaces)', { tags: 'slow' }, async () => {
+  const program = `process.env.OPTIONS = '{"closeOn":["SIGTERM"]}'
+    ${HOLDER}
+    if (process.pid === 1) process.kill(process.pid, 'SIGTERM')`
+  expect(await runContained(program)).toMatchObject({ code: 143 })
 })
 
 test('a program that must wait says for whom, and how long', async () => {

@@ -2,13 +2,14 @@
  * One handler per signal closes all embedded clusters registered for it. It then re-raises the signal, unless
  * the program has its own handler.
  */
+import { constants } from 'node:os'
 
 /** A signal that asks a process to stop. */
 export type StopSignal = 'SIGTERM' | 'SIGINT' | 'SIGHUP' | 'SIGQUIT' | 'SIGUSR2' | 'SIGBREAK'
 
 type Close = () => Promise<void>
 
-const watched = new Map<string, Set<Close>>()
+const watched = new Map<StopSignal, Set<Close>>()
 
 export function isStopSignal(value: unknown): value is StopSignal {
   return typeof value === 'string' && /^SIG(TERM|INT|HUP|QUIT|USR2|BREAK)$/.test(value)
@@ -33,8 +34,14 @@ export function closeAtSignals(signals: readonly StopSignal[], close: Close): ()
   }
 }
 
-function onSignal(signal: string): void {
+function onSignal(signal: StopSignal): void {
   const isOnly = process.listenerCount(signal) === 1
   const closing = [...(watched.get(signal) ?? [])].map((close) => close())
-  void Promise.all(closing).then(() => isOnly && process.kill(process.pid, signal))
+  void Promise.all(closing).then(() => isOnly && terminate(signal))
+}
+
+function terminate(signal: StopSignal): void {
+  // Linux discards a signal for process 1 unless it has a handler. Shells report a signal with this exit code.
+  if (process.pid === 1) process.exit(128 + constants.signals[signal])
+  process.kill(process.pid, signal)
 }

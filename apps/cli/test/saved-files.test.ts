@@ -125,7 +125,7 @@ test('a name in Latin-1 on the command line gets a warning', () => {
 })
 
 test('the shell reads UTF-16 from a pipe, and ends at a wrong line while the pipe stays open', async () => {
-  const { child, ended } = startCommand(['shell'])
+  const { child, ended } = startCommand(['shell', '--address', 'ws://127.0.0.1:9'])
   child.stdin?.write('\ufeff# first\r\nnonsense\r\n', 'utf16le')
   const { code, stderr } = await ended
   expect(stderr).toMatch(/^standard input:2:1: no command is called nonsense/)

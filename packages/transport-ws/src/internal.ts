@@ -9,6 +9,8 @@ export {
   loopbackPort,
   markLoopbackPort,
   publishLoopbackToken,
+  publishNodeFile,
   readLoopbackToken,
+  readNodeFiles,
   tokenFolders,
 } from './loopback-token.ts'

@@ -15,6 +15,7 @@ import {
   lstat,
   mkdir,
   open,
+  readdir,
   readFile,
   rename,
   rm,
@@ -35,24 +36,42 @@ const CHECKS_PER_REFRESH = 300
  * Publishes the token for clients of this port, or of the Unix socket at this path. Resolves with a function
  * that removes it. Rejects when no directory could be used.
  */
-export async function publishLoopbackToken(
+export function publishLoopbackToken(
   port: number | string,
   token: string,
 ): Promise<() => Promise<void>> {
-  assertAny(await writeAll(tokenFile(port), token), 'the token')
+  return publish(tokenFile(port), token, 'the token')
+}
+
+/** Publishes a description of the node on this port, in the same way as its token. */
+export function publishNodeFile(port: number, text: string): Promise<() => Promise<void>> {
+  return publish(`${port}.node`, text, 'the address')
+}
+
+/** The descriptions that nodes of this user have published. A killed node leaves its file behind. */
+export async function readNodeFiles(): Promise<readonly string[]> {
+  const listed = await Promise.all(tokenFolders().map((folder) => readdir(folder).catch(() => [])))
+  const texts: string[] = []
+  for (const name of new Set(listed.flat())) {
+    const found = name.endsWith('.node') ? await readNewest(name) : undefined
+    if (found !== undefined) texts.push(found.text)
+  }
+  return texts
+}
+
+async function publish(name: string, text: string, what: string): Promise<() => Promise<void>> {
+  assertAny(await writeAll(name, text), what)
   let writing: Promise<unknown> = Promise.resolve()
   let checks = 0
   const timer = setInterval(() => {
     checks += 1
     const renew = checks % CHECKS_PER_REFRESH === 0 ? writeAll : writeMissing
-    writing = writing.then(() => renew(tokenFile(port), token))
+    writing = writing.then(() => renew(name, text))
   }, CHECK_MS).unref()
   return async () => {
     clearInterval(timer)
     await writing
-    await Promise.all(
-      tokenFolders().map((folder) => withdraw(join(folder, tokenFile(port)), token)),
-    )
+    await Promise.all(tokenFolders().map((folder) => withdraw(join(folder, name), text)))
   }
 }
 

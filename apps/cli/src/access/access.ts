@@ -3,6 +3,7 @@ import {
   type ClientSettings,
   readClientSettings,
 } from '@holdfast/driver/internal'
+import { readVariables } from '@holdfast/primitives/internal'
 import { usageError } from '../io/exit-code.ts'
 import { warnOn } from '../io/warning.ts'
 import { ignoredVariables } from './ignored-variables.ts'
@@ -17,6 +18,10 @@ export interface AccessOptions {
   readonly cluster?: string
   readonly tokenFile?: string
   readonly json?: boolean
+  /** The URL of a store, whose record names the nodes. */
+  readonly store?: string
+  /** Looks for nodes on other ports when no address is set. Not for jobs, whose locks must stay in one cluster. */
+  readonly discovers?: boolean
 }
 
 type Environment = Readonly<Record<string, string | undefined>>
@@ -26,7 +31,7 @@ type Environment = Readonly<Record<string, string | undefined>>
  * empty variable counts as unset. `warn` is called for each setting that was given but is ignored.
  */
 export async function readAccess(
-  { address, cluster, tokenFile, json = false }: AccessOptions,
+  { address, cluster, tokenFile, store, discovers = false, json = false }: AccessOptions,
   environment: Environment,
   warn: (sentence: string) => void = warnOn(json),
 ): Promise<Access> {
@@ -41,7 +46,9 @@ export async function readAccess(
     ...(tokenFile !== undefined && { HOLDFAST_CLIENT_TOKEN_FILE: tokenFile }),
     ...(tokenFile?.trim() && { HOLDFAST_CLIENT_TOKEN: undefined }),
   }
+  let hasAddress = 'HOLDFAST_ADDRESS' in readVariables(given)
   const onFile = (path: string, variables: Environment): void => {
+    hasAddress ||= 'HOLDFAST_ADDRESS' in readVariables(variables)
     const unknown = ignoredVariables(variables, CLIENT_VARIABLES)
     if (unknown !== undefined) warn(`${path}: ${unknown}`)
   }
@@ -50,5 +57,13 @@ export async function readAccess(
   )
   // That module loads the client, which `--help` does not need.
   const { readTypedAddresses } = await import('./address.ts')
-  return { addresses: readTypedAddresses(address ?? typed), ...settings }
+  const addresses = readTypedAddresses(address ?? typed)
+  if (store !== undefined && address === undefined) {
+    const { discoverByStore } = await import('./discovery.ts')
+    return { addresses: await discoverByStore(store, settings.cluster), ...settings }
+  }
+  if (store !== undefined) warn('--store is not read: you gave --address')
+  if (hasAddress || !discovers) return { addresses, ...settings }
+  const { discover } = await import('./discovery.ts')
+  return { addresses: (await discover(settings.cluster, warn)) ?? addresses, ...settings }
 }

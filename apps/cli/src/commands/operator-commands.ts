@@ -36,7 +36,9 @@ const whyFlag = ['--why <text>', 'the reason, for the program and for the log'] 
 function onCluster(onExitCode: OnExitCode): On {
   return async (flags, run) => {
     const { openCluster } = await import('../access/open-cluster.ts')
-    await using cluster = await openCluster(await readAccess(flags, process.env))
+    await using cluster = await openCluster(
+      await readAccess({ ...flags, discovers: true }, process.env),
+    )
     onExitCode(await run(cluster, terminalFor(flags)))
   }
 }
@@ -72,6 +74,7 @@ function addViews(program: Command, on: On): void {
     .description(
       'tell whether all is well; if not, the reason and some advice (exit 69 while nothing is granted)',
     )
+    .option('--store <url>', 'ask a member of the cluster on this store')
     .action(async (flags: GlobalOptions) => {
       const { status } = await import('./status.ts')
       await on(flags, status)

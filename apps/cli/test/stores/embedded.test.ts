@@ -1,12 +1,12 @@
 // @module-tag slow
 /** Programs that embed their node, as real processes. */
 import { spawn, spawnSync } from 'node:child_process'
-import { readFileSync, utimesSync, writeFileSync } from 'node:fs'
+import { chownSync, readFileSync, utimesSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import getPort from 'get-port'
 import { expect, onTestFinished, test } from 'vitest'
-import { SOURCE, watch } from '../running.ts'
+import { type Running, SOURCE, watch } from '../running.ts'
 import { find, newFolder, startPostgres, urlAt } from './servers.ts'
 
 const sourceOf = (path: string) => new URL(`../../../../${path}`, import.meta.url).href
@@ -27,7 +27,7 @@ function programOf(text: string) {
     file,
     text.replace(/from '([^']+)'/g, (_, name) => `from '${INSTALLED[name] ?? name}'`),
   )
-  const start = (more = {}, flags = []) => {
+  const start = (more = {}, flags = []): Running => {
     const env = { ...process.env, TMPDIR: cwd, ...more }
     const running = watch(spawn(process.execPath, [SOURCE, ...flags, file], { cwd, env }))
     onTestFinished(() => running.child.kill('SIGTERM') && running.ended)
@@ -74,18 +74,68 @@ const withNamespaces = test.runIf(spawnSync('unshare', [...UNSHARE, 'ip', 'link'
 /** Runs a program as process 1, in a network where no node of another test can be reached. */
 function runContained(text: string) {
   const { cwd, file } = programOf(text)
+  // The folder may belong to the user of PostgreSQL, whom the namespace does not map.
+  chownSync(cwd, process.getuid(), process.getgid())
   const line = ['sh', '-c', 'ip link set lo up && exec "$@"', '-', process.execPath, SOURCE, file]
   const { child, ended } = watch(spawn('unshare', [...UNSHARE, ...line], { cwd }))
   onTestFinished(() => void child.kill('SIGKILL'))
   return ended
 }
 
-withNamespaces('closeOn ends process 1 (skipped without namespaces)', { tags: 'slow' }, async () => {
-  const program = `process.env.OPTIONS = '{"closeOn":["SIGTERM"]}'
+withNamespaces(
+  'closeOn ends process 1 (skipped without namespaces)',
+  { tags: 'slow' },
+  async () => {
+    const program = `process.env.OPTIONS = '{"closeOn":["SIGTERM"]}'
     ${HOLDER}
     if (process.pid === 1) process.kill(process.pid, 'SIGTERM')`
-  expect(await runContained(program)).toMatchObject({ code: 143 })
-})
+    expect(await runContained(program)).toMatchObject({ code: 143 })
+  },
+)
+
+withNamespaces(
+  'commands find replicas on any port (skipped without namespaces)',
+  { tags: 'slow' },
+  async () => {
+    const { stdout, stderr } = await runContained(`
+    import { createServer } from 'node:net'
+    import { embed } from 'holdfast/node'
+    import { sqlite } from 'holdfast/store-sqlite'
+    import { holdfast } from '${sourceOf('apps/cli/test/in-process.ts')}'
+    async function start(name, more) {
+      const options = { name, listen: { port: 0 }, timing: 'wan', quickStart: true, ...more }
+      const cluster = await embed({ store: sqlite(name + '.db'), ...options })
+      await cluster.lockspace('dev').acquire('of-' + name)
+      return cluster
+    }
+    const [shop, named] = await Promise.all([start('shop'), start('named', { cluster: 'other' })])
+    const seen = { one: await holdfast('status'), named: await holdfast('locks', '--cluster', 'other') }
+    process.env.HOLDFAST_ADDRESS = 'localhost'
+    seen.explicit = await holdfast('status')
+    delete process.env.HOLDFAST_ADDRESS
+    const blog = await start('blog')
+    seen.two = await holdfast('members')
+    seen.byStore = await holdfast('status', '--store', 'sqlite:blog.db')
+    seen.typo = await holdfast('status', '--store', 'sqlite:typo.db')
+    await blog.embedded.close()
+    seen.crashed = await holdfast('status', '--store', 'sqlite:blog.db')
+    createServer((socket) => socket.destroy()).listen(7400, '127.0.0.1')
+    seen.taken = await holdfast('status')
+    await Promise.all([shop.close(), named.close()])
+    process.stdout.write(JSON.stringify(seen), () => process.exit())`)
+    const has = (text: string) => expect.stringContaining(text)
+    expect(JSON.parse(stdout || '{}'), stderr).toMatchObject({
+      one: { code: 0, stdout: has('Members: shop.'), stderr: has('shop.db') },
+      named: { code: 0, stdout: has('of-named') },
+      explicit: { code: 69 },
+      two: { code: 64, stderr: has('several clusters') },
+      byStore: { code: 0, stdout: has('Members: blog.') },
+      typo: { code: 69, stderr: has('no such file') },
+      crashed: { code: 69, stderr: has('blog at ws://') },
+      taken: { code: 69, stderr: has('this machine also has') },
+    })
+  },
+)
 
 test('a program that must wait says for whom, and how long', async () => {
   const { start } = programOf(HOLDER)

@@ -82,7 +82,7 @@ export async function startIncarnation(
   try {
     const hasPeerAddress = transport instanceof StoreTransport
     const address = hasPeerAddress ? listened : (options.advertise ?? listened)
-    const withdrawToken = await publishToken(options, listened)
+    const withdrawToken = await publishToken(options, listened, incarnation)
     const start = new RunningIncarnation({
       options,
       store,

@@ -9,6 +9,7 @@ import { tcpProtocol } from '@holdfast/transport-tcp/internal'
 import { loopbackPort, publishLoopbackToken } from '@holdfast/transport-ws/internal'
 import { webSocketProtocol } from '@holdfast/transport-ws/internal/protocol'
 import { randomToken } from '../host/client-token.ts'
+import { publishLocalNode } from '../host/local-nodes.ts'
 import type { Tally } from '../http/tally.ts'
 import { messageOf, NodeError } from '../options/errors.ts'
 import type { NodeOptions, NodeTls } from '../options/options.ts'
@@ -89,11 +90,13 @@ export function renewTls(transport: Transport | RenewableTransport, tls: NodeTls
   }
 }
 
-/** Lets programs of the same user on this machine find the client token. */
+/** Lets programs of the same user on this machine find the node and its client token. */
 export async function publishToken(
-  { transport, socketPath, clientToken, onEvent }: IncarnationOptions,
+  options: IncarnationOptions,
   address: string,
+  incarnation: string,
 ): Promise<() => Promise<void>> {
+  const { transport, socketPath, clientToken, onEvent } = options
   const withdrawals: (() => Promise<void>)[] = []
   for (const endpoint of transport === undefined ? [loopbackPort(address), socketPath] : []) {
     try {
@@ -104,5 +107,7 @@ export async function publishToken(
       onEvent?.({ kind: 'token-not-published', reason: messageOf(error) })
     }
   }
+  const withdrawNode = await publishLocalNode(options, address, incarnation)
+  if (withdrawNode !== undefined) withdrawals.push(withdrawNode)
   return async () => void (await Promise.all(withdrawals.map((withdraw) => withdraw())))
 }

@@ -1,0 +1,44 @@
+/** A node on a store may listen on any port, so it leaves a file by which its user's commands find it. */
+import { loopbackPort, publishNodeFile, readNodeFiles } from '@holdfast/transport-ws/internal'
+import type { NodeOptions } from '../options/options.ts'
+
+/** What a node publishes about itself. */
+export interface LocalNode {
+  readonly cluster: string
+  /** Tells clusters of the same name apart. Has no password. */
+  readonly store: string
+  readonly address: string
+  readonly incarnation: string
+  readonly pid: number
+}
+
+/** Resolves with a function that removes the file, if there is one. */
+export async function publishLocalNode(
+  { store, name, cluster = 'holdfast' }: NodeOptions,
+  address: string,
+  incarnation: string,
+): Promise<(() => Promise<void>) | undefined> {
+  const port = loopbackPort(address)
+  if (store === undefined || port === undefined) return undefined
+  // Until the store has answered, equal descriptions may still stand for different tables.
+  const place = store.place
+    ? (store.place() ?? `${store.description} (${name})`)
+    : store.description
+  const node: LocalNode = { cluster, store: place, address, incarnation, pid: process.pid }
+  // The token goes to the same directories, and its failure is reported.
+  return await publishNodeFile(port, JSON.stringify(node)).catch(() => undefined)
+}
+
+/** The nodes of this user whose process exists. */
+export async function localNodes(): Promise<readonly LocalNode[]> {
+  return (await readNodeFiles()).flatMap((text) => {
+    try {
+      const node: LocalNode = JSON.parse(text)
+      process.kill(node.pid, 0)
+      return loopbackPort(node.address) === undefined ? [] : [node]
+    } catch {
+      // The process is gone, or the file is damaged.
+      return []
+    }
+  })
+}

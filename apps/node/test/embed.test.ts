@@ -41,6 +41,20 @@ test('leaving a lockspace reaches the locks from before the node was drained', a
   await (await other.openLockspace('shop')).acquire('order')
 })
 
+test('reuse returns the open cluster of its key, also to a reloaded module', async () => {
+  const store = await newStore()
+  const shop = { reuse: 'shop', leaveMs: 0 }
+  await expect(start(store, { ...shop, stroe: 1 })).rejects.toThrow('stroe')
+  const [one, same] = await Promise.all([start(store, shop), start(store, shop)])
+  expect(same).toBe(one)
+  const reloaded = await import(new URL('../src/embed/reuse.ts?again', import.meta.url).href)
+  expect(await reloaded.reuseOrStart('shop')).toBe(one)
+  expect((await start(store)).embedded.name).not.toBe(one.embedded.name)
+  const [, next] = await Promise.all([one.close(), start(store, shop)])
+  expect(next.embedded.name).not.toBe(one.embedded.name)
+  expect(await start(store, shop)).toBe(next)
+})
+
 /** A store that a test can take away. */
 async function fragileStore() {
   const real = await newStore()
@@ -111,6 +125,7 @@ test.each([
   [{ closeOn: 'SIGTERM' }, 'closeOn: the value must be a list of signals'],
   [{ closeOn: ['SIGKILL'] }, 'closeOn: the value must be a list of signals'],
   [{ leaveMs: '5s' }, 'leaveMs: the value must be a number'],
+  [{ reuse: true }, 'reuse: the value must be a key'],
   [{ stroe: 1 }, 'stroe'],
 ])('the option %j gets a sentence', async (options, sentence) => {
   await expect(embed({ store: sqlite('unused'), ...options })).rejects.toThrow(sentence)

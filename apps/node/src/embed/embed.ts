@@ -6,6 +6,7 @@ import { NodeError } from '../options/errors.ts'
 import type { NodeEvent } from '../options/events.ts'
 import type { NodeOptions, StoreNodeOptions } from '../options/options.ts'
 import { createNode, type LocalConnectOptions, type Node } from '../run/create-node.ts'
+import { reuseOrStart } from './reuse.ts'
 import { closeAtSignals, isStopSignal, type StopSignal } from './signals.ts'
 
 /** The options of `createNode`, plus session and shutdown options. */
@@ -22,6 +23,11 @@ export type EmbedOptions = (StoreNodeOptions | NodeOptions) & {
    * Default 10,000.
    */
   readonly leaveMs?: number
+  /**
+   * A key for hot reload. Until the cluster is closed, calls with the same key return it, and ignore their other
+   * options. Default: none, and each call starts a node.
+   */
+  readonly reuse?: string
 }
 
 /** A cluster whose node runs in this process. */
@@ -42,7 +48,15 @@ const TIMER_MS_MAX = 2 ** 31 - 1
  * with `NodeError`, as `createNode` does.
  */
 export async function embed(options: EmbedOptions): Promise<EmbeddedCluster> {
-  const { connect, closeOn = [], leaveMs = LEAVE_MS, ...ofNode } = options ?? {}
+  const { reuse, ...rest } = options ?? {}
+  if (reuse === undefined) return await start(rest, () => undefined)
+  if (typeof reuse !== 'string' || reuse === '')
+    throw new NodeError("reuse: the value must be a key, such as 'shop'", { code: 'bad-options' })
+  return await reuseOrStart(reuse, (forget) => start(rest, forget))
+}
+
+async function start(options: EmbedOptions, onEnd: () => void): Promise<EmbeddedCluster> {
+  const { connect, closeOn = [], leaveMs = LEAVE_MS, ...ofNode } = options
   checkOwnOptions(closeOn, leaveMs)
   const node = await createNode({ ...ofNode, onEvent: ofNode.onEvent ?? troubleLog() })
   const cluster = await node.connect(connect).catch(async (error: unknown) => {
@@ -53,9 +67,11 @@ export async function embed(options: EmbedOptions): Promise<EmbeddedCluster> {
   let closing: Promise<void> | undefined
   const close = (): Promise<void> => {
     unwatch()
+    onEnd()
     closing ??= closeSession().then(() => leave(node, leaveMs))
     return closing
   }
+  void node.stopped.then(onEnd)
   const unwatch = closeAtSignals(closeOn, close)
   return Object.assign(cluster, { embedded: node, close })
 }

@@ -1,10 +1,13 @@
 /** Finds the real cause of a failed request. */
 import { connect, isIP, type Socket } from 'node:net'
-import { connect as connectSecurely, type SecureContext } from 'node:tls'
+import { connect as connectSecurely, type SecureContext, TLSSocket } from 'node:tls'
 import { StoreSetupError } from '@holdfast/store'
 
 const NEEDS_TLS = 'the server demands TLS: begin the URL with etcds://'
 const HAS_NO_TLS = 'the server has no TLS: begin the URL with etcd://, or switch TLS on'
+const NEEDS_CLIENT_AUTH =
+  "etcd's gateway logs in with the server's own certificate: add clientAuth to its extended key usage"
+const CLIENT_AUTH_OID = '1.3.6.1.5.5.7.3.2'
 /**
  * The probe timeout. A server that accepts a certificate sends nothing, so there may be no reply to wait for.
  */
@@ -18,10 +21,7 @@ const SETUP_ERRORS: readonly (readonly [RegExp, string])[] = [
     /CommonName/,
     "with users, etcd's gateway takes no client certificate with a CN: give one without a CN, and a password",
   ],
-  [
-    /handshake failed.*certificate|remote error: tls/,
-    "etcd's gateway logs in with the server's own certificate: allow that one for clients, too",
-  ],
+  [/handshake failed.*certificate|remote error: tls/, NEEDS_CLIENT_AUTH],
   [
     /alert.*(certificate|unknown ca|handshake failure)/,
     'the server demands a client certificate that it trusts: check cert and key',
@@ -31,7 +31,7 @@ const SETUP_ERRORS: readonly (readonly [RegExp, string])[] = [
     "check that ca is the server's authority, and that its certificate names this host",
   ],
   [/permission denied/, 'grant the user readwrite on the prefix of the URL, by default holdfast/'],
-  [/authentication (failed|is not)|user name is empty/, 'check the user and the password'],
+  [/authentication failed|user name is empty/, 'check the user and the password'],
   [/^Parse Error/, 'the server is no etcd: check the host and the port'],
 ]
 
@@ -40,6 +40,20 @@ export function setupErrorIn(text: string, cause?: unknown): StoreSetupError | u
   // OpenSSL wraps the cause in a source location.
   const shown = /SSL routines:[^:]*:([^:]+)/.exec(text)?.[1] ?? text.trim().slice(0, 200)
   return advice === undefined ? undefined : new StoreSetupError(`${shown}: ${advice}`, { cause })
+}
+
+/** A gateway that its own server rejects may report only a closed connection. The certificates show the cause. */
+export function gatewayRejection(
+  message: string | undefined,
+  socket: Socket,
+): StoreSetupError | undefined {
+  if (!(socket instanceof TLSSocket && message && /connection|transport|broken pipe/.test(message)))
+    return undefined
+  const isMutual = 'subject' in (socket.getCertificate() ?? {})
+  const lacksUsage = socket.getPeerCertificate()?.ext_key_usage?.includes(CLIENT_AUTH_OID) === false
+  return isMutual && lacksUsage
+    ? new StoreSetupError(`${message}: ${NEEDS_CLIENT_AUTH}`)
+    : undefined
 }
 
 /** etcd hangs up on the wrong protocol, and a reset may overtake its alert. The probes send no login and no record. */

@@ -3,7 +3,7 @@ import { Agent, request } from 'node:http'
 import { Agent as SecureAgent } from 'node:https'
 import { text } from 'node:stream/consumers'
 import { StoreSetupError } from '@holdfast/store'
-import { diagnoseDisconnect, setupErrorIn } from './errors.ts'
+import { diagnoseDisconnect, gatewayRejection, setupErrorIn } from './errors.ts'
 import type { Settings } from './settings.ts'
 
 /** A status code of gRPC. */
@@ -116,9 +116,10 @@ export class Gateway {
     }
     this.#token = undefined
     if (login !== undefined) {
-      this.#token = unlessFailed(
-        await this.#post(new URL('/v3/auth/authenticate', url), login, signal),
-      ).token
+      const reply = await this.#post(new URL('/v3/auth/authenticate', url), login, signal)
+      // One URL must work before and after authentication is switched on.
+      if (!reply.message?.includes('authentication is not enabled'))
+        this.#token = unlessFailed(reply).token
     }
     return unlessFailed(await this.#post(url, body, signal))
   }
@@ -129,8 +130,14 @@ export class Gateway {
     return new Promise((resolve, reject) => {
       const options = { method: 'POST', agent: this.#agent, headers, signal }
       const sent = request(url, options, (response) => {
+        const { socket } = response
         text(response)
-          .then((responseBody) => replyIn(responseBody, response.statusCode, url))
+          .then((responseBody) => {
+            const reply = replyIn(responseBody, response.statusCode, url)
+            const rejection = gatewayRejection(reply.message, socket)
+            if (rejection !== undefined) throw rejection
+            return reply
+          })
           .then(resolve, reject)
       })
       sent.on('error', (cause) =>

@@ -44,9 +44,16 @@ export function etcd(url: string): Store {
     const isThere = last !== undefined && last.stamp === expected && last.text === next.text
     if (!isThere) puts.push({ key: recordKey, value: encode(next.text) })
     const success = puts.map((put) => ({ request_put: put }))
-    const { succeeded = false } = await txn({ compare, success }, signal)
+    const exists = { key: recordKey, target: 'VERSION', result: 'GREATER', version: 0 }
+    const { succeeded = false } = await txn(
+      { compare: isThere ? [...compare, exists] : compare, success },
+      signal,
+    )
     if (succeeded) last = next
-    return succeeded
+    if (succeeded || !isThere) return succeeded
+    // Somebody may have deleted the key `record`, so try again with the text.
+    last = undefined
+    return await swap(cluster, expected, next, signal)
   }
 
   return {
@@ -58,23 +65,30 @@ export function etcd(url: string): Store {
       // The comparison never holds, but etcd still checks the write permissions.
       const compare = [{ key: keys[0], target: 'VERSION', result: 'LESS', version: 0 }]
       const success = keys.map((key) => ({ request_put: { key } }))
-      recordIn(await txn({ compare, success, failure: rangesOf(stem) }, signal), stem)
+      recordIn(await txn({ compare, success, failure: rangesOf(stem) }, signal), stem, last)
       await gateway.compareServers('/v3/kv/txn', { success: rangesOf(stem) }, signal)
     },
     async read(cluster, signal) {
       const stem = stemOf(cluster)
-      return recordIn(await txn({ success: rangesOf(stem) }, signal), stem)
+      return recordIn(await txn({ success: rangesOf(stem) }, signal), stem, last)
     },
     swap,
     close: async () => gateway.close(),
   }
 }
 
-function recordIn({ responses = [] }: TxnAnswer, stem: string): StoredRecord | undefined {
+function recordIn(
+  { responses = [] }: TxnAnswer,
+  stem: string,
+  last: StoredRecord | undefined,
+): StoredRecord | undefined {
   const [stamp, text] = responses
     .map(({ response_range: range }) => range?.kvs?.[0])
     .map((pair) => pair && Buffer.from(pair.value ?? '', 'base64').toString())
   if (stamp === undefined && text === undefined) return undefined
+  // Stamps are unique, so the last writer knows a deleted text. Its next write restores the key.
+  if (text === undefined && last && last.stamp === stamp)
+    return { stamp: last.stamp, text: last.text }
   if (stamp !== undefined && text !== undefined && /^[a-z\d]{1,64}$/i.test(stamp))
     return { stamp, text }
   throw new StoreSetupError(

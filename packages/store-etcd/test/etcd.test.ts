@@ -16,6 +16,8 @@ describe.skipIf(!hasEtcd)('with a server (skipped where etcd is not installed)',
   const [host, closed] = [`127.0.0.1:${await getPort()}`, `127.0.0.1:${await getPort()}`]
   const urlOf = (login = 'app:p%40ss-w0rd@', prefix = '') =>
     `etcd://${login}${closed},${host}/${prefix}`
+  /** Has a login before the server has users. */
+  const early = etcd(urlOf())
   let folder: string
   let server: ReturnType<typeof spawn>
 
@@ -48,7 +50,7 @@ describe.skipIf(!hasEtcd)('with a server (skipped where etcd is not installed)',
     rmSync(folder, { recursive: true })
   })
 
-  test('without users: a beat leaves the text alone, and a login is refused', async () => {
+  test('without users: a beat leaves the text alone, and a login is ignored', async () => {
     await start()
     const store = etcd(urlOf('', 'open'))
     await store.swap('shop', undefined, { stamp: 'a', text: '{}' }, patient())
@@ -57,7 +59,17 @@ describe.skipIf(!hasEtcd)('with a server (skipped where etcd is not installed)',
     const { kvs } = await call('v3/kv/range', { key: btoa('open/shop/record') })
     expect(kvs).toMatchObject([{ version: '1' }])
     expect(await recordOf(urlOf('', 'open'), 'shop')).toEqual({ stamp: 'b', text: '{}' })
-    await expect(recordOf(urlOf(), 'shop')).rejects.toThrow('authentication is not enabled')
+    expect(await early.read('shop', patient())).toBeUndefined()
+  })
+
+  test('the last writer restores a deleted key `record`', async () => {
+    const store = etcd(urlOf('', 'half'))
+    await store.swap('shop', undefined, { stamp: 'a', text: '{}' }, patient())
+    await call('v3/kv/deleterange', { key: btoa('half/shop/record') })
+    expect(await store.read('shop', patient())).toEqual({ stamp: 'a', text: '{}' })
+    expect(await store.swap('shop', 'a', { stamp: 'b', text: '{}' }, patient())).toBe(true)
+    await store.close()
+    expect(await recordOf(urlOf('', 'half'), 'shop')).toEqual({ stamp: 'b', text: '{}' })
   })
 
   test('a URL with the servers of two clusters is refused', async ({ onTestFinished }) => {
@@ -99,6 +111,8 @@ describe.skipIf(!hasEtcd)('with a server (skipped where etcd is not installed)',
       })
     }
     await call('v3/auth/enable')
+    expect(await early.read('shop', patient())).toBeUndefined()
+    await early.close()
     for (const [url, sentence] of [
       [urlOf('app:wrong-w0rd@'), 'check the user and the password'],
       [urlOf(''), 'check the user and the password'],

@@ -84,6 +84,21 @@ describe.skipIf(!hasPrograms)(
       await expect(recordOf(url(), 'shop')).rejects.toMatchObject(refusal(words))
     })
 
+    test('a server whose own certificate lacks clientAuth is refused', {
+      tags: 'slow',
+    }, async () => {
+      certify('narrow', '/O=narrow -addext extendedKeyUsage=serverAuth')
+      const host = `127.0.0.1:${await getPort()}`
+      const line = `--listen-client-urls https://${host} --advertise-client-urls https://${host} --data-dir narrow
+      --listen-peer-urls http://127.0.0.1:0 --client-cert-auth --trusted-ca-file ca.pem --cert-file narrow.pem --key-file narrow.key`
+      const narrow = spawn('etcd', line.split(/\s+/), { cwd, stdio: 'ignore' })
+      onTestFinished(async () => void (narrow.kill('SIGKILL') && (await once(narrow, 'exit'))))
+      const failure = () =>
+        recordOf(urlOf('client').replace(secure, host), 'shop').catch((error) => error)
+      await expect.poll(async () => (await failure()).code).not.toBe('ECONNREFUSED')
+      expect(await failure()).toMatchObject(refusal('add clientAuth'))
+    })
+
     test('renewed files are read again, but not while they are half written', async () => {
       const install = (name: string, end: string) => copyFileSync(at(name + end), at(`live${end}`))
       install('stranger', '.pem')

@@ -144,10 +144,12 @@ export function definitionOf(name: string, isMarked: boolean): string {
  */
 export function create(name: string, rival: string | undefined, isMarked: boolean): Statement {
   return `DO ${literal(`DECLARE target text := ${literal(name)}; stranger text;
+    home text := quote_ident((parse_ident(target))[1]);
   BEGIN
     PERFORM pg_advisory_xact_lock(${LOCK});
     IF EXISTS (SELECT FROM pg_class AS c WHERE relname = ${literal(rival)}::name AND relkind IN ('r', 'p')
       AND relpersistence <> 't' AND ${HAS_COLUMNS}) THEN RETURN; END IF;
+    IF to_regnamespace(home) IS NULL THEN EXECUTE 'CREATE SCHEMA IF NOT EXISTS ' || home; END IF;
     ${definitionOf(name, isMarked)}
     FOR stranger IN SELECT DISTINCT ${GRANTEE} FROM pg_class, aclexplode(relacl)
       WHERE oid = target::regclass AND grantee <> relowner

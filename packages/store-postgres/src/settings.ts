@@ -1,8 +1,12 @@
 /** Derives the connection settings from a URL or a pool. */
 import type { Socket } from 'node:net'
-import { checkStoreUrl, StoreSetupError } from '@holdfast/store'
+import { checkStoreUrl } from '@holdfast/store'
+import { refuse } from './errors.ts'
 import { poolWarnings, urlWarnings } from './parameters.ts'
 import { modeOf, TLS_PARAMETERS, tlsOf } from './tls.ts'
+
+/** Other libraries' clients, by a member that each has. */
+const CLIENTS = { unsafe: 'postgres.js', $queryRaw: 'Prisma', $with: 'drizzle', migrate: 'knex' }
 
 /** A `Pool` of `pg`. */
 export interface PostgresPool {
@@ -61,7 +65,7 @@ export function readSettings(database: PostgresPool | string): Settings {
     warned.add(message)
   }
   const { channel_binding: binding, schema, replication, sslnegotiation } = given
-  if (replication) throw new StoreSetupError('the URL asks for replication: remove that parameter')
+  if (replication) refuse('the URL asks for replication: remove that parameter')
   const mode = modeOf(given)
   const ssl = mode === undefined ? undefined : tlsOf(given, mode)
   for (const warning of [...poolWarnings(options), ...(url ? urlWarnings(url) : [])]) warn(warning)
@@ -117,13 +121,17 @@ function optionsOf(database: PostgresPool | string): Config {
     checkStoreUrl(database)
     return { connectionString: database }
   }
-  if (typeof database?.options !== 'object')
-    throw new StoreSetupError('postgres() needs a Pool of pg, or a URL')
-  const options: Config = database.options
+  const given = Object(database)
+  const options: Config | undefined = typeof database === 'object' ? given.options : undefined
+  const kind = Object.entries(CLIENTS).find(([key]) => key in given)?.[1] ?? given.constructor?.name
+  // The options of another library would lead to the driver's default database.
+  const isFit = 'totalCount' in given || kind === 'Object' || options?.connectionString
+  if (typeof options !== 'object' || !(isFit || options.database))
+    refuse(`postgres() needs a Pool of pg, or a URL, but got ${database && kind}`)
   // The driver takes an @ in a parameter, and the pool works with it already.
   checkStoreUrl(options.connectionString?.replace(/[?&]\w+=[^&]*/g, '') ?? '')
   if (options.stream && typeof options.stream !== 'function')
-    throw new StoreSetupError('the stream of the pool serves one connection only: give a function')
+    refuse('the stream of the pool serves one connection only: give a function')
   return options
 }
 
@@ -135,7 +143,7 @@ function addressOf(given: Config): Pick<Settings, 'server' | 'description' | 'ho
   const isSocket = host.startsWith('/')
   if (!isSocket && host.includes(',')) refuseHosts()
   if (!(Number(port) >= 1 && Number(port) < 65_536))
-    throw new StoreSetupError('the port of the store is unfit: give one number from 1 to 65535')
+    refuse('the port of the store is unfit: give one number from 1 to 65535')
   const bareHost = host.replace(/^\[|\]$/g, '')
   const server = `postgres://${host}:${port}`
   return {
@@ -153,15 +161,11 @@ function urlOf(text: string | undefined): URL | undefined {
   // The driver would take `postgres:shop` for the database `hop`.
   if (url !== null && /^(postgres(ql)?:(\/|\?|$)|socket:)/.test(url.href)) return url
   if (/^postgres(ql)?:\/\/([^/]*@)?[^/@]*,[^/@]*(\/|$)/.test(text)) refuseHosts()
-  throw new StoreSetupError(
-    'the URL of the store must have the form postgres://user:password@host:port/database',
-  )
+  refuse('the URL of the store must have the form postgres://user:password@host:port/database')
 }
 
 function refuseHosts(): never {
-  throw new StoreSetupError(
-    'the driver cannot choose among several hosts: give one name or proxy that leads to the primary',
-  )
+  refuse('the driver cannot choose among several hosts: give one name or proxy for the primary')
 }
 
 function partsOf({ hostname, port, pathname, searchParams, protocol }: URL): Config {

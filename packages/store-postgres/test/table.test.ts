@@ -181,6 +181,12 @@ describe.skipIf(!hasPostgres)('the table (skipped where PostgreSQL is not instal
     expect((await checked(urlOf(), { table })).place?.()).toContain(`?table=${table}`)
   })
 
+  test('nodes that start together create a missing schema', async () => {
+    const table = '"My ""App".holdfast'
+    const stores = await Promise.all([1, 2, 3].map(() => checked(urlOf(), { table })))
+    for (const store of stores) expect(store.place?.()).toContain(`?table=${table}`)
+  })
+
   test('an earlier table counts before its first record, too', async () => {
     watchWarnings()
     await sql(`${EARLIER} DELETE FROM holdfast; ${OWN_SCHEMAS}`)

@@ -88,6 +88,8 @@ class VirtualClient implements Client {
       numbers: this.#table.numbers,
       hear: (output) => this.#onOutput(output, session),
       onExpired: () => this.#session === session && this.#onExpired(session),
+      // A stalled client has not seen the grants that have just become orphans.
+      onStopped: () => this.#process.runs || this.#table.mayHaveLeft(this.#incarnation),
       onRouteCut: () => this.#reportPossibleOrphans(),
       onMoved: () => this.#table.moved(),
     })

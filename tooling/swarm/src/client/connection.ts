@@ -8,6 +8,8 @@ export interface ConnectionEvents {
   onEvent(event: SessionEvent): void
   /** The node has closed the session and orphaned its persistent locks. The client learns of this later. */
   onExpired(): void
+  /** The node has shut down gracefully, and passed the session's persistent locks on as orphans. */
+  onStopped?(): void
   /** The other end is gone, and the network reported it. */
   onCut(): void
 }
@@ -65,6 +67,7 @@ export function createConnection(setup: ConnectionSetup, events: ConnectionEvent
   const deliver = (event: SessionEvent): void => {
     if (isJammed) return
     if (open && event.kind === 'closed' && event.reason === 'session-expired') events.onExpired()
+    if (open && event.kind === 'closed' && event.reason === 'node-stopped') events.onStopped?.()
     toClient = Math.max(toClient, now() + drawLatency(setup.latency, random))
     at(toClient, () => {
       if (open) events.onEvent(event)

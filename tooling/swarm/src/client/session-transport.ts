@@ -21,6 +21,7 @@ export interface SessionTransportSetup extends ClientSetup {
   readonly put: (input: ConnectionInput) => void
   /** As in `ConnectionEvents`. */
   readonly onExpired: () => void
+  readonly onStopped: () => void
   /** The connection of the route (the session's attachment to its current node) has broken. */
   readonly onRouteCut: () => void
   /** The session has confirmed a new route. */
@@ -78,6 +79,7 @@ export class SessionTransport {
     const connection = connect(`${name}.${life}`, {
       onEvent: (event) => this.hear({ kind: 'event', connection: number, event }),
       onExpired: () => this.connection === connection && onExpired(),
+      onStopped: () => this.connection === connection && this.#setup.onStopped(),
       onCut: () =>
         this.hear({ kind: 'disconnected', connection: number, reason: 'cut', isOwn: false }),
     })

@@ -9,7 +9,7 @@ export type StopSignal = 'SIGTERM' | 'SIGINT' | 'SIGHUP' | 'SIGQUIT' | 'SIGUSR2'
 
 type Close = () => Promise<void>
 
-const watched = new Map<StopSignal, Set<Close>>()
+const watched = new Map<NodeJS.Signals, Set<Close>>()
 
 export function isStopSignal(value: unknown): value is StopSignal {
   return typeof value === 'string' && /^SIG(TERM|INT|HUP|QUIT|USR2|BREAK)$/.test(value)
@@ -34,13 +34,13 @@ export function closeAtSignals(signals: readonly StopSignal[], close: Close): ()
   }
 }
 
-function onSignal(signal: StopSignal): void {
+function onSignal(signal: NodeJS.Signals): void {
   const isOnly = process.listenerCount(signal) === 1
   const closing = [...(watched.get(signal) ?? [])].map((close) => close())
   void Promise.all(closing).then(() => isOnly && terminate(signal))
 }
 
-function terminate(signal: StopSignal): void {
+function terminate(signal: NodeJS.Signals): void {
   // Linux discards a signal for process 1 unless it has a handler. Shells report a signal with this exit code.
   if (process.pid === 1) process.exit(128 + constants.signals[signal])
   process.kill(process.pid, signal)

@@ -20,14 +20,14 @@ interface Config {
   readonly database?: string | undefined
   readonly ssl?: unknown
   readonly stream?: (config: object) => Socket
-  readonly Client?: unknown
+  readonly Client?: object
   readonly onConnect?: (client: object) => unknown
   readonly verify?: (client: object, done: (error?: unknown) => void) => void
 }
 
 interface Pool {
   readonly options: Config
-  readonly Client?: unknown
+  connect?(): Promise<{ release(): void }>
   rawListeners?(event: string): ((client: object) => void)[]
 }
 
@@ -43,6 +43,8 @@ export interface Settings {
   readonly schema: string | undefined
   readonly needsBinding: boolean
   readonly pool: Pool | undefined
+  /** The driver's class, once it is known. */
+  Client?: object | undefined
   /** True when the pool prepares each new connection. */
   hasHooks(): boolean
   /** The options for a new client. Throws `StoreSetupError`. */

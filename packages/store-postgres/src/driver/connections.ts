@@ -14,10 +14,7 @@ import { type Statement, transact } from './transaction.ts'
 const IDLE_MS = 5_000
 /** A new connection follows a changed DNS name or proxy. */
 const AGE_MS = 10_000
-/**
- * After this silence the second connection is presumed lost. The server times out a statement, but not a
- * login.
- */
+/** When a silent second connection is presumed lost. The server times out a statement, but not a login. */
 const LOST_MS = { login: 60_000, read: 10_000, write: 10_000, end: 5_000 }
 
 interface Connection extends Link {
@@ -42,10 +39,7 @@ export class Connections {
     this.#settings = settings
   }
 
-  /**
-   * Runs one transaction after those of earlier calls, and returns its rows. A row with `isWritten` indicates
-   * a change.
-   */
+  /** Runs one transaction after all earlier ones, and returns its rows. `isWritten` in one marks a change. */
   run<Row>(
     task: 'read' | 'write',
     statements: readonly Statement[],
@@ -104,7 +98,7 @@ export class Connections {
       const { socket } = await newLink(this.#settings)
       await until(probeServer(socket, this.#settings), signal).finally(() => socket.destroy())
     }
-    const link = await newLink(this.#settings)
+    const link = await until(newLink(this.#settings), signal)
     const connection: Connection = { ...link, bornMs: nowMs(), task: 'login', askedMs: 0 }
     this.#open.add(connection)
     link.client.on('end', () => this.#drop(connection))

@@ -20,23 +20,24 @@ export interface Link {
 /** Makes a client that is not yet connected. */
 export async function newLink(settings: Settings): Promise<Link> {
   const { pool, warn } = settings
-  // `pool.Client` is undocumented, and so optional. It finds a pg that is bundled or cannot be imported from
-  // here. A private `new pool.constructor()` would too, but a subclass may take other arguments.
-  const Own = (pool?.options.Client ?? pool?.Client) as typeof Client | undefined
-  const own = Own && construct(Own, settings)
+  const Own = pool?.options.Client
+  const own = Own && construct(Own as typeof Client, settings)
   if (own !== undefined) return own
   if (Own !== undefined)
     warn('the Client of the pool is not that of pg, which Holdfast uses instead')
-  const driver = await import('pg').catch((cause: unknown) => {
-    const advice = 'run "npm install pg" where Holdfast is installed'
-    throw new StoreSetupError(`the driver is missing: ${advice}`, { cause })
-  })
-  return (
-    construct(driver.default.Client, settings) ??
-    refuse(
-      'the driver ignores the option stream: use pg 8.11 or later, without NODE_PG_FORCE_NATIVE',
-    )
-  )
+  settings.Client ??= (await import('pg').catch(() => undefined))?.default.Client
+  settings.Client ??= await borrowClass(settings)
+  const link = construct(settings.Client as typeof Client, settings)
+  const advice = 'use pg 8.11 or later, without NODE_PG_FORCE_NATIVE'
+  return link ?? refuse(`the driver ignores the option stream: ${advice}`)
+}
+
+/** Finds a pg that cannot be imported from here, as under Jest. */
+async function borrowClass({ pool }: Settings): Promise<object> {
+  const client = await pool?.connect?.()
+  if (!client) refuse('the driver is missing: run "npm install pg" where Holdfast is installed')
+  client.release()
+  return client.constructor
 }
 
 /** Returns `undefined` for a class that accepts no socket, such as that of pg-native. */

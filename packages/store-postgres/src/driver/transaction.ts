@@ -7,10 +7,7 @@ export type Statement = string
 /** In a statement, the `secret` of its transaction. */
 export const SECRET = "current_setting('holdfast.secret')"
 
-/**
- * Server-side timeouts bound every wait. They come first, because even parsing a statement blocks on a locked
- * table.
- */
+/** Server-side timeouts bound every wait. They come first: even parsing blocks on a locked table. */
 const OPENING = `BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL lock_timeout = '2s'; SET LOCAL statement_timeout = '5s';
   SET LOCAL idle_in_transaction_session_timeout = '5s'; SET LOCAL client_min_messages = warning`
 

@@ -31,7 +31,12 @@ import type { Backing } from './backing.ts'
 import type { JoinOptions } from './options.ts'
 import { clusterView } from './view.ts'
 
-export type IncarnationOptions = JoinOptions & { readonly name: string; readonly cluster: string }
+export type IncarnationOptions = JoinOptions & {
+  readonly name: string
+  readonly cluster: string
+  /** True when the program has given `timing` to an earlier incarnation. */
+  readonly hadTiming?: boolean
+}
 
 export interface IncarnationEnd {
   readonly why: 'left' | 'evicted' | 'halted' | 'closed'
@@ -183,8 +188,10 @@ export class MemberIncarnation {
 
   /**
    * Operators cannot send admin commands to these members, so they upgrade the timing of 0.2.0 themselves.
+   * Not in a program that names its timing: its 0.2.0 version could no longer start, as in a rollback.
    */
   #upgradeTiming(): void {
+    if (this.#options.timing !== undefined || this.#options.hadTiming === true) return
     const order = driftUpgradeCommand(this.#machine.timing)
     if (order !== undefined) this.#driver.push({ kind: 'order', number: 1, order })
   }

@@ -68,7 +68,8 @@ class RunningMember implements Member {
   }
 
   /** Later incarnations adopt the cluster's timing, regardless of the options. */
-  async #run({ timing: _, ...options }: IncarnationOptions, backing: Backing): Promise<MemberEnd> {
+  async #run({ timing, ...rest }: IncarnationOptions, backing: Backing): Promise<MemberEnd> {
+    const options = { ...rest, hadTiming: timing !== undefined }
     for (;;) {
       const { why, reason } = await this.#incarnation.ended
       if (why !== 'evicted') return { why, reason }

@@ -170,6 +170,24 @@ describe('in a cluster', () => {
     expect((await keeperOf('n3')) === (await keeperOf('n1'))).toBe(true)
   })
 
+  test('after a hand-over, the requests of its lockspace take no branch', async () => {
+    const web = await warm()
+    const [lock] = await holdAll(web, ['first'])
+    await handOver(lock, LONG)
+    expect(new Set((await holdAll(web, namesOf('a'))).map(nodeOf))).toEqual(new Set(['n1']))
+  })
+
+  test("a branch's lock stays held until the program's own node has reached its master", async () => {
+    const lock = (await holdAll(await warm(), namesOf('a'))).find((one) => nodeOf(one) === 'n3')
+    const flush = vi.spyOn(lock.handle.home.branchOf, 'flush').mockReturnValueOnce()
+    const ticket = handOver(lock, LONG)
+    await expect.poll(() => flush).toHaveBeenCalled()
+    expect(lock.held).toBe(true)
+    await nodes[2].leave()
+    flush.mock.calls[0][1]()
+    expect((await redeem(await spaceAt(1), await ticket)).held).toBe(true)
+  })
+
   test('the program keeps a lock that cannot be handed over', async () => {
     const web = await spaceAt(0)
     const parent = await web.acquire('a')

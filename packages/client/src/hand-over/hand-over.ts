@@ -57,7 +57,11 @@ export async function handOver(lock: Lock, options: HandOverOptions = {}): Promi
   const record = lock?.handle
   if (!(record instanceof LockRecord)) throw new TypeError('`handOver` needs a lock from `acquire`')
   const { home, resource } = record
+  const first = home.branchOf ?? home
   lock.assertHeld()
+  first.unrouted.add(resource.space)
+  // If the branch's node is partitioned from its peers, this waits until the lock has failed over.
+  if (first !== home) await flush(first, record)
   // The end of the session shows as the loss of the lock.
   await assertTicketsSupported(home, record.subject()).finally(() => lock.assertHeld())
   // Another call may have begun an unlock meanwhile.
@@ -74,14 +78,14 @@ export async function handOver(lock: Lock, options: HandOverOptions = {}): Promi
   // A session failover completes that call without the node's answer.
   const isSure = home.opened === opened && !home.isBetweenNodes
   // Another node may get the ticket next, so the master must know of it.
-  await new Promise<void>((resolve) => home.flush(resource, resolve))
-  if (isSure && home.branchOf === undefined) return ticket
+  await flush(home, record)
+  if (isSure && first === home) return ticket
   // The orphan ends with its node, and that must not be one which only routing has chosen.
-  const first = home.branchOf ?? home
   const again = await takeBack(first, record, params.id)
   if (again !== undefined) return await handOver(again, options).finally(() => again.release())
   if (first.ended !== undefined) throw new LockLostError(record.subject(), lock.token, first.ended)
-  if (isSure) return ticket
+  // While the branch's node lives, the ticket has only expired, or that node still keeps the lock.
+  if (isSure && home.opened === opened && home.canGrant) return ticket
   const detail = 'the session has moved during the hand-over, so there is no ticket'
   throw new LockLostError(record.subject(), lock.token, { reason: 'connection-lost', detail })
 }
@@ -122,6 +126,10 @@ export async function redeem(
 }
 
 const VOID = 'the ticket was redeemed, or its time is over, or the node that kept the lock has died'
+
+function flush(session: Session, { resource }: LockRecord): Promise<void> {
+  return new Promise((resolve) => session.flush(resource, resolve))
+}
 
 function refusalOf({ resource, pendingConversions }: LockRecord): string | undefined {
   if (resource.path !== undefined) return 'a lock below a parent cannot be handed over'

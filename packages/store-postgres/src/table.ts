@@ -172,6 +172,11 @@ export class Table {
     const { homeName: name } = look
     if (look.home === null)
       refuse(`the search_path of ${look.role} has no schema to use: give the option table=${name}`)
+    const other = look.relations.find((one) => one.fault !== 'foreign')?.name
+    if (!look.hasHome && other !== undefined)
+      refuse(
+        `the schema of ${name} is missing, and ${other} may hold this cluster: give table=${other}, or create the schema to start a separate cluster`,
+      )
     const schema = this.#location?.schema ?? this.#schema ?? this.#settings.schema
     const rival = schema === undefined ? this.#bareName : undefined
     const isMarked = this.#location?.isMarked ?? true

@@ -173,12 +173,21 @@ describe.skipIf(!hasPostgres)('the table (skipped where PostgreSQL is not instal
   })
 
   test('?schema= is obeyed to the letter, and a missing schema gets its statement', async () => {
-    await checked(urlOf())
     const url = `${urlOf('ann')}?schema=${encodeURIComponent('My "App')}`
-    await sql(statementsIn(await refusalOf(checked(url))))
+    const statements = statementsIn(await refusalOf(checked(url)))
+    await checked(urlOf())
+    await sql(statements)
     const table = '"My ""App".holdfast'
     expect((await checked(url)).place?.()).toContain(`?table=${table}`)
     expect((await checked(urlOf(), { table })).place?.()).toContain(`?table=${table}`)
+  })
+
+  test('no schema is created beside a table that may hold the cluster', async () => {
+    await checked(urlOf())
+    for (const query of ['table=ann.holdfast', 'schema=ann'])
+      await expect(checked(`${urlOf()}?${query}`)).rejects.toThrow('give table=public.holdfast')
+    await sql('CREATE SCHEMA ann')
+    await checked(urlOf(), { table: 'ann.holdfast' })
   })
 
   test('nodes that start together create a missing schema', async () => {

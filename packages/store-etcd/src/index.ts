@@ -40,20 +40,18 @@ export function etcd(url: string): Store {
       expected === undefined
         ? [key, recordKey].map((one) => ({ key: one, target: 'CREATE', create_revision: 0 }))
         : [{ key, target: 'VALUE', value: encode(expected) }]
-    const puts = [{ key, value: encode(next.stamp) }]
-    const isThere = last !== undefined && last.stamp === expected && last.text === next.text
-    if (!isThere) puts.push({ key: recordKey, value: encode(next.text) })
-    const success = puts.map((put) => ({ request_put: put }))
+    const putStamp = { request_put: { key, value: encode(next.stamp) } }
+    const putText = { request_put: { key: recordKey, value: encode(next.text) } }
     const exists = { key: recordKey, target: 'VERSION', result: 'GREATER', version: 0 }
-    const { succeeded = false } = await txn(
-      { compare: isThere ? [...compare, exists] : compare, success },
-      signal,
-    )
+    const write = async (body: object): Promise<boolean> =>
+      (await txn(body, signal)).succeeded === true
+    const isThere = last !== undefined && last.stamp === expected && last.text === next.text
+    // If somebody has deleted the key `record`, `last` is the only copy until the second write succeeds.
+    const succeeded =
+      (isThere && (await write({ compare: [...compare, exists], success: [putStamp] }))) ||
+      (await write({ compare, success: [putStamp, putText] }))
     if (succeeded) last = next
-    if (succeeded || !isThere) return succeeded
-    // Somebody may have deleted the key `record`, so try again with the text.
-    last = undefined
-    return await swap(cluster, expected, next, signal)
+    return succeeded
   }
 
   return {

@@ -8,6 +8,7 @@ import { etcd } from '@holdfast/store-etcd'
 import getPort from 'get-port'
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import { recordOf } from '../examples/alone.ts'
+import { Gateway } from '../src/gateway.ts'
 
 const hasEtcd = spawnSync('etcd', ['--version']).status === 0
 const patient = () => AbortSignal.timeout(60_000)
@@ -62,10 +63,17 @@ describe.skipIf(!hasEtcd)('with a server (skipped where etcd is not installed)',
     expect(await early.read('shop', patient())).toBeUndefined()
   })
 
-  test('the last writer restores a deleted key `record`', async () => {
+  test('the last writer restores a deleted key `record`, even after a failed attempt', async () => {
     const store = etcd(urlOf('', 'half'))
     await store.swap('shop', undefined, { stamp: 'a', text: '{}' }, patient())
     await call('v3/kv/deleterange', { key: btoa('half/shop/record') })
+    const send = Gateway.prototype.call
+    const spy = vi.spyOn(Gateway.prototype, 'call')
+    spy.mockImplementationOnce(send).mockRejectedValueOnce(new Error('lost'))
+    await expect(store.swap('shop', 'a', { stamp: 'x', text: '{}' }, patient())).rejects.toThrow(
+      'lost',
+    )
+    spy.mockRestore()
     expect(await store.read('shop', patient())).toEqual({ stamp: 'a', text: '{}' })
     expect(await store.swap('shop', 'a', { stamp: 'b', text: '{}' }, patient())).toBe(true)
     await store.close()

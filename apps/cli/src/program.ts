@@ -119,7 +119,7 @@ function addLocks(program: Command, onExitCode: OnExitCode): void {
     .option('--blockers', 'for each lock, the locks that block it and those that it blocks')
     .option(...wideFlag)
     .action(async (flags: GlobalOptions & LocksFlags) => {
-      const access = await readAccess({ ...flags, discovers: true }, process.env)
+      const access = await readAccess({ ...flags, discovery: 'use' }, process.env)
       const { locks } = await import('./commands/locks.ts')
       onExitCode(await locks({ access, terminal: terminalFor(flags), flags }))
     })
@@ -131,9 +131,10 @@ function addShell(program: Command, onExitCode: OnExitCode): void {
     .argument('[file]', 'a script; without one, the shell reads standard input')
     .option('--space <name>', 'the lockspace of names that are given without one', 'default')
     .action(async (file: string | undefined, flags: GlobalOptions & { readonly space: string }) => {
-      const access = await readAccess({ ...flags, discovers: true }, process.env)
-      const { shell } = await import('./commands/shell.ts')
+      const { isInteractive, shell } = await import('./commands/shell.ts')
       const { space, json = false } = flags
+      const discovery = isInteractive({ file, json }) ? 'use' : undefined
+      const access = await readAccess({ ...flags, discovery }, process.env)
       onExitCode(await shell({ access, file, space, json }))
     })
 }

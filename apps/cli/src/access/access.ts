@@ -20,8 +20,11 @@ export interface AccessOptions {
   readonly json?: boolean
   /** The URL of a store, whose record names the nodes. */
   readonly store?: string
-  /** Looks for nodes on other ports when no address is set. Not for jobs, whose locks must stay in one cluster. */
-  readonly discovers?: boolean
+  /**
+   * What to do with nodes on other ports when no address is set. They may belong to an unrelated service, so
+   * jobs and changes must not `use` them. Default: do not search.
+   */
+  readonly discovery?: 'use' | 'suggest' | undefined
 }
 
 type Environment = Readonly<Record<string, string | undefined>>
@@ -31,7 +34,7 @@ type Environment = Readonly<Record<string, string | undefined>>
  * empty variable counts as unset. `warn` is called for each setting that was given but is ignored.
  */
 export async function readAccess(
-  { address, cluster, tokenFile, store, discovers = false, json = false }: AccessOptions,
+  { address, cluster, tokenFile, store, discovery, json = false }: AccessOptions,
   environment: Environment,
   warn: (sentence: string) => void = warnOn(json),
 ): Promise<Access> {
@@ -63,7 +66,10 @@ export async function readAccess(
     return { addresses: await discoverByStore(store, settings.cluster), ...settings }
   }
   if (store !== undefined) warn('--store is not read: you gave --address')
-  if (hasAddress || !discovers) return { addresses, ...settings }
+  if (hasAddress || discovery === undefined) return { addresses, ...settings }
   const { discover } = await import('./discovery.ts')
-  return { addresses: (await discover(settings.cluster, warn)) ?? addresses, ...settings }
+  return {
+    addresses: (await discover(settings.cluster, discovery, warn)) ?? addresses,
+    ...settings,
+  }
 }

@@ -19,6 +19,7 @@ interface Member {
 /** Resolves with `undefined` when the default address applies. Rejects rather than guess between clusters. */
 export async function discover(
   cluster: string,
+  mode: 'use' | 'suggest',
   warn: (sentence: string) => void,
 ): Promise<readonly string[] | undefined> {
   const running = await runningNodes()
@@ -34,6 +35,10 @@ export async function discover(
     return undefined
   }
   const choices = choicesOf(nodes)
+  if (mode === 'suggest') {
+    for (const choice of choices) warn(`to change a cluster on another port, give ${choice}`)
+    return undefined
+  }
   if (choices.length > 1)
     throw usageError(`this machine has several clusters: give ${choices.join(', or ')}`)
   warn(`using ${choices[0]}`)

@@ -19,7 +19,7 @@ export async function lockNames(
   setTimeout(() => process.exit(EXIT.unavailable), WAIT_MS).unref()
   try {
     // A warning would land in the line that the user types.
-    const access = await readAccess({ ...flags, discovers: true }, process.env, () => undefined)
+    const access = await readAccess({ ...flags, discovery: 'use' }, process.env, () => undefined)
     await using cluster = await openCluster(access, { patienceMs: 0 })
     const names = (await findLocks(cluster, {}))
       .filter(({ resource }) => resource.space === nameOfText(space))

@@ -33,38 +33,38 @@ export const wideFlag = ['--wide', 'all columns and rows, however large the scre
 const yesFlag = ['--yes', 'do not ask for a confirmation'] as const
 const whyFlag = ['--why <text>', 'the reason, for the program and for the log'] as const
 
-function onCluster(onExitCode: OnExitCode): On {
+function onCluster(onExitCode: OnExitCode, discovery: GlobalOptions['discovery']): On {
   return async (flags, run) => {
     const { openCluster } = await import('../access/open-cluster.ts')
-    await using cluster = await openCluster(
-      await readAccess({ ...flags, discovers: true }, process.env),
-    )
+    await using cluster = await openCluster(await readAccess({ ...flags, discovery }, process.env))
     onExitCode(await run(cluster, terminalFor(flags)))
   }
 }
 
 export function addOperatorCommands(program: Command, onExitCode: OnExitCode): void {
-  const on = onCluster(onExitCode)
+  const on = onCluster(onExitCode, 'use')
   addViews(program, on)
   addConsole(program, on)
-  addActions(program, on)
+  addActions(program, onCluster(onExitCode, 'suggest'))
 }
 
 /** The cluster-wide commands: the member list and the admin commands. */
 export function addClusterCommands(program: Command, onExitCode: OnExitCode): void {
-  const on = onCluster(onExitCode)
+  const view = onCluster(onExitCode, 'use')
+  const change = onCluster(onExitCode, 'suggest')
   withAccess(program.command('members'))
     .description('show the members of the cluster')
     .action(async (flags: GlobalOptions) => {
       const { members } = await import('./members.ts')
-      await on(flags, members)
+      await view(flags, members)
     })
-  for (const order of adminCommands) addAdminCommand(program, order, on)
+  for (const order of adminCommands) addAdminCommand(program, order, change)
   withAccess(program.command('timing'))
     .description('show or change the timing of the whole cluster')
     .argument('[words...]', 'default, fast or wan, or single values, as in graceMs=5000')
     .action(async (words: readonly string[], flags: GlobalOptions) => {
       const { timing } = await import('./timing.ts')
+      const on = words.length === 0 ? view : change
       await on(flags, (cluster, terminal) => timing(cluster, words, terminal))
     })
 }

@@ -27,11 +27,13 @@ const SCRIPT_BYTES_MAX = 16 * 2 ** 20
 /** A program may feed standard input for as long as it likes, so there the limit is that of a line. */
 const LINE_LENGTH_MAX = 1_000_000
 
+export function isInteractive({ file, json }: Pick<ShellRequest, 'file' | 'json'>): boolean {
+  return file === undefined && process.stdin.isTTY && !json
+}
+
 /** Runs a script or an interactive shell. Resolves with the exit code. */
 export async function shell(request: ShellRequest): Promise<number> {
-  if (request.file === undefined && process.stdin.isTTY && !request.json) {
-    return interactiveShell(request)
-  }
+  if (isInteractive(request)) return interactiveShell(request)
   const { access, space, json, file } = request
   const output = json
     ? createJsonOutput((line) => print(visibleJson(line)))

@@ -98,6 +98,7 @@ withNamespaces(
   { tags: 'slow' },
   async () => {
     const { stdout, stderr } = await runContained(`
+    import { writeFileSync } from 'node:fs'
     import { createServer } from 'node:net'
     import { embed } from 'holdfast/node'
     import { sqlite } from 'holdfast/store-sqlite'
@@ -110,11 +111,18 @@ withNamespaces(
     }
     const [shop, named] = await Promise.all([start('shop'), start('named', { cluster: 'other' })])
     const seen = { one: await holdfast('status'), named: await holdfast('locks', '--cluster', 'other') }
+    seen.timing = await holdfast('timing')
+    writeFileSync('script', 'session a')
+    seen.script = await holdfast('shell', 'script')
+    seen.changes = []
+    for (const line of ['release it --force --yes', 'end-session shop/9 --yes', 'timing wan', 'resume shop', 'drain none'])
+      seen.changes.push(await holdfast(...line.split(' ')))
     process.env.HOLDFAST_ADDRESS = 'localhost'
     seen.explicit = await holdfast('status')
     delete process.env.HOLDFAST_ADDRESS
     const blog = await start('blog')
     seen.two = await holdfast('members')
+    seen.changeOfTwo = await holdfast('resume', 'shop')
     seen.byStore = await holdfast('status', '--store', 'sqlite:blog.db')
     seen.typo = await holdfast('status', '--store', 'sqlite:typo.db')
     await blog.embedded.close()
@@ -124,9 +132,14 @@ withNamespaces(
     await Promise.all([shop.close(), named.close()])
     process.stdout.write(JSON.stringify(seen), () => process.exit())`)
     const has = (text: string) => expect.stringContaining(text)
+    const refused = { code: 69, stderr: expect.stringMatching(/--address\s+ws:/) }
     expect(JSON.parse(stdout || '{}'), stderr).toMatchObject({
       one: { code: 0, stdout: has('Members: shop.'), stderr: has('shop.db') },
       named: { code: 0, stdout: has('of-named') },
+      timing: { code: 0 },
+      script: { code: 69 },
+      changes: Array(5).fill(refused),
+      changeOfTwo: refused,
       explicit: { code: 69 },
       two: { code: 64, stderr: has('several clusters') },
       byStore: { code: 0, stdout: has('Members: blog.') },

@@ -42,7 +42,9 @@ describe('skipped where PostgreSQL is not installed', () => {
       const [stagingUrl, twinUrl] = ['staging', 'twin'].map((name) =>
         url.replace(/postgres$/, name),
       )
-      const [staging, twin] = [new Service({ url: stagingUrl }), new Service({ url: twinUrl })]
+      const [staging, twin] = [stagingUrl, twinUrl].map(
+        (url) => new Service({ url, outageMs: OUTAGE_MS }),
+      )
       const before = recordIn()
       staging.add({ keeps: 'a' })
       twin.add(names[0])

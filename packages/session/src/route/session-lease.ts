@@ -30,6 +30,7 @@ const GROWTH_PART = 1 / 20
  * less than this fraction of the elapsed time.
  */
 const CREEP_PART = 1 / 3
+const PING_MS_MIN: Millis = 20
 const NEVER: Instant = Number.NEGATIVE_INFINITY
 
 /** A ping without an answer. */
@@ -101,9 +102,12 @@ export class SessionLease {
 
   /** When the next ping is due at the latest. */
   get pingBy(): Instant {
-    return (
-      this.#pingSentAt + maxPingInterval(this.lastGrant?.authorityMs ?? Number.POSITIVE_INFINITY)
-    )
+    const usualMs = maxPingInterval(this.lastGrant?.authorityMs ?? Number.POSITIVE_INFINITY)
+    // The survivor of two nodes on a store renews its own lease late, after it has evicted the other. At the
+    // usual interval, the session could expire between that renewal and the next ping.
+    const halfLeftMs = (this.until - this.#pingSentAt) / 2
+    const mayHurry = this.#pings.length === 0 && halfLeftMs >= PING_MS_MIN
+    return this.#pingSentAt + (mayHurry ? Math.min(usualMs, halfLeftMs) : usualMs)
   }
 
   asked(ping: Ping): void {

@@ -89,7 +89,9 @@ export class VirtualSession {
 
   get isTrusted(): boolean {
     this.#catchUp()
-    return this.#setup.process.now() < this.#machine.trustedUntil
+    const { process } = this.#setup
+    // Like the library, count the clock jumps that the state machine has not been told of yet.
+    return process.now() + (process.lostMs - this.#lostMs) < this.#machine.trustedUntil
   }
 
   /**

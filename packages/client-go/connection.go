@@ -61,12 +61,13 @@ func open(link io.ReadWriter, config Config, now func() time.Duration) *connecti
 	if hello.Name == "" && len(os.Args) > 0 {
 		hello.Name = filepath.Base(os.Args[0])
 	}
+	opened := now()
 	if !c.send(hello) {
 		c.end(&LostError{"refused", "the name or the token is too long"})
 	}
 	go c.read(link)
 	go c.write(link)
-	go c.keepAlive(now())
+	go c.keepAlive(opened)
 	return c
 }
 

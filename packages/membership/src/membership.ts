@@ -39,7 +39,13 @@ import type { TimerName } from './rules/agreement.ts'
 import { onHandedOver, onLeave, requestLeave } from './rules/departure.ts'
 import { onFenceFailed, retryFence } from './rules/fencing.ts'
 import { sendHeartbeats } from './rules/heartbeat.ts'
-import { judgePeers, noteLateness, onClockJumped, reportLease } from './rules/local-health.ts'
+import {
+  isEvictionUrgent,
+  judgePeers,
+  noteLateness,
+  onClockJumped,
+  reportLease,
+} from './rules/local-health.ts'
 import { onProposeNotes, sendNotes } from './rules/notes.ts'
 import { checkQuorum, onBatch } from './rules/proposal-batching.ts'
 import { compareProtocol } from './rules/protocol.ts'
@@ -277,6 +283,7 @@ function onTimer(state: State, timer: TimerName): void {
 
 function onHeartbeatTimeout(state: State): void {
   state.condition.lateness = Math.max(0, state.condition.lateness - 1)
+  if (isEvictionUrgent(state)) judgePeers(state)
   dropStaleJoins(state)
   checkQuorum(state)
   state.agreement.onTimer(state, 'heartbeat')

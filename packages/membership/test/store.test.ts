@@ -201,3 +201,31 @@ describe('settings', () => {
     expect(sharedRecordRefusal(JSON.parse(JSON.stringify(settled('ab').record)))).toBeUndefined()
   })
 })
+
+describe('an overloaded member keeps enough of its lease to renew its sessions', () => {
+  function expectLease(world: StoreWorld, node: string, forMs: number, leftMs: number): void {
+    for (const until = world.now + forMs; world.now < until; world.run(10))
+      expect(world.at(node).machine.mayContinue(world.now + leftMs), `at ${world.now}`).toBe(true)
+  }
+
+  it.each([300, 1_400])('while it reads late, and a replica joins every %d ms', (everyMs) => {
+    const world = settled('abc')
+    world.lagMs.set('c', 900)
+    world.run(4_000)
+    for (const node of 'defghi') {
+      world.start(node)
+      expectLease(world, 'c', everyMs, 700)
+    }
+    expectLease(world, 'c', 3_000, 700)
+  })
+
+  it.each(['ab', 'ba'])('while its timers are late, and its only peer dies (%s)', ([dead, own]) => {
+    for (let phaseMs = 0; phaseMs < 800; phaseMs += 100) {
+      const world = settled('ab')
+      world.tickMs.set(own, 200)
+      world.run(5_000 + phaseMs)
+      world.crash(dead)
+      expectLease(world, own, 4_000, 400)
+    }
+  })
+})

@@ -20,8 +20,8 @@ const OUTAGE_MS = 30_000
 const FAULT_MS = 7_000
 const REPLICAS = Number(process.env['REPLICAS'] ?? 12)
 
-async function startService(url: string, count = 3, options = {}): Promise<Service> {
-  const service = new Service({ url, outageMs: OUTAGE_MS, ...options })
+async function startService(url: string, count = 3): Promise<Service> {
+  const service = new Service({ url, outageMs: OUTAGE_MS })
   for (let added = 0; added < count; added += 1) service.add()
   await service.goesOn()
   return service
@@ -145,9 +145,7 @@ describe('skipped where the store is not installed', () => {
   needs('initdb')(
     `a service grows from 1 to ${REPLICAS} replicas and shrinks again, with kills among the stops`,
     async () => {
-      const url = urlAt((await startPostgres()).port)
-      // The default lease leaves too little margin for so many replicas on a small, overloaded machine.
-      const service = await startService(url, 1, { timing: 'wan' })
+      const service = await startService(urlAt((await startPostgres()).port), 1)
       while (service.running.length < REPLICAS) {
         for (let added = 0; added < 4 && service.running.length < REPLICAS; added += 1)
           service.add()

@@ -25,16 +25,16 @@ export interface FailureDetector {
   forgive(pauseMs: Millis, now: Instant): void
   /**
    * Judges all peers and returns those whose state has changed. `lateness` is the lateness score of this
-   * process.
+   * process. With `isUrgent` the timeout is `suspectMs`, with no allowance for lateness or jitter.
    */
-  judge(now: Instant, lateness: number): readonly Verdict[]
+  judge(now: Instant, lateness: number, isUrgent?: boolean): readonly Verdict[]
   isSuspect(node: NodeName): boolean
   suspects(): readonly NodeName[]
   silentMs(node: NodeName, now: Instant): Millis
   /** The time from when monitoring of that peer began to its last message. */
   heardForMs(node: NodeName): Millis
   /** The earliest instant at which a peer could become suspect. */
-  next(lateness: number): Instant | undefined
+  next(lateness: number, isUrgent?: boolean): Instant | undefined
 }
 
 export interface WatchedPeer {
@@ -76,8 +76,9 @@ function fresh(now: Instant, { heartbeatMs }: MembershipTiming): Omit<Peer, 'ide
 export function createFailureDetector(timing: () => MembershipTiming): FailureDetector {
   const peers = new Map<NodeName, Peer>()
 
-  const timeoutMs = (peer: Peer, lateness: number): Millis => {
+  const timeoutMs = (peer: Peer, lateness: number, isUrgent = false): Millis => {
     const { suspectMs } = timing()
+    if (isUrgent) return suspectMs
     const adaptive = peer.gapMean + 4 * peer.gapDeviation
     const floored = Math.max(suspectMs, Math.min(adaptive, 3 * suspectMs))
     return floored * (1 + lateness / 4)
@@ -113,10 +114,11 @@ export function createFailureDetector(timing: () => MembershipTiming): FailureDe
     forgive(pauseMs, now) {
       for (const peer of peers.values()) peer.heardAt = Math.min(now, peer.heardAt + pauseMs)
     },
-    judge(now, lateness) {
+    judge(now, lateness, isUrgent) {
       const verdicts: Verdict[] = []
       for (const [node, peer] of peers) {
-        const isSuspect = peer.isCondemned || now - peer.heardAt >= timeoutMs(peer, lateness)
+        const isSuspect =
+          peer.isCondemned || now - peer.heardAt >= timeoutMs(peer, lateness, isUrgent)
         if (isSuspect === peer.isSuspect) continue
         peer.isSuspect = isSuspect
         verdicts.push({ node, isSuspect })
@@ -130,11 +132,11 @@ export function createFailureDetector(timing: () => MembershipTiming): FailureDe
       const peer = peers.get(node)
       return peer === undefined ? 0 : peer.heardAt - peer.since
     },
-    next(lateness) {
+    next(lateness, isUrgent) {
       let earliest: Instant | undefined
       for (const peer of peers.values()) {
         if (peer.isSuspect || peer.isCondemned) continue
-        const at = peer.heardAt + timeoutMs(peer, lateness)
+        const at = peer.heardAt + timeoutMs(peer, lateness, isUrgent)
         if (earliest === undefined || at < earliest) earliest = at
       }
       return earliest

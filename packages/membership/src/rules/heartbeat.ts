@@ -49,8 +49,12 @@ export function onHeartbeat(state: State, from: ProcessId, message: MessageOf<'h
 /**
  * Grants a lease to the sender of a heartbeat, and returns the reply; `undefined` if it is refused.
  *
- * Both must be in the same view, and the sender must be a member. Otherwise processes that missed an eviction
- * would keep renewing the evicted member's lease.
+ * The sender must be a member of this process's view, and the grant must count in no other view. Otherwise
+ * processes that missed an eviction would keep renewing the evicted member's lease.
+ *
+ * On a store, the member itself checks the grant's epoch (`isSupporter`). So a heartbeat that has crossed a view
+ * change is answered too, right after the new view. Without that, the many views of a deploy would starve a slow
+ * member's lease.
  */
 export function grantLease(
   state: State,
@@ -59,8 +63,9 @@ export function grantLease(
 ): Extract<MessageBody, { readonly kind: 'support' }> | undefined {
   const { view } = state.memory
   if (view === undefined) return undefined
-  const isInSameView = message.epoch === view.epoch && isMember(view, from)
-  if (!isInSameView) return undefined
+  const isCatchingUp = view.store !== undefined && message.epoch < view.epoch
+  const mayGrant = (message.epoch === view.epoch || isCatchingUp) && isMember(view, from)
+  if (!mayGrant) return undefined
   if (!state.supporter.support(from, state.timing.promiseMs, state.now)) return undefined
   const active = state.activeEpoch
   return { kind: 'support', supported: from.incarnation, echo: message.sequence, active }

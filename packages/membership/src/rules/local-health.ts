@@ -49,13 +49,26 @@ export function onClockJumped(state: State, lostMs: Millis | undefined): void {
   state.timers.set('heartbeat', state.now)
 }
 
+/**
+ * True when exactly half of a cluster on a store has missed a heartbeat, as when one of two has died. The other
+ * half renews its leases only after the eviction, so more patience would cost its locks too.
+ */
+export function isEvictionUrgent({ memory: { view }, members, timing, now }: State): boolean {
+  if (view?.store === undefined) return false
+  const silent = view.members.filter(
+    ({ node }) => members.silentMs(node, now) > 1.5 * timing.heartbeatMs,
+  )
+  return 2 * silent.length === view.members.length
+}
+
 /** Runs the failure detectors and reports changes, unless suspicion is deferred. */
 export function judgePeers(state: State): void {
   if (state.now < state.evidence.judgeFrom) {
     state.timers.set('suspect', state.evidence.judgeFrom)
     return
   }
-  const members = state.members.judge(state.now, state.condition.lateness)
+  const isUrgent = isEvictionUrgent(state)
+  const members = state.members.judge(state.now, state.condition.lateness, isUrgent)
   const voters = state.voters.judge(state.now, state.condition.lateness)
   for (const { node, isSuspect } of members) {
     const silentMs = state.members.silentMs(node, state.now)
@@ -64,7 +77,7 @@ export function judgePeers(state: State): void {
   // The leader waits for the reports of the others, and a quorum may be gone. So the next heartbeat is due at once.
   if (members.length + voters.length > 0) state.timers.set('heartbeat', state.now)
   const next = [
-    state.members.next(state.condition.lateness),
+    state.members.next(state.condition.lateness, isUrgent),
     state.voters.next(state.condition.lateness),
   ]
   const times = next.filter((at) => at !== undefined)

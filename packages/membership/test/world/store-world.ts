@@ -30,6 +30,10 @@ export class StoreWorld {
   /** Which nodes the store does not answer. */
   isAway: (node: string) => boolean = () => false
   isCut: (from: string, to: string) => boolean = () => false
+  /** How long messages wait until that node reads them. */
+  readonly lagMs = new Map<string, number>()
+  /** The nodes whose timers fire only at multiples of that many ms. */
+  readonly tickMs = new Map<string, number>()
   /** The nodes that use another store. Nodes with the same entry share it. */
   readonly elsewhere = new Map<string, { record: SharedRecord | undefined }>()
   /** The nodes that know their store by another address than the writer of the record. */
@@ -39,6 +43,7 @@ export class StoreWorld {
   /** Each message that was sent, as `from to kind`. */
   readonly sent = new Set<string>()
   readonly #running = new Map<string, Process>()
+  #delayed = []
   readonly #random = createRandom('store world')
 
   start(node: string, options: Partial<MembershipOptions> = {}): Process {
@@ -88,8 +93,12 @@ export class StoreWorld {
   run(forMs: number): void {
     for (const until = this.now + forMs; this.now < until; ) {
       this.now += STEP_MS
+      const due = this.#delayed.filter(({ at }) => at <= this.now)
+      this.#delayed = this.#delayed.filter(({ at }) => at > this.now)
+      for (const { deliver } of due) deliver()
       const turns = [...this.#running.values()].map((process) => {
-        if ((process.machine.deadline() ?? Number.POSITIVE_INFINITY) <= this.now)
+        const isDue = (process.machine.deadline() ?? Number.POSITIVE_INFINITY) <= this.now
+        if (isDue && this.now % (this.tickMs.get(process.node) ?? STEP_MS) === 0)
           process.machine.handle({ kind: 'tick' }, this.now)
         return [process, process.machine.drain()] as const
       })
@@ -107,14 +116,20 @@ export class StoreWorld {
         message: output.message,
       } as const
       this.sent.add(`${node} ${output.to.node} ${output.message.kind}`)
-      if (!this.isCut(node, output.to.node))
-        this.#running.get(output.to.node)?.machine.handle(input, this.now)
+      if (!this.isCut(node, output.to.node)) this.#deliver(output.to.node, input)
     } else if (output.kind !== 'register-request') {
       process.outputs.push(output)
       process.hasStopped ||= output.kind === 'observed' && output.fact.kind === 'lease-lost'
     } else if (!this.isAway(node)) {
       this.#serve(process, output)
     }
+  }
+
+  #deliver(to: string, input): void {
+    const deliver = () => this.#running.get(to)?.machine.handle(input, this.now)
+    const lagMs = input.from.node === to ? undefined : this.lagMs.get(to)
+    if (lagMs === undefined) deliver()
+    else this.#delayed.push({ at: this.now + lagMs, deliver })
   }
 
   #serve({ node, machine }: Process, { request, swap, timeline: known }): void {

@@ -67,8 +67,8 @@ export const membershipPlants: readonly Bug[] = [
   {
     name: 'support-regardless-of-epoch',
     file: 'packages/membership/src/rules/heartbeat.ts',
-    find: 'const isInSameView = message.epoch === view.epoch && isMember(view, from)',
-    replace: 'const isInSameView = true',
+    find: 'if (!mayGrant) return undefined',
+    replace: '',
     note: 'voters support members of other views',
     schedule: 'deaf-to-views',
   },

@@ -178,8 +178,8 @@ export const storePlants: readonly Bug[] = [
     also: [
       {
         file: `${folder}/rules/heartbeat.ts`,
-        find: 'message.epoch === view.epoch && isMember(view, from)',
-        replace: 'true',
+        find: 'if (!mayGrant) return undefined',
+        replace: '',
       },
     ],
     note: 'members support each other in whatever view',

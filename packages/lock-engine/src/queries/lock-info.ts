@@ -19,12 +19,6 @@ import { wholeMs } from '../services/lock-times.ts'
 
 export function factsOf(copy: MasterCopy): LockFacts {
   const { queue, granted, wanted, token, range, owner, label, priority, traits, parent } = copy
-  const marks = {
-    persistent: has(traits, flag.persistent) || undefined,
-    kept: has(traits, flag.keep) || undefined,
-    orphan: isOrphan(copy) || undefined,
-  }
-  const wants = { wanted: wanted?.mode, wantedRange: wanted?.range }
   return defined<LockFacts>({
     queue,
     granted,
@@ -34,8 +28,11 @@ export function factsOf(copy: MasterCopy): LockFacts {
     label,
     priority,
     parent,
-    ...wants,
-    ...marks,
+    wanted: wanted?.mode,
+    wantedRange: wanted?.range,
+    persistent: has(traits, flag.persistent) || undefined,
+    kept: has(traits, flag.keep) || undefined,
+    orphan: isOrphan(copy) || undefined,
   })
 }
 

@@ -1,8 +1,8 @@
 import type { ResourceName } from '@holdfast/session'
 
 /** Returns the whole path of a resource, as checkers and reports write it. */
-export function pathKey({ space, path = [], name }: ResourceName): string {
-  return [space, ...path, name].join('/')
+export function pathKey({ space, path, name }: ResourceName): string {
+  return path === undefined ? `${space}/${name}` : [space, ...path, name].join('/')
 }
 
 /** Returns the path of the parent resource. */

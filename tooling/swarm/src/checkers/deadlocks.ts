@@ -46,8 +46,9 @@ export function createDeadlocks(world: { readonly calm: boolean }): Checker {
     const isJoint = event.reason?.includes('program ') === true
     const waitsIn = ({ waits }: Moment): Waits =>
       [...waits.values()].flat().map((one) => (isJoint ? joints.join(one) : one))
+    // The cycle is nearly always in one of the latest moments.
     const was = (isMeant: (waits: Waits) => boolean): boolean =>
-      moments.some((moment) => moment.at <= deniedAt && isMeant(waitsIn(moment)))
+      moments.findLastIndex((moment) => moment.at <= deniedAt && isMeant(waitsIn(moment))) >= 0
     const fail = (what: string): never => {
       const call = `call ${event.call} of session ${session} of ${process.node}`
       throw new Violation(NAME, `${call} lost a deadlock ${what}: ${event.reason}`)

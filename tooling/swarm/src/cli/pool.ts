@@ -14,6 +14,8 @@ export interface PoolOptions {
 }
 
 const workerPath = fileURLToPath(new URL('./worker.ts', import.meta.url))
+/** Without the cache, each worker strips the types of the sources again. */
+const cache = fileURLToPath(new URL('../../../../node_modules/.cache/compiled', import.meta.url))
 
 /** Runs seeds in worker processes, one seed at a time in each. Rejects when a worker dies. */
 export async function playSeeds(options: PoolOptions): Promise<void> {
@@ -44,6 +46,7 @@ export async function playSeeds(options: PoolOptions): Promise<void> {
   const workers = Array.from({ length: Math.min(options.jobs, options.seeds) }, () =>
     fork(workerPath, options.plant === undefined ? [] : [options.plant], {
       execArgv: ['--conditions=@holdfast/source', '--disable-warning=ExperimentalWarning'],
+      env: { NODE_COMPILE_CACHE: cache, ...process.env },
     }),
   )
   try {

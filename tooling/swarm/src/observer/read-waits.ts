@@ -103,7 +103,6 @@ function blockerOf(
 ): BlockerFact | undefined {
   const { key, party, shielded, owner, pending } = known
   const { granted, queue } = report
-  const state = `${queue} ${granted} ${report.wanted}`
   const comesFirst =
     !anyOrder &&
     position.isBefore &&
@@ -117,5 +116,6 @@ function blockerOf(
   const hits = isSameOwner || isSharing ? 0 : ranges.filter((part) => overlap(part, range)).length
   if (!comesFirst && hits === 0) return undefined
   const certain = !shielded && report.isUnlisted !== true && (comesFirst || hits === ranges.length)
+  const state = `${queue} ${granted} ${report.wanted}`
   return { key, party, state, held: hits > 0, certain }
 }

@@ -215,10 +215,12 @@ type HookName = keyof Hooks
 /** Calls only the checkers that have a hook for a fact, because most facts concern one or two checkers. */
 function combineCheckers(checkers: readonly Checker[]): Hooks {
   const hook = <Name extends HookName>(name: Name): Hooks[Name] => {
-    const listeners = checkers.filter((checker) => checker[name] !== undefined)
+    type Listener = (...facts: readonly never[]) => void
+    const listeners = checkers.flatMap(
+      (checker) => (checker[name] as Listener | undefined)?.bind(checker) ?? [],
+    )
     const call = (...facts: readonly never[]): void => {
-      for (const checker of listeners)
-        (checker[name] as (...facts: readonly never[]) => void)(...facts)
+      for (const listener of listeners) listener(...facts)
     }
     return call as Hooks[Name]
   }

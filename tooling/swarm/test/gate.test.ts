@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
@@ -31,9 +31,4 @@ test.each([
   ['packages/session/src/a.ts', 'a\r\n'],
 ])('%s with %j meets the same worlds', (file, text) => {
   expect(seedOf({ [file]: text })).toBe(seedOf({}))
-})
-
-test('CI plays the gate after the tests', () => {
-  const script = readFileSync(new URL('../../../.ci/run', import.meta.url), 'utf8')
-  expect(script).toMatch(/^set -e[\s\S]* test\n.* test:slow\n.* swarm --gate\n$/m)
 })

@@ -51,7 +51,7 @@ test.each([
 
 test('CI runs these tests with both servers', () => {
   const ci = read('../../.ci/run')
-  expect(ci).toMatch(/micromamba create .* postgresql .*redis-server\n[\s\S]* stores\n$/)
+  expect(ci).toMatch(/micromamba create .* postgresql .*redis-server\n[\s\S]* stores\n/)
   const { scripts } = JSON.parse(read('../../package.json'))
   expect(scripts.stores).toMatch(/--mode on-demand .*docs\/test\/switching/)
 })

@@ -751,6 +751,13 @@ importers:
       markdown-table:
         specifier: 'catalog:'
         version: 3.1.0
+      pg:
+        specifier: 'catalog:'
+        version: 8.23.1
+    devDependencies:
+      '@types/pg':
+        specifier: 'catalog:'
+        version: 8.23.1
 
   tooling/publish:
     devDependencies:

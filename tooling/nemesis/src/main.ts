@@ -6,6 +6,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import process from 'node:process'
+import { tryDeployment } from './deployment/trial.ts'
 import { hasPostgres } from './failover/database.ts'
 import { tryFailovers } from './failover/trial.ts'
 import { allFaults } from './faults/all-faults.ts'
@@ -38,13 +39,15 @@ async function main(argv: readonly string[]): Promise<number> {
   if (folder === undefined) return prepare(argv, options)
   if (options.trial === 'async-failover')
     return (await tryFailovers(folder, options)) ? EXIT.green : EXIT.red
+  if (options.trial === 'deployment')
+    return (await tryDeployment(folder, options)) ? EXIT.green : EXIT.red
   if (options.trial === 'busy-leader') return tryLeadersIn(folder, options)
   return options.trial === undefined ? playIn(folder, options) : tryIn(folder, options)
 }
 
 /** Runs outside the namespaces. Creates the run's directory, and keeps it if the run fails. */
 async function prepare(argv: readonly string[], { trial }: Arguments): Promise<number> {
-  const lacksPostgres = trial === 'async-failover' && !hasPostgres
+  const lacksPostgres = (trial === 'async-failover' || trial === 'deployment') && !hasPostgres
   const obstacle = lacksPostgres ? 'PostgreSQL is not installed' : await findObstacle()
   if (obstacle !== undefined) {
     console.log(`skipped: ${obstacle}`)

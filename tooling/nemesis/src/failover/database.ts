@@ -55,12 +55,17 @@ export class Database {
     this.#folder = folder
   }
 
-  async start(): Promise<void> {
-    const [primary, standby] = [join(this.#folder, 'primary'), join(this.#folder, 'standby')]
+  async startPrimary(): Promise<void> {
+    const primary = join(this.#folder, 'primary')
     const settings = ['-U', 'admin', '-A', 'trust', '--no-sync', '--no-locale', '-E', 'UTF8']
     await command(...commandLineOf('primary', 'initdb', '-D', primary, ...settings))
     appendFileSync(join(primary, 'pg_hba.conf'), 'host all,replication all samenet trust\n')
     await this.#serve('primary')
+    await this.#moveAddress('primary')
+  }
+
+  async startStandby(): Promise<void> {
+    const standby = join(this.#folder, 'standby')
     const source = ['-d', urlAt(addressOf(SERVERS.primary, 'peers')), '-c', 'fast']
     // Made on the primary's host, the backup does not pass the slow switch.
     await command(...commandLineOf('primary', 'pg_basebackup', '-D', standby, '-RN', ...source))
@@ -70,7 +75,6 @@ export class Database {
       'the standby streams asynchronously',
       async () => (await sql('primary', state)) === 'streaming|async',
     )
-    await this.#moveAddress('primary')
   }
 
   /** SIGQUIT ends all processes of the server at once, without a checkpoint. */

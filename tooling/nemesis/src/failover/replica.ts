@@ -3,10 +3,9 @@ import { once } from 'node:events'
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import type { Lock } from '@holdfast/client'
 import { embed } from '@holdfast/node'
 import { postgres } from '@holdfast/store-postgres'
-import { HeldLockRecorder } from '../client/held-lock-recorder.ts'
+import { RecordedLocks } from '../client/recorded-locks.ts'
 import { now } from '../history/event.ts'
 import { openHistoryWriter } from '../history/history-writer.ts'
 
@@ -27,7 +26,6 @@ mkdirSync(own, { mode: 0o700 })
 Object.assign(process.env, { TMPDIR: own, XDG_RUNTIME_DIR: own })
 
 const writeEvent = openHistoryWriter(join(folder, `${client}.jsonl`))
-const recorder = new HeldLockRecorder({ client, writeEvent }, false)
 const store = postgres(url)
 if (hidesTimeline) Reflect.deleteProperty(store, 'timeline')
 const cluster = await embed({
@@ -40,36 +38,8 @@ const cluster = await embed({
 })
 
 const TURNS: readonly string[] = ['turn-1', 'turn-2', 'turn-3', 'turn-4']
-const grantedAt = new Map<string, number>()
-let calls = 0
-
-async function useForEver(name: string, work: (lock: Lock) => unknown): Promise<never> {
-  for (;;) {
-    calls += 1
-    const call = calls
-    writeEvent({ kind: 'asked', at: now(), client, call, name, mode: 'EX' })
-    const use = async (lock: Lock): Promise<void> => {
-      writeEvent({ kind: 'granted', at: now(), client, call, token: String(lock.token) })
-      grantedAt.set(name, now())
-      const end = recorder.begin({ lock, call })
-      if (recorder.confirm({ lock, call })) await work(lock)
-      end()
-    }
-    const outcome = await cluster
-      .lockspace('nemesis')
-      .request(name, use)
-      .then(
-        () => ({}),
-        (error) => ({ failure: String(error) }),
-      )
-    writeEvent({ kind: 'ended', at: now(), client, call, ...outcome })
-    await delay(50)
-  }
-}
-
-for (const name of [client, 'leader']) void useForEver(name, ({ signal }) => once(signal, 'abort'))
-for (const name of TURNS) void useForEver(name, () => delay(100))
-// Replies with the oldest of the short locks' latest grant times: each has been granted since then.
-process.on('message', () =>
-  process.send?.(Math.min(...TURNS.map((name) => grantedAt.get(name) ?? 0))),
-)
+const locks = new RecordedLocks(cluster.lockspace('nemesis'), client, writeEvent)
+for (const name of [client, 'leader'])
+  void locks.useForEver(name, ({ signal }) => once(signal, 'abort'))
+for (const name of TURNS) void locks.useForEver(name, () => delay(100))
+process.on('message', () => process.send?.(locks.servedSince(TURNS)))

@@ -62,7 +62,8 @@ export class Round {
 
   async #start(): Promise<void> {
     const { replicas, isZone2Older } = this.#scenario
-    await this.#database.start()
+    await this.#database.startPrimary()
+    await this.#database.startStandby()
     for (const zone of isZone2Older ? [2, 1] : [1, 2]) {
       while (this.#in(zone).length < Number(replicas[zone - 1])) await this.#add(zone)
       await this.#awaitGrants([...this.#replicas])

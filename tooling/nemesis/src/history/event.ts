@@ -62,7 +62,14 @@ interface RunEvent {
   readonly client: string
 }
 
-export type Event = ClientEvent | StartEvent | StoreEvent | RunEvent
+/** A client got an advisory lock of PostgreSQL, which it takes for comparison. */
+interface AdvisoryEvent {
+  readonly kind: 'advisory-granted'
+  readonly at: number
+  readonly client: string
+}
+
+export type Event = AdvisoryEvent | ClientEvent | StartEvent | StoreEvent | RunEvent
 
 /** The time in milliseconds, by the monotonic clock that all processes of this machine share. */
 export function now(): number {

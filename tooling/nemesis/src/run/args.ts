@@ -1,4 +1,5 @@
 import { Command, InvalidArgumentError, Option } from 'commander'
+import { SCENARIOS } from '../deployment/scenarios.ts'
 import { allFaults } from '../faults/all-faults.ts'
 
 export interface Arguments {
@@ -10,7 +11,9 @@ export interface Arguments {
   readonly nodes: number
   readonly plant: 'deaf-client' | 'no-timeline' | undefined
   /** A directed trial that runs in place of the faults. */
-  readonly trial: 'local-holder' | 'busy-leader' | 'async-failover' | undefined
+  readonly trial: 'local-holder' | 'busy-leader' | 'async-failover' | 'deployment' | undefined
+  /** The events of the trial `deployment`. `undefined`: all. */
+  readonly events: readonly string[] | undefined
   /** `undefined`: the default of the trial. */
   readonly rounds: number | undefined
   readonly json: boolean
@@ -24,7 +27,7 @@ const known = allFaults.map(({ name }) => name)
 export function readArguments(argv: readonly string[]): Arguments {
   const plant = new Option('--plant <name>', 'a planted fault: the run must be red')
   const trial = new Option('--trial <name>', 'a directed trial in place of the faults')
-    .choices(['local-holder', 'busy-leader', 'async-failover'])
+    .choices(['local-holder', 'busy-leader', 'async-failover', 'deployment'])
     .conflicts(['for', 'faults', 'nodes', 'seed'])
   const rounds = new Option(
     '--rounds <n>',
@@ -32,6 +35,9 @@ export function readArguments(argv: readonly string[]): Arguments {
   )
     .argParser((text) => readNumber(text, 1))
     .implies({ trial: 'local-holder' })
+  const events = new Option('--events <names...>', 'only these events of the trial deployment')
+    .choices(SCENARIOS.map(({ name }) => name))
+    .implies({ trial: 'deployment' })
   const {
     for: forMs,
     faults = known,
@@ -45,10 +51,13 @@ export function readArguments(argv: readonly string[]): Arguments {
     .addOption(plant.choices(['deaf-client', 'no-timeline']))
     .addOption(trial)
     .addOption(rounds)
+    .addOption(events)
     .option('--json', 'the outcome as one object', false)
     .option('--list', 'show all faults', false)
     .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : 64))
-    .action(({ plant: planted, trial: tried }, program: Command) => {
+    .action(({ plant: planted, trial: tried, ...rest }, program: Command) => {
+      const unfit = tried === 'deployment' ? 'rounds' : 'events'
+      if (unfit in rest) program.error(`error: --trial ${tried} takes no --${unfit}`)
       const needed = planted === 'no-timeline' ? 'async-failover' : undefined
       if (planted !== undefined && tried !== needed)
         program.error(

@@ -1,0 +1,92 @@
+/** A pod keeps its network and host name. Each start of its container has new process ids, mounts and `/tmp`. */
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { closeSync, mkdirSync, openSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import type { Readable } from 'node:stream'
+import { prove } from '../faults/testbed.ts'
+import { command } from '../network/command.ts'
+import { addHost, onHost } from '../network/hosts.ts'
+import type { Port } from '../network/switch.ts'
+import type { Command, ReplicaSettings } from './replica.ts'
+
+/** Where containers see the run's directory, which their own `/tmp` hides. */
+export const VOLUME = '/run/volume'
+const ANSWER_MS = 60_000
+/** Until the new `/proc` is mounted, the old one tells the process id by which the trial can signal it. */
+const ENTRYPOINT = `read pid rest </proc/self/stat
+mount -t proc none /proc
+mount -t tmpfs none /tmp
+echo $pid >&4
+exec "$@" 4>&-`
+
+export interface Pod {
+  readonly name: string
+  readonly port: Port
+}
+
+export interface Container {
+  readonly name: string
+  readonly pod: Pod
+  isRunning(): boolean
+  signal(signal: NodeJS.Signals): void
+  ask(command: Command): Promise<number>
+}
+
+export async function mountVolume(folder: string): Promise<void> {
+  mkdirSync(VOLUME)
+  await command('mount', '--bind', folder, VOLUME)
+}
+
+export async function createPod(port: Port): Promise<Pod> {
+  const name = `pod-${port}`
+  await addHost(name, port)
+  writeFileSync(`/run/${name}`, '')
+  await command('unshare', `--uts=/run/${name}`, 'hostname', name)
+  return { name, port }
+}
+
+/** Its address then answers nothing, not even with a reset. */
+export async function deletePod({ name, port }: Pod): Promise<void> {
+  await command('ip', '-n', name, 'link', 'delete', `host${port}`)
+  await command('ip', 'netns', 'delete', name)
+}
+
+export async function startContainer(pod: Pod, settings: ReplicaSettings): Promise<Container> {
+  const { name, folder } = settings
+  const [enter = '', ...inPod] = [...onHost(pod.name), `--uts=/run/${pod.name}`]
+  const unshare = ['unshare', '--pid', '--mount', '--kill-child', 'sh', '-ec', ENTRYPOINT, 'sh']
+  const replica = [process.execPath, ...process.execArgv, join(import.meta.dirname, 'replica.ts')]
+  const log = openSync(join(folder, `${name}.log`), 'a')
+  const child = spawn(enter, [...inPod, ...unshare, ...replica], {
+    env: {
+      PATH: process.env['PATH'],
+      // An image has compiled code. Without the cache, stripping types would count as a pause.
+      NODE_COMPILE_CACHE: '/run/compile-cache',
+      NEMESIS_CLIENT: JSON.stringify(settings),
+    },
+    stdio: ['ignore', log, log, 'ipc', 'pipe'],
+  })
+  closeSync(log)
+  const [line] = await Promise.race([
+    once(child.stdio[4] as Readable, 'data'),
+    once(child, 'exit').then(() => []),
+  ])
+  const pid = Number(String(line))
+  prove(pid > 1, `${name} did not start: see its log`)
+  const isRunning = (): boolean => child.exitCode === null && child.signalCode === null
+  return {
+    name,
+    pod,
+    isRunning,
+    signal: (signal) => void (isRunning() && process.kill(pid, signal)),
+    async ask(question) {
+      prove(isRunning(), `${name} has ended: see its log`)
+      child.send(question, () => undefined)
+      const signal = AbortSignal.timeout(ANSWER_MS)
+      const [answer] = await once(child, 'message', { signal }).catch(() => [])
+      prove(answer !== undefined, `${name} did not answer "${question.kind}": see its log`)
+      return answer
+    },
+  }
+}

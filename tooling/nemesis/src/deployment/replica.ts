@@ -1,0 +1,100 @@
+/** Process 1 of a container. It keeps a lock of its own, runs for leader, and takes short locks and advisory locks. */
+import assert from 'node:assert'
+import { once } from 'node:events'
+import { flushCompileCache } from 'node:module'
+import { join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
+import { runOnce } from '@holdfast/client/recipes'
+import { embed } from '@holdfast/node'
+import pg from 'pg'
+import { RecordedLocks } from '../client/recorded-locks.ts'
+import { now } from '../history/event.ts'
+import { openHistoryWriter } from '../history/history-writer.ts'
+import { openStore, type StoreSettings } from './store.ts'
+import { INTERVAL_MS, nameAt, PROBES } from './workload.ts'
+
+export interface ReplicaSettings {
+  /** Names this start in the history. The node has its default name. */
+  readonly name: string
+  readonly folder: string
+  readonly store: StoreSettings
+  readonly advisoryUrl: string
+  /** The SIGTERM handler calls `process.exit()`, in place of `closeOn`. */
+  readonly exits: boolean
+}
+
+export type Command =
+  /** Answers with a time since which each short lock has been granted here. */
+  | { readonly kind: 'served-since' }
+  /** Answers with the time of waking. */
+  | { readonly kind: 'block'; readonly ms: number }
+  /** Answers with 1 if the job ran, or else 0. */
+  | { readonly kind: 'run-once'; readonly job: string }
+
+const HOLD_MS = 5
+
+assert.equal(process.pid, 1)
+const settings: ReplicaSettings = JSON.parse(String(process.env['NEMESIS_CLIENT']))
+const { name: client, folder, exits } = settings
+const writeEvent = openHistoryWriter(join(folder, `${client}.jsonl`))
+const inFlight = new Set<Promise<void>>()
+let isDraining = false
+
+/** All replicas call at the same instants, so they contend for each name. */
+async function repeat(turn: () => Promise<void>): Promise<never> {
+  for (;;) {
+    await delay(INTERVAL_MS - (now() % INTERVAL_MS))
+    if (isDraining) continue
+    const running = turn()
+    inFlight.add(running)
+    await running
+    inFlight.delete(running)
+  }
+}
+
+/** Finishes the short locks first: a name that a blocked program holds is not free. */
+async function block(ms: number): Promise<number> {
+  isDraining = true
+  await Promise.all(inFlight)
+  await delay(HOLD_MS)
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms)
+  isDraining = false
+  return now()
+}
+
+// A killed process would not write its cache.
+flushCompileCache()
+if (exits) process.on('SIGTERM', () => process.exit())
+const database = new pg.Client(settings.advisoryUrl)
+await database.connect()
+void repeat(async () => {
+  await database.query('SELECT pg_advisory_lock(1)')
+  writeEvent({ kind: 'advisory-granted', at: now(), client })
+  await delay(HOLD_MS)
+  await database.query('SELECT pg_advisory_unlock(1)')
+})
+
+const cluster = await embed({
+  store: openStore(settings.store),
+  outageMs: 15_000,
+  closeOn: exits ? [] : ['SIGTERM'],
+  onEvent: (event) => console.log('%d %j', now(), event),
+})
+const lockspace = cluster.lockspace('nemesis')
+const locks = new RecordedLocks(lockspace, client, writeEvent)
+for (const name of [client, 'leader'])
+  void locks.useForEver(name, ({ signal }) => once(signal, 'abort'))
+for (const probe of PROBES)
+  void repeat(() => locks.use(nameAt(probe, now()), () => delay(HOLD_MS), probe))
+
+async function answer(command: Command): Promise<number> {
+  if (command.kind === 'served-since') return locks.servedSince(PROBES)
+  if (command.kind === 'block') return block(command.ms)
+  const options = { atLeastMs: 600_000, returnEarly: true }
+  return Number(await runOnce(lockspace, command.job, () => undefined, options))
+}
+
+process.on(
+  'message',
+  (command: Command) => void answer(command).then((value) => process.send?.(value)),
+)

@@ -1,0 +1,61 @@
+import { describe, expect, test } from 'vitest'
+import { formatVerdict, judgeEvent, type Played, TITLES } from '../src/deployment/verdict.ts'
+import { nameAt, PROBES } from '../src/deployment/workload.ts'
+import type { Event } from '../src/history/event.ts'
+import { use } from './checkers/made-up.ts'
+
+/** Each name is granted every 200 ms, but for the times at which one name misses its turn. */
+const turns = (...missed: number[]): Event[] =>
+  PROBES.flatMap((name) =>
+    [200, 400, 600, 800]
+      .filter((at) => name !== 'fresh-3' || !missed.includes(at))
+      .flatMap((at) => use({ client: 'a', name: nameAt(name, at), token: at, held: [at, at + 5] })),
+  )
+
+function verdictOf(history: Event[], played: Partial<Played> = {}, countsFromWaking = false) {
+  const whole = { from: 0, until: 1_000, stoppedAt: new Map(), wokeAt: new Map(), ...played }
+  return judgeEvent({ name: 'exit-scale-down', boundMs: 500, countsFromWaking }, whole, history)
+}
+
+const withLoss = [
+  ...turns(),
+  ...use({ client: 'b', token: 1, held: [0, 100], toldLost: { at: 500, turns: [] } }),
+]
+const withRival = (token: number, at: number): Event[] => [
+  ...turns(),
+  ...use({ client: 'b', name: 'steady-0', token, held: [at, at + 5] }),
+]
+const at450 = new Map([['b', 450]])
+
+describe('the trial deployment', () => {
+  test.each([
+    [[], 200],
+    [[400], 400],
+    [[600, 800], 600],
+    [[200, 400, 600, 800], 1_000],
+  ])('measures one name that misses %j as %d ms', (missed, pauseMs) => {
+    expect(verdictOf(turns(...missed))).toMatchObject({ pauseMs })
+  })
+
+  test('counts from the waking only where the event says so', () => {
+    expect(verdictOf(turns(200, 400), { wokeAt: at450 }).pauseMs).toBe(600)
+    expect(verdictOf(turns(200, 400), { wokeAt: at450 }, true).pauseMs).toBe(200)
+  })
+
+  test('counts the loss of a stalled replica, but not of a stopping one', () => {
+    expect(verdictOf(withLoss, { wokeAt: at450 })).toMatchObject({ lostLocks: 1, failures: [] })
+    expect(verdictOf(withLoss, { stoppedAt: at450 })).toMatchObject({ lostLocks: 0, failures: [] })
+  })
+
+  test.each([
+    ['one-holder', verdictOf(withRival(201, 202))],
+    ['tokens-rise', verdictOf(withRival(1, 300))],
+    ['100 ms over', verdictOf(turns(400, 600))],
+    ['never stalled', verdictOf(withLoss)],
+    ['repeated', verdictOf(turns(), { repeats: 1 })],
+    ['has ended', verdictOf(turns(), { error: 'a replica has ended. '.repeat(9) })],
+  ])('reports "%s" in 80 columns', (words, verdict) => {
+    expect(verdict.failures).toEqual([expect.stringContaining(words)])
+    expect(`${TITLES}\n${formatVerdict(verdict)}`).not.toMatch(/.{81}/)
+  })
+})

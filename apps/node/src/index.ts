@@ -20,5 +20,5 @@ export type {
   StoreNodeOptions,
 } from './options/options.ts'
 export type { LocalConnectOptions, Node } from './run/create-node.ts'
-export { createNode } from './run/create-node.ts'
 export type { StartEnd } from './run/incarnation.ts'
+export { createNode } from './run/lazy-node.ts'

@@ -5,6 +5,7 @@
 
 export { callFault } from './checks/check-call.ts'
 export type { AnswerKinds, AnswerTo } from './contract/session-types.ts'
+export { toEnd } from './ledger/completions.ts'
 export { asksForParty, type Holdings } from './ledger/holdings.ts'
 export type { Queued } from './ledger/ledger.ts'
 export { isFirstCall } from './ledger/session-lock.ts'

@@ -1,5 +1,6 @@
 /** Keeps the record of a cluster in two keys of etcd. */
 import { type Store, type StoredRecord, StoreSetupError } from '@holdfast/store'
+import { portable } from '@holdfast/store/internal'
 import { Gateway } from './gateway.ts'
 import { readUrl } from './settings.ts'
 
@@ -54,7 +55,7 @@ export function etcd(url: string): Store {
     return succeeded
   }
 
-  return {
+  const store: Store = {
     description: settings.description,
     host: settings.servers[0]?.hostname.replace(/^\[|\]$/g, ''),
     async check(cluster, signal) {
@@ -73,6 +74,9 @@ export function etcd(url: string): Store {
     swap,
     close: async () => gateway.close(),
   }
+  const obstacle =
+    settings.hasPipe && 'a certificate comes from a pipe, which can be read only once'
+  return portable(store, { spec: async () => obstacle || { kind: 'etcd', url } })
 }
 
 function recordIn(

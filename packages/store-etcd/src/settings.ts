@@ -1,4 +1,5 @@
 /** Parses an etcd store URL. */
+import { statSync } from 'node:fs'
 import type { SecureContext } from 'node:tls'
 import { checkStoreUrl, StoreSetupError } from '@holdfast/store'
 import { certificatesAt, type Paths } from './certificates.ts'
@@ -11,6 +12,8 @@ export interface Settings {
   readonly login: { readonly name: string; readonly password: string } | undefined
   /** Returns the current certificates. */
   readonly tls: (() => SecureContext) | undefined
+  /** True when a certificate or the key is no plain file. */
+  readonly hasPipe: boolean
 }
 
 const FORM = /^(etcds?):\/\/(?:([^:/]*):?([^/]*)@)?([^/?#]+)\/?([^?#]*)(?:\?(.*))?$/
@@ -36,6 +39,9 @@ export function readUrl(url: string): Settings {
     prefix,
     login: name === undefined ? undefined : { name: decode(name), password: decode(password) },
     tls: scheme === 'etcds' ? certificatesAt(paths) : undefined,
+    hasPipe: Object.values(paths).some(
+      (file) => !statSync(file, { throwIfNoEntry: false })?.isFile(),
+    ),
   }
 }
 

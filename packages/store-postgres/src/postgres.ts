@@ -1,8 +1,10 @@
 import { type Store, type StoredRecord, StoreSetupError, type StoreTimeline } from '@holdfast/store'
+import { portable } from '@holdfast/store/internal'
 import { OPEN_TO, TABLE_DEFECT } from './catalog.ts'
 import { Connections } from './driver/connections.ts'
 import { literal, SECRET, type Statement } from './driver/transaction.ts'
 import { explain, keyError } from './errors.ts'
+import { portableSettings } from './portable.ts'
 import { type PostgresPool, readSettings } from './settings.ts'
 import { Table } from './table.ts'
 import { isUnsupported, TIMELINE_ID, Timelines } from './timeline.ts'
@@ -57,7 +59,8 @@ function statementOf(table: string, cluster: string, swap: Swap | undefined): St
 export function postgres(database: PostgresPool | string, options: PostgresOptions = {}): Store {
   const settings = readSettings(database)
   const connections = new Connections(settings)
-  const table = new Table(connections, settings, options.table ?? settings.table ?? 'holdfast')
+  const tableName = options.table ?? settings.table ?? 'holdfast'
+  const table = new Table(connections, settings, tableName)
   /** The clusters whose record this store has held. Writing such a record back is not a bootstrap. */
   const seen = new Set<string>()
   const execute = async (cluster: string, signal: AbortSignal, swap?: Swap): Promise<Answer> => {
@@ -83,7 +86,7 @@ export function postgres(database: PostgresPool | string, options: PostgresOptio
     if (table.place === undefined) throw new Error('the table is not known yet: call check first')
     return await timelines.read(table.place, signal).catch(fail)
   }
-  return {
+  const store: Store = {
     description: settings.description,
     host: settings.host,
     place: () =>
@@ -102,6 +105,7 @@ export function postgres(database: PostgresPool | string, options: PostgresOptio
     },
     close: async () => connections.close(),
   }
+  return portable(store, portableSettings(database, settings, tableName))
 }
 
 function fail(error: unknown): never {

@@ -5,7 +5,7 @@
  */
 import { execFileSync } from 'node:child_process'
 import { type BigIntStats, closeSync, existsSync, fstatSync, openSync, readSync } from 'node:fs'
-import { isMainThread } from 'node:worker_threads'
+import { isMainThread, workerData } from 'node:worker_threads'
 
 /** The largest page of SQLite. */
 const LENGTH = 65_536
@@ -17,7 +17,9 @@ const descriptors = new Map<string, number>()
 let lastOfChild: { readonly state: string; readonly page: Buffer } | undefined
 
 export function firstPage(file: string, stats: BigIntStats): Buffer {
-  if (!isMainThread) return throughChild(file, stats)
+  // `embed` starts its thread with `trackUnmanagedFds: false`.
+  if (!isMainThread && workerData?.holdfastKeepsDescriptors !== true)
+    return throughChild(file, stats)
   const page = Buffer.alloc(LENGTH)
   const descriptor = descriptors.get(identityOf(stats)) ?? open(file)
   return page.subarray(0, readSync(descriptor, page, 0, LENGTH, 0))

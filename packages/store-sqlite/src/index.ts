@@ -1,6 +1,7 @@
 /** Keeps the record of a cluster in a SQLite file. All its nodes must run on one machine, with the file on a local disk. */
 import type { DatabaseSync } from 'node:sqlite'
 import { type Store, type StoredRecord, StoreSetupError } from '@holdfast/store'
+import { portable } from '@holdfast/store/internal'
 import { delay } from '@holdfast/transport/timers'
 import { claim } from './own-file.ts'
 import { fileAt } from './path.ts'
@@ -34,7 +35,7 @@ const SETUP_ERRORS = {
  */
 export function sqlite(path: string): Store {
   const file = fileAt(path)
-  return {
+  const store: Store = {
     description: `sqlite:${file}`,
     async check(cluster, signal) {
       await withFile(file, signal, (database) => database.prepare(UPDATE).run('', '', cluster, ''))
@@ -53,6 +54,7 @@ export function sqlite(path: string): Store {
     },
     close: async () => undefined,
   }
+  return portable(store, { spec: async () => ({ kind: 'sqlite', path: file }) })
 }
 
 /** Opens the file for each call, so that all processes use the same file even after somebody has replaced it. */

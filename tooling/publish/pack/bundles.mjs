@@ -16,7 +16,12 @@ const INSIDE = '@msgpack/msgpack'
 const WS_COPY = 'dist/ws-library.js'
 export const WS = besideThis('../../../packages/transport-ws/node_modules/ws')
 /** The entry of each package's worker thread. The module `thread-code.js` beside it gets the thread as a text. */
-export const THREADS = { '@holdfast/client': './dist/connection/thread/connection-thread.js' }
+export const THREADS = {
+  '@holdfast/client': './dist/connection/thread/connection-thread.js',
+  '@holdfast/node': './dist/thread/node-thread.js',
+}
+/** The node's thread has its own `pg`, because it cannot reach the one inside a user's bundle. */
+const FOLDER_WITH_PG = besideThis('../../../packages/store-postgres/node_modules')
 
 /**
  * Adds the bundles to a package of the workspace, and the notice of the libraries in them.
@@ -46,6 +51,15 @@ const withoutRequire = {
   },
 }
 
+/** A node reads its release from its manifest, which a text cannot find. @type {(version: string) => import('esbuild').Plugin} */
+function withRelease(version) {
+  const contents = `export const releaseOfNode = () => '${version}'`
+  return {
+    name: 'with-release',
+    setup: ({ onLoad }) => onLoad({ filter: /node.dist.host.release\.js$/ }, () => ({ contents })),
+  }
+}
+
 /**
  * Puts `ws` into `@holdfast/transport-ws`. As a package of its own it breaks in three tools: Next.js empties its optional
  * addons, jsdom gets its stub for browsers, and an ES bundle has no `require` for it.
@@ -71,7 +85,16 @@ async function writeWsLibrary(folder) {
  */
 export async function writeThreadCode(folder, thread, preloads = []) {
   const entry = [...preloads, thread].map((file) => `require(${JSON.stringify(file)})`).join('\n')
-  const options = { format: 'iife', minify: true, plugins: [withoutRequire] }
+  const { version } = JSON.parse(await readFile(join(folder, 'package.json'), 'utf8'))
+  const options = {
+    format: 'iife',
+    minify: true,
+    // That option renames each closure whenever one is made, which costs time in each call.
+    keepNames: false,
+    nodePaths: [FOLDER_WITH_PG],
+    external: ['pg-native', 'pg-cloudflare'],
+    plugins: [withoutRequire, withRelease(version)],
+  }
   const { code, libraries } = await bundle(folder, entry, options)
   const file = join(folder, dirname(thread), 'thread-code.js')
   await replace(file, `export const THREAD_CODE = ${JSON.stringify(code)}\n`)

@@ -4,6 +4,7 @@
  */
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { dirname, join, relative, sep } from 'node:path'
+import { pathToFileURL } from 'node:url'
 import { build } from 'esbuild'
 import { bundleCommonJs } from './bundles.mjs'
 
@@ -18,10 +19,36 @@ export const COMMAND = 'node_modules/@holdfast/cli/dist/main.js'
  * @type {(content: string, entries: Record<string, string>) => Promise<void>}
  */
 export async function writeLibrary(content, entries) {
-  await writeFolder(content, 'library', { entryPoints: entries, plugins: [wholeClient] })
-  const options = { external: OUTSIDE, plugins: [versionCheckOutside] }
+  await writeNodeThread(content)
+  const plugins = [nodeThreadOutside, wholeClient]
+  await writeFolder(content, 'library', { entryPoints: entries, plugins })
+  const options = { external: OUTSIDE, plugins: [versionCheckOutside, nodeThreadOutside] }
   const { code } = await bundleCommonJs(content, Object.values(entries), options)
   await writeFile(join(content, 'library/all.cjs'), code)
+}
+
+/**
+ * Both module formats share the text of the node's thread. As JSON it is in memory only once, because V8 keeps
+ * the source of a script. @type {(content: string) => Promise<void>}
+ */
+async function writeNodeThread(content) {
+  const file = join(content, 'node_modules/@holdfast/node/dist/thread/thread-code.js')
+  const { THREAD_CODE } = await import(pathToFileURL(file).href)
+  await writeFile(join(content, 'node-thread.json'), JSON.stringify({ code: THREAD_CODE }))
+  const module = "exports.THREAD_CODE = require('./node-thread.json').code\n"
+  await writeFile(join(content, 'node-thread.cjs'), module)
+}
+
+/** @type {import('esbuild').Plugin} */
+const nodeThreadOutside = {
+  name: 'node-thread-outside',
+  setup({ onResolve }) {
+    onResolve({ filter: /thread-code\.js$/ }, ({ importer }) =>
+      /@holdfast.node.dist/.test(importer)
+        ? { path: '../node-thread.cjs', external: true }
+        : undefined,
+    )
+  },
 }
 
 /**

@@ -120,14 +120,17 @@ async function writeBundles() {
   const { COMMAND, writeCommand, writeLibrary } = await import('./few-files.mjs')
   const { prune } = await import('./prune.mjs')
   const preloads = [join(CONTENT, 'node-version.cjs')]
+  const inThreads = []
   for (const [name, thread] of Object.entries(THREADS)) {
-    await writeThreadCode(join(CONTENT, 'node_modules', name), thread, preloads)
+    inThreads.push(
+      ...(await writeThreadCode(join(CONTENT, 'node_modules', name), thread, preloads)),
+    )
   }
   await writeLibrary(CONTENT, ENTRIES)
   await writeCommand(CONTENT)
   // `holdfast certify` starts its nodes and agents by this path.
   await write(COMMAND, "import '../../../../main.js'")
-  await write(NOTICES, noticesOf([WS, ...(await installedLibraries())]))
+  await write(NOTICES, noticesOf([WS, ...inThreads, ...(await installedLibraries())]))
   await prune(CONTENT, join(CHECKOUT, COMPILER))
 }
 

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs'
 import { encodingFault, nearestName, readVariables } from '@holdfast/primitives/internal'
 import { defaultName } from '@holdfast/store/internal/own-place'
-import { z } from 'zod'
+import * as z from 'zod'
 import { missingOptions, storeOptionErrors } from '../options/check-options.ts'
 import { validationErrors } from '../options/validation-errors.ts'
 import { type Diagnostics, type Entry, normalizeKey, readEntries } from './config-file.ts'

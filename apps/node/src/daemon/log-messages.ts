@@ -176,6 +176,11 @@ const templates: TemplatesByKind = {
       `is short of memory (${usedMiB} of ${ofMiB} MiB) and accepts no more locks and sessions`,
   ),
   'memory-free': info(() => 'has enough memory again and accepts locks and sessions'),
+  'no-thread': warn(({ part, reason }) =>
+    part === 'node'
+      ? `stalls whenever the program blocks its event loop, because ${reason}: give thread: false to accept that`
+      : `cannot use its store while the program blocks its event loop, because ${reason}`,
+  ),
   'token-not-published': warn(
     ({ reason }) => `could not leave its client token for programs on this machine: ${reason}`,
   ),

@@ -12,7 +12,7 @@ import {
   readWhole,
   readWord,
 } from '@holdfast/primitives/internal'
-import { z } from 'zod'
+import * as z from 'zod'
 import {
   flag,
   limitFields,

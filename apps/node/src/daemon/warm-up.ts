@@ -11,7 +11,7 @@ import { createCallWriter, createEventReader } from '@holdfast/session/wire'
 import type { Channel } from '@holdfast/transport'
 import { webSocketTransport } from '@holdfast/transport-ws'
 import { randomToken } from '../host/client-token.ts'
-import { createNode } from '../run/create-node.ts'
+import { createNode } from '../run/lazy-node.ts'
 
 const PAIRS = 1_000
 const FRAME = { frameBytesMax: 65_536 }

@@ -5,9 +5,10 @@ import { createLog } from '../daemon/log.ts'
 import { NodeError } from '../options/errors.ts'
 import type { NodeEvent } from '../options/events.ts'
 import type { NodeOptions, StoreNodeOptions } from '../options/options.ts'
-import { createNode, type LocalConnectOptions, type Node } from '../run/create-node.ts'
+import type { LocalConnectOptions, Node } from '../run/create-node.ts'
 import { reuseOrStart } from './reuse.ts'
 import { closeAtSignals, isStopSignal, type StopSignal } from './signals.ts'
+import { startNode } from './start-node.ts'
 
 /** The options of `createNode`, plus session and shutdown options. */
 export type EmbedOptions = (StoreNodeOptions | NodeOptions) & {
@@ -28,6 +29,11 @@ export type EmbedOptions = (StoreNodeOptions | NodeOptions) & {
    * options. Default: none, and each call starts a node.
    */
   readonly reuse?: string
+  /**
+   * With a store the node runs in a worker thread, so a blocked event loop does not stall it. With false it
+   * runs on the program's event loop, as it always does without a store. Default true.
+   */
+  readonly thread?: boolean
 }
 
 /** A cluster whose node runs in this process. */
@@ -56,9 +62,9 @@ export async function embed(options: EmbedOptions): Promise<EmbeddedCluster> {
 }
 
 async function start(options: EmbedOptions, onEnd: () => void): Promise<EmbeddedCluster> {
-  const { connect, closeOn = [], leaveMs = LEAVE_MS, ...ofNode } = options
-  checkOwnOptions(closeOn, leaveMs)
-  const node = await createNode({ ...ofNode, onEvent: ofNode.onEvent ?? troubleLog() })
+  const { connect, closeOn = [], leaveMs = LEAVE_MS, thread = true, ...ofNode } = options
+  checkOwnOptions(closeOn, leaveMs, thread)
+  const node = await startNode({ ...ofNode, onEvent: ofNode.onEvent ?? troubleLog() }, thread)
   const cluster = await node.connect(connect).catch(async (error: unknown) => {
     await node.close()
     throw error
@@ -76,7 +82,9 @@ async function start(options: EmbedOptions, onEnd: () => void): Promise<Embedded
   return Object.assign(cluster, { embedded: node, close })
 }
 
-function checkOwnOptions(closeOn: unknown, leaveMs: unknown): void {
+function checkOwnOptions(closeOn: unknown, leaveMs: unknown, thread: unknown): void {
+  if (typeof thread !== 'boolean')
+    throw new NodeError('thread: the value must be true or false', { code: 'bad-options' })
   if (!Array.isArray(closeOn) || !closeOn.every(isStopSignal)) {
     const sentence = "closeOn: the value must be a list of signals, such as ['SIGTERM', 'SIGINT']"
     throw new NodeError(sentence, { code: 'bad-options' })
@@ -97,6 +105,7 @@ async function leave(node: Node, withinMs: number): Promise<void> {
 const TROUBLES: readonly string[] = [
   'awaits',
   'duplicate-name',
+  'no-thread',
   'peer-unreachable',
   'record-put-back',
   'store-unsafe',

@@ -22,6 +22,8 @@ export type NodeEvent =
   | { readonly kind: 'started'; readonly address: string; readonly incarnation: Incarnation }
   /** The store has responded. `store` is the record's exact location. */
   | { readonly kind: 'store-found'; readonly store: string }
+  /** `embed` runs the node, or the calls to its store, on the program's event loop instead of in a thread. */
+  | { readonly kind: 'no-thread'; readonly part: 'node' | 'store'; readonly reason: string }
   /** Health and metrics are served at that address. */
   | { readonly kind: 'http-started'; readonly address: string }
   /**

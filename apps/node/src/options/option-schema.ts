@@ -8,7 +8,7 @@ import { ORDERED_PROMISE_MAX } from '@holdfast/membership'
 import { TIMINGS } from '@holdfast/membership/internal'
 import { isNodeName, option } from '@holdfast/primitives/internal'
 import { CLIENT_LIMITS } from '@holdfast/session'
-import { z } from 'zod'
+import * as z from 'zod'
 import type { NodeOptions, NodePeer, NodeTls } from './options.ts'
 
 /** A schema for each field of a type. The compiler reports a missing one. */

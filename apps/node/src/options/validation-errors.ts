@@ -1,6 +1,6 @@
 /** Formats schema violations as error messages that name the invalid option and the fix. */
 import { nearestName } from '@holdfast/primitives/internal'
-import { z } from 'zod'
+import * as z from 'zod'
 
 /** One message per error in the options of `whose`. `location` says where they were given. */
 export function validationErrors(

@@ -4,7 +4,7 @@
 import { readTextFile } from '@holdfast/driver/internal'
 import { encodingFault, nearestName, readWhole, visible } from '@holdfast/primitives/internal'
 import { evaluate, type MemberNode, traverse, type ValueNode } from '@humanwhocodes/momoa'
-import { z } from 'zod'
+import * as z from 'zod'
 import { NodeError } from '../options/errors.ts'
 import { type JsonFile, parseJson } from '../options/json-text.ts'
 import { optionFields } from '../options/option-schema.ts'

@@ -5,7 +5,7 @@
 import { type Cluster, type ClusterOptions, createCluster } from '@holdfast/client'
 import type { NodeName } from '@holdfast/primitives'
 import { checkNodeVersion, defined } from '@holdfast/primitives/internal'
-import type { NodeStatus } from '@holdfast/session'
+import type { NodeStatus, SessionPort } from '@holdfast/session'
 import type { HostRegister } from '@holdfast/store/register'
 import { admissionLimits } from '@holdfast/transport-ws'
 import { createLocalPort } from '../gateway/local-port.ts'
@@ -60,20 +60,19 @@ export interface Node extends AsyncDisposable {
 
 /** The options of `node.connect`. */
 export interface LocalConnectOptions
-  extends Pick<ClusterOptions, 'name' | 'reconnect' | 'onCallbackError'> {}
-
-/**
- * Starts a node. Resolves when it listens. The node may have to wait for others before it can grant. Rejects
- * with `NodeError`: `bad-options`, `store-unusable`, `listen-failed`.
- */
-export function createNode(given: NodeOptions | StoreNodeOptions): Promise<Node> {
-  return createDaemonNode(given)
+  extends Pick<ClusterOptions, 'name' | 'reconnect' | 'onCallbackError'> {
+  /**
+   * How long this program may block its event loop without losing its locks, in ms, as in `connect()`. Has an
+   * effect only where `embed` runs the node in a worker thread. Default 0: about 2 s.
+   */
+  readonly mayBlockMs?: number
 }
 
-/** A node with the extra methods that the daemon needs. */
+/** A node with the extra methods that the daemon and the worker thread need. */
 export interface DaemonNode extends Node {
   /** The size of the lock engine's tables. */
   rowCount(): number
+  openPort(): Promise<SessionPort>
 }
 
 export async function createDaemonNode(given: NodeOptions | StoreNodeOptions): Promise<DaemonNode> {
@@ -207,12 +206,14 @@ class RunningNode implements DaemonNode {
     const { clientLimits } = this.#options
     return createCluster({
       ...options,
-      openPort: async () => {
-        const { dispatcher, engineNow } = await this.#running()
-        return createLocalPort(dispatcher, engineNow)
-      },
+      openPort: () => this.openPort(),
       ...(clientLimits === undefined ? {} : { limits: clientLimits }),
     })
+  }
+
+  async openPort(): Promise<SessionPort> {
+    const { dispatcher, engineNow } = await this.#running()
+    return createLocalPort(dispatcher, engineNow)
   }
 
   async status(): Promise<NodeStatus> {

@@ -27,9 +27,11 @@ const FIRST_BATCH_SIZE = 64
  */
 const BUSY_CALLS = 4
 
+type FrameChannel = Pick<Channel, 'send' | 'receive' | 'close'>
+
 /** The port of a session over a channel. */
 export function createChannelPort(
-  channel: Channel,
+  channel: FrameChannel,
   frameBytesMax: number,
   outliveMs: Millis = 0,
 ): SessionPort {
@@ -84,7 +86,7 @@ export function createChannelPort(
  * because they show the node that the client is alive.
  */
 class CallQueue {
-  readonly #channel: Channel
+  readonly #channel: FrameChannel
   readonly #writer: ReturnType<typeof createCallWriter>
   readonly #fail: (reason: string) => void
   #waiting: SessionCall[] = []
@@ -93,7 +95,7 @@ class CallQueue {
   #isFull = false
   #isRefused = false
 
-  constructor(channel: Channel, wire: WireOptions, fail: (reason: string) => void) {
+  constructor(channel: FrameChannel, wire: WireOptions, fail: (reason: string) => void) {
     this.#channel = channel
     this.#writer = createCallWriter(wire)
     this.#fail = fail

@@ -256,7 +256,7 @@ export class SessionManager {
   #replace(session: Session): void {
     this.#present = undefined
     // A program in the node's own process has no other node.
-    if (session.grantsNow) return
+    if (session.isEmbedded) return
     this.next(undefined).then(
       () => session.closeWhenIdle(),
       () => undefined,

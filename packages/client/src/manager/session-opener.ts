@@ -175,7 +175,8 @@ export class SessionOpener {
    * No failover dial is needed for an embedded node, which dies with the program, or for a threaded port,
    * which fails over by itself.
    */
-  #dialForMoves({ shortcut, readNews, lasts }: SessionPort): DialNext | undefined {
+  #dialForMoves({ shortcut, isEmbedded, readNews, lasts }: SessionPort): DialNext | undefined {
+    if (isEmbedded) return undefined
     if (!this.#manager.reconnect || (shortcut ?? readNews) !== undefined || lasts) return undefined
     return (signal, onFailed) => this.#dial(signal, onFailed)
   }

@@ -40,8 +40,10 @@ export interface Shortcut {
  * port ends.
  */
 export interface SessionPort {
-  /** Present only in the node's own process. */
+  /** Present only in the node's own thread. */
   readonly shortcut?: Shortcut
+  /** True when the node runs in this process, so the session has no other node. `shortcut` implies it. */
+  readonly isEmbedded?: boolean
   /**
    * Returns the keepalive thread's lease updates since the last call, converted to the clock of `now`.
    * Present only when the connection has its own thread: see `mayBlockMs` of `connect`.

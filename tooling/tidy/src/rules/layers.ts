@@ -46,7 +46,7 @@ export const layouts: Readonly<Record<string, Layers>> = {
     ['rights'],
     ['http'],
     ['run'],
-    ['daemon'],
+    ['daemon', 'thread'],
     ['embed', 'deprecated-subpaths'],
   ],
   'apps/node/src/machine': [

@@ -1,5 +1,5 @@
 /** The program's end of a connection in another thread. `connection-thread.ts` is the other end. */
-import { receiveMessageOnPort } from 'node:worker_threads'
+import { type MessagePort, receiveMessageOnPort } from 'node:worker_threads'
 import type { Instant } from '@holdfast/primitives'
 import type { SessionCall, SessionPort, SessionPortEvents, StandInNews } from '@holdfast/session'
 import { queueMicrotask, sharedNow } from '@holdfast/transport/timers'
@@ -64,13 +64,8 @@ export class ThreadedPort implements SessionPort {
     if (token !== undefined && !this.#isClosed) this.#post({ token })
   }
 
-  *readNews(now: Instant): Iterable<StandInNews> {
-    for (;;) {
-      const received = receiveMessageOnPort(this.#ends.news)
-      if (received === undefined) return
-      const update = received.message as StandInNews
-      yield update.kind === 'ended' ? update : { ...update, at: now - (sharedNow() - update.at) }
-    }
+  readNews(now: Instant): Iterable<StandInNews> {
+    return readLeaseUpdates(this.#ends.news, now)
   }
 
   /** Returns when the last calls are on their way: the program may end next, and the thread with it. */
@@ -86,5 +81,15 @@ export class ThreadedPort implements SessionPort {
     this.#isClosed = true
     this.#ends.port.close()
     this.#ends.news.close()
+  }
+}
+
+/** The lease updates that another thread has posted, converted to the clock of `now`. */
+export function* readLeaseUpdates(news: MessagePort, now: Instant): Iterable<StandInNews> {
+  for (;;) {
+    const received = receiveMessageOnPort(news)
+    if (received === undefined) return
+    const update = received.message as StandInNews
+    yield update.kind === 'ended' ? update : { ...update, at: now - (sharedNow() - update.at) }
   }
 }

@@ -1,0 +1,20 @@
+import { checkNodeVersion } from '@holdfast/primitives/internal'
+import type { NodeOptions, StoreNodeOptions } from '../options/options.ts'
+import type { Node } from '../run/create-node.ts'
+import { createNode } from '../run/lazy-node.ts'
+
+/** Starts a node in a worker thread where one can serve, and else on this event loop. */
+export async function startNode(
+  options: NodeOptions | StoreNodeOptions,
+  thread: boolean,
+): Promise<Node> {
+  checkNodeVersion(process.versions.node)
+  const { store } = options
+  if (!thread || store === undefined) return await createNode(options)
+  const { startThreadedNode } = await import('../thread/threaded-node.ts')
+  const threaded = await startThreadedNode({ ...options, store })
+  if (typeof threaded !== 'string') return threaded
+  const node = await createNode(options)
+  options.onEvent?.({ kind: 'no-thread', part: 'node', reason: threaded })
+  return node
+}

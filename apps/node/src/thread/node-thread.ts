@@ -1,0 +1,36 @@
+/** The entry of the worker thread in which `embed` runs its node. */
+import { workerData } from 'node:worker_threads'
+import { createDaemonNode } from '../run/create-node.ts'
+import { withBuffers } from './cloneable.ts'
+import type { Started, StartRequest, ToProgram } from './protocol.ts'
+import { Rpc } from './rpc.ts'
+import type { WorkerData } from './start-worker.ts'
+import { serveSessions } from './thread-sessions.ts'
+import { createThreadStore } from './thread-store.ts'
+import { forwardWarnings } from './thread-warnings.ts'
+
+const program: ToProgram = new Rpc((workerData as WorkerData).port)
+
+async function start({ options, store, hasFence, env }: StartRequest): Promise<Started> {
+  Object.assign(process.env, env)
+  const node = await createDaemonNode({
+    ...withBuffers(options),
+    store: await createThreadStore(program, store),
+    onEvent: (event) => program.notify('event', event),
+    ...(hasFence && { fence: (...target) => program.call('fence', ...target) }),
+  })
+  void node.stopped.then((end) => program.notify('stopped', end))
+  serveSessions(program, () => node.openPort())
+  program.serve({
+    status: () => node.status(),
+    leave: (permanent) => node.leave({ permanent }),
+    renewTls: (tls) => node.renewTls(withBuffers(tls)),
+    reloadAccess: () => node.reloadAccess(),
+    close: () => node.close(),
+  })
+  return { name: node.name, address: node.address, httpAddress: node.httpAddress }
+}
+
+forwardWarnings(program)
+program.serve({ start })
+program.notify('loaded')

@@ -1,0 +1,61 @@
+/** The program's ends of its sessions. They carry batches of calls and events in the wire format. */
+import { MessageChannel } from 'node:worker_threads'
+import { createChannelPort, readLeaseUpdates } from '@holdfast/client/internal'
+import type { SessionPort } from '@holdfast/session'
+import type { StandInLimits } from '@holdfast/session/internal'
+import type { Channel, ChannelEvents } from '@holdfast/transport'
+import { SHARED_FRAME_BYTES } from '@holdfast/transport/internal'
+import type { ToThread } from './protocol.ts'
+
+export class ProgramPorts {
+  readonly #thread: ToThread
+  readonly #receivers = new Map<number, ChannelEvents>()
+  #lastSession = 0
+
+  constructor(thread: ToThread) {
+    this.#thread = thread
+    thread.serve({
+      events: (session, frame) => this.#receivers.get(session)?.onFrame(frame),
+      sessionFailed: (session, reason) => this.#fail(session, reason),
+    })
+  }
+
+  async open(limits: StandInLimits): Promise<SessionPort> {
+    this.#lastSession += 1
+    const session = this.#lastSession
+    const news = limits.mayBlockMs > 0 ? new MessageChannel() : undefined
+    await this.#thread.call('openSession', session, limits, news?.port2)
+    const channel: Pick<Channel, 'send' | 'receive' | 'close'> = {
+      send: (frame) => {
+        // A clone of a view would copy its whole buffer.
+        this.#thread.notify('calls', session, new Uint8Array(frame))
+        return 'sent'
+      },
+      receive: (receiver) => {
+        this.#receivers.set(session, receiver)
+        this.#thread.notify('listen', session)
+      },
+      close: () => this.#close(session),
+    }
+    return {
+      ...createChannelPort(channel, SHARED_FRAME_BYTES),
+      isEmbedded: true,
+      ...(news && { readNews: (now) => readLeaseUpdates(news.port1, now) }),
+    }
+  }
+
+  closeAll(reason: string): void {
+    for (const session of this.#receivers.keys()) this.#fail(session, reason)
+  }
+
+  /** The program drops its locks before the node may free them. */
+  #fail(session: number, reason: string): void {
+    this.#receivers.get(session)?.onClose(reason)
+    this.#close(session)
+  }
+
+  #close(session: number): void {
+    this.#receivers.delete(session)
+    this.#thread.notify('closeSession', session)
+  }
+}

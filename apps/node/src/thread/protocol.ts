@@ -1,0 +1,77 @@
+/**
+ * The calls between a program and the worker thread of its node.
+ *
+ *     program's thread       node's thread
+ *     threaded-node.ts  <->  node-thread.ts       start, stop, status, events
+ *     program-ports.ts  <->  thread-sessions.ts   sessions
+ *     program-store.ts  <->  thread-store.ts      the store
+ *
+ * Invariant: the program relies on a lock only during its session lease, as a remote client does. It may be
+ * running while its node stops, restarts or crashes, and learns of that only later.
+ */
+import type { MessagePort } from 'node:worker_threads'
+import type { NodeStatus } from '@holdfast/session'
+import type { StandInLimits } from '@holdfast/session/internal'
+import type { Store } from '@holdfast/store'
+import type { StoreSpec } from '@holdfast/store/internal'
+import type { NodeEvent } from '../options/events.ts'
+import type { NodeOptions, NodeTls } from '../options/options.ts'
+import type { Node } from '../run/create-node.ts'
+import type { StartEnd } from '../run/incarnation.ts'
+import type { CloneableError } from './cloneable.ts'
+import type { Rpc } from './rpc.ts'
+
+export type StoreMethod = 'check' | 'noteStart' | 'read' | 'timeline' | 'swap'
+
+export interface StoreOutline extends Pick<Store, 'description' | 'host'> {
+  /** The optional methods that the store has. */
+  readonly has: Readonly<Record<'place' | 'noteStart' | 'timeline', boolean>>
+}
+
+export interface StartRequest {
+  readonly options: Partial<Omit<NodeOptions, 'store' | 'fence' | 'onEvent'>>
+  readonly store: StoreOutline
+  readonly hasFence: boolean
+  /** A test runner may give the program another `process.env` than the one that a thread inherits. */
+  readonly env: NodeJS.ProcessEnv
+}
+
+export type Started = Pick<Node, 'name' | 'address' | 'httpAddress'>
+
+interface ThreadApi {
+  start(request: StartRequest): Promise<Started>
+  status(): Promise<NodeStatus>
+  leave(permanent: boolean): Promise<void>
+  renewTls(tls: NodeTls): Promise<void>
+  reloadAccess(): Promise<void>
+  close(): Promise<void>
+  /** `news` carries lease updates, for a session with `mayBlockMs`. */
+  openSession(session: number, limits: StandInLimits, news?: MessagePort): Promise<void>
+  /** The program is ready for the session's events. */
+  listen(session: number): void
+  calls(session: number, frame: Uint8Array): void
+  closeSession(session: number): void
+}
+
+interface ProgramApi {
+  loaded(): void
+  event(event: NodeEvent): void
+  warning(warning: CloneableError): void
+  stopped(end: StartEnd): void
+  fence: NonNullable<NodeOptions['fence']>
+  events(session: number, frame: Uint8Array): void
+  sessionFailed(session: number, reason: string): void
+  /** The current settings of the store, or why the thread cannot open it. */
+  storeSpec(): Promise<StoreSpec | string>
+  storePassword(parameters: object): Promise<unknown>
+  storeCall(
+    id: number,
+    method: StoreMethod,
+    args: readonly unknown[],
+  ): Promise<{ readonly value: unknown; readonly place: string | undefined }>
+  abortStoreCall(id: number): void
+  closeStore(): Promise<void>
+}
+
+export type ToThread = Rpc<ProgramApi, ThreadApi>
+export type ToProgram = Rpc<ThreadApi, ProgramApi>

@@ -1,0 +1,36 @@
+import { isMainThread, type MessagePort, Worker } from 'node:worker_threads'
+import { threadFlags } from '@holdfast/client/internal'
+import { THREAD_CODE } from './thread-code.ts'
+
+export interface WorkerData {
+  readonly port: MessagePort
+  /** Tells the SQLite adapter that its file descriptors outlive this thread. */
+  readonly holdfastKeepsDescriptors: boolean
+}
+
+/** By default V8 lets the young generation of a busy thread grow to as much as 192 MiB. */
+const YOUNG_MIB = 6
+
+/** Starts the node's thread. Throws where that is impossible, as under `--permission` without `--allow-worker`. */
+export function startWorker(port: MessagePort): Worker {
+  // Their threads share no monotonic clock, on which lease updates depend.
+  if ('bun' in process.versions || 'deno' in process.versions)
+    throw new Error('the runtime is not Node.js')
+  // With `--input-type`, which a thread inherits, it cannot start from a file.
+  return new Worker(THREAD_CODE ?? `import(${JSON.stringify(entryBeside(import.meta))})`, {
+    eval: true,
+    name: 'holdfast node',
+    // A thread within a thread inherits the tracking of descriptors.
+    workerData: { port, holdfastKeepsDescriptors: isMainThread } satisfies WorkerData,
+    trackUnmanagedFds: false,
+    transferList: [port],
+    resourceLimits: { maxYoungGenerationSizeMb: YOUNG_MIB },
+    ...threadFlags(process),
+  })
+}
+
+function entryBeside({ url = '' }: { readonly url?: string }): string {
+  const entry = url.replace(/start-worker(\.[jt]s)(\?.*)?$/, 'node-thread$1')
+  if (entry === url) throw new Error('the bundle lacks the code of the thread')
+  return entry
+}

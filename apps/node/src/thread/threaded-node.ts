@@ -1,0 +1,187 @@
+/** The program's handle for a node in a worker thread. */
+import { MessageChannel, type Worker } from 'node:worker_threads'
+import { type Cluster, createCluster } from '@holdfast/client'
+import type { NodeName } from '@holdfast/primitives'
+import { option } from '@holdfast/primitives/internal'
+import type { NodeStatus } from '@holdfast/session'
+import { clientLimits } from '@holdfast/session/internal'
+import { portableOf } from '@holdfast/store/internal'
+import { setImmediate } from '@holdfast/transport/timers'
+import { messageOf, NodeError } from '../options/errors.ts'
+import type { NodeEvent } from '../options/events.ts'
+import type { NodeTls, StoreNodeOptions } from '../options/options.ts'
+import type { LocalConnectOptions, Node } from '../run/create-node.ts'
+import type { StartEnd } from '../run/incarnation.ts'
+import { fromCloneable } from './cloneable.ts'
+import { ProgramPorts } from './program-ports.ts'
+import { serveStore } from './program-store.ts'
+import type { ToThread } from './protocol.ts'
+import { Rpc } from './rpc.ts'
+import { startWorker } from './start-worker.ts'
+
+/**
+ * Starts a node in a worker thread. Resolves with the reason if no thread can serve; no node has run then.
+ * Rejects as `createNode` does.
+ */
+export async function startThreadedNode(given: StoreNodeOptions): Promise<Node | string> {
+  const { store, fence, onEvent, ...options } = given
+  if (given.transport !== undefined) return 'it has a custom transport'
+  const { check, read, swap, close } = Object(store)
+  const callbacks = [fence, onEvent].filter((one) => one !== undefined)
+  if (![check, read, swap, close, ...callbacks].every(option.callback) || !isCloneable(options))
+    return 'its options cannot be sent to a thread'
+  const loaded = await loadThread().catch(messageOf)
+  if (typeof loaded === 'string') return `no thread can start (${loaded})`
+  const node = new ThreadedNode(loaded.worker, loaded.thread, given)
+  await node.start()
+  return node
+}
+
+function isCloneable(value: unknown): boolean {
+  try {
+    structuredClone(value)
+    return true
+  } catch {
+    return false
+  }
+}
+
+function loadThread(): Promise<{ readonly worker: Worker; readonly thread: ToThread }> {
+  return new Promise((resolve, reject) => {
+    const { port1, port2 } = new MessageChannel()
+    const worker = startWorker(port2)
+    const thread: ToThread = new Rpc(port1)
+    worker.on('error', reject).once('exit', (code) => reject(new Error(`exit code ${code}`)))
+    thread.serve({
+      loaded: () => resolve({ worker, thread }),
+      warning: (warning) => {
+        const { message, name: type, code } = fromCloneable(warning) as NodeJS.ErrnoException
+        process.emitWarning(message, { type, code })
+      },
+    })
+  })
+}
+
+class ThreadedNode implements Node {
+  name: NodeName = ''
+  address = ''
+  httpAddress: string | undefined
+  readonly #worker: Worker
+  readonly #thread: ToThread
+  readonly #options: StoreNodeOptions
+  readonly #ports: ProgramPorts
+  readonly #over = Promise.withResolvers<StartEnd>()
+  #state: 'starting' | 'running' | 'ended' = 'starting'
+  #closing: Promise<void> | undefined
+
+  constructor(worker: Worker, thread: ToThread, options: StoreNodeOptions) {
+    this.#worker = worker
+    this.#thread = thread
+    this.#options = options
+    this.#ports = new ProgramPorts(thread)
+    worker.on('error', (error) => this.#onCrash(error))
+    worker.once('exit', (code) => this.#onCrash(new Error(`exit code ${code}`)))
+    thread.serve({
+      event: (event) => this.#onEvent(event),
+      stopped: (end) => this.#onStopped(end),
+      // Any other result means `node`, and might not be cloneable.
+      fence: async (...target) =>
+        (await options.fence?.(...target)) === 'node-and-clients' ? 'node-and-clients' : 'node',
+    })
+  }
+
+  get stopped(): Promise<StartEnd> {
+    return this.#over.promise
+  }
+
+  async start(): Promise<void> {
+    const { store, fence, onEvent: _, ...options } = this.#options
+    try {
+      const started = await this.#thread.call('start', {
+        options,
+        store: serveStore(this.#thread, store),
+        hasFence: fence !== undefined,
+        env: { ...process.env },
+      })
+      Object.assign(this, started)
+      this.#state = 'running'
+    } catch (error) {
+      await this.#terminate()
+      throw error
+    }
+  }
+
+  async connect({ mayBlockMs = 0, ...options }: LocalConnectOptions = {}): Promise<Cluster> {
+    if (!option.millis(mayBlockMs))
+      throw new NodeError('mayBlockMs: the value must be a number of ms', { code: 'bad-options' })
+    const { clientLimits: limits } = this.#options
+    const { pingMsMax } = clientLimits(limits)
+    const openPort = () => this.#ports.open({ mayBlockMs, pingMsMax })
+    return await createCluster({ ...options, openPort, ...(limits && { limits }) })
+  }
+
+  status(): Promise<NodeStatus> {
+    return this.#thread.call('status')
+  }
+
+  leave({ permanent = false } = {}): Promise<void> {
+    return this.#thread.call('leave', permanent)
+  }
+
+  async renewTls(tls: NodeTls): Promise<void> {
+    if (!isCloneable(tls))
+      throw new NodeError('renewTls: give texts or bytes in PEM', { code: 'bad-options' })
+    await this.#thread.call('renewTls', tls)
+  }
+
+  async reloadAccess(): Promise<void> {
+    if (this.#closing === undefined) await this.#thread.call('reloadAccess')
+  }
+
+  close(): Promise<void> {
+    const terminate = (): Promise<void> => this.#terminate()
+    this.#closing ??= this.#thread.call('close').then(terminate, terminate)
+    return this.#closing
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
+  }
+
+  #onEvent(event: NodeEvent): void {
+    if (event.kind === 'started') this.address = event.address
+    if (event.kind === 'store-found') portableOf(this.#options.store)?.notePlace(event.store)
+    this.#options.onEvent?.(event)
+  }
+
+  /** A stopped node does not keep its process alive, unless it still serves health checks. */
+  #onStopped(end: StartEnd): void {
+    this.#over.resolve(end)
+    if (this.#options.http === undefined) void this.close()
+  }
+
+  async #terminate(error?: NodeError): Promise<void> {
+    this.#state = 'ended'
+    this.#thread.close(error ?? new NodeError(`${this.name} has stopped`, { code: 'stopped' }))
+    this.#ports.closeAll(error?.message ?? 'the node has stopped')
+    await this.#worker.terminate()
+  }
+
+  /**
+   * The locks are lost first. Then the error is an uncaught exception, as it would be without a thread: a
+   * replica that lived on without its node would look healthy, and never get a lock again.
+   */
+  #onCrash(cause: unknown): void {
+    if (this.#state === 'ended') return
+    const wasRunning = this.#state === 'running'
+    const reason = `the thread of the Holdfast node has crashed (${messageOf(cause)}): restart the process`
+    const error = new NodeError(reason, { code: 'stopped', cause })
+    this.#closing = this.#terminate(error)
+    if (!wasRunning) return
+    setImmediate(() => {
+      throw error
+    })
+    this.#over.resolve({ why: 'halted', reason })
+    this.#onEvent({ kind: 'stopped', why: 'halted', reason })
+  }
+}

@@ -1,0 +1,49 @@
+/** Lets a worker thread open its own copy of a built-in store, whose functions cannot be sent to it. */
+import type { Store } from './store.ts'
+
+/** The cloneable settings of a store. They may contain a password. */
+export type StoreSpec =
+  | { readonly kind: 'etcd'; readonly url: string }
+  | { readonly kind: 'sqlite'; readonly path: string }
+  | {
+      readonly kind: 'postgres'
+      readonly table: string
+      /** The options of a pool. */
+      readonly options: object
+      /** True when the password is a function. */
+      readonly asksPassword: boolean
+      /** The environment variables of the driver. */
+      readonly env: NodeJS.ProcessEnv
+    }
+
+export interface Portable {
+  /** The current settings, or why no copy would behave like this store. */
+  spec(): Promise<StoreSpec | string>
+  password?(parameters: object): unknown
+}
+
+interface Mark extends Portable {
+  readonly original: Store
+  /** Lets `place` return what the copy has found. */
+  notePlace(place: string): void
+}
+
+/** A program may have two copies of this package. */
+const MARK = Symbol.for('holdfast.store.portable.1')
+
+export function portable(store: Store, how: Portable): Store {
+  let noted: string | undefined
+  const original = { ...store, ...(store.place && { place: () => store.place?.() ?? noted }) }
+  const notePlace = (place: string): void => {
+    noted = place
+  }
+  const value: Mark = { ...how, original, notePlace }
+  return Object.defineProperty({ ...original }, MARK, { value, configurable: true })
+}
+
+/** `undefined` for a custom store, and for a built-in one that the program has wrapped or changed. */
+export function portableOf(store: Store): Mark | undefined {
+  const mark: Mark | undefined = Reflect.get(store, MARK)
+  const isSame = ([key, value]: [string, unknown]): boolean => Reflect.get(store, key) === value
+  return mark?.original && Object.entries(mark.original).every(isSame) ? mark : undefined
+}

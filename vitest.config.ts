@@ -5,7 +5,8 @@ import { defineConfig } from 'vitest/config'
 const root = import.meta.dirname
 /** In a package, Vitest runs the tests of that package. At the root, it runs all. */
 const folder = relative(root, process.cwd()).replaceAll(sep, '/') || '{packages,apps,tooling}/*'
-const files = globSync(`${folder}/test/**/*.test.ts`, { cwd: root }).map((path) => ({
+const exclude = process.env['EXCLUDE_TESTS']?.split(' ') ?? []
+const files = globSync(`${folder}/test/**/*.test.ts`, { cwd: root, exclude }).map((path) => ({
   path: path.replaceAll(sep, '/'),
   text: readFileSync(join(root, path), 'utf8'),
 }))

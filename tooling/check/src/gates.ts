@@ -25,7 +25,12 @@ function count(...globs: readonly string[]): number {
 /** The clients in other languages have sources too, but npm gets none of them. */
 const published = count('{packages,apps}/*/src/index.ts')
 const sources = count('{packages,apps}/*/src/**/*.ts')
-const testFiles = globSync('{packages,apps,tooling}/*/test/**/*.test.ts', { cwd: root })
+/** Folders that another command tests. `vitest.config.ts` reads the same variable. */
+export const excluded: readonly string[] = process.env['EXCLUDE_TESTS']?.split(' ') ?? []
+const testFiles = globSync('{packages,apps,tooling}/*/test/**/*.test.ts', {
+  cwd: root,
+  exclude: excluded,
+})
 const tests = testFiles.length
 const matching = (pattern: RegExp): readonly string[] =>
   testFiles.filter((file) => pattern.test(readFileSync(join(root, file), 'utf8')))

@@ -6,7 +6,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, globSync, readFileSync, rmSync } from 'node:fs'
 import { stripVTControlCharacters } from 'node:util'
-import { packageOf, quickGates, REPORT, root, slowFiles, slowGates } from './gates.ts'
+import { excluded, packageOf, quickGates, REPORT, root, slowFiles, slowGates } from './gates.ts'
 import { addUp, describeSkips, type Run } from './total.ts'
 
 const HEARTBEAT_MS = 10_000
@@ -89,6 +89,7 @@ const tests = existsSync(REPORT) ? JSON.parse(readFileSync(REPORT, 'utf8')) : un
 const total = addUp(gates, runs, tests)
 if (tier !== 'slow')
   printList('Left to `pnpm test:slow`, as they take minutes:', describeSlowTier())
+printList('Left out by EXCLUDE_TESTS:', excluded)
 printList('Skipped:', describeSkips(total))
 printList('Failed:', total.faults)
 console.log(`${total.passed} passed, ${total.failed} failed, ${total.skipped.length} skipped`)

@@ -14,7 +14,7 @@ function runCi(cases = '') {
   const scripts = {
     '.ci/toolchains': '',
     micromamba: '',
-    node: '',
+    node: '[ $2 != tooling/swarm/src/main.ts ] || exec npx -y pnpm swarm $3',
     // At idle priority, the other tests would starve this one.
     chrt: '[ $1 = --idle ] && shift 2 && exec "$@"',
     npx: `shift 2; echo "ran $*"; case $1 in ${cases} esac`,
@@ -30,6 +30,14 @@ describe.runIf(process.platform === 'linux')('.ci/run (needs Linux)', () => {
     const { status, stdout } = runCi()
     expect(stdout).toContain('ran test\nran test:slow\nran stores\nran swarm --gate\n')
     expect(status).toBe(0)
+  })
+
+  test('leaves out of test:slow only what stores runs', () => {
+    const { stdout } = runCi('*) for one in $EXCLUDE_TESTS; do echo "$1 omits $one"; done;;')
+    const { scripts } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
+    const filters = scripts.stores.split('on-demand ')[1].replaceAll(' ', '|')
+    for (const line of stdout.match(/.* omits .*/g))
+      expect(line).toMatch(new RegExp(`^test:slow omits .*(${filters})`))
   })
 
   test.each(['test', 'test:slow', 'stores', 'swarm'])('fails when %s fails', (command) => {

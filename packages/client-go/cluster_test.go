@@ -51,11 +51,11 @@ func try(client *Client, name string, options *Options) error {
 	return lock.Unlock(background)
 }
 
-func operate(t *testing.T, words ...string) string {
+func operate(t *testing.T, args ...string) string {
 	t.Helper()
-	output, err := exec.Command("holdfast", words...).CombinedOutput()
+	output, err := exec.Command("holdfast", args...).CombinedOutput()
 	if err != nil {
-		t.Fatalf("holdfast %v: %v\n%s", words, err, output)
+		t.Fatalf("holdfast %v: %v\n%s", args, err, output)
 	}
 	return string(output)
 }

@@ -12,7 +12,7 @@ and tells of each loss in time.
 
 One `holdfast shell --json` serves all threads, with the settings and variables of the command. It keeps the locks
 while Python is busy, and ends with Python. A lock is lost when its node or that process dies. No notice comes
-while that process stands still, so only the token protects a store for certain.
+while that process is stalled, so only the token protects a store for certain.
 """
 
 import itertools

@@ -291,7 +291,7 @@ onDemand.each(['SIGTERM', 'SIGKILL'] as const)(
   },
 )
 
-test('when the node stands still, the own deadline ends all processes, also those that do not listen', async () => {
+test('when the node stalls, the own deadline ends all processes, also those that do not listen', async () => {
   const stubborn = ['sh', '-c', 'env -i "$@" & wait', 'outer', ...onTerm('echo asked')]
   const running = run('--grace', '1s', 'stopped', ...stubborn)
   const pid = await pidSaid(running)

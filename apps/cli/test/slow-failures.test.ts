@@ -43,7 +43,7 @@ onDemand('a client that dies frees its lock at once, long before its lease is ov
 })
 
 onDemand(
-  'a client that stands still for its lease frees its lock, and knows when it wakes up',
+  'a client that stalls for its lease frees its lock, and knows when it wakes up',
   async () => {
     const holder = cluster.script(holderFile, ['stopped'])
     await holder.said('held')

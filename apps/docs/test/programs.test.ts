@@ -101,7 +101,7 @@ test('database.ts refuses who had the lock before, also when the holder after it
   expect(database.read('text', 2n)).toBe('first')
 })
 
-test('http-service.ts: whoever hangs up, stands still or is killed leaves no half a cart', async () => {
+test('http-service.ts: whoever hangs up, stalls or is killed leaves no half a cart', async () => {
   const ports = [await getPort(), await getPort()]
   const [slow, quick] = ports.map((port, at) =>
     start('http-service', [file, String(port)], at === 0 ? forEver : 0),
@@ -188,7 +188,7 @@ test('the line of the crontab works as it stands', async () => {
   expect([await machine.ended, readdirSync(cache)]).toEqual([0, ['new']])
 })
 
-test('leader.ts: a leader that stood still changes no plan until it leads again', async () => {
+test('leader.ts: a leader that stalled changes no plan until it leads again', async () => {
   // It plans for ever, because a process that is stopped while it writes keeps the file of the database locked.
   const first = start('leader', [file], forEver)
   await first.said(/^plans 1$/)
@@ -207,7 +207,7 @@ test('leader.ts: a leader that stood still changes no plan until it leads again'
 
 const termIn = (line: string): bigint => BigInt(/\d+$/.exec(line)?.[0] ?? 0)
 
-test('file-cache.ts: all see one text, whoever stood still or was killed with changes in memory', async () => {
+test('file-cache.ts: all see one text, whoever stalled or was killed with changes in memory', async () => {
   const notes = join(folder, 'notes')
   const [first, second] = [start('file-cache', [notes]), start('file-cache', [notes])]
   /** What a program shows after it has added a line. */

@@ -85,7 +85,7 @@ test('a move waits while the program may trust a revoked lock, which the next no
 test.for([
   ['the program has heard', ({ say }) => say({ kind: 'heard', recall: 1 })],
   ['that promise has grown', ({ trust, put }) => [...trust(3_000), ...put({ kind: 'tick' })]],
-])('a move to a shorter promise waits until %s', ([, event]) => {
+])('a move to a shorter lease waits until %s', ([, event]) => {
   const agent = holding()
   agent.trust(2_020)
   expect(agent.send('confirm', 'b')).toEqual([
@@ -95,7 +95,7 @@ test.for([
   expect(kinds(event(agent))).toEqual(['confirm'])
 })
 
-test('a move to a longer promise does not wait', () => {
+test('a move to a longer lease does not wait', () => {
   const { trust, send } = holding()
   trust(3_500)
   expect(kinds(send('confirm', 'b'))).toEqual(['confirm'])

@@ -46,8 +46,8 @@ def attempt(name, **options):
         return type(error).__name__
 
 
-def command(*words):
-    done = subprocess.run(["holdfast", *words, "--json"], stdout=subprocess.PIPE, check=True)
+def command(*args):
+    done = subprocess.run(["holdfast", *args, "--json"], stdout=subprocess.PIPE, check=True)
     return json.loads(done.stdout or "null")
 
 
@@ -67,8 +67,8 @@ def program(monkeypatch):
     def start(text, *flags):
         pipes = dict.fromkeys(("stdin", "stdout", "stderr"), subprocess.PIPE)
         head = "import os, sys, time, holdfast\nfrom holdfast import *\n"
-        words = [sys.executable, "-u", *flags, "-c", head + textwrap.dedent(text)]
-        started.append(subprocess.Popen(words, text=True, **pipes))
+        args = [sys.executable, "-u", *flags, "-c", head + textwrap.dedent(text)]
+        started.append(subprocess.Popen(args, text=True, **pipes))
         return started[-1]
 
     yield start

@@ -67,7 +67,7 @@ def test_values(name):
 
 def test_a_wrong_call_changes_nothing(name):
     with lock(name, mode="PW") as held, lock(name, mode="CR") as reader:
-        for words, wrong in [
+        for message, wrong in [
             ("only a lock in PW or EX", lambda: reader.unlock(value=b"a")),
             ("at most 1024", lambda: held.unlock(value=bytes(20_000))),
             ("either", lambda: held.unlock(value=b"a", invalidate=True)),
@@ -78,7 +78,7 @@ def test_a_wrong_call_changes_nothing(name):
             ("the timeout", lambda: held.convert("PW", timeout=-1)),
             ("may_block", lambda: configure(may_block=-1)),
         ]:
-            with pytest.raises(ValueError, match=words):
+            with pytest.raises(ValueError, match=message):
                 wrong()
         assert (held.check(), held.mode) == (None, "PW")
         assert attempt("a", label="x" * 20_000) == "LockError"

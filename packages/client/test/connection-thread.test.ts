@@ -67,7 +67,7 @@ test('the thread pings soon after the program has missed a ping, whatever else t
   ])
 })
 
-test('the answer to a ping of the program goes to the program, and into the news for a program that blocks', async () => {
+test('the answer to a ping of the program goes to the program, and into the lease updates for a program that blocks', async () => {
   const { port, events } = await open()
   const at = Date.now()
   const pong = { kind: 'pong', call: 1, sent: 0, authorityMs: 800 } as const
@@ -82,7 +82,7 @@ test('the answer to a ping of the program goes to the program, and into the news
   })
 })
 
-test('the news have the time of the program, also where each thread has its own clock', async () => {
+test('the lease updates have the time of the program, also where each thread has its own clock', async () => {
   const { port, events } = await open()
   const at = Date.now() + 60_000
   // The second reading has been under way for longer.

@@ -212,7 +212,7 @@ describe('with a node whose calls the test sees', () => {
     expect((await own.locks()).map(({ range }) => range.end)).toEqual([19n, 39n])
   })
 
-  test('a program that has stood still sees no range, before any timer fires', async () => {
+  test('a program that has stalled sees no range, before any timer fires', async () => {
     const { seen, file } = await watched()
     const { signal } = file
     seen.now = 100_000

@@ -223,7 +223,7 @@ describe('leaving', () => {
   })
 })
 
-describe('recovery news', () => {
+describe('recovery events', () => {
   const news = { phase: 'stopped', epoch: 4, members: [1, 2], lost: [3] } as const
 
   test('are told in order, for this lockspace, until it is left', async () => {

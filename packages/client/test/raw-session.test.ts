@@ -81,7 +81,7 @@ describe('a raw session', () => {
     expect(heard).toEqual(['completion granted', 'lost', 'completion lost', 'end: stalled'])
   })
 
-  test('holds a grant back that arrives after this process stood still', async () => {
+  test('holds a grant back that arrives after this process stalled', async () => {
     const { node, session, heard } = await open()
     session.send(request)
     const { call, lock } = await node.next('request')

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { SeveralNodes, until } from './several-nodes.ts'
 
-test('a waiting request fails with the words of the operator', async () => {
+test('a waiting request fails with the message of the operator', async () => {
   const nodes = new SeveralNodes(['n1'])
   await using cluster = await nodes.connect({ portsMax: 1 })
   await cluster.lockspace('s').acquire('a')

@@ -90,7 +90,7 @@ test('the call ends when others may start the job, however short the job is', as
   expect(ended).toHaveBeenCalledWith(true)
 })
 
-test('a process that stands still during its call does not run the job later', async () => {
+test('a process that stalls during its call does not run the job later', async () => {
   const space = (await createEngineNode().connect()).lockspace('jobs')
   const job = vi.fn()
   const running = endOf(runOnce(space, 'nightly', job, { atLeastMs: 3_000 }))

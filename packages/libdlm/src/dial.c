@@ -78,7 +78,7 @@ struct start {
 // Of the program's descriptors the agent gets only standard error. It gets no signal mask.
 static int spawn_agent(void *given) {
   struct start *start = given;
-  char *words[] = {"holdfast", "agent", NULL};
+  char *argv[] = {"holdfast", "agent", NULL};
   posix_spawn_file_actions_t actions;
   posix_spawn_file_actions_init(&actions);
   posix_spawn_file_actions_adddup2(&actions, start->fd, STDIN_FILENO);
@@ -96,7 +96,7 @@ static int spawn_agent(void *given) {
   posix_spawnattr_setflags(&attributes,
                            POSIX_SPAWN_SETSID | POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
   pid_t pid;
-  start->error = posix_spawnp(&pid, words[0], &actions, &attributes, words, environ);
+  start->error = posix_spawnp(&pid, argv[0], &actions, &attributes, argv, environ);
   posix_spawnattr_destroy(&attributes);
   posix_spawn_file_actions_destroy(&actions);
   return 0;

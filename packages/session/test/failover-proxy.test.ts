@@ -19,7 +19,7 @@ describe('the session looks for another node', () => {
       (session) => session.event(1, { kind: 'closed', reason: 'authority-lost' }),
     ],
     [
-      'its node has not answered for a third of a promise',
+      'its node has not answered for a third of a lease',
       (session) => {
         session.ping()
         session.pass(AUTHORITY_MS / 3)
@@ -117,7 +117,7 @@ describe('C1: no gap', () => {
   test.each([
     ['late', (session) => Object.assign(session, { now: AUTHORITY_MS })],
     ['after a suspend', (session) => session.put({ kind: 'clock-jumped' })],
-  ])('a promise that comes %s is not confirmed', (_, gap) => {
+  ])('a lease that comes %s is not confirmed', (_, gap) => {
     const session = holding()
     session.cut(1)
     session.pass(2_500)
@@ -158,7 +158,7 @@ describe('C2: only the newest attach', () => {
     expect(session.take().filter((step) => step.endsWith('confirm'))).toEqual(['3 confirm'])
   })
 
-  test('after the confirm the earlier node gives no lock and no promise', () => {
+  test('after the confirm the earlier node gives no lock and no lease', () => {
     const session = holding()
     const waiting = session.request()
     session.event(1, LEAVING)
@@ -270,7 +270,7 @@ describe('the spare', () => {
     return session
   }
 
-  test('is at another node, and its own promise counts for no lock', () => {
+  test('is at another node, and its own lease counts for no lock', () => {
     const session = busy()
     session.dialed(2, 'n1')
     session.pong(2)
@@ -328,7 +328,7 @@ describe('save', () => {
     ])
   })
 
-  test('is not needed before an orderly stop, whose promise counts from the last answered ping', () => {
+  test('is not needed before an orderly stop, whose lease counts from the last answered ping', () => {
     const session = holding()
     session.pass(1_000)
     session.event(1, { kind: 'closed', reason: 'node-stopped', keptMs: 5_000 })

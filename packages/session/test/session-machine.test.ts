@@ -58,7 +58,7 @@ describe('session machine', () => {
     expect(outputs.at(-1)).toMatchObject({ end: { reason: 'stalled' } })
   })
 
-  test('a program is not blamed for a promise that ends before its next ping is due', () => {
+  test('a program is not blamed for a lease that ends before its next ping is due', () => {
     const session = readyBench()
     session.grant(session.request(1), 2)
     session.tick(900)
@@ -66,7 +66,7 @@ describe('session machine', () => {
     expect(session.tick(950).at(-1)).toMatchObject({ end: { reason: 'connection-lost' } })
   })
 
-  test('a process that stood still loses its locks before it reads what waits in its socket', () => {
+  test('a process that stalled loses its locks before it reads what waits in its socket', () => {
     const session = readyBench()
     session.grant(session.request(1), 2)
     const outputs = session.pong(60_000)

@@ -8,14 +8,14 @@ test.each([
   [3_000, 400],
   [725, 145],
   [200, 50],
-])('after a promise of %i ms the next ping comes in %i ms', (authorityMs, pauseMs) => {
+])('after a lease of %i ms the next ping comes in %i ms', (authorityMs, pauseMs) => {
   const session = bench()
   session.event({ ...opened, leaseMs: 10_000 }, 0)
   session.heard({ kind: 'answered', at: 0, authorityMs })
   expect(session.machine.deadline()).toBe(pauseMs)
 })
 
-test('a promise does not grow when it only loses less to the drift of clocks', () => {
+test('a lease does not grow when it only loses less to the drift of clocks', () => {
   const trust = new SessionLease(50)
   trust.begin(10_000, 0)
   // The node's lease ends at 900, and it takes a tenth off for drift.
@@ -26,7 +26,7 @@ test('a promise does not grow when it only loses less to the drift of clocks', (
   expect(trust.stalledAt).toBe(150 + 810 / 3)
 })
 
-test('a stand-in pings sooner after a short promise, too', () => {
+test('a stand-in pings sooner after a short lease, too', () => {
   const standIn = new StandIn({ pingMsMax: 400, mayBlockMs: 60_000 }, 0)
   standIn.answer({ ...opened, leaseMs: 10_000 })
   standIn.heardNews({ kind: 'answered', at: 0, authorityMs: 725 })

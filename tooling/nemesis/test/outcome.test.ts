@@ -39,7 +39,7 @@ const kill: InjectedFault = {
 }
 
 describe('the outcome of a run', () => {
-  test('is green when nothing is wrong, and tells how long a name stood still', () => {
+  test('is green when nothing is wrong, and tells how long a name stalled', () => {
     const outcome = judgeRun(history, [kill], undefined)
     expect(outcome.isGreen).toBe(true)
     expect(outcome.faults[0]).toMatchObject({ standstillMs: 3_000, wellAfterMs: 500 })

@@ -10,7 +10,7 @@ test.each([
   ...[...storeRaces, ...storeCopies, ...storeFailovers].map(({ name }) => name),
   'store-away',
   'record-goes-back',
-])('a cluster on a store keeps its promises in the script %s', async (schedule) => {
+])('a cluster on a store keeps its guarantees in the script %s', async (schedule) => {
   const { failure, counts } = await runSeed(1, {
     schedule,
     change: (options) => ({ ...options, clients: [] }),

@@ -49,7 +49,7 @@ class Claim(Answer):
             self.give(why)
             self.is_lost = True
 
-    def news(self) -> Fields | None:
+    def loss(self) -> Fields | None:
         """Reads the clock first, because the keepalive thread may be late."""
         if self.connection is not None:
             self.connection.look_at_clock()
@@ -105,15 +105,15 @@ class Connection:
         channel.setblocking(False)
         self._send(json.dumps(hello))
 
-    def call(self, words: str, apply: Callable[[Fields], None] | None = None) -> Call:
-        """`words` are its fields as JSON. It gets `end` if the connection ends first."""
+    def call(self, body: str, apply: Callable[[Fields], None] | None = None) -> Call:
+        """`body` has its fields as JSON. It gets `end` if the connection ends first."""
         call = Call(self, apply)
         with self.guard:
             if self.end is not None:
                 call.give(self.end)
                 return call
             self._ping_if_due()
-            self._send(f'{{"call":{call.number},{words}}}')
+            self._send(f'{{"call":{call.number},{body}}}')
             self._calls[call.number] = call
         return call
 

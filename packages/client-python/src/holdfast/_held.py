@@ -14,9 +14,9 @@ from ._terms import (
     Rights,
     check_mode,
     check_seconds,
-    range_words,
-    value_words,
-    wait_words,
+    range_json,
+    value_json,
+    wait_json,
 )
 from ._waiting import Steps, now, run, run_async
 
@@ -53,7 +53,7 @@ class _Lost(threading.Event):
         return f"<lost: {self.is_set()}>"
 
     def is_set(self) -> bool:
-        return self._claim.news() is not None
+        return self._claim.loss() is not None
 
     isSet = is_set
 
@@ -124,11 +124,11 @@ class Grant:
         if self._claim.is_given_up:
             raise LockLost(f"the lock {self.name!r} is unlocked")
 
-    def _request(self, connection: Connection, words: str) -> Call:
+    def _request(self, connection: Connection, body: str) -> Call:
         with connection.guard:
             self._number, self._claim.connection = connection.next_number(), connection
             connection.claims[self._number] = self._claim
-            return connection.call(f'"kind":"request","lock":{self._number}{words}', self._apply)
+            return connection.call(f'"kind":"request","lock":{self._number}{body}', self._apply)
 
     def _apply(self, answer: Fields, aim: Rights | None = None) -> None:
         """Takes in the completion of the request, or of the conversion to `aim`."""
@@ -161,19 +161,19 @@ class Grant:
         self, aim: Rights, timeout: float | None, value: bytes | None, invalidate: bool
     ) -> Steps[None]:
         check_seconds(timeout)
-        written = value_words(self.mode, value, invalidate)
+        written = value_json(self.mode, value, invalidate)
         may_write = self.mode == "EX" or (self.mode == "PW" and aim.mode != "EX")
         if written and not may_write:
             raise ValueError("a conversion from PW to EX writes no value")
-        words = f'"kind":"convert","lock":{self._number},"mode":"{aim.mode}"'
-        words += range_words(aim.range) + wait_words(timeout) + written
+        body = f'"kind":"convert","lock":{self._number},"mode":"{aim.mode}"'
+        body += range_json(aim.range) + wait_json(timeout) + written
         if value is not None or (self._uses_value and not may_write):
-            words += ',"useValue":true'
+            body += ',"useValue":true'
         connection, call = self._trusted_connection(), None
         try:
             with connection.guard:
                 self._rights += (aim,)
-                call = connection.call(words, partial(self._apply, aim=aim))
+                call = connection.call(body, partial(self._apply, aim=aim))
             yield call, end_of_wait(timeout)
         finally:
             if call is None or call.fields is None:
@@ -209,18 +209,18 @@ class Grant:
         if connection is None:
             return None
         connection.look_at_clock()
-        words = f'"kind":"unlock","lock":{self._number}'
+        body = f'"kind":"unlock","lock":{self._number}'
 
         def insist(answer: Fields) -> None:
             # A refused value must not leave the lock behind.
             if answer["outcome"] == "refused":
-                connection.call(words)
+                connection.call(body)
 
         with connection.guard:
             self._claim.is_given_up = True
             if self._number not in connection.claims:
                 return None
-            call = connection.call(words + written, insist if written else None)
+            call = connection.call(body + written, insist if written else None)
             connection.claims.pop(self._number, None)
             return call
 
@@ -246,7 +246,7 @@ class Held(Grant):
 
     def unlock(self, *, value: bytes | None = None, invalidate: bool = False) -> None:
         """Unlocks before the end of the block. From PW or EX it can write the value."""
-        run(self._unlock(value_words(self.mode, value, invalidate)))
+        run(self._unlock(value_json(self.mode, value, invalidate)))
 
     def back_up(self, timeout: float = 1) -> bool:
         """Whether the program's locks are now ready for the crash of a single-node cluster."""
@@ -271,7 +271,7 @@ class AsyncHeld(Grant):
 
     async def unlock(self, *, value: bytes | None = None, invalidate: bool = False) -> None:
         """As `Held.unlock`."""
-        await run_async(self._unlock(value_words(self.mode, value, invalidate)))
+        await run_async(self._unlock(value_json(self.mode, value, invalidate)))
 
     async def back_up(self, timeout: float = 1) -> bool:
         """As `Held.back_up`."""

@@ -23,8 +23,8 @@ from ._terms import (
     check_seconds,
     check_text,
     hex_of_name,
-    range_words,
-    wait_words,
+    range_json,
+    wait_json,
 )
 from ._waiting import Answer, Steps, call_in, now, run, run_async
 
@@ -108,20 +108,20 @@ class lock:
             hex_of_name(self._space),
         )
         # With `alone`, two threads wait for each other like two programs.
-        words = f',"mode":"{mode}","nameHex":"{name}","spaceHex":"{space}","alone":true'
+        body = f',"mode":"{mode}","nameHex":"{name}","spaceHex":"{space}","alone":true'
         check_seconds(self._timeout)
         if self._label is not None:
             check_text(self._label, "label")
             if len(self._label) > LABEL_MAX:
                 raise failure(self._name, {"reason": f"a label has at most {LABEL_MAX} characters"})
-            words += f',"label":{json.dumps(self._label)}'
+            body += f',"label":{json.dumps(self._label)}'
         if self._range is not None:
-            words += range_words(self._range)
+            body += range_json(self._range)
         if self._use_value:
-            words += ',"useValue":true'
+            body += ',"useValue":true'
         if self._on_blocking is not None:
-            words += ',"notify":true'
-        return words
+            body += ',"notify":true'
+        return body
 
     def _acquire(self, kind: type[G], notify: Notify | None) -> Steps[G]:
         request, failures = self._request(), 0
@@ -161,7 +161,7 @@ class lock:
         # An interrupt can come where no `finally` sees it. The block's object then unlocks.
         held._claim.watch = weakref.ref(self, lambda _: held._give_up())
         try:
-            call = held._request(connection, request + wait_words(left))
+            call = held._request(connection, request + wait_json(left))
             yield call, end_of_wait(left)
             answer = call.fields
             if answer and answer.get("outcome") == "granted" and not held.lost.is_set():

@@ -74,16 +74,16 @@ def _dial(path: str) -> socket.socket:
 
 def _start_child() -> tuple[socket.socket, subprocess.Popen[bytes]]:
     ours, theirs = socket.socketpair()
-    words, end = [*holdfast.COMMAND, "agent"], theirs.fileno()
+    args, end = [*holdfast.COMMAND, "agent"], theirs.fileno()
     try:
         with theirs:
             theirs.setblocking(True)
             # In a session of its own, Ctrl-C does not take the locks from a block that cleans up.
-            return ours, subprocess.Popen(words, stdin=end, stdout=end, start_new_session=True)
+            return ours, subprocess.Popen(args, stdin=end, stdout=end, start_new_session=True)
     except FileNotFoundError as error:
         ours.close()
         advice = "put it on the PATH, or set HOLDFAST_AGENT to the socket of an agent"
-        raise CommandNotFound(f"the command {words[0]!r} is not found: {advice}") from error
+        raise CommandNotFound(f"the command {args[0]!r} is not found: {advice}") from error
 
 
 def _own_name() -> str:

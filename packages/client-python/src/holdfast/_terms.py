@@ -1,6 +1,6 @@
 """Checks the arguments of calls, and turns them into JSON fields, each after a comma.
 
-Words cost a lock much less time than `json.dumps` does.
+Joining strings costs a lock much less time than `json.dumps` does.
 """
 
 from __future__ import annotations
@@ -54,14 +54,14 @@ def hex_of_name(name: str | bytes) -> str:
     return data.hex()
 
 
-def range_words(ends: tuple[int, int]) -> str:
+def range_json(ends: tuple[int, int]) -> str:
     start, end = ends
     if not (isinstance(start, int) and isinstance(end, int) and 0 <= start <= end <= WHOLE[1]):
         raise ValueError("a range is (start, end), with 0 <= start <= end < 2**64")
     return f',"start":"{start:d}","end":"{end:d}"'
 
 
-def value_words(mode: str, value: bytes | None, invalidate: bool) -> str:
+def value_json(mode: str, value: bytes | None, invalidate: bool) -> str:
     """The fields with which a holder of `mode` writes the value."""
     if value is None and not invalidate:
         return ""
@@ -74,7 +74,7 @@ def value_words(mode: str, value: bytes | None, invalidate: bool) -> str:
     return f',"value":"{value.hex()}"'
 
 
-def wait_words(seconds: float | None) -> str:
+def wait_json(seconds: float | None) -> str:
     """The fields that let the cluster end a wait. The client alone keeps a limit of many days."""
     if seconds is None or seconds > 1e6:
         return ""

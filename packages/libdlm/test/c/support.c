@@ -93,13 +93,13 @@ void await_line(void) {
   while (byte != '\n');
 }
 
-int main(int count, char **words) {
+int main(int count, char **argv) {
   int played = 0;
   for (int at = 0; at < entry_count; at++) {
-    if (count > 1 ? strcmp(words[1], entries[at].name) : !entries[at].is_case) continue;
+    if (count > 1 ? strcmp(argv[1], entries[at].name) : !entries[at].is_case) continue;
     snprintf(name_of_case, sizeof name_of_case, "case-%d-%d", getpid(), at);
     if (count == 1) tell(entries[at].name);
-    entries[at].run(words + (count > 1 ? 2 : 1));
+    entries[at].run(argv + (count > 1 ? 2 : 1));
     played++;
   }
   return played ? 0 : 2;

@@ -61,7 +61,7 @@ describe('told in time', () => {
     ])
   })
 
-  test('who stood still is told when it wakes', () => {
+  test('who stalled is told when it wakes', () => {
     const toldLost = { at: 160, turns: [50, 155] }
     const lost = use({ client: 'c1', held: [0, 50], token: 1, toldLost })
     expect(verdict(lost, next)).toEqual([])

@@ -116,7 +116,7 @@ test('kept-places: a request has the place that its client names, unless it may 
   queue(8)
 })
 
-test('moves: only the promise of the confirmed route counts, and it must follow without a gap', () => {
+test('moves: only the lease of the confirmed route counts, and it must follow without a gap', () => {
   const moves = new MoveChecker('c1')
   moves.onEvent(1, { kind: 'pong', call: 1, sent: 0, authorityMs: 1_000 }, 5)
   moves.onEvent(2, { kind: 'pong', call: 1, sent: 100, authorityMs: 500 }, 105)

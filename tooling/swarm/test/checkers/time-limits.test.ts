@@ -16,10 +16,10 @@ function callThatEndsAt(end: number): Promise<void> {
   return call
 }
 
-test('a call that begins while its process stands still has its time afterwards', async () => {
+test('a call that begins while its process stalls has its time afterwards', async () => {
   await expect(callThatEndsAt(3_100)).resolves.toBeUndefined()
 })
 
-test('a call that is late after the standstill is a violation', async () => {
+test('a call that is late after the stall is a violation', async () => {
   await expect(callThatEndsAt(3_700)).rejects.toThrow('took 700 ms of 100')
 })

@@ -16,6 +16,7 @@ import {
 import { testCluster } from '@holdfast/client/testing'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { createNode } from '../src/index.ts'
+import { Reservations } from '../src/machine/reservations/reservations.ts'
 import { SessionManager } from '../src/machine/sessions/session-manager.ts'
 import { Releases } from '../src/machine/status/releases.ts'
 import { connectTo, holdAll, namesOf, nodeOf, nodes, useNodes, warm } from './busy-programs.ts'
@@ -123,7 +124,8 @@ describe('in a cluster', () => {
     expect((await redeem(worker, ticket)).held).toBe(true)
   })
 
-  test('a hand-over whose answer is lost in a move gives a good ticket', async () => {
+  test('beside 0.2.0, a hand-over whose answer is lost in a move gives a good ticket', async () => {
+    vi.spyOn(Reservations.prototype, 'put').mockImplementation((_, answer, now) => answer('unsupported', now))
     const web = await spaceAt(1)
     const lock = await web.acquire('a')
     const { home } = lock.handle
@@ -156,36 +158,38 @@ describe('in a cluster', () => {
     expect((await redeem(worker, text)).held).toBe(true)
   })
 
-  test("the program's own node keeps a lock that was taken on a branch", async () => {
-    const locks = await holdAll(await warm(), namesOf('a'))
-    const calls = vi.spyOn(SessionManager.prototype, 'call')
-    const keeperOf = async (node) => {
-      const ticket = await handOver(
-        locks.find((lock) => nodeOf(lock) === node),
-        LONG,
-      )
-      await redeem(await spaceAt(1), ticket)
-      return calls.mock.contexts[calls.mock.calls.findLastIndex(([, call]) => 'handOver' in call)]
-    }
-    expect((await keeperOf('n3')) === (await keeperOf('n1'))).toBe(true)
-  })
-
-  test('after a hand-over, the requests of its lockspace take no branch', async () => {
-    const web = await warm()
-    const [lock] = await holdAll(web, ['first'])
-    await handOver(lock, LONG)
-    expect(new Set((await holdAll(web, namesOf('a'))).map(nodeOf))).toEqual(new Set(['n1']))
-  })
-
-  test("a branch's lock stays held until the program's own node has reached its master", async () => {
+  test("a branch's node, which is also the master, dies during the hand-over", async () => {
     const lock = (await holdAll(await warm(), namesOf('a'))).find((one) => nodeOf(one) === 'n3')
-    const flush = vi.spyOn(lock.handle.home.branchOf, 'flush').mockReturnValueOnce()
-    const ticket = handOver(lock, LONG)
-    await expect.poll(() => flush).toHaveBeenCalled()
-    expect(lock.held).toBe(true)
-    await nodes[2].leave()
-    flush.mock.calls[0][1]()
-    expect((await redeem(await spaceAt(1), await ticket)).held).toBe(true)
+    atCall(
+      ({ kind }) => kind === 'reserve',
+      () => setImmediate(() => nodes[2].close()),
+    )
+    const [ticket, worker] = [await handOver(lock, LONG), await spaceAt(1)]
+    expect(await worker.tryAcquire(lock.name)).toBe(undefined)
+    expect((await redeem(worker, ticket)).token).toBeGreaterThan(lock.token)
+  })
+
+  test('a ticket for a shared or a kept lock works once', async () => {
+    const spaces = [await spaceAt(0), await spaceAt(1), await spaceAt(2)]
+    for (const options of [{ mode: 'PR' }, { keep: true }]) {
+      const ticket = await handOver(await spaces[0].acquire(JSON.stringify(options), options), LONG)
+      const ends = await Promise.allSettled(spaces.map((space) => redeem(space, ticket)))
+      expect(ends.map(({ status }) => status).sort()).toEqual(['fulfilled', 'rejected', 'rejected'])
+    }
+  })
+
+  test('operators see tickets as orphans, and release or purge them', async () => {
+    const cluster = await connectTo(1)
+    const space = cluster.lockspace('s')
+    const tickets = []
+    for (const name of ['a', 'b']) tickets.push(await handOver(await space.acquire(name), LONG))
+    const listed = await Array.fromAsync(cluster.locks({ scope: 'cluster' }))
+    expect(listed).toMatchObject([{ orphan: true }, { orphan: true }])
+    await cluster.revoke(`${listed[0].session}#${listed[0].lock}`)
+    await (await space.acquire(listed[0].resource.name)).unlock()
+    expect(await cluster.purge()).toBe(1)
+    expect(await space.tryAcquire(listed[1].resource.name)).toBeDefined()
+    for (const one of tickets) await expect(redeem(space, one)).rejects.toThrow(OrphanNotFoundError)
   })
 
   test('the program keeps a lock that cannot be handed over', async () => {

@@ -50,3 +50,4 @@ export type {
 export type { StoreStatus } from './rules/agreement.ts'
 export type { QuorumReport, VoterStatus } from './rules/quorum-report.ts'
 export type { MemberStatus, MembershipStatus, Seat } from './rules/status.ts'
+export type { AttachedItem, Attachment, AttachmentPort, AttachmentSource, AttachmentVersion } from './model/attachment.ts'

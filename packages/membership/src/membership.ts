@@ -22,6 +22,7 @@ import {
   type Machine,
   type Millis,
 } from '@holdfast/primitives'
+import type { AttachmentPort } from './model/attachment.ts'
 import { invariant } from '@holdfast/primitives/internal'
 import { startByStore } from './by-store/by-store.ts'
 import { startByVoters } from './by-voters/start.ts'
@@ -80,6 +81,8 @@ export interface Membership
   explainQuorum(): QuorumReport
   /** The members as this node sees them. */
   status(now: Instant): MembershipStatus
+  /** Access to the items in the store's record. `undefined` without a store, and before the first input. */
+  attachment?(): AttachmentPort | undefined
 }
 
 /** More rounds of loopback messages than this for one input mean that two handlers are in an endless loop. */
@@ -155,6 +158,10 @@ class MembershipMachine implements Membership {
 
   status(now: Instant): MembershipStatus {
     return statusOf(this.#state ?? stateBeforeStart(this.#options), now)
+  }
+
+  attachment(): AttachmentPort | undefined {
+    return this.#state?.agreement.attachment?.(this.#state)
   }
 
   describe(now: Instant): string {

@@ -2,7 +2,10 @@
 export interface StoredRecord {
   /** The record's version: 1 to 64 letters and digits, new with each write. */
   readonly stamp: string
-  /** JSON, about 1 KB and 200 bytes for each member. It holds the secret of the nodes, so never log it. */
+  /**
+   * JSON: about 1 KB, 200 bytes for each member, and up to 256 KiB for hand-over tickets and `runOnce` markers.
+   * It holds the secret of the nodes, so never log it.
+   */
   readonly text: string
   /**
    * The `id` of a `StoreTimeline`. With it, `swap` writes only if the store is on that timeline, which it checks in the

@@ -1,5 +1,6 @@
 /** Creates the node's components and wires them together. `node-machine.ts` feeds them inputs. */
 import type { LockEngine } from '@holdfast/lock-engine'
+import { takeReservationCall } from './reservations/reservation-calls.ts'
 import type { Membership } from '@holdfast/membership'
 import { createMembership, ORDERED_PROMISE_MAX } from '@holdfast/membership'
 import type { Instant, Millis } from '@holdfast/primitives'
@@ -77,6 +78,7 @@ export class NodeParts {
       sessionManager: this.sessionManager,
       routes: this.routes.table,
       directory: () => this.#directory(options),
+      reserves: () => this.#reserves(),
       outbox: this.outbox,
       adminCommands: this.adminCommands,
       view: () => this.membership.view,
@@ -99,6 +101,23 @@ export class NodeParts {
     const { view } = this.membership
     if (this.operators.releases.splitsPrograms(view)) return undefined
     return (isFit ? directoryOf(view, this.self.node) : undefined) ?? []
+  }
+
+  /** A single node without a store has nowhere to replicate to. It saves orphans on its disk instead. */
+  #reserves(): boolean {
+    const { view } = this.membership
+    const isSingle = view?.store === undefined && isAlone(view, this.self.node)
+    return this.locks.reservations.isSupported && !isSingle
+  }
+
+  #callerOf(session: number): Parameters<typeof takeReservationCall>[1] {
+    const { phase = 'serving' } = this.routes.table.get(session) ?? {}
+    return {
+      session,
+      view: this.membership.view,
+      isReady: this.takesCalls && phase === 'serving',
+      notify: (event, now) => this.sessionManager.notify(session, event, now),
+    }
   }
 
   #createRoutes(): Routes {
@@ -128,6 +147,7 @@ export class NodeParts {
       threat: this.threat,
       saves,
       save: (id, onEnd, now) => this.restart.list.ask(id, onEnd, now),
+      reserve: (session, call, now) => takeReservationCall(this.locks, this.#callerOf(session), call, now),
       idOf,
       routes: this.routes,
       membership: this.membership,

@@ -34,6 +34,8 @@ const rules: { readonly [Kind in SessionCall['kind']]: Rule<CallOf<Kind>> } = {
   request: ({ user }, { resource }) => toLock(user, resource.space),
   adopt: ({ user }, { resource }) => toLock(user, resource.space),
   convert: toConvert,
+  reserve: ({ user }, { space }) => toLock(user, space),
+  unreserve: ({ user }, { space }) => toLock(user, space),
   'open-space': ({ user }, { space }) => toLock(user, space),
   purge: ({ user }, { space }) =>
     space === undefined ? toAdminister(user, 'purge all lockspaces') : toLock(user, space),

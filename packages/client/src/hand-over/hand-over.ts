@@ -1,10 +1,8 @@
-/** Hands a lock to another process. In between it is an orphan that only its ticket adopts. */
-import { randomBytes } from 'node:crypto'
-import { handOverMsMax, orphanNotReady } from '@holdfast/lock-engine/internal'
+/** Hands a lock to another process. In between it is a reservation that only its ticket redeems. */
+import { handOverMsMax, isSameRange, reservationPrefix } from '@holdfast/lock-engine/internal'
 import type { Millis } from '@holdfast/primitives'
 import { isFlag, isShape, worded } from '@holdfast/primitives/internal'
 import { textOfName } from '@holdfast/session'
-import { delay } from '@holdfast/transport/timers'
 import { abortable } from '../base/abortable.ts'
 import { assertOptions, isSignal, isTimeLeft } from '../base/check-options.ts'
 import {
@@ -13,9 +11,10 @@ import {
   type LockSubject,
   OrphanNotFoundError,
 } from '../base/errors.ts'
-import { backoffMs } from '../base/retry.ts'
+import { reserve, unreserve } from '../lock/reservation.ts'
+import { leaveOrphan } from './by-orphan.ts'
 import type { UnlockOptions } from '../lock/granted-lock-options.ts'
-import { GrantedLock, type Lock } from '../lock/lock.ts'
+import type { Lock } from '../lock/lock.ts'
 import { LockRecord } from '../lock/lock-record.ts'
 import type { AcquireOptions } from '../lock/request-options.ts'
 import { type Lockspace, NamedLockspace } from '../lockspace/lockspace.ts'
@@ -34,6 +33,10 @@ export interface RedeemOptions
   extends Pick<AcquireOptions, 'useValue' | 'notify' | 'persistent' | 'signal' | 'timeoutMs'> {}
 
 const WITHIN_MS: Millis = 60_000
+const VOID = 'the ticket was redeemed, or its time is over, or the cluster has lost it'
+const CONVERTING = 'await the conversion before the hand-over'
+/** An unlock with an option goes to the node, even for a lock with `keep`. */
+const WITHOUT_KEEPING: UnlockOptions = { invalidate: false }
 const isTicketTime = worded(
   'a number of ms above 0, and at most 30 days',
   (value): value is number => typeof value === 'number' && value > 0 && value <= handOverMsMax,
@@ -46,48 +49,53 @@ const isRedeemOptions = isShape<RedeemOptions>(
 
 /**
  * Gives the lock up, and resolves with a ticket for it. The lock keeps blocking others until `redeem` takes
- * it or the ticket expires. The program may exit meanwhile. If its node dies before redemption, the lock is
- * freed and the ticket is void.
+ * it or the ticket expires. The program may exit meanwhile. The ticket survives the failure of any one node of
+ * several, and on a store the restart of all.
  *
- * Rejects like `unlock`. Rejects with `LockRefusedError` for a child lock, during a conversion, and while any
- * member runs a release without tickets. The program then still holds the lock.
+ * Rejects like `unlock`. Rejects with `LockRefusedError` for a child lock, during a conversion, when the cluster
+ * has no room for more tickets, and while any member runs a release without tickets. The program then still holds the lock.
  */
 export async function handOver(lock: Lock, options: HandOverOptions = {}): Promise<string> {
   assertOptions(isHandOverOptions, options, '`handOver`')
   const record = lock?.handle
   if (!(record instanceof LockRecord)) throw new TypeError('`handOver` needs a lock from `acquire`')
-  const { home, resource } = record
-  const first = home.branchOf ?? home
   lock.assertHeld()
-  first.unrouted.add(resource.space)
-  // If the branch's node is partitioned from its peers, this waits until the lock has failed over.
-  if (first !== home) await flush(first, record)
   // The end of the session shows as the loss of the lock.
-  await assertTicketsSupported(home, record.subject()).finally(() => lock.assertHeld())
-  // Another call may have begun an unlock meanwhile.
-  lock.assertHeld()
-  const refusal = refusalOf(record)
-  if (refusal !== undefined) throw new LockRefusedError(record.subject(), refusal)
-  const params = {
-    id: randomBytes(16).toString('base64url'),
-    forMs: Math.ceil(options.withinMs ?? WITHIN_MS),
+  const reserves = await ticketSupport(record.home, record.subject()).finally(() => lock.assertHeld())
+  assertAtRest(lock, record)
+  const forMs = Math.ceil(options.withinMs ?? WITHIN_MS)
+  const terms = { ...record.resource, mode: lock.mode, forMs }
+  const reserved = reserves ? await leaveReservation(lock, record, forMs) : undefined
+  if (reserved !== undefined) return textOfTicket({ ...terms, id: reserved })
+  assertAtRest(lock, record)
+  const left = await leaveOrphan(lock, record, forMs)
+  if (typeof left === 'string') return textOfTicket({ ...terms, id: left })
+  return await handOver(left, options).finally(() => left.release())
+}
+
+/**
+ * Unlocks only after the reservation is safe, so a failure at any moment leaves the lock or a valid ticket.
+ * Returns the id, or `undefined` if nothing was reserved.
+ */
+async function leaveReservation(lock: Lock, record: LockRecord, forMs: Millis): Promise<string | undefined> {
+  const { mode, range } = lock
+  const id = await reserve(record, { forMs, isMarker: false }).catch((error: unknown) => {
+    lock.assertHeld()
+    throw error
+  })
+  if (id === undefined) return undefined
+  try {
+    // The lock has lasted until every master had the reservation, so nobody was granted in between.
+    assertAtRest(lock, record)
+    if (lock.mode !== mode || !isSameRange(lock.range, range)) throw new LockRefusedError(record.subject(), CONVERTING)
+    await lock.unlock(WITHOUT_KEEPING).catch((error: unknown) => {
+      if (!LockLostError.is(error)) throw error
+    })
+    return id
+  } catch (error) {
+    await unreserve(record, id).catch(() => undefined)
+    throw error
   }
-  const ticket = textOfTicket({ ...resource, ...params, mode: lock.mode })
-  const { opened } = home
-  await lock.unlock({ orphan: true, handOver: params } as UnlockOptions)
-  // A session failover completes that call without the node's answer.
-  const isSure = home.opened === opened && !home.isBetweenNodes
-  // Another node may get the ticket next, so the master must know of it.
-  await flush(home, record)
-  if (isSure && first === home) return ticket
-  // The orphan ends with its node, and that must not be one which only routing has chosen.
-  const again = await takeBack(first, record, params.id)
-  if (again !== undefined) return await handOver(again, options).finally(() => again.release())
-  if (first.ended !== undefined) throw new LockLostError(record.subject(), lock.token, first.ended)
-  // While the branch's node lives, the ticket has only expired, or that node still keeps the lock.
-  if (isSure && home.opened === opened && home.canGrant) return ticket
-  const detail = 'the session has moved during the hand-over, so there is no ticket'
-  throw new LockLostError(record.subject(), lock.token, { reason: 'connection-lost', detail })
 }
 
 /**
@@ -109,52 +117,50 @@ export async function redeem(
   if (context.space !== own)
     throw new TypeError(`the ticket is of the lockspace ${textOfName(own)}, not ${space.name}`)
   const subject = { resource: { space: own, name }, mode }
-  const prepare = (signal: AbortSignal | undefined): Promise<void> =>
-    abortable(
-      repeatInAnySession(
-        () => context.manager.next(signal),
-        (one) => assertTicketsSupported(one, subject),
-      ),
-      signal,
+  const prepare = async (signal: AbortSignal | undefined): Promise<void> => {
+    const asking = repeatInAnySession(
+      () => context.manager.next(signal),
+      (one) => ticketSupport(one, subject),
     )
+    await abortable(asking, signal)
+  }
   const bytes = Uint8Array.from(Buffer.from(name, 'latin1'))
-  const adopting = NamedLockspace.redeem(context, bytes, { ...options, mode }, { params, prepare })
-  return await adopting.catch((error: unknown) => {
+  try {
+    const lock = await NamedLockspace.redeem(context, bytes, { ...options, mode }, { params, prepare })
+    if (params.id.startsWith(reservationPrefix)) await spend(lock, params.id)
+    return lock
+  } catch (error) {
     if (OrphanNotFoundError.is(error)) error.message += `: ${VOID}`
     throw error
-  })
-}
-
-const VOID = 'the ticket was redeemed, or its time is over, or the node that kept the lock has died'
-
-function flush(session: Session, { resource }: LockRecord): Promise<void> {
-  return new Promise((resolve) => session.flush(resource, resolve))
-}
-
-function refusalOf({ resource, pendingConversions }: LockRecord): string | undefined {
-  if (resource.path !== undefined) return 'a lock below a parent cannot be handed over'
-  return pendingConversions > 0 ? 'await the conversion before the hand-over' : undefined
-}
-
-/** A node of an earlier release would end the session at such a call, or keep the orphan for ever. */
-async function assertTicketsSupported(session: Session, subject: LockSubject): Promise<void> {
-  const { directory } = await session.ask({ kind: 'query', what: 'status' })
-  if (directory !== undefined) return
-  throw new LockRefusedError(subject, 'a node is of a release without tickets: upgrade all nodes')
-}
-
-/** Redeems the program's own ticket, if the hand-over has taken place. */
-async function takeBack(
-  home: Session,
-  { resource, lastMode: mode }: LockRecord,
-  redeem: string,
-): Promise<Lock | undefined> {
-  const params = { resource, mode, redeem, useValue: false, notify: false }
-  for (let tries = 0; ; tries += 1) {
-    const lock = new LockRecord(home, resource, mode)
-    lock.enqueue({ kind: 'adopt', call: home.nextNumber(), lock: lock.number, ...params }, {})
-    const { outcome, reason } = await lock.completion
-    if (reason !== orphanNotReady) return outcome === 'granted' ? new GrantedLock(lock) : undefined
-    await delay(backoffMs(5, tries, 5))
   }
+}
+
+/** The program gets the lock only after its ticket has ended everywhere, so no failure lets it work again. */
+async function spend(lock: Lock, id: string): Promise<void> {
+  const record = lock.handle as LockRecord
+  try {
+    const isFirst = await unreserve(record, id).finally(() => lock.assertHeld())
+    if (!isFirst) throw new OrphanNotFoundError(record.subject())
+  } catch (error) {
+    lock.release()
+    throw error
+  }
+}
+
+/** Throws if the lock cannot be handed over now. Another call may have begun an unlock or a conversion. */
+function assertAtRest(lock: Lock, record: LockRecord): void {
+  lock.assertHeld()
+  if (record.resource.path !== undefined)
+    throw new LockRefusedError(record.subject(), 'a lock below a parent cannot be handed over')
+  if (record.pendingConversions > 0) throw new LockRefusedError(record.subject(), CONVERTING)
+}
+
+/**
+ * True if the cluster has reservations. Rejects if a node has no tickets at all, because it would end the
+ * session at such a call, or keep the orphan for ever.
+ */
+async function ticketSupport(session: Session, subject: LockSubject): Promise<boolean> {
+  const { directory, reserves = false } = await session.ask({ kind: 'query', what: 'status' })
+  if (directory !== undefined) return reserves
+  throw new LockRefusedError(subject, 'a node is of a release without tickets: upgrade all nodes')
 }

@@ -7,7 +7,7 @@
  * 4. The request is sent in the next session, if there is none now or the current one ends before the grant.
  */
 
-import { type HandOverParams, isPlainTimeout, orphanNotReady } from '@holdfast/lock-engine/internal'
+import { endedByClient, type HandOverParams, isPlainTimeout, orphanNotReady, reservationPrefix } from '@holdfast/lock-engine/internal'
 import type { Instant } from '@holdfast/primitives'
 import type { CompletionEvent, SessionEnd } from '@holdfast/session'
 import { delay } from '@holdfast/transport/timers'
@@ -82,7 +82,8 @@ export function acquireHandOver(
   options: AcquireOptions,
   { params: handOver, prepare }: Redemption,
 ): Promise<Lock> {
-  const redeeming = { ...options, redeem: handOver.id }
+  const { id } = handOver
+  const redeeming = { ...options, redeem: id.startsWith(reservationPrefix) ? id + endedByClient : id }
   return acquire(context, name, redeeming, async (_, __, limited) => {
     await prepare(limited.signal)
     const wanted = { kind: 'adopt', name, options: limited, notify: true, alone: false } as const
@@ -314,7 +315,9 @@ class WaitingAcquire implements Turn, LazilyTimedCall {
     this.#stopListening()
     reject(this.#signal?.reason)
     const { handOver } = wanted
-    if (wanted.kind === 'adopt')
+    // A reservation outlasts the grant, so nothing has to be put back.
+    if (handOver?.id.startsWith(reservationPrefix)) void this.#lock?.unlock()
+    else if (wanted.kind === 'adopt')
       void this.#lock?.unlock({ orphan: true, ...(handOver && { handOver }) })
     // The program may unlock the parent next. The node must have the unlock of this lock by then.
     else if (this.#lock?.parentNumber !== undefined) void this.#lock.unlock()

@@ -86,7 +86,7 @@ export class Branches {
     const { first, order } = this.#context
     this.#requests += 1
     if (this.#requests === BUSY.requests) this.#onManyRequests()
-    if (this.#directory.length === 0 || first.unrouted.has(space)) return first
+    if (this.#directory.length === 0) return first
     const target = this.#targets.get(directoryNode(keyOf({ space, name }), this.#directory))
     if (target === undefined) return first
     const session = this.#sessionAt(target.node)

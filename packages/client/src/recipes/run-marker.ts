@@ -1,13 +1,19 @@
 /**
- * The marker of `runOnce` with `leaveMark`: a persistent lock on `nightly/ran`, whose range is the wall-clock
- * interval of the run. The program unlocks it after `atLeastMs`. If the program dies or is partitioned before
- * that, the marker remains as an orphan. It then blocks only calls for the same interval, and the next run
- * removes it.
+ * The marker of `runOnce` with `leaveMark`: a reservation on `nightly/ran`, whose range is the wall-clock
+ * interval of the run. It blocks only calls for the same interval, and expires after `atLeastMs`.
+ *
+ * Where the cluster has no reservations, the marker is a persistent lock. If the program dies before it unlocks
+ * that, it remains as an orphan, and the next run removes it.
  *
  * Each machine takes the time from the same clock that fires its timer, so clock skew does not matter.
  */
 
-import type { WaitOptions } from '../base/deadline.ts'
+import { abortable } from '../base/abortable.ts'
+import { deadline, type WaitOptions } from '../base/deadline.ts'
+import { LockLostError, LockTimeoutError } from '../base/errors.ts'
+import { timeoutClock } from '../base/timeout-clock.ts'
+import { LockRecord } from '../lock/lock-record.ts'
+import { reserve, unreserve } from '../lock/reservation.ts'
 import type { Name, RangeLike } from '../base/name.ts'
 import { backupWait } from '../lock/back-up-first.ts'
 import type { Lock } from '../lock/lock.ts'
@@ -15,12 +21,16 @@ import { INNER_TRY } from '../lock/traces.ts'
 import type { Lockspace } from '../lockspace/lockspace.ts'
 import { derivedName } from './derived-name.ts'
 
+const NOT_STORED = 'a member or the store has not confirmed the marker, so the job has not run'
+
 export class RunMarker implements AsyncDisposable {
-  /** The marker lock, once this program has set it. */
+  /** The marker, while it is a lock of this program. */
   lock: Lock | undefined
   readonly #lockspace: Lockspace
   readonly #name: Name
   readonly #range: RangeLike | undefined
+  readonly #forMs: number
+  #reservation: { readonly id: string; readonly job: Lock } | undefined
 
   /** With `forMs` 0 there is no marker. */
   constructor(lockspace: Lockspace, job: Name, dueAt: number, forMs: number) {
@@ -28,6 +38,7 @@ export class RunMarker implements AsyncDisposable {
     this.#name = derivedName(job, 'ran')
     const start = Math.floor(dueAt)
     const end = Math.min(start + Math.ceil(forMs) - 1, Number.MAX_SAFE_INTEGER)
+    this.#forMs = end - start + 1
     this.#range = forMs > 0 ? { start, end } : undefined
   }
 
@@ -48,16 +59,55 @@ export class RunMarker implements AsyncDisposable {
     return false
   }
 
-  /** Sets the marker, and waits until it would survive a crash of the node. */
-  async set(limits: WaitOptions): Promise<void> {
+  /** Sets the marker, and waits until it would survive a crash of the node. `job` is the lock of the job. */
+  async set(job: Lock, limits: WaitOptions): Promise<void> {
     const range = this.#range
     if (range === undefined) return
-    const wait = backupWait(limits)
-    this.lock = await this.#lockspace.tryAcquire(this.#name, { ...limits, range, persistent: true })
-    if (this.lock !== undefined) await wait(this.lock)
+    const [wait, timeLeft] = [backupWait(limits), deadline(limits)]
+    const lock = await this.#lockspace.tryAcquire(this.#name, { ...limits, range, persistent: true })
+    this.lock = lock
+    if (lock === undefined) return
+    const id = await reserveWithin(lock, this.#forMs, timeLeft())
+    if (id === undefined) {
+      await wait(lock)
+      return
+    }
+    this.#reservation = { id, job }
+    this.lock = undefined
+    await lock[Symbol.asyncDispose]()
   }
 
+  /** A program that has lost the job's lock, or has closed its connection, leaves the reservation. */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.lock?.[Symbol.asyncDispose]()
+    if (this.#reservation === undefined) return
+    const { id, job } = this.#reservation
+    if (!LockLostError.is(job.signal.reason)) await cancel(job, id)
   }
+}
+
+/** Rejects when the limits end the wait. The job does not run then, so a late reservation is cancelled. */
+async function reserveWithin(lock: Lock, forMs: number, { signal, timeoutMs = Number.POSITIVE_INFINITY }: WaitOptions): Promise<string | undefined> {
+  const record = lock.handle
+  if (!(record instanceof LockRecord)) return undefined
+  const { reserves } = await record.home.ask({ kind: 'query', what: 'status' }).finally(() => lock.assertHeld())
+  if (reserves !== true) return undefined
+  const reserving = reserve(record, { forMs, isMarker: true })
+  const { promise: late, reject } = Promise.withResolvers<never>()
+  const onTimeout = (): void => reject(new LockTimeoutError(record.subject(), NOT_STORED))
+  const stop = Number.isFinite(timeoutMs) ? timeoutClock.wait(timeoutMs, onTimeout) : undefined
+  try {
+    return await abortable(Promise.race([reserving, late]), signal)
+  } catch (error) {
+    reserving.then((id) => id && cancel(lock, id)).catch(() => undefined)
+    lock.assertHeld()
+    throw error
+  } finally {
+    stop?.()
+  }
+}
+
+/** A failure is harmless, because the reservation expires. */
+function cancel({ handle }: Lock, id: string): Promise<unknown> {
+  return unreserve(handle as LockRecord, id).catch(() => undefined)
 }

@@ -39,9 +39,9 @@ export interface RunOnceOptions {
    */
   readonly takeOver?: boolean
   /**
-   * Leaves a marker that excludes the others for `atLeastMs` even if this program dies earlier. The marker is
-   * the orphan `NAME/ran`, which the next run removes. All machines must set this option. On a single-node
-   * cluster, no lock is backed up (see `lock.backUp()`) during the call.
+   * Leaves a marker that excludes the others for `atLeastMs` even if this program dies earlier. It survives the
+   * failure of any one node of several, and on a store that of all. All machines must set this option. On a
+   * single node without a store, no lock is backed up (see `lock.backUp()`) during the call.
    */
   readonly leaveMark?: boolean
   /**
@@ -119,7 +119,7 @@ async function runAndStay(
   const limits = (): WaitOptions => ({ ...timeLeft(), signal: end })
   await using marker = unsetMarker
   if (await marker.isSet(limits)) return false
-  if (!takeOver) await marker.set(limits())
+  if (!takeOver) await marker.set(lock, limits())
   lock.assertHeld()
   signal?.throwIfAborted()
   const since = timeoutClock.now()
@@ -155,7 +155,7 @@ async function markDone(
   signal: AbortSignal,
 ): Promise<void> {
   if (signal.aborted) return
-  await marker.set({ signal }).catch(() => undefined)
+  await marker.set(lock, { signal }).catch(() => undefined)
   if (call.early === undefined) return
   // Callers with `returnEarly` wait for PW, so CR lets them read the value at once. It keeps all other callers out.
   await lock.convert('CR', { value: JOB_DONE }).catch(() => undefined)

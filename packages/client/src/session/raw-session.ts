@@ -22,7 +22,7 @@ import { type SessionClock, SessionDriver, type SubclassOutput } from './session
 import { systemClock } from './system-clock.ts'
 
 /** The calls that a tool can make. The session makes the others itself. */
-export type RawCall = Exclude<SessionCall, OwnCall | { kind: 'save' }>
+export type RawCall = Exclude<SessionCall, OwnCall | { kind: 'save' | 'reserve' | 'unreserve' }>
 
 /** A call before its number is known. */
 export type NumberlessCall = RawCall extends infer Call
@@ -44,6 +44,7 @@ export type RawEvent = Exclude<
       | 'moving'
       | 'revoking'
       | 'saved'
+      | 'reserved'
       | 'queued'
       | 'attached'
       | 'replay'
@@ -135,7 +136,7 @@ class ToolSession extends SessionDriver implements RawSession {
         this.#onEvent(output.completion)
         break
       case 'answered':
-        if (output.answer !== undefined && output.answer.kind !== 'saved')
+        if (output.answer !== undefined && output.answer.kind !== 'saved' && output.answer.kind !== 'reserved')
           this.#onEvent(output.answer)
         break
       case 'blocking':

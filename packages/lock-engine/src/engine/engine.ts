@@ -51,6 +51,7 @@
  */
 
 import { type Epoch, earliestOf, type Instant, type NodeId } from '@holdfast/primitives'
+import { reservedSession } from '../model/lock-id.ts'
 import { invariant } from '@holdfast/primitives/internal'
 import type { SearchLimits } from '../deadlock/search-limits.ts'
 import { atOrBelow } from '../holder/subtree.ts'
@@ -310,6 +311,10 @@ class Engine implements LockEngine {
     return this.#tables.longWork.isSpent
   }
 
+  get reserved(): LockEngine['reserved'] {
+    return this.#tables.reserved
+  }
+
   get times(): LockTimes {
     return this.#tables.times
   }
@@ -337,6 +342,8 @@ class Engine implements LockEngine {
   }
 
   isOrphan(session: number, lock: number): boolean {
+    if (session === reservedSession)
+      return this.#tables.masters.placeholders.mastered().some((one) => one.lock === lock)
     return this.#tables.holders.registry.orphanOf(session, lock) !== undefined
   }
 

@@ -202,6 +202,22 @@ export interface LockEngine extends Machine<EngineInput, EngineOutput> {
   expectAllValues(): void
   /** Call this before `restore`, and before `open`. */
   restoreValue(value: SavedValue): void
+  /**
+   * The reservations that this engine enforces where it is the master: claims that belong to no session. The
+   * caller replicates them to all engines, and changes them only between the steps of recovery.
+   */
+  readonly reserved: {
+    /** The reservations that the caller has to end. */
+    readonly unwanted: ReadonlyMap<string, 'purged' | 'redeemed'>
+    /** The claim of a session's lock as text. `undefined` unless it is a granted root lock of that lockspace. */
+    claimOf(session: number, lock: number, space: string): string | undefined
+    /** The lockspace of a reservation. */
+    spaceOf(id: string): string | undefined
+    /** Ignores a known id, and a malformed claim. */
+    add(id: string, claim: string, now: Instant): void
+    /** `isAbandoned`: it has expired or was purged, which counts like the death of a holder. */
+    remove(id: string, isAbandoned: boolean, now: Instant): void
+  }
   /** True if the node has capacity for this many more locks. */
   hasRoomFor(locks: number): boolean
   /**

@@ -3,6 +3,7 @@
  * inputs queue behind it, while other sessions proceed.
  */
 import { Fifo } from '@holdfast/primitives/internal'
+import { reservedSession } from '../model/lock-id.ts'
 import { type EngineCall, refusalOf } from '../model/messages.ts'
 import type { Job } from '../services/long-work.ts'
 import type { LeaveCall } from '../spaces/space.ts'
@@ -95,8 +96,7 @@ export class SessionInputs {
     )
       return undefined
     else if (input.kind === 'locks-revoked') this.#revoke(session, input.locks)
-    else if (input.kind === 'orphan-revoked')
-      this.#tables.holders.calls.revokeOrphan(session, input.lock)
+    else if (input.kind === 'orphan-revoked') this.#revokeOrphan(session, input.lock)
     else if (this.#tables.view === noView) {
       const reason = 'this node has not joined a cluster yet: try again when it has'
       this.#tables.event(session, refusalOf(input.call, reason))
@@ -115,6 +115,12 @@ export class SessionInputs {
       this.#tables.event(session, { kind: 'continued', call: call.call, isKnown: false })
     else if (call.kind === 'open-space') spaces.open(session, call)
     else queries.call(session, call)
+  }
+
+  #revokeOrphan(session: number, lock: number): void {
+    const { masters, holders } = this.#tables
+    if (session === reservedSession) masters.placeholders.purge((one) => one.lock === lock)
+    else holders.calls.revokeOrphan(session, lock)
   }
 
   #revoke(session: number, locks: readonly number[]): void {

@@ -3,6 +3,7 @@
  */
 
 import type { Epoch, Instant, NodeId } from '@holdfast/primitives'
+import { ReservedLocks } from '../reserved/reserved-locks.ts'
 import { Fifo } from '@holdfast/primitives/internal'
 import { DeadlockSearch, type SearchFact } from '../deadlock/deadlock-search.ts'
 import type { SearchLimits } from '../deadlock/search-limits.ts'
@@ -86,6 +87,7 @@ export class Tables implements MasterServices, LockTables {
 
   readonly takeover: Takeovers
   readonly reclaims: Reclaims = new Reclaims(this)
+  readonly reserved: ReservedLocks = new ReservedLocks(this)
   readonly proposals: Proposals = new Proposals((notes) =>
     this.#outputs.push({ kind: 'propose', notes }),
   )

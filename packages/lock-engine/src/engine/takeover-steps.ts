@@ -134,6 +134,7 @@ export class TakeoverSteps {
     this.#tables.proposals.onOpen(this.#tables.now)
     yield* takeover.master.open()
     yield* takeover.directory.open()
+    yield* this.#tables.reserved.open()
     holders.open()
     spaces.onOpened()
     yield* this.#handleOwnMessages()

@@ -4,7 +4,7 @@ import { haveSameOwner } from '../master/claims.ts'
 import { grantableMode } from '../master/grant-rules.ts'
 import type { MasterTable } from '../master/master-table.ts'
 import type { MasterCopy, Resource } from '../master/resource.ts'
-import { isOrphan, isStranded } from '../master/survival.ts'
+import { isOrphan, isPlaceholder, isStranded } from '../master/survival.ts'
 import { isSameLock } from '../model/lock-id.ts'
 import { isCompatible, lockModes } from '../model/lock-mode.ts'
 import { overlaps } from '../model/range.ts'
@@ -17,7 +17,7 @@ export function checkTables(masters: MasterTable, holders: HolderTable): void {
     checkQueues(resource)
     if (resource.tree.state === 'open') checkGrants(resource, masters)
     copies +=
-      [...resource.copies()].filter((copy) => !isStranded(copy)).length +
+      [...resource.copies()].filter((copy) => !isStranded(copy) && !isPlaceholder(copy)).length +
       (resource.unlocking?.size ?? 0)
   }
   invariant(copies === masters.copies.size, 'every master copy is found by its holder')
@@ -61,7 +61,7 @@ function checkQueues(resource: Resource): void {
 
 /** Checks G1, and that nothing stays queued that the rules would grant. */
 function checkGrants(resource: Resource, { passes }: MasterTable): void {
-  const holders = [...resource.copies()].filter(({ granted }) => granted !== undefined)
+  const holders = [...resource.copies()].filter((copy) => copy.granted !== undefined && !isPlaceholder(copy))
   const locks = numberLocks(holders)
   holders.forEach((copy, index) => {
     for (let next = index + 1; next < holders.length; next += 1) {

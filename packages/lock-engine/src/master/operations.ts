@@ -39,7 +39,7 @@ import { wantedBy } from './orphans.ts'
 import { correctionsOf, forgetPending, noteDemoted, noteOrder, orderOf } from './pending-call.ts'
 import type { Freed, MasterCopy, Resource, WantingCopy } from './resource.ts'
 import { ownBlockingLock } from './self-wait.ts'
-import { isStranded, noteAdopted, noteSurvival } from './survival.ts'
+import { isPlaceholder, isStranded, noteAdopted, noteSurvival } from './survival.ts'
 
 type Convert = Extract<HolderMessage, { readonly kind: 'convert' }>
 type Unlock = Extract<HolderMessage, { readonly kind: 'unlock' }>
@@ -350,7 +350,7 @@ export function adopt(
   return grantInPlaceOf(master, copy, orphan, mode)
 }
 
-function grantInPlaceOf(
+export function grantInPlaceOf(
   master: MasterServices,
   requested: MasterCopy,
   former: MasterCopy,
@@ -358,7 +358,7 @@ function grantInPlaceOf(
 ): MasterCopy {
   const { resource, owner, priority, range } = former
   const copy: MasterCopy = { ...requested, owner, priority }
-  noteAdopted(copy, former)
+  noteAdopted(copy, isPlaceholder(former) ? undefined : former)
   placeGranted(master, copy, mode, range)
   watchHolder(master, copy)
   const useValue = has(requested.wanted?.flags ?? 0, flag.useValue)

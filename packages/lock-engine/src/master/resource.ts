@@ -14,7 +14,7 @@ import { IntervalTree } from './interval-tree.ts'
 import { Notices } from './notices.ts'
 import { Orphans } from './orphans.ts'
 import type { KnownRoute } from './routes.ts'
-import { isOrphan } from './survival.ts'
+import { isOrphan, isPlaceholder } from './survival.ts'
 
 /** A lock as its master stores it. `Queue` links copies intrusively, through `before` and `behind`. */
 export interface MasterCopy extends CopyFields {
@@ -172,7 +172,7 @@ export class Resource {
       if (has(wanted.flags, flag.anyOrder)) this.#anyOrderCallsOf(copy)?.add(wanted.range, copy)
     }
     this.notices.added(copy)
-    if (isOrphan(copy)) this.noteOrphan(copy)
+    if (isOrphan(copy) && !isPlaceholder(copy)) this.noteOrphan(copy)
   }
 
   /** Takes a copy out of its queue. Does nothing for a copy in no queue. */

@@ -5,7 +5,7 @@
 
 import type { Instant } from '@holdfast/primitives'
 import { type HandOver, type HandOverParams, handOverFrom } from '../model/hand-over.ts'
-import type { LockId } from '../model/lock-id.ts'
+import { type LockId, reservedSession } from '../model/lock-id.ts'
 import type { Adopted } from '../protocol/lock-messages.ts'
 
 interface Survival {
@@ -35,6 +35,11 @@ const plainStranded: Survival = { ...ordinary, stranded: true }
 
 export function isOrphan({ survival }: Survivor): boolean {
   return survival?.orphan === true
+}
+
+/** See `placeholders.ts`. */
+export function isPlaceholder({ session }: { readonly session: number }): boolean {
+  return session === reservedSession
 }
 
 export function isStranded({ survival }: Survivor): boolean {

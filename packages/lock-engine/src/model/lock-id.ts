@@ -17,3 +17,6 @@ export function isSameLock(a: LockId, b: LockId): boolean {
 
 /** The engine's own session. Its locks keep lockspaces open. */
 export const internalSession = 0
+
+/** The session number under which a master lists reservations. */
+export const reservedSession = 2_000_000_000

@@ -4,6 +4,7 @@
  * were reported as purged.
  */
 import type { NodeId } from '@holdfast/primitives'
+import type { Placeholders } from '../master/placeholders.ts'
 import type { HeldLock } from '../holder/lock.ts'
 import type { SessionCalls } from '../holder/session-calls.ts'
 import { isGrantedOrPending } from '../holder/subtree.ts'
@@ -29,13 +30,15 @@ const changedMeanwhile =
 export class Purges {
   readonly #engine: Services & ClusterView
   readonly #calls: SessionCalls
+  readonly #placeholders: Placeholders
   readonly #pending = new Map<number, Pending>()
   #lastRequestId = 0
   /** The purged orphans of this node that are not gone yet, and the answers that wait for them. */
   readonly #releasing = new Set<HeldLock>()
   #answers: { readonly to: NodeId; readonly reply: Reply }[] = []
 
-  constructor(engine: Services & ClusterView, calls: SessionCalls) {
+  constructor(engine: Services & ClusterView, calls: SessionCalls, placeholders: Placeholders) {
+    this.#placeholders = placeholders
     this.#engine = engine
     this.#calls = calls
   }
@@ -80,18 +83,20 @@ export class Purges {
   onAsk(from: NodeId, { ask, space }: PurgeRequest): void {
     const { left, count } = this.#calls.purge(space)
     for (const lock of left) this.#releasing.add(lock)
-    this.#answers.push({ to: from, reply: { kind: 'purge-told', ask, count } })
-    this.#answerIfGone()
+    const reserved = this.#placeholders.purge(({ claim }) => (space ?? claim.space) === claim.space)
+    this.#answers.push({ to: from, reply: { kind: 'purge-told', ask, count: count + reserved } })
+    this.answerIfGone()
   }
 
   /** The master of a lock has answered, or the lock is gone. */
   onAnswered(lock: HeldLock): void {
     if (this.#releasing.size === 0 || isGrantedOrPending(lock)) return
-    if (this.#releasing.delete(lock)) this.#answerIfGone()
+    if (this.#releasing.delete(lock)) this.answerIfGone()
   }
 
-  #answerIfGone(): void {
+  answerIfGone(): void {
     if (this.#releasing.size > 0) return
+    for (const why of this.#placeholders.unwanted.values()) if (why === 'purged') return
     for (const { to, reply } of this.#answers.splice(0)) this.#engine.send(to, reply)
   }
 

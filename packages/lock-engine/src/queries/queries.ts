@@ -31,7 +31,7 @@ export class Queries {
     this.#engine = engine
     this.#responder = new QueryResponder(engine, locks)
     this.#requester = new QueryRequester(engine, this.#names)
-    this.#purges = new Purges(engine, calls)
+    this.#purges = new Purges(engine, calls, locks.masters.placeholders)
   }
 
   install(): void {
@@ -56,6 +56,10 @@ export class Queries {
 
   onAnswered(lock: HeldLock): void {
     this.#purges.onAnswered(lock)
+  }
+
+  onReservationEnded(): void {
+    this.#purges.answerIfGone()
   }
 
   sessionEnded(session: number): void {

@@ -8,6 +8,7 @@
  * open without the name, and appoint a second master. A newer entry from any master replaces the resent one.
  */
 import type { Epoch, NodeId } from '@holdfast/primitives'
+import { isPlaceholder } from '../master/survival.ts'
 import type { MasterCopy, Resource } from '../master/resource.ts'
 import { canWriteValue } from '../model/lock-mode.ts'
 import type { ResourceKey } from '../model/resource-key.ts'
@@ -67,7 +68,7 @@ export function valueRecordsOf(
   for (const copy of resource.copies()) {
     const { holder, lock, granted, grantedAttempt: done, pending } = copy
 
-    if (!canWriteValue(granted)) continue
+    if (!canWriteValue(granted) || isPlaceholder(copy)) continue
     const list = isAdopted(copy) ? formers : all
     list.push({
       holder,

@@ -94,6 +94,7 @@ export function finishRebuild(
   for (const write of writes) writeFinal(rebuilt, write, write.unlock)
   for (const copy of resource.granted) resource.notices.noteGranted(copy)
   for (const copy of resource.parts) resource.notices.noteGranted(copy)
+  table.placeholders.place(resource)
   for (const copy of resource.converting) grantOutOfTurn(master, copy)
   pass(master, resource, [undefined])
 }

@@ -12,9 +12,11 @@
  *     `timeline.ts`, `failover.ts`       what happens when the store has lost writes
  *     `rival-record.ts`                  what a member does with another cluster's record
  *     `ghosts.ts`, `dead-processes.ts`   when evicted members have stopped acting
+ *     `attachment.ts`                    what the layer above keeps in the record
  *     `bootstrap.ts`                     how a process becomes a member when no member responds
  */
 import type { Instant, NodeName } from '@holdfast/primitives'
+import { attachmentPort } from './attachment.ts'
 import type { MembershipMessage } from '../model/messages.ts'
 import type { MembershipOptions } from '../model/options.ts'
 import { checkStoreTiming, storeTimingOf } from '../model/store-timing.ts'
@@ -57,6 +59,7 @@ export function startByStore(options: MembershipOptions, now: Instant): StoreSta
       proposal: undefined,
     },
     visibility: initialVisibility(),
+    attachment: {},
     deaths: { seen: new Map(), era: 0, hasOtherCluster: false, writtenAt: undefined },
     timeline: {
       seen: undefined,
@@ -100,6 +103,7 @@ const byStore: Agreement<StoreState> = {
   holdsJoin: probeFirst,
   screen,
   status: storeStatus,
+  attachment: attachmentPort,
   plan,
   votersAfter: () => [],
   propose,

@@ -69,7 +69,7 @@ export function lostWritesOverAt(state: StoreState, found: FoundRecord): Instant
  * An upper bound on the time of any write that the store may have lost. -Infinity if there is no sign of a
  * loss.
  */
-function lostBefore(state: StoreState, { record, since }: FoundRecord): Instant {
+export function lostBefore(state: StoreState, { record, since }: FoundRecord): Instant {
   if (state.visibility.isRival) return since
   // Even the write that first named a timeline may be lost.
   if (record?.view.store?.timeline === undefined) return state.timeline.failoverAt

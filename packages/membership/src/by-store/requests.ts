@@ -2,6 +2,7 @@
  * Schedules the next store request: a read, a keepalive write, or the compare-and-swap that decides a view.
  */
 import type { Instant } from '@holdfast/primitives'
+import { mustWriteAttachment, nextAttachment } from './attachment.ts'
 import { SHARED_FORMAT, type SharedRecord, serialOf } from '../model/shared-record.ts'
 import { keepaliveMs, requestMs } from '../model/store-timing.ts'
 import { isMember, type View } from '../model/view.ts'
@@ -72,7 +73,7 @@ function steadyStateStep(state: StoreState, known: KnownWrite): Step {
   const { register, visibility, now } = state
   const { found, proposal } = register
   const isWanted = proposal !== undefined || visibility.probers.size > 0
-  const writeAt = isWanted ? now : keepaliveAt(state, known.view)
+  const writeAt = isWanted || mustWriteAttachment(state) ? now : keepaliveAt(state, known.view)
   // The member that makes the keepalive writes needs no reads.
   const readIntervalMs = Math.max(
     outageOf(known.view) / READS_PER_OUTAGE,
@@ -131,5 +132,6 @@ function recordOf(state: StoreState, view: View): SharedRecord {
   ]
   const active = Math.max(...known.filter((epoch) => epoch <= view.epoch), 0)
   const serial = Math.max((before && serialOf(before)) ?? 0, state.visibility.serial) + 1
-  return { format: SHARED_FORMAT, stamp: random.hex16() + random.hex16() + serial, active, view }
+  const attachment = nextAttachment(state, view)
+  return { format: SHARED_FORMAT, stamp: random.hex16() + random.hex16() + serial, active, view, ...(attachment && { attachment }) }
 }

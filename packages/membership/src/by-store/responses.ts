@@ -80,6 +80,7 @@ function onSwapped(state: StoreState, record: SharedRecord, open: OpenRequest): 
   reportBootstrap(state, view)
   noteRecord(state, record)
   if (state.life.ended) return
+  state.attachment.stored = record.attachment
   setBehind(state, undefined)
   state.visibility.isProven = true
   state.visibility.serial = Math.max(state.visibility.serial, serialOf(record) ?? 0)

@@ -1,5 +1,6 @@
 /** The state that only agreement by a store has. */
 import type { Epoch, Instant, NodeName } from '@holdfast/primitives'
+import type { AttachmentSource, AttachmentVersion } from '../model/attachment.ts'
 import { invariant } from '@holdfast/primitives/internal'
 import type { SharedRecord } from '../model/shared-record.ts'
 import type { StoreTiming } from '../model/store-timing.ts'
@@ -14,6 +15,8 @@ export interface StoreState extends State {
   readonly ghosts: GhostWatch
   readonly deaths: Deaths
   readonly timeline: Timeline
+  /** See `attachment.ts`. */
+  readonly attachment: { source?: AttachmentSource; stored?: AttachmentVersion | undefined }
   visibility: WriteVisibility
 }
 

@@ -1,4 +1,5 @@
 import type { Epoch } from '@holdfast/primitives'
+import { type Attachment, isAttachment } from './attachment.ts'
 import { hasShape, isOneOf } from '@holdfast/primitives/internal'
 import { isEpoch, isId, isView } from './check-view.ts'
 import type { View } from './view.ts'
@@ -16,6 +17,8 @@ export interface SharedRecord {
   /** The newest epoch that the writer knew to be active. */
   readonly active: Epoch
   readonly view: View
+  /** Absent until the layer above has used it. A writer of 0.2.0 drops it. */
+  readonly attachment?: Attachment
 }
 
 /** The write's sequence number in its cluster. `undefined` for a stamp without one, from before 0.2.0. */
@@ -25,7 +28,7 @@ export function serialOf({ stamp }: SharedRecord): number | undefined {
 
 const isShared = hasShape<SharedRecord>(
   { format: isOneOf([SHARED_FORMAT]), stamp: isId, active: isEpoch, view: isView },
-  {},
+  { attachment: isAttachment },
 )
 
 /**

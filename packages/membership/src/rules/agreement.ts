@@ -3,6 +3,7 @@
  * (`by-store/`).
  */
 import type { Instant, Millis, NodeName } from '@holdfast/primitives'
+import type { AttachmentPort } from '../model/attachment.ts'
 import type { MembershipInput } from '../model/inputs.ts'
 import type { MembershipMessage, MessageOf } from '../model/messages.ts'
 import type { Electorate } from '../model/quorum.ts'
@@ -74,6 +75,7 @@ export interface Agreement<Own> {
   screen?(state: Own, from: ProcessId, message: MembershipMessage): boolean
   /** The store's status, if there is a store. */
   status?(state: Own, now: Instant): StoreStatus
+  attachment?(state: Own): AttachmentPort
 
   /** The view that this process would propose now; `undefined` when there is nothing to change, or another process leads. */
   plan(state: Own, base: View): View | undefined

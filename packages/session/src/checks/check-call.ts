@@ -50,6 +50,10 @@ const isTicket = worded(
   'a secret of 16 to 64 letters and digits',
   (value) => typeof value === 'string' && /^[\w-]{16,64}$/.test(value),
 )
+const isReservationId = worded(
+  'an id of 1 to 63 letters, digits and dots',
+  (value) => typeof value === 'string' && /^[\w.-]{1,63}$/.test(value),
+)
 const isTarget = isSendableText(512, 'a session or a lock as the tables name them: n1/3, n1/3#5')
 const isWhy = isSendableText(1_024, 'a reason of 1,000 characters at most')
 const isCursor = isSendableText(2_048, 'the `next` of a report')
@@ -181,6 +185,8 @@ const calls: Shapes<SessionCall> = {
     { call: isCount, sent: isCount },
     { version: isCount, isJoint: isFlag, tokenDigest: isText(64) },
   ],
+  reserve: [{ call: isCount, space: isName, id: isReservationId, held: isCount, forMs: isCount, isMarker: isFlag }, {}],
+  unreserve: [{ call: isCount, space: isName, id: isReservationId, nonce: isTicket }, {}],
   save: [{ call: isCount }, {}],
   close: [{ call: isCount }, {}],
   ticket: [{ call: isCount, outliveMs: isMillis }, { ticket: isTicket }],

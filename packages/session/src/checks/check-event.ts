@@ -266,6 +266,7 @@ const check = isUnion<SessionEvent>({
   purged: [{ call: isUint(), count: isUint() }, {}],
   ordered: [{ call: isUint() }, {}],
   revoked: [{ call: isUint() }, {}],
+  reserved: [{ call: isUint(), outcome: isWord({ done: true, gone: true, retry: true, unsupported: true }) }, {}],
   saved: [{ call: isUint(), keptMs: isMillis }, { outlives: isFlag }],
   attached: [{ id: isName, saves: isFlag, hasOthers: isFlag }, {}],
   replay: [{}, {}],
@@ -296,6 +297,7 @@ const check = isUnion<SessionEvent>({
     { call: isUint() },
     {
       status: isStatus,
+      reserves: isFlag,
       directory: isListOf(isShape<Share>({ id: isUint(), weight: isUint(1_000) }, {}), 1_024),
       sessions: isListOf(isSession, 1_024),
       locks: isListOf(isLock, 1_024),

@@ -17,7 +17,7 @@ export type Opened = Event<'opened'>
 export type RecoveryEvent = Event<'recovery'>
 /** The events that can answer a call that names no lock. */
 export type Answer = Event<
-  'report' | 'purged' | 'space' | 'ordered' | 'revoked' | 'saved' | 'refused'
+  'report' | 'purged' | 'space' | 'ordered' | 'revoked' | 'saved' | 'reserved' | 'refused'
 >
 
 /** Receives a lock's unsolicited events, from its grant on. */
@@ -79,6 +79,8 @@ export interface AnswerKinds {
   readonly order: 'ordered'
   readonly revoke: 'revoked'
   readonly save: 'saved'
+  readonly reserve: 'reserved'
+  readonly unreserve: 'reserved'
 }
 
 /** The events that can answer a call of this kind. */

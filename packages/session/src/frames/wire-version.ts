@@ -6,7 +6,7 @@
 import type { SessionCall, SessionEvent } from '../model/messages.ts'
 import { offerIn } from '../model/ticket.ts'
 
-const VERSION = 4
+const VERSION = 5
 
 /** The version of the other end. The reader and the writer of one connection share this object. */
 export class PeerVersion {
@@ -18,6 +18,8 @@ export class PeerVersion {
   #hasV3 = false
   /** True once the client has announced version 4, which adds the fields for access token rotation. */
   #hasV4 = false
+  /** True once the client has announced version 5, which adds reservations. */
+  #hasV5 = false
 
   /** The highest version of the fixed forms that both ends are known to have. */
   get version(): 1 | 2 | 3 {
@@ -30,6 +32,7 @@ export class PeerVersion {
     if (namesVersion(call) && call.version !== undefined) {
       this.#hasV3 = true
       this.#hasV4 = call.version >= 4
+      this.#hasV5 = call.version >= 5
     }
     const isOffer = call.kind === 'ticket' && offerIn(call.ticket) !== undefined
     if (!isOffer && call.kind !== 'attach') return
@@ -66,6 +69,10 @@ export class PeerVersion {
   /** The event as the node sends it. */
   eventFor(given: SessionEvent): SessionEvent {
     const event = this.#hasV4 ? given : withoutTokenRotation(given)
+    if (event.kind === 'report' && event.reserves !== undefined && !this.#hasV5) {
+      const { reserves: _, ...known } = event
+      return this.eventFor(known)
+    }
     if (event.kind === 'report') return this.#hasV3 ? event : withoutBranches(event)
     if (event.kind !== 'pong') return event
     if (!this.#hasV3 && event.threat !== undefined) {

@@ -38,6 +38,8 @@ const answerKinds: AnswerKinds = {
   order: 'ordered',
   revoke: 'revoked',
   save: 'saved',
+  reserve: 'reserved',
+  unreserve: 'reserved',
 }
 
 /**

@@ -126,6 +126,28 @@ export type SessionCall =
    * `refused`.
    */
   | { readonly kind: 'save'; readonly call: number }
+  /**
+   * Makes the cluster keep the claim of the lock `held` for `forMs`, whatever becomes of the lock and its node.
+   * Only after a status with `reserves`. Safe to repeat. The answer is `reserved` or `refused`.
+   */
+  | {
+      readonly kind: 'reserve'
+      readonly call: number
+      readonly space: string
+      readonly id: string
+      readonly held: number
+      readonly forMs: Millis
+      /** True for a marker of `runOnce`, which nobody redeems. */
+      readonly isMarker: boolean
+    }
+  /** Ends a reservation. Of all calls for one id, only those with the first `nonce` get `done`. */
+  | {
+      readonly kind: 'unreserve'
+      readonly call: number
+      readonly space: string
+      readonly id: string
+      readonly nonce: string
+    }
   /** Keeps the session alive. The answer returns `sent` unchanged. */
   /** `version`: that of the client, once for each node of version 3. */
   | {
@@ -199,6 +221,8 @@ export type SessionEvent =
        * direct sessions (branches). Absent while any member runs a release without them.
        */
       readonly directory?: readonly DirectoryShare[]
+      /** With the status: true when the cluster takes `reserve`. Only for a client of version 5. */
+      readonly reserves?: boolean
       readonly sessions?: readonly SessionReport[]
       readonly locks?: readonly LockReport[]
     } & Omit<EngineReport, 'locks'>)
@@ -217,6 +241,15 @@ export type SessionEvent =
       readonly keptMs: Millis
       /** @deprecated Only nodes of version 1 send it. */
       readonly outlives?: boolean
+    }
+  /**
+   * Answers `reserve` and `unreserve`. `gone`: there is no such lock or reservation. `retry`: the outcome is
+   * unknown, as after a view change.
+   */
+  | {
+      readonly kind: 'reserved'
+      readonly call: number
+      readonly outcome: 'done' | 'gone' | 'retry' | 'unsupported'
     }
   /** The newest view contains the change of the admin command. */
   | { readonly kind: 'ordered'; readonly call: number }

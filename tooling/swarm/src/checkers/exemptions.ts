@@ -48,10 +48,10 @@ export const EXEMPTIONS = {
     ({ detail, reopenings }) =>
       detail.includes('open with other attributes') && reopenings.isAbandonedAndRefused,
   ),
-  'hand-over-unanswered': when<{ isSessionLost: boolean; message: string }>(
+  'hand-over-unanswered': when<{ isSessionLost: boolean; message: string; keepsReservations: boolean }>(
     'cannot get the lock back for a second attempt',
-    ({ isSessionLost, message }) =>
-      !isSessionLost && message.includes('moved during the hand-over'),
+    ({ isSessionLost, message, keepsReservations }) =>
+ !keepsReservations &&      !isSessionLost && message.includes('moved during the hand-over'),
   ),
 
   // --- a call fails, or its outcome is unknown ---
@@ -111,9 +111,9 @@ export const EXEMPTIONS = {
     'Two writers share a resource',
     ({ hadSeveralWriters }) => hadSeveralWriters,
   ),
-  'redeemer-node-lost': when<Faults & { evictionsSince: number }>(
+  'redeemer-node-lost': when<Faults & { evictionsSince: number; isOrphan: boolean }>(
     'The ticket may work a second time',
-    ({ mayLose, evictionsSince }) => mayLose !== 'nothing' && evictionsSince > 0,
+    ({ mayLose, evictionsSince, isOrphan }) => isOrphan && mayLose !== 'nothing' && evictionsSince > 0,
   ),
   'nameless-orphan': when<{ hasEndedInMove: boolean }>(
     'may show the orphan without the name of its program',

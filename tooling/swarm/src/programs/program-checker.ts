@@ -78,6 +78,16 @@ export class ProgramChecker {
     return this.#world.options.mayLose === 'nothing'
   }
 
+  /** True when no fault of this world may cost a ticket or a marker. */
+  get keepsReservations(): boolean {
+    return this.#world.options.reservations === 'kept'
+  }
+
+  /** A hand-over may lose its lock only where any holder may. */
+  assertMayFailHandOver(entry: Entry, error: unknown): void {
+    if (LockLostError.is(error) && !entry.process.isClosed) this.#assertMayLose(entry, error)
+  }
+
   /** True when the nodes of this world may run out of lock capacity. */
   get hasQuota(): boolean {
     return this.#world.options.locksMax !== undefined

@@ -28,6 +28,7 @@ import { connectTo, type Fate, Program, type ProgramSetup } from './program.ts'
 import { ProgramChecker } from './program-checker.ts'
 import { orphanAdopter, rareJobs } from './rare-jobs.ts'
 import { loadConnectionThread } from './replace-system.ts'
+import { reservationJobs } from './reservation-jobs.ts'
 import { teamMember } from './rights-jobs.ts'
 import { Sockets } from './sockets.ts'
 import { createThinPrograms, type Runner } from './thin-programs.ts'
@@ -171,6 +172,7 @@ function drawJobs({ simulation, options }: World, random: Random): readonly Job[
     ? [...usual.slice(0, 2), convertThenRelease, convertThenRelease, pruner]
     : usual
   if (options.hasAccessFile) return jobs.flatMap((job) => [job, teamMember, teamMember])
+  if (options.reservations) return [...reservationJobs, ...reservationJobs, ...ticketJobs]
   return options.handsOver || simulation.random('tickets').chance(1, 6) ? ticketJobs : menu
 }
 

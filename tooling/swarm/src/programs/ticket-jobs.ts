@@ -3,6 +3,7 @@
  * never expires blocks the next job.
  */
 import { handOver, type Lock, LockLostError, OrphanNotFoundError, redeem } from '@holdfast/client'
+import { reservationPrefix } from '@holdfast/lock-engine/internal'
 import { Violation } from '../checkers/checker.ts'
 import { drawHoldMs, drawSignal, holding, type Job, type JobContext, take } from './jobs.ts'
 import type { Entry, OpenTicket } from './program-checker.ts'
@@ -24,7 +25,7 @@ async function give({ checker, random }: JobContext, entry: Entry<Lock>): Promis
     // The second delivery comes at once, or after some later tickets.
     if (random.chance(1, 2)) checker.tickets.push(ticket)
   } catch (error) {
-    const facts = { isSessionLost: lock.signal.aborted, message: String(error) }
+    const facts = { isSessionLost: lock.signal.aborted, message: String(error), keepsReservations: checker.keepsReservations }
     if (!LockLostError.is(error) || !checker.isExempt('hand-over-unanswered', facts)) throw error
   } finally {
     lock.release()
@@ -58,6 +59,11 @@ async function redeemed(context: JobContext, ticket: OpenTicket): Promise<Lock |
   }
 }
 
+/** True for the ticket of a single node without a store. */
+function isOrphan({ text }: OpenTicket): boolean {
+  return !Buffer.from(text.slice('hf1_'.length), 'base64url').includes(`"${reservationPrefix}`)
+}
+
 /** A ticket works once, and nobody has its lock in between. */
 function assertFirst(
   { checker, process }: JobContext,
@@ -69,7 +75,7 @@ function assertFirst(
   checker.counts.redemptions += 1
   if (evictionsAtRedemption !== undefined) {
     const evictionsSince = checker.counts.evictions - evictionsAtRedemption
-    if (checker.isExempt('redeemer-node-lost', { evictionsSince })) return
+    if (checker.isExempt('redeemer-node-lost', { evictionsSince, isOrphan: isOrphan(ticket) })) return
 
     throw new Violation('programs', `${process.program} redeemed a used ticket for ${key}`)
   }

@@ -23,8 +23,13 @@ const SCRIPTS = [
   'tickets-in-restarts',
 ]
 
+/** These share one turn. */
+const WITH_TICKETS = ['tickets-in-restarts', 'tickets-in-failures', 'tickets-in-outages', 'tickets-on-a-standby']
+
 export function scriptForPrograms(seed: number): string | undefined {
-  return SCRIPTS[seed % SCRIPTS.length]
+  const script = SCRIPTS[seed % SCRIPTS.length]
+  if (script !== WITH_TICKETS[0]) return script
+  return WITH_TICKETS[Math.floor(seed / SCRIPTS.length) % WITH_TICKETS.length]
 }
 
 /**

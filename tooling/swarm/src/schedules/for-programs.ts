@@ -1,5 +1,6 @@
 /** Scripts that need `--programs`. */
 import { rollingRestarts } from './moves.ts'
+import { withReservations } from './reservations.ts'
 import { runWithoutFaults, type Schedule } from './schedule.ts'
 
 /** An operator keeps changing the access file, while sessions move. A user who loses one lockspace must lose nothing in the others. */
@@ -24,4 +25,4 @@ const tickets: Schedule = {
   prepare: (options) => ({ ...rollingRestarts.prepare(options), handsOver: true }),
 }
 
-export const forPrograms: readonly Schedule[] = [inRestarts, inFaults, tickets]
+export const forPrograms: readonly Schedule[] = [inRestarts, inFaults, tickets, ...withReservations]

@@ -143,6 +143,8 @@ export interface SwarmOptions {
   readonly hasAccessFile?: true
   /** The programs hand locks over by tickets. Otherwise the seed decides that. */
   readonly handsOver?: true
+  /** The programs make long-lived tickets and markers, and the faults may or may not cost some. */
+  readonly reservations?: 'kept' | 'may be lost'
   /** The hand-written script that runs instead of the drawn faults. */
   readonly schedule: string | undefined
   /** The time within which the service must come back after the faults have ended. */

@@ -26,6 +26,8 @@ import {
   type EngineOutput,
   type LockEngine,
 } from '@holdfast/lock-engine'
+import { isReservationMessage } from '../reservations/messages.ts'
+import { Reservations } from '../reservations/reservations.ts'
 import type { Membership, View } from '@holdfast/membership'
 import {
   type Epoch,
@@ -83,6 +85,7 @@ export interface LockLayerContext {
 export class LockLayer {
   readonly engine: LockEngine
   readonly recovery: Recovery
+  readonly reservations: Reservations
   readonly links: PeerLinks = new PeerLinks()
   readonly #node: LockLayerContext
   readonly #batchSize: number
@@ -98,6 +101,11 @@ export class LockLayer {
     this.#batchSize = limits.portion ?? defaultLimits.portion
     this.engine = createLockEngine({ limits })
     this.recovery = createRecovery(this.engine)
+    this.reservations = new Reservations({
+      ...node,
+      engine: this.engine,
+      send: (to, message, now) => this.send(to, message, now),
+    })
   }
 
   get #isInStep(): boolean {
@@ -114,6 +122,7 @@ export class LockLayer {
 
   /** True when the engine may get a call now. */
   get takesCalls(): boolean {
+    if (!this.reservations.isSynced) return false // V5
     const hasTransfers = this.recovery.deadline() !== undefined
     return (
       this.#takesMessages && !hasTransfers && this.links.congestion < BACKPRESSURE_THRESHOLDS.calls
@@ -136,10 +145,12 @@ export class LockLayer {
     const { self } = this.#node
     // The outputs of a view enter the links before the next view is installed there.
     for (this.routeOutputs(now); !this.recovery.isBusy(); this.routeOutputs(now)) {
-      const view = this.#views.shift()
-      if (view === undefined) return
+      const [view] = this.#views
+      if (view === undefined || !this.reservations.mayInstall(view, now)) return
+      this.#views.shift()
       const others = view.members.filter(({ node }) => node !== self)
       this.links.install(others, view.epoch)
+      this.reservations.install(view, now)
       const forLocks = toRecoveryView(view, self)
       this.#node.routes.install(view, now)
       if (forLocks !== undefined)
@@ -170,9 +181,15 @@ export class LockLayer {
       routes.barrier.deadline(now),
       this.#takesMessages ? routes.limit.deadline() : undefined,
       this.#takesTicks ? this.engine.deadline() : undefined,
+      this.#takesMessages ? this.#reservationsDeadline(now) : undefined,
       this.#recoveryDeadline(),
       this.links.deadline(),
     )
+  }
+
+  #reservationsDeadline(now: Instant): Instant | undefined {
+    const at = this.reservations.deadline()
+    return at === undefined ? undefined : Math.max(at, now)
   }
 
   #recoveryDeadline(): Instant | undefined {
@@ -195,6 +212,15 @@ export class LockLayer {
 
   /** Processes one batch of pending work, alternating between calls and messages. */
   work(now: Instant): void {
+    // The first view may have waited for the store.
+    if (!this.reservations.isSynced) this.#installViews(now)
+    this.#workBatch(now)
+    if (!this.#takesMessages) return
+    this.reservations.work(now)
+    this.routeOutputs(now)
+  }
+
+  #workBatch(now: Instant): void {
     this.routeOutputs(now)
     this.#budgetLeft = this.#batchSize
     while (this.#budgetLeft > 0 && this.#takesMessages) {
@@ -215,8 +241,10 @@ export class LockLayer {
     const { from, epoch, message } = next
     if (isForRecovery(message)) {
       this.#budgetLeft -= TRANSFER_COST
+      this.reservations.onRecoveryMessage(from, message, now)
       this.recovery.handle({ kind: 'received', from, message }, now)
     } else if (isRouteMessage(message)) this.#node.routes.receive(from, epoch, message, now)
+    else if (isReservationMessage(message)) this.reservations.receive(from, epoch, message, now)
     else if (!this.#node.handleAdminMessage(from, message, now)) {
       this.engine.handle({ kind: 'received', from, epoch, message }, now)
     }
@@ -235,11 +263,12 @@ export class LockLayer {
     const { outbox, membership } = this.#node
     switch (output.kind) {
       case 'send':
-        this.send(output.to, output.message, now)
+        this.send(output.to, { ...output.message, reserves: true }, now)
         this.links.noteTransfer(output.to)
         break
       case 'recovered':
         outbox.observe(output)
+        this.reservations.onRecovered(output.epoch)
         if (membership.view?.epoch === output.epoch) this.#node.onRecovered(membership.view, now)
         break
       case 'handed-over':

@@ -71,6 +71,8 @@ export interface AdminHandlerContext {
    * them.
    */
   directory(): Report['directory']
+  /** True when clients should keep tickets and markers as reservations. */
+  reserves(): boolean
   view(): View | undefined
   isActing(): boolean
   send(to: NodeId, message: AdminMessage, now: Instant): void
@@ -138,8 +140,9 @@ export class AdminHandler {
 
   #status(session: SessionNumber, { call, scope }: SessionQuery, now: Instant): void {
     const directory = this.#knowsIds(session) ? this.#context.directory() : undefined
+    const offers = directory && { directory, ...(this.#context.reserves() && { reserves: true }) }
     const notify = (status: NodeStatus): void =>
-      this.#notify(session, { kind: 'report', call, status, ...(directory && { directory }) })
+      this.#notify(session, { kind: 'report', call, status, ...offers })
     const ask: Parameters<typeof addCounts>[1] = (node, onCounts) =>
       this.#ask(node, { kind: 'counts' }, now, (answer) => onCounts(answer?.counts))
     const wantsCounts =

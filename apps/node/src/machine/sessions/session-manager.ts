@@ -191,6 +191,10 @@ export class SessionManager {
       case 'revoke':
         this.#context.order(session, call, now)
         break
+      case 'reserve':
+      case 'unreserve':
+        this.#context.reserve(session, call, now)
+        break
       case 'save':
         this.#save(session, call.call, now)
         break

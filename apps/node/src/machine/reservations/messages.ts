@@ -1,0 +1,58 @@
+/** The messages that replicate reservations. Each counts only in the view in which it was sent. */
+import type { AttachedItem } from '@holdfast/membership'
+import { isAttachedItem } from '@holdfast/membership/internal'
+import { isOneOf, isOpenUnion, isText, isUint } from '@holdfast/primitives/internal'
+
+/** The `nonce` of an end by expiry or purge. */
+export const ABANDONED = 'abandoned'
+
+export type Outcome = 'done' | 'gone' | 'retry' | 'full'
+
+/** From a member to the primary. */
+export type Request =
+  | { readonly kind: 'reservation-ask-put'; readonly ask: number; readonly item: AttachedItem }
+  | { readonly kind: 'reservation-ask-end'; readonly ask: number; readonly id: string; readonly nonce: string }
+
+/** From the primary to all members. Links keep the order, so each member counts the serial itself. */
+export type Change =
+  | { readonly kind: 'reservation-put'; readonly item: AttachedItem }
+  | { readonly kind: 'reservation-end'; readonly id: string; readonly nonce: string }
+  | { readonly kind: 'reservation-drop'; readonly id: string }
+
+/** One row of the primary's snapshot. `nonce` is present while the reservation ends. */
+export interface Row {
+  readonly kind: 'reservation-row'
+  readonly item: AttachedItem
+  readonly nonce?: string
+}
+
+/** The serials up to which a member has applied the changes, and has written them to the store. */
+export interface Ack {
+  readonly kind: 'reservation-ack'
+  readonly applied: number
+  readonly stored: number
+}
+
+export type ReservationMessage =
+  | Request
+  | Change
+  | Row
+  | Ack
+  | { readonly kind: 'reservation-answer'; readonly ask: number; readonly outcome: Outcome }
+
+const [ask, id, nonce, item] = [isUint(), isText(64), isText(64), isAttachedItem]
+
+const isMessage = isOpenUnion<ReservationMessage>({
+  'reservation-ask-put': [{ ask, item }, {}],
+  'reservation-ask-end': [{ ask, id, nonce }, {}],
+  'reservation-put': [{ item }, {}],
+  'reservation-end': [{ id, nonce }, {}],
+  'reservation-drop': [{ id }, {}],
+  'reservation-row': [{ item }, { nonce }],
+  'reservation-ack': [{ applied: isUint(), stored: isUint() }, {}],
+  'reservation-answer': [{ ask, outcome: isOneOf(['done', 'gone', 'retry', 'full']) }, {}],
+})
+
+export function isReservationMessage(message: unknown): message is ReservationMessage {
+  return isMessage(message)
+}

@@ -1,0 +1,88 @@
+/** Orders the changes of reservations in one view, and expires them. The README has the rules V1 to V3. */
+import type { AttachedItem, View } from '@holdfast/membership'
+import type { Instant, NodeId } from '@holdfast/primitives'
+import { Schedule } from '@holdfast/primitives/internal'
+import { ABANDONED, type Ack, type Change, type Outcome, type Request } from './messages.ts'
+import { type Entry, type Replica, sizeOf } from './replica.ts'
+
+/** The room for reservations. A store gets all of them with each write, and a member with each view. */
+export function bytesMaxIn({ store }: View): number {
+  return (store === undefined ? 2_048 : 256) * 1_024
+}
+
+type Then = (now: Instant) => void
+type Answer = (outcome: Outcome, now: Instant) => void
+
+export class Primary {
+  readonly #view: View
+  readonly #replica: Replica
+  readonly #broadcast: (change: Change, now: Instant) => void
+  readonly #applied: Map<NodeId, number>
+  #stored: number
+  #uncommitted: { readonly serial: number; readonly needsStore: boolean; readonly next: Then }[] = []
+  readonly #expiries: Schedule<Entry>
+
+  /** `broadcast` also applies the change to `replica`. */
+  constructor(view: View, replica: Replica, broadcast: (change: Change, now: Instant) => void) {
+    this.#view = view
+    this.#replica = replica
+    this.#broadcast = broadcast
+    this.#applied = new Map(view.members.map(({ id }) => [id, 0]))
+    this.#stored = view.store === undefined ? Number.POSITIVE_INFINITY : 0
+    this.#expiries = new Schedule((entry) => replica.entries.get(entry.item.id) === entry)
+    // An end that an earlier primary has begun is finished at once.
+    for (const entry of replica.entries.values())
+      this.#expiries.add(entry, entry.nonce === undefined ? entry.endsAt : 0)
+  }
+
+  serve(request: Request, answer: Answer, now: Instant): void {
+    if (request.kind === 'reservation-ask-put') this.#put(request.item, answer, now)
+    else this.#end(request.id, request.nonce, answer, now)
+  }
+
+  #put(item: AttachedItem, answer: Answer, now: Instant): void {
+    const { entries, bytes } = this.#replica
+    const isNew = !entries.has(item.id)
+    // A repeated call must not revive a reservation that has expired since.
+    if (this.#replica.nonceOf(item.id) !== undefined) answer('done', now)
+    else if (isNew && bytes + sizeOf(item) > bytesMaxIn(this.#view)) answer('full', now)
+    else this.#commit({ kind: 'reservation-put', item }, (at) => answer('done', at), now)
+    const entry = entries.get(item.id)
+    if (isNew && entry !== undefined) this.#expiries.add(entry, entry.endsAt)
+  }
+
+  #end(id: string, given: string, answer: Answer, now: Instant): void {
+    const nonce = this.#replica.nonceOf(id) ?? (this.#replica.entries.has(id) ? given : undefined)
+    const reply: Then = (at) => answer(nonce === given ? 'done' : 'gone', at) // V3
+    const drop: Then = (at) => this.#commit({ kind: 'reservation-drop', id }, reply, at)
+    if (nonce === undefined) reply(now)
+    else this.#commit({ kind: 'reservation-end', id, nonce }, drop, now) // V2
+  }
+
+  #commit(change: Change, next: Then, now: Instant): void {
+    this.#broadcast(change, now)
+    const needsStore = change.kind !== 'reservation-drop'
+    this.#uncommitted.push({ serial: this.#replica.serial, needsStore, next })
+  }
+
+  onAck(from: NodeId, { applied, stored }: Ack, now: Instant): void {
+    this.#applied.set(from, applied)
+    this.#stored = Math.max(this.#stored, stored)
+    const everywhere = Math.min(...this.#applied.values())
+    const { committed = [], waiting = [] } = Object.groupBy(this.#uncommitted, ({ serial, needsStore }) => {
+      const isStored = !needsStore || serial <= this.#stored
+      return serial <= everywhere && isStored ? 'committed' : 'waiting' // V1
+    })
+    this.#uncommitted = waiting
+    for (const { next } of committed) next(now)
+  }
+
+  deadline(): Instant | undefined {
+    return this.#expiries.next()
+  }
+
+  expire(now: Instant): void {
+    for (let due = this.#expiries.takeDue(now); due; due = this.#expiries.takeDue(now))
+      this.#end(due.item.id, ABANDONED, () => undefined, now)
+  }
+}

@@ -1,0 +1,49 @@
+/** Answers the calls `reserve` and `unreserve` of a session. */
+import type { View } from '@holdfast/membership'
+import type { Instant } from '@holdfast/primitives'
+import type { SessionCall, SessionEvent } from '@holdfast/session'
+import { refusalOf } from '@holdfast/session/internal'
+import type { LockLayer } from '../locks/lock-layer.ts'
+import type { Outcome } from './messages.ts'
+import { bytesMaxIn } from './primary.ts'
+
+/** Beyond this many unanswered requests of one node, its clients have to retry. */
+const PENDING_MAX = 1_024
+
+interface Caller {
+  readonly session: number
+  readonly view: View | undefined
+  /** False while the engine takes no calls, or the session is failing over. */
+  readonly isReady: boolean
+  notify(event: SessionEvent, now: Instant): void
+}
+
+export function takeReservationCall(
+  { engine, reservations }: LockLayer,
+  { session, view, isReady, notify }: Caller,
+  call: Extract<SessionCall, { readonly kind: 'reserve' | 'unreserve' }>,
+  now: Instant,
+): void {
+  const answer = (outcome: Outcome | 'unsupported', at: Instant): void => {
+    if (outcome !== 'full') notify({ kind: 'reserved', call: call.call, outcome }, at)
+    else if (view !== undefined) notify(refusalOf(call, fullReason(view), 'quota'), at)
+  }
+  const { id, space } = call
+  if (!reservations.isSupported) answer('unsupported', now)
+  else if (!isReady || reservations.pending >= PENDING_MAX) answer('retry', now)
+  // The user's rights were checked for `space`.
+  else if ((engine.reserved.spaceOf(id) ?? space) !== space) answer('gone', now)
+  else if (call.kind === 'unreserve') reservations.end(id, call.nonce, answer, now)
+  else {
+    const text = engine.reserved.claimOf(session, call.held, space)
+    if (text === undefined) answer('gone', now)
+    else reservations.put({ id, text, forMs: call.forMs, mayReappear: call.isMarker }, answer, now)
+  }
+}
+
+function fullReason(view: View): string {
+  return (
+    `the cluster keeps ${bytesMaxIn(view) / 1_024} KiB of tickets and runOnce markers at most: ` +
+    'redeem or purge some, or give them shorter times'
+  )
+}

@@ -1,0 +1,160 @@
+/**
+ * Enforces reservations (`../model/reservation.ts`) at the master. Each is a *placeholder* on its resource: a
+ * granted copy without a holder's record, which is listed as an orphan.
+ *
+ * Invariant: a resource has the placeholders of all its reservations before it grants anything. A master
+ * creates them from its own list, so they need no transfer.
+ *
+ * A placeholder may conflict with a granted lock: that of the giver until its unlock, and that of the redeemer
+ * until the reservation has ended. No program relies on a placeholder, so that gives no second holder.
+ */
+import { defined } from '@holdfast/primitives/internal'
+import { flag } from '../model/flags.ts'
+import { reservedSession } from '../model/lock-id.ts'
+import { canWrite, canWriteValue, isCompatible } from '../model/lock-mode.ts'
+import { orphanNotReady } from '../model/orphan-not-ready.ts'
+import { overlaps } from '../model/range.ts'
+import { endedByClient } from '../model/reservation.ts'
+import type { ResourceKey } from '../model/resource-key.ts'
+import { emptyValue, invalidated, written } from '../model/value-block.ts'
+import { bytesOf, type ReservedClaim, rangeOf } from '../reserved/claim.ts'
+import { haveSameOwner } from './claims.ts'
+import { deny, lacksToken, nextToken, pass } from './granting.ts'
+import type { MasterServices } from './master-services.ts'
+import { newCopy } from './new-copy.ts'
+import { grantInPlaceOf } from './operations.ts'
+import type { MasterCopy, Resource } from './resource.ts'
+import { isPlaceholder, noteSurvival } from './survival.ts'
+
+export interface Reserved {
+  readonly id: string
+  readonly key: ResourceKey
+  readonly claim: ReservedClaim
+  /** The placeholder's lock number at this node. */
+  readonly lock: number
+  /** Stale once the tree has moved away. */
+  copy?: MasterCopy
+  redeemer?: MasterCopy
+}
+
+export class Placeholders {
+  readonly byId: Map<string, Reserved> = new Map()
+  /** The reservations that this node wants the cluster to end, and why. They can no longer be redeemed here. */
+  readonly unwanted: Map<string, 'purged' | 'redeemed'> = new Map()
+  readonly #byKey = new Map<ResourceKey, Set<Reserved>>()
+  readonly #master: MasterServices
+
+  constructor(master: MasterServices) {
+    this.#master = master
+  }
+
+  has(key: ResourceKey): boolean {
+    return this.#byKey.size > 0 && this.#byKey.has(key)
+  }
+
+  add(reserved: Reserved): void {
+    const { id, key } = reserved
+    this.byId.set(id, reserved)
+    this.#byKey.set(key, (this.#byKey.get(key) ?? new Set()).add(reserved))
+  }
+
+  /** Returns the resource, if this node masters it. */
+  remove(reserved: Reserved, isAbandoned: boolean): Resource | undefined {
+    const { id, key, claim } = reserved
+    this.byId.delete(id)
+    this.unwanted.delete(id)
+    this.#byKey.get(key)?.delete(reserved)
+    if (this.#byKey.get(key)?.size === 0) this.#byKey.delete(key)
+    const copy = placeholderOf(reserved)
+    if (copy === undefined) return undefined
+    const { resource } = copy
+    resource.end(copy)
+    if (isAbandoned && canWriteValue(claim.mode) && !isHeld(copy))
+      resource.value = invalidated(resource.value)
+    pass(this.#master, resource, [copy.range])
+    return resource
+  }
+
+  /** Creates the placeholders that an open resource lacks. */
+  place(resource: Resource): void {
+    if (!this.has(resource.key)) return
+    // An earlier master has died with the value block.
+    if (resource.isEmpty && resource.value === emptyValue) resource.value = invalidated(emptyValue)
+    for (const reserved of this.#byKey.get(resource.key) ?? []) {
+      if (reserved.copy?.resource !== resource) reserved.copy = this.#create(resource, reserved)
+    }
+  }
+
+  #create(resource: Resource, { lock, claim }: Reserved): MasterCopy {
+    const { view, now } = this.#master
+    const { owner, label, priority } = claim
+    const flags = owner === undefined ? flag.alone : 0
+    const names = { lock, ask: 1, session: reservedSession, sessionLock: lock }
+    const fields = defined<Parameters<typeof newCopy>[2]>({ ...names, flags, owner, label, priority })
+    const copy = newCopy(resource, view.self, fields, now)
+    copy.queue = 'granted'
+    copy.granted = claim.mode
+    copy.range = rangeOf(claim)
+    noteSurvival(copy, { orphan: true })
+    resource.insert(copy)
+    return copy
+  }
+
+  /** The reservation that an adoption asks for, if it can be redeemed. */
+  find({ resource, wanted }: MasterCopy, redeem: string): Reserved | undefined {
+    const reserved = this.byId.get(redeem.replace(endedByClient, ''))
+    const fits = reserved?.key === resource.key && reserved.claim.mode === wanted?.mode
+    return fits && !this.unwanted.has(reserved.id) ? reserved : undefined
+  }
+
+  /** Grants the reserved lock ahead of all who wait. The placeholder stays until the reservation has ended. */
+  redeem(request: MasterCopy, reserved: Reserved, redeem: string): MasterCopy | undefined {
+    const master = this.#master
+    const { resource } = request
+    const { id, claim, copy, redeemer } = reserved
+    const isBeingRedeemed = redeemer?.resource === resource && redeemer.placed
+    if (copy === undefined || isBeingRedeemed || isHeld(copy)) {
+      deny(master, request, { why: 'no-orphan', words: orphanNotReady })
+      return undefined
+    }
+    if (lacksToken(master, claim.mode, resource)) {
+      deny(master, request, { why: 'tokens-used-up' })
+      return undefined
+    }
+    const bytes = resource.value.valid ? undefined : bytesOf(claim)
+    if (bytes !== undefined) resource.value = written(resource.value, bytes)
+    if (!redeem.endsWith(endedByClient)) this.unwanted.set(id, 'redeemed')
+    request.token = canWrite(claim.mode) ? nextToken(master, resource, request.traits) : undefined
+    reserved.redeemer = grantInPlaceOf(master, request, copy, claim.mode)
+    return reserved.redeemer
+  }
+
+  /** The reservations on the resources that this node masters. */
+  mastered(): readonly Reserved[] {
+    return [...this.byId.values()].filter((one) => placeholderOf(one) !== undefined)
+  }
+
+  /** Asks to end the chosen ones of `mastered`, and returns how many are new. */
+  purge(isChosen: (reserved: Reserved) => boolean): number {
+    const chosen = this.mastered().filter((one) => isChosen(one) && !this.unwanted.has(one.id))
+    for (const { id } of chosen) this.unwanted.set(id, 'purged')
+    return chosen.length
+  }
+}
+
+/** A dropped tree is closed. */
+function placeholderOf({ copy }: Reserved): MasterCopy | undefined {
+  return copy?.resource.tree.state === 'open' ? copy : undefined
+}
+
+/** True while a real lock conflicts with the placeholder. */
+function isHeld(placeholder: MasterCopy): boolean {
+  const { resource, granted = 'NL', range } = placeholder
+  return [...resource.wholeHolders(), ...resource.parts].some(
+    (other) =>
+      !isPlaceholder(other) &&
+      !isCompatible(granted, other.granted) &&
+      overlaps(range, other.range) &&
+      !haveSameOwner(placeholder, other),
+  )
+}

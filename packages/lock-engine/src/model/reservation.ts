@@ -1,0 +1,14 @@
+/**
+ * A reservation is a claim on a resource that belongs to no session and no node. Every member has a copy, so
+ * whichever node masters the resource enforces it. Hand-over tickets and the markers of `runOnce` are
+ * reservations.
+ */
+
+/** No id of a hand-over by orphan has this prefix. */
+export const reservationPrefix = 'r.'
+
+/**
+ * A client appends this to the id in `redeem` when it ends the reservation itself. For a client of 0.2.0 the
+ * master does that.
+ */
+export const endedByClient = '!'

@@ -1,0 +1,75 @@
+/** Tickets and markers that last through whole faults. Each has a name of its own, so the job knows its state. */
+import { handOver, OrphanNotFoundError, redeem } from '@holdfast/client'
+import { runOnce } from '@holdfast/client/recipes'
+import { Violation } from '../checkers/checker.ts'
+import { type Job, type JobContext, take } from './jobs.ts'
+import { delay } from './virtual-system.ts'
+
+/** Longer than any world. */
+const LONG_MS = 3_600_000
+const SPACE = 'reserved'
+
+function pause({ random, checker }: JobContext): Promise<void> {
+  return delay(random.below(random.pick([50, Math.ceil(3 * checker.promiseMs)])))
+}
+
+async function isFree({ cluster }: JobContext, name: string): Promise<boolean> {
+  const lock = await cluster.lockspace(SPACE).tryAcquire(name)
+  lock?.release()
+  return lock !== undefined
+}
+
+/** The fencing token of the redeemed lock, or `undefined` for a void ticket. */
+async function tokenFor({ cluster }: JobContext, ticket: string): Promise<bigint | undefined> {
+  try {
+    await using lock = await redeem(cluster.lockspace(SPACE), ticket)
+    return lock.token
+  } catch (error) {
+    if (!OrphanNotFoundError.is(error)) throw error
+    return undefined
+  }
+}
+
+const lateRedeemer: Job = async (context) => {
+  const { cluster, checker, random } = context
+  const name = random.hex16()
+  const fail = (what: string): never => {
+    throw new Violation('programs', `the ticket for ${name} ${what}`)
+  }
+  const entry = await take(context, cluster.lockspace(SPACE), `${SPACE}/${name}`, { mode: 'EX' })
+  const { lock } = entry
+  const { token = 0n } = lock
+  checker.leave(entry)
+  const ticket = await handOver(lock, { withinMs: LONG_MS })
+    .catch((error: unknown) => {
+      checker.assertMayFailHandOver(entry, error)
+      throw error
+    })
+    .finally(() => lock.release())
+  await pause(context)
+  const wasFree = await isFree(context, name)
+  const next = await tokenFor(context, ticket)
+  if (next === undefined && checker.keepsReservations) fail('was lost')
+  if (next === undefined) return
+  checker.counts.redemptions += 1
+  if (wasFree) fail('worked after another holder')
+  if (next <= token) fail('gave no higher token')
+  await pause(context)
+  checker.counts.repeatedTickets += 1
+  if ((await tokenFor(context, ticket)) !== undefined) fail('worked twice')
+}
+
+/** The job goes on after the loss of its lock, and looks for its marker. */
+const markedRun: Job = async (context) => {
+  const { cluster, checker, random } = context
+  const [name, done] = [random.hex16(), new AbortController()]
+  const look = async (): Promise<void> => {
+    await pause(context)
+    if ((await isFree(context, `${name}/ran`)) && checker.keepsReservations)
+      throw new Violation('programs', `the marker of ${name} was lost`)
+  }
+  const options = { atLeastMs: LONG_MS, leaveMark: true, signal: done.signal }
+  await runOnce(cluster.lockspace(SPACE), name, () => look().finally(() => done.abort()), options)
+}
+
+export const reservationJobs: readonly Job[] = [lateRedeemer, lateRedeemer, markedRun]

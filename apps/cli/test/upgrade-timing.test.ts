@@ -3,7 +3,7 @@ import { execFileSync, spawn, spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { connect } from '@holdfast/client'
+import { connect, handOver, OrphanNotFoundError, redeem } from '@holdfast/client'
 import getPort from 'get-port'
 import { afterAll, beforeAll, describe, expect, onTestFinished } from 'vitest'
 import { command, isOnDemand, SOURCE, watch } from './running.ts'
@@ -52,10 +52,10 @@ describe.runIf(isOnDemand && hasRelease)('skipped without the history, or the st
     const space = cluster.lockspace('upgrade')
     const held = await space.acquire('held')
     let last = 0n
-    const restart = async (at: number) => {
+    const restart = async (at: number, file = command) => {
       nodes[at].child.kill('SIGTERM')
       expect(await nodes[at].ended).toMatchObject({ code: 0 })
-      nodes[at] = await startNode(command, at)
+      nodes[at] = await startNode(file, at)
       const token = await space.request('turn', (lock) => lock.token)
       expect([held.held, token > last]).toEqual([true, true])
       last = token
@@ -65,7 +65,23 @@ describe.runIf(isOnDemand && hasRelease)('skipped without the history, or the st
       expect(ended).toMatchObject({ code: 0 })
       return JSON.stringify(ended)
     }
-    for (const at of [0, 1, 2]) await restart(at)
+    const ticketFor = async (name: string) => handOver(await space.acquire(name), { withinMs: 3_600_000 })
+    const tickets = []
+    for (const at of [0, 1, 2]) {
+      tickets.push(await ticketFor(`ticket-${at}`))
+      await restart(at)
+    }
+    for (const ticket of tickets) await redeem(space, ticket)
+    const [forOld, rolledBack] = [await ticketFor('for-old'), await ticketFor('rolled-back')]
+    const worker = `import { connect, redeem } from '${join(cwd, 'packages/client/src/index.ts')}'
+      await using cluster = await connect('${addresses[0]}', ${JSON.stringify(access)})
+      await redeem(cluster.lockspace('upgrade'), '${forOld}')`
+    expect(await start('--input-type=module', ['-e', worker]).ended).toMatchObject({ code: 0 })
+    await space.acquire('for-old')
+    await restart(1, old)
+    for (const ticket of [forOld, rolledBack]) await expect(redeem(space, ticket)).rejects.toThrow(OrphanNotFoundError)
+    await space.acquire('rolled-back')
+    await restart(1)
     expect(await timing()).toContain('rho=0.01')
     await timing('rho=0.05')
     await restart(0)

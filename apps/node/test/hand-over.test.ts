@@ -185,7 +185,7 @@ describe('in a cluster', () => {
     for (const name of ['a', 'b']) tickets.push(await handOver(await space.acquire(name), LONG))
     const listed = await Array.fromAsync(cluster.locks({ scope: 'cluster' }))
     expect(listed).toMatchObject([{ orphan: true }, { orphan: true }])
-    await cluster.revoke(`${listed[0].session}#${listed[0].lock}`)
+    await cluster.revoke(`${listed[0].node}/${listed[0].session}#${listed[0].lock}`)
     await (await space.acquire(listed[0].resource.name)).unlock()
     expect(await cluster.purge()).toBe(1)
     expect(await space.tryAcquire(listed[1].resource.name)).toBeDefined()

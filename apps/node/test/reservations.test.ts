@@ -60,7 +60,7 @@ test('ordinary locks and orphans cause no write, and only tickets outlast a rest
   const { cluster, space } = await start(store)
   await (await space.acquire('ending')).unlock()
   expect(performance.now() - since).toBeGreaterThanOrEqual(2_000)
-  expect(await Array.fromAsync(cluster.locks())).toMatchObject([{ orphan: true, granted: 'PW' }])
+  expect(await cluster.locks()).toMatchObject([{ orphan: true, granted: 'PW' }])
   const taken = await redeem(space, ticket, { useValue: true })
   expect(taken.read(json())).toMatchObject({ state: 'valid', value: 'begun' })
   expect(taken.token).toBeGreaterThan(lock.token)

@@ -10,7 +10,7 @@
 
 import { abortable } from '../base/abortable.ts'
 import { deadline, type WaitOptions } from '../base/deadline.ts'
-import { LockLostError, LockTimeoutError } from '../base/errors.ts'
+import { LockTimeoutError } from '../base/errors.ts'
 import { timeoutClock } from '../base/timeout-clock.ts'
 import { LockRecord } from '../lock/lock-record.ts'
 import { reserve, unreserve } from '../lock/reservation.ts'
@@ -77,12 +77,16 @@ export class RunMarker implements AsyncDisposable {
     await lock[Symbol.asyncDispose]()
   }
 
-  /** A program that has lost the job's lock, or has closed its connection, leaves the reservation. */
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.lock?.[Symbol.asyncDispose]()
+  /** Without the job's lock, as after `close`, the reservation stays until it expires. */
+  async endReservation(): Promise<void> {
     if (this.#reservation === undefined) return
     const { id, job } = this.#reservation
-    if (!LockLostError.is(job.signal.reason)) await cancel(job, id)
+    if (job.held) await cancel(job, id)
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.lock?.[Symbol.asyncDispose]()
+    await this.endReservation()
   }
 }
 

@@ -16,6 +16,7 @@ import { rightsPlants } from './rights-plants.ts'
 import { storeCopyPlants } from './store-copy-plants.ts'
 import { storeFailoverPlants } from './store-failover-plants.ts'
 import { storePlants } from './store-plants.ts'
+import { reservationPlants } from './reservation-plants.ts'
 import { ticketPlants } from './ticket-plants.ts'
 
 const groups: Readonly<Record<string, readonly Bug[]>> = {
@@ -30,7 +31,7 @@ const groups: Readonly<Record<string, readonly Bug[]>> = {
   moves: [...movePlants, ...freeingPlants],
   library: libraryPlants,
   branches: branchPlants,
-  tickets: ticketPlants,
+  tickets: [...ticketPlants, ...reservationPlants],
   rights: rightsPlants,
   agents: agentPlants,
 }

@@ -1,9 +1,15 @@
-import type { Bug } from './plant.ts'
+import type { Bug, Edit } from './plant.ts'
+
+/** Makes a cluster hand over by orphans, as it does while a member runs 0.2.0. */
+const BY_ORPHAN: Edit = {
+  file: 'apps/node/src/machine/node-parts.ts',
+  find: 'this.locks.reservations.isSupported && !isSingle',
+  replace: 'false',
+}
 
 const bugs: readonly Bug[] = [
   {
     name: 'ticket-never-ends',
-    seed: 13,
     file: 'packages/lock-engine/src/holder/holder-table.ts',
     find: 'this.registry.handOvers.isRunning = true',
     replace: '',
@@ -22,7 +28,6 @@ const bugs: readonly Bug[] = [
     find: 'selector.id',
     replace: '0',
     note: 'a ticket that was redeemed also takes the next hand-over of its lock',
-    schedule: 'tickets-in-restarts',
   },
   {
     name: 'ticket-has-two-takers',
@@ -30,18 +35,15 @@ const bugs: readonly Bug[] = [
     find: 'noteSurvival(former, { orphan: false })',
     replace: '',
     note: 'a master offers an orphan that already has an adopter',
-    schedule: 'tickets-in-restarts',
   },
   {
     name: 'new-master-forgets-the-ticket',
-    seed: 31,
     file: 'packages/lock-engine/src/takeover/rebuild.ts',
     find: 'noteHandOverAt(copy, record.handOver, master.now)',
     replace: '',
     note: 'after a takeover a hand-over is an ordinary orphan',
-    schedule: 'rolling-restarts',
   },
 ]
 
 /** The mutations of the rules by which a lock goes from one program to another. */
-export const ticketPlants: readonly Bug[] = bugs.map((bug) => ({ ...bug, programs: true }))
+export const ticketPlants: readonly Bug[] = bugs.map((bug) => ({ ...bug, also: [BY_ORPHAN], schedule: 'tickets-in-restarts', programs: true }))

@@ -65,7 +65,8 @@ describe.runIf(isOnDemand && hasRelease)('skipped without the history, or the st
       expect(ended).toMatchObject({ code: 0 })
       return JSON.stringify(ended)
     }
-    const ticketFor = async (name: string) => handOver(await space.acquire(name), { withinMs: 3_600_000 })
+    const ticketFor = async (name: string) =>
+      handOver(await space.acquire(name), { withinMs: 3_600_000 })
     const tickets = []
     for (const at of [0, 1, 2]) {
       tickets.push(await ticketFor(`ticket-${at}`))
@@ -79,7 +80,8 @@ describe.runIf(isOnDemand && hasRelease)('skipped without the history, or the st
     expect(await start('--input-type=module', ['-e', worker]).ended).toMatchObject({ code: 0 })
     await space.acquire('for-old')
     await restart(1, old)
-    for (const ticket of [forOld, rolledBack]) await expect(redeem(space, ticket)).rejects.toThrow(OrphanNotFoundError)
+    for (const ticket of [forOld, rolledBack])
+      await expect(redeem(space, ticket)).rejects.toThrow(OrphanNotFoundError)
     await space.acquire('rolled-back')
     await restart(1)
     expect(await timing()).toContain('rho=0.01')

@@ -125,7 +125,9 @@ describe('in a cluster', () => {
   })
 
   test('beside 0.2.0, a hand-over whose answer is lost in a move gives a good ticket', async () => {
-    vi.spyOn(Reservations.prototype, 'put').mockImplementation((_, answer, now) => answer('unsupported', now))
+    vi.spyOn(Reservations.prototype, 'put').mockImplementation((_, answer, now) =>
+      answer('unsupported', now),
+    )
     const web = await spaceAt(1)
     const lock = await web.acquire('a')
     const { home } = lock.handle

@@ -13,7 +13,7 @@ function plainStore() {
     description: randomUUID(),
     record: undefined,
     writes: 0,
-    gate: undefined,
+    gate: Promise.resolve(),
     check: async () => undefined,
     close: async () => undefined,
     read: async () => store.record,
@@ -47,7 +47,10 @@ test('ordinary locks and orphans cause no write, and only tickets outlast a rest
   const store = plainStore()
   const before = await start(store)
   const { writes } = store
-  for (let at = 0; at < 200; at += 1) await (await before.space.acquire(`plain-${at}`, { persistent: true })).unlock({ orphan: at % 2 === 0 })
+  for (let at = 0; at < 200; at += 1)
+    await (await before.space.acquire(`plain-${at}`, { persistent: true })).unlock({
+      orphan: at % 2 === 0,
+    })
   // Keepalive writes go on meanwhile.
   expect(store.writes - writes).toBeLessThan(20)
   expect(store.record.text).not.toContain('attachment')
@@ -69,12 +72,17 @@ test('ordinary locks and orphans cause no write, and only tickets outlast a rest
 test('a call beyond the limit is refused, and its program keeps the lock', async () => {
   const store = plainStore()
   const { cluster, space } = await start(store)
-  const locks = await Promise.all(Array.from({ length: 800 }, (_, at) => space.acquire(String(at).padEnd(240))))
+  const locks = await Promise.all(
+    Array.from({ length: 800 }, (_, at) => space.acquire(String(at).padEnd(240))),
+  )
   const ends = await Promise.allSettled(locks.map((lock) => handOver(lock, LONG)))
   expect(ends.at(-1).reason.message).toContain('256 KiB of tickets and runOnce markers at most')
   expect(locks.map(({ held }) => held)).toEqual(ends.map(({ status }) => status === 'rejected'))
   expect(store.record.text.length).toBeLessThan(258 * 1_024)
-  const run = runOnce(space, 'job'.padEnd(240), expect.unreachable, { atLeastMs: 60_000, leaveMark: true })
+  const run = runOnce(space, 'job'.padEnd(240), expect.unreachable, {
+    atLeastMs: 60_000,
+    leaveMark: true,
+  })
   await expect(run).rejects.toThrow(LockRefusedError)
   await cluster.purge()
   await handOver(locks.at(-1), LONG)

@@ -18,6 +18,13 @@ export {
   /** @deprecated Internal to Holdfast. */ TIMINGS,
 } from './internal.ts'
 export { createMembership, type Membership } from './membership.ts'
+export type {
+  AttachedItem,
+  Attachment,
+  AttachmentPort,
+  AttachmentSource,
+  AttachmentVersion,
+} from './model/attachment.ts'
 export type { Ballot } from './model/ballot.ts'
 export { parseMessage } from './model/check-message.ts'
 export type { DurableRecord } from './model/durable-record.ts'
@@ -50,4 +57,3 @@ export type {
 export type { StoreStatus } from './rules/agreement.ts'
 export type { QuorumReport, VoterStatus } from './rules/quorum-report.ts'
 export type { MemberStatus, MembershipStatus, Seat } from './rules/status.ts'
-export type { AttachedItem, Attachment, AttachmentPort, AttachmentSource, AttachmentVersion } from './model/attachment.ts'

@@ -3,9 +3,9 @@
  * @module
  */
 
+export { isAttachedItem } from './model/attachment.ts'
 export { type Electorate, isQuorum } from './model/quorum.ts'
 export { formatRefusal } from './model/record-formats.ts'
 export { sharedRecordRefusal } from './model/shared-record.ts'
 export { driftUpgradeCommand, nameTiming, TIMINGS } from './model/timing-profiles.ts'
 export { isNewcomer } from './model/view.ts'
-export { isAttachedItem } from './model/attachment.ts'

@@ -22,10 +22,10 @@ import {
   type Machine,
   type Millis,
 } from '@holdfast/primitives'
-import type { AttachmentPort } from './model/attachment.ts'
 import { invariant } from '@holdfast/primitives/internal'
 import { startByStore } from './by-store/by-store.ts'
 import { startByVoters } from './by-voters/start.ts'
+import type { AttachmentPort } from './model/attachment.ts'
 import { type DeprecatedMembership, withSettled } from './model/deprecated.ts'
 import type { MembershipInput } from './model/inputs.ts'
 import type { MembershipOptions } from './model/options.ts'

@@ -32,7 +32,7 @@ function side<Value, Seen>(
 const modeWord = { word: 'mode', kind: modeKind }
 
 /** The directory is only for the client library. */
-const report: EventFields<Omit<FieldsOf<'report'>, 'directory'>> = {
+const report: EventFields<Omit<FieldsOf<'report'>, 'directory' | 'reserves'>> = {
   status: {
     sides: [
       side(textWord('node', 'the node that answered'), ({ node }: NodeStatus) => node),

@@ -21,26 +21,34 @@ async function startReplica(port: number, folder: string) {
   return { ask, stop: (signal) => child.kill(signal) && once(child, 'exit') }
 }
 
-needs('initdb')('they survive the death of one replica, and the stop and the crash of all', async () => {
-  const [{ port }, folder] = [await startPostgres(), newFolder()]
-  const start = () => startReplica(port, folder)
-  const [first, second, third] = [await start(), await start(), await start()]
-  const tickets = []
-  for (const at of [0, 1, 2, 3]) tickets.push(await first.ask(`give order-${at}`))
-  expect([await first.ask('run nightly'), await first.ask('hang hourly')]).toEqual(['true', 'true'])
-  const check = async ({ ask }, at: number) => {
-    for (const line of ['run nightly', 'run hourly', `try order-${at}`]) expect(await ask(line), line).toBe('false')
-    for (const used of tickets.slice(0, at)) expect(await ask(`redeem ${used}`)).toBe('OrphanNotFoundError')
-    expect(await ask(`redeem ${tickets[at]}`)).toBe(`order-${at}`)
-  }
-  await first.stop('SIGKILL')
-  await check(second, 0)
-  await Promise.all([second.stop('SIGTERM'), third.stop('SIGTERM')])
-  for (const [at, signal] of ['SIGTERM', 'SIGKILL', 'SIGKILL'].entries()) {
-    const only = await start()
-    await check(only, at + 1)
-    if (at > 0) expect(await only.ask(`run own-${at - 1}`)).toBe('false')
-    expect(await only.ask(`run own-${at}`)).toBe('true')
-    await only.stop(signal)
-  }
-})
+needs('initdb')(
+  'they survive the death of one replica, and the stop and the crash of all',
+  async () => {
+    const [{ port }, folder] = [await startPostgres(), newFolder()]
+    const start = () => startReplica(port, folder)
+    const [first, second, third] = [await start(), await start(), await start()]
+    const tickets = []
+    for (const at of [0, 1, 2, 3]) tickets.push(await first.ask(`give order-${at}`))
+    expect([await first.ask('run nightly'), await first.ask('hang hourly')]).toEqual([
+      'true',
+      'true',
+    ])
+    const check = async ({ ask }, at: number) => {
+      for (const line of ['run nightly', 'run hourly', `try order-${at}`])
+        expect(await ask(line), line).toBe('false')
+      for (const used of tickets.slice(0, at))
+        expect(await ask(`redeem ${used}`)).toBe('OrphanNotFoundError')
+      expect(await ask(`redeem ${tickets[at]}`)).toBe(`order-${at}`)
+    }
+    await first.stop('SIGKILL')
+    await check(second, 0)
+    await Promise.all([second.stop('SIGTERM'), third.stop('SIGTERM')])
+    for (const [at, signal] of ['SIGTERM', 'SIGKILL', 'SIGKILL'].entries()) {
+      const only = await start()
+      await check(only, at + 1)
+      if (at > 0) expect(await only.ask(`run own-${at - 1}`)).toBe('false')
+      expect(await only.ask(`run own-${at}`)).toBe('true')
+      await only.stop(signal)
+    }
+  },
+)

@@ -1,6 +1,5 @@
 /** Creates the node's components and wires them together. `node-machine.ts` feeds them inputs. */
 import type { LockEngine } from '@holdfast/lock-engine'
-import { takeReservationCall } from './reservations/reservation-calls.ts'
 import type { Membership } from '@holdfast/membership'
 import { createMembership, ORDERED_PROMISE_MAX } from '@holdfast/membership'
 import type { Instant, Millis } from '@holdfast/primitives'
@@ -19,6 +18,7 @@ import { AdminCommands } from './operators/admin-commands.ts'
 import { AdminHandler } from './operators/admin-handler.ts'
 import type { Outbox } from './peers/outbox.ts'
 import { createOutbox } from './peers/outbox.ts'
+import { takeReservationCall } from './reservations/reservation-calls.ts'
 import { Restart } from './restart/restart.ts'
 import { SavedRecord } from './restart/saved-record.ts'
 import { Routes } from './routes/routes.ts'
@@ -147,7 +147,8 @@ export class NodeParts {
       threat: this.threat,
       saves,
       save: (id, onEnd, now) => this.restart.list.ask(id, onEnd, now),
-      reserve: (session, call, now) => takeReservationCall(this.locks, this.#callerOf(session), call, now),
+      reserve: (session, call, now) =>
+        takeReservationCall(this.locks, this.#callerOf(session), call, now),
       idOf,
       routes: this.routes,
       membership: this.membership,

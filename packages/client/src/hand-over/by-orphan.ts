@@ -14,7 +14,11 @@ import { randomId } from '../lock/reservation.ts'
 import type { Session } from '../session/session.ts'
 
 /** Returns the id for the ticket, or the lock again if the caller has to repeat the hand-over. */
-export async function leaveOrphan(lock: Lock, record: LockRecord, forMs: Millis): Promise<string | Lock> {
+export async function leaveOrphan(
+  lock: Lock,
+  record: LockRecord,
+  forMs: Millis,
+): Promise<string | Lock> {
   const { home } = record
   const first = home.branchOf ?? home
   const params = { id: randomId(), forMs }

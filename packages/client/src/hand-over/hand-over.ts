@@ -11,15 +11,15 @@ import {
   type LockSubject,
   OrphanNotFoundError,
 } from '../base/errors.ts'
-import { reserve, unreserve } from '../lock/reservation.ts'
-import { leaveOrphan } from './by-orphan.ts'
 import type { UnlockOptions } from '../lock/granted-lock-options.ts'
 import type { Lock } from '../lock/lock.ts'
 import { LockRecord } from '../lock/lock-record.ts'
 import type { AcquireOptions } from '../lock/request-options.ts'
+import { reserve, unreserve } from '../lock/reservation.ts'
 import { type Lockspace, NamedLockspace } from '../lockspace/lockspace.ts'
 import { repeatInAnySession } from '../session/query-any.ts'
 import type { Session } from '../session/session.ts'
+import { leaveOrphan } from './by-orphan.ts'
 import { textOfTicket, ticketOf } from './ticket.ts'
 
 /** How long a ticket lasts. */
@@ -61,7 +61,9 @@ export async function handOver(lock: Lock, options: HandOverOptions = {}): Promi
   if (!(record instanceof LockRecord)) throw new TypeError('`handOver` needs a lock from `acquire`')
   lock.assertHeld()
   // The end of the session shows as the loss of the lock.
-  const reserves = await ticketSupport(record.home, record.subject()).finally(() => lock.assertHeld())
+  const reserves = await ticketSupport(record.home, record.subject()).finally(() =>
+    lock.assertHeld(),
+  )
   assertAtRest(lock, record)
   const forMs = Math.ceil(options.withinMs ?? WITHIN_MS)
   const terms = { ...record.resource, mode: lock.mode, forMs }
@@ -77,7 +79,11 @@ export async function handOver(lock: Lock, options: HandOverOptions = {}): Promi
  * Unlocks only after the reservation is safe, so a failure at any moment leaves the lock or a valid ticket.
  * Returns the id, or `undefined` if nothing was reserved.
  */
-async function leaveReservation(lock: Lock, record: LockRecord, forMs: Millis): Promise<string | undefined> {
+async function leaveReservation(
+  lock: Lock,
+  record: LockRecord,
+  forMs: Millis,
+): Promise<string | undefined> {
   const { mode, range } = lock
   const id = await reserve(record, { forMs, isMarker: false }).catch((error: unknown) => {
     lock.assertHeld()
@@ -87,7 +93,8 @@ async function leaveReservation(lock: Lock, record: LockRecord, forMs: Millis): 
   try {
     // The lock has lasted until every master had the reservation, so nobody was granted in between.
     assertAtRest(lock, record)
-    if (lock.mode !== mode || !isSameRange(lock.range, range)) throw new LockRefusedError(record.subject(), CONVERTING)
+    if (lock.mode !== mode || !isSameRange(lock.range, range))
+      throw new LockRefusedError(record.subject(), CONVERTING)
     await lock.unlock(WITHOUT_KEEPING).catch((error: unknown) => {
       if (!LockLostError.is(error)) throw error
     })
@@ -126,7 +133,12 @@ export async function redeem(
   }
   const bytes = Uint8Array.from(Buffer.from(name, 'latin1'))
   try {
-    const lock = await NamedLockspace.redeem(context, bytes, { ...options, mode }, { params, prepare })
+    const lock = await NamedLockspace.redeem(
+      context,
+      bytes,
+      { ...options, mode },
+      { params, prepare },
+    )
     if (params.id.startsWith(reservationPrefix)) await spend(lock, params.id)
     return lock
   } catch (error) {

@@ -21,15 +21,23 @@ export function randomId(): string {
  * Returns the id of a new reservation. `undefined` if the lock is gone, or a member has no reservations.
  * Rejects with `LockRefusedError` when the cluster has no room.
  */
-export async function reserve(lock: LockRecord, terms: { readonly forMs: Millis; readonly isMarker: boolean }): Promise<string | undefined> {
+export async function reserve(
+  lock: LockRecord,
+  terms: { readonly forMs: Millis; readonly isMarker: boolean },
+): Promise<string | undefined> {
   const id = reservationPrefix + randomId()
-  const call = { kind: 'reserve', space: lock.resource.space, id, held: lock.number, ...terms } as const
-  try {
-    return (await succeeds(() => lock.home.ask(call))) ? id : undefined
-  } catch (error) {
+  const call = {
+    kind: 'reserve',
+    space: lock.resource.space,
+    id,
+    held: lock.number,
+    ...terms,
+  } as const
+  const isDone = await succeeds(() => lock.home.ask(call)).catch((error: unknown) => {
     if (!CallRefusedError.is(error)) throw error
     throw new LockRefusedError(lock.subject(), error.message.replace('reserve refused: ', ''))
-  }
+  })
+  return isDone ? id : undefined
 }
 
 /** Ends a reservation, through the session of this lock. True for at most one call per id. */

@@ -7,7 +7,13 @@
  * 4. The request is sent in the next session, if there is none now or the current one ends before the grant.
  */
 
-import { endedByClient, type HandOverParams, isPlainTimeout, orphanNotReady, reservationPrefix } from '@holdfast/lock-engine/internal'
+import {
+  endedByClient,
+  type HandOverParams,
+  isPlainTimeout,
+  orphanNotReady,
+  reservationPrefix,
+} from '@holdfast/lock-engine/internal'
 import type { Instant } from '@holdfast/primitives'
 import type { CompletionEvent, SessionEnd } from '@holdfast/session'
 import { delay } from '@holdfast/transport/timers'
@@ -83,7 +89,10 @@ export function acquireHandOver(
   { params: handOver, prepare }: Redemption,
 ): Promise<Lock> {
   const { id } = handOver
-  const redeeming = { ...options, redeem: id.startsWith(reservationPrefix) ? id + endedByClient : id }
+  const redeeming = {
+    ...options,
+    redeem: id.startsWith(reservationPrefix) ? id + endedByClient : id,
+  }
   return acquire(context, name, redeeming, async (_, __, limited) => {
     await prepare(limited.signal)
     const wanted = { kind: 'adopt', name, options: limited, notify: true, alone: false } as const

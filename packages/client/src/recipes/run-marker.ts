@@ -11,12 +11,12 @@
 import { abortable } from '../base/abortable.ts'
 import { deadline, type WaitOptions } from '../base/deadline.ts'
 import { LockTimeoutError } from '../base/errors.ts'
-import { timeoutClock } from '../base/timeout-clock.ts'
-import { LockRecord } from '../lock/lock-record.ts'
-import { reserve, unreserve } from '../lock/reservation.ts'
 import type { Name, RangeLike } from '../base/name.ts'
+import { timeoutClock } from '../base/timeout-clock.ts'
 import { backupWait } from '../lock/back-up-first.ts'
 import type { Lock } from '../lock/lock.ts'
+import { LockRecord } from '../lock/lock-record.ts'
+import { reserve, unreserve } from '../lock/reservation.ts'
 import { INNER_TRY } from '../lock/traces.ts'
 import type { Lockspace } from '../lockspace/lockspace.ts'
 import { derivedName } from './derived-name.ts'
@@ -64,7 +64,11 @@ export class RunMarker implements AsyncDisposable {
     const range = this.#range
     if (range === undefined) return
     const [wait, timeLeft] = [backupWait(limits), deadline(limits)]
-    const lock = await this.#lockspace.tryAcquire(this.#name, { ...limits, range, persistent: true })
+    const lock = await this.#lockspace.tryAcquire(this.#name, {
+      ...limits,
+      range,
+      persistent: true,
+    })
     this.lock = lock
     if (lock === undefined) return
     const id = await reserveWithin(lock, this.#forMs, timeLeft())
@@ -81,6 +85,7 @@ export class RunMarker implements AsyncDisposable {
   async endReservation(): Promise<void> {
     if (this.#reservation === undefined) return
     const { id, job } = this.#reservation
+    this.#reservation = undefined
     if (job.held) await cancel(job, id)
   }
 
@@ -91,10 +96,16 @@ export class RunMarker implements AsyncDisposable {
 }
 
 /** Rejects when the limits end the wait. The job does not run then, so a late reservation is cancelled. */
-async function reserveWithin(lock: Lock, forMs: number, { signal, timeoutMs = Number.POSITIVE_INFINITY }: WaitOptions): Promise<string | undefined> {
+async function reserveWithin(
+  lock: Lock,
+  forMs: number,
+  { signal, timeoutMs = Number.POSITIVE_INFINITY }: WaitOptions,
+): Promise<string | undefined> {
   const record = lock.handle
   if (!(record instanceof LockRecord)) return undefined
-  const { reserves } = await record.home.ask({ kind: 'query', what: 'status' }).finally(() => lock.assertHeld())
+  const { reserves } = await record.home
+    .ask({ kind: 'query', what: 'status' })
+    .finally(() => lock.assertHeld())
   if (reserves !== true) return undefined
   const reserving = reserve(record, { forMs, isMarker: true })
   const { promise: late, reject } = Promise.withResolvers<never>()

@@ -137,9 +137,8 @@ async function runAndStay(
     // The marker may outlive the lock.
     if (!lock.held && marker.lock !== undefined) await keep(marker.lock, leftMs, signal)
   }
-  if (!takeOver || lock.mode === 'CR') return true
   await marker.endReservation()
-  if (lock.held) await lock.unlock({ value: JOB_DONE })
+  if (takeOver && lock.held && lock.mode !== 'CR') await lock.unlock({ value: JOB_DONE })
   return true
 }
 

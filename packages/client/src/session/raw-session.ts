@@ -136,7 +136,11 @@ class ToolSession extends SessionDriver implements RawSession {
         this.#onEvent(output.completion)
         break
       case 'answered':
-        if (output.answer !== undefined && output.answer.kind !== 'saved' && output.answer.kind !== 'reserved')
+        if (
+          output.answer !== undefined &&
+          output.answer.kind !== 'saved' &&
+          output.answer.kind !== 'reserved'
+        )
           this.#onEvent(output.answer)
         break
       case 'blocking':

@@ -51,7 +51,6 @@
  */
 
 import { type Epoch, earliestOf, type Instant, type NodeId } from '@holdfast/primitives'
-import { reservedSession } from '../model/lock-id.ts'
 import { invariant } from '@holdfast/primitives/internal'
 import type { SearchLimits } from '../deadlock/search-limits.ts'
 import { atOrBelow } from '../holder/subtree.ts'
@@ -70,6 +69,7 @@ import {
   type SessionCounts,
 } from '../inspect/reports.ts'
 import { defaultLimits, type EngineLimits } from '../model/limits.ts'
+import { reservedSession } from '../model/lock-id.ts'
 import { lockModes } from '../model/lock-mode.ts'
 import { tokenOfLone } from '../model/lone-lock.ts'
 import type { ResourceName } from '../model/messages.ts'

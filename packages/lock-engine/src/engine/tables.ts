@@ -3,7 +3,6 @@
  */
 
 import type { Epoch, Instant, NodeId } from '@holdfast/primitives'
-import { ReservedLocks } from '../reserved/reserved-locks.ts'
 import { Fifo } from '@holdfast/primitives/internal'
 import { DeadlockSearch, type SearchFact } from '../deadlock/deadlock-search.ts'
 import type { SearchLimits } from '../deadlock/search-limits.ts'
@@ -29,6 +28,7 @@ import { MasteredLocks } from '../queries/mastered-locks.ts'
 import { Queries } from '../queries/queries.ts'
 import { Reclaims } from '../reclaim/reclaims.ts'
 import { Activity, type MasteryTuning } from '../remastering/activity.ts'
+import { ReservedLocks } from '../reserved/reserved-locks.ts'
 import { Capacity } from '../services/capacity.ts'
 import { createLockTimes, type LockTimes } from '../services/lock-times.ts'
 import { LongWork } from '../services/long-work.ts'

@@ -61,7 +61,9 @@ function checkQueues(resource: Resource): void {
 
 /** Checks G1, and that nothing stays queued that the rules would grant. */
 function checkGrants(resource: Resource, { passes }: MasterTable): void {
-  const holders = [...resource.copies()].filter((copy) => copy.granted !== undefined && !isPlaceholder(copy))
+  const holders = [...resource.copies()].filter(
+    (copy) => copy.granted !== undefined && !isPlaceholder(copy),
+  )
   const locks = numberLocks(holders)
   holders.forEach((copy, index) => {
     for (let next = index + 1; next < holders.length; next += 1) {

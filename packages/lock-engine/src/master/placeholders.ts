@@ -90,7 +90,13 @@ export class Placeholders {
     const { owner, label, priority } = claim
     const flags = owner === undefined ? flag.alone : 0
     const names = { lock, ask: 1, session: reservedSession, sessionLock: lock }
-    const fields = defined<Parameters<typeof newCopy>[2]>({ ...names, flags, owner, label, priority })
+    const fields = defined<Parameters<typeof newCopy>[2]>({
+      ...names,
+      flags,
+      owner,
+      label,
+      priority,
+    })
     const copy = newCopy(resource, view.self, fields, now)
     copy.queue = 'granted'
     copy.granted = claim.mode

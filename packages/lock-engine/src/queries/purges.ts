@@ -4,10 +4,10 @@
  * were reported as purged.
  */
 import type { NodeId } from '@holdfast/primitives'
-import type { Placeholders } from '../master/placeholders.ts'
 import type { HeldLock } from '../holder/lock.ts'
 import type { SessionCalls } from '../holder/session-calls.ts'
 import { isGrantedOrPending } from '../holder/subtree.ts'
+import type { Placeholders } from '../master/placeholders.ts'
 import { nameBytesMax } from '../model/limits.ts'
 import { type EngineCall, refusalOf } from '../model/messages.ts'
 import type { QueryMessage } from '../protocol/query-messages.ts'

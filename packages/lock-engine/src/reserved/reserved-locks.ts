@@ -26,7 +26,8 @@ export class ReservedLocks {
     const { lone, holders } = this.#tables
     lone.unfoldOne(session, number)
     const lock = holders.registry.lockOf(session, number)
-    if (lock?.granted === undefined || lock.isReclaiming || lock.unlock !== undefined) return undefined
+    if (lock?.granted === undefined || lock.isReclaiming || lock.unlock !== undefined)
+      return undefined
     const claim = claimOf(lock, lock.granted)
     return claim.space === space && lock.key === lock.tree.key ? JSON.stringify(claim) : undefined
   }

@@ -8,8 +8,8 @@
  * open without the name, and appoint a second master. A newer entry from any master replaces the resent one.
  */
 import type { Epoch, NodeId } from '@holdfast/primitives'
-import { isPlaceholder } from '../master/survival.ts'
 import type { MasterCopy, Resource } from '../master/resource.ts'
+import { isPlaceholder } from '../master/survival.ts'
 import { canWriteValue } from '../model/lock-mode.ts'
 import type { ResourceKey } from '../model/resource-key.ts'
 import type { Mastery } from '../model/view.ts'

@@ -7,7 +7,12 @@
  * - Of a record that may lack acknowledged writes, only the items that may reappear count. The removal of any
  *   other may be among the lost writes. Surviving members write their own copy back.
  */
-import type { Attachment, AttachmentPort, AttachmentSource, AttachmentVersion } from '../model/attachment.ts'
+import type {
+  Attachment,
+  AttachmentPort,
+  AttachmentSource,
+  AttachmentVersion,
+} from '../model/attachment.ts'
 import type { View } from '../model/view.ts'
 import { isLeader } from '../rules/state.ts'
 import { isOutdated } from './dead-processes.ts'
@@ -50,7 +55,10 @@ export function nextAttachment(state: StoreState, view: View): Attachment | unde
   return own ? { era: own.era, serial: own.serial, items: own.items(state.now) } : found
 }
 
-function ownUnlessOlder({ attachment: { source } }: StoreState, found: Attachment | undefined): AttachmentSource | undefined {
+function ownUnlessOlder(
+  { attachment: { source } }: StoreState,
+  found: Attachment | undefined,
+): AttachmentSource | undefined {
   if (source === undefined || (found !== undefined && isBefore(source, found))) return undefined
   const isUnused = source.serial === 0 && source.isEmpty && !found?.items.length
   return isUnused ? undefined : source
@@ -65,7 +73,8 @@ function foundAttachment(state: StoreState, view: View): Attachment | undefined 
   const mayLackWrites =
     state.visibility.behind !== undefined ||
     isOffTimeline(state, record.view) ||
-    (isNewCluster && (lostBefore(state, found) > Number.NEGATIVE_INFINITY || isOutdated(state, record)))
+    (isNewCluster &&
+      (lostBefore(state, found) > Number.NEGATIVE_INFINITY || isOutdated(state, record)))
   if (!mayLackWrites) return record.attachment
   return { era: 0, serial: 0, items: record.attachment.items.filter((one) => one.mayReappear) }
 }

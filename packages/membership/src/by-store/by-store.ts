@@ -16,7 +16,6 @@
  *     `bootstrap.ts`                     how a process becomes a member when no member responds
  */
 import type { Instant, NodeName } from '@holdfast/primitives'
-import { attachmentPort } from './attachment.ts'
 import type { MembershipMessage } from '../model/messages.ts'
 import type { MembershipOptions } from '../model/options.ts'
 import { checkStoreTiming, storeTimingOf } from '../model/store-timing.ts'
@@ -25,6 +24,7 @@ import type { Agreement, HeartbeatPart } from '../rules/agreement.ts'
 import { reachesQuorum, review } from '../rules/proposal-batching.ts'
 import { commonState, startUnlessInvalid } from '../rules/start.ts'
 import { isSelfMember, isWitness } from '../rules/state.ts'
+import { attachmentPort } from './attachment.ts'
 import { forgetCluster } from './bootstrap.ts'
 import { fitsConfirmation, watchFailover } from './failover.ts'
 import { awaitGhosts, grantsToGhosts, noteInstalled, watchGhosts } from './ghosts.ts'

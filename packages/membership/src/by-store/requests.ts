@@ -2,10 +2,10 @@
  * Schedules the next store request: a read, a keepalive write, or the compare-and-swap that decides a view.
  */
 import type { Instant } from '@holdfast/primitives'
-import { mustWriteAttachment, nextAttachment } from './attachment.ts'
 import { SHARED_FORMAT, type SharedRecord, serialOf } from '../model/shared-record.ts'
 import { keepaliveMs, requestMs } from '../model/store-timing.ts'
 import { isMember, type View } from '../model/view.ts'
+import { mustWriteAttachment, nextAttachment } from './attachment.ts'
 import { entryAt, entryView } from './bootstrap.ts'
 import { failoverView, fitsConfirmation, mayFailOver } from './failover.ts'
 import { areMostBehind, keepaliveAt } from './leader-choice.ts'
@@ -133,5 +133,11 @@ function recordOf(state: StoreState, view: View): SharedRecord {
   const active = Math.max(...known.filter((epoch) => epoch <= view.epoch), 0)
   const serial = Math.max((before && serialOf(before)) ?? 0, state.visibility.serial) + 1
   const attachment = nextAttachment(state, view)
-  return { format: SHARED_FORMAT, stamp: random.hex16() + random.hex16() + serial, active, view, ...(attachment && { attachment }) }
+  return {
+    format: SHARED_FORMAT,
+    stamp: random.hex16() + random.hex16() + serial,
+    active,
+    view,
+    ...(attachment && { attachment }),
+  }
 }

@@ -1,7 +1,7 @@
 /** The state that only agreement by a store has. */
 import type { Epoch, Instant, NodeName } from '@holdfast/primitives'
-import type { AttachmentSource, AttachmentVersion } from '../model/attachment.ts'
 import { invariant } from '@holdfast/primitives/internal'
+import type { AttachmentSource, AttachmentVersion } from '../model/attachment.ts'
 import type { SharedRecord } from '../model/shared-record.ts'
 import type { StoreTiming } from '../model/store-timing.ts'
 import type { ProcessId, StoreTerms, View } from '../model/view.ts'

@@ -1,6 +1,13 @@
 /** The *attachment*: expiring items that the layer above keeps in the store's record, beside the view. */
 import type { Epoch, Instant, Millis } from '@holdfast/primitives'
-import { type Check, hasShape, isFlag, isListOf, isText, isUint } from '@holdfast/primitives/internal'
+import {
+  type Check,
+  hasShape,
+  isFlag,
+  isListOf,
+  isText,
+  isUint,
+} from '@holdfast/primitives/internal'
 
 /** One item of an attachment. Its id and text are opaque to membership. */
 export interface AttachedItem {

@@ -1,6 +1,6 @@
 import type { Epoch } from '@holdfast/primitives'
-import { type Attachment, isAttachment } from './attachment.ts'
 import { hasShape, isOneOf } from '@holdfast/primitives/internal'
+import { type Attachment, isAttachment } from './attachment.ts'
 import { isEpoch, isId, isView } from './check-view.ts'
 import type { View } from './view.ts'
 /** The format that this release writes. A new optional field keeps the number, and any other change takes the next. */

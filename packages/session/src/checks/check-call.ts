@@ -185,7 +185,17 @@ const calls: Shapes<SessionCall> = {
     { call: isCount, sent: isCount },
     { version: isCount, isJoint: isFlag, tokenDigest: isText(64) },
   ],
-  reserve: [{ call: isCount, space: isName, id: isReservationId, held: isCount, forMs: isCount, isMarker: isFlag }, {}],
+  reserve: [
+    {
+      call: isCount,
+      space: isName,
+      id: isReservationId,
+      held: isCount,
+      forMs: isCount,
+      isMarker: isFlag,
+    },
+    {},
+  ],
   unreserve: [{ call: isCount, space: isName, id: isReservationId, nonce: isTicket }, {}],
   save: [{ call: isCount }, {}],
   close: [{ call: isCount }, {}],

@@ -266,7 +266,10 @@ const check = isUnion<SessionEvent>({
   purged: [{ call: isUint(), count: isUint() }, {}],
   ordered: [{ call: isUint() }, {}],
   revoked: [{ call: isUint() }, {}],
-  reserved: [{ call: isUint(), outcome: isWord({ done: true, gone: true, retry: true, unsupported: true }) }, {}],
+  reserved: [
+    { call: isUint(), outcome: isWord({ done: true, gone: true, retry: true, unsupported: true }) },
+    {},
+  ],
   saved: [{ call: isUint(), keptMs: isMillis }, { outlives: isFlag }],
   attached: [{ id: isName, saves: isFlag, hasOthers: isFlag }, {}],
   replay: [{}, {}],

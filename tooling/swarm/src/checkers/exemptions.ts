@@ -48,10 +48,14 @@ export const EXEMPTIONS = {
     ({ detail, reopenings }) =>
       detail.includes('open with other attributes') && reopenings.isAbandonedAndRefused,
   ),
-  'hand-over-unanswered': when<{ isSessionLost: boolean; message: string; keepsReservations: boolean }>(
+  'hand-over-unanswered': when<{
+    isSessionLost: boolean
+    message: string
+    keepsReservations: boolean
+  }>(
     'cannot get the lock back for a second attempt',
     ({ isSessionLost, message, keepsReservations }) =>
- !keepsReservations &&      !isSessionLost && message.includes('moved during the hand-over'),
+      !keepsReservations && !isSessionLost && message.includes('moved during the hand-over'),
   ),
 
   // --- a call fails, or its outcome is unknown ---
@@ -113,7 +117,8 @@ export const EXEMPTIONS = {
   ),
   'redeemer-node-lost': when<Faults & { evictionsSince: number; isOrphan: boolean }>(
     'The ticket may work a second time',
-    ({ mayLose, evictionsSince, isOrphan }) => isOrphan && mayLose !== 'nothing' && evictionsSince > 0,
+    ({ mayLose, evictionsSince, isOrphan }) =>
+      isOrphan && mayLose !== 'nothing' && evictionsSince > 0,
   ),
   'nameless-orphan': when<{ hasEndedInMove: boolean }>(
     'may show the orphan without the name of its program',

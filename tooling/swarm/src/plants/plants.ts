@@ -11,12 +11,12 @@ import { membershipPlants } from './membership-plants.ts'
 import { movePlants } from './move-plants.ts'
 import type { Bug, Plant } from './plant.ts'
 import { recoveryPlants } from './recovery-plants.ts'
+import { reservationPlants } from './reservation-plants.ts'
 import { restartPlants } from './restart-plants.ts'
 import { rightsPlants } from './rights-plants.ts'
 import { storeCopyPlants } from './store-copy-plants.ts'
 import { storeFailoverPlants } from './store-failover-plants.ts'
 import { storePlants } from './store-plants.ts'
-import { reservationPlants } from './reservation-plants.ts'
 import { ticketPlants } from './ticket-plants.ts'
 
 const groups: Readonly<Record<string, readonly Bug[]>> = {

@@ -46,4 +46,9 @@ const bugs: readonly Bug[] = [
 ]
 
 /** The mutations of the rules by which a lock goes from one program to another. */
-export const ticketPlants: readonly Bug[] = bugs.map((bug) => ({ ...bug, also: [BY_ORPHAN], schedule: 'tickets-in-restarts', programs: true }))
+export const ticketPlants: readonly Bug[] = bugs.map((bug) => ({
+  ...bug,
+  also: [BY_ORPHAN],
+  schedule: 'tickets-in-restarts',
+  programs: true,
+}))

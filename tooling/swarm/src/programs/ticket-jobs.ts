@@ -25,7 +25,11 @@ async function give({ checker, random }: JobContext, entry: Entry<Lock>): Promis
     // The second delivery comes at once, or after some later tickets.
     if (random.chance(1, 2)) checker.tickets.push(ticket)
   } catch (error) {
-    const facts = { isSessionLost: lock.signal.aborted, message: String(error), keepsReservations: checker.keepsReservations }
+    const facts = {
+      isSessionLost: lock.signal.aborted,
+      message: String(error),
+      keepsReservations: checker.keepsReservations,
+    }
     if (!LockLostError.is(error) || !checker.isExempt('hand-over-unanswered', facts)) throw error
   } finally {
     lock.release()
@@ -75,7 +79,8 @@ function assertFirst(
   checker.counts.redemptions += 1
   if (evictionsAtRedemption !== undefined) {
     const evictionsSince = checker.counts.evictions - evictionsAtRedemption
-    if (checker.isExempt('redeemer-node-lost', { evictionsSince, isOrphan: isOrphan(ticket) })) return
+    if (checker.isExempt('redeemer-node-lost', { evictionsSince, isOrphan: isOrphan(ticket) }))
+      return
 
     throw new Violation('programs', `${process.program} redeemed a used ticket for ${key}`)
   }

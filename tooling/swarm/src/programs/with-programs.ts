@@ -24,7 +24,12 @@ const SCRIPTS = [
 ]
 
 /** These share one turn. */
-const WITH_TICKETS = ['tickets-in-restarts', 'tickets-in-failures', 'tickets-in-outages', 'tickets-on-a-standby']
+const WITH_TICKETS = [
+  'tickets-in-restarts',
+  'tickets-in-failures',
+  'tickets-in-outages',
+  'tickets-on-a-standby',
+]
 
 export function scriptForPrograms(seed: number): string | undefined {
   const script = SCRIPTS[seed % SCRIPTS.length]

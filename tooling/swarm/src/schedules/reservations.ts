@@ -39,7 +39,8 @@ const inOutages = inRounds({
     const crashes = stage.random.pick([0, 1, 2])
     const names = stage.others().map(({ name }) => name)
     // Nothing may commit while the store is away.
-    if (crashes === 2) stage.after(stage.promiseMs, () => stage.atEnd(stage.world.store.cut(names, 'silently')))
+    if (crashes === 2)
+      stage.after(stage.promiseMs, () => stage.atEnd(stage.world.store.cut(names, 'silently')))
     stage.after(1.5 * stage.promiseMs, () => {
       for (const node of stage.others()) {
         if (stage.random.chance(crashes, 2)) node.crash()

@@ -26,8 +26,6 @@ import {
   type EngineOutput,
   type LockEngine,
 } from '@holdfast/lock-engine'
-import { isReservationMessage } from '../reservations/messages.ts'
-import { Reservations } from '../reservations/reservations.ts'
 import type { Membership, View } from '@holdfast/membership'
 import {
   type Epoch,
@@ -49,6 +47,8 @@ import { LINK_LIMITS } from '@holdfast/transport/link'
 import { nameOf, toRecoveryView } from '../model/engine-view.ts'
 import type { Outbox } from '../peers/outbox.ts'
 import { CONGESTION_THRESHOLD, PeerLinks } from '../peers/peer-links.ts'
+import { isReservationMessage } from '../reservations/messages.ts'
+import { Reservations } from '../reservations/reservations.ts'
 import { isRouteMessage } from '../routes/route-messages.ts'
 import type { Routes } from '../routes/routes.ts'
 

@@ -11,7 +11,12 @@ export type Outcome = 'done' | 'gone' | 'retry' | 'full'
 /** From a member to the primary. */
 export type Request =
   | { readonly kind: 'reservation-ask-put'; readonly ask: number; readonly item: AttachedItem }
-  | { readonly kind: 'reservation-ask-end'; readonly ask: number; readonly id: string; readonly nonce: string }
+  | {
+      readonly kind: 'reservation-ask-end'
+      readonly ask: number
+      readonly id: string
+      readonly nonce: string
+    }
 
 /** From the primary to all members. Links keep the order, so each member counts the serial itself. */
 export type Change =

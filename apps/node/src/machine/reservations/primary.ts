@@ -19,7 +19,8 @@ export class Primary {
   readonly #broadcast: (change: Change, now: Instant) => void
   readonly #applied: Map<NodeId, number>
   #stored: number
-  #uncommitted: { readonly serial: number; readonly needsStore: boolean; readonly next: Then }[] = []
+  #uncommitted: { readonly serial: number; readonly needsStore: boolean; readonly next: Then }[] =
+    []
   readonly #expiries: Schedule<Entry>
 
   /** `broadcast` also applies the change to `replica`. */
@@ -69,10 +70,13 @@ export class Primary {
     this.#applied.set(from, applied)
     this.#stored = Math.max(this.#stored, stored)
     const everywhere = Math.min(...this.#applied.values())
-    const { committed = [], waiting = [] } = Object.groupBy(this.#uncommitted, ({ serial, needsStore }) => {
-      const isStored = !needsStore || serial <= this.#stored
-      return serial <= everywhere && isStored ? 'committed' : 'waiting' // V1
-    })
+    const { committed = [], waiting = [] } = Object.groupBy(
+      this.#uncommitted,
+      ({ serial, needsStore }) => {
+        const isStored = !needsStore || serial <= this.#stored
+        return serial <= everywhere && isStored ? 'committed' : 'waiting' // V1
+      },
+    )
     this.#uncommitted = waiting
     for (const { next } of committed) next(now)
   }

@@ -1,8 +1,21 @@
 /** A member's part in the primary-backup replication of reservations. The README has the rules and the proof. */
 import type { LockEngine } from '@holdfast/lock-engine'
-import type { AttachedItem, AttachmentPort, Membership, View, ViewMember } from '@holdfast/membership'
+import type {
+  AttachedItem,
+  AttachmentPort,
+  Membership,
+  View,
+  ViewMember,
+} from '@holdfast/membership'
 import type { Epoch, Instant, NodeId, NodeName } from '@holdfast/primitives'
-import { ABANDONED, type Change, type Outcome, type Request, type ReservationMessage, type Row } from './messages.ts'
+import {
+  ABANDONED,
+  type Change,
+  type Outcome,
+  type Request,
+  type ReservationMessage,
+  type Row,
+} from './messages.ts'
 import { Primary } from './primary.ts'
 import { Replica } from './replica.ts'
 
@@ -66,8 +79,16 @@ export class Reservations {
     if (self === undefined || primaryId === undefined) return
     for (const onOutcome of this.#round?.asked.values() ?? []) onOutcome('retry', now)
     const round: Round = {
-      view, self, primaryId, snapshot: [], hasOlderRelease: false, isOpen: false, inbox: [],
-      acked: { applied: 0, stored: 0 }, asked: new Map(), ending: new Set(),
+      view,
+      self,
+      primaryId,
+      snapshot: [],
+      hasOlderRelease: false,
+      isOpen: false,
+      inbox: [],
+      acked: { applied: 0, stored: 0 },
+      asked: new Map(),
+      ending: new Set(),
     }
     this.#round = round
     if (self !== primaryId) return
@@ -85,7 +106,8 @@ export class Reservations {
     if (from === round.primaryId && round.snapshot) this.#reset(round, round.snapshot, now)
     if (!round.hasOlderRelease) return
     this.isSupported = false
-    for (const id of this.#replica.entries.keys()) this.#apply({ kind: 'reservation-drop', id }, now) // V6
+    for (const id of this.#replica.entries.keys())
+      this.#apply({ kind: 'reservation-drop', id }, now) // V6
   }
 
   #reset(round: Round, rows: readonly Pick<Row, 'item' | 'nonce'>[], now: Instant): void {

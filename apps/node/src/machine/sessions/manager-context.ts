@@ -50,7 +50,11 @@ export interface SessionManagerContext {
 
   /** True if the node may save locks for its next incarnation. */
   readonly saves: boolean
-  reserve(session: SessionNumber, call: Extract<SessionCall, { readonly kind: 'reserve' | 'unreserve' }>, now: Instant): void
+  reserve(
+    session: SessionNumber,
+    call: Extract<SessionCall, { readonly kind: 'reserve' | 'unreserve' }>,
+    now: Instant,
+  ): void
   /** Saves the session in a single-node cluster. `onEnd` gets true once it is durable. */
   save(id: string, onEnd: (isSaved: boolean, now: Instant) => void, now: Instant): void
   /** True while the shutdown snapshot is being written. */

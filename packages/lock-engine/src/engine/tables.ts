@@ -28,7 +28,6 @@ import { MasteredLocks } from '../queries/mastered-locks.ts'
 import { Queries } from '../queries/queries.ts'
 import { Reclaims } from '../reclaim/reclaims.ts'
 import { Activity, type MasteryTuning } from '../remastering/activity.ts'
-import { ReservedLocks } from '../reserved/reserved-locks.ts'
 import { Capacity } from '../services/capacity.ts'
 import { createLockTimes, type LockTimes } from '../services/lock-times.ts'
 import { LongWork } from '../services/long-work.ts'
@@ -46,6 +45,7 @@ import { MasterTakeover } from '../takeover/master-takeover.ts'
 import type { MovedTrees } from '../takeover/moved-trees.ts'
 import { dispatch } from './dispatch.ts'
 import type { EngineOutput } from './lock-engine.ts'
+import { ReservedLocks } from './reserved-locks.ts'
 
 /** The view of an engine that has not joined a cluster yet. */
 export const noView: EngineView = { epoch: 0, lastActive: 0, self: 0, members: [], notes: [] }

@@ -52,7 +52,7 @@ export const layouts: Readonly<Record<string, Layers>> = {
   'apps/node/src/machine': [
     ['model'],
     ['peers'],
-    ['routes', 'status'],
+    ['routes', 'status', 'reservations'],
     ['sessions', 'locks'],
     ['operators', 'restart'],
     ['shutdown'],

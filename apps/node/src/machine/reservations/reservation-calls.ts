@@ -1,11 +1,13 @@
 /** Answers the calls `reserve` and `unreserve` of a session. */
+
+import type { LockEngine } from '@holdfast/lock-engine'
 import type { View } from '@holdfast/membership'
 import type { Instant } from '@holdfast/primitives'
 import type { SessionCall, SessionEvent } from '@holdfast/session'
 import { refusalOf } from '@holdfast/session/internal'
-import type { LockLayer } from '../locks/lock-layer.ts'
 import type { Outcome } from './messages.ts'
 import { bytesMaxIn } from './primary.ts'
+import type { Reservations } from './reservations.ts'
 
 /** Beyond this many unanswered requests of one node, its clients have to retry. */
 const PENDING_MAX = 1_024
@@ -19,7 +21,7 @@ interface Caller {
 }
 
 export function takeReservationCall(
-  { engine, reservations }: LockLayer,
+  { engine, reservations }: { readonly engine: LockEngine; readonly reservations: Reservations },
   { session, view, isReady, notify }: Caller,
   call: Extract<SessionCall, { readonly kind: 'reserve' | 'unreserve' }>,
   now: Instant,

@@ -1,11 +1,9 @@
 /** What a reservation claims. Nodes and stores pass it around as JSON, so a new field must be optional. */
-import { defined, hasShape, isText } from '@holdfast/primitives/internal'
-import type { HeldLock } from '../holder/lock.ts'
-import { nameBytesMax, priorityDefault, valueBytesMax } from '../model/limits.ts'
-import { type LockMode, rankOf } from '../model/lock-mode.ts'
+import { hasShape, isText } from '@holdfast/primitives/internal'
+import { nameBytesMax, valueBytesMax } from '../model/limits.ts'
+import type { LockMode } from '../model/lock-mode.ts'
 import type { LockRange } from '../model/messages.ts'
-import { nameOf } from '../model/resource-key.ts'
-import { isLabel, isMode, isOwner, isPriority } from '../protocol/lock-messages.ts'
+import { isLabel, isMode, isOwner, isPriority } from './lock-messages.ts'
 
 export interface ReservedClaim {
   readonly space: string
@@ -30,22 +28,6 @@ const isClaim = hasShape<ReservedClaim>(
     value: isText(valueBytesMax),
   },
 )
-
-export function claimOf(lock: HeldLock, mode: LockMode): ReservedClaim {
-  const { key, range, owner, label, priority } = lock
-  const { block, sequence, valid } = lock.value
-  const excludesWriters = rankOf(mode) > rankOf('CR') && (range ?? owner) === undefined
-  const isCurrent = excludesWriters && valid && block?.sequence === sequence
-  return defined<ReservedClaim>({
-    ...nameOf(key),
-    mode,
-    range: range && `${range.start}-${range.end}`,
-    owner,
-    label,
-    priority: priority === priorityDefault ? undefined : priority,
-    value: isCurrent ? String.fromCharCode(...block.bytes) : undefined,
-  })
-}
 
 /** `undefined` for malformed text. */
 export function parseClaim(text: string): ReservedClaim | undefined {

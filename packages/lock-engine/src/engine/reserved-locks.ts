@@ -1,9 +1,13 @@
 /** Implements `LockEngine.reserved`. */
 import type { Instant } from '@holdfast/primitives'
-import { keyOf, type ResourceKey } from '../model/resource-key.ts'
+import { defined } from '@holdfast/primitives/internal'
+import type { HeldLock } from '../holder/lock.ts'
+import { priorityDefault } from '../model/limits.ts'
+import { type LockMode, rankOf } from '../model/lock-mode.ts'
+import { keyOf, nameOf, type ResourceKey } from '../model/resource-key.ts'
+import { parseClaim, type ReservedClaim } from '../protocol/reserved-claim.ts'
 import type { ReclaimTables } from '../reclaim/tables.ts'
 import type { Job } from '../services/long-work.ts'
-import { claimOf, parseClaim } from './claim.ts'
 
 interface ReservedTables extends ReclaimTables {
   now: Instant
@@ -74,4 +78,20 @@ export class ReservedLocks {
     const tree = masters.trees.treeOf(key)
     if (tree?.state === 'open') masters.placeholders.place(masters.trees.resourceIn(tree, key))
   }
+}
+
+function claimOf(lock: HeldLock, mode: LockMode): ReservedClaim {
+  const { key, range, owner, label, priority } = lock
+  const { block, sequence, valid } = lock.value
+  const excludesWriters = rankOf(mode) > rankOf('CR') && (range ?? owner) === undefined
+  const isCurrent = excludesWriters && valid && block?.sequence === sequence
+  return defined<ReservedClaim>({
+    ...nameOf(key),
+    mode,
+    range: range && `${range.start}-${range.end}`,
+    owner,
+    label,
+    priority: priority === priorityDefault ? undefined : priority,
+    value: isCurrent ? String.fromCharCode(...block.bytes) : undefined,
+  })
 }

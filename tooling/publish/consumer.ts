@@ -82,6 +82,7 @@ export async function addProgramsOfRoot({ folder }: Consumer): Promise<void> {
     const text = (await readFile(join(programs, file), 'utf8'))
       .replaceAll("'@holdfast/client", "'holdfast")
       .replaceAll("'@holdfast/node", "'holdfast/node")
+      .replaceAll("'@holdfast/store-", "'holdfast/store-")
       .replace('@holdfast/cli/dist/main.js', 'holdfast/tooling/publish/dist/holdfast/main.js')
     await writeFile(join(folder, file), text)
   }

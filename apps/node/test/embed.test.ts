@@ -1,9 +1,10 @@
 // @module-tag slow
 import { join } from 'node:path'
 import { connect } from '@holdfast/client'
+import { StoreSetupError } from '@holdfast/store'
 import { sqlite } from '@holdfast/store-sqlite'
-import { expect, onTestFinished, test } from 'vitest'
-import { embed } from '../src/index.ts'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { embed, NodeError } from '../src/index.ts'
 import { folderOfTest } from './folder.ts'
 
 const newStore = async () => sqlite(join(await folderOfTest(), 'holdfast.db'))
@@ -43,7 +44,7 @@ test('leaving a lockspace reaches the locks from before the node was drained', a
 
 test('reuse returns the open cluster of its key, also to a reloaded module', async () => {
   const store = await newStore()
-  const shop = { reuse: 'shop', leaveMs: 0 }
+  const shop = { reuse: 'shop', leaveMs: 0, thread: false }
   await expect(start(store, { ...shop, stroe: 1 })).rejects.toThrow('stroe')
   const [one, same] = await Promise.all([start(store, shop), start(store, shop)])
   expect(same).toBe(one)
@@ -92,8 +93,54 @@ test('a lock that is lost through the store names the store', async () => {
   }
 })
 
+test('a node in a thread has the members and the errors of any node', async () => {
+  const events = []
+  const { embedded } = await start(await newStore(), {
+    name: 'one',
+    http: { port: 0 },
+    onEvent: (event) => events.push(event),
+  })
+  expect(events).toContainEqual(
+    expect.objectContaining({ kind: 'started', address: embedded.address }),
+  )
+  await using second = await embedded.connect()
+  const lock = await second.lockspace('shop').acquire('order')
+  expect(await embedded.status()).toMatchObject({ members: [{ node: embedded.name }] })
+  expect((await fetch(`${embedded.httpAddress}/metrics`)).status).toBe(200)
+  await embedded.reloadAccess()
+  await expect(embedded.renewTls({})).rejects.toBeInstanceOf(NodeError)
+  await expect(embedded.connect({ mayBlockMs: '5s' })).rejects.toThrow('mayBlockMs')
+  await embedded.close()
+  expect(lock.signal.reason).toMatchObject({ reason: 'node-stopped' })
+  for (const method of ['status', 'leave', 'connect'])
+    await expect(embedded[method]()).rejects.toMatchObject({ code: 'stopped' })
+  expect(events.map(({ kind }) => kind)).not.toContain('no-thread')
+})
+
+test('the setup error of a custom store keeps its class', async () => {
+  const check = () => Promise.reject(new StoreSetupError('no table'))
+  const error = await start({ ...(await newStore()), check }).catch((thrown) => thrown)
+  expect(error).toBeInstanceOf(NodeError)
+  expect(error).toMatchObject({ code: 'store-unusable', cause: expect.any(StoreSetupError) })
+})
+
+test('a built-in store that the program changes later gets the calls, and so does the fence', async () => {
+  const [store, onEvent, fence] = [await newStore(), vi.fn(), vi.fn(async () => 'node-and-clients')]
+  await (await start(store, { onEvent, fence })).ready()
+  store.swap = vi.fn(store.swap)
+  const other = await start(store, { name: 'other', thread: false, fence })
+  await other.ready()
+  await other.embedded.close()
+  store.swap.mockClear()
+  await expect.poll(() => fence).toHaveBeenCalledWith('other', expect.any(String))
+  expect(store.swap).toHaveBeenCalled()
+  expect(onEvent).toHaveBeenCalledWith(
+    expect.objectContaining({ kind: 'no-thread', part: 'store' }),
+  )
+})
+
 const WAITS = /\bgone\b.*whose locks may still hold; the wait ends in \d{4} s/
-const SLOW = { outageMs: 3_600_000, aloneMs: 3_600_000 }
+const SLOW = { thread: false, outageMs: 3_600_000, aloneMs: 3_600_000 }
 const failureOf = (cluster, name: string) =>
   cluster.lockspace('shop').acquire(name, { timeoutMs: 200 }).then(String, String)
 
@@ -126,7 +173,9 @@ test.each([
   [{ closeOn: ['SIGKILL'] }, 'closeOn: the value must be a list of signals'],
   [{ leaveMs: '5s' }, 'leaveMs: the value must be a number'],
   [{ reuse: true }, 'reuse: the value must be a key'],
-  [{ stroe: 1 }, 'stroe'],
+  [{ thread: 'no' }, 'thread: the value must be true or false'],
+  [{ onEvnet: () => undefined }, 'onEvnet'],
+  [{ store: 'sqlite:file' }, 'a store such as'],
 ])('the option %j gets a sentence', async (options, sentence) => {
   await expect(embed({ store: sqlite('unused'), ...options })).rejects.toThrow(sentence)
 })

@@ -21,15 +21,14 @@ export function portableSettings(
     typeof database === 'string' ? { connectionString: database } : database.options,
   )
   return {
-    password: (parameters) => given.password(parameters),
+    // The driver calls it on its client, which has the same `user`, `host` and `port`.
+    password: (parameters) => given.password.call(parameters, parameters),
     async spec() {
       if (settings.hasHooks() || given.stream)
         return 'the pool has a connect listener, onConnect, verify, Client or stream'
       if (await hasOwnDefaults()) return 'the program has changed pg.defaults'
       // The adapter uses none of the first three. A pool hides its password and its key from a spread.
       const { types: _types, log: _log, Promise: _promise, password, ssl, ...rest } = given
-      if (ssl?.checkServerIdentity || ssl?.secureContext)
-        return 'the pool has ssl.checkServerIdentity or ssl.secureContext'
       const asksPassword = typeof password === 'function'
       const options = {
         ...rest,

@@ -1,20 +1,30 @@
 /** Three replicas of a service on one PostgreSQL: with a node in each, or with advisory locks. */
+import { existsSync } from 'node:fs'
 import { compare, type Round } from '../measure/compare.ts'
-import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
+import { type Finding, type MeasureOptions, NotMeasured, type Row } from '../measure/row.ts'
 import { startPostgres } from '../peers/postgres.ts'
 import { warmUpMsOf } from '../sides/daemons.ts'
 import { startChild } from '../sides/start-child.ts'
 import { thousands } from './client.ts'
 
 const IN_FLIGHT = 16
+const THREAD_MIB = 30
+const BUILT = new URL('../../publish/dist/holdfast/', import.meta.url)
 
 export const replicaRows: readonly Row[] = [
   {
     name: 'replicas',
     what: 'three replicas that embed their nodes, new names, 16 in flight each',
     against: 'PostgreSQL advisory locks',
-    atLeast: 1.5,
+    atLeast: 2,
     measure,
+  },
+  {
+    name: 'thread-memory',
+    what: 'the RSS that the worker thread of an embedded node adds, idle or busy',
+    against: `${THREAD_MIB} MiB`,
+    atMost: 1,
+    measure: measureThreadMemory,
   },
 ]
 
@@ -35,4 +45,24 @@ async function measure({ forMs }: MeasureOptions): Promise<Finding> {
   const [own, other] = [await start('holdfast'), await start('postgres')]
   const { ours, theirs, ratio } = await compare(own, other, forMs, warmUpMsOf(forMs))
   return { ratio, detail: `${thousands(ours)}/s, ${thousands(theirs)}/s` }
+}
+
+async function measureThreadMemory({ forMs }: MeasureOptions): Promise<Finding> {
+  if (!existsSync(new URL('library/node.js', BUILT)))
+    throw new NotMeasured('the package is not built: run `pnpm tarballs FOLDER`')
+  await using server = await startPostgres()
+  const rssWith = async (thread: boolean): Promise<Record<'idle' | 'busy', number>> => {
+    await using replica = startChild(
+      'packed-replica',
+      BUILT.href,
+      server.port,
+      `${thread}`,
+      forMs / 2,
+    )
+    return { idle: Number(await replica.receive()), busy: Number(await replica.receive()) }
+  }
+  const [without, threaded] = [await rssWith(false), await rssWith(true)]
+  const [idle, busy] = [threaded.idle - without.idle, threaded.busy - without.busy]
+  const detail = `${Math.round(idle)} MiB idle, ${Math.round(busy)} MiB busy`
+  return { ratio: Math.max(idle, busy) / THREAD_MIB, detail }
 }

@@ -3,7 +3,7 @@
  * number, and the calls in flight. For each duration that it receives, it runs that long and reports its
  * pairs per second.
  */
-import { createNode } from '@holdfast/node'
+import { embed } from '@holdfast/node'
 import { postgres } from '@holdfast/store-postgres'
 import { onNewNames, type Pair, runLanes } from '../measure/lanes.ts'
 import { openPostgresLocks, type PostgresLocks } from '../peers/postgres.ts'
@@ -15,8 +15,7 @@ const FIRST_NAME = replica * 200_000_000
 
 async function embedded(): Promise<Pair> {
   const store = postgres(`postgres://postgres@127.0.0.1:${port}/postgres`)
-  const node = await createNode({ store, listen: { port: 0 }, quickStart: true })
-  const cluster = await node.connect()
+  const cluster = await embed({ store, listen: { port: 0 }, quickStart: true })
   await cluster.ready()
   const space = cluster.lockspace('bench')
   return onNewNames(async (number) => {

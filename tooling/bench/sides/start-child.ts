@@ -21,6 +21,7 @@ export type ChildName =
   | 'host'
   | 'joiner'
   | 'replica'
+  | 'packed-replica'
   | 'names'
 
 /** Another process that takes part in a measurement. */

@@ -32,6 +32,26 @@ exports.cases = {
     await own.close()
   },
 
+  async 'values pass to a node in a thread, on a custom store'({ client, node }) {
+    let record
+    const store = {
+      description: `memory:${process.pid}`,
+      check: async () => undefined,
+      read: async () => record,
+      async swap(_, expected, next) {
+        if (record?.stamp === expected) record = next
+        return record === next
+      },
+      close: async () => undefined,
+    }
+    const outside = []
+    const onEvent = ({ kind, part }) => kind === 'no-thread' && outside.push(part)
+    const cluster = await node.embed({ store, onEvent, listen: { port: 0 }, quickStart: true })
+    await assert.rejects(cluster.embedded.renewTls({}), node.NodeError)
+    await useValues(client, cluster)
+    assert.equal(outside.join(), 'store')
+  },
+
   async 'the kit, the recipes and Web Locks share the classes of the client'(modules) {
     const { client, testing, recipes, webLocks } = modules
     const cluster = await testing.testCluster()

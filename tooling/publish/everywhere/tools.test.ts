@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import getPort from 'get-port'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { find, startPostgres, urlAt } from '../../../apps/cli/test/stores/servers.ts'
 import {
   addProgramsOfRoot,
   type Consumer,
@@ -21,14 +22,19 @@ const TOOLS = {
   'jest-environment-jsdom': '30',
   jsdom: '31',
   next: '16',
+  pg: '8',
   react: '19',
   'react-dom': '19',
   vitest: '5',
 }
 const ROUTE = `import { takeEachWay } from '../../each-way.mjs'
-export const POST = async () => new Response(await takeEachWay(process.env.ADDRESS))`
+import { blockEmbedded } from '../../embedded.mjs'
+export const POST = async () => new Response(await takeEachWay(process.env.ADDRESS).then(() => blockEmbedded(4000)))`
 const MAIN = `import { takeEachWay } from './each-way.mjs'
-takeEachWay(process.env.ADDRESS).then(console.log)`
+import { blockEmbedded } from './embedded.mjs'
+takeEachWay(process.env.ADDRESS).then(() => blockEmbedded(4000)).then(console.log)`
+const EMBED = "import('./embedded.mjs').then((it) => it.blockEmbedded(0)).then(console.log)"
+const PERMISSION = ['--permission', '--allow-fs-read=*', '--allow-fs-write=*']
 
 async function installRoot(): Promise<Consumer> {
   const consumer = await createEmptyFolder()
@@ -39,7 +45,11 @@ async function installRoot(): Promise<Consumer> {
   return consumer
 }
 
-const installSingle = () => createConsumer(['@holdfast/client', '@holdfast/node'], TOOLS)
+const installSingle = () =>
+  createConsumer(
+    ['@holdfast/client', '@holdfast/node', '@holdfast/store-postgres', '@holdfast/store-sqlite'],
+    TOOLS,
+  )
 
 const env = { ADDRESS: '', NEXT_TELEMETRY_DISABLED: '1' }
 let consumer: Consumer
@@ -70,6 +80,22 @@ async function hidePackages(name: string) {
   onTestFinished(() => rename(`${place}-hidden`, place))
 }
 
+function testEmbedUnderFlags() {
+  test.each([
+    [['--input-type=module', '-e', EMBED], /^done\n$/],
+    [['--max-old-space-size=200', '-r', './loud.cjs', '-e', EMBED], /^loaded\ndone\n$/],
+    [['forking.cjs'], /^done\n$/],
+    [[...PERMISSION, '--allow-worker', '-e', EMBED], /^done\n$/],
+    [[...PERMISSION, '-e', EMBED], /^no thread can start \(.*\)\n$/],
+  ])('embed under node %j', async (words, said) => {
+    await writeFile(join(consumer.folder, 'loud.cjs'), "console.log('loaded')")
+    const forking = `const cluster = require('node:cluster')
+      cluster.isPrimary ? cluster.fork() : ${EMBED}.then(() => process.disconnect())`
+    await writeFile(join(consumer.folder, 'forking.cjs'), forking)
+    expect(await run(['--no-warnings', ...words])).toMatch(said)
+  })
+}
+
 describe.each([
   { name: 'the package holdfast', install: installRoot, folder: 'holdfast', oldest: '20' },
   { name: 'single packages', install: installSingle, folder: '@holdfast', oldest: '22.12.0' },
@@ -88,25 +114,25 @@ describe.each([
   const jest = ['node_modules/jest/bin/jest.js', 'jest.test.cjs']
 
   test.each(['node', 'jsdom'])('Jest in CommonJS, environment %s', async (environment) => {
-    expect(await run([...jest, `--env=${environment}`])).toMatch(/Tests: +10 passed/)
+    expect(await run([...jest, `--env=${environment}`])).toMatch(/Tests: +12 passed/)
   })
 
   test(`Jest with jsdom on Node.js ${oldest}`, async ({ skip }) => {
     skip(whyNoOtherNodes !== undefined, whyNoOtherNodes)
     const said = await run([...jest, '--env=jsdom'], await nodeOf(oldest, consumer))
-    expect(said).toMatch(/Tests: +10 passed/)
+    expect(said).toMatch(/Tests: +12 passed/)
   })
 
   test.each(['node', 'jsdom'])('Vitest, environment %s', async (environment) => {
     const vitest = ['node_modules/vitest/vitest.mjs', 'run', 'vitest.test.mjs']
     expect(await run([...vitest, `--environment=${environment}`])).toMatch(
-      /Tests +10 passed \(10\)\n +Start/,
+      /Tests +12 passed \(12\)\n +Start/,
     )
   })
 
   test('node:test', async () => {
     expect(await run(['--test', '--test-reporter=tap', 'node.test.mjs'])).toContain(
-      '# pass 10\n# fail 0',
+      '# pass 12\n# fail 0',
     )
   })
 
@@ -118,8 +144,13 @@ describe.each([
     const options = ['--bundle', '--minify', '--platform=node', `--format=${format}`]
     await consumer.run('node_modules/.bin/esbuild', ['main.mjs', ...options, `--outfile=${file}`])
     await hidePackages(folder)
-    expect(await run([file])).toBe('done\n')
+    await hidePackages('pg')
+    const POSTGRES = find('initdb') && urlAt((await startPostgres()).port)
+    const words = ['--disable-warning=ExperimentalWarning', file]
+    expect(await consumer.run(process.execPath, words, { ...env, POSTGRES })).toBe('done\n')
   })
+
+  testEmbedUnderFlags()
 
   test.each(['webpack', 'turbopack'])('Next.js with %s', async (bundler) => {
     const next = 'node_modules/next/dist/bin/next'

@@ -53,7 +53,7 @@ test('it has at most 15 MB, with its libraries and the manual', () => {
 test('its notice lists each library in it', () => {
   const found = librariesIn(installed)
   expect(found).toEqual(expect.arrayContaining(['zod', 'core-js']))
-  expect(listedIn(content)).toEqual(expect.arrayContaining([...found, 'ws']))
+  expect(listedIn(content)).toEqual(expect.arrayContaining([...found, 'ws', 'pg']))
 })
 
 test.each([
@@ -94,4 +94,9 @@ test('the types of each entry are complete', async () => {
 
 test.each(['import.mjs', 'blocked.mjs'])('%s takes locks', async (file) => {
   expect(await consumer.run(process.execPath, [file])).toBe('done\n')
+})
+
+test('embed has its thread', async () => {
+  const program = "import('./embedded.mjs').then((it) => it.blockEmbedded(0)).then(console.log)"
+  expect(await consumer.run(process.execPath, ['--no-warnings', '-e', program])).toBe('done\n')
 })

@@ -1,40 +1,12 @@
 // @module-tag slow
 /** Programs that embed their node, as real processes. */
 import { spawn, spawnSync } from 'node:child_process'
-import { chownSync, readFileSync, utimesSync, writeFileSync } from 'node:fs'
-import { createRequire } from 'node:module'
-import { join } from 'node:path'
+import { chownSync, readFileSync, utimesSync } from 'node:fs'
 import getPort from 'get-port'
 import { expect, onTestFinished, test } from 'vitest'
-import { type Running, SOURCE, watch } from '../running.ts'
+import { SOURCE, watch } from '../running.ts'
+import { programOf, sourceOf } from './programs.ts'
 import { find, newFolder, startPostgres, urlAt } from './servers.ts'
-
-const sourceOf = (path: string) => new URL(`../../../../${path}`, import.meta.url).href
-/** What the README's install gives a program. */
-const INSTALLED = {
-  holdfast: sourceOf('packages/client/src/index.ts'),
-  'holdfast/recipes': sourceOf('packages/client/src/recipes/index.ts'),
-  'holdfast/node': sourceOf('apps/node/src/index.ts'),
-  'holdfast/store-postgres': sourceOf('packages/store-postgres/src/index.ts'),
-  'holdfast/store-sqlite': sourceOf('packages/store-sqlite/src/index.ts'),
-  pg: createRequire(sourceOf('packages/store-postgres/')).resolve('pg'),
-}
-
-function programOf(text: string) {
-  const cwd = newFolder()
-  const file = join(cwd, 'program.mjs')
-  writeFileSync(
-    file,
-    text.replace(/from '([^']+)'/g, (_, name) => `from '${INSTALLED[name] ?? name}'`),
-  )
-  const start = (more = {}, flags = []): Running => {
-    const env = { ...process.env, TMPDIR: cwd, ...more }
-    const running = watch(spawn(process.execPath, [SOURCE, ...flags, file], { cwd, env }))
-    onTestFinished(() => running.child.kill('SIGTERM') && running.ended)
-    return running
-  }
-  return { cwd, file, start }
-}
 
 const HOLDER = `
   import { embed } from 'holdfast/node'

@@ -4,6 +4,7 @@
  */
 import { totalmem } from 'node:os'
 import { getHeapStatistics } from 'node:v8'
+import { resourceLimits } from 'node:worker_threads'
 
 export const MIB: number = 2 ** 20
 
@@ -27,10 +28,12 @@ export function heapBytesMax({ limit, memory, flags }: HeapFacts = ownFacts()): 
 }
 
 function ownFacts(): HeapFacts {
+  // A worker thread has a young generation of its own, unless a flag overrides that.
+  const semiMiB = Math.ceil((resourceLimits?.maxYoungGenerationSizeMb ?? 0) / 3)
   return {
     limit: getHeapStatistics().heap_size_limit,
     memory: Math.min(totalmem(), process.constrainedMemory() || Number.POSITIVE_INFINITY),
-    flags: runtimeFlags(),
+    flags: `--max-semi-space-size=${semiMiB} ${runtimeFlags()}`,
   }
 }
 

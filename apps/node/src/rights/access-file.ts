@@ -5,6 +5,8 @@ import { readTextFile } from '@holdfast/driver/internal'
 import { encodingFault, nearestName, readWhole, visible } from '@holdfast/primitives/internal'
 import { evaluate, type MemberNode, traverse, type ValueNode } from '@humanwhocodes/momoa'
 import * as z from 'zod'
+// Through `z.core`, a bundle would get all of the library's locales.
+import { toDotPath } from 'zod/v4/core'
 import { NodeError } from '../options/errors.ts'
 import { type JsonFile, parseJson } from '../options/json-text.ts'
 import { optionFields } from '../options/option-schema.ts'
@@ -110,7 +112,7 @@ function formatErrors(file: JsonFile, errors: readonly LineError[]): string {
 /** The first validation error of a user entry that is not in a file yet. */
 export function userError(entry: UserEntry): string | undefined {
   const [issue] = user.safeParse(entry, { jitless: true }).error?.issues ?? []
-  return issue && `${z.core.toDotPath(issue.path)} ${issue.message}`
+  return issue && `${toDotPath(issue.path)} ${issue.message}`
 }
 
 /** The value at the end of a path. `undefined` when the file has none there. */
@@ -128,7 +130,7 @@ function keyOf({ name }: MemberNode): string {
 function errorAt(body: ValueNode, path: Path, message: string): LineError {
   const value = valueAt(body, path)
   const { line } = (value ?? valueAt(body, path.slice(0, -1)) ?? body).loc.start
-  const name = z.core.toDotPath(path) || 'the content'
+  const name = toDotPath(path) || 'the content'
   return { line, message: `${name} ${value === undefined ? 'is missing: it ' : ''}${message}` }
 }
 

@@ -17,7 +17,7 @@ export function startWorker(port: MessagePort): Worker {
   if ('bun' in process.versions || 'deno' in process.versions)
     throw new Error('the runtime is not Node.js')
   // With `--input-type`, which a thread inherits, it cannot start from a file.
-  return new Worker(THREAD_CODE ?? `import(${JSON.stringify(entryBeside(import.meta))})`, {
+  return new Worker(THREAD_CODE, {
     eval: true,
     name: 'holdfast node',
     // A thread within a thread inherits the tracking of descriptors.
@@ -27,10 +27,4 @@ export function startWorker(port: MessagePort): Worker {
     resourceLimits: { maxYoungGenerationSizeMb: YOUNG_MIB },
     ...threadFlags(process),
   })
-}
-
-function entryBeside({ url = '' }: { readonly url?: string }): string {
-  const entry = url.replace(/start-worker(\.[jt]s)(\?.*)?$/, 'node-thread$1')
-  if (entry === url) throw new Error('the bundle lacks the code of the thread')
-  return entry
 }

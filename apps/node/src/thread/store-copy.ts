@@ -8,7 +8,7 @@ import type { ToProgram } from './protocol.ts'
 import { withoutWarnings } from './thread-warnings.ts'
 
 /** A program that has not answered after this time counts as blocked, and its last settings apply. */
-const BLOCKED_MS = 100
+const BLOCKED_MS = 25
 
 export class StoreCopy {
   /** Why the copy cannot serve, from now on. */
@@ -49,7 +49,7 @@ export class StoreCopy {
   }
 
   async #fetchSpec(): Promise<StoreSpec | undefined> {
-    const spec = await this.#program.call('storeSpec').catch(messageOf)
+    const spec = await this.#program.call('storeSpec').catch(obstacleOf)
     this.#refreshing = undefined
     if (typeof spec === 'string') {
       this.obstacle ??= spec
@@ -78,4 +78,11 @@ export class StoreCopy {
     }
     return this.#lastPassword
   }
+}
+
+/** The message of a failed clone quotes the program's source, which may contain a secret. */
+function obstacleOf({ name, message }: Error): string {
+  return name === 'DataCloneError'
+    ? 'an option of the pool, such as ssl, contains a function or a native object'
+    : message
 }

@@ -1,2 +1,4 @@
-/** All of `node-thread.ts` as one script. Only the published package has it. */
-export const THREAD_CODE: string | undefined = undefined
+const entry = import.meta.url.replace(/[^/]*(\.\w+)(\?.*)?$/, 'node-thread$1')
+
+/** The script of the node's thread. In the published package, it is all of `node-thread.ts` in one bundle. */
+export const THREAD_CODE: string = `import(${JSON.stringify(entry)})`

@@ -1,0 +1,132 @@
+// @module-tag slow
+/** The worker thread of `embed`, in real processes and on real stores. */
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { setTimeout } from 'node:timers/promises'
+import { expect, test } from 'vitest'
+import { programOf } from './programs.ts'
+import { find, needs, startEtcdCluster, startPostgres, urlAt } from './servers.ts'
+
+const HEAD = `
+  import { once } from 'node:events'
+  import { existsSync } from 'node:fs'
+  import { embed } from 'holdfast/node'
+  import { etcd } from 'holdfast/store-etcd'
+  import { postgres } from 'holdfast/store-postgres'
+  import { sqlite } from 'holdfast/store-sqlite'
+  import pg from 'pg'
+  const usual = { listen: { port: 0 }, timing: 'wan', quickStart: true }`
+
+/** The two oldest replicas block until the test lets them go on, so they must admit and evict meanwhile. */
+async function blockTwoOfThree(store: string) {
+  const { cwd, start } = programOf(`${HEAD}
+    const { NAME: name } = process.env
+    const connect = name === 'patient' ? { mayBlockMs: 600_000 } : {}
+    const onEvent = ({ kind }) => /restarting|no-thread/.test(kind) && console.log(kind)
+    const cluster = await embed({ store: ${store}, ...usual, name, connect, onEvent })
+    const space = cluster.lockspace('shop')
+    const lock = await space.acquire(name)
+    console.log('has')
+    if (name === 'third') {
+      for (let at = 0; at < 30; at += 1) await space.acquire('free-' + at)
+      const { members } = await cluster.embedded.status()
+      console.log(members.map(({ node }) => node).sort().join())
+      await space.acquire('hasty')
+      console.log(await space.acquire('patient', { noQueue: true }).catch((error) => error.name), 'done')
+    } else {
+      while (!existsSync('go')) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 50)
+      console.log('held', lock.held)
+      await space.acquire('later/' + name)
+      await cluster.close()
+    }`)
+  const [patient, hasty] = ['patient', 'hasty'].map((NAME) => start({ NAME }))
+  await Promise.all([patient.said('has'), hasty.said('has')])
+  const third = start({ NAME: 'third' })
+  await Promise.all([third.said('done'), setTimeout(4_000)])
+  expect(third.stdout()).toBe('has\nhasty,patient,third\nLockDeniedError done\n')
+  third.child.kill('SIGKILL')
+  // This replica gets the lock only after the eviction of the third.
+  const heir = start({ NAME: 'free-0' })
+  await heir.said('has')
+  writeFileSync(join(cwd, 'go'), '')
+  expect(await patient.ended).toMatchObject({ code: 0, stdout: 'has\nheld true\n' })
+  expect(await hasty.ended).toMatchObject({ code: 0, stdout: 'has\nheld false\n' })
+}
+
+/** Returns the options of a pool, without the password `first` that the server demands. */
+async function startWithPassword() {
+  const { port, sql } = await startPostgres()
+  sql("CREATE ROLE shop LOGIN SUPERUSER PASSWORD 'first'")
+  writeFileSync(sql('SHOW hba_file'), 'host all shop all scram-sha-256\nhost all admin all trust\n')
+  sql('SELECT pg_reload_conf()')
+  return `host: '127.0.0.1', port: ${port}, database: 'postgres', user: 'shop'`
+}
+
+test.runIf(find('initdb'))(
+  'two of three replicas block, on a pool with a password function (skipped without PostgreSQL)',
+  async () => {
+    const options = await startWithPassword()
+    await blockTwoOfThree(`postgres(new pg.Pool({ ${options}, password: async () => 'first' }))`)
+  },
+)
+
+needs('initdb')('two of three replicas block, on a URL of PostgreSQL', async () => {
+  await blockTwoOfThree(`postgres('${urlAt((await startPostgres()).port)}')`)
+})
+
+needs('etcd', 'openssl')('two of three replicas block, on etcd', async () => {
+  await blockTwoOfThree(`etcd('${(await startEtcdCluster(['e1'])).url}')`)
+})
+
+needs()('two of three replicas block, on SQLite', () => blockTwoOfThree("sqlite('holdfast.db')"))
+
+needs('initdb')('the thread follows a pool, or leaves the calls to the program', async () => {
+  const { start } = programOf(`${HEAD}
+    const onEvent = ({ kind, reason }) => kind === 'no-thread' && console.log(reason)
+    const newPool = (more) => new pg.Pool({ ${await startWithPassword()}, password: 'first', ...more })
+    async function use(pool, meanwhile) {
+      const store = postgres(pool)
+      const cluster = await embed({ store, ...usual, onEvent, leaveMs: 60_000 })
+      await cluster.ready()
+      await meanwhile?.(pool)
+      await cluster.close()
+      console.log((await cluster.embedded.stopped).why, store.place().split('=')[1])
+    }
+    await use(newPool(), (pool) => pool.on('connect', () => undefined))
+    await use(newPool({ min: () => 'secret' }))
+    pg.defaults.password = 'first'
+    await use(newPool({ password: undefined }))
+    pg.defaults.password = null
+    await use(newPool(), async (pool) => {
+      await pool.query("ALTER ROLE shop PASSWORD 'second'")
+      pool.options.password = 'second'
+      await pool.query("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'shop' AND pid <> pg_backend_pid()")
+      await pool.end()
+    })`)
+  const { stdout, stderr } = await start().ended
+  const has = (text: string) => expect.stringContaining(text)
+  const left = 'left public.holdfast'
+  expect(stdout.trim().split('\n'), stderr).toEqual([
+    has('connect listener'),
+    left,
+    has('a function'),
+    left,
+    has('pg.defaults'),
+    left,
+    left,
+  ])
+})
+
+test('when the thread dies, the locks are lost, and then the process ends with the reason', async () => {
+  const { start } = programOf(`${HEAD}
+    const started = once(process, 'worker')
+    const cluster = await embed({ store: sqlite('holdfast.db'), ...usual })
+    const lock = await cluster.lockspace('shop').acquire('order')
+    void (await started)[0].terminate()
+    console.log((await cluster.embedded.stopped).why, lock.held)`)
+  expect(await start().ended).toMatchObject({
+    code: 1,
+    stdout: 'halted false\n',
+    stderr: expect.stringContaining('NodeError: the thread of the Holdfast node has crashed'),
+  })
+})

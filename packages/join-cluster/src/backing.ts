@@ -5,6 +5,7 @@ import {
   type MembershipOptions,
   type MembershipOutput,
   ORDERED_PROMISE_MAX,
+  type ProcessId,
   type StoreOptions,
   TIMING_DEFAULT,
   waitMs,
@@ -27,6 +28,8 @@ export interface Backing {
   options(): Omit<MembershipOptions, 'cluster' | 'self' | 'random'>
   /** Executes a store or disk output and returns its result; `undefined` for other outputs. */
   serve(output: MembershipOutput): Promise<MembershipInput> | undefined
+  /** Call this when an incarnation has stopped acting. */
+  noteEnd?(ended: ProcessId): void
   close(): Promise<void>
 }
 
@@ -51,6 +54,7 @@ export async function storeBacking(
       ...(quickStart === true && { listenMs: 0 }),
     }),
     serve: (output) => (output.kind === 'register-request' ? register.answer(output) : undefined),
+    noteEnd: (ended) => register.noteEnd?.(ended),
     close: () => register.close(),
   }
 }

@@ -201,6 +201,7 @@ export class MemberIncarnation {
     if (this.#isOver) return
     this.#isOver = true
     this.#driver.stop()
+    this.#backing.noteEnd?.(this.#transport.local)
     void this.#closeAll().then(() => this.#over.resolve(end))
     if (this.#view !== undefined) this.#options.onView(clusterView(undefined, false))
   }

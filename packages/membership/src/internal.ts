@@ -4,6 +4,7 @@
  */
 
 export { isAttachedItem } from './model/attachment.ts'
+export { deathOf, entriesAt, isJournal, type Journal, withEntries } from './model/journal.ts'
 export { type Electorate, isQuorum } from './model/quorum.ts'
 export { formatRefusal } from './model/record-formats.ts'
 export { sharedRecordRefusal } from './model/shared-record.ts'

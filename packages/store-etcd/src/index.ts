@@ -30,9 +30,9 @@ export function etcd(url: string): Store {
     gateway.call('/v3/kv/txn', body, signal)
   const stemOf = (cluster: string): string => `${settings.prefix}/${cluster}/`
   /**
-   * This client's last write. etcd keeps every version of a key, so an unchanged record is not written again.
+   * This client's last write of each name. etcd keeps every version of a key, so an unchanged record is not written again.
    */
-  let last: StoredRecord | undefined
+  const lastWrites = new Map<string, StoredRecord>()
 
   const swap: Store['swap'] = async (cluster, expected, next, signal) => {
     const [key, recordKey] = keysOf(stemOf(cluster))
@@ -46,12 +46,13 @@ export function etcd(url: string): Store {
     const exists = { key: recordKey, target: 'VERSION', result: 'GREATER', version: 0 }
     const write = async (body: object): Promise<boolean> =>
       (await txn(body, signal)).succeeded === true
+    const last = lastWrites.get(cluster)
     const isThere = last !== undefined && last.stamp === expected && last.text === next.text
     // If somebody has deleted the key `record`, `last` is the only copy until the second write succeeds.
     const succeeded =
       (isThere && (await write({ compare: [...compare, exists], success: [putStamp] }))) ||
       (await write({ compare, success: [putStamp, putText] }))
-    if (succeeded) last = next
+    if (succeeded) lastWrites.set(cluster, next)
     return succeeded
   }
 
@@ -64,12 +65,12 @@ export function etcd(url: string): Store {
       // The comparison never holds, but etcd still checks the write permissions.
       const compare = [{ key: keys[0], target: 'VERSION', result: 'LESS', version: 0 }]
       const success = keys.map((key) => ({ request_put: { key } }))
-      recordIn(await txn({ compare, success, failure: rangesOf(stem) }, signal), stem, last)
+      recordIn(await txn({ compare, success, failure: rangesOf(stem) }, signal), stem, lastWrites.get(cluster))
       await gateway.compareServers('/v3/kv/txn', { success: rangesOf(stem) }, signal)
     },
     async read(cluster, signal) {
       const stem = stemOf(cluster)
-      return recordIn(await txn({ success: rangesOf(stem) }, signal), stem, last)
+      return recordIn(await txn({ success: rangesOf(stem) }, signal), stem, lastWrites.get(cluster))
     },
     swap,
     close: async () => gateway.close(),

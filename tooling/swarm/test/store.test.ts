@@ -3,11 +3,12 @@ import { expect, test } from 'vitest'
 import { runSeed } from '../src/run/run-seed.ts'
 import { storeCopies } from '../src/schedules/store-copies.ts'
 import { storeFailovers } from '../src/schedules/store-failovers.ts'
+import { storeDeaths } from '../src/schedules/store-deaths.ts'
 import { storeRaces } from '../src/schedules/store-races.ts'
 
 // These rules are about the powers of nodes, so the worlds need no clients.
 test.each([
-  ...[...storeRaces, ...storeCopies, ...storeFailovers].map(({ name }) => name),
+  ...[...storeRaces, ...storeCopies, ...storeFailovers, ...storeDeaths].map(({ name }) => name),
   'store-away',
   'record-goes-back',
 ])('a cluster on a store keeps its guarantees in the script %s', async (schedule) => {

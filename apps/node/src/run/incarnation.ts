@@ -370,6 +370,8 @@ export class RunningIncarnation {
   async #close(end: StartEnd): Promise<void> {
     this.#endMemoryWatch?.()
     this.#driver?.stop()
+    const { options, incarnation } = this.#parts
+    options.register?.noteEnd?.({ node: options.name, incarnation })
     // The last messages to sessions and peers were queued in this turn, and need an event loop iteration to
     // be flushed.
     await new Promise((resolve) => setImmediate(resolve))

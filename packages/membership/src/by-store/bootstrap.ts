@@ -39,6 +39,7 @@ import { allHarmlessAt, isOutdated, predecessorsOverAt } from './dead-processes.
 import { lostWritesOverAt } from './failover.ts'
 import { outageOf, outwaitMs } from './outage.ts'
 import { withStoreParameters } from './plan.ts'
+import { unchangedSince } from './shared-waits.ts'
 import { type FoundRecord, type StoreState, storeParametersOf } from './store-state.ts'
 import { onTimeline } from './timeline.ts'
 import { mayBeRelocatedCopy } from './write-visibility.ts'
@@ -52,6 +53,7 @@ function entryByRecordAt(state: StoreState, found: FoundRecord): Instant {
   const { record, since } = found
   if (record === undefined) return since + putBackMs(state)
   if (isVacant(record.view)) return isCurrent(state, record) ? since : since + putBackMs(state)
+  // Each process watches for itself, because a restore brings back the journal, too.
   const watchedAt = isCurrent(state, record) ? since : since + watchMs(state)
   const freeAt = Math.min(
     soleMemberAt(state, record, found),
@@ -89,7 +91,7 @@ function soleMemberAt(state: StoreState, record: SharedRecord, found: FoundRecor
   const { view, active } = record
   // Until the view is active, a member or a ghost may act in an earlier view.
   const earlierMs = active >= view.epoch ? 0 : storeParametersOf(view).longestMs
-  const outwaited = found.since + outwaitMs(view, Math.max(outageOf(view), earlierMs))
+  const outwaited = unchangedSince(state, found) + outwaitMs(view, Math.max(outageOf(view), earlierMs))
   return Math.min(outwaited, allHarmlessAt(state, record, found))
 }
 

@@ -13,6 +13,7 @@
  *     `rival-record.ts`                  what a member does with another cluster's record
  *     `ghosts.ts`, `dead-processes.ts`   when evicted members have stopped acting
  *     `attachment.ts`                    what the layer above keeps in the record
+ *     `shared-waits.ts`                  how a new process continues the waits of others
  *     `bootstrap.ts`                     how a process becomes a member when no member responds
  */
 import type { Instant, NodeName } from '@holdfast/primitives'
@@ -26,6 +27,7 @@ import { commonState, startUnlessInvalid } from '../rules/start.ts'
 import { isSelfMember, isWitness } from '../rules/state.ts'
 import { attachmentPort } from './attachment.ts'
 import { forgetCluster } from './bootstrap.ts'
+import { onExit, onPeerExited } from './dead-processes.ts'
 import { fitsConfirmation, watchFailover } from './failover.ts'
 import { awaitGhosts, grantsToGhosts, noteInstalled, watchGhosts } from './ghosts.ts'
 import { chooseLeader, hasOwnStore, noteStoreOf, successionOrder } from './leader-choice.ts'
@@ -60,7 +62,8 @@ export function startByStore(options: MembershipOptions, now: Instant): StoreSta
     },
     visibility: initialVisibility(),
     attachment: {},
-    deaths: { seen: new Map(), era: 0, hasOtherCluster: false, writtenAt: undefined },
+    events: new Map(),
+    deaths: { withoutClients: new Set<string>(), era: 0, hasOtherCluster: false, writtenAt: undefined },
     timeline: {
       seen: undefined,
       since: now,
@@ -76,7 +79,6 @@ export function startByStore(options: MembershipOptions, now: Instant): StoreSta
       polledAt: undefined,
     },
     ghosts: {
-      seenAt: new Map(),
       grantedUntil: new Map(),
       active: { epoch: 0, since: now },
       writeDueAt: undefined,
@@ -121,6 +123,7 @@ const byStore: Agreement<StoreState> = {
   take(state, input) {
     if (state.life.ended) return
     if (input.kind === 'register-answer') onResponse(state, input)
+    if (input.kind === 'exit') onExit(state)
     if (input.kind === 'clock-jumped') ageWrites(state, input.lostMs)
   },
   onTimer(state, timer) {
@@ -176,6 +179,7 @@ function heartbeatPart(state: StoreState, view: View): HeartbeatPart {
 
 function receive(state: StoreState, from: ProcessId, message: MembershipMessage): void {
   if (message.kind === 'support') learnWriteAge(state, from, message)
+  if (message.kind === 'exited') onPeerExited(state, from)
   if (message.kind !== 'heartbeat') return
   supportWithAge(state, from, message)
   const { view } = state.memory

@@ -1,6 +1,8 @@
 /**
- * Tracks processes that are provably dead, so that nobody needs to wait out their outage time. The proof
- * comes from the host on which the process ran (attached to each store response), or from an exclusive name.
+ * Tracks processes that are provably dead, so that nobody needs to wait out their outage time. A proof of
+ * death states that one incarnation will never act again. It comes from the host on which that incarnation ran
+ * (attached to each store response), or from its own last message. The journal passes it on to all others
+ * (`shared-waits.ts`). An exclusive name is the operator's promise of the same.
  *
  * Invariant: a proof of death never shortens the wait for session leases. If a node is killed while its
  * client holds a lock, the client keeps using the lock until its lease expires; an immediate takeover would
@@ -8,24 +10,39 @@
  */
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { Nearby } from '../model/inputs.ts'
+import { deathOf } from '../model/journal.ts'
 import type { SharedRecord } from '../model/shared-record.ts'
 import { waitMs } from '../model/timing.ts'
-import { type Ghost, type ProcessId, processKey, type View } from '../model/view.ts'
+import { type Ghost, isMember, type ProcessId, processKey, type View } from '../model/view.ts'
 import { longestLeaseMs, waitOutMs } from '../rules/agreed-timing.ts'
+import { judgePeers } from '../rules/local-health.ts'
+import { halt, peersOf, send } from '../rules/state.ts'
+import { outwaitMs } from './outage.ts'
+import { evictionOf, noteEvent, timeOf } from './shared-waits.ts'
 import { type FoundRecord, type StoreState, storeParametersOf } from './store-state.ts'
 
 export function noteDeaths(state: StoreState, nearby: Nearby): void {
   const { dead, era, ageMs, hasOtherCluster = false } = nearby
-  const known = state.deaths.seen
   state.deaths.writtenAt = ageMs === undefined ? undefined : state.now - waitMs(state.timing, ageMs)
   state.deaths.era = era
   state.deaths.hasOtherCluster = hasOtherCluster
-  state.deaths.seen = new Map(
-    dead.map(({ hadClients, ...process }) => {
-      const key = processKey(process)
-      return [key, known.get(key) ?? { at: state.now, hadClients }]
-    }),
-  )
+  state.deaths.withoutClients = new Set(dead.filter((one) => !one.hadClients).map(processKey))
+  for (const process of dead) noteEvent(state, deathOf(process))
+}
+
+/** Stops this incarnation, in the same step in which it tells the members so. */
+export function onExit(state: StoreState): void {
+  const { view } = state.memory
+  for (const node of view ? peersOf(view, state.self.node) : []) send(state, node, { kind: 'exited' })
+  halt(state, 'the process exits')
+}
+
+export function onPeerExited(state: StoreState, from: ProcessId): void {
+  const { view } = state.memory
+  noteEvent(state, deathOf(from))
+  if (view === undefined || !isMember(view, from)) return
+  state.members.condemn(from.node)
+  judgePeers(state)
 }
 
 /** How long to wait, on the local clock, until a lease granted now has expired. */
@@ -35,9 +52,8 @@ export function leaseWaitMs(view: View): Millis {
 
 /** When the last client stops relying on that process. Infinity without proof of its death. */
 export function harmlessAt(state: StoreState, view: View, process: ProcessId): Instant {
-  const death = state.deaths.seen.get(processKey(process))
-  if (death === undefined) return Number.POSITIVE_INFINITY
-  return death.hadClients ? death.at + leaseWaitMs(view) : death.at
+  const diedAt = timeOf(state, deathOf(process))
+  return state.deaths.withoutClients.has(processKey(process)) ? diedAt : diedAt + leaseWaitMs(view)
 }
 
 /**
@@ -58,7 +74,7 @@ export function isOutdated({ deaths }: StoreState, { view }: SharedRecord): bool
 }
 
 /**
- * When all processes that could act under this record are harmless. Infinity while one of them may be alive.
+ * When all processes that could act under this record are harmless. Infinity while a member may be alive.
  */
 export function allHarmlessAt(
   state: StoreState,
@@ -67,13 +83,16 @@ export function allHarmlessAt(
 ): Instant {
   const { view, active } = record
   if (isOutdated(state, record)) return Number.POSITIVE_INFINITY
-  const mayGhostsAct = active < view.epoch && storeParametersOf(view).longestMs > 0
+  const { longestMs } = storeParametersOf(view)
+  const mayGhostsAct = active < view.epoch && longestMs > 0
   const all: readonly Ghost[] = [...view.members, ...(mayGhostsAct ? view.ghosts : [])]
   const ends = all.map((one) => {
     if (one.isReplaced === true) return found.since + leaseWaitMs(view)
     const byName =
       one.node === state.self.node ? predecessorsOverAt(state, view) : Number.POSITIVE_INFINITY
-    return Math.min(harmlessAt(state, view, one), byName)
+    // The slow wait of `ghosts.ts`. The takeover is the write that ends it.
+    const outwaited = timeOf(state, evictionOf(one)) + outwaitMs(view, longestMs)
+    return Math.min(harmlessAt(state, view, one), byName, outwaited)
   })
   return Math.max(found.since, ...ends)
 }

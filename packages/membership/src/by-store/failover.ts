@@ -24,8 +24,8 @@
  * 1. L never becomes active, so nobody takes over in it. The writer has not installed L, so L either fails
  *    its install barrier or lists the writer as an evicted member whose lease may still run (ghost). The
  *    quick wait for ghosts needs half of V's members in L, but more than half have confirmed. The slow wait,
- *    like a joining node's takeover, ends with a write after the ghost's outage time (`ghosts.ts`). But the
- *    writer's outage time is still running, and the old timeline has stopped.
+ *    like a joining node's takeover, ends with a write after the ghost's outage time or death (`ghosts.ts`).
+ *    But the writer lives, its outage time is still running, and the old timeline has stopped.
  * 2. So only unconfirmed members of V can have work in L. They become ghosts. Their leases may have been
  *    granted in L, so the quick wait does not apply to them.
  * 3. The new epoch is above L's, so L's members learn of their eviction from any message, and new tokens
@@ -43,6 +43,7 @@ import { leaseWaitMs } from './dead-processes.ts'
 import { outageOf, outwaitMs } from './outage.ts'
 import { withStoreParameters } from './plan.ts'
 import { leapOverRecord, mayOverwrite } from './rival-record.ts'
+import { unchangedSince } from './shared-waits.ts'
 import { type FoundRecord, hasLease, type StoreState, storeParametersOf } from './store-state.ts'
 import { isFailingOver, isOffTimeline, onTimeline } from './timeline.ts'
 import { mayBeRelocatedCopy } from './write-visibility.ts'
@@ -69,14 +70,15 @@ export function lostWritesOverAt(state: StoreState, found: FoundRecord): Instant
  * An upper bound on the time of any write that the store may have lost. -Infinity if there is no sign of a
  * loss.
  */
-export function lostBefore(state: StoreState, { record, since }: FoundRecord): Instant {
+export function lostBefore(state: StoreState, found: FoundRecord): Instant {
+  const { record, since } = found
   if (state.visibility.isRival) return since
   // Even the write that first named a timeline may be lost.
   if (record?.view.store?.timeline === undefined) return state.timeline.failoverAt
   // A cluster that ran on a copy has recorded the copy's timeline. Only the address reveals that the copy
   // replaced the original.
   const isOtherHistory = isOffTimeline(state, record.view) || mayBeRelocatedCopy(state)
-  return isOtherHistory ? since : Number.NEGATIVE_INFINITY
+  return isOtherHistory ? unchangedSince(state, found) : Number.NEGATIVE_INFINITY
 }
 
 /** Confirms a new timeline, or stops a member that cannot continue on it. Call this after each input. */

@@ -9,7 +9,7 @@
  *
  * - Quick, if at least half of the members of each earlier view remain. A ghost's lease needs a majority of
  *   such a view, so one of its grantors has installed this view, and reports its last grant.
- * - Slow, in any case: the ghost's outage time has passed since this process saw its eviction (`outage.ts`).
+ * - Slow, in any case: the ghost's outage time has passed since any process saw its eviction (`outage.ts`).
  *
  * A provably dead ghost needs neither (`dead-processes.ts`).
  *
@@ -17,6 +17,7 @@
  * `lastActive` became active (the "full wait").
  */
 import type { Instant } from '@holdfast/primitives'
+import { deathOf } from '../model/journal.ts'
 import type { Outstanding } from '../model/messages.ts'
 import {
   type Ghost,
@@ -33,19 +34,22 @@ import { outstandingFor } from '../rules/lease/supporter.ts'
 import { isLeader } from '../rules/state.ts'
 import { harmlessAt, leaseWaitMs } from './dead-processes.ts'
 import { outwaitMs } from './outage.ts'
+import { evictionOf, noteEvent, pruneEvents, timeOf } from './shared-waits.ts'
 import { type StoreState, storeParametersOf } from './store-state.ts'
 /** Call this with each view that this process learns. */
 export function watchGhosts(state: StoreState, view: View): void {
   const { ghosts, now } = state
-  const known = ghosts.seenAt
-  ghosts.seenAt = new Map(view.ghosts.map(evictionKey).map((key) => [key, known.get(key) ?? now]))
+  for (const ghost of view.ghosts) noteEvent(state, evictionOf(ghost))
+  pruneEvents(state)
   ghosts.grantedUntil.clear()
   if (!isMember(view, state.self) || state.activeEpoch >= view.epoch) return
   state.waits.activation = { since: now, installed: new Set(), ghostsUntil: new Map() }
 }
 
-function evictionKey(ghost: Ghost): string {
-  return `${processKey(ghost)} ${ghost.epoch}`
+/** True while this member's view waits for a ghost to which the quick wait does not apply. */
+export function isInSlowWait({ waits }: StoreState, view: View): boolean {
+  if (waits.activation === undefined || storeParametersOf(view).longestMs === 0) return false
+  return view.ghosts.some((ghost) => ghost.isUnconfirmed === true || !keepsHalf(view))
 }
 
 /** This process's unexpired lease grants to the ghosts of its view. */
@@ -92,13 +96,15 @@ export function awaitGhosts(state: StoreState, view: View): void {
 }
 
 function stopsAt(state: StoreState, view: View, ghost: Ghost): Instant {
-  const { seenAt, grantedUntil, active } = state.ghosts
-  const seen = seenAt.get(evictionKey(ghost)) ?? state.now
+  const { grantedUntil, active } = state.ghosts
+  const seen = timeOf(state, evictionOf(ghost))
   const promiseMs = leaseWaitMs(view)
   // The process has exited, but its clients and other members may still rely on leases that it granted.
   if (ghost.isReplaced === true) return ghost.isOver === true ? seen : seen + promiseMs
   const outwaited = seen + outwaitMs(view, storeParametersOf(view).longestMs)
-  const slow = Math.min(untilWritten(state, view, outwaited), harmlessAt(state, view, ghost))
+  const deadAt = untilWritten(state, view, timeOf(state, deathOf(ghost)))
+  const proven = Math.max(deadAt, harmlessAt(state, view, ghost))
+  const slow = Math.min(untilWritten(state, view, outwaited), proven)
   if (ghost.isUnconfirmed === true) return slow
   if (!keepsHalf(view)) return slow
   const fullWait = active.since + promiseMs
@@ -106,7 +112,7 @@ function stopsAt(state: StoreState, view: View, ghost: Ghost): Instant {
 }
 
 /**
- * Extends the slow wait until a write that began after it is acknowledged. Otherwise a failover may have lost
+ * Extends a wait until a write that began after the ghost's end is acknowledged. Otherwise a failover may have lost
  * the eviction meanwhile, letting the ghost continue on the new primary (`failover.ts`).
  */
 function untilWritten(state: StoreState, view: View, outwaited: Instant): Instant {

@@ -6,7 +6,7 @@ import type { NodeName } from '@holdfast/primitives'
 import { keepaliveMs, requestMs } from '../model/store-timing.ts'
 import { type Ghost, isMember, type View, type ViewMember } from '../model/view.ts'
 import { membersToEvict } from '../rules/evidence.ts'
-import { nextView } from '../rules/next-view.ts'
+import { type Change, nextView } from '../rules/next-view.ts'
 import { finalLeavers } from '../rules/proposal-batching.ts'
 import { isLeader } from '../rules/state.ts'
 import { keepsHalf } from './ghosts.ts'
@@ -23,7 +23,16 @@ export function plan(state: StoreState, base: View): View | undefined {
     if (suspectsMajority(state, base, member)) evict.set(member.node, 'hears too few of the others')
   }
   const goodbye = new Set(removableLeavers(state, base, evict.size > 0))
-  const next = nextView(state, base, { evict, goodbye, reason: reasonOfStore(state, base) })
+  const change = { evict, goodbye, reason: reasonOfStore(state, base) }
+  const next = viewAfter(state, base, change)
+  // A node that joined during the slow wait would start another by its death, in a crash loop for ever.
+  const isSlow = next !== undefined && next.ghosts.length > 0 && !keepsHalf(next)
+  return isSlow ? viewAfter(state, base, { ...change, defersJoins: true }) : next
+}
+
+function viewAfter(state: StoreState, base: View, change: Change): View | undefined {
+  const { evict } = change
+  const next = nextView(state, base, change)
   if (next === undefined) return undefined
   const isFresh = (ghost: Ghost): boolean => evict.has(ghost.node) && isMember(base, ghost)
   const ghosts = next.ghosts.map((ghost) =>

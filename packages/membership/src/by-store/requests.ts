@@ -2,11 +2,15 @@
  * Schedules the next store request: a read, a keepalive write, or the compare-and-swap that decides a view.
  */
 import type { Instant } from '@holdfast/primitives'
+import { isDeath, type JournalEntry } from '../model/journal.ts'
 import { SHARED_FORMAT, type SharedRecord, serialOf } from '../model/shared-record.ts'
 import { keepaliveMs, requestMs } from '../model/store-timing.ts'
 import { isMember, type View } from '../model/view.ts'
 import { mustWriteAttachment, nextAttachment } from './attachment.ts'
 import { entryAt, entryView } from './bootstrap.ts'
+import { isOutdated } from './dead-processes.ts'
+import { isInSlowWait } from './ghosts.ts'
+import { entriesToShare } from './shared-waits.ts'
 import { failoverView, fitsConfirmation, mayFailOver } from './failover.ts'
 import { areMostBehind, keepaliveAt } from './leader-choice.ts'
 import { outageOf } from './outage.ts'
@@ -83,6 +87,8 @@ function steadyStateStep(state: StoreState, known: KnownWrite): Step {
   // A compare-and-swap on an outdated record would succeed in a copy of the store, and fork the write
   // history.
   if (readAt < writeAt || lacks(found?.record, known)) return { at: Math.min(readAt, writeAt) }
+  const pollAt = Math.max(now, register.askedAt + state.timing.heartbeatMs)
+  if (pollAt < writeAt && isInSlowWait(state, known.view)) return { at: pollAt }
   return { at: writeAt, view: () => proposal ?? known.view }
 }
 
@@ -113,6 +119,7 @@ function request(state: StoreState, view: View | undefined): void {
   const seat = known && {
     seat: { clusterId: known.view.clusterId, era: known.view.founded + known.view.epoch },
   }
+  const journal = next === undefined ? journalPart(state, known) : undefined
   state.out.emit({
     kind: 'register-request',
     request: number,
@@ -120,7 +127,22 @@ function request(state: StoreState, view: View | undefined): void {
     by: self,
     ...seat,
     ...swap,
+    ...(journal && { journal }),
   })
+}
+
+/** Only a process that waits uses the journal. An ordinary join or eviction does not. */
+function journalPart(state: StoreState, known: KnownWrite | undefined): readonly JournalEntry[] | undefined {
+  const { register, life, timing, now } = state
+  const { found } = register
+  if (found?.record === undefined) return undefined
+  if (known !== undefined && !isInSlowWait(state, known.view)) return undefined
+  // Another host would not know that the dead members of this record have successors.
+  const isStale = known === undefined && isOutdated(state, found.record)
+  const entries = entriesToShare(state, found).filter(
+    ({ event }) => !(isStale && isDeath(event)),
+  )
+  return entries.length > 0 || now >= life.startedAt + timing.heartbeatMs ? entries : undefined
 }
 
 function recordOf(state: StoreState, view: View): SharedRecord {

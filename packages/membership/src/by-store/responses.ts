@@ -15,6 +15,7 @@ import { forgetCluster, isVacant } from './bootstrap.ts'
 import { noteDeaths } from './dead-processes.ts'
 import { noteWrite, outageOf } from './outage.ts'
 import { isRival, mustYieldTo } from './rival-record.ts'
+import { noteEvent, pruneEvents } from './shared-waits.ts'
 import {
   BEHIND,
   initialVisibility,
@@ -51,6 +52,8 @@ export function onResponse(state: StoreState, answer: RegisterAnswer): void {
   }
   if (answer.outcome === 'found') onFound(state, answer, open)
   else if (open.next !== undefined) onSwapped(state, open.next, open)
+  for (const { event, ageMs } of answer.journal ?? []) noteEvent(state, event, ageMs)
+  pruneEvents(state)
 }
 
 /** Times out the pending request. If the store executes it later, a read will show that. */

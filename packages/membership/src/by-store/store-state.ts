@@ -14,6 +14,8 @@ export interface StoreState extends State {
   readonly succession: Succession
   readonly ghosts: GhostWatch
   readonly deaths: Deaths
+  /** See `shared-waits.ts`. */
+  readonly events: Map<string, Instant>
   readonly timeline: Timeline
   /** See `attachment.ts`. */
   readonly attachment: { source?: AttachmentSource; stored?: AttachmentVersion | undefined }
@@ -133,8 +135,8 @@ export function initialVisibility(): WriteVisibility {
 
 /** See `dead-processes.ts`. */
 interface Deaths {
-  /** The dead processes of this machine, and when this process first knew of each death. */
-  seen: ReadonlyMap<string, { readonly at: Instant; readonly hadClients: boolean }>
+  /** The dead processes of this machine on which no session lease rests. */
+  withoutClients: ReadonlySet<string>
   /** The highest era in which a process of this machine has been a member. */
   era: number
   /** True while a process of this machine is a member of another cluster than that of the record. */
@@ -171,8 +173,6 @@ interface Succession {
 
 /** See `ghosts.ts`. */
 interface GhostWatch {
-  /** When this process first saw each eviction. */
-  seenAt: ReadonlyMap<string, Instant>
   /** When the reported lease grants to each ghost expire. */
   readonly grantedUntil: Map<string, Instant>
   /** The newest epoch known to have been active, and when this process learned that. */

@@ -1,5 +1,6 @@
 /** The inputs of the membership state machine, including the store's responses. */
 import type { Incarnation, Millis, NodeName } from '@holdfast/primitives'
+import type { JournalEntry } from './journal.ts'
 import type { ProcessId } from './view.ts'
 
 /** What the caller knows for certain about other processes of the cluster on its own machine. */
@@ -24,6 +25,8 @@ export type RegisterAnswer = {
   readonly kind: 'register-answer'
   readonly request: number
   readonly nearby?: Nearby
+  /** The entries of the journal, if the request has asked for them. */
+  readonly journal?: readonly JournalEntry[]
 } & (
   | /** The store has replaced the record, and only a change of its timeline can undo that. */
   { readonly outcome: 'swapped' }
@@ -74,6 +77,8 @@ export type MembershipInput =
   | { readonly kind: 'leave'; readonly permanent?: boolean }
   /** All work is handed over. This process stops acting now, and then sends its final leave message. */
   | { readonly kind: 'handed-over' }
+  /** With a store: the process is about to exit. It halts, and tells the members not to wait for it. */
+  | { readonly kind: 'exit' }
   /**
    * Opaque strings from the layer above, for the next view. They replace earlier proposals that no view
    * includes yet. Ignored when this process is not a member, or when they exceed the limits.

@@ -2,6 +2,7 @@
 import type { Epoch, Incarnation, Millis, NodeName } from '@holdfast/primitives'
 import type { DurableRecord } from './durable-record.ts'
 import type { MembershipFact } from './events.ts'
+import type { JournalEntry } from './journal.ts'
 import type { MembershipMessage } from './messages.ts'
 import type { SharedRecord } from './shared-record.ts'
 import type { ProcessId, View } from './view.ts'
@@ -22,6 +23,8 @@ export interface RegisterRequest {
   readonly swap?: { readonly expected: string | undefined; readonly next: SharedRecord }
   /** Write only if the store is still on this timeline, taken from its last response. */
   readonly timeline?: string | undefined
+  /** Entries to add to the journal, which the response should then carry. Ignoring this only makes waits longer. */
+  readonly journal?: readonly JournalEntry[]
   /** The requesting process. */
   readonly by?: ProcessId
   /** That process's membership, while it has one: its cluster, and `founded + epoch` of its view. */

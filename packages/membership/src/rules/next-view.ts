@@ -28,6 +28,8 @@ export interface Change {
   readonly goodbye: ReadonlySet<NodeName>
   /** An additional reason for a view, from the agreement backend. */
   readonly reason?: string | undefined
+  /** True when the view must admit no node. */
+  readonly defersJoins?: boolean
 }
 
 /**
@@ -46,12 +48,13 @@ export function nextView(state: State, base: View, change: Change): View | undef
   // Consecutive inactive views share the same value. The lock layer relies on that.
   const lastActive = isActive ? base.epoch : base.lastActive
   const mayChangeVoters = isActive && change.evict.size === 0
+  const joins = change.defersJoins === true ? [] : admissible(state, base, stay)
   const plain: View = {
     clusterId: base.clusterId,
     epoch: base.epoch + 1,
     founded: foundedAfter(state, base, stay.length),
     lastActive,
-    ...withJoiningNodes(state, base, stay, reasons),
+    ...withJoiningNodes(joins, base, stay, reasons),
     ...(base.votersMax === undefined ? {} : { votersMax: base.votersMax }),
     ...(base.tieBreaker === undefined ? {} : { tieBreaker: base.tieBreaker }),
     voters: state.agreement.votersAfter(state, base, mayChangeVoters),
@@ -108,7 +111,7 @@ function remaining(state: State, base: View, change: Change, reasons: string[]):
 
 /** The next view's members, including those admitted now, and the node ids of all names. */
 function withJoiningNodes(
-  state: State,
+  joins: readonly PendingJoin[],
   base: View,
   stay: readonly ViewMember[],
   reasons: string[],
@@ -119,7 +122,7 @@ function withJoiningNodes(
     return bootstrapNode === undefined ? name : { ...name, address: bootstrapNode.address }
   })
   let { lastId } = base
-  for (const join of admissible(state, base, stay)) {
+  for (const join of joins) {
     const { node } = join.process
     const known = names.find((name) => name.node === node)?.id ?? memberOf(base, node)?.id
     const id = known ?? lastId + 1

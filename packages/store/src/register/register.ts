@@ -2,12 +2,15 @@
  * A compare-and-swap register for the cluster's record in an external store. It executes the reads and writes
  * that the membership state machine requests.
  */
+import { once } from 'node:events'
 import { uptime } from 'node:os'
-import type { Nearby, RegisterAnswer, RegisterRequest, SharedRecord } from '@holdfast/membership'
-import { sharedRecordRefusal } from '@holdfast/membership/internal'
+import type { Nearby, ProcessId, RegisterAnswer, RegisterRequest, SharedRecord } from '@holdfast/membership'
+import { deathOf, sharedRecordRefusal } from '@holdfast/membership/internal'
 import { type Store, type StoredRecord, StoreSetupError } from '../store.ts'
 import { ProcessMarkers } from './process-markers.ts'
 import { Secrets } from './secrets.ts'
+import { SocketMarkers } from './socket-markers.ts'
+import { StoredJournal } from './stored-journal.ts'
 import { TimelineGuard } from './timeline-guard.ts'
 
 /** The record of one cluster in a store. */
@@ -29,6 +32,10 @@ export interface HostRegister extends Register {
   noteClient(): boolean
   /** Call this when peers reach this process only on loopback. Its cluster then has no other machine. */
   noteLoopback(): void
+  /** Call this when an incarnation in this process will never act again. Nobody waits out its outage time then. */
+  noteEnd?(ended: ProcessId): void
+  /** Writes those ends to the store, for a process that is about to exit. Never rejects. */
+  publishEnds?(signal: AbortSignal): Promise<void>
 }
 
 /** The options and callbacks of `openRegister`. */
@@ -45,6 +52,8 @@ export interface RegisterOptions {
 /** The timeout for the first check and read of the store, in ms. */
 const FIRST_READ_TIMEOUT_MS = 5_000
 const REASON_LENGTH_MAX = 400
+/** How many of its ended incarnations a process remembers. */
+const ENDED_MAX = 8
 
 /**
  * Rejects with `StoreSetupError` when the store or its record is unusable. An unavailable store is not an
@@ -83,6 +92,9 @@ class StoreRegister implements HostRegister {
   readonly #closed = new AbortController()
   readonly #secrets = new Secrets()
   readonly #markers: ProcessMarkers
+  readonly #sockets = new SocketMarkers()
+  readonly #journal: StoredJournal
+  #ended: readonly ProcessId[] = []
   readonly #guard = new TimelineGuard()
   /** The stamp of another cluster's record that this process has found as a member. It outlasts a restart of the node. */
   #rival: string | undefined
@@ -97,6 +109,7 @@ class StoreRegister implements HostRegister {
     this.#onPlace = onPlace
     this.#store = store
     this.#cluster = cluster
+    this.#journal = new StoredJournal(store, cluster)
     this.#markers = new ProcessMarkers(
       JSON.stringify([store.description, cluster]),
       !startsWithoutClients,
@@ -111,6 +124,16 @@ class StoreRegister implements HostRegister {
 
   noteLoopback(): void {
     this.#isOnLoopback = true
+  }
+
+  noteEnd({ node, incarnation }: ProcessId): void {
+    const earlier = this.#ended.filter((one) => one.incarnation !== incarnation)
+    this.#ended = [{ node, incarnation }, ...earlier].slice(0, ENDED_MAX)
+  }
+
+  async publishEnds(signal: AbortSignal): Promise<void> {
+    const entries = this.#ended.map((one) => ({ event: deathOf(one), ageMs: 0 }))
+    if (this.#isChecked) await this.#journal.exchange(entries, signal)
   }
 
   async answer(request: RegisterRequest): Promise<RegisterAnswer> {
@@ -129,22 +152,44 @@ class StoreRegister implements HostRegister {
         const { founded, epoch, clusterId } = written.view
         this.#markers.note(by, { era: founded + epoch, clusterId }, wrote)
       }
-      const nearby = this.#nearby(written ?? validRecord(recordIn(outcome)))
-      return { ...head, ...outcome, nearby }
+      const record = written ?? validRecord(recordIn(outcome))
+      if (record !== undefined && !this.#hasEnded(by)) await this.#sockets.hold(by, this.secret())
+      const leftMs = request.withinMs - 1_000 * (uptime() - began)
+      const journal = record && (await this.#exchange(request, leftMs))
+      return { ...head, ...outcome, ...journal, nearby: await this.#nearby(request, record) }
     } catch (error) {
       if (StoreSetupError.is(error)) this.#isChecked = false
       return { ...head, outcome: 'unknown', reason: reasonOf(error).slice(0, REASON_LENGTH_MAX) }
     }
   }
 
-  #nearby(record: SharedRecord | undefined): Nearby {
+  /** A slow journal must not make the request time out. */
+  async #exchange({ journal }: RegisterRequest, leftMs: number): Promise<Pick<RegisterAnswer, 'journal'>> {
+    if (journal === undefined || leftMs <= 0) return {}
+    const late = AbortSignal.timeout(Math.ceil(leftMs / 3))
+    // A listener also keeps `late` from being garbage-collected.
+    const none = once(late, 'abort').then(() => [])
+    const signal = AbortSignal.any([late, this.#closed.signal])
+    return { journal: await Promise.race([this.#journal.exchange(journal, signal), none]) }
+  }
+
+  #hasEnded({ incarnation }: ProcessId): boolean {
+    return this.#ended.some((one) => one.incarnation === incarnation)
+  }
+
+  async #nearby({ seat, swap, journal }: RegisterRequest, record: SharedRecord | undefined): Promise<Nearby> {
     const { members = [], ghosts = [] } = record?.view ?? {}
-    const nearby = this.#markers.read(
-      [...members, ...ghosts],
-      record?.stamp,
-      record?.view.clusterId,
-    )
-    return this.#isOnLoopback ? { ...nearby, ageMs: 0 } : nearby
+    const named = [...members, ...ghosts]
+    const isWaiting = journal !== undefined || (seat ?? swap) === undefined
+    const closed = isWaiting ? await this.#sockets.deadAmong(named, this.secret()) : []
+    this.#closed.signal.throwIfAborted()
+    const nearby = this.#markers.read(named, record?.stamp, record?.view.clusterId)
+    // Only a marker file shows that no session lease is left: a program may outlive its node.
+    const others = named
+      .filter((one) => this.#hasEnded(one) || closed.includes(one))
+      .filter((one) => !nearby.dead.some(({ incarnation }) => incarnation === one.incarnation))
+      .map(({ node, incarnation }) => ({ node, incarnation, hadClients: true }))
+    return { ...nearby, dead: [...nearby.dead, ...others], ...(this.#isOnLoopback && { ageMs: 0 }) }
   }
 
   #location(): string {
@@ -225,6 +270,7 @@ class StoreRegister implements HostRegister {
   async close(): Promise<void> {
     this.#closed.abort()
     this.#markers.close()
+    this.#sockets.release()
     await this.#store.close()
   }
 }

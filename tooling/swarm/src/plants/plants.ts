@@ -16,12 +16,13 @@ import { restartPlants } from './restart-plants.ts'
 import { rightsPlants } from './rights-plants.ts'
 import { storeCopyPlants } from './store-copy-plants.ts'
 import { storeFailoverPlants } from './store-failover-plants.ts'
+import { storeDeathPlants } from './store-death-plants.ts'
 import { storePlants } from './store-plants.ts'
 import { ticketPlants } from './ticket-plants.ts'
 
 const groups: Readonly<Record<string, readonly Bug[]>> = {
   membership: membershipPlants,
-  store: [...storePlants, ...storeCopyPlants, ...storeFailoverPlants],
+  store: [...storePlants, ...storeCopyPlants, ...storeFailoverPlants, ...storeDeathPlants],
   locks: lockPlants,
   recovery: recoveryPlants,
   calls: callPlants,

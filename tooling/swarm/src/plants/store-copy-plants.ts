@@ -81,8 +81,8 @@ export const storeCopyPlants: readonly Bug[] = [
   {
     name: 'clients-of-the-dead-not-awaited',
     file: `${folder}/by-store/dead-processes.ts`,
-    find: 'death.hadClients ? death.at + leaseWaitMs(view) : death.at',
-    replace: 'death.at',
+    find: 'diedAt + leaseWaitMs(view)',
+    replace: 'diedAt',
     note: 'nobody waits for the promises of a process that has provably died',
     schedule: 'machine-proves-death',
   },

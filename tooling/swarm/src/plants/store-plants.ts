@@ -106,7 +106,7 @@ export const storePlants: readonly Bug[] = [
   },
   {
     name: 'ghosts-known-by-process',
-    file: `${folder}/by-store/ghosts.ts`,
+    file: `${folder}/by-store/shared-waits.ts`,
     find: 'ghost.epoch}',
     replace: '0}',
     note: 'a second eviction passes for the first one',

@@ -76,6 +76,7 @@ import { sleepyClients } from './sleepy-clients.ts'
 import { someForgetful } from './some-forgetful.ts'
 import { storeCopies } from './store-copies.ts'
 import { storeFailovers } from './store-failovers.ts'
+import { storeDeaths } from './store-deaths.ts'
 import { storeRaces } from './store-races.ts'
 import { recordGoesBack, storeAway, storeFaultsDrawn, storeForgets } from './store-worlds.ts'
 import { supportComesLate } from './support-comes-late.ts'
@@ -169,6 +170,7 @@ export const schedules: readonly Schedule[] = [
   recordGoesBack,
   storeForgets,
   ...storeRaces,
+  ...storeDeaths,
   ...storeCopies,
   ...storeFailovers,
   longSteps,

@@ -10,7 +10,7 @@ import { expectNoStop, OUTAGE, stagedOnStore } from './store-worlds.ts'
 const namesOf = (nodes: readonly WorldNode[]): readonly string[] => nodes.map(({ name }) => name)
 
 /** A script with one long round, which the world plays to its end. */
-function once(
+export function once(
   name: string,
   lengthInLeases: number,
   prepare: (options: SwarmOptions) => SwarmOptions,
@@ -31,13 +31,13 @@ function once(
  * This function and `partition` return a function that heals the fault, which also runs at the end of the
  * round.
  */
-function cutFromStore(stage: Stage, nodes: readonly WorldNode[]): () => void {
+export function cutFromStore(stage: Stage, nodes: readonly WorldNode[]): () => void {
   const heal = stage.world.store.cut(namesOf(nodes), stage.random.pick(['loudly', 'silently']))
   stage.atEnd(heal)
   return heal
 }
 
-function partition({ world, atEnd }: Stage, zone: readonly WorldNode[]): () => void {
+export function partition({ world, atEnd }: Stage, zone: readonly WorldNode[]): () => void {
   const rest = world.nodes.filter((node) => !zone.includes(node))
   const heal = world.simulation.network.install(cutBetween(namesOf(zone), namesOf(rest)))
   atEnd(heal)
@@ -56,6 +56,7 @@ const standbyLags = once(
       hasTimeline: true,
       exclusiveName: options.seed % 3 === 0,
       sharesMachine: options.seed % 7 < 2,
+      keepsPods: options.seed % 5 < 2,
     }),
   (stage) => {
     const { world, random, promiseMs } = stage

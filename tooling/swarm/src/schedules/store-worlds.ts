@@ -24,6 +24,7 @@ function onStore(options: SwarmOptions, change: Partial<StoreSetup> = {}): Swarm
       exclusiveName: false,
       outagesDiffer: false,
       sharesMachine: false,
+      keepsPods: false,
       isOnLoopback: false,
       addressesDiffer: false,
       hasTimeline: false,
@@ -77,6 +78,7 @@ export const storeFaultsDrawn: Schedule = {
       isOnLoopback: random.chance(1, 2),
       addressesDiffer: random.chance(1, 4),
       hasTimeline: random.chance(3, 4),
+      keepsPods: random.chance(1, 2),
     }
     return { ...onStore(options, change), faults, faultMs, calm: false }
   },

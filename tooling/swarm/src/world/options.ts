@@ -54,6 +54,8 @@ export interface StoreSetup {
   readonly latencyMs: Millis
   /** True when all nodes run on one machine, which proves their deaths. */
   readonly sharesMachine: boolean
+  /** True when a node restarts in its pod, which proves the death to that node alone. */
+  readonly keepsPods: boolean
   /** True when the nodes of that machine know that their cluster spans no other machine. */
   readonly isOnLoopback: boolean
   /** True when the store reveals failovers and copies, as PostgreSQL does. */

@@ -1,7 +1,8 @@
 /**
  * The store of a world: one record with an atomic compare-and-swap. Everything else about it may go wrong.
  */
-import type { Nearby, RegisterRequest, SharedRecord } from '@holdfast/membership'
+import type { JournalEntry, Nearby, RegisterRequest, SharedRecord } from '@holdfast/membership'
+import { entriesAt, type Journal, withEntries } from '@holdfast/membership/internal'
 import type { Instant, Millis, NodeName, Random } from '@holdfast/primitives'
 import { drawWithin } from '@holdfast/simulator'
 import type { WorldNode } from '../base/world-node.ts'
@@ -47,6 +48,8 @@ export class SimStore {
   /** True once a failover has begun a new timeline, on which epochs may come again. */
   hasFailedOver = false
   #failoverAt: Instant = 0
+  /** A restore or failover keeps it, which is the worst case. */
+  journal: Journal | undefined
   /** For each node, the stamp of another cluster's record that it has found as a member. */
   readonly #rivals = new Map<NodeName, string>()
   readonly #time: Time
@@ -117,7 +120,15 @@ export class SimStore {
     copy.addressOf = this.addressOf
     copy.timeline = this.#nextTimeline()
     copy.put(this.record)
+    copy.journal = this.journal
     return copy
+  }
+
+  /** Adds the entries to the journal, and returns those that it had. */
+  exchange(place: string, added: readonly JournalEntry[]): readonly JournalEntry[] {
+    const found = this.journal
+    this.journal = withEntries(found, place, added) ?? found
+    return entriesAt(found, place)
   }
 
   /** `nearby` returns what the marker files of the node's machine show when the response arrives. */
@@ -159,7 +170,7 @@ export class SimStore {
   }
 
   #execute(
-    { swap, timeline }: RegisterRequest,
+    { swap, timeline, journal }: RegisterRequest,
     place: string,
     { staleMs = 0, isRefused = false }: RequestFaults,
   ): Outcome | undefined {
@@ -167,7 +178,8 @@ export class SimStore {
     if (swap === undefined || !mayWrite || swap.expected !== this.record?.stamp) {
       const seen = this.#history.findLast(({ at }) => at <= this.#time.now - staleMs)
       const age = this.hasFailedOver && { failoverAgeMs: this.#time.now - this.#failoverAt }
-      return { outcome: 'found', record: seen?.record, timeline: this.timeline, ...age }
+      const shared = journal && { journal: this.exchange(place, journal) }
+      return { outcome: 'found', record: seen?.record, timeline: this.timeline, ...age, ...shared }
     }
     // A real store keeps text.
     this.put(JSON.parse(JSON.stringify({ ...swap.next, place })))

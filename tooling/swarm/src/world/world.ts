@@ -29,6 +29,7 @@ import { type ClientOptions, NO_CUTS_MS, type SwarmOptions } from './options.ts'
 import type { Carried } from './packet-path.ts'
 import { pressSwitch } from './power-switch.ts'
 import { SimMarkerFiles } from './sim-marker-files.ts'
+import { SimPods } from './sim-pods.ts'
 import { SimStore } from './sim-store.ts'
 import { createWatch, type Watch } from './watch.ts'
 
@@ -84,6 +85,7 @@ export class World {
   >()
   readonly #chance: Random
   readonly #markers: SimMarkerFiles
+  readonly #pods: SimPods
   readonly #waitCycles = { clients: [] }
   #sessions = 0
   #closing = false
@@ -129,6 +131,7 @@ export class World {
     if (options.store?.hasTimeline === true) this.store.timeline = 'first'
     if (options.store?.addressesDiffer === true) this.store.addressOf = (node) => `store of ${node}`
     this.#markers = new SimMarkerFiles(this.simulation, options.store?.isOnLoopback === true)
+    this.#pods = new SimPods(options.store?.keepsPods === true)
     this.#chance = this.simulation.random('world')
     this.workingClients = options.clients.map((client) => this.#createWorkingClient(client))
   }
@@ -361,11 +364,13 @@ export class World {
     const isNear = other === undefined && !this.farNodes.has(node.name)
     const hasMarkers = isNear && this.options.store?.sharesMachine === true
     const store = other ?? this.store
-    store.serve(node, request, hasMarkers ? this.#markers.noteRequest(request) : undefined)
+    const files = hasMarkers ? this.#markers.noteRequest(request) : undefined
+    store.serve(node, request, this.#pods.noteRequest(node.name, request, files))
   }
 
   #onNodeEnd(node: WorldNode, why: 'crash' | 'stop'): void {
     this.lastWrites.delete(node.name)
+    this.#pods.noteEnd({ node: node.name, incarnation: node.incarnation as Incarnation }, why)
     if (why === 'crash' && !this.farNodes.has(node.name)) this.#markers.noteCrash(node)
     for (const [key, connection] of this.#connections) {
       if (connection.incarnation !== node.incarnation) continue

@@ -42,6 +42,8 @@ export type NodeInput =
    * sessions.
    */
   | { readonly kind: 'memory'; readonly isShort: boolean }
+  /** With a store: the process is about to exit. The node stops, and tells its peers. */
+  | { readonly kind: 'exit' }
   /** An operator asks the node to hand over its work and leave. With `permanent` it also gives up its vote. */
   | { readonly kind: 'leave'; readonly permanent?: boolean; readonly timeOfDay?: number }
   /**

@@ -1,0 +1,103 @@
+import type { Bug } from './plant.ts'
+
+const folder = 'packages/membership/src'
+
+/** Mutations of the proofs of death, and of the waits that processes share. */
+export const storeDeathPlants: readonly Bug[] = [
+  {
+    name: 'deaths-not-shared',
+    file: `${folder}/by-store/requests.ts`,
+    find: "!(isStale && isDeath(event))",
+    replace: "!isDeath(event)",
+    note: "a restarted node keeps the proof of death to itself",
+    schedule: 'most-frozen',
+  },
+  {
+    name: 'death-by-name',
+    file: `${folder}/model/journal.ts`,
+    find: "{incarnation}",
+    replace: "{0}",
+    note: "the death of one incarnation counts for the next",
+    schedule: 'containers-restart',
+  },
+  {
+    name: 'exit-goes-on',
+    file: `${folder}/by-store/dead-processes.ts`,
+    find: "halt(state, 'the process exits')",
+    replace: "",
+    note: "a node announces its exit, and keeps acting",
+    schedule: 'most-exit',
+  },
+  {
+    name: 'exit-unheard',
+    file: `${folder}/by-store/dead-processes.ts`,
+    find: "noteEvent(state, deathOf(from))",
+    replace: "",
+    note: "members wait for a peer that has announced its exit",
+    schedule: 'most-exit',
+  },
+  {
+    name: 'exit-ends-sessions',
+    file: `${folder}/by-store/dead-processes.ts`,
+    find: "noteEvent(state, deathOf(from))",
+    replace: "noteEvent(state, deathOf(from), 1e6)",
+    note: "nobody waits for the clients of a process that exits",
+    schedule: 'most-exit',
+  },
+  {
+    name: 'ages-add-up',
+    file: `${folder}/by-store/shared-waits.ts`,
+    find: "Math.min(timeOf(state, event), state.now - ageMs)",
+    replace: "Math.min(timeOf(state, event), state.now) - ageMs",
+    note: "a process adds the journal's age to its own",
+    schedule: 'waiter-restarts',
+  },
+  {
+    name: 'start-resets-wait',
+    file: `${folder}/by-store/bootstrap.ts`,
+    find: "unchangedSince(state, found) +",
+    replace: "found.since +",
+    note: "each new pod waits for the whole outage time",
+    schedule: 'pods-crash-loop',
+  },
+  {
+    name: 'start-resets-ghost-wait',
+    file: `${folder}/by-store/dead-processes.ts`,
+    find: "byName, outwaited)",
+    replace: "byName)",
+    note: "a member's successor waits for its ghosts anew",
+    schedule: 'waiter-restarts',
+  },
+  {
+    name: 'joins-prolong-wait',
+    file: `${folder}/by-store/plan.ts`,
+    find: "defersJoins: true",
+    replace: "defersJoins: false",
+    note: "pods that join and die keep a view from becoming active",
+    schedule: 'pods-crash-loop',
+  },
+  {
+    name: 'age-across-timelines',
+    file: `${folder}/by-store/shared-waits.ts`,
+    find: "timeline.seen ?? ''",
+    replace: "0",
+    note: "a wait from before a failover counts after it",
+    schedule: 'watched-elsewhere',
+  },
+  {
+    name: 'age-across-copies',
+    file: `${folder}/model/journal.ts`,
+    find: "journal.place === place ||",
+    replace: "true ||",
+    note: "a wait on a copy counts for the original",
+    schedule: 'watched-elsewhere',
+  },
+  {
+    name: 'death-without-write',
+    file: `${folder}/by-store/ghosts.ts`,
+    find: "untilWritten(state, view, timeOf(state, deathOf(ghost)))",
+    replace: "0",
+    note: "a proof of death activates a view that the store has lost",
+    schedule: 'death-after-failover',
+  },
+]

@@ -1,0 +1,139 @@
+/** Nobody waits for a provably dead process, and no new process starts a wait again. */
+import type { WorldNode } from '../base/world-node.ts'
+import type { Schedule } from './schedule.ts'
+import { epochOf, isActiveWithout, type Stage } from './stage.ts'
+import { cutFromStore, once, partition } from './store-failovers.ts'
+import { OUTAGE, stagedOnStore } from './store-worlds.ts'
+
+function threeNodes(keepsPods: boolean, late = 0): Parameters<typeof once>[2] {
+  return (options) => stagedOnStore(options, 3, late, { keepsPods, hasTimeline: options.seed % 2 === 1 })
+}
+
+/** Two of three are frozen until they are evicted, and restart within their processes. */
+const mostFrozen = once('most-frozen', 6, threeNodes(false), (stage) => {
+  const { world, random, promiseMs } = stage
+  const frozen = stage.others(random.pick(world.nodes))
+  for (const node of frozen) node.pause()
+  stage.after(1.5 * promiseMs, () => {
+    for (const node of frozen) {
+      node.resume()
+      stage.when(() => node.state === 'down', () => node.start())
+    }
+    stage.expectService(3 * promiseMs, world.nodes)
+  })
+})
+
+/** Most or all containers restart. Later their new processes are partitioned, and must be waited for. */
+const containersRestart = once('containers-restart', OUTAGE + 6, threeNodes(true), (stage, leader) => {
+  const { world, random, promiseMs } = stage
+  for (const node of stage.others(random.pick([leader, undefined]))) stage.restart(node)
+  stage.expectService(3.5 * promiseMs, world.nodes)
+  stage.after(4 * promiseMs, () => cutOff(stage, stage.others(leader)))
+})
+
+function cutOff(stage: Stage, nodes: readonly WorldNode[]): void {
+  partition(stage, nodes)
+  cutFromStore(stage, nodes)
+}
+
+/** Two of three exit, and can tell only their peer. */
+const mostExit = once('most-exit', 4, threeNodes(false), (stage) => {
+  const { world, random, promiseMs } = stage
+  const survivor = random.pick(world.nodes)
+  const others = stage.others(survivor)
+  for (const node of others) {
+    stage.abandon(node)
+    node.give({ kind: 'exit' })
+  }
+  cutFromStore(stage, others)
+  stage.install(({ from }) => (from === survivor.name ? 'drop' : 'pass'))
+  stage.expectService(3 * promiseMs, [survivor])
+})
+
+function expectTakeover(stage: Stage, inLeases: number): void {
+  const { nodes } = stage.world
+  const epoch = Math.max(...nodes.map(epochOf))
+  let missing: string | undefined = 'no node has taken over'
+  const hasTakenOver = (node: WorldNode): boolean =>
+    epochOf(node) > epoch && node.machine?.membership.mayTakeOver(node.localNow()) === true
+  stage.when(() => nodes.some(hasTakenOver), () => { missing = undefined })
+  stage.expect(inLeases * stage.promiseMs, () => missing)
+}
+
+/** Pods are replaced in turn, without a proof of death. Each lives shorter than the outage time. */
+const podsCrashLoop = once('pods-crash-loop', 2 * OUTAGE + 3, threeNodes(false), (stage, leader) => {
+  const loop = (node: WorldNode): void => {
+    stage.restart(node)
+    stage.after(4 * stage.promiseMs, () => loop(node))
+  }
+  expectTakeover(stage, 2 * OUTAGE + 2)
+  for (const node of stage.others(leader)) loop(node)
+  stage.after(2 * stage.promiseMs, () => loop(leader))
+})
+
+/** The last member's container restarts while it waits for the others, which may be alive. */
+const waiterRestarts = once('waiter-restarts', 2 * OUTAGE, threeNodes(true), (stage, leader) => {
+  cutOff(stage, stage.others(leader))
+  expectTakeover(stage, OUTAGE + 3.5)
+  stage.after((OUTAGE - 1) * stage.promiseMs, () => stage.restart(leader))
+})
+
+/**
+ * A node watches a stale record for most of the outage time, while the members go on. Then that record
+ * becomes the store's: by a failover, or because the copy that has it takes the original's address.
+ */
+const watchedElsewhere = once(
+  'watched-elsewhere',
+  2 * OUTAGE + 2,
+  (options) => stagedOnStore(options, 2, 1, { hasTimeline: true }),
+  (stage) => {
+    const { world, promiseMs } = stage
+    const [members, watcher] = [stage.others(), stage.node('n3')]
+    const stale = world.store.copy()
+    if (world.options.seed % 2 === 0) stale.addressOf = () => 'copy'
+    else stale.timeline = world.store.timeline
+    world.otherStores.set(watcher.name, stale)
+    partition(stage, members)
+    watcher.start()
+    stage.after((OUTAGE - 1) * promiseMs, () => {
+      cutFromStore(stage, members)
+      world.store.promote(stale.record, stale.timeline === world.store.timeline ? undefined : stale.timeline)
+      world.store.journal = stale.journal
+      world.otherStores.delete(watcher.name)
+      stage.restart(watcher)
+    })
+  },
+)
+
+/** A failover loses the eviction of two members. They go on, and then tell the evicting member that they exit. */
+const deathAfterFailover = once(
+  'death-after-failover',
+  OUTAGE + 2,
+  (options) => stagedOnStore(options, 3, 0, { hasTimeline: true, aloneMs: OUTAGE * options.timing.promiseMs }),
+  (stage, leader) => {
+    const { world, promiseMs } = stage
+    const { record } = world.store
+    const others = stage.others(leader) as [WorldNode, WorldNode]
+    const reachStandby = cutFromStore(stage, others)
+    const heal = partition(stage, others)
+    const exit = (): void => {
+      heal()
+      stage.lose(['view', 'heartbeat', 'activate'], { to: leader })
+      for (const node of others) {
+        stage.abandon(node)
+        node.give({ kind: 'exit' })
+      }
+    }
+    stage.when(() => leader.machine?.view?.members.length === 1, () => {
+      cutFromStore(stage, [leader])
+      world.store.promote(record)
+      reachStandby()
+      stage.when(() => others.every((node) => epochOf(node) > epochOf(leader)), exit)
+      stage.expect(4 * promiseMs, () => isActiveWithout(leader, others[0]) ? 'a lost view is active' : undefined)
+    })
+  },
+)
+
+export const storeDeaths: readonly Schedule[] = [
+  mostFrozen, containersRestart, mostExit, podsCrashLoop, waiterRestarts, watchedElsewhere, deathAfterFailover,
+]

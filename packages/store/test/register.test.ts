@@ -1,4 +1,5 @@
 import { spawn } from 'node:child_process'
+import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { chmodSync, globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -103,10 +104,11 @@ test('the machine knows the age of its own last write, also after a close', asyn
 })
 
 /** Runs the member of the record in a process of its own, and returns what a second register on this machine knows. */
-async function withMember(afterwards = '') {
+async function withMember(afterwards = '', secret?: string) {
+  const stored = { stamp: 's', text: JSON.stringify({ ...recordOf('c', 's'), secret }) }
   const script = `
     const { openRegister } = await import(${JSON.stringify(import.meta.resolve('../src/register/index.ts'))})
-    const store = { description: 'memory', check() {}, read() {}, close() {} }
+    const store = { description: 'memory', check() {}, read: () => (${JSON.stringify(stored)}), close() {} }
     const register = await openRegister(store, 'shop', { startsWithoutClients: true })
     await register.answer(${JSON.stringify(request({ by: OLD, seat: { clusterId: 'c', era: 7 } }))})
     ${afterwards}
@@ -116,8 +118,7 @@ async function withMember(afterwards = '') {
   const child = spawn(process.execPath, flags, { stdio: ['pipe', 'pipe', 'inherit'] })
   onTestFinished(() => void child.kill('SIGKILL'))
   await once(child.stdout, 'data')
-  const text = JSON.stringify(recordOf('c', 's'))
-  const register = await openRegister(inMemory(new Map([['shop', { stamp: 's', text }]])), 'shop')
+  const register = await openRegister(inMemory(new Map([['shop', stored]])), 'shop')
   return {
     child,
     mark: globSync(join(folder, '*/*', OLD.incarnation))[0],
@@ -203,4 +204,42 @@ test("a record that has displaced a member's cluster is known as such, to its ne
   expect((await second.answer(request({ by: NEW }))).nearby.hasOtherCluster).toBe(true)
   await first.close()
   expect((await second.answer(request({ by: NEW }))).nearby.hasOtherCluster).toBeUndefined()
+})
+
+test.for([
+  ['is killed', '', 'SIGKILL', [{ ...OLD, hadClients: true }]],
+  ['is frozen', '', 'SIGSTOP', []],
+  ['has only closed its register', 'await register.close()', 'SIGSTOP', []],
+] as const)('the socket marker of a process that %s', async ([, code, signal, dead], { skip }) => {
+  skip(process.platform !== 'linux', 'needs /proc/net/tcp')
+  const { child, mark, nearby, kill } = await withMember(code, randomBytes(32).toString('base64url'))
+  await (signal === 'SIGKILL' ? kill() : child.kill(signal))
+  if (mark) rmSync(mark)
+  expect((await nearby()).dead).toEqual(dead)
+})
+
+test('an ended incarnation is known to its process, and through the journal to others', async () => {
+  const records = new Map()
+  const open = () => openRegister(inMemory(records), 'shop')
+  const first = await open()
+  await first.answer({ ...write(undefined, recordOf('c', 's')), by: OLD })
+  first.noteEnd(OLD)
+  expect((await first.answer(request({ by: NEW }))).nearby.dead).toEqual([{ ...OLD, hadClients: true }])
+  await first.publishEnds(AbortSignal.timeout(60_000))
+  const { journal, record } = await (await open()).answer(request({ by: NEW, journal: [] }))
+  expect([journal, record.stamp]).toEqual([[{ event: `death a/${OLD.incarnation}`, ageMs: 0 }], 's'])
+})
+
+test.each([
+  ['is refused', () => Promise.reject(new Error('no permission'))],
+  ['never answers', () => new Promise(() => undefined)],
+  ['is the record of a cluster', () => ({ stamp: 's', text: JSON.stringify(recordOf('c', 's')) })],
+])('a journal that %s is left alone, and fails no request', async (_, readJournal) => {
+  const stored = { stamp: 's', text: JSON.stringify(recordOf('c', 's')) }
+  const read = (name) => (name === 'shop' ? stored : readJournal())
+  const swap = vi.fn()
+  const register = await openRegister({ ...inMemory(new Map()), read, swap }, 'shop')
+  const asked = request({ by: NEW, withinMs: 1_500, journal: [{ event: 'e', ageMs: 1 }] })
+  expect((await register.answer(asked)).outcome).toBe('found')
+  expect(swap).not.toHaveBeenCalled()
 })

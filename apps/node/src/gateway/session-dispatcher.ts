@@ -34,6 +34,8 @@ export interface SessionDispatcher {
   hasRoom(session: SessionNumber): void
   /** Tells every session that the node stops. */
   closeAll(): void
+  /** Tells that to the sessions within this process only. */
+  closeEmbedded(): void
   /** The number of sessions that are open, or abandoned with a lease that may still be valid. */
   size(): number
 }
@@ -52,6 +54,7 @@ export type OnEvents = (events: readonly SessionEvent[]) => void
 interface Program {
   readonly onEvents: OnEvents
   readonly flowControl: FlowControl | undefined
+  readonly isEmbedded?: boolean | undefined
   /** True once the state machine has closed the session. */
   isOver: boolean
 }
@@ -71,7 +74,7 @@ export function createSessionDispatcher(put: (input: NodeInput) => boolean): Ses
         queueMicrotask(() => onEvents(STOPPED))
         return last
       }
-      programs.set(last, { onEvents, flowControl, isOver: false })
+      programs.set(last, { onEvents, flowControl, isOver: false, isEmbedded: program.isEmbedded })
       put({ kind: 'session-opened', session: last, ...program })
       return last
     },
@@ -109,6 +112,9 @@ export function createSessionDispatcher(put: (input: NodeInput) => boolean): Ses
       for (const { onEvents, isOver } of all) {
         if (!isOver) onEvents(STOPPED)
       }
+    },
+    closeEmbedded() {
+      for (const [session, { isEmbedded }] of programs) if (isEmbedded) this.deliver(session, STOPPED)
     },
     size: () => programs.size,
   }

@@ -11,6 +11,7 @@ import { admissionLimits } from '@holdfast/transport-ws'
 import { createLocalPort } from '../gateway/local-port.ts'
 import { ensureClientToken } from '../host/client-token.ts'
 import { locksForHeap } from '../host/memory.ts'
+import { atExit } from '../host/process-exit.ts'
 import { openRecordStore, type RecordStore } from '../host/record-store.ts'
 import { type HttpServer, startHttpServer } from '../http/http-server.ts'
 import { Tally } from '../http/tally.ts'
@@ -73,6 +74,8 @@ export interface DaemonNode extends Node {
   /** The size of the lock engine's tables. */
   rowCount(): number
   openPort(): Promise<SessionPort>
+  /** For a process that exits: stops, and tells the peers at once. With a signal it tells the store, too. */
+  exit(signal?: AbortSignal): Promise<void>
 }
 
 export async function createDaemonNode(given: NodeOptions | StoreNodeOptions): Promise<DaemonNode> {
@@ -101,6 +104,7 @@ export async function createDaemonNode(given: NodeOptions | StoreNodeOptions): P
       await node.closeHttp()
       throw error
     })
+    if (register !== undefined) void node.stopped.then(atExit(() => void node.exit()))
     return node
   } catch (error) {
     access?.close()
@@ -238,6 +242,11 @@ class RunningNode implements DaemonNode {
     const { why, reason } = await this.stopped
     if (why !== 'left')
       throw new NodeError(`${this.name} did not leave: ${reason}`, { code: 'stopped' })
+  }
+
+  async exit(signal?: AbortSignal): Promise<void> {
+    this.#incarnation?.exit()
+    if (signal !== undefined) await this.#options.register?.publishEnds?.(signal)
   }
 
   close(): Promise<void> {

@@ -269,6 +269,22 @@ export class RunningIncarnation {
     this.put({ kind: 'leave', permanent, timeOfDay: timeOfDay() })
   }
 
+  /** Stops, and tells the peers, without the event loop. Other outputs may be of a step that has thrown. */
+  exit(): void {
+    this.#stopActing()
+    this.dispatcher.closeEmbedded()
+    this.#machine?.handle({ kind: 'exit' }, this.#clock.now())
+    for (const output of this.#machine?.drain() ?? []) {
+      if (output.kind === 'send') this.#peers.send(output.to, { datagrams: output.packet.datagrams })
+    }
+  }
+
+  #stopActing(): void {
+    const { options, incarnation } = this.#parts
+    this.#driver?.stop()
+    options.register?.noteEnd?.({ node: options.name, incarnation })
+  }
+
   /** Stops this incarnation immediately. Idempotent. */
   close(): Promise<void> {
     this.#closing ??= this.#close({ why: 'closed', reason: 'closed by this process' })
@@ -369,9 +385,7 @@ export class RunningIncarnation {
 
   async #close(end: StartEnd): Promise<void> {
     this.#endMemoryWatch?.()
-    this.#driver?.stop()
-    const { options, incarnation } = this.#parts
-    options.register?.noteEnd?.({ node: options.name, incarnation })
+    this.#stopActing()
     // The last messages to sessions and peers were queued in this turn, and need an event loop iteration to
     // be flushed.
     await new Promise((resolve) => setImmediate(resolve))

@@ -11,6 +11,7 @@ export class ProgramPorts {
   readonly #thread: ToThread
   readonly #receivers = new Map<number, ChannelEvents>()
   #lastSession = 0
+  #isExiting = false
 
   constructor(thread: ToThread) {
     this.#thread = thread
@@ -44,6 +45,12 @@ export class ProgramPorts {
     }
   }
 
+  /** The program loses its locks. The node keeps them, as after a crash, because exit handlers still run. */
+  abandonAll(): void {
+    this.#isExiting = true
+    this.closeAll('the process exits')
+  }
+
   closeAll(reason: string): void {
     for (const session of this.#receivers.keys()) this.#fail(session, reason)
   }
@@ -56,6 +63,6 @@ export class ProgramPorts {
 
   #close(session: number): void {
     this.#receivers.delete(session)
-    this.#thread.notify('closeSession', session)
+    if (!this.#isExiting) this.#thread.notify('closeSession', session)
   }
 }

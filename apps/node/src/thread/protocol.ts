@@ -45,6 +45,8 @@ interface ThreadApi {
   renewTls(tls: NodeTls): Promise<void>
   reloadAccess(): Promise<void>
   close(): Promise<void>
+  /** The process exits, and blocks until `done` is set. The thread may use the store for `storeMs`. */
+  exit(done: Int32Array, storeMs: number): void
   /** `news` carries lease updates, for a session with `mayBlockMs`. */
   openSession(session: number, limits: StandInLimits, news?: MessagePort): Promise<void>
   /** The program is ready for the session's events. */

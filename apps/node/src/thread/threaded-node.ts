@@ -7,6 +7,7 @@ import type { NodeStatus } from '@holdfast/session'
 import { clientLimits } from '@holdfast/session/internal'
 import { portableOf } from '@holdfast/store/internal'
 import { setImmediate } from '@holdfast/transport/timers'
+import { atExit } from '../host/process-exit.ts'
 import { messageOf, NodeError } from '../options/errors.ts'
 import type { NodeEvent } from '../options/events.ts'
 import type { NodeTls, StoreNodeOptions } from '../options/options.ts'
@@ -62,6 +63,9 @@ function loadThread(): Promise<{ readonly worker: Worker; readonly thread: ToThr
   })
 }
 
+/** The longest delay of `process.exit()`. */
+const EXIT_MS = 1_000
+
 class ThreadedNode implements Node {
   name: NodeName = ''
   address = ''
@@ -73,6 +77,8 @@ class ThreadedNode implements Node {
   readonly #over = Promise.withResolvers<StartEnd>()
   #state: 'starting' | 'running' | 'ended' = 'starting'
   #closing: Promise<void> | undefined
+  /** True when the store's calls need this thread's event loop. */
+  #servesStore = false
 
   constructor(worker: Worker, thread: ToThread, options: StoreNodeOptions) {
     this.#worker = worker
@@ -105,6 +111,7 @@ class ThreadedNode implements Node {
       })
       Object.assign(this, started)
       this.#state = 'running'
+      void this.stopped.then(atExit(() => this.#exit()))
     } catch (error) {
       await this.#terminate()
       throw error
@@ -148,7 +155,17 @@ class ThreadedNode implements Node {
     return this.close()
   }
 
+  /** Blocks while the node tells its peers and its store that nobody needs to wait for it. */
+  #exit(): void {
+    if (this.#state === 'ended') return
+    this.#ports.abandonAll()
+    const done = new Int32Array(new SharedArrayBuffer(4))
+    this.#thread.notify('exit', done, this.#servesStore ? 0 : EXIT_MS)
+    Atomics.wait(done, 0, 0, EXIT_MS)
+  }
+
   #onEvent(event: NodeEvent): void {
+    if (event.kind === 'no-thread') this.#servesStore = true
     if (event.kind === 'started') this.address = event.address
     if (event.kind === 'store-found') portableOf(this.#options.store)?.notePlace(event.store)
     this.#options.onEvent?.(event)

@@ -54,6 +54,7 @@ export const storeFaultNames = [
   'store-reads-old',
   'store-fails-over',
   'store-standby-lags',
+  'process-exits',
 ] as const
 
 export type FaultName = (typeof faultNames)[number] | (typeof storeFaultNames)[number]

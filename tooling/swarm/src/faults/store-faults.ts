@@ -1,7 +1,9 @@
 /** Faults of the store and of the network paths to it. All of them stay within the store's contract. */
+import { deathOf } from '@holdfast/membership/internal'
 import type { Millis, NodeName, Random } from '@holdfast/primitives'
 import { cutBetween, drawWithin } from '@holdfast/simulator'
 import type { storeFaultNames } from '../base/fault-names.ts'
+import type { WorldNode } from '../base/world-node.ts'
 import type { World } from '../world/world.ts'
 import type { Fault } from './fault.ts'
 
@@ -17,6 +19,23 @@ function some(world: World, random: Random): readonly NodeName[] {
 /** From a fraction of the request timeout to several outage times. */
 function drawSpan({ options }: World, random: Random): Millis {
   return (options.store?.aloneMs ?? 0) * random.pick([0.1, 0.3, 1, 4])
+}
+
+/** `process.exit()`: only the peers or only the store may learn of it. */
+export function exitProcess(world: World, node: WorldNode, tells: 'peers' | 'store' = 'peers'): void {
+  const { name, incarnation, machine } = node
+  if (incarnation === undefined || machine === undefined) return
+  machine.handle({ kind: 'exit' }, node.localNow())
+  const from = { node: name, incarnation }
+  for (const output of machine.drain()) {
+    if (output.kind !== 'send' || tells === 'store') continue
+    const packet = { datagrams: output.packet.datagrams }
+    const peer = world.simulation.node(output.to.node)
+    world.simulation.after(1, () => peer.give({ kind: 'packet', from, packet }))
+  }
+  if (tells === 'store') world.store.exchange(world.store.addressOf(name), [{ event: deathOf(from), ageMs: 0 }])
+  // Exit handlers may run for any time, so a node that has not stopped goes on.
+  if (machine.stopped) node.crash()
 }
 
 export const storeFaults: Readonly<Record<(typeof storeFaultNames)[number], Fault>> = {
@@ -60,5 +79,12 @@ export const storeFaults: Readonly<Record<(typeof storeFaultNames)[number], Faul
     if (store.timeline === undefined || options.store?.outagesDiffer === true) return undefined
     const { record } = store
     return () => store.promote(record)
+  },
+  'process-exits'(world, random) {
+    const nodes = world.nodes.filter(({ state }) => state === 'running' && random.chance(1, 2))
+    for (const node of nodes) exitProcess(world, node, random.pick(['peers', 'store'] as const))
+    return () => {
+      for (const node of nodes) if (!world.abandoned.has(node.name)) node.start()
+    }
   },
 }

@@ -86,6 +86,7 @@ export const storeDeathPlants: readonly Bug[] = [
   },
   {
     name: 'age-across-copies',
+    seed: 2,
     file: `${folder}/model/journal.ts`,
     find: "journal.place === place ||",
     replace: "true ||",

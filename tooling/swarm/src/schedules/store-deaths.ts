@@ -1,5 +1,6 @@
 /** Nobody waits for a provably dead process, and no new process starts a wait again. */
 import type { WorldNode } from '../base/world-node.ts'
+import { exitProcess } from '../faults/store-faults.ts'
 import type { Schedule } from './schedule.ts'
 import { epochOf, isActiveWithout, type Stage } from './stage.ts'
 import { cutFromStore, once, partition } from './store-failovers.ts'
@@ -43,10 +44,9 @@ const mostExit = once('most-exit', 4, threeNodes(false), (stage) => {
   const others = stage.others(survivor)
   for (const node of others) {
     stage.abandon(node)
-    node.give({ kind: 'exit' })
+    exitProcess(world, node)
   }
-  cutFromStore(stage, others)
-  stage.install(({ from }) => (from === survivor.name ? 'drop' : 'pass'))
+  cutOff(stage, others)
   stage.expectService(3 * promiseMs, [survivor])
 })
 
@@ -115,13 +115,11 @@ const deathAfterFailover = once(
     const { record } = world.store
     const others = stage.others(leader) as [WorldNode, WorldNode]
     const reachStandby = cutFromStore(stage, others)
-    const heal = partition(stage, others)
+    partition(stage, others)
     const exit = (): void => {
-      heal()
-      stage.lose(['view', 'heartbeat', 'activate'], { to: leader })
       for (const node of others) {
         stage.abandon(node)
-        node.give({ kind: 'exit' })
+        exitProcess(world, node)
       }
     }
     stage.when(() => leader.machine?.view?.members.length === 1, () => {

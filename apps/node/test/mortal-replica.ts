@@ -5,7 +5,11 @@ import { embed } from '../src/index.ts'
 
 const { file, isCustom, ...options } = JSON.parse(process.argv[2] as string)
 const say = (line: string) => writeSync(1, `${line}\n`)
-const cluster = await embed({ ...options, store: isCustom ? { ...sqlite(file) } : sqlite(file), onEvent() {} })
+const cluster = await embed({
+  ...options,
+  store: isCustom ? { ...sqlite(file) } : sqlite(file),
+  onEvent() {},
+})
 const lock = await cluster.lockspace('shop').acquire('order', { mode: 'PR' })
 lock.signal.addEventListener('abort', () => process.exit(9))
 process.on('exit', () => say(`lost ${lock.signal.aborted}`))

@@ -28,7 +28,10 @@ async function startReplica(prefix: readonly string[], options: object) {
   onTestFinished(() => void child.kill('SIGKILL'))
   const closed = once(child, 'close')
   let said = ''
-  for (const stream of [child.stdout, child.stderr]) stream.on('data', (data) => { said += data })
+  for (const stream of [child.stdout, child.stderr])
+    stream.on('data', (data) => {
+      said += data
+    })
   await expect.poll(() => said, PATIENT).toContain('holds')
   return async (how: 'exit' | 'throw' | 'kill') => {
     if (how === 'kill') child.kill('SIGKILL')

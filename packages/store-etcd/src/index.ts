@@ -65,7 +65,11 @@ export function etcd(url: string): Store {
       // The comparison never holds, but etcd still checks the write permissions.
       const compare = [{ key: keys[0], target: 'VERSION', result: 'LESS', version: 0 }]
       const success = keys.map((key) => ({ request_put: { key } }))
-      recordIn(await txn({ compare, success, failure: rangesOf(stem) }, signal), stem, lastWrites.get(cluster))
+      recordIn(
+        await txn({ compare, success, failure: rangesOf(stem) }, signal),
+        stem,
+        lastWrites.get(cluster),
+      )
       await gateway.compareServers('/v3/kv/txn', { success: rangesOf(stem) }, signal)
     },
     async read(cluster, signal) {

@@ -212,7 +212,10 @@ test.for([
   ['has only closed its register', 'await register.close()', 'SIGSTOP', []],
 ] as const)('the socket marker of a process that %s', async ([, code, signal, dead], { skip }) => {
   skip(process.platform !== 'linux', 'needs /proc/net/tcp')
-  const { child, mark, nearby, kill } = await withMember(code, randomBytes(32).toString('base64url'))
+  const { child, mark, nearby, kill } = await withMember(
+    code,
+    randomBytes(32).toString('base64url'),
+  )
   await (signal === 'SIGKILL' ? kill() : child.kill(signal))
   if (mark) rmSync(mark)
   expect((await nearby()).dead).toEqual(dead)
@@ -224,10 +227,15 @@ test('an ended incarnation is known to its process, and through the journal to o
   const first = await open()
   await first.answer({ ...write(undefined, recordOf('c', 's')), by: OLD })
   first.noteEnd(OLD)
-  expect((await first.answer(request({ by: NEW }))).nearby.dead).toEqual([{ ...OLD, hadClients: true }])
+  expect((await first.answer(request({ by: NEW }))).nearby.dead).toEqual([
+    { ...OLD, hadClients: true },
+  ])
   await first.publishEnds(AbortSignal.timeout(60_000))
   const { journal, record } = await (await open()).answer(request({ by: NEW, journal: [] }))
-  expect([journal, record.stamp]).toEqual([[{ event: `death a/${OLD.incarnation}`, ageMs: 0 }], 's'])
+  expect([journal, record.stamp]).toEqual([
+    [{ event: `death a/${OLD.incarnation}`, ageMs: 0 }],
+    's',
+  ])
 })
 
 test.each([

@@ -15,7 +15,10 @@ async function startProduction(names: readonly object[] = [{}, {}, {}]) {
   const service = new Service({ url, outageMs: OUTAGE_MS })
   for (const options of names) service.add(options)
   await service.goesOn()
-  const recordIn = (place = url) => JSON.parse(database.sql("SELECT record FROM holdfast WHERE cluster NOT LIKE '%.journal'", place))
+  const recordIn = (place = url) =>
+    JSON.parse(
+      database.sql("SELECT record FROM holdfast WHERE cluster NOT LIKE '%.journal'", place),
+    )
   return { ...database, url, service, recordIn }
 }
 
@@ -79,7 +82,10 @@ describe('skipped where PostgreSQL is not installed', () => {
         await service.running[0].stop('SIGTERM')
         await delay(700)
       }
-      expect([sql("SELECT count(*) FROM holdfast WHERE cluster NOT LIKE '%.journal'"), recordIn().secret]).toEqual(['1', secret])
+      expect([
+        sql("SELECT count(*) FROM holdfast WHERE cluster NOT LIKE '%.journal'"),
+        recordIn().secret,
+      ]).toEqual(['1', secret])
       service.expectNoHarm()
       service.expectOneHolder()
     },

@@ -29,6 +29,9 @@ spec:
           env:
             - name: HOLDFAST_HOST
               valueFrom: { fieldRef: { fieldPath: status.podIP } }
+            # Locks outlast 15 s without the database. Losing most pods stops grants for about as long.
+            - name: HOLDFAST_OUTAGE_MS
+              value: '15000'
             - name: HOLDFAST_HTTP_HOST
               value: 0.0.0.0
           readinessProbe:

@@ -114,7 +114,8 @@ export function createSessionDispatcher(put: (input: NodeInput) => boolean): Ses
       }
     },
     closeEmbedded() {
-      for (const [session, { isEmbedded }] of programs) if (isEmbedded) this.deliver(session, STOPPED)
+      for (const [session, { isEmbedded }] of programs)
+        if (isEmbedded) this.deliver(session, STOPPED)
     },
     size: () => programs.size,
   }

@@ -275,7 +275,8 @@ export class RunningIncarnation {
     this.dispatcher.closeEmbedded()
     this.#machine?.handle({ kind: 'exit' }, this.#clock.now())
     for (const output of this.#machine?.drain() ?? []) {
-      if (output.kind === 'send') this.#peers.send(output.to, { datagrams: output.packet.datagrams })
+      if (output.kind === 'send')
+        this.#peers.send(output.to, { datagrams: output.packet.datagrams })
     }
   }
 

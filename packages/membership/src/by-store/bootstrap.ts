@@ -91,7 +91,8 @@ function soleMemberAt(state: StoreState, record: SharedRecord, found: FoundRecor
   const { view, active } = record
   // Until the view is active, a member or a ghost may act in an earlier view.
   const earlierMs = active >= view.epoch ? 0 : storeParametersOf(view).longestMs
-  const outwaited = unchangedSince(state, found) + outwaitMs(view, Math.max(outageOf(view), earlierMs))
+  const outwaited =
+    unchangedSince(state, found) + outwaitMs(view, Math.max(outageOf(view), earlierMs))
   return Math.min(outwaited, allHarmlessAt(state, record, found))
 }
 

@@ -63,7 +63,12 @@ export function startByStore(options: MembershipOptions, now: Instant): StoreSta
     visibility: initialVisibility(),
     attachment: {},
     events: new Map(),
-    deaths: { withoutClients: new Set<string>(), era: 0, hasOtherCluster: false, writtenAt: undefined },
+    deaths: {
+      withoutClients: new Set<string>(),
+      era: 0,
+      hasOtherCluster: false,
+      writtenAt: undefined,
+    },
     timeline: {
       seen: undefined,
       since: now,

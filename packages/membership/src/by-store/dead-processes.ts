@@ -33,7 +33,8 @@ export function noteDeaths(state: StoreState, nearby: Nearby): void {
 /** Stops this incarnation, in the same step in which it tells the members so. */
 export function onExit(state: StoreState): void {
   const { view } = state.memory
-  for (const node of view ? peersOf(view, state.self.node) : []) send(state, node, { kind: 'exited' })
+  for (const node of view ? peersOf(view, state.self.node) : [])
+    send(state, node, { kind: 'exited' })
   halt(state, 'the process exits')
 }
 

@@ -9,12 +9,12 @@ import { isMember, type View } from '../model/view.ts'
 import { mustWriteAttachment, nextAttachment } from './attachment.ts'
 import { entryAt, entryView } from './bootstrap.ts'
 import { isOutdated } from './dead-processes.ts'
-import { isInSlowWait } from './ghosts.ts'
-import { entriesToShare } from './shared-waits.ts'
 import { failoverView, fitsConfirmation, mayFailOver } from './failover.ts'
+import { isInSlowWait } from './ghosts.ts'
 import { areMostBehind, keepaliveAt } from './leader-choice.ts'
 import { outageOf } from './outage.ts'
 import { viewToPutBack } from './rival-record.ts'
+import { entriesToShare } from './shared-waits.ts'
 import { type KnownWrite, type StoreState, storeTiming } from './store-state.ts'
 import { isFailingOver, isOffTimeline } from './timeline.ts'
 import { knownWriteOf, lacks, mayPutBack } from './write-visibility.ts'
@@ -132,16 +132,17 @@ function request(state: StoreState, view: View | undefined): void {
 }
 
 /** Only a process that waits uses the journal. An ordinary join or eviction does not. */
-function journalPart(state: StoreState, known: KnownWrite | undefined): readonly JournalEntry[] | undefined {
+function journalPart(
+  state: StoreState,
+  known: KnownWrite | undefined,
+): readonly JournalEntry[] | undefined {
   const { register, life, timing, now } = state
   const { found } = register
   if (found?.record === undefined) return undefined
   if (known !== undefined && !isInSlowWait(state, known.view)) return undefined
   // Another host would not know that the dead members of this record have successors.
   const isStale = known === undefined && isOutdated(state, found.record)
-  const entries = entriesToShare(state, found).filter(
-    ({ event }) => !(isStale && isDeath(event)),
-  )
+  const entries = entriesToShare(state, found).filter(({ event }) => !(isStale && isDeath(event)))
   return entries.length > 0 || now >= life.startedAt + timing.heartbeatMs ? entries : undefined
 }
 

@@ -4,7 +4,13 @@
  */
 import { once } from 'node:events'
 import { uptime } from 'node:os'
-import type { Nearby, ProcessId, RegisterAnswer, RegisterRequest, SharedRecord } from '@holdfast/membership'
+import type {
+  Nearby,
+  ProcessId,
+  RegisterAnswer,
+  RegisterRequest,
+  SharedRecord,
+} from '@holdfast/membership'
 import { deathOf, sharedRecordRefusal } from '@holdfast/membership/internal'
 import { type Store, type StoredRecord, StoreSetupError } from '../store.ts'
 import { ProcessMarkers } from './process-markers.ts'
@@ -164,7 +170,10 @@ class StoreRegister implements HostRegister {
   }
 
   /** A slow journal must not make the request time out. */
-  async #exchange({ journal }: RegisterRequest, leftMs: number): Promise<Pick<RegisterAnswer, 'journal'>> {
+  async #exchange(
+    { journal }: RegisterRequest,
+    leftMs: number,
+  ): Promise<Pick<RegisterAnswer, 'journal'>> {
     if (journal === undefined || leftMs <= 0) return {}
     const late = AbortSignal.timeout(Math.ceil(leftMs / 3))
     // A listener also keeps `late` from being garbage-collected.
@@ -177,7 +186,10 @@ class StoreRegister implements HostRegister {
     return this.#ended.some((one) => one.incarnation === incarnation)
   }
 
-  async #nearby({ seat, swap, journal }: RegisterRequest, record: SharedRecord | undefined): Promise<Nearby> {
+  async #nearby(
+    { seat, swap, journal }: RegisterRequest,
+    record: SharedRecord | undefined,
+  ): Promise<Nearby> {
     const { members = [], ghosts = [] } = record?.view ?? {}
     const named = [...members, ...ghosts]
     const isWaiting = journal !== undefined || (seat ?? swap) === undefined

@@ -18,7 +18,10 @@ export class StoredJournal {
   }
 
   /** Adds the entries, and resolves with those that it has read. Never rejects. */
-  async exchange(added: readonly JournalEntry[], signal: AbortSignal): Promise<readonly JournalEntry[]> {
+  async exchange(
+    added: readonly JournalEntry[],
+    signal: AbortSignal,
+  ): Promise<readonly JournalEntry[]> {
     const [store, name] = [this.#store, this.#name]
     let entries: readonly JournalEntry[] = []
     try {

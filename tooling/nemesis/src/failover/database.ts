@@ -39,7 +39,8 @@ function float(server: Server, verb: 'add' | 'delete'): Promise<unknown> {
 /** When the record was written, in seconds, and the epoch of its view. Both are 0 without a record. */
 export async function recordAt(server: Server): Promise<{ written: number; epoch: number }> {
   const hasTable = (await sql(server, "SELECT to_regclass('holdfast')")) !== ''
-  const select = "SELECT extract(epoch FROM written), record::json #> '{view,epoch}' FROM holdfast WHERE cluster NOT LIKE '%.journal'"
+  const select =
+    "SELECT extract(epoch FROM written), record::json #> '{view,epoch}' FROM holdfast WHERE cluster NOT LIKE '%.journal'"
   const [written = 0, epoch = 0] = hasTable
     ? (await sql(server, select)).split('|').map(Number)
     : []

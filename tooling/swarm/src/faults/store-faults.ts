@@ -22,7 +22,11 @@ function drawSpan({ options }: World, random: Random): Millis {
 }
 
 /** `process.exit()`: only the peers or only the store may learn of it. */
-export function exitProcess(world: World, node: WorldNode, tells: 'peers' | 'store' = 'peers'): void {
+export function exitProcess(
+  world: World,
+  node: WorldNode,
+  tells: 'peers' | 'store' = 'peers',
+): void {
   const { name, incarnation, machine } = node
   if (incarnation === undefined || machine === undefined) return
   machine.handle({ kind: 'exit' }, node.localNow())
@@ -33,7 +37,8 @@ export function exitProcess(world: World, node: WorldNode, tells: 'peers' | 'sto
     const peer = world.simulation.node(output.to.node)
     world.simulation.after(1, () => peer.give({ kind: 'packet', from, packet }))
   }
-  if (tells === 'store') world.store.exchange(world.store.addressOf(name), [{ event: deathOf(from), ageMs: 0 }])
+  if (tells === 'store')
+    world.store.exchange(world.store.addressOf(name), [{ event: deathOf(from), ageMs: 0 }])
   // Exit handlers may run for any time, so a node that has not stopped goes on.
   if (machine.stopped) node.crash()
 }

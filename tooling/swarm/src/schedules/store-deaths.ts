@@ -7,7 +7,8 @@ import { cutFromStore, once, partition } from './store-failovers.ts'
 import { OUTAGE, stagedOnStore } from './store-worlds.ts'
 
 function threeNodes(keepsPods: boolean, late = 0): Parameters<typeof once>[2] {
-  return (options) => stagedOnStore(options, 3, late, { keepsPods, hasTimeline: options.seed % 2 === 1 })
+  return (options) =>
+    stagedOnStore(options, 3, late, { keepsPods, hasTimeline: options.seed % 2 === 1 })
 }
 
 /** Two of three are frozen until they are evicted, and restart within their processes. */
@@ -18,19 +19,27 @@ const mostFrozen = once('most-frozen', 6, threeNodes(false), (stage) => {
   stage.after(1.5 * promiseMs, () => {
     for (const node of frozen) {
       node.resume()
-      stage.when(() => node.state === 'down', () => node.start())
+      stage.when(
+        () => node.state === 'down',
+        () => node.start(),
+      )
     }
     stage.expectService(3 * promiseMs, world.nodes)
   })
 })
 
 /** Most or all containers restart. Later their new processes are partitioned, and must be waited for. */
-const containersRestart = once('containers-restart', OUTAGE + 6, threeNodes(true), (stage, leader) => {
-  const { world, random, promiseMs } = stage
-  for (const node of stage.others(random.pick([leader, undefined]))) stage.restart(node)
-  stage.expectService(3.5 * promiseMs, world.nodes)
-  stage.after(4 * promiseMs, () => cutOff(stage, stage.others(leader)))
-})
+const containersRestart = once(
+  'containers-restart',
+  OUTAGE + 6,
+  threeNodes(true),
+  (stage, leader) => {
+    const { world, random, promiseMs } = stage
+    for (const node of stage.others(random.pick([leader, undefined]))) stage.restart(node)
+    stage.expectService(3.5 * promiseMs, world.nodes)
+    stage.after(4 * promiseMs, () => cutOff(stage, stage.others(leader)))
+  },
+)
 
 function cutOff(stage: Stage, nodes: readonly WorldNode[]): void {
   partition(stage, nodes)
@@ -56,20 +65,30 @@ function expectTakeover(stage: Stage, inLeases: number): void {
   let missing: string | undefined = 'no node has taken over'
   const hasTakenOver = (node: WorldNode): boolean =>
     epochOf(node) > epoch && node.machine?.membership.mayTakeOver(node.localNow()) === true
-  stage.when(() => nodes.some(hasTakenOver), () => { missing = undefined })
+  stage.when(
+    () => nodes.some(hasTakenOver),
+    () => {
+      missing = undefined
+    },
+  )
   stage.expect(inLeases * stage.promiseMs, () => missing)
 }
 
 /** Pods are replaced in turn, without a proof of death. Each lives shorter than the outage time. */
-const podsCrashLoop = once('pods-crash-loop', 2 * OUTAGE + 3, threeNodes(false), (stage, leader) => {
-  const loop = (node: WorldNode): void => {
-    stage.restart(node)
-    stage.after(4 * stage.promiseMs, () => loop(node))
-  }
-  expectTakeover(stage, 2 * OUTAGE + 2)
-  for (const node of stage.others(leader)) loop(node)
-  stage.after(2 * stage.promiseMs, () => loop(leader))
-})
+const podsCrashLoop = once(
+  'pods-crash-loop',
+  2 * OUTAGE + 3,
+  threeNodes(false),
+  (stage, leader) => {
+    const loop = (node: WorldNode): void => {
+      stage.restart(node)
+      stage.after(4 * stage.promiseMs, () => loop(node))
+    }
+    expectTakeover(stage, 2 * OUTAGE + 2)
+    for (const node of stage.others(leader)) loop(node)
+    stage.after(2 * stage.promiseMs, () => loop(leader))
+  },
+)
 
 /** The last member's container restarts while it waits for the others, which may be alive. */
 const waiterRestarts = once('waiter-restarts', 2 * OUTAGE, threeNodes(true), (stage, leader) => {
@@ -97,7 +116,10 @@ const watchedElsewhere = once(
     watcher.start()
     stage.after((OUTAGE - 1) * promiseMs, () => {
       cutFromStore(stage, members)
-      world.store.promote(stale.record, stale.timeline === world.store.timeline ? undefined : stale.timeline)
+      world.store.promote(
+        stale.record,
+        stale.timeline === world.store.timeline ? undefined : stale.timeline,
+      )
       world.store.journal = stale.journal
       world.otherStores.delete(watcher.name)
       stage.restart(watcher)
@@ -109,7 +131,8 @@ const watchedElsewhere = once(
 const deathAfterFailover = once(
   'death-after-failover',
   OUTAGE + 2,
-  (options) => stagedOnStore(options, 3, 0, { hasTimeline: true, aloneMs: OUTAGE * options.timing.promiseMs }),
+  (options) =>
+    stagedOnStore(options, 3, 0, { hasTimeline: true, aloneMs: OUTAGE * options.timing.promiseMs }),
   (stage, leader) => {
     const { world, promiseMs } = stage
     const { record } = world.store
@@ -122,16 +145,27 @@ const deathAfterFailover = once(
         exitProcess(world, node)
       }
     }
-    stage.when(() => leader.machine?.view?.members.length === 1, () => {
-      cutFromStore(stage, [leader])
-      world.store.promote(record)
-      reachStandby()
-      stage.when(() => others.every((node) => epochOf(node) > epochOf(leader)), exit)
-      stage.expect(4 * promiseMs, () => isActiveWithout(leader, others[0]) ? 'a lost view is active' : undefined)
-    })
+    stage.when(
+      () => leader.machine?.view?.members.length === 1,
+      () => {
+        cutFromStore(stage, [leader])
+        world.store.promote(record)
+        reachStandby()
+        stage.when(() => others.every((node) => epochOf(node) > epochOf(leader)), exit)
+        stage.expect(4 * promiseMs, () =>
+          isActiveWithout(leader, others[0]) ? 'a lost view is active' : undefined,
+        )
+      },
+    )
   },
 )
 
 export const storeDeaths: readonly Schedule[] = [
-  mostFrozen, containersRestart, mostExit, podsCrashLoop, waiterRestarts, watchedElsewhere, deathAfterFailover,
+  mostFrozen,
+  containersRestart,
+  mostExit,
+  podsCrashLoop,
+  waiterRestarts,
+  watchedElsewhere,
+  deathAfterFailover,
 ]

@@ -8,7 +8,7 @@ const say = (line: string) => writeSync(1, `${line}\n`)
 const cluster = await embed({
   ...options,
   store: isCustom ? { ...sqlite(file) } : sqlite(file),
-  onEvent() {},
+  onEvent: () => undefined,
 })
 const lock = await cluster.lockspace('shop').acquire('order', { mode: 'PR' })
 lock.signal.addEventListener('abort', () => process.exit(9))

@@ -42,7 +42,12 @@ async function startReplica(prefix: readonly string[], options: object) {
 }
 
 async function startHere(file: string) {
-  const cluster = await embed({ ...OPTIONS, store: sqlite(file), thread: false, onEvent() {} })
+  const cluster = await embed({
+    ...OPTIONS,
+    store: sqlite(file),
+    thread: false,
+    onEvent: () => undefined,
+  })
   onTestFinished(() => cluster.embedded.close())
   return cluster.lockspace('shop')
 }

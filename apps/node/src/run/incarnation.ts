@@ -1,8 +1,3 @@
-/**
- * Runs one incarnation of a node. Connects the state machine to real I/O: executes its outputs, and turns
- * external events into inputs.
- */
-import { randomBytes } from 'node:crypto'
 import { getHeapStatistics } from 'node:v8'
 import {
   createPeerDirectory,
@@ -17,12 +12,7 @@ import { TIMINGS } from '@holdfast/membership/internal'
 import type { Incarnation, Millis } from '@holdfast/primitives'
 import { unreachable } from '@holdfast/primitives/internal'
 import type { NodeStatus, SessionEvent } from '@holdfast/session'
-import {
-  type Channel,
-  createPacketCodec,
-  type PeerIdentity,
-  type Transport,
-} from '@holdfast/transport'
+import { type Channel, createPacketCodec, type Transport } from '@holdfast/transport'
 import { SHARED_FRAME_BYTES } from '@holdfast/transport/internal'
 import { setImmediate, timeOfDay } from '@holdfast/transport/timers'
 import { acceptChannel } from '../gateway/accept-channel.ts'
@@ -36,7 +26,7 @@ import { watchLongWaits } from '../host/long-waits.ts'
 import { watchMemory } from '../host/memory.ts'
 import type { RecordStore } from '../host/record-store.ts'
 import { releaseOfNode } from '../host/release.ts'
-import { restartMarkerTime, setRestartMarker } from '../host/restart-marker.ts'
+import { setRestartMarker } from '../host/restart-marker.ts'
 import type { Running } from '../http/metrics.ts'
 import {
   createNodeMachine,
@@ -50,66 +40,14 @@ import {
 import { timingOf } from '../options/check-options.ts'
 import { messageOf } from '../options/errors.ts'
 import type { NodeEvent } from '../options/events.ts'
-import { bootstrapDelayMs, unlistedVoters } from './bootstrap-delay.ts'
-import { EarlyChannels } from './early-channels.ts'
+import { unlistedVoters } from './bootstrap-delay.ts'
 import { membershipOptions } from './membership-options.ts'
-import { StoreTransport } from './store-mode.ts'
-import {
-  defaultTransport,
-  type IncarnationOptions,
-  listen,
-  publishToken,
-} from './transport-setup.ts'
+import type { IncarnationOptions } from './transport-setup.ts'
 
 /** Why a node stopped. `reason` is human-readable. */
 export interface StartEnd {
   readonly why: 'left' | 'evicted' | 'halted' | 'closed'
   readonly reason: string
-}
-
-/** Starts an incarnation. Rejects with `NodeError`: `listen-failed`, `store-unusable`. */
-export async function startIncarnation(
-  options: IncarnationOptions,
-  store: RecordStore,
-): Promise<RunningIncarnation> {
-  const incarnation = randomBytes(8).toString('hex')
-  const cluster = options.cluster ?? 'holdfast'
-  const identity: PeerIdentity = { cluster, node: options.name, incarnation, role: 'peer' }
-  const transport = options.transport?.(identity) ?? webSockets(options, identity)
-  const early = new EarlyChannels(options.limits?.channelsMax ?? GATEWAY_LIMITS.channelsMax)
-  transport.onChannel((channel) => early.add(channel))
-  const listened = await listen(transport)
-  try {
-    const hasPeerAddress = transport instanceof StoreTransport
-    const address = hasPeerAddress ? listened : (options.advertise ?? listened)
-    const withdrawToken = await publishToken(options, listened, incarnation)
-    const start = new RunningIncarnation({
-      options,
-      store,
-      transport,
-      incarnation,
-      address,
-      peerAddress: hasPeerAddress ? transport.peerAddress : address,
-      listened,
-      markedAt: await restartMarkerTime(listened),
-      withdrawToken,
-      listenMs: await bootstrapDelayMs(options),
-    })
-    start.run()
-    early.passTo((channel) => start.accept(channel))
-    options.onEvent?.({ kind: 'started', address, incarnation })
-    return start
-  } catch (error) {
-    await transport.close()
-    throw error
-  }
-}
-
-function webSockets(options: IncarnationOptions, identity: PeerIdentity): Transport {
-  const { register } = options
-  return register === undefined
-    ? defaultTransport(options, identity)
-    : new StoreTransport(options, register, identity)
 }
 
 interface Parts {

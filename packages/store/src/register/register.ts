@@ -153,11 +153,7 @@ class StoreRegister implements HostRegister {
       const outcome = await this.ask(request)
       const written = outcome.outcome === 'swapped' ? swap?.next : undefined
       if (by === undefined || this.#closed.signal.aborted) return { ...head, ...outcome }
-      if (written !== undefined) {
-        const wrote = this.#isOnLoopback ? undefined : { stamp: written.stamp, uptime: began }
-        const { founded, epoch, clusterId } = written.view
-        this.#markers.note(by, { era: founded + epoch, clusterId }, wrote)
-      }
+      if (written !== undefined) this.#noteWrite(by, written, began)
       const record = written ?? validRecord(recordIn(outcome))
       if (record !== undefined && !this.#hasEnded(by)) await this.#sockets.hold(by, this.secret())
       const leftMs = request.withinMs - 1_000 * (uptime() - began)
@@ -167,6 +163,11 @@ class StoreRegister implements HostRegister {
       if (StoreSetupError.is(error)) this.#isChecked = false
       return { ...head, outcome: 'unknown', reason: reasonOf(error).slice(0, REASON_LENGTH_MAX) }
     }
+  }
+
+  #noteWrite(by: ProcessId, { stamp, view }: SharedRecord, began: number): void {
+    const wrote = this.#isOnLoopback ? undefined : { stamp, uptime: began }
+    this.#markers.note(by, { era: view.founded + view.epoch, clusterId: view.clusterId }, wrote)
   }
 
   /** A slow journal must not make the request time out. */

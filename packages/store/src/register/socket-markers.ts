@@ -21,10 +21,11 @@ const CONNECT_TIMEOUT_MS = 250
 const READ_INTERVAL_S = 1
 /** The two addresses in a row of `/proc/net/tcp` with the state TIME_WAIT. */
 const TIME_WAIT = /: (\w{8}):\w{4} (\w{8}):\w{4} 06 /g
+const OTHER_STATE = /: (\w{8}):\w{4} (\w{8}):\w{4} (?!06)/g
 
 export class SocketMarkers {
   #own: { readonly key: string; readonly release: () => void } | undefined
-  #closed: ReadonlySet<string> = new Set()
+  #closed = new Set<string>()
   #readAtS = Number.NEGATIVE_INFINITY
 
   /** Opens the marker of this incarnation, unless it is open. Never rejects. */
@@ -66,6 +67,8 @@ export class SocketMarkers {
       const table = await readFile('/proc/net/tcp', 'latin1').catch(() => '')
       this.#readAtS = process.uptime()
       this.#closed = new Set([...table.matchAll(TIME_WAIT)].map((row) => pairOf(row.slice(1))))
+      // The addresses of an open marker are public on its host, so another program may have used them.
+      for (const row of table.matchAll(OTHER_STATE)) this.#closed.delete(pairOf(row.slice(1)))
     }
     return named.filter((one) => this.#closed.has(pairOf(addressesOf(one, secret).map(asInTable))))
   }
@@ -77,7 +80,7 @@ export class SocketMarkers {
   }
 }
 
-/** 48 bits that depend on the cluster's secret, so that another user of the host cannot forge a marker. */
+/** 48 bits that depend on the cluster's secret, so that nobody can derive a marker from an incarnation. */
 function addressesOf({ incarnation }: ProcessId, secret: string): readonly Buffer[] {
   const hash = createHmac('sha256', secret).update(`socket marker ${incarnation}`).digest()
   return [0, 3].map((at) => Buffer.of(127, ...hash.subarray(at, at + 3)))

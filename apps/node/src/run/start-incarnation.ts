@@ -1,0 +1,61 @@
+/** Gives a new incarnation its identity and its transport. */
+import { randomBytes } from 'node:crypto'
+import type { PeerIdentity, Transport } from '@holdfast/transport'
+import { GATEWAY_LIMITS } from '../gateway/gateway.ts'
+import type { RecordStore } from '../host/record-store.ts'
+import { restartMarkerTime } from '../host/restart-marker.ts'
+import { bootstrapDelayMs } from './bootstrap-delay.ts'
+import { EarlyChannels } from './early-channels.ts'
+import { RunningIncarnation } from './incarnation.ts'
+import { StoreTransport } from './store-mode.ts'
+import {
+  defaultTransport,
+  type IncarnationOptions,
+  listen,
+  publishToken,
+} from './transport-setup.ts'
+
+/** Starts an incarnation. Rejects with `NodeError`: `listen-failed`, `store-unusable`. */
+export async function startIncarnation(
+  options: IncarnationOptions,
+  store: RecordStore,
+): Promise<RunningIncarnation> {
+  const incarnation = randomBytes(8).toString('hex')
+  const cluster = options.cluster ?? 'holdfast'
+  const identity: PeerIdentity = { cluster, node: options.name, incarnation, role: 'peer' }
+  const transport = options.transport?.(identity) ?? webSockets(options, identity)
+  const early = new EarlyChannels(options.limits?.channelsMax ?? GATEWAY_LIMITS.channelsMax)
+  transport.onChannel((channel) => early.add(channel))
+  const listened = await listen(transport)
+  try {
+    const hasPeerAddress = transport instanceof StoreTransport
+    const address = hasPeerAddress ? listened : (options.advertise ?? listened)
+    const withdrawToken = await publishToken(options, listened, incarnation)
+    const start = new RunningIncarnation({
+      options,
+      store,
+      transport,
+      incarnation,
+      address,
+      peerAddress: hasPeerAddress ? transport.peerAddress : address,
+      listened,
+      markedAt: await restartMarkerTime(listened),
+      withdrawToken,
+      listenMs: await bootstrapDelayMs(options),
+    })
+    start.run()
+    early.passTo((channel) => start.accept(channel))
+    options.onEvent?.({ kind: 'started', address, incarnation })
+    return start
+  } catch (error) {
+    await transport.close()
+    throw error
+  }
+}
+
+function webSockets(options: IncarnationOptions, identity: PeerIdentity): Transport {
+  const { register } = options
+  return register === undefined
+    ? defaultTransport(options, identity)
+    : new StoreTransport(options, register, identity)
+}

@@ -80,6 +80,14 @@ async function hidePackages(name: string) {
   onTestFinished(() => rename(`${place}-hidden`, place))
 }
 
+/** Embeds on PostgreSQL where that is installed, and else on SQLite. */
+async function runBundle(file: string) {
+  await hidePackages('pg')
+  const POSTGRES = find('initdb') && urlAt((await startPostgres()).port)
+  const words = ['--disable-warning=ExperimentalWarning', file]
+  return consumer.run(process.execPath, words, { ...env, POSTGRES })
+}
+
 function testEmbedUnderFlags() {
   test.each([
     [['--input-type=module', '-e', EMBED], /^done\n$/],
@@ -144,10 +152,7 @@ describe.each([
     const options = ['--bundle', '--minify', '--platform=node', `--format=${format}`]
     await consumer.run('node_modules/.bin/esbuild', ['main.mjs', ...options, `--outfile=${file}`])
     await hidePackages(folder)
-    await hidePackages('pg')
-    const POSTGRES = find('initdb') && urlAt((await startPostgres()).port)
-    const words = ['--disable-warning=ExperimentalWarning', file]
-    expect(await consumer.run(process.execPath, words, { ...env, POSTGRES })).toBe('done\n')
+    expect(await runBundle(file)).toBe('done\n')
   })
 
   testEmbedUnderFlags()

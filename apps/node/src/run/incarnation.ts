@@ -1,3 +1,7 @@
+/**
+ * Runs one incarnation of a node. Connects the state machine to real I/O: executes its outputs, and turns
+ * external events into inputs.
+ */
 import { getHeapStatistics } from 'node:v8'
 import {
   createPeerDirectory,

@@ -127,12 +127,12 @@ const watchedElsewhere = once(
   },
 )
 
-/** A failover loses the eviction of two members. They go on, and then tell the evicting member that they exit. */
+/** A failover loses the eviction of two members. They go on, and then die on the evicting member's machine. */
 const deathAfterFailover = once(
   'death-after-failover',
   OUTAGE + 2,
   (options) =>
-    stagedOnStore(options, 3, 0, { hasTimeline: true, aloneMs: OUTAGE * options.timing.promiseMs }),
+    stagedOnStore(options, 3, 0, { hasTimeline: true, sharesMachine: true, aloneMs: OUTAGE * options.timing.promiseMs }),
   (stage, leader) => {
     const { world, promiseMs } = stage
     const { record } = world.store
@@ -148,7 +148,7 @@ const deathAfterFailover = once(
     stage.when(
       () => leader.machine?.view?.members.length === 1,
       () => {
-        cutFromStore(stage, [leader])
+        stage.atEnd(world.store.cut([leader.name], 'loudly'))
         world.store.promote(record)
         reachStandby()
         stage.when(() => others.every((node) => epochOf(node) > epochOf(leader)), exit)

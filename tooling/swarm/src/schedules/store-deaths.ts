@@ -132,7 +132,11 @@ const deathAfterFailover = once(
   'death-after-failover',
   OUTAGE + 2,
   (options) =>
-    stagedOnStore(options, 3, 0, { hasTimeline: true, sharesMachine: true, aloneMs: OUTAGE * options.timing.promiseMs }),
+    stagedOnStore(options, 3, 0, {
+      hasTimeline: true,
+      sharesMachine: true,
+      aloneMs: OUTAGE * options.timing.promiseMs,
+    }),
   (stage, leader) => {
     const { world, promiseMs } = stage
     const { record } = world.store

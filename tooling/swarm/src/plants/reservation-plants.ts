@@ -14,7 +14,7 @@ const bugs: readonly Bug[] = [
     file: 'packages/lock-engine/src/takeover/rebuild.ts',
     find: 'table.placeholders.place(resource)',
     replace: '',
-    schedule: 'tickets-in-restarts',
+    schedule: 'tickets-in-upgrades',
     note: 'a new master grants a reserved lock to a waiting call',
   },
   {
@@ -24,6 +24,15 @@ const bugs: readonly Bug[] = [
     replace: 'Math.max(...this.#applied.values())',
     schedule: 'tickets-in-failures',
     note: 'a change commits before all members have it',
+  },
+  {
+    name: 'reservation-dropped-at-once',
+    seed: 7,
+    file: 'apps/node/src/machine/reservations/primary.ts',
+    find: "this.#commit({ kind: 'reservation-end', id, nonce }, drop, now)",
+    replace: 'drop(now)',
+    schedule: 'tickets-in-outages',
+    note: 'a reservation is dropped before its end is committed',
   },
   {
     name: 'reservation-not-stored',

@@ -19,6 +19,20 @@ async function isFree({ cluster }: JobContext, name: string): Promise<boolean> {
   return lock !== undefined
 }
 
+/** A waiting call keeps the name in use over a takeover. Without one, only the reservation is left of it. */
+async function becomesFree(context: JobContext, name: string): Promise<boolean> {
+  const { cluster, random } = context
+  if (random.chance(1, 3)) return await pause(context).then(() => isFree(context, name))
+  const patience = new AbortController()
+  const waiting = cluster
+    .lockspace(SPACE)
+    .request(name, { signal: patience.signal }, () => true)
+    .catch(() => false)
+  await pause(context)
+  patience.abort()
+  return await waiting
+}
+
 /** The fencing token of the redeemed lock, or `undefined` for a void ticket. */
 async function tokenFor({ cluster }: JobContext, ticket: string): Promise<bigint | undefined> {
   try {
@@ -46,8 +60,7 @@ const lateRedeemer: Job = async (context) => {
       throw error
     })
     .finally(() => lock.release())
-  await pause(context)
-  const wasFree = await isFree(context, name)
+  const wasFree = await becomesFree(context, name)
   const next = await tokenFor(context, ticket)
   if (next === undefined && checker.keepsReservations) fail('was lost')
   if (next === undefined) return
@@ -68,7 +81,8 @@ const markedRun: Job = async (context) => {
     if ((await isFree(context, `${name}/ran`)) && checker.keepsReservations)
       throw new Violation('programs', `the marker of ${name} was lost`)
   }
-  const options = { atLeastMs: LONG_MS, leaveMark: true, signal: done.signal }
+  // A simulated wall clock may step back to before 1970.
+  const options = { dueAt: 2 ** 40, atLeastMs: LONG_MS, leaveMark: true, signal: done.signal }
   await runOnce(cluster.lockspace(SPACE), name, () => look().finally(() => done.abort()), options)
 }
 

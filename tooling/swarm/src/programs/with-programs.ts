@@ -29,6 +29,7 @@ const WITH_TICKETS = [
   'tickets-in-failures',
   'tickets-in-outages',
   'tickets-on-a-standby',
+  'tickets-in-upgrades',
 ]
 
 export function scriptForPrograms(seed: number): string | undefined {

@@ -1,5 +1,5 @@
 /** Faults under long-lived tickets and markers. These scripts need `--programs`. */
-import { withMovingClients } from './moves.ts'
+import { rollingRestarts, withMovingClients } from './moves.ts'
 import type { Schedule } from './schedule.ts'
 import { inRounds } from './stage.ts'
 import { stagedOnStore } from './store-worlds.ts'
@@ -14,9 +14,12 @@ const inFailures = inRounds({
     reservations: 'kept',
   }),
   lengthInLeases: 6,
-  round(stage) {
+  round(stage, leader) {
     const { promiseMs, random } = stage
-    const node = random.pick(stage.others())
+    const node = random.pick([leader, ...stage.others()])
+    // Its last messages may die with it.
+    for (const to of random.chance(2, 3) ? stage.others(node) : [])
+      stage.after(2 * promiseMs, () => stage.loseLink({ from: node, to }))
     const fail = random.pick([() => stage.isolate(node), () => node.pause(), () => node.crash()])
     stage.after(3 * promiseMs + random.below(Math.floor(promiseMs)), fail)
     stage.atEnd(() => node.resume({ tick: 'before' }))
@@ -70,4 +73,11 @@ const onStandby = inRounds({
   },
 })
 
-export const withReservations: readonly Schedule[] = [inFailures, inOutages, onStandby]
+/** Each restart gives reserved names a new master, and some give the cluster a new primary. */
+const inUpgrades: Schedule = {
+  ...rollingRestarts,
+  name: 'tickets-in-upgrades',
+  prepare: (options) => ({ ...rollingRestarts.prepare(options), reservations: 'kept' }),
+}
+
+export const withReservations: readonly Schedule[] = [inFailures, inOutages, onStandby, inUpgrades]

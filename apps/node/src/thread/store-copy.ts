@@ -2,6 +2,7 @@
 import type { Store } from '@holdfast/store'
 import type { StoreSpec } from '@holdfast/store/internal'
 import { delay } from '@holdfast/transport/timers'
+import { loadAdapter } from '../daemon/adapters.ts'
 import { messageOf } from '../options/errors.ts'
 import { withBuffers } from './cloneable.ts'
 import type { ToProgram } from './protocol.ts'
@@ -27,7 +28,7 @@ export class StoreCopy {
   async open(): Promise<Store | undefined> {
     try {
       const spec = await this.#fetchSpec()
-      return spec && withoutWarnings(await this.#loadAdapter(spec))
+      return spec && withoutWarnings(await loadAdapter(spec, this.#poolOptions))
     } catch (error) {
       this.obstacle = messageOf(error)
       return undefined
@@ -37,15 +38,6 @@ export class StoreCopy {
   async refresh(): Promise<void> {
     this.#refreshing ??= Promise.race([this.#fetchSpec(), delay(BLOCKED_MS)])
     await this.#refreshing
-  }
-
-  async #loadAdapter(spec: StoreSpec): Promise<() => Store> {
-    if (spec.kind === 'etcd')
-      return (await import('@holdfast/store-etcd')).etcd.bind(null, spec.url)
-    if (spec.kind === 'sqlite')
-      return (await import('@holdfast/store-sqlite')).sqlite.bind(null, spec.path)
-    const { postgres } = await import('@holdfast/store-postgres')
-    return () => postgres({ options: this.#poolOptions }, { table: spec.table })
   }
 
   async #fetchSpec(): Promise<StoreSpec | undefined> {

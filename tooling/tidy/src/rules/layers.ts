@@ -46,7 +46,8 @@ export const layouts: Readonly<Record<string, Layers>> = {
     ['rights'],
     ['http'],
     ['run'],
-    ['daemon', 'thread'],
+    ['daemon'],
+    ['thread'],
     ['embed', 'deprecated-subpaths'],
   ],
   'apps/node/src/machine': [

@@ -1,6 +1,6 @@
 /** The settings with which a worker thread connects as this store would. */
 import type { Portable } from '@holdfast/store/internal'
-import type { PostgresPool, Settings } from './settings.ts'
+import type { PostgresPool, Settings } from '../settings.ts'
 
 /** With one of these, a copy of the driver would log in elsewhere or less safely. */
 const DEFAULTS = {

@@ -11,6 +11,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'rebuild-ignores-reservations',
+    seed: 6,
     file: 'packages/lock-engine/src/takeover/rebuild.ts',
     find: 'table.placeholders.place(resource)',
     replace: '',

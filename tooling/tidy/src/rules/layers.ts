@@ -79,6 +79,7 @@ export const layouts: Readonly<Record<string, Layers>> = {
     ['faults'],
     ['run'],
     ['failover'],
+    ['deployment'],
   ],
   'tooling/bench': [['measure'], ['peers'], ['sides'], ['rows']],
   'tooling/releases/src': [['checkout'], ['names', 'declarations']],

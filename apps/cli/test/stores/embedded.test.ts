@@ -2,6 +2,7 @@
 /** Programs that embed their node, as real processes. */
 import { spawn, spawnSync } from 'node:child_process'
 import { chownSync, readFileSync, utimesSync } from 'node:fs'
+import { DatabaseSync } from 'node:sqlite'
 import getPort from 'get-port'
 import { expect, onTestFinished, test } from 'vitest'
 import { SOURCE, watch } from '../running.ts'
@@ -31,13 +32,14 @@ test('under node --watch each start has its lock, although the outage time is an
 })
 
 test('a signal in closeOn lets the node leave in order, and then ends the process', async () => {
-  const { start } = programOf(HOLDER)
+  const { cwd, start } = programOf(HOLDER)
   const first = start({ OPTIONS: '{"closeOn":["SIGTERM"],"leaveMs":60000}' })
   await first.said('handlers 1')
   first.child.kill('SIGTERM')
   expect(await first.ended).toMatchObject({ signal: 'SIGTERM' })
-  // Another temporary folder has no mark, so only a graceful shutdown spares this process the hour.
-  await start({ TMPDIR: newFolder() }).said('has')
+  using database = new DatabaseSync(`${cwd}/holdfast.db`)
+  const { record } = database.prepare('SELECT record FROM holdfast').get()
+  expect(JSON.parse(record).view.members).toEqual([])
 })
 
 const UNSHARE = ['--map-current-user', '--keep-caps', '--net', '--pid', '--kill-child']
@@ -123,9 +125,10 @@ withNamespaces(
 )
 
 test('a program that must wait says for whom, and how long', async () => {
-  const { start } = programOf(HOLDER)
+  // Unlike a killed process, a closed node leaves no socket marker.
+  const { start } = programOf(`${HOLDER}; await cluster.embedded.close(); console.log('closed')`)
   const first = start({ OPTIONS: '{"name":"first"}' })
-  await first.said('has')
+  await first.said('closed')
   first.child.kill('SIGKILL')
   await first.ended
   const { stderr } = start({ TMPDIR: newFolder() })

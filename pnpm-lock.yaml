@@ -767,6 +767,12 @@ importers:
       '@holdfast/node':
         specifier: workspace:*
         version: link:../../apps/node
+      '@holdfast/store-postgres':
+        specifier: workspace:*
+        version: link:../../packages/store-postgres
+      '@holdfast/store-sqlite':
+        specifier: workspace:*
+        version: link:../../packages/store-sqlite
       '@holdfast/transport':
         specifier: workspace:*
         version: link:../../packages/transport

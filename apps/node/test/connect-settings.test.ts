@@ -4,6 +4,7 @@ import { writeFile } from 'node:fs/promises'
 import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { connect } from '@holdfast/client'
+import { readLoopbackToken } from '@holdfast/transport-ws/internal'
 import { afterAll, afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { createNode } from '../src/index.ts'
 import { folderOfTest } from './folder.ts'
@@ -99,8 +100,13 @@ describe('with an address', () => {
   test('a token for other nodes is not shown to this one, and the error says so', async () => {
     await using listener = createServer((socket) => socket.destroy())
     const onConnection = vi.fn()
-    await once(listener.on('connection', onConnection).listen(0, '127.0.0.1'), 'listening')
-    const address = `127.0.0.1:${listener.address().port}`
+    listener.on('connection', onConnection)
+    let address: string
+    // A killed node may have left its loopback token for the port.
+    do {
+      await once(listener.close().listen(0, '127.0.0.1'), 'listening')
+      address = `127.0.0.1:${listener.address().port}`
+    } while (await readLoopbackToken(`ws://${address}`))
     await expect(connect(address, { cluster: 'shop', patienceMs: 0 })).rejects.toThrow(
       `HOLDFAST_CLIENT_TOKEN is not used, as HOLDFAST_ADDRESS does not name ws://${address}`,
     )

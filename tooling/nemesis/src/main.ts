@@ -6,6 +6,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import process from 'node:process'
+import { SCENARIOS } from './deployment/scenarios.ts'
 import { tryDeployment } from './deployment/trial.ts'
 import { hasPostgres } from './failover/database.ts'
 import { tryFailovers } from './failover/trial.ts'
@@ -30,7 +31,10 @@ import {
 const EXIT = { green: 0, red: 1, skipped: 77 } as const
 
 async function main(argv: readonly string[]): Promise<number> {
-  const options = readArguments(argv)
+  const options = readArguments(
+    argv,
+    SCENARIOS.map(({ name }) => name),
+  )
   if (options.list) {
     for (const { name, about } of allFaults) console.log(`${name.padEnd(16)} ${about}`)
     return EXIT.green

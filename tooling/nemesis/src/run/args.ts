@@ -1,5 +1,4 @@
 import { Command, InvalidArgumentError, Option } from 'commander'
-import { SCENARIOS } from '../deployment/scenarios.ts'
 import { allFaults } from '../faults/all-faults.ts'
 
 export interface Arguments {
@@ -24,7 +23,7 @@ const unitsMs = { s: 1_000, m: 60_000, h: 3_600_000 } as const
 const known = allFaults.map(({ name }) => name)
 
 /** Exits after `--help`, and with 64 on a usage error. */
-export function readArguments(argv: readonly string[]): Arguments {
+export function readArguments(argv: readonly string[], eventNames: readonly string[]): Arguments {
   const plant = new Option('--plant <name>', 'a planted fault: the run must be red')
   const trial = new Option('--trial <name>', 'a directed trial in place of the faults')
     .choices(['local-holder', 'busy-leader', 'async-failover', 'deployment'])
@@ -36,7 +35,7 @@ export function readArguments(argv: readonly string[]): Arguments {
     .argParser((text) => readNumber(text, 1))
     .implies({ trial: 'local-holder' })
   const events = new Option('--events <names...>', 'only these events of the trial deployment')
-    .choices(SCENARIOS.map(({ name }) => name))
+    .choices(eventNames)
     .implies({ trial: 'deployment' })
   const {
     for: forMs,

@@ -130,3 +130,38 @@ test('when the thread dies, the locks are lost, and then the process ends with t
     stderr: expect.stringContaining('NodeError: the thread of the Holdfast node has crashed'),
   })
 })
+
+needs().each([
+  ['is closed', 'cluster.embedded.close()', 0],
+  ['is closed', 'cluster.embedded.close()', 600_000],
+  ['leaves', 'cluster.embedded.leave()', 600_000],
+  ['loses its thread', 'worker.terminate()', 600_000],
+])(
+  'a blocked program whose node %s loses its lock first (%s, mayBlockMs %d)',
+  async (_, end, mayBlockMs) => {
+    const { start } = programOf(`${HEAD}
+    const started = once(process, 'worker')
+    const connect = { mayBlockMs: ${mayBlockMs} }
+    const cluster = await embed({ store: sqlite('holdfast.db'), ...usual, connect })
+    const [worker] = await started
+    const lock = await cluster.lockspace('shop').acquire('order')
+    if (process.env.IS_HEIR) console.log(String(process.hrtime.bigint()))
+    else {
+      while ((await cluster.embedded.status()).members.length < 2) {
+        console.log('has')
+        await new Promise((resolve) => setTimeout(resolve, 200))
+      }
+      void ${end}
+      let heldAt
+      for (let now; (now = process.hrtime.bigint()), lock.held; heldAt = now)
+        Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 5)
+      console.log(String(heldAt))
+    }
+    process.exit()`)
+    const holder = start()
+    await holder.said('has')
+    const ends = await Promise.all([holder.ended, start({ IS_HEIR: '1' }).ended])
+    const [heldAt, grantedAt] = ends.map(({ stdout }) => BigInt(/\d+/.exec(stdout)[0]))
+    expect(heldAt).toBeLessThan(grantedAt)
+  },
+)

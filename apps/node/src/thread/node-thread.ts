@@ -27,11 +27,7 @@ async function start({ options, store, hasFence, env }: StartRequest): Promise<S
     renewTls: (tls) => node.renewTls(withBuffers(tls)),
     reloadAccess: () => node.reloadAccess(),
     close: () => node.close(),
-    async exit(done, storeMs) {
-      await node.exit(storeMs > 0 ? AbortSignal.timeout(storeMs) : undefined)
-      Atomics.store(done, 0, 1)
-      Atomics.notify(done, 0)
-    },
+    exit: (storeMs) => node.exit(storeMs > 0 ? AbortSignal.timeout(storeMs) : undefined),
   })
   return { name: node.name, address: node.address, httpAddress: node.httpAddress }
 }

@@ -6,6 +6,7 @@ import type { StoreMethod, StoreOutline, ToThread } from './protocol.ts'
 export function serveStore(thread: ToThread, store: Store): StoreOutline {
   const running = new Map<number, AbortController>()
   thread.serve({
+    ping: () => undefined,
     storeSpec: async () => (await portableOf(store)?.spec()) ?? 'it is a custom store',
     storePassword: async (parameters) => await portableOf(store)?.password?.(parameters),
     abortStoreCall: (id) => running.get(id)?.abort(),

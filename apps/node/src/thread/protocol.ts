@@ -45,8 +45,8 @@ interface ThreadApi {
   renewTls(tls: NodeTls): Promise<void>
   reloadAccess(): Promise<void>
   close(): Promise<void>
-  /** The process exits, and blocks until `done` is set. The thread may use the store for `storeMs`. */
-  exit(done: Int32Array, storeMs: number): void
+  /** The process exits, and blocks meanwhile. The thread may use the store for `storeMs`. */
+  exit(storeMs: number): Promise<void>
   /** `news` carries lease updates, for a session with `mayBlockMs`. */
   openSession(session: number, limits: StandInLimits, news?: MessagePort): Promise<void>
   /** The program is ready for the session's events. */
@@ -57,6 +57,7 @@ interface ThreadApi {
 
 interface ProgramApi {
   loaded(): void
+  ping(): void
   event(event: NodeEvent): void
   warning(warning: CloneableError): void
   stopped(end: StartEnd): void

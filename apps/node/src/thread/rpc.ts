@@ -1,5 +1,6 @@
 /** Calls between two threads. All share one port, so they arrive in the order in which they were made. */
 import { MessagePort } from 'node:worker_threads'
+import { setImmediate } from '@holdfast/transport/timers'
 import { type CloneableError, fromCloneable, toCloneable } from './cloneable.ts'
 
 type Methods<Api> = Record<keyof Api, (...args: never[]) => unknown>
@@ -21,7 +22,9 @@ export class Rpc<Own extends Methods<Own>, Other extends Methods<Other>> {
 
   constructor(port: MessagePort) {
     this.#port = port
-    port.on('message', (message: Message) => this.#receive(message))
+    // Node.js delivers up to 1,000 messages in a row, including new ones. With a quick other end, handlers that
+    // ran here would starve the timers and sockets of this thread.
+    port.on('message', (message: Message) => setImmediate(() => this.#receive(message)))
   }
 
   serve(handlers: Partial<Own>): void {

@@ -159,9 +159,7 @@ class ThreadedNode implements Node {
   #exit(): void {
     if (this.#state === 'ended') return
     this.#ports.abandonAll()
-    const done = new Int32Array(new SharedArrayBuffer(4))
-    this.#thread.notify('exit', done, this.#servesStore ? 0 : EXIT_MS)
-    Atomics.wait(done, 0, 0, EXIT_MS)
+    this.#thread.callBlocking(EXIT_MS, 'exit', this.#servesStore ? 0 : EXIT_MS)
   }
 
   #onEvent(event: NodeEvent): void {

@@ -8,8 +8,11 @@ export interface WorkerData {
   readonly holdfastKeepsDescriptors: boolean
 }
 
-/** By default V8 lets the young generation of a busy thread grow to as much as 192 MiB. */
-const YOUNG_MIB = 6
+/**
+ * By default V8 lets the young generation of a busy thread grow to as much as 192 MiB. With 6 MiB, the process
+ * spends twice as long on scavenges.
+ */
+const YOUNG_MIB = 24
 
 /** Starts the node's thread. Throws where that is impossible, as under `--permission` without `--allow-worker`. */
 export function startWorker(port: MessagePort): Worker {

@@ -4,6 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { connect, handOver, OrphanNotFoundError, redeem } from '@holdfast/client'
+import { runOnce } from '@holdfast/client/recipes'
 import getPort from 'get-port'
 import { afterAll, beforeAll, describe, expect, onTestFinished } from 'vitest'
 import { command, isOnDemand, SOURCE, watch } from './running.ts'
@@ -67,10 +68,20 @@ describe.runIf(isOnDemand && hasRelease)('skipped without the history, or the st
     }
     const ticketFor = async (name: string) =>
       handOver(await space.acquire(name), { withinMs: 3_600_000 })
-    const tickets = []
+    const nightly = { atLeastMs: 3_600_000, returnEarly: true }
+    const giver = `import { connect, handOver } from '${join(cwd, 'packages/client/src/index.ts')}'
+      import { runOnce } from '${join(cwd, 'packages/client/src/recipes/index.ts')}'
+      const space = (await connect('${addresses[0]}', ${JSON.stringify(access)})).lockspace('upgrade')
+      await runOnce(space, 'nightly', () => {}, ${JSON.stringify(nightly)})
+      console.log(await handOver(await space.acquire('of-old'), { withinMs: 3_600_000 }))
+      process.exit()`
+    const tickets = [
+      String(execFileSync(process.execPath, [SOURCE, '--input-type=module', '-e', giver])),
+    ]
     for (const at of [0, 1, 2]) {
       tickets.push(await ticketFor(`ticket-${at}`))
       await restart(at)
+      expect(await runOnce(space, 'nightly', expect.unreachable, nightly)).toBe(false)
     }
     for (const ticket of tickets) await redeem(space, ticket)
     const [forOld, rolledBack] = [await ticketFor('for-old'), await ticketFor('rolled-back')]

@@ -17,6 +17,8 @@ const isMine = await runOnce(cluster.lockspace('jobs'), 'clean-up', cleanUp, {
   dueAt: performance.timeOrigin,
   // The other machines wait, and one of them goes on when this one dies.
   takeOver: true,
+  // A finished job stays done, even if this process is stopped during `atLeastMs`.
+  leaveMark: true,
 })
 console.log(isMine ? 'this machine has cleaned up' : 'another machine has cleaned up')
 await cluster.close()

@@ -19,7 +19,16 @@ import { createNode } from '../src/index.ts'
 import { Reservations } from '../src/machine/reservations/reservations.ts'
 import { SessionManager } from '../src/machine/sessions/session-manager.ts'
 import { Releases } from '../src/machine/status/releases.ts'
-import { connectTo, holdAll, namesOf, nodeOf, nodes, useNodes, warm } from './busy-programs.ts'
+import {
+  connectTo,
+  holdAll,
+  namesOf,
+  nodeOf,
+  nodes,
+  pairs,
+  useNodes,
+  warm,
+} from './busy-programs.ts'
 
 const LONG = { withinMs: 30 * 86_400_000 }
 const spaceAt = async (at, options = {}) =>
@@ -171,6 +180,15 @@ describe('in a cluster', () => {
     expect((await redeem(worker, ticket)).token).toBeGreaterThan(lock.token)
   })
 
+  test('a cluster without reservations gets no routing', async () => {
+    const { work } = Reservations.prototype
+    vi.spyOn(Reservations.prototype, 'work').mockImplementation(function (now) {
+      this.isSupported = false
+      work.call(this, now)
+    })
+    expect(await pairs(await connectTo(0), namesOf('a', 600))).toEqual(['n1'])
+  })
+
   test('a ticket for a shared or a kept lock works once', async () => {
     const spaces = [await spaceAt(0), await spaceAt(1), await spaceAt(2)]
     for (const options of [{ mode: 'PR' }, { keep: true }]) {
@@ -185,6 +203,9 @@ describe('in a cluster', () => {
     const space = cluster.lockspace('s')
     const tickets = []
     for (const name of ['a', 'b']) tickets.push(await handOver(await space.acquire(name), LONG))
+    await expect(space.acquire('a', { noQueue: true })).rejects.not.toThrow(
+      'an orphan that session',
+    )
     const listed = await Array.fromAsync(cluster.locks({ scope: 'cluster' }))
     expect(listed).toMatchObject([{ orphan: true }, { orphan: true }])
     await cluster.revoke(`${listed[0].node}/${listed[0].session}#${listed[0].lock}`)

@@ -7,6 +7,9 @@ export async function cleanUpOnce(
   cleanUp: () => Promise<void>,
   atLeastMs = 60_000,
 ): Promise<string> {
-  const isMine = await runOnce(cluster.lockspace('jobs'), 'nightly', cleanUp, { atLeastMs })
+  const isMine = await runOnce(cluster.lockspace('jobs'), 'nightly', cleanUp, {
+    atLeastMs,
+    leaveMark: true,
+  })
   return isMine ? 'cleaned up' : 'another machine cleans up'
 }

@@ -1,5 +1,6 @@
 import type { Cluster, LockReport } from '@holdfast/client'
 import { lastingIdOf, nameOfSession, type OfSession } from '@holdfast/console/internal'
+import { reservedSession } from '@holdfast/lock-engine/internal'
 import { writeBytes, writeResource } from '@holdfast/lock-engine/internal/script'
 import { EXIT } from '../io/exit-code.ts'
 import { wrap } from '../io/fit-text.ts'
@@ -78,6 +79,7 @@ export function rangeOf(lock: LockReport): string {
 
 /** The program of a lock. For an orphan, the program that left it. */
 export function whose(lock: OfSession & Pick<LockReport, 'program'>): string {
+  if (lock.session === reservedSession) return 'a hand-over ticket or runOnce marker'
   const who = writeProgram(lock) || `session ${nameOfSession(lock)}`
   return lock.orphan === true ? `an orphan that ${who} left` : who
 }

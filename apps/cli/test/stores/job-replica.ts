@@ -1,4 +1,4 @@
-/** A replica that answers each line of its input: `give NAME`, `redeem TICKET`, `try NAME`, `run NAME` or `hang NAME`. */
+/** A replica that answers each line of its input: `give NAME`, `redeem TICKET`, `try NAME`, `run NAME`, `finish NAME` or `hang NAME`. */
 import { createInterface } from 'node:readline'
 import { handOver, redeem } from '@holdfast/client'
 import { runOnce } from '@holdfast/client/recipes'
@@ -14,6 +14,17 @@ const commands = {
   redeem: (ticket) => redeem(space, ticket).then(({ name }) => name),
   try: async (name) => (await space.tryAcquire(name)) !== undefined,
   run: (name) => runOnce(space, name, () => undefined, { atLeastMs, returnEarly: true }),
+  // The form of the manual's nightly job, which sets its marker after the work.
+  finish: async (name) => {
+    const options = { atLeastMs, dueAt: performance.timeOrigin, takeOver: true, leaveMark: true }
+    void runOnce(space, name, () => undefined, options).catch(() => undefined)
+    for (;;) {
+      const marks = (await cluster.locks({ scope: 'cluster' })).filter(
+        ({ resource }) => resource.name === `${name}/ran`,
+      )
+      if (marks.length === 1 && marks[0].orphan) return true
+    }
+  },
   hang: (name) =>
     new Promise((begun) => {
       const job = () => new Promise(() => begun(true))

@@ -33,8 +33,9 @@ needs('initdb')(
       'true',
       'true',
     ])
+    expect(await first.ask('finish weekly')).toBe('true')
     const check = async ({ ask }, at: number) => {
-      for (const line of ['run nightly', 'run hourly', `try order-${at}`])
+      for (const line of ['run nightly', 'run hourly', 'run weekly', `try order-${at}`])
         expect(await ask(line), line).toBe('false')
       for (const used of tickets.slice(0, at))
         expect(await ask(`redeem ${used}`)).toBe('OrphanNotFoundError')
@@ -46,8 +47,10 @@ needs('initdb')(
     for (const [at, signal] of ['SIGTERM', 'SIGKILL', 'SIGKILL'].entries()) {
       const only = await start()
       await check(only, at + 1)
-      if (at > 0) expect(await only.ask(`run own-${at - 1}`)).toBe('false')
-      expect(await only.ask(`run own-${at}`)).toBe('true')
+      for (const form of at > 0 ? ['own', 'hung', 'finished'] : [])
+        expect(await only.ask(`run ${form}-${at - 1}`), form).toBe('false')
+      for (const form of ['run own', 'hang hung', 'finish finished'])
+        expect(await only.ask(`${form}-${at}`)).toBe('true')
       await only.stop(signal)
     }
   },

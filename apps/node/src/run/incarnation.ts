@@ -261,7 +261,9 @@ export class RunningIncarnation {
         void this.#store(output)
         break
       case 'register-request':
-        void this.#parts.options.register?.answer(output).then((answer) => this.put(answer))
+        void this.#parts.options.register
+          ?.answer(output)
+          .then((answer) => this.put({ ...answer, timeOfDay: timeOfDay() }))
         break
       case 'fence':
         void this.#fence(output.node, output.incarnation)

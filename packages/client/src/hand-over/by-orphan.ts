@@ -1,6 +1,7 @@
 /**
  * The hand-over where there are no reservations: on a single node without a store, and while a member runs
- * 0.2.0. The lock becomes an orphan of the program's node, which only its ticket adopts.
+ * 0.2.0. The lock becomes an orphan of the program's node, which only its ticket adopts. Such a cluster gets no
+ * routing to branches.
  */
 import { orphanNotReady } from '@holdfast/lock-engine/internal'
 import type { Millis } from '@holdfast/primitives'
@@ -11,7 +12,6 @@ import type { UnlockOptions } from '../lock/granted-lock-options.ts'
 import { GrantedLock, type Lock } from '../lock/lock.ts'
 import { LockRecord } from '../lock/lock-record.ts'
 import { randomId } from '../lock/reservation.ts'
-import type { Session } from '../session/session.ts'
 
 /** Returns the id for the ticket, or the lock again if the caller has to repeat the hand-over. */
 export async function leaveOrphan(
@@ -20,33 +20,24 @@ export async function leaveOrphan(
   forMs: Millis,
 ): Promise<string | Lock> {
   const { home } = record
-  const first = home.branchOf ?? home
   const params = { id: randomId(), forMs }
   const { opened } = home
   await lock.unlock({ orphan: true, handOver: params } as UnlockOptions)
   // A session failover completes that call without the node's answer.
   const isSure = home.opened === opened && !home.isBetweenNodes
   // Another node may get the ticket next, so the master must know of it.
-  await flush(home, record)
-  if (isSure && first === home) return params.id
-  // The orphan ends with its node, and that must not be one which only routing has chosen.
-  const again = await takeBack(first, record, params.id)
+  await new Promise<void>((resolve) => home.flush(record.resource, resolve))
+  if (isSure) return params.id
+  const again = await takeBack(record, params.id)
   if (again !== undefined) return again
-  if (first.ended !== undefined) throw new LockLostError(record.subject(), lock.token, first.ended)
-  // While the branch's node lives, the ticket has only expired, or that node still keeps the lock.
-  if (isSure && home.opened === opened && home.canGrant) return params.id
+  if (home.ended !== undefined) throw new LockLostError(record.subject(), lock.token, home.ended)
   const detail = 'the session has moved during the hand-over, so there is no ticket'
   throw new LockLostError(record.subject(), lock.token, { reason: 'connection-lost', detail })
 }
 
-function flush(session: Session, { resource }: LockRecord): Promise<void> {
-  return new Promise((resolve) => session.flush(resource, resolve))
-}
-
 /** Redeems the program's own ticket, if the hand-over has taken place. */
 async function takeBack(
-  home: Session,
-  { resource, lastMode: mode }: LockRecord,
+  { home, resource, lastMode: mode }: LockRecord,
   redeem: string,
 ): Promise<Lock | undefined> {
   const params = { resource, mode, redeem, useValue: false, notify: false }

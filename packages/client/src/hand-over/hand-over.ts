@@ -15,17 +15,21 @@ import type { UnlockOptions } from '../lock/granted-lock-options.ts'
 import type { Lock } from '../lock/lock.ts'
 import { LockRecord } from '../lock/lock-record.ts'
 import type { AcquireOptions } from '../lock/request-options.ts'
-import { reserve, unreserve } from '../lock/reservation.ts'
+import { cancel, probeCommit, reserve, unreserve, withinLimits } from '../lock/reservation.ts'
 import { type Lockspace, NamedLockspace } from '../lockspace/lockspace.ts'
 import { repeatInAnySession } from '../session/query-any.ts'
 import type { Session } from '../session/session.ts'
 import { leaveOrphan } from './by-orphan.ts'
 import { textOfTicket, ticketOf } from './ticket.ts'
 
-/** How long a ticket lasts. */
+/** How long a ticket lasts, and how long the call waits for it. */
 export interface HandOverOptions {
   /** The lock is free again when nobody has redeemed the ticket within so many ms. Default 60,000; at most 30 days. */
   readonly withinMs?: Millis
+  /** Ends the wait for the members and the store. The program then still holds the lock. */
+  readonly signal?: AbortSignal
+  /** Ends that wait after so many ms, with `LockTimeoutError`. */
+  readonly timeoutMs?: Millis
 }
 
 /** The options for the lock that a ticket brings. It keeps its mode, range and owner. */
@@ -41,7 +45,10 @@ const isTicketTime = worded(
   'a number of ms above 0, and at most 30 days',
   (value): value is number => typeof value === 'number' && value > 0 && value <= handOverMsMax,
 )
-const isHandOverOptions = isShape<HandOverOptions>({}, { withinMs: isTicketTime })
+const isHandOverOptions = isShape<HandOverOptions>(
+  {},
+  { withinMs: isTicketTime, signal: isSignal, timeoutMs: isTimeLeft },
+)
 const isRedeemOptions = isShape<RedeemOptions>(
   {},
   { useValue: isFlag, notify: isFlag, persistent: isFlag, signal: isSignal, timeoutMs: isTimeLeft },
@@ -60,19 +67,16 @@ export async function handOver(lock: Lock, options: HandOverOptions = {}): Promi
   const record = lock?.handle
   if (!(record instanceof LockRecord)) throw new TypeError('`handOver` needs a lock from `acquire`')
   lock.assertHeld()
-  // The end of the session shows as the loss of the lock.
-  const reserves = await ticketSupport(record.home, record.subject()).finally(() =>
-    lock.assertHeld(),
-  )
-  assertAtRest(lock, record)
   const forMs = Math.ceil(options.withinMs ?? WITHIN_MS)
-  const terms = { ...record.resource, mode: lock.mode, forMs }
-  const reserved = reserves ? await leaveReservation(lock, record, forMs) : undefined
+  const reserved = await withinLimits(record, options, (signal) =>
+    leaveReservation(lock, record, forMs, signal),
+  )
+  const terms = { ...record.resource, mode: record.lastMode, forMs }
   if (reserved !== undefined) return textOfTicket({ ...terms, id: reserved })
   assertAtRest(lock, record)
   const left = await leaveOrphan(lock, record, forMs)
   if (typeof left === 'string') return textOfTicket({ ...terms, id: left })
-  return await handOver(left, options).finally(() => left.release())
+  return await handOver(left, { withinMs: forMs }).finally(() => left.release())
 }
 
 /**
@@ -83,9 +87,14 @@ async function leaveReservation(
   lock: Lock,
   record: LockRecord,
   forMs: Millis,
+  signal: AbortSignal,
 ): Promise<string | undefined> {
+  const asking = abortable(ticketSupport(record.home, record.subject()), signal)
+  // The end of the session shows as the loss of the lock.
+  if (!(await asking.finally(() => lock.assertHeld()))) return undefined
+  assertAtRest(lock, record)
   const { mode, range } = lock
-  const id = await reserve(record, { forMs, isMarker: false }).catch((error: unknown) => {
+  const id = await reserve(record, { forMs, isMarker: false }, signal).catch((error: unknown) => {
     lock.assertHeld()
     throw error
   })
@@ -100,7 +109,7 @@ async function leaveReservation(
     })
     return id
   } catch (error) {
-    await unreserve(record, id).catch(() => undefined)
+    await cancel(record, id)
     throw error
   }
 }
@@ -124,10 +133,15 @@ export async function redeem(
   if (context.space !== own)
     throw new TypeError(`the ticket is of the lockspace ${textOfName(own)}, not ${space.name}`)
   const subject = { resource: { space: own, name }, mode }
+  const isReserved = params.id.startsWith(reservationPrefix)
   const prepare = async (signal: AbortSignal | undefined): Promise<void> => {
     const asking = repeatInAnySession(
       () => context.manager.next(signal),
-      (one) => ticketSupport(one, subject),
+      async (one) => {
+        const reserves = await ticketSupport(one, subject)
+        // `spend` cannot be undone, so a call that may give up waits out an outage here.
+        if (reserves && isReserved && signal !== undefined) await probeCommit(one, own, signal)
+      },
     )
     await abortable(asking, signal)
   }
@@ -139,7 +153,7 @@ export async function redeem(
       { ...options, mode },
       { params, prepare },
     )
-    if (params.id.startsWith(reservationPrefix)) await spend(lock, params.id)
+    if (isReserved) await spend(lock, params.id)
     return lock
   } catch (error) {
     if (OrphanNotFoundError.is(error)) error.message += `: ${VOID}`
@@ -151,7 +165,9 @@ export async function redeem(
 async function spend(lock: Lock, id: string): Promise<void> {
   const record = lock.handle as LockRecord
   try {
-    const isFirst = await unreserve(record, id).finally(() => lock.assertHeld())
+    const isFirst = await unreserve(record.home, record.resource.space, id).finally(() =>
+      lock.assertHeld(),
+    )
     if (!isFirst) throw new OrphanNotFoundError(record.subject())
   } catch (error) {
     lock.release()

@@ -7,14 +7,32 @@ import { reservationPrefix } from '@holdfast/lock-engine/internal'
 import type { Millis } from '@holdfast/primitives'
 import type { SessionEvent } from '@holdfast/session'
 import { delay } from '@holdfast/transport/timers'
-import { CallRefusedError, LockRefusedError } from '../base/errors.ts'
+import { abortable } from '../base/abortable.ts'
+import type { WaitOptions } from '../base/deadline.ts'
+import { CallRefusedError, LockRefusedError, LockTimeoutError } from '../base/errors.ts'
+import { eitherSignal } from '../base/on-abort.ts'
 import { backoffMs } from '../base/retry.ts'
+import { timeoutClock } from '../base/timeout-clock.ts'
+import type { Session } from '../session/session.ts'
 import type { LockRecord } from './lock-record.ts'
 
 type Answer = Extract<SessionEvent, { readonly kind: 'reserved' }>
 
 export function randomId(): string {
   return randomBytes(16).toString('base64url')
+}
+
+/** Runs the steps with a signal that also aborts at the timeout. */
+export async function withinLimits<Result>(
+  lock: LockRecord,
+  { signal, timeoutMs = Number.POSITIVE_INFINITY }: WaitOptions,
+  steps: (signal: AbortSignal) => Promise<Result>,
+): Promise<Result> {
+  const late = new AbortController()
+  const why = 'a member or the store has not confirmed the ticket or marker'
+  const onTimeout = (): void => late.abort(new LockTimeoutError(lock.subject(), why))
+  const stop = Number.isFinite(timeoutMs) ? timeoutClock.wait(timeoutMs, onTimeout) : undefined
+  return await steps(eitherSignal(signal, late.signal)).finally(stop)
 }
 
 /**
@@ -24,6 +42,7 @@ export function randomId(): string {
 export async function reserve(
   lock: LockRecord,
   terms: { readonly forMs: Millis; readonly isMarker: boolean },
+  signal: AbortSignal,
 ): Promise<string | undefined> {
   const id = reservationPrefix + randomId()
   const call = {
@@ -33,22 +52,55 @@ export async function reserve(
     held: lock.number,
     ...terms,
   } as const
-  const isDone = await succeeds(() => lock.home.ask(call)).catch((error: unknown) => {
-    if (!CallRefusedError.is(error)) throw error
-    throw new LockRefusedError(lock.subject(), error.message.replace('reserve refused: ', ''))
-  })
-  return isDone ? id : undefined
+  try {
+    return (await succeeds(() => lock.home.ask(call), signal)) ? id : undefined
+  } catch (error) {
+    if (CallRefusedError.is(error))
+      throw new LockRefusedError(lock.subject(), error.message.replace('reserve refused: ', ''))
+    // This queues behind the call, so it works even if the program exits before the store is back.
+    void cancel(lock, id)
+    throw error
+  }
 }
 
-/** Ends a reservation, through the session of this lock. True for at most one call per id. */
-export function unreserve({ home, resource: { space } }: LockRecord, id: string): Promise<boolean> {
+/** Ends a reservation. True for at most one call per id. */
+export function unreserve(
+  session: Session,
+  space: string,
+  id: string,
+  signal?: AbortSignal,
+): Promise<boolean> {
   const call = { kind: 'unreserve', space, id, nonce: randomId() } as const
-  return succeeds(() => home.ask(call))
+  return succeeds(() => session.ask(call), signal)
 }
 
-async function succeeds(ask: () => Promise<Answer>): Promise<boolean> {
+/** The longest wait for a clean-up, which then goes on in the background. */
+const CANCEL_MS: Millis = 1_000
+
+/** Ends a reservation that is no longer needed. A failure is harmless, because it expires. */
+export async function cancel({ home, resource }: LockRecord, id: string): Promise<void> {
+  const ending = unreserve(home, resource.space, id).catch(() => undefined)
+  await Promise.race([ending, delay(CANCEL_MS, undefined, { ref: false })])
+}
+
+/** Resolves when the cluster has committed a no-op, so all members and the store answer. */
+export async function probeCommit(
+  session: Session,
+  space: string,
+  signal: AbortSignal,
+): Promise<void> {
+  await unreserve(session, space, reservationPrefix + randomId(), signal).catch(
+    (error: unknown) => {
+      // The caller's next step reports missing rights.
+      if (!CallRefusedError.is(error)) throw error
+    },
+  )
+}
+
+async function succeeds(ask: () => Promise<Answer>, signal?: AbortSignal): Promise<boolean> {
   for (let tries = 0; ; tries += 1) {
-    const { outcome } = await ask()
+    signal?.throwIfAborted()
+    const { outcome } = await abortable(ask(), signal)
     if (outcome !== 'retry') return outcome === 'done'
     await delay(backoffMs(5, tries, 5))
   }

@@ -139,11 +139,12 @@ export class Branches {
     })
   }
 
-  #learn({ status, directory = [] }: Report): void {
+  #learn(report: Report): void {
+    const { status } = report
     const known = this.#targets
     const members = status?.members ?? []
     this.#status = status
-    this.#directory = directory
+    this.#directory = directoryIn(report)
     this.#targets = new Map(
       members.map(({ id, node }) => {
         const target = { node, misses: 0, dialAt: Number.NEGATIVE_INFINITY, pauseMs: 0 }
@@ -168,7 +169,7 @@ export class Branches {
     // A node offers no directory if it runs an earlier release, is short of capacity, or has a quota for this
     // user.
     const report = branch && (await reportOf(branch))
-    const isOffered = (report?.directory?.length ?? 0) > 0 && isOneCluster(status, report?.status)
+    const isOffered = directoryIn(report).length > 0 && isOneCluster(status, report?.status)
     const isFit = isOffered && branch?.canGrant === true && branch.opened.node === target.node
     target.pauseMs = isFit ? 0 : Math.min(PAUSE_MS.most, 2 * target.pauseMs || PAUSE_MS.first)
     target.dialAt = now() + Math.max(target.pauseMs, PAUSE_MS.first)
@@ -189,6 +190,11 @@ export class Branches {
     clearTimeout(this.#timer)
     for (const branch of this.#sessions.slice(1)) branch.endWith(end)
   }
+}
+
+/** Without reservations a ticket is lost with its node, and that must not be one which only routing has chosen. */
+function directoryIn(report: Report | undefined): NonNullable<Report['directory']> {
+  return report?.reserves === true ? (report.directory ?? []) : []
 }
 
 /** A later process at a member's address may belong to another cluster. That one does not count the first node as its member. */

@@ -10,18 +10,14 @@
 
 import { abortable } from '../base/abortable.ts'
 import { deadline, type WaitOptions } from '../base/deadline.ts'
-import { LockTimeoutError } from '../base/errors.ts'
 import type { Name, RangeLike } from '../base/name.ts'
-import { timeoutClock } from '../base/timeout-clock.ts'
 import { backupWait } from '../lock/back-up-first.ts'
 import type { Lock } from '../lock/lock.ts'
 import { LockRecord } from '../lock/lock-record.ts'
-import { reserve, unreserve } from '../lock/reservation.ts'
+import { cancel, reserve, withinLimits } from '../lock/reservation.ts'
 import { INNER_TRY } from '../lock/traces.ts'
 import type { Lockspace } from '../lockspace/lockspace.ts'
 import { derivedName } from './derived-name.ts'
-
-const NOT_STORED = 'a member or the store has not confirmed the marker, so the job has not run'
 
 export class RunMarker implements AsyncDisposable {
   /** The marker, while it is a lock of this program. */
@@ -86,7 +82,7 @@ export class RunMarker implements AsyncDisposable {
     if (this.#reservation === undefined) return
     const { id, job } = this.#reservation
     this.#reservation = undefined
-    if (job.held) await cancel(job, id)
+    if (job.held) await cancel(job.handle as LockRecord, id)
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -95,34 +91,19 @@ export class RunMarker implements AsyncDisposable {
   }
 }
 
-/** Rejects when the limits end the wait. The job does not run then, so a late reservation is cancelled. */
+/** `undefined` where the cluster has no reservations. Rejects when the limits end the wait. */
 async function reserveWithin(
   lock: Lock,
   forMs: number,
-  { signal, timeoutMs = Number.POSITIVE_INFINITY }: WaitOptions,
+  limits: WaitOptions,
 ): Promise<string | undefined> {
   const record = lock.handle
   if (!(record instanceof LockRecord)) return undefined
-  const { reserves } = await record.home
-    .ask({ kind: 'query', what: 'status' })
-    .finally(() => lock.assertHeld())
-  if (reserves !== true) return undefined
-  const reserving = reserve(record, { forMs, isMarker: true })
-  const { promise: late, reject } = Promise.withResolvers<never>()
-  const onTimeout = (): void => reject(new LockTimeoutError(record.subject(), NOT_STORED))
-  const stop = Number.isFinite(timeoutMs) ? timeoutClock.wait(timeoutMs, onTimeout) : undefined
-  try {
-    return await abortable(Promise.race([reserving, late]), signal)
-  } catch (error) {
-    reserving.then((id) => id && cancel(lock, id)).catch(() => undefined)
+  return await withinLimits(record, limits, async (signal) => {
+    const { reserves } = await abortable(record.home.ask({ kind: 'query', what: 'status' }), signal)
+    return reserves === true ? reserve(record, { forMs, isMarker: true }, signal) : undefined
+  }).catch((error: unknown) => {
     lock.assertHeld()
     throw error
-  } finally {
-    stop?.()
-  }
-}
-
-/** A failure is harmless, because the reservation expires. */
-function cancel({ handle }: Lock, id: string): Promise<unknown> {
-  return unreserve(handle as LockRecord, id).catch(() => undefined)
+  })
 }

@@ -1,5 +1,5 @@
 /** Describes the program that has a lock, for errors and logs. */
-import { isCompatible, overlaps } from '@holdfast/lock-engine/internal'
+import { isCompatible, overlaps, reservedSession } from '@holdfast/lock-engine/internal'
 import type { Millis } from '@holdfast/primitives'
 import { defined } from '@holdfast/primitives/internal'
 import type { LockFilter, LockReport } from '@holdfast/session'
@@ -160,6 +160,7 @@ function sharedList(blocked: BlockedCall): Promise<readonly LockReport[]> {
 }
 
 function textOfProgram({ program, orphan, node, session }: LockReport): string {
+  if (session === reservedSession) return 'a hand-over ticket or runOnce marker'
   const who = program === undefined ? `session ${node}/${session}` : wordsOfProgram(program)
   return orphan === true ? `an orphan that ${who} left` : who
 }

@@ -6,12 +6,16 @@
  *   would undo a change that the layer above has reported as stored.
  * - Of a record that may lack acknowledged writes, only the items that may reappear count. The removal of any
  *   other may be among the lost writes. Surviving members write their own copy back.
+ * - `load` omits no item that is still stored, even if it has expired by this machine's wall clock. A later
+ *   process with a slower clock would bring it back.
  */
-import type {
-  Attachment,
-  AttachmentPort,
-  AttachmentSource,
-  AttachmentVersion,
+import type { Instant, Millis } from '@holdfast/primitives'
+import {
+  type Attachment,
+  type AttachmentPort,
+  type AttachmentSource,
+  type AttachmentVersion,
+  attachmentOf,
 } from '../model/attachment.ts'
 import type { View } from '../model/view.ts'
 import { isLeader } from '../rules/state.ts'
@@ -30,8 +34,11 @@ export function attachmentPort(state: StoreState): AttachmentPort {
     },
     load(epoch, now) {
       const [view, own] = [register.found?.record?.view, state.memory.view]
-      if (view !== undefined && view.clusterId === own?.clusterId && view.epoch >= epoch)
-        return foundAttachment(state, own)?.items ?? []
+      if (view !== undefined && view.clusterId === own?.clusterId && view.epoch >= epoch) {
+        const { at, items = [] } = foundAttachment(state, own) ?? {}
+        const ageMs = msSince(state, at, now)
+        return items.map((item) => ({ ...item, forMs: Math.max(0, item.forMs - ageMs) }))
+      }
       state.visibility.readAt ??= now + state.timing.retryMs
       return undefined
     },
@@ -52,7 +59,24 @@ export function nextAttachment(state: StoreState, view: View): Attachment | unde
   const found = foundAttachment(state, view)
   // The store may have refused the record for its size. That must not stop views and keepalive writes.
   const own = state.register.failure?.isOfWrite ? undefined : ownUnlessOlder(state, found)
-  return own ? { era: own.era, serial: own.serial, items: own.items(state.now) } : found
+  if (own !== undefined) return attachmentOf(own, timeOfDay(state, state.now), own.items(state.now))
+  if (found === undefined || state.attachment.source !== undefined) return found
+  // What has expired during the downtime goes with the first view, so that it denies no call.
+  const ageMs = msSince(state, found.at, state.now)
+  return attachmentOf(
+    found,
+    found.at,
+    found.items.filter(({ forMs }) => forMs > ageMs),
+  )
+}
+
+function timeOfDay({ attachment: { clockOffset } }: StoreState, now: Instant): number | undefined {
+  return clockOffset === undefined ? undefined : Math.max(0, Math.round(clockOffset + now))
+}
+
+/** Never negative, so a clock that is behind adds nothing to a TTL. */
+function msSince(state: StoreState, at: number | undefined, now: Instant): Millis {
+  return at === undefined ? 0 : Math.max(0, (timeOfDay(state, now) ?? at) - at)
 }
 
 function ownUnlessOlder(
@@ -76,7 +100,12 @@ function foundAttachment(state: StoreState, view: View): Attachment | undefined 
     (isNewCluster &&
       (lostBefore(state, found) > Number.NEGATIVE_INFINITY || isOutdated(state, record)))
   if (!mayLackWrites) return record.attachment
-  return { era: 0, serial: 0, items: record.attachment.items.filter((one) => one.mayReappear) }
+  const { at, items } = record.attachment
+  return attachmentOf(
+    { era: 0, serial: 0 },
+    at,
+    items.filter((one) => one.mayReappear),
+  )
 }
 
 function isBefore(a: AttachmentVersion | undefined, b: AttachmentVersion): boolean {

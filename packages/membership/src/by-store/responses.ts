@@ -39,6 +39,7 @@ export function onResponse(state: StoreState, answer: RegisterAnswer): void {
   const { open } = register
   if (open?.number !== answer.request) return
   register.open = undefined
+  if (answer.timeOfDay !== undefined) state.attachment.clockOffset = answer.timeOfDay - state.now
   if (answer.nearby !== undefined) noteDeaths(state, answer.nearby)
   if (answer.outcome === 'unknown') {
     onFailure(state, open, answer.reason)

@@ -18,7 +18,12 @@ export interface StoreState extends State {
   readonly events: Map<string, Instant>
   readonly timeline: Timeline
   /** See `attachment.ts`. */
-  readonly attachment: { source?: AttachmentSource; stored?: AttachmentVersion | undefined }
+  readonly attachment: {
+    source?: AttachmentSource
+    stored?: AttachmentVersion | undefined
+    /** The wall clock minus the monotonic clock. */
+    clockOffset?: number
+  }
   visibility: WriteVisibility
 }
 

@@ -5,6 +5,7 @@ import {
   hasShape,
   isFlag,
   isListOf,
+  isOneOf,
   isText,
   isUint,
 } from '@holdfast/primitives/internal'
@@ -27,8 +28,16 @@ export interface AttachmentVersion {
   readonly serial: number
 }
 
+/** Covers the items' text, too. A new optional field keeps the number, and any other change takes the next. */
+const ATTACHMENT_FORMAT = 1
+
 /** Expiring items that the layer above keeps in the store's record. */
 export interface Attachment extends AttachmentVersion {
+  readonly format: 1
+  /** The writer's wall clock, in ms since 1970. The items' TTLs count from then. */
+  readonly at?: number
+  /** FNV-1a of the items, whose text membership cannot validate. */
+  readonly checksum: number
   readonly items: readonly AttachedItem[]
 }
 
@@ -44,7 +53,7 @@ export interface AttachmentPort {
   stored(): AttachmentVersion | undefined
   /** Call this after each change of the source. The leader writes it at once. */
   update(source: AttachmentSource, now: Instant): void
-  /** The items in a record of that view or a later one. `undefined` until such a record has been read. */
+  /** The items in a record of that view or a later one, with the TTL that is left now. `undefined` until such a record has been read. */
   load(epoch: Epoch, now: Instant): readonly AttachedItem[] | undefined
 }
 
@@ -53,7 +62,46 @@ export const isAttachedItem: Check<AttachedItem> = hasShape<AttachedItem>(
   {},
 )
 
-export const isAttachment: Check<Attachment> = hasShape<Attachment>(
-  { era: isUint(), serial: isUint(), items: isListOf(isAttachedItem, 65_536) },
-  {},
+const isAttachment = hasShape<Attachment>(
+  {
+    format: isOneOf([ATTACHMENT_FORMAT]),
+    checksum: isUint(),
+    era: isUint(),
+    serial: isUint(),
+    items: isListOf(isAttachedItem, 65_536),
+  },
+  { at: isUint() },
 )
+
+export function attachmentOf(
+  { era, serial }: AttachmentVersion,
+  at: number | undefined,
+  items: readonly AttachedItem[],
+): Attachment {
+  return {
+    format: ATTACHMENT_FORMAT,
+    era,
+    serial,
+    ...(at !== undefined && { at }),
+    checksum: checksumOf(items),
+    items,
+  }
+}
+
+function checksumOf(items: readonly AttachedItem[]): number {
+  const all = items.map(({ id, text, forMs, mayReappear }) => [id, text, forMs, mayReappear]).join()
+  let hash = 0x811c9dc5
+  for (let at = 0; at < all.length; at += 1) hash = Math.imul(hash ^ all.charCodeAt(at), 0x01000193)
+  return hash >>> 0
+}
+
+/** An error message for the operator if this release cannot use a stored attachment. */
+export function attachmentRefusal(value: unknown): string | undefined {
+  if (value === undefined) return undefined
+  const { format, checksum, items } = Object(value) as Attachment
+  if (isAttachment(value) && checksum === checksumOf(items)) return undefined
+  const subject = 'the tickets and runOnce markers in the store'
+  if (typeof format === 'number' && format > ATTACHMENT_FORMAT)
+    return `${subject} have format ${format}, and this release reads format ${ATTACHMENT_FORMAT}: run the release that wrote them`
+  return `${subject} are damaged: to give them up, stop all nodes and delete the field "attachment" of the record`
+}

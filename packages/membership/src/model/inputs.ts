@@ -25,6 +25,8 @@ export type RegisterAnswer = {
   readonly kind: 'register-answer'
   readonly request: number
   readonly nearby?: Nearby
+  /** The wall clock, in ms since 1970. Without it, the attachment does not age while no member runs. */
+  readonly timeOfDay?: number
   /** The entries of the journal, if the request has asked for them. */
   readonly journal?: readonly JournalEntry[]
 } & (

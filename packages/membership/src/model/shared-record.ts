@@ -1,6 +1,6 @@
 import type { Epoch } from '@holdfast/primitives'
 import { hasShape, isOneOf } from '@holdfast/primitives/internal'
-import { type Attachment, isAttachment } from './attachment.ts'
+import { type Attachment, attachmentRefusal } from './attachment.ts'
 import { isEpoch, isId, isView } from './check-view.ts'
 import type { View } from './view.ts'
 /** The format that this release writes. A new optional field keeps the number, and any other change takes the next. */
@@ -26,9 +26,9 @@ export function serialOf({ stamp }: SharedRecord): number | undefined {
   return /^\w{32}\d{1,15}$/.test(stamp) ? Number(stamp.slice(32)) : undefined
 }
 
-const isShared = hasShape<SharedRecord>(
+const isShared = hasShape<Omit<SharedRecord, 'attachment'>>(
   { format: isOneOf([SHARED_FORMAT]), stamp: isId, active: isEpoch, view: isView },
-  { attachment: isAttachment },
+  {},
 )
 
 /**
@@ -37,7 +37,8 @@ const isShared = hasShape<SharedRecord>(
  */
 export function sharedRecordRefusal(value: unknown): string | undefined {
   if (value === undefined) return undefined
-  if (isShared(value) && (value as SharedRecord).view.store !== undefined) return undefined
+  if (isShared(value) && (value as SharedRecord).view.store !== undefined)
+    return attachmentRefusal((value as SharedRecord).attachment)
   const { format } = Object(value) as { readonly format?: unknown }
   if (typeof format === 'number' && format !== SHARED_FORMAT) {
     return (

@@ -83,6 +83,30 @@ const bugs: readonly Bug[] = [
     schedule: 'tickets-in-failures',
     note: 'a redeemed ticket stays valid',
   },
+  {
+    name: 'every-nonce-wins',
+    file: 'apps/node/src/machine/reservations/primary.ts',
+    find: "nonce === given ? 'done' : 'gone'",
+    replace: "'done'",
+    schedule: 'tickets-in-failures',
+    note: 'two redeemers of one ticket both get a shared lock',
+  },
+  {
+    name: 'joiner-skips-snapshot',
+    file: 'apps/node/src/machine/locks/lock-layer.ts',
+    find: 'if (!this.reservations.isSynced) return false',
+    replace: '',
+    schedule: 'tickets-and-a-joiner',
+    note: 'a node asks for names, and may master them, before it has the reservations',
+  },
+  {
+    name: 'stored-version-falls',
+    file: 'packages/membership/src/by-store/attachment.ts',
+    find: '(found !== undefined && isBefore(source, found))',
+    replace: 'false',
+    schedule: 'tickets-and-a-laggard',
+    note: "a lagging member's keepalive write undoes a stored change",
+  },
 ]
 
 /** The mutations of the rules by which tickets and markers survive failures. */

@@ -72,6 +72,19 @@ const lateRedeemer: Job = async (context) => {
   if ((await tokenFor(context, ticket)) !== undefined) fail('worked twice')
 }
 
+/** Two redeemers of a shared lock do not conflict, so after a change of its master only V3 separates them. */
+const rivalRedeemers: Job = async (context) => {
+  const [space, name] = [context.cluster.lockspace(SPACE), context.random.hex16()]
+  const lock = await space.acquire(name, { mode: 'PR' })
+  const ticket = await handOver(lock, { withinMs: LONG_MS }).finally(() => lock.release())
+  await pause(context)
+  const ends = await Promise.allSettled(
+    [0, 1].map(() => redeem(space, ticket).then((one) => one.release())),
+  )
+  if (ends.every(({ status }) => status === 'fulfilled'))
+    throw new Violation('programs', `the ticket for ${name} worked for two redeemers`)
+}
+
 /** The job goes on after the loss of its lock, and looks for its marker. */
 const markedRun: Job = async (context) => {
   const { cluster, checker, random } = context
@@ -86,4 +99,9 @@ const markedRun: Job = async (context) => {
   await runOnce(cluster.lockspace(SPACE), name, () => look().finally(() => done.abort()), options)
 }
 
-export const reservationJobs: readonly Job[] = [lateRedeemer, lateRedeemer, markedRun]
+export const reservationJobs: readonly Job[] = [
+  lateRedeemer,
+  lateRedeemer,
+  rivalRedeemers,
+  markedRun,
+]

@@ -30,6 +30,8 @@ const WITH_TICKETS = [
   'tickets-in-outages',
   'tickets-on-a-standby',
   'tickets-in-upgrades',
+  'tickets-and-a-joiner',
+  'tickets-and-a-laggard',
 ]
 
 export function scriptForPrograms(seed: number): string | undefined {

@@ -1,7 +1,10 @@
 /** Faults under long-lived tickets and markers. These scripts need `--programs`. */
+
+import type { WorldNode } from '../base/world-node.ts'
+import { Violation } from '../checkers/checker.ts'
 import { rollingRestarts, withMovingClients } from './moves.ts'
 import type { Schedule } from './schedule.ts'
-import { inRounds } from './stage.ts'
+import { inRounds, type Stage } from './stage.ts'
 import { stagedOnStore } from './store-worlds.ts'
 
 /** One node after the other is killed, frozen or partitioned, on voters or on a store. */
@@ -80,4 +83,58 @@ const inUpgrades: Schedule = {
   prepare: (options) => ({ ...rollingRestarts.prepare(options), reservations: 'kept' }),
 }
 
-export const withReservations: readonly Schedule[] = [inFailures, inOutages, onStandby, inUpgrades]
+function primaryOf(stage: Stage, leader: WorldNode): WorldNode {
+  const [oldest] =
+    leader.machine?.view?.members.toSorted((a, b) => a.joined - b.joined || a.id - b.id) ?? []
+  return stage.node(oldest?.node ?? leader.name)
+}
+
+/** A node restarts, and the primary's snapshot does not reach it. It must not ask for any name (V5). */
+const withJoiner = inRounds({
+  name: 'tickets-and-a-joiner',
+  prepare: (options) => ({ ...stagedOnStore(options, 3), reservations: 'kept' }),
+  lengthInLeases: 4,
+  round(stage, leader) {
+    const primary = primaryOf(stage, leader)
+    const joiner = stage.random.pick(stage.others(primary))
+    const hasLocks = (): boolean => (joiner.machine?.engine.sessionsWithLocks().length ?? 0) > 0
+    stage.after(stage.promiseMs, () => {
+      stage.loseLink({ from: primary, to: joiner })
+      stage.restart(joiner)
+      stage.when(hasLocks, () => {
+        throw new Violation('programs', `${joiner.name} takes lock calls without the reservations`)
+      })
+    })
+  },
+})
+
+/** A member that lacks a stored change makes the last keepalive write. Then the change commits, and all crash (V7). */
+const withLaggard = inRounds({
+  name: 'tickets-and-a-laggard',
+  prepare: (options) => ({ ...stagedOnStore(options, 2), reservations: 'kept' }),
+  lengthInLeases: 6,
+  round(stage, leader) {
+    const { world, promiseMs } = stage
+    const cut = (nodes: readonly WorldNode[]): void =>
+      stage.atEnd(world.store.cut(nodes.map(({ name }) => name)))
+    let hasCaughtUp = false
+    stage.after(promiseMs, () => stage.loseLink({ from: leader, until: () => hasCaughtUp }))
+    stage.after(2 * promiseMs, () => cut([leader]))
+    stage.after(4.5 * promiseMs, () => {
+      cut(stage.others())
+      hasCaughtUp = true
+    })
+    stage.after(5.9 * promiseMs, () => {
+      for (const node of stage.others()) node.crash()
+    })
+  },
+})
+
+export const withReservations: readonly Schedule[] = [
+  inFailures,
+  inOutages,
+  onStandby,
+  inUpgrades,
+  withJoiner,
+  withLaggard,
+]

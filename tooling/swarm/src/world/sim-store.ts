@@ -144,6 +144,7 @@ export class SimStore {
         if (node.incarnation !== incarnation) return
         const found = outcome.outcome === 'found' ? outcome.record : undefined
         const known = {
+          timeOfDay: this.#time.now,
           ...(nearby && { nearby: nearby(outcome.outcome === 'swapped', found) }),
           ...((found?.place ?? place) !== place && { isForeign: true }),
           ...(found && this.#isRival(node.name, request, found) && { isRival: true }),

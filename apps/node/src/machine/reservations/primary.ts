@@ -6,8 +6,10 @@ import { ABANDONED, type Ack, type Change, type Outcome, type Request } from './
 import { type Entry, type Replica, sizeOf } from './replica.ts'
 
 /** The room for reservations. A store gets all of them with each write, and a member with each view. */
-export function bytesMaxIn({ store }: View): number {
-  return (store === undefined ? 2_048 : 256) * 1_024
+export function bytesMaxIn({ store }: View, isMarker: boolean): number {
+  // A backlog of tickets must not stop the scheduled jobs.
+  const share = isMarker ? 1 : 7 / 8
+  return share * (store === undefined ? 2_048 : 256) * 1_024
 }
 
 type Then = (now: Instant) => void
@@ -46,7 +48,8 @@ export class Primary {
     const isNew = !entries.has(item.id)
     // A repeated call must not revive a reservation that has expired since.
     if (this.#replica.nonceOf(item.id) !== undefined) answer('done', now)
-    else if (isNew && bytes + sizeOf(item) > bytesMaxIn(this.#view)) answer('full', now)
+    else if (isNew && bytes + sizeOf(item) > bytesMaxIn(this.#view, item.mayReappear))
+      answer('full', now)
     else this.#commit({ kind: 'reservation-put', item }, (at) => answer('done', at), now)
     const entry = entries.get(item.id)
     if (isNew && entry !== undefined) this.#expiries.add(entry, entry.endsAt)
@@ -56,7 +59,8 @@ export class Primary {
     const nonce = this.#replica.nonceOf(id) ?? (this.#replica.entries.has(id) ? given : undefined)
     const reply: Then = (at) => answer(nonce === given ? 'done' : 'gone', at) // V3
     const drop: Then = (at) => this.#commit({ kind: 'reservation-drop', id }, reply, at)
-    if (nonce === undefined) reply(now)
+    // For an unknown id this commits a no-op, by which a client learns that changes can commit.
+    if (nonce === undefined) this.#commit({ kind: 'reservation-end', id, nonce: given }, reply, now)
     else this.#commit({ kind: 'reservation-end', id, nonce }, drop, now) // V2
   }
 

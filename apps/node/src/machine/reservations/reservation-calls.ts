@@ -45,7 +45,8 @@ export function takeReservationCall(
 
 function fullReason(view: View): string {
   return (
-    `the cluster keeps ${bytesMaxIn(view) / 1_024} KiB of tickets and runOnce markers at most: ` +
+    `the cluster keeps ${bytesMaxIn(view, true) / 1_024} KiB of tickets and runOnce markers at most, ` +
+    `and takes no ticket beyond ${bytesMaxIn(view, false) / 1_024} KiB: ` +
     'redeem or purge some, or give them shorter times'
   )
 }

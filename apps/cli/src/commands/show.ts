@@ -79,7 +79,7 @@ export function rangeOf(lock: LockReport): string {
 
 /** The program of a lock. For an orphan, the program that left it. */
 export function whose(lock: OfSession & Pick<LockReport, 'program'>): string {
-  if (lock.session === reservedSession) return 'a hand-over ticket or runOnce marker'
+  if (lock.session === String(reservedSession)) return 'a hand-over ticket or runOnce marker'
   const who = writeProgram(lock) || `session ${nameOfSession(lock)}`
   return lock.orphan === true ? `an orphan that ${who} left` : who
 }

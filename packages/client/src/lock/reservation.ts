@@ -52,15 +52,14 @@ export async function reserve(
     held: lock.number,
     ...terms,
   } as const
-  try {
-    return (await succeeds(() => lock.home.ask(call), signal)) ? id : undefined
-  } catch (error) {
+  const isDone = await succeeds(() => lock.home.ask(call), signal).catch((error: unknown) => {
     if (CallRefusedError.is(error))
       throw new LockRefusedError(lock.subject(), error.message.replace('reserve refused: ', ''))
     // This queues behind the call, so it works even if the program exits before the store is back.
     void cancel(lock, id)
     throw error
-  }
+  })
+  return isDone ? id : undefined
 }
 
 /** Ends a reservation. True for at most one call per id. */

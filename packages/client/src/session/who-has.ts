@@ -160,7 +160,7 @@ function sharedList(blocked: BlockedCall): Promise<readonly LockReport[]> {
 }
 
 function textOfProgram({ program, orphan, node, session }: LockReport): string {
-  if (session === reservedSession) return 'a hand-over ticket or runOnce marker'
+  if (session === String(reservedSession)) return 'a hand-over ticket or runOnce marker'
   const who = program === undefined ? `session ${node}/${session}` : wordsOfProgram(program)
   return orphan === true ? `an orphan that ${who} left` : who
 }

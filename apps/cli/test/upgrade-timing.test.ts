@@ -1,8 +1,9 @@
 /** Three daemons of 0.2.0 get this release and its bound on clock drift, while programs of both releases hold locks. */
-import { execFileSync, spawn, spawnSync } from 'node:child_process'
+import { execFile, execFileSync, spawn, spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { promisify } from 'node:util'
 import { connect, handOver, OrphanNotFoundError, redeem } from '@holdfast/client'
 import { runOnce } from '@holdfast/client/recipes'
 import getPort from 'get-port'
@@ -75,9 +76,13 @@ describe.runIf(isOnDemand && hasRelease)('skipped without the history, or the st
       await runOnce(space, 'nightly', () => {}, ${JSON.stringify(nightly)})
       console.log(await handOver(await space.acquire('of-old'), { withinMs: 3_600_000 }))
       process.exit()`
-    const tickets = [
-      String(execFileSync(process.execPath, [SOURCE, '--input-type=module', '-e', giver])),
-    ]
+    const given = await promisify(execFile)(process.execPath, [
+      SOURCE,
+      '--input-type=module',
+      '-e',
+      giver,
+    ])
+    const tickets = [given.stdout]
     for (const at of [0, 1, 2]) {
       tickets.push(await ticketFor(`ticket-${at}`))
       await restart(at)

@@ -8,21 +8,21 @@ import { patient } from './memory-nodes.ts'
 export const token = 'a-token-for-the-clients'
 export const nodes: Node[] = []
 
-export async function addNode(name: string): Promise<void> {
+export async function addNode(name: string, times = patient): Promise<void> {
   const peers = nodes.map(({ name: node, address }) => ({ node, address }))
   const tokens = { clientToken: token, peerToken: 'a-token-for-the-nodes' }
   const joining = { peers, join: peers.length > 0, quickStart: true }
-  const node = await createNode({ name, listen: { port: 0 }, ...patient, ...tokens, ...joining })
+  const node = await createNode({ name, listen: { port: 0 }, ...times, ...tokens, ...joining })
   nodes.push(node)
   await using own = await node.connect()
   await own.ready()
 }
 
 /** Gives each test three nodes. */
-export function useNodes(): void {
+export function useNodes(times = patient): void {
   beforeEach(async () => {
     nodes.length = 0
-    for (const name of ['n1', 'n2', 'n3']) await addNode(name)
+    for (const name of ['n1', 'n2', 'n3']) await addNode(name, times)
     // A new member gets its share of the names a moment later. A program that asks earlier learns of that only after 5 s.
     await delay(1_000)
   })

@@ -29,6 +29,7 @@ import {
   useNodes,
   warm,
 } from './busy-programs.ts'
+import { patient } from './memory-nodes.ts'
 
 const LONG = { withinMs: 30 * 86_400_000 }
 const spaceAt = async (at, options = {}) =>
@@ -169,17 +170,6 @@ describe('in a cluster', () => {
     expect((await redeem(worker, text)).held).toBe(true)
   })
 
-  test("a branch's node, which is also the master, dies during the hand-over", async () => {
-    const lock = (await holdAll(await warm(), namesOf('a'))).find((one) => nodeOf(one) === 'n3')
-    atCall(
-      ({ kind }) => kind === 'reserve',
-      () => setImmediate(() => nodes[2].close()),
-    )
-    const [ticket, worker] = [await handOver(lock, LONG), await spaceAt(1)]
-    expect(await worker.tryAcquire(lock.name)).toBe(undefined)
-    expect((await redeem(worker, ticket)).token).toBeGreaterThan(lock.token)
-  })
-
   test('a cluster without reservations gets no routing', async () => {
     const { work } = Reservations.prototype
     vi.spyOn(Reservations.prototype, 'work').mockImplementation(function (now) {
@@ -226,6 +216,21 @@ describe('in a cluster', () => {
     vi.spyOn(Releases.prototype, 'splitsPrograms').mockReturnValue(true)
     await expect(handOver(parent)).rejects.toThrow('upgrade all nodes')
     expect(parent.held).toBe(true)
+  })
+})
+
+describe('with a lease that a test can wait out', () => {
+  useNodes({ ...patient, timing: { ...patient.timing, promiseMs: 20_000 } })
+
+  test("a branch's node, which is also the master, dies during the hand-over", async () => {
+    const lock = (await holdAll(await warm(), namesOf('a'))).find((one) => nodeOf(one) === 'n3')
+    atCall(
+      ({ kind }) => kind === 'reserve',
+      () => setImmediate(() => nodes[2].close()),
+    )
+    const [ticket, worker] = [await handOver(lock, LONG), await spaceAt(1)]
+    expect(await worker.tryAcquire(lock.name)).toBe(undefined)
+    expect((await redeem(worker, ticket)).token).toBeGreaterThan(lock.token)
   })
 })
 

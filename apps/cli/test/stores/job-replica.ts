@@ -19,7 +19,7 @@ const commands = {
     const options = { atLeastMs, dueAt: performance.timeOrigin, takeOver: true, leaveMark: true }
     void runOnce(space, name, () => undefined, options).catch(() => undefined)
     for (;;) {
-      const marks = (await cluster.locks({ scope: 'cluster' })).filter(
+      const marks = (await Array.fromAsync(cluster.locks({ scope: 'cluster' }))).filter(
         ({ resource }) => resource.name === `${name}/ran`,
       )
       if (marks.length === 1 && marks[0].orphan) return true

@@ -101,6 +101,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'stored-version-falls',
+    seed: 2,
     file: 'packages/membership/src/by-store/attachment.ts',
     find: '(found !== undefined && isBefore(source, found))',
     replace: 'false',

@@ -11,7 +11,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'rebuild-ignores-reservations',
-    seed: 6,
+    seed: 3,
     file: 'packages/lock-engine/src/takeover/rebuild.ts',
     find: 'table.placeholders.place(resource)',
     replace: '',

@@ -748,6 +748,9 @@ importers:
       commander:
         specifier: 'catalog:'
         version: 15.1.0
+      esbuild:
+        specifier: 'catalog:'
+        version: 0.28.2
       markdown-table:
         specifier: 'catalog:'
         version: 3.1.0

@@ -9,7 +9,7 @@ import { runOnce } from '@holdfast/client/recipes'
 import getPort from 'get-port'
 import { afterAll, beforeAll, describe, expect, onTestFinished } from 'vitest'
 import { command, isOnDemand, SOURCE, watch } from './running.ts'
-import { needs, newFolder, startPostgres, urlAt } from './stores/servers.ts'
+import { needs, newFolder, startEtcdCluster, startPostgres, urlAt } from './stores/servers.ts'
 
 const RELEASE = '70b42f09'
 const repository = join(import.meta.dirname, '../../..')
@@ -116,6 +116,11 @@ describe.runIf(isOnDemand && hasRelease)('skipped without the history, or the st
       HOLDFAST_DATA_DIR: join(folder, `n${at}`),
       HOLDFAST_PEER_TOKEN: 'a-token-for-the-nodes',
     }))
+  })
+
+  needs('etcd')('on etcd', async () => {
+    const { url } = await startEtcdCluster(['e1'])
+    await upgrade(() => ({ HOLDFAST_STORE: url }))
   })
 
   needs('initdb')('on PostgreSQL, where the record then names its timeline', async () => {

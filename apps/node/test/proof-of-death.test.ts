@@ -85,3 +85,17 @@ test('a node without a thread, and one on a custom store, tell their peer', PATI
   expect(outcomes).toEqual(kinds.map(() => ({ code: 3, wasLost: true })))
   await shop.acquire('order')
 })
+
+test('replicas that all leave wait for no master of their orphans', PATIENT, async () => {
+  const file = await newFile()
+  const patient = { ...OPTIONS, limits: { drainMs: 3_600_000 }, leaveMs: 3_600_000, thread: false }
+  const clusters = []
+  for (const name of ['a', 'b', 'c']) {
+    const cluster = await embed({ ...patient, store: sqlite(file), onEvent: () => undefined })
+    onTestFinished(() => cluster.embedded.close())
+    await cluster.lockspace('shop').acquire(name, { persistent: true })
+    clusters.push(cluster)
+  }
+  await Promise.all(clusters.map((cluster) => cluster.close()))
+  for (const { embedded } of clusters) expect((await embedded.stopped).why).toBe('left')
+})

@@ -1,7 +1,15 @@
 import { spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
-import { chmodSync, globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  chmodSync,
+  existsSync,
+  globSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
@@ -104,10 +112,14 @@ test('the machine knows the age of its own last write, also after a close', asyn
 })
 
 /** Runs the member of the record in a process of its own, and returns what a second register on this machine knows. */
-async function withMember(afterwards = '', secret?: string) {
+async function withMember(afterwards = '', secret?: string, sharesPod = false) {
   const stored = { stamp: 's', text: JSON.stringify({ ...recordOf('c', 's'), secret }) }
   const script = `
     const { openRegister } = await import(${JSON.stringify(import.meta.resolve('../src/register/index.ts'))})
+    if (${!sharesPod}) {
+      process.getBuiltinModule('os').hostname = () => 'other-pod'
+      if (process.platform === 'linux') process.getBuiltinModule('module').syncBuiltinESMExports()
+    }
     const store = { description: 'memory', check() {}, read: () => (${JSON.stringify(stored)}), close() {} }
     const register = await openRegister(store, 'shop', { startsWithoutClients: true })
     await register.answer(${JSON.stringify(request({ by: OLD, seat: { clusterId: 'c', era: 7 } }))})
@@ -137,7 +149,7 @@ test.each([
     child.kill('SIGSTOP')
     expect(await nearby()).toEqual({ dead: [], era: 7 })
     await kill()
-    expect(await nearby()).toEqual({ dead: [{ ...OLD, hadClients }], era: 7 })
+    expect(await nearby()).toMatchObject({ dead: [{ ...OLD, hadClients }], era: 7 })
   },
 )
 
@@ -250,4 +262,64 @@ test.each([
   const asked = request({ by: NEW, withinMs: 1_500, journal: [{ event: 'e', ageMs: 1 }] })
   expect((await register.answer(asked)).outcome).toBe('found')
   expect(swap).not.toHaveBeenCalled()
+})
+
+test('a store that ignores names never gets a journal in place of its record', async () => {
+  const records = new Map()
+  const store = inMemory(records)
+  const read = (_, ...rest) => store.read('only', ...rest)
+  const swap = (_, ...rest) => store.swap('only', ...rest)
+  const register = await openRegister({ ...store, read, swap }, 'shop')
+  register.noteEnd(OLD)
+  await register.publishEnds(AbortSignal.timeout(60_000))
+  expect(records.size).toBe(0)
+  await register.answer(write(undefined, recordOf('c', 's')))
+  await register.publishEnds(AbortSignal.timeout(60_000))
+  expect(records.get('only').stamp).toBe('s')
+})
+
+test('a cluster named like the journal of another takes its place', async () => {
+  const records = new Map()
+  const shop = await openRegister(inMemory(records), 'shop')
+  await shop.answer(write(undefined, recordOf('c', 's')))
+  shop.noteEnd(OLD)
+  await shop.publishEnds(AbortSignal.timeout(60_000))
+  expect(records.has('shop.journal')).toBe(true)
+  const other = await openRegister(inMemory(records), 'shop.journal')
+  expect((await other.answer(write(undefined, recordOf('d', 't')))).outcome).toBe('swapped')
+})
+
+// This record has no secret, so TIME_WAIT proves nothing.
+test.for([
+  ['is killed', '', 'SIGKILL', [{ ...OLD, hadClients: true }]],
+  ['is frozen', '', 'SIGSTOP', []],
+  ['has only closed its register', 'await register.close()', 'SIGSTOP', []],
+  [
+    'has written a later record',
+    `store.swap = () => true
+    await register.answer(${JSON.stringify({ ...write('s', recordOf('c', `${'0'.repeat(32)}9`)), by: OLD })})`,
+    'SIGKILL',
+    [],
+  ],
+] as const)('the pod marker of a process that %s', async ([, code, signal, dead], { skip }) => {
+  skip(!existsSync('/dev/shm'), 'needs /dev/shm')
+  const { child, mark, nearby, kill } = await withMember(code, undefined, true)
+  await (signal === 'SIGKILL' ? kill() : child.kill(signal))
+  if (mark) rmSync(mark)
+  expect((await nearby()).dead).toEqual(dead)
+})
+
+test('the next process of a pod continues the watch of a record, unless a member saw it', async ({
+  skip,
+}) => {
+  skip(!existsSync('/dev/shm'), 'needs /dev/shm')
+  const watch = async (more = {}) => {
+    const register = await openRegister(inMemory(new Map()), 'shop')
+    await delay(5)
+    const { nearby } = await register.answer(request({ by: NEW, ...more }))
+    await register.close()
+    return nearby.watchedMs > 0
+  }
+  expect([await watch(), await watch()]).toEqual([false, true])
+  expect([await watch({ seat: { clusterId: 'c', era: 1 } }), await watch()]).toEqual([false, false])
 })

@@ -337,6 +337,10 @@ class Engine implements LockEngine {
     return this.#tables.masters.copies.size === 0 && this.#tables.holders.isQuiet
   }
 
+  get hasOnlyOrphans(): boolean {
+    return this.#tables.holders.isQuiet && this.#tables.masters.copies.areAllOrphans
+  }
+
   get hasOrphans(): boolean {
     return this.#tables.holders.registry.orphans.size > 0
   }

@@ -237,6 +237,8 @@ export interface LockEngine extends Machine<EngineInput, EngineOutput> {
   sessionsWithLocks(): readonly number[]
   /** True when no session holds or wants a lock, and this node masters none. Lockspaces may be open, and orphans may stay. */
   readonly quiet: boolean
+  /** Like `quiet`, but this node may master orphans. Reads all of them. */
+  readonly hasOnlyOrphans?: boolean
   /** True when this node is the holder of an orphan. */
   readonly hasOrphans: boolean
   /** True when the session has left this lock as an orphan. Reads all orphans of the node, if the session has any. */

@@ -24,6 +24,12 @@ export class CopyIndex {
     return this.#size
   }
 
+  get areAllOrphans(): boolean {
+    for (const copies of this.#byHolder.values())
+      for (const copy of copies.values()) if (!isOrphan(copy)) return false
+    return true
+  }
+
   get(holder: NodeId, lock: number): MasterCopy | undefined {
     return this.#byHolder.get(holder)?.get(lock)
   }

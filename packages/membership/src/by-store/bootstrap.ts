@@ -40,9 +40,13 @@ import { lostWritesOverAt } from './failover.ts'
 import { outageOf, outwaitMs } from './outage.ts'
 import { withStoreParameters } from './plan.ts'
 import { unchangedSince } from './shared-waits.ts'
-import { type FoundRecord, type StoreState, storeParametersOf } from './store-state.ts'
+import {
+  type FoundRecord,
+  mayBeRelocatedCopy,
+  type StoreState,
+  storeParametersOf,
+} from './store-state.ts'
 import { onTimeline } from './timeline.ts'
-import { mayBeRelocatedCopy } from './write-visibility.ts'
 
 /** The earliest instant at which this process may overwrite the record with a view that contains itself. */
 export function entryAt(state: StoreState, found: FoundRecord): Instant {
@@ -50,14 +54,15 @@ export function entryAt(state: StoreState, found: FoundRecord): Instant {
 }
 
 function entryByRecordAt(state: StoreState, found: FoundRecord): Instant {
-  const { record, since } = found
+  const { record } = found
+  // The journal cannot shorten the watch, because a restore brings it back, too.
+  const since = Math.min(found.since, state.deaths.watchedSince ?? found.since)
   if (record === undefined) return since + putBackMs(state)
   if (isVacant(record.view)) return isCurrent(state, record) ? since : since + putBackMs(state)
-  // Each process watches for itself, because a restore brings back the journal, too.
   const watchedAt = isCurrent(state, record) ? since : since + watchMs(state)
   const freeAt = Math.min(
     soleMemberAt(state, record, found),
-    slotTakeoverAt(state, record.view, since),
+    slotTakeoverAt(state, record.view, found.since),
   )
   return Math.max(watchedAt, freeAt)
 }

@@ -19,11 +19,17 @@ import { judgePeers } from '../rules/local-health.ts'
 import { halt, peersOf, send } from '../rules/state.ts'
 import { outwaitMs } from './outage.ts'
 import { evictionOf, noteEvent, timeOf } from './shared-waits.ts'
-import { type FoundRecord, type StoreState, storeParametersOf } from './store-state.ts'
+import {
+  type FoundRecord,
+  mayBeRelocatedCopy,
+  type StoreState,
+  storeParametersOf,
+} from './store-state.ts'
 
 export function noteDeaths(state: StoreState, nearby: Nearby): void {
   const { dead, era, ageMs, hasOtherCluster = false } = nearby
   state.deaths.writtenAt = ageMs === undefined ? undefined : state.now - waitMs(state.timing, ageMs)
+  state.deaths.watchedSince = state.now - (nearby.watchedMs ?? 0)
   state.deaths.era = era
   state.deaths.hasOtherCluster = hasOtherCluster
   state.deaths.withoutClients = new Set(dead.filter((one) => !one.hadClients).map(processKey))
@@ -93,6 +99,8 @@ export function allHarmlessAt(
       one.node === state.self.node ? predecessorsOverAt(state, view) : Number.POSITIVE_INFINITY
     // The slow wait of `ghosts.ts`. The takeover is the write that ends it.
     const outwaited = timeOf(state, evictionOf(one)) + outwaitMs(view, longestMs)
+    // The members of a cluster that ran on a copy may be dead, while those of the original live.
+    if (mayBeRelocatedCopy(state)) return byName
     return Math.min(harmlessAt(state, view, one), byName, outwaited)
   })
   return Math.max(found.since, ...ends)

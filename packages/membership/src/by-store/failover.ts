@@ -44,9 +44,14 @@ import { outageOf, outwaitMs } from './outage.ts'
 import { withStoreParameters } from './plan.ts'
 import { leapOverRecord, mayOverwrite } from './rival-record.ts'
 import { unchangedSince } from './shared-waits.ts'
-import { type FoundRecord, hasLease, type StoreState, storeParametersOf } from './store-state.ts'
+import {
+  type FoundRecord,
+  hasLease,
+  mayBeRelocatedCopy,
+  type StoreState,
+  storeParametersOf,
+} from './store-state.ts'
 import { isFailingOver, isOffTimeline, onTimeline } from './timeline.ts'
-import { mayBeRelocatedCopy } from './write-visibility.ts'
 
 /** For a non-member: the instant from which nobody acts on writes that the store may have lost. */
 export function lostWritesOverAt(state: StoreState, found: FoundRecord): Instant {

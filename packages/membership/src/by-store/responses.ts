@@ -40,6 +40,7 @@ export function onResponse(state: StoreState, answer: RegisterAnswer): void {
   if (open?.number !== answer.request) return
   register.open = undefined
   if (answer.timeOfDay !== undefined) state.attachment.clockOffset = answer.timeOfDay - state.now
+  const knownEvents = state.events.size
   if (answer.nearby !== undefined) noteDeaths(state, answer.nearby)
   if (answer.outcome === 'unknown') {
     onFailure(state, open, answer.reason)
@@ -55,6 +56,8 @@ export function onResponse(state: StoreState, answer: RegisterAnswer): void {
   else if (open.next !== undefined) onSwapped(state, open.next, open)
   for (const { event, ageMs } of answer.journal ?? []) noteEvent(state, event, ageMs)
   pruneEvents(state)
+  // Others may be waiting for a new proof of death, or know an earlier time of it.
+  if (state.events.size > knownEvents && !isSelfMember(state)) state.visibility.readAt = state.now
 }
 
 /** Times out the pending request. If the store executes it later, a read will show that. */

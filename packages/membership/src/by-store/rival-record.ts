@@ -58,6 +58,8 @@ export function leapOverRecord(state: StoreState, own: View, epoch: Epoch): View
 /** The view that a member writes back over a lost, stale or rival record. */
 export function viewToPutBack(state: StoreState, own: View): View {
   if (!isRival(state.register.found?.record, own)) return own
-  const next = leapOverRecord(state, own, own.epoch + 1)
+  // The copy's journal may date evictions of these members, so none of its epochs may come again.
+  const epoch = Math.max(own.epoch, state.register.found?.record?.view.epoch ?? 0)
+  const next = leapOverRecord(state, own, epoch + 1)
   return withStoreParameters(state, own, { ...next, reason: 'the store was replaced by a copy' })
 }

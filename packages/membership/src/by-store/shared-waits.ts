@@ -19,15 +19,24 @@ import { type Ghost, processKey, type View } from '../model/view.ts'
 import { longestLeaseMs, waitOutMs } from '../rules/agreed-timing.ts'
 import { isSelfMember } from '../rules/state.ts'
 import { type FoundRecord, type StoreState, storeParametersOf } from './store-state.ts'
+import { isOffTimeline } from './timeline.ts'
 
 /** One process may be evicted twice. */
 export function evictionOf(ghost: Ghost): string {
   return `eviction ${processKey(ghost)} ${ghost.epoch}`
 }
 
-/** A record that stayed unchanged on one timeline says nothing about the writes on another. */
-function writeOf({ timeline }: StoreState, { stamp }: SharedRecord): string {
-  return `write ${stamp} ${timeline.seen ?? ''}`
+/**
+ * A record that stayed unchanged on one timeline says nothing about the writes on another. With a sign of lost
+ * writes, only this host's own wait counts: others may have waited on a copy with the same address, or before a
+ * backup was taken.
+ */
+function writeOf(state: StoreState, { stamp, view }: SharedRecord): string {
+  const { timeline, deaths, options } = state
+  const event = `write ${stamp} ${timeline.seen ?? ''}`
+  const isSuperseded = view.founded + view.epoch < deaths.era || deaths.hasOtherCluster
+  const mayLackWrites = isSuperseded || isOffTimeline(state, view)
+  return mayLackWrites ? `${event} ${options.self.address.replace(/:\d+$/, '')}` : event
 }
 
 /** The event happened at this instant or before. Infinity if it is not known to have happened. */

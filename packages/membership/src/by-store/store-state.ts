@@ -146,6 +146,8 @@ interface Deaths {
   era: number
   /** True while a process of this machine is a member of another cluster than that of the record. */
   hasOtherCluster: boolean
+  /** Since when this host has watched the record (`model/sighting.ts`). */
+  watchedSince?: Instant
   /** When a process of this machine began to write the record that was found last. */
   writtenAt: Instant | undefined
 }
@@ -201,4 +203,9 @@ export function storeTiming({ memory, given }: StoreState): StoreTiming {
 
 export function hasLease({ lease, now }: StoreState): boolean {
   return now < (lease.until ?? now)
+}
+
+/** True while the store may be a copy at a new address. The process sends nothing to the members then. */
+export function mayBeRelocatedCopy({ visibility }: StoreState): boolean {
+  return visibility.isForeign && !visibility.seesWrites
 }

@@ -29,7 +29,13 @@ import { memberOf, type ProcessId, type View } from '../model/view.ts'
 import { isLeader, isSelfMember, send, toMessage } from '../rules/state.ts'
 import { areMostBehind, hasOwnStore, hasStore, successionOrder } from './leader-choice.ts'
 import { mayOverwrite } from './rival-record.ts'
-import { hasLease, type KnownWrite, type Prober, type StoreState } from './store-state.ts'
+import {
+  hasLease,
+  type KnownWrite,
+  mayBeRelocatedCopy,
+  type Prober,
+  type StoreState,
+} from './store-state.ts'
 
 /** True when the record is gone, is of another cluster, or is from before the view. */
 export function isOlder(record: SharedRecord | undefined, view: View): boolean {
@@ -64,11 +70,6 @@ export function noteVisibility(
       ? visibility.seesWrites
       : serial >= (visibility.awaited?.serial ?? Number.POSITIVE_INFINITY)
   visibility.isProven ||= isFresh
-}
-
-/** True while the store may be a copy at a new address. The process sends nothing to the members then. */
-export function mayBeRelocatedCopy({ visibility }: StoreState): boolean {
-  return visibility.isForeign && !visibility.seesWrites
 }
 
 /**

@@ -18,6 +18,8 @@ export interface Nearby {
   readonly ageMs?: Millis
   /** True when a living process on this machine is a member of another cluster than that of the record. */
   readonly hasOtherCluster?: boolean
+  /** For how long non-members on this machine have found the record in this answer, without a break. */
+  readonly watchedMs?: Millis
 }
 
 /** The response to a `RegisterRequest`. A request may also go unanswered. */

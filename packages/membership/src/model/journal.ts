@@ -2,7 +2,7 @@
  * The *journal*: a second record in the store, in which processes share the events that start a wait. It is
  * apart from the cluster's record, because a write to that one is a member's sign of life.
  *
- * An entry stays true for ever, so a lost, stale or unavailable journal only makes a wait longer.
+ * An entry stays true for ever, so a lost or unavailable journal only makes a wait longer.
  */
 import type { Millis } from '@holdfast/primitives'
 import { hasShape, isListOf, isOneOf, isText } from '@holdfast/primitives/internal'
@@ -16,24 +16,30 @@ export interface JournalEntry {
   readonly ageMs: Millis
 }
 
+interface StoredEntry extends JournalEntry {
+  /** The sequence number of the newest record that a writer of this entry had seen. */
+  readonly serial: number
+}
+
 export interface Journal {
   readonly format: 1
   /** The address under which the writer knew the store. */
   readonly place: string
   /** The most recently updated entry comes first. */
-  readonly entries: readonly JournalEntry[]
+  readonly entries: readonly StoredEntry[]
 }
 
 /** Room for the death and the eviction of each member. */
 const ENTRIES_MAX = 2 * MEMBERS_MAX
 const DEATH = 'death '
+const isCount = isUpTo(Number.MAX_SAFE_INTEGER)
 
 export const isJournal = hasShape<Journal>(
   {
     format: isOneOf([1]),
     place: isText(4_096),
     entries: isListOf(
-      hasShape<JournalEntry>({ event: isText(256), ageMs: isUpTo(Number.MAX_SAFE_INTEGER) }, {}),
+      hasShape<StoredEntry>({ event: isText(1_024), ageMs: isCount, serial: isCount }, {}),
       ENTRIES_MAX,
     ),
   },
@@ -48,21 +54,38 @@ export function isDeath(event: string): boolean {
   return event.startsWith(DEATH)
 }
 
-/** The entries that hold at this address. Time spent watching a copy says nothing about the original. */
-export function entriesAt(journal: Journal | undefined, place: string): readonly JournalEntry[] {
+/** The record beside which a process uses the journal. */
+export interface JournalScope {
+  readonly place: string
+  readonly serial: number
+}
+
+/** Time spent watching a copy says nothing about the original. */
+function keptAt(journal: Journal | undefined, place: string): readonly StoredEntry[] {
   return journal?.entries.filter(({ event }) => journal.place === place || isDeath(event)) ?? []
+}
+
+/** The entries that hold for this record. In an older one, as from a backup, dead members may have successors. */
+export function entriesAt(
+  journal: Journal | undefined,
+  scope: JournalScope,
+): readonly JournalEntry[] {
+  return keptAt(journal, scope.place)
+    .filter(({ serial }) => serial <= scope.serial)
+    .map(({ event, ageMs }) => ({ event, ageMs }))
 }
 
 /** The journal with these entries; `undefined` when they add nothing. */
 export function withEntries(
   journal: Journal | undefined,
-  place: string,
+  { place, serial }: JournalScope,
   added: readonly JournalEntry[],
 ): Journal | undefined {
-  const known = entriesAt(journal, place)
-  const ages = new Map(known.map(({ event, ageMs }) => [event, ageMs]))
-  const newer = added.filter(({ event, ageMs }) => ageMs > (ages.get(event) ?? -1))
+  const known = new Map(keptAt(journal, place).map((entry) => [entry.event, entry]))
+  const newer = added
+    .filter(({ event, ageMs }) => ageMs > (known.get(event)?.ageMs ?? -1))
+    .map((entry) => ({ ...entry, serial: Math.max(serial, known.get(entry.event)?.serial ?? 0) }))
   if (newer.length === 0) return undefined
-  const rest = known.filter(({ event }) => !newer.some((entry) => entry.event === event))
-  return { format: 1, place, entries: [...newer, ...rest].slice(0, ENTRIES_MAX) }
+  for (const { event } of newer) known.delete(event)
+  return { format: 1, place, entries: [...newer, ...known.values()].slice(0, ENTRIES_MAX) }
 }

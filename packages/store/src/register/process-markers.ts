@@ -9,7 +9,6 @@
  */
 import { createHash } from 'node:crypto'
 import {
-  lstatSync,
   mkdirSync,
   readdirSync,
   readFileSync,
@@ -23,6 +22,7 @@ import { hostname, tmpdir, uptime } from 'node:os'
 import { join } from 'node:path'
 import type { Nearby, ProcessId } from '@holdfast/membership'
 import { readSmallFile } from '../internal.ts'
+import { ignoringErrors, isPrivate } from './marker-files.ts'
 
 interface ProcessMarker extends ProcessId {
   /** The boot and PID namespace in which `pid` is valid. */
@@ -42,8 +42,6 @@ export interface Write {
   /** The host's uptime when the write began, in seconds. Unlike the wall clock, it cannot be set. */
   readonly uptime: number
 }
-
-const GROUP_AND_OTHERS = 0o077
 
 /**
  * The marker files of one cluster in one store. Calls are synchronous, so a marker is written before the
@@ -154,7 +152,7 @@ export class ProcessMarkers {
 
   #all(): readonly ProcessMarker[] {
     const names =
-      ignoringErrors(() => (this.#isPrivate() ? readdirSync(this.#directory) : [])) ?? []
+      ignoringErrors(() => (isPrivate(this.#top) ? readdirSync(this.#directory) : [])) ?? []
     return names.flatMap((name) => this.#markerOf(name) ?? [])
   }
 
@@ -167,7 +165,7 @@ export class ProcessMarkers {
 
   #write(marker: ProcessMarker): void {
     mkdirSync(this.#directory, { recursive: true, mode: 0o700 })
-    if (!this.#isPrivate()) throw new Error(`${this.#top} is not of this user alone`)
+    if (!isPrivate(this.#top)) throw new Error(`${this.#top} is not of this user alone`)
     const path = join(this.#directory, marker.incarnation)
     writeFileSync(`${path}.draft`, JSON.stringify(marker), { mode: 0o600 })
     renameSync(`${path}.draft`, path)
@@ -178,14 +176,6 @@ export class ProcessMarkers {
     if (this.#own !== undefined)
       rmSync(join(this.#directory, this.#own.incarnation), { force: true })
     this.#own = undefined
-  }
-
-  /** Another user may have created the directory first, and could declare a live process dead. */
-  #isPrivate(): boolean {
-    const found = lstatSync(this.#top)
-    const uid = process.geteuid?.()
-    const isOwn = uid === undefined || (found.uid === uid && (found.mode & GROUP_AND_OTHERS) === 0)
-    return found.isDirectory() && isOwn
   }
 }
 
@@ -214,13 +204,5 @@ function hasEnded(pid: number): boolean {
     return false
   } catch (error) {
     return (error as NodeJS.ErrnoException).code === 'ESRCH'
-  }
-}
-
-function ignoringErrors<Result>(action: () => Result): Result | undefined {
-  try {
-    return action()
-  } catch {
-    return undefined
   }
 }

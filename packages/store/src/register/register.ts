@@ -11,8 +11,15 @@ import type {
   RegisterRequest,
   SharedRecord,
 } from '@holdfast/membership'
-import { deathOf, sharedRecordRefusal } from '@holdfast/membership/internal'
+import {
+  deathOf,
+  isJournal,
+  isRolledBack,
+  sharedRecordRefusal,
+  versionOf,
+} from '@holdfast/membership/internal'
 import { type Store, type StoredRecord, StoreSetupError } from '../store.ts'
+import { PodMarkers } from './pod-markers.ts'
 import { ProcessMarkers } from './process-markers.ts'
 import { Secrets } from './secrets.ts'
 import { SocketMarkers } from './socket-markers.ts'
@@ -99,7 +106,12 @@ class StoreRegister implements HostRegister {
   readonly #secrets = new Secrets()
   readonly #markers: ProcessMarkers
   readonly #sockets = new SocketMarkers()
+  readonly #pod: PodMarkers
   readonly #journal: StoredJournal
+  /** The sequence number of the record that was last found or written. */
+  #serial = 0
+  /** The stamp of a journal in the record's place: a cluster named `x.journal` has priority over the journal of `x`. */
+  #journalStamp: string | undefined
   #ended: readonly ProcessId[] = []
   readonly #guard = new TimelineGuard()
   /** The stamp of another cluster's record that this process has found as a member. It outlasts a restart of the node. */
@@ -116,10 +128,9 @@ class StoreRegister implements HostRegister {
     this.#store = store
     this.#cluster = cluster
     this.#journal = new StoredJournal(store, cluster)
-    this.#markers = new ProcessMarkers(
-      JSON.stringify([store.description, cluster]),
-      !startsWithoutClients,
-    )
+    const key = JSON.stringify([store.description, cluster])
+    this.#markers = new ProcessMarkers(key, !startsWithoutClients)
+    this.#pod = new PodMarkers(key)
   }
 
   readonly secret = (): string => this.#secrets.present
@@ -139,7 +150,7 @@ class StoreRegister implements HostRegister {
 
   async publishEnds(signal: AbortSignal): Promise<void> {
     const entries = this.#ended.map((one) => ({ event: deathOf(one), ageMs: 0 }))
-    if (this.#isChecked) await this.#journal.exchange(entries, signal)
+    if (this.#isChecked) await this.#journal.exchange(entries, this.#serial, signal)
   }
 
   async answer(request: RegisterRequest): Promise<RegisterAnswer> {
@@ -147,7 +158,7 @@ class StoreRegister implements HostRegister {
     const { by, seat, swap } = request
     try {
       this.#closed.signal.throwIfAborted()
-      if (by !== undefined) this.#markers.note(by, seat ?? { era: 0 })
+      if (by !== undefined) this.#mark(by, seat)
       if (seat !== undefined) this.#secrets.choose(seat.clusterId)
       const began = uptime()
       const outcome = await this.ask(request)
@@ -156,6 +167,7 @@ class StoreRegister implements HostRegister {
       if (written !== undefined) this.#noteWrite(by, written, began)
       const record = written ?? validRecord(recordIn(outcome))
       if (record !== undefined && !this.#hasEnded(by)) await this.#sockets.hold(by, this.secret())
+      this.#serial = versionOf(record).serial
       const leftMs = request.withinMs - 1_000 * (uptime() - began)
       const journal = record && (await this.#exchange(request, leftMs))
       return { ...head, ...outcome, ...journal, nearby: await this.#nearby(request, record) }
@@ -163,6 +175,11 @@ class StoreRegister implements HostRegister {
       if (StoreSetupError.is(error)) this.#isChecked = false
       return { ...head, outcome: 'unknown', reason: reasonOf(error).slice(0, REASON_LENGTH_MAX) }
     }
+  }
+
+  #mark(by: ProcessId, seat: RegisterRequest['seat']): void {
+    this.#markers.note(by, seat ?? { era: 0 })
+    this.#pod.hold(by)
   }
 
   #noteWrite(by: ProcessId, { stamp, view }: SharedRecord, began: number): void {
@@ -180,29 +197,42 @@ class StoreRegister implements HostRegister {
     // A listener also keeps `late` from being garbage-collected.
     const none = once(late, 'abort').then(() => [])
     const signal = AbortSignal.any([late, this.#closed.signal])
-    return { journal: await Promise.race([this.#journal.exchange(journal, signal), none]) }
+    return {
+      journal: await Promise.race([this.#journal.exchange(journal, this.#serial, signal), none]),
+    }
   }
 
   #hasEnded({ incarnation }: ProcessId): boolean {
     return this.#ended.some((one) => one.incarnation === incarnation)
   }
 
-  async #nearby(
-    { seat, swap, journal }: RegisterRequest,
-    record: SharedRecord | undefined,
-  ): Promise<Nearby> {
+  async #nearby(request: RegisterRequest, record: SharedRecord | undefined): Promise<Nearby> {
+    const { seat, swap, journal } = request
+    this.#closed.signal.throwIfAborted()
+    const seen = this.#pod.see(request, record)
+    const watchedMs = seen.watch && seen.watch.until - seen.watch.since
     const { members = [], ghosts = [] } = record?.view ?? {}
     const named = [...members, ...ghosts]
     const isWaiting = journal !== undefined || (seat ?? swap) === undefined
-    const closed = isWaiting ? await this.#sockets.deadAmong(named, this.secret()) : []
+    const closed = isWaiting
+      ? [
+          ...(await this.#pod.deadAmong(named)),
+          ...(await this.#sockets.deadAmong(named, this.secret())),
+        ]
+      : []
     this.#closed.signal.throwIfAborted()
     const nearby = this.#markers.read(named, record?.stamp, record?.view.clusterId)
     // Only a marker file shows that no session lease is left: a program may outlive its node.
-    const others = named
+    const others = (seat === undefined && isRolledBack(seen, record) ? [] : named)
       .filter((one) => this.#hasEnded(one) || closed.includes(one))
       .filter((one) => !nearby.dead.some(({ incarnation }) => incarnation === one.incarnation))
       .map(({ node, incarnation }) => ({ node, incarnation, hadClients: true }))
-    return { ...nearby, dead: [...nearby.dead, ...others], ...(this.#isOnLoopback && { ageMs: 0 }) }
+    return {
+      ...nearby,
+      dead: [...nearby.dead, ...others],
+      ...(watchedMs ? { watchedMs } : {}),
+      ...(this.#isOnLoopback && { ageMs: 0 }),
+    }
   }
 
   #location(): string {
@@ -237,8 +267,11 @@ class StoreRegister implements HostRegister {
   }
 
   #found(stored: StoredRecord | undefined, seat: RegisterRequest['seat']): Outcome {
-    if (stored === undefined) return { outcome: 'found', record: undefined }
-    const { secret, place = this.#location(), ...content } = parse(stored.text)
+    const parsed = stored && parse(stored.text)
+    this.#journalStamp = isJournal(parsed) ? stored?.stamp : undefined
+    if (stored === undefined || this.#journalStamp !== undefined)
+      return { outcome: 'found', record: undefined }
+    const { secret, place = this.#location(), ...content } = parsed ?? {}
     const record = { ...content, stamp: stored.stamp }
     const clusterId = validRecord(record)?.view.clusterId
     if (seat === undefined && clusterId !== undefined) this.#secrets.adopt(clusterId, secret)
@@ -270,7 +303,7 @@ class StoreRegister implements HostRegister {
     const text = JSON.stringify({ ...content, secret, place: this.#location() })
     const isSwapped = await this.#store.swap(
       this.#cluster,
-      expected,
+      expected ?? this.#journalStamp,
       { stamp, text, ...condition },
       signal,
     )
@@ -284,6 +317,7 @@ class StoreRegister implements HostRegister {
     this.#closed.abort()
     this.#markers.close()
     this.#sockets.release()
+    this.#pod.close()
     await this.#store.close()
   }
 }

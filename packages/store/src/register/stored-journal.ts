@@ -9,20 +9,21 @@ const ATTEMPTS_MAX = 16
 
 export class StoredJournal {
   readonly #store: Store
-  readonly #name: string
+  readonly #cluster: string
   #mustCheck = false
 
   constructor(store: Store, cluster: string) {
     this.#store = store
-    this.#name = `${cluster}.journal`
+    this.#cluster = cluster
   }
 
-  /** Adds the entries, and resolves with those that it has read. Never rejects. */
+  /** Adds the entries, and resolves with those that it has read. `serial` is that of the cluster's record. Never rejects. */
   async exchange(
     added: readonly JournalEntry[],
+    serial: number,
     signal: AbortSignal,
   ): Promise<readonly JournalEntry[]> {
-    const [store, name] = [this.#store, this.#name]
+    const [store, name] = [this.#store, `${this.#cluster}.journal`]
     let entries: readonly JournalEntry[] = []
     try {
       // Most stores need no preparation for a second name.
@@ -33,10 +34,11 @@ export class StoredJournal {
         const journal: unknown = stored && JSON.parse(stored.text)
         // It may be of a later release, or the record of a cluster with this name.
         if (journal !== undefined && !isJournal(journal)) break
-        const place = store.place?.() ?? store.description
-        entries = entriesAt(journal, place)
-        const next = withEntries(journal, place, added)
-        if (next === undefined) break
+        const scope = { place: store.place?.() ?? store.description, serial }
+        entries = entriesAt(journal, scope)
+        const next = withEntries(journal, scope, added)
+        // A store that ignores or truncates names would put a new journal in the place of a missing record.
+        if (next === undefined || !(stored ?? (await store.read(this.#cluster, signal)))) break
         const record = { stamp: randomBytes(16).toString('hex'), text: JSON.stringify(next) }
         if (await store.swap(name, stored?.stamp, record, signal)) break
         this.#mustCheck = stored === undefined

@@ -1,4 +1,4 @@
-/** A pod keeps its network and host name. Each start of its container has new process ids, mounts and `/tmp`. */
+/** A pod keeps its network, host name and `/dev/shm`. Each start of its container has new process ids, mounts and `/tmp`. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { closeSync, mkdirSync, openSync, writeFileSync } from 'node:fs'
@@ -8,6 +8,7 @@ import { prove } from '../faults/testbed.ts'
 import { command } from '../network/command.ts'
 import { addHost, onHost } from '../network/hosts.ts'
 import type { Port } from '../network/switch.ts'
+import { REPLICA } from './image.ts'
 import type { Command, ReplicaSettings } from './replica.ts'
 
 /** Where containers see the run's directory, which their own `/tmp` hides. */
@@ -17,6 +18,7 @@ const ANSWER_MS = 60_000
 const ENTRYPOINT = `read pid rest </proc/self/stat
 mount -t proc none /proc
 mount -t tmpfs none /tmp
+mount --bind /run/$(hostname).shm /dev/shm
 echo $pid >&4
 exec "$@" 4>&-`
 
@@ -41,6 +43,7 @@ export async function mountVolume(folder: string): Promise<void> {
 export async function createPod(port: Port): Promise<Pod> {
   const name = `pod-${port}`
   await addHost(name, port)
+  mkdirSync(`/run/${name}.shm`)
   writeFileSync(`/run/${name}`, '')
   await command('unshare', `--uts=/run/${name}`, 'hostname', name)
   return { name, port }
@@ -56,13 +59,11 @@ export async function startContainer(pod: Pod, settings: ReplicaSettings): Promi
   const { name, folder } = settings
   const [enter = '', ...inPod] = [...onHost(pod.name), `--uts=/run/${pod.name}`]
   const unshare = ['unshare', '--pid', '--mount', '--kill-child', 'sh', '-ec', ENTRYPOINT, 'sh']
-  const replica = [process.execPath, ...process.execArgv, join(import.meta.dirname, 'replica.ts')]
+  const replica = [process.execPath, join(VOLUME, REPLICA)]
   const log = openSync(join(folder, `${name}.log`), 'a')
   const child = spawn(enter, [...inPod, ...unshare, ...replica], {
     env: {
       PATH: process.env['PATH'],
-      // An image has compiled code. Without the cache, stripping types would count as a pause.
-      NODE_COMPILE_CACHE: '/run/compile-cache',
       NEMESIS_CLIENT: JSON.stringify(settings),
     },
     stdio: ['ignore', log, log, 'ipc', 'pipe'],

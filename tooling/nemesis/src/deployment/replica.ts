@@ -1,7 +1,6 @@
 /** Process 1 of a container. It keeps a lock of its own, runs for leader, and takes short locks and advisory locks. */
 import assert from 'node:assert'
 import { once } from 'node:events'
-import { flushCompileCache } from 'node:module'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { runOnce } from '@holdfast/client/recipes'
@@ -62,8 +61,6 @@ async function block(ms: number): Promise<number> {
   return now()
 }
 
-// A killed process would not write its cache.
-flushCompileCache()
 if (exits) process.on('SIGTERM', () => process.exit())
 const database = new pg.Client(settings.advisoryUrl)
 await database.connect()

@@ -10,6 +10,7 @@ import { addHost, cabling, createUnderlay } from '../network/hosts.ts'
 import { openSwitch } from '../network/switch.ts'
 import type { Arguments } from '../run/args.ts'
 import { Deployment } from './deployment.ts'
+import { buildReplica } from './image.ts'
 import { createPod, mountVolume, type Pod, VOLUME } from './pod.ts'
 import { SCENARIOS, type Scenario } from './scenarios.ts'
 import { formatVerdict, judgeEvent, type Played, TITLES, type Verdict } from './verdict.ts'
@@ -24,6 +25,7 @@ export async function tryDeployment(root: string, { events, json }: Arguments): 
   print(`${chosen.length} of ${SCENARIOS.length} events, about 20 s each\n\n${TITLES}`)
   await createUnderlay()
   await mountVolume(root)
+  await buildReplica(root)
   await openSwitch(cabling, createRandom(1))
   await addHost('primary', SERVERS.primary)
   const database = new Database(root)

@@ -38,7 +38,11 @@ export function exitProcess(
     world.simulation.after(1, () => peer.give({ kind: 'packet', from, packet }))
   }
   if (tells === 'store')
-    world.store.exchange(world.store.addressOf(name), [{ event: deathOf(from), ageMs: 0 }])
+    world.store.exchange(
+      world.store.addressOf(name),
+      [{ event: deathOf(from), ageMs: 0 }],
+      world.store.record,
+    )
   // Exit handlers may run for any time, so a node that has not stopped goes on.
   if (machine.stopped) node.crash()
 }

@@ -129,7 +129,7 @@ export const storeCopyPlants: readonly Bug[] = [
   },
   {
     name: 'copy-knocks',
-    file: `${folder}/by-store/write-visibility.ts`,
+    file: `${folder}/by-store/store-state.ts`,
     find: 'visibility.isForeign && !visibility.seesWrites',
     replace: 'visibility.isForeign && false',
     note: 'a node on a copy at a new address calls the members of the original',

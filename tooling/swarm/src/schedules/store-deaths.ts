@@ -1,10 +1,11 @@
 /** Nobody waits for a provably dead process, and no new process starts a wait again. */
+import { deathOf, evictionOf } from '@holdfast/membership/internal'
 import type { WorldNode } from '../base/world-node.ts'
 import { exitProcess } from '../faults/store-faults.ts'
 import type { Schedule } from './schedule.ts'
 import { epochOf, isActiveWithout, type Stage } from './stage.ts'
 import { cutFromStore, once, partition } from './store-failovers.ts'
-import { OUTAGE, stagedOnStore } from './store-worlds.ts'
+import { expectNoStop, OUTAGE, stagedOnStore } from './store-worlds.ts'
 
 function threeNodes(keepsPods: boolean, late = 0): Parameters<typeof once>[2] {
   return (options) =>
@@ -110,16 +111,12 @@ const watchedElsewhere = once(
     const [members, watcher] = [stage.others(), stage.node('n3')]
     const stale = world.store.copy()
     if (world.options.seed % 2 === 0) stale.addressOf = () => 'copy'
-    else stale.timeline = world.store.timeline
     world.otherStores.set(watcher.name, stale)
     partition(stage, members)
     watcher.start()
     stage.after((OUTAGE - 1) * promiseMs, () => {
       cutFromStore(stage, members)
-      world.store.promote(
-        stale.record,
-        stale.timeline === world.store.timeline ? undefined : stale.timeline,
-      )
+      world.store.promote(stale.record, world.options.seed % 2 === 0 ? stale.timeline : undefined)
       world.store.journal = stale.journal
       world.otherStores.delete(watcher.name)
       stage.restart(watcher)
@@ -164,6 +161,125 @@ const deathAfterFailover = once(
   },
 )
 
+/** The members lose the store just as `replace` changes it. A node that cannot reach them starts on it. */
+function startBeside(stage: Stage, name: string, replace: () => void): void {
+  const running = stage.others().filter((node) => node.state === 'running')
+  cutOff(stage, running)
+  replace()
+  stage.node(name).start()
+}
+
+/** A node of another host has waited on a copy with the store's address. That copy replaces the store. */
+const watchedByOthers = once(
+  'watched-by-others',
+  2 * OUTAGE + 2,
+  (options) => stagedOnStore(options, 2, 2, { hasTimeline: true }),
+  (stage) => {
+    const { world, promiseMs } = stage
+    const [copy, watcher] = [world.store.copy(), stage.node('n3')]
+    world.otherStores.set(watcher.name, copy)
+    partition(stage, stage.others())
+    watcher.start()
+    stage.after((OUTAGE - 1) * promiseMs, () => {
+      watcher.crash()
+      world.otherStores.delete(watcher.name)
+      world.store.journal = copy.journal
+      startBeside(stage, 'n4', () => world.store.promote(copy.record, copy.timeline))
+    })
+  },
+)
+
+/**
+ * A store without a timeline gets a record whose only member is dead, and has successors. It is a backup, with
+ * the proof in the journal or in the pod, or a copy whose own journal has the proof.
+ */
+const deadMemberRestored = once(
+  'dead-member-restored',
+  OUTAGE + 8,
+  (options) =>
+    stagedOnStore(options, 1, 3, { keepsPods: true, aloneMs: OUTAGE * options.timing.promiseMs }),
+  (stage, first) => {
+    const { world, promiseMs } = stage
+    const { store, options } = world
+    const { record } = store
+    if (record === undefined) return
+    const proof = (['copy', 'journal', 'pod'] as const)[options.seed % 3]
+    const deaths = record.view.members.map((one) => ({ event: deathOf(one), ageMs: 0 }))
+    for (const name of ['n2', 'n3']) stage.node(name).start()
+    stage.after(2 * promiseMs, () => {
+      if (proof === 'journal') exitProcess(world, first, 'store')
+      else first.crash()
+    })
+    stage.after(5 * promiseMs, () =>
+      startBeside(stage, proof === 'pod' ? first.name : 'n4', () => {
+        store.put(proof === 'copy' ? { ...record, place: 'copy' } : record)
+        if (proof === 'copy') store.exchange('copy', deaths, record)
+        // The takeover repeats an epoch.
+        store.hasFailedOver = true
+      }),
+    )
+  },
+)
+
+/** A cluster on a copy has evicted the members. They overwrite its record, and later evict each other. */
+const evictedOnCopy = once(
+  'evicted-on-copy',
+  OUTAGE + 6,
+  (options) => stagedOnStore(options, 3),
+  (stage, leader) => {
+    const { world, random, promiseMs } = stage
+    const { record } = world.store
+    if (record === undefined) return
+    const epoch = record.view.epoch + 2
+    const view = { ...record.view, clusterId: random.hex16(), epoch, members: [] }
+    const evictions = record.view.members.map((one) => ({
+      event: evictionOf({ ...one, epoch }),
+      ageMs: 1e6,
+    }))
+    world.store.exchange('store', evictions, record)
+    world.store.put({ ...record, view, stamp: random.hex16() })
+    expectNoStop(stage, 3 * promiseMs)
+    stage.after(3.5 * promiseMs, () => cutOff(stage, stage.others(leader)))
+  },
+)
+
+/** A container restarts in a loop. Each lives shorter than the start-up delay. */
+const briefLives = once(
+  'brief-lives',
+  OUTAGE,
+  (options) => stagedOnStore(options, 1, 0, { keepsPods: true }),
+  (stage, node) => {
+    const loop = (): void => {
+      stage.restart(node)
+      stage.after(0.9 * stage.promiseMs, loop)
+    }
+    expectTakeover(stage, OUTAGE - 0.5)
+    loop()
+  },
+)
+
+/** A pod has watched an empty store. Much later it finds none again, because the record has just been deleted. */
+const watchInterrupted = once(
+  'watch-interrupted',
+  OUTAGE + 2,
+  (options) => stagedOnStore(options, 2, 1, { keepsPods: true }),
+  (stage) => {
+    const { world, promiseMs } = stage
+    const [empty, watcher] = [world.store.copy(), stage.node('n3')]
+    expectNoStop(stage, OUTAGE * promiseMs)
+    empty.put(undefined)
+    world.otherStores.set(watcher.name, empty)
+    watcher.start()
+    stage.after(promiseMs / 4, () => watcher.crash())
+    stage.after(2 * promiseMs, () => {
+      world.otherStores.delete(watcher.name)
+      world.store.put(undefined)
+      world.givenTimings.set(watcher.name, world.options.timing)
+      watcher.start()
+    })
+  },
+)
+
 export const storeDeaths: readonly Schedule[] = [
   mostFrozen,
   containersRestart,
@@ -172,4 +288,9 @@ export const storeDeaths: readonly Schedule[] = [
   waiterRestarts,
   watchedElsewhere,
   deathAfterFailover,
+  watchedByOthers,
+  deadMemberRestored,
+  evictedOnCopy,
+  briefLives,
+  watchInterrupted,
 ]

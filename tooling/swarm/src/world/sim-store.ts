@@ -2,7 +2,7 @@
  * The store of a world: one record with an atomic compare-and-swap. Everything else about it may go wrong.
  */
 import type { JournalEntry, Nearby, RegisterRequest, SharedRecord } from '@holdfast/membership'
-import { entriesAt, type Journal, withEntries } from '@holdfast/membership/internal'
+import { entriesAt, type Journal, versionOf, withEntries } from '@holdfast/membership/internal'
 import type { Instant, Millis, NodeName, Random } from '@holdfast/primitives'
 import { drawWithin } from '@holdfast/simulator'
 import type { WorldNode } from '../base/world-node.ts'
@@ -125,10 +125,11 @@ export class SimStore {
   }
 
   /** Adds the entries to the journal, and returns those that it had. */
-  exchange(place: string, added: readonly JournalEntry[]): readonly JournalEntry[] {
+  exchange(place: string, added: readonly JournalEntry[], record: Value): readonly JournalEntry[] {
+    const scope = { place, serial: versionOf(record).serial }
     const found = this.journal
-    this.journal = withEntries(found, place, added) ?? found
-    return entriesAt(found, place)
+    this.journal = withEntries(found, scope, added) ?? found
+    return entriesAt(found, scope)
   }
 
   /** `nearby` returns what the marker files of the node's machine show when the response arrives. */
@@ -145,7 +146,8 @@ export class SimStore {
         const found = outcome.outcome === 'found' ? outcome.record : undefined
         const known = {
           timeOfDay: this.#time.now,
-          ...(nearby && { nearby: nearby(outcome.outcome === 'swapped', found) }),
+          ...(nearby &&
+            outcome !== UNKNOWN && { nearby: nearby(outcome.outcome === 'swapped', found) }),
           ...((found?.place ?? place) !== place && { isForeign: true }),
           ...(found && this.#isRival(node.name, request, found) && { isRival: true }),
         }
@@ -179,7 +181,7 @@ export class SimStore {
     if (swap === undefined || !mayWrite || swap.expected !== this.record?.stamp) {
       const seen = this.#history.findLast(({ at }) => at <= this.#time.now - staleMs)
       const age = this.hasFailedOver && { failoverAgeMs: this.#time.now - this.#failoverAt }
-      const shared = journal && { journal: this.exchange(place, journal) }
+      const shared = journal && { journal: this.exchange(place, journal, seen?.record) }
       return { outcome: 'found', record: seen?.record, timeline: this.timeline, ...age, ...shared }
     }
     // A real store keeps text.

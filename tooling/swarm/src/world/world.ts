@@ -131,7 +131,7 @@ export class World {
     if (options.store?.hasTimeline === true) this.store.timeline = 'first'
     if (options.store?.addressesDiffer === true) this.store.addressOf = (node) => `store of ${node}`
     this.#markers = new SimMarkerFiles(this.simulation, options.store?.isOnLoopback === true)
-    this.#pods = new SimPods(options.store?.keepsPods === true)
+    this.#pods = new SimPods(options.store?.keepsPods === true, () => this.simulation.now)
     this.#chance = this.simulation.random('world')
     this.workingClients = options.clients.map((client) => this.#createWorkingClient(client))
   }

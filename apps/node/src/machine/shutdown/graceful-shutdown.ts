@@ -113,7 +113,15 @@ export class GracefulShutdown {
   get #isQuiet(): boolean {
     const { sessionManager, locks, saving } = this.#node
     if (!sessionManager.isQuiet) return false
+    if (this.#endsOrphans) return locks.engine.hasOnlyOrphans === true
     return saving.phase === 'over' || (this.#doMastersKnowOrphans && locks.engine.quiet)
+  }
+
+  /** True when all members on a store leave. No node can then take over an orphan, or save it. */
+  get #endsOrphans(): boolean {
+    const { view } = this.#node.membership
+    if (view?.store === undefined || this.#node.saving.isPossible) return false
+    return this.times.handedOverIn === view.epoch && view.members.every(({ leaving }) => leaving)
   }
 
   /**

@@ -1,0 +1,45 @@
+/**
+ * What the processes of one pod have seen of the record. The pod keeps this, so no restore of the store brings
+ * back an old one. That lets a new container continue the start-up delay, which the journal must not do.
+ *
+ * Invariant: a watch consists of reads by non-members that found one stamp, at most a request's timeout apart.
+ * A single process knows no more. In a longer gap, a cluster could have started and lost its record to a
+ * restore. A member's reads do not count, because the delay must also outlast its clients' leases.
+ */
+import type { Instant } from '@holdfast/primitives'
+import type { RegisterRequest } from './outputs.ts'
+import { type SharedRecord, serialOf } from './shared-record.ts'
+
+export interface Sighting {
+  /** The era and the sequence number of the newest record. */
+  readonly era: number
+  readonly serial: number
+  readonly watch?: { readonly stamp: string; readonly since: Instant; readonly until: Instant }
+}
+
+/** `record`: what the request has found or written. `now`: by a monotonic clock of the whole pod. */
+export function nextSighting(
+  last: Sighting | undefined,
+  { seat, swap, withinMs }: RegisterRequest,
+  record: SharedRecord | undefined,
+  now: Instant,
+): Sighting {
+  const stamp = record?.stamp ?? ''
+  const isOwn = swap?.next.stamp === stamp
+  const { era, serial } = last && !isOwn && isRolledBack(last, record) ? last : versionOf(record)
+  if (seat !== undefined || isOwn) return { era, serial }
+  const watch = last?.watch
+  const goesOn = watch?.stamp === stamp && watch.until <= now && now - watch.until <= withinMs
+  return { era, serial, watch: { stamp, since: goesOn ? watch.since : now, until: now } }
+}
+
+/** True when the pod has seen a newer record. The dead members of this one may then have successors. */
+export function isRolledBack(seen: Sighting, record: SharedRecord | undefined): boolean {
+  const { era, serial } = versionOf(record)
+  return (era - seen.era || serial - seen.serial) < 0
+}
+
+export function versionOf(record: SharedRecord | undefined): Sighting {
+  if (record === undefined) return { era: 0, serial: 0 }
+  return { era: record.view.founded + record.view.epoch, serial: serialOf(record) ?? 0 }
+}

@@ -115,7 +115,7 @@ export const storeDeathPlants: readonly Bug[] = [
     find: 'serial <= scope.serial',
     replace: 'serial >= 0',
     note: 'a death in the journal counts for an older record',
-    schedule: 'dead-member-restored',
+    schedule: 'dead-with-successors',
   },
   {
     name: 'pod-forgets-record',
@@ -124,7 +124,7 @@ export const storeDeathPlants: readonly Bug[] = [
     find: 'serial - seen.serial) < 0',
     replace: 'serial - seen.serial) < -1e15',
     note: 'a death in the pod counts for an older record',
-    schedule: 'dead-member-restored',
+    schedule: 'dead-with-successors',
   },
   {
     name: 'death-in-copy',
@@ -133,7 +133,7 @@ export const storeDeathPlants: readonly Bug[] = [
     find: 'if (mayBeRelocatedCopy(state)) return byName',
     replace: '',
     note: 'the death of the cluster on a copy counts for the original',
-    schedule: 'dead-member-restored',
+    schedule: 'dead-with-successors',
   },
   {
     name: 'eviction-on-copy',

@@ -193,8 +193,8 @@ const watchedByOthers = once(
  * A store without a timeline gets a record whose only member is dead, and has successors. It is a backup, with
  * the proof in the journal or in the pod, or a copy whose own journal has the proof.
  */
-const deadMemberRestored = once(
-  'dead-member-restored',
+const deadWithSuccessors = once(
+  'dead-with-successors',
   OUTAGE + 8,
   (options) =>
     stagedOnStore(options, 1, 3, { keepsPods: true, aloneMs: OUTAGE * options.timing.promiseMs }),
@@ -289,7 +289,7 @@ export const storeDeaths: readonly Schedule[] = [
   watchedElsewhere,
   deathAfterFailover,
   watchedByOthers,
-  deadMemberRestored,
+  deadWithSuccessors,
   evictedOnCopy,
   briefLives,
   watchInterrupted,

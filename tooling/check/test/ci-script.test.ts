@@ -22,7 +22,7 @@ function runCi(cases = '') {
   for (const [name, text] of Object.entries(scripts))
     writeFileSync(join(cwd, name), `#!/bin/sh\n${text}\n`, { mode: 0o755 })
   const env = { PATH: `${cwd}:${process.env['PATH']}` }
-  return { cwd, ...spawnSync('.ci/run', { cwd, env, encoding: 'utf8' }) }
+  return { cwd, ...spawnSync(join(cwd, '.ci/run'), { cwd, env, encoding: 'utf8' }) }
 }
 
 describe.runIf(process.platform === 'linux')('.ci/run (needs Linux)', () => {

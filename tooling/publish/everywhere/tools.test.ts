@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import getPort from 'get-port'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+// @boundaries-ignore no package exports the test servers, and this suite is never cached
 import { find, startPostgres, urlAt } from '../../../apps/cli/test/stores/servers.ts'
 import {
   addProgramsOfRoot,

@@ -1,7 +1,6 @@
 import type { Cluster, LockReport } from '@holdfast/client'
 import { lastingIdOf, nameOfSession, type OfSession } from '@holdfast/console/internal'
-import { reservedSession } from '@holdfast/lock-engine/internal'
-import { writeBytes, writeResource } from '@holdfast/lock-engine/internal/script'
+import { reservedSession, writeBytes, writeResource } from '@holdfast/lock-engine/internal/script'
 import { EXIT } from '../io/exit-code.ts'
 import { wrap } from '../io/fit-text.ts'
 import { writeLabel, writeProgram, writeRanges } from '../io/format-lock.ts'

@@ -16,6 +16,7 @@ export type StoreSpec =
       readonly env: NodeJS.ProcessEnv
     }
 
+/** What a thread needs to open its copy of a store. */
 export interface Portable {
   /** The current settings, or why no copy would behave like this store. */
   spec(): Promise<StoreSpec | string>
@@ -31,6 +32,7 @@ interface Mark extends Portable {
 /** A program may have two copies of this package. */
 const MARK = Symbol.for('holdfast.store.portable.1')
 
+/** Marks a built-in store as one that a thread may copy. */
 export function portable(store: Store, how: Portable): Store {
   let noted: string | undefined
   const original = { ...store, ...(store.place && { place: () => store.place?.() ?? noted }) }

@@ -57,6 +57,7 @@ export interface AttachmentPort {
   load(epoch: Epoch, now: Instant): readonly AttachedItem[] | undefined
 }
 
+/** Validates an item from a peer or from the store. */
 export const isAttachedItem: Check<AttachedItem> = hasShape<AttachedItem>(
   { id: isText(64), text: isText(16_384), forMs: isUint(), mayReappear: isFlag },
   {},

@@ -21,6 +21,7 @@ interface StoredEntry extends JournalEntry {
   readonly serial: number
 }
 
+/** The stored form. */
 export interface Journal {
   readonly format: 1
   /** The address under which the writer knew the store. */
@@ -34,6 +35,7 @@ const ENTRIES_MAX = 2 * MEMBERS_MAX
 const DEATH = 'death '
 const isCount = isUpTo(Number.MAX_SAFE_INTEGER)
 
+/** False for any other record, and for a journal of a later format. */
 export const isJournal = hasShape<Journal>(
   {
     format: isOneOf([1]),
@@ -46,6 +48,7 @@ export const isJournal = hasShape<Journal>(
   {},
 ) as (value: unknown) => value is Journal
 
+/** The name of the event of that process's death. */
 export function deathOf({ incarnation, node }: ProcessId): string {
   return `${DEATH}${node}/${incarnation}`
 }

@@ -10,6 +10,7 @@ import type { Instant } from '@holdfast/primitives'
 import type { RegisterRequest } from './outputs.ts'
 import { type SharedRecord, serialOf } from './shared-record.ts'
 
+/** What the processes of one pod have seen of the cluster's record. */
 export interface Sighting {
   /** The era and the sequence number of the newest record. */
   readonly era: number
@@ -39,6 +40,7 @@ export function isRolledBack(seen: Sighting, record: SharedRecord | undefined): 
   return (era - seen.era || serial - seen.serial) < 0
 }
 
+/** The position of a record in the write history. A missing record precedes all others. */
 export function versionOf(record: SharedRecord | undefined): Sighting {
   if (record === undefined) return { era: 0, serial: 0 }
   return { era: record.view.founded + record.view.epoch, serial: serialOf(record) ?? 0 }

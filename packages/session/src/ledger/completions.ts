@@ -14,6 +14,7 @@ import type { SessionEnd } from '../model/end-reasons.ts'
 import type { ClientLimits } from '../model/limits.ts'
 import { type LockCall, type PlainCall, refusalOf } from '../model/messages.ts'
 
+/** Why the node has closed the session. */
 export function toEnd({ reason, detail }: Event<'closed'>): SessionEnd {
   return detail === undefined ? { reason } : { reason, detail }
 }

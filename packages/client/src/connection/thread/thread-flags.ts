@@ -12,6 +12,7 @@ const YARN = /^--(require|experimental-loader)=.*\.pnp\.(cjs|loader\.mjs)$/
 /** The flags above whose value may be the next argument. */
 const HAS_VALUE = /^(-C|--conditions|--dns-result-order|--require|--experimental-loader)$/
 
+/** The flags and the environment for one of Holdfast's own worker threads. */
 export function threadFlags({
   execArgv,
   env,

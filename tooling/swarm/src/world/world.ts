@@ -228,7 +228,7 @@ export class World {
     let newest: View | undefined
     for (const { machine } of this.nodes) {
       const view = machine?.view
-      if (view !== undefined && view.epoch > (newest?.epoch ?? 0)) newest = view
+      if (view !== undefined && (newest === undefined || isNewer(view, newest))) newest = view
     }
     return newest
   }
@@ -393,4 +393,10 @@ export class World {
     this.#values += 1
     return Uint8Array.of(1, this.#values >>> 16, (this.#values >>> 8) & 255, this.#values & 255)
   }
+}
+
+/** A takeover after a failover may reuse the epochs of lost views. Only the era orders two timelines. */
+function isNewer(view: View, other: View): boolean {
+  if (view.store?.timeline === other.store?.timeline) return view.epoch > other.epoch
+  return view.founded + view.epoch > other.founded + other.epoch
 }

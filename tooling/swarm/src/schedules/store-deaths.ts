@@ -250,6 +250,8 @@ const briefLives = once(
   (options) => stagedOnStore(options, 1, 0, { keepsPods: true }),
   (stage, node) => {
     const loop = (): void => {
+      // A node notes its wait once per heartbeat. That of the default timing may be longer than this life.
+      stage.world.givenTimings.set(node.name, stage.world.options.timing)
       stage.restart(node)
       stage.after(0.9 * stage.promiseMs, loop)
     }

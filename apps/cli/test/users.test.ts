@@ -92,7 +92,7 @@ test('a command that runs for long reads its token file again', async () => {
 
 test('a daemon reads its access file at SIGHUP, and logs refusals', async () => {
   const { folder, accessFile, tokens } = await teams()
-  const place = ['--port', '0', '--data-dir', join(folder, 'data'), '--skip-rehearsal']
+  const place = ['--port', '0', '--data-dir', join(folder, 'data')]
   const flags = ['--name', 'n1', '--quick-start', '--access-file', accessFile, ...place]
   const { child, said, stdout } = startCommand(['node', ...flags])
   onTestFinished(() => void child.kill('SIGKILL'))
@@ -146,7 +146,7 @@ test('a flag without a lockspace, or with what a shell makes of a star, is refus
 
 test('a daemon with a small heap refuses huge access files, and its locks stay', async () => {
   const { folder, accessFile, tokens } = await teams()
-  const place = ['--port', '0', '--data-dir', join(folder, 'data'), '--skip-rehearsal']
+  const place = ['--port', '0', '--data-dir', join(folder, 'data')]
   const flags = ['--name', 'n1', '--quick-start', '--access-file', accessFile, ...place]
   const { child, said, stdout } = startCommand(['node', ...flags, '--timing', 'wan'], {
     NODE_OPTIONS: '--max-old-space-size=256',

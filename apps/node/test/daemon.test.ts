@@ -7,7 +7,6 @@ import { expect, onTestFinished, test, vi } from 'vitest'
 import { watchCertificates } from '../src/daemon/certificates.ts'
 import { createLog } from '../src/daemon/log.ts'
 import { watchTrouble } from '../src/daemon/trouble-watch.ts'
-import { warmUp } from '../src/daemon/warm-up.ts'
 import { folderOfTest } from './folder.ts'
 
 function logTo(stream: Writable) {
@@ -69,8 +68,4 @@ test('notices certificates that change as those of Kubernetes do, by a new link 
     await new Promise((resolve) => setTimeout(resolve, 50))
     expect(round).toBeLessThan(400)
   }
-})
-
-test('a daemon rehearses with a node of its own, which grants every lock', async () => {
-  expect(await warmUp(40)).toBe(40)
 })

@@ -47,7 +47,7 @@ export interface Stage extends ChildAgents, AsyncDisposable {
 
 const COMMAND = fileURLToPath(new URL(`../main${extname(import.meta.url)}`, import.meta.url))
 const RUNTIME_FLAGS = COMMAND.endsWith('.ts') ? ['--conditions=@holdfast/source'] : []
-const NODE_FLAGS = ['--skip-rehearsal', '--http-port', '0']
+const NODE_FLAGS = ['--http-port', '0']
 
 /**
  * Starts three nodes, and resolves when they can grant. The stage has its own ports and tokens, and reads none of the user's

@@ -9,7 +9,7 @@ import { command, isOnDemand, SOURCE, startCommand, watch } from '../running.ts'
 import { find } from './servers.ts'
 
 async function startNode(store: string, cwd: string) {
-  const flags = ['--store', store, '--port', '0', '--quick-start', '--skip-rehearsal']
+  const flags = ['--store', store, '--port', '0', '--quick-start']
   const node = watch(spawn(process.execPath, [SOURCE, command, 'node', ...flags], { cwd }))
   onTestFinished(() => void node.child.kill('SIGKILL'))
   await node.said('listens at')

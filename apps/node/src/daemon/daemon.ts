@@ -15,7 +15,6 @@ import type { NodeSettings } from './node-settings.ts'
 import { readSettingFile } from './setting-file.ts'
 import { keepHeapSmall } from './small-heap.ts'
 import { watchTrouble } from './trouble-watch.ts'
-import { warmUp } from './warm-up.ts'
 
 /** How `runDaemon` runs a node. */
 export interface DaemonOptions {
@@ -59,8 +58,6 @@ export async function runDaemon({ settings: given, endWithStdin }: DaemonOptions
     stop.forget()
     return 1
   }
-  // A failed warm-up only makes the first locks slower.
-  if (!settings.skipRehearsal) warmUp().catch(() => undefined)
   const endWatch = watchTrouble(node, log)
   void node.stopped.then(keepHeapSmall(() => node.rowCount()))
   const first = await Promise.race([stop.first, node.stopped.then(() => 'stopped' as const)])

@@ -20,6 +20,7 @@ interface StartSettings {
   readonly httpPort?: number
   readonly dataDir?: string
   readonly peers: readonly PeerSetting[]
+  /** @deprecated Has no effect. */
   readonly skipRehearsal: boolean
 }
 

@@ -185,7 +185,7 @@ export const settings: readonly Setting[] = [
   },
   {
     key: 'skipRehearsal',
-    about: 'start with less CPU time; the first locks are slower then',
+    about: 'deprecated: has no effect',
     ...isOn,
   },
   {

@@ -1,6 +1,6 @@
 /** The interface of the session state machine. */
 
-import type { Instant, Machine } from '@holdfast/primitives'
+import type { Instant, Machine, Millis } from '@holdfast/primitives'
 import type { DeprecatedMembers, DeprecatedOptions } from '../contract/deprecated-members.ts'
 import type { SessionInput, SessionOutput } from '../contract/inputs-outputs.ts'
 import type { LockListener } from '../contract/session-types.ts'
@@ -72,4 +72,6 @@ export interface RoutedSession
 export interface RoutedOptions extends SessionMachineOptions, FailoverOptions {
   /** The call `introduce`, which each node gets first. */
   readonly introduction?: SessionCall
+  /** The wall clock minus the session's clock. Without it, pings are not aligned: see `nextPingAt`. */
+  readonly wallOffsetMs?: Millis
 }

@@ -28,6 +28,7 @@ import type { SessionEnd } from '../model/end-reasons.ts'
 import {
   CLIENT_LIMITS,
   type ClientLimits,
+  nextPingAt,
   pingInterval,
   pingIntervalWithoutLease,
 } from '../model/limits.ts'
@@ -240,7 +241,8 @@ class Session extends DeprecatedMembers implements RoutedSession {
   #ping(now: Instant): void {
     const { opened } = this.#failover.conn
     if (opened === undefined || this.#ended !== undefined) return
-    this.#pingAt = now + pingInterval(opened.leaseMs, this.#options.limits)
+    const { limits, wallOffsetMs } = this.#options
+    this.#pingAt = nextPingAt(now, pingInterval(opened.leaseMs, limits), wallOffsetMs)
     this.#failover.ping(this.nextNumber(), now, this.#isJoint)
   }
 

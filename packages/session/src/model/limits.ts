@@ -1,5 +1,5 @@
 /** A client session's limits, their defaults, and the calculation of its ping intervals. */
-import type { Millis } from '@holdfast/primitives'
+import type { Instant, Millis } from '@holdfast/primitives'
 import { type Check, defined, isShape, option } from '@holdfast/primitives/internal'
 
 /** How many locks an operator can revoke at once: one lock, and those below it. */
@@ -61,6 +61,20 @@ export function pingInterval(
   { pingMsMax }: Pick<ClientLimits, 'pingMsMax'>,
 ): Millis {
   return Math.min(leaseMs / 6, pingMsMax)
+}
+
+const PING_SLOTS = 4
+
+/**
+ * When the ping after this one is due: within `intervalMs`, on a grid of the wall clock (timer coalescing).
+ * Waking a node costs more than a ping, so all clients ping in a few common slots. A wrong `wallOffsetMs`
+ * only loses that saving.
+ */
+export function nextPingAt(now: Instant, intervalMs: Millis, wallOffsetMs?: Millis): Instant {
+  if (wallOffsetMs === undefined) return now + intervalMs
+  const slotMs = Math.ceil(intervalMs / PING_SLOTS)
+  const lateMs = Math.floor(Math.abs(now + wallOffsetMs)) % slotMs
+  return now + intervalMs - (lateMs || 0)
 }
 
 /**

@@ -3,7 +3,7 @@ import { afterAll, expect, test } from 'vitest'
 import { holdfast } from './in-process.ts'
 import { startPlayCluster } from './play-cluster.ts'
 
-const cluster = await startPlayCluster({ nodes: 2 })
+const cluster = await startPlayCluster({ nodes: 2, timing: 'wan' })
 const one = await cluster.connect(0)
 const other = await cluster.connect(1)
 afterAll(() => Promise.all([one.close(), other.close()]))

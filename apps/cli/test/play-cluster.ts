@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { type ConnectOptions, connect } from '@holdfast/client'
-import { afterAll } from 'vitest'
+import { afterAll, beforeEach } from 'vitest'
 import type { Access } from '../src/access/access.ts'
 import { findFreePorts } from '../src/processes/free-ports.ts'
 import { LocalCluster, type LogLine, type NodeProcess } from '../src/processes/local-cluster.ts'
@@ -14,6 +14,8 @@ import { command, type Running, SOURCE, watch } from './running.ts'
 
 export interface PlayOptions {
   readonly nodes: number
+  /** `wan` for tests of no failover: a busy machine may starve a node for longer than the default allows. */
+  readonly timing?: 'default' | 'wan'
   /** Further flags of each node. */
   readonly flags?: readonly string[]
   /** Only so many members start at once. The last node is a witness with most votes, so any members may die. */
@@ -26,12 +28,19 @@ export type PlayCluster = Awaited<ReturnType<typeof launchPlayCluster>>
 export async function startPlayCluster(options: PlayOptions) {
   const cluster = await launchPlayCluster(options)
   Object.assign(process.env, cluster.variables)
+  beforeEach(({ onTestFailed }) =>
+    onTestFailed(() => {
+      for (const { level, time, node, message } of cluster.log)
+        if (level !== 'info') console.error(time, node, message)
+    }),
+  )
   afterAll(() => cluster[Symbol.asyncDispose]())
   return cluster
 }
 
 /** Starts a cluster of real processes that the caller ends. */
-export async function launchPlayCluster({ nodes, flags = [], founders }: PlayOptions) {
+export async function launchPlayCluster(options: PlayOptions) {
+  const { nodes, flags = [], founders, timing = 'default' } = options
   const folder = await mkdtemp(join(tmpdir(), 'holdfast-play-'))
   // Test files run side by side: each begins its search somewhere else. From 32,768 on, the system gives ports to
   // outgoing connections, and one of them could take the port of a node that a test has killed.
@@ -43,7 +52,7 @@ export async function launchPlayCluster({ nodes, flags = [], founders }: PlayOpt
     cluster: 'play',
     ports,
     folder,
-    timing: 'default',
+    timing,
     moreFlags,
   })
   const { names, clientToken, children } = local

@@ -10,7 +10,7 @@ import { folderOfTest } from './folder.ts'
 import { startPlayCluster } from './play-cluster.ts'
 import { command, isOnDemand, SOURCE } from './running.ts'
 
-const cluster = await startPlayCluster({ nodes: 1 })
+const cluster = await startPlayCluster({ nodes: 1, timing: 'wan' })
 const hasFlock = `${spawnSync('flock', ['-V']).stdout}`.includes('util-linux')
 const holdfast = `${process.execPath} ${SOURCE} ${command} run --file`
 

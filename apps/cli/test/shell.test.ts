@@ -11,7 +11,7 @@ import { has, usual } from './play-scenario.ts'
 import { runLines } from './run-lines.ts'
 import { isOnDemand, type Running } from './running.ts'
 
-const cluster = await startPlayCluster({ nodes: 3 })
+const cluster = await startPlayCluster({ nodes: 3, timing: 'wan' })
 const folder = await mkdtemp(join(tmpdir(), 'holdfast-shell-'))
 afterAll(() => rm(folder, { recursive: true }))
 

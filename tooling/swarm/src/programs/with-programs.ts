@@ -32,6 +32,7 @@ const WITH_TICKETS = [
   'tickets-in-upgrades',
   'tickets-and-a-joiner',
   'tickets-and-a-laggard',
+  'tickets-in-rollbacks',
 ]
 
 export function scriptForPrograms(seed: number): string | undefined {

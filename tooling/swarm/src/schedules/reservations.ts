@@ -130,6 +130,18 @@ const withLaggard = inRounds({
   },
 })
 
+/** One node is rolled back to a release without reservations, and upgraded again (V6). */
+const inRollbacks = inRounds({
+  name: 'tickets-in-rollbacks',
+  prepare: (options) => ({
+    ...stagedOnStore(options, 3),
+    reservations: 'may be lost',
+    downgrades: 'n3',
+  }),
+  lengthInLeases: 2,
+  round: (stage) => stage.node('n3').give({ kind: 'leave' }),
+})
+
 export const withReservations: readonly Schedule[] = [
   inFailures,
   inOutages,
@@ -137,4 +149,5 @@ export const withReservations: readonly Schedule[] = [
   inUpgrades,
   withJoiner,
   withLaggard,
+  inRollbacks,
 ]

@@ -10,9 +10,9 @@ import type { Instant, NodeName, Random } from '@holdfast/primitives'
 import { defined } from '@holdfast/primitives/internal'
 import type { Effect, NodeStart, Program } from '@holdfast/simulator'
 import type { Addresses } from '../base/addresses.ts'
-import { asNextRelease } from '../base/next-release.ts'
 import type { StoreSetup, SwarmOptions } from './options.ts'
 import { type Carried, createPacketPath, type PacketPath } from './packet-path.ts'
+import { Releases } from './releases.ts'
 
 /**
  * The same composition of state machines as in production, for the simulator. An entry of `givenTimings`
@@ -24,7 +24,7 @@ export function createNodeProgram(
   givenTimings: Map<NodeName, MembershipTiming>,
 ): Program<NodeInput, NodeOutput, Carried, NodeMachine> {
   const path = createPacketPath(options)
-  const ofNextRelease = new Set<NodeName>()
+  const releases = new Releases(options)
   const evicted = new Set<NodeName>()
   let isBootstrapped = false
   return {
@@ -36,8 +36,7 @@ export function createNodeProgram(
       const timing = givenTimings.get(node) ?? (isBootstrapped ? undefined : options.timing)
       givenTimings.delete(node)
       addresses.started({ node, incarnation })
-      ofNextRelease.delete(node)
-      if (options.mixed && random.fork('release').chance(1, 2)) ofNextRelease.add(node)
+      releases.start(node, random, isBootstrapped)
       return createNodeMachine({
         membership: defined<MembershipOptions>({
           ...identityOf({ ...start, record }, options, addresses),
@@ -63,9 +62,10 @@ export function createNodeProgram(
     effect(output, node) {
       if (output.kind === 'observed' && output.fact.kind === 'installed') isBootstrapped = true
       if (output.kind === 'stopped' && output.why === 'evicted') evicted.add(node)
-      if (output.kind === 'send' && !addresses.isReachable(node, output.to)) return { kind: 'none' }
-      if (output.kind !== 'send' || !ofNextRelease.has(node)) return effectOf(output, path)
-      return effectOf({ ...output, packet: asNextRelease(output.packet) }, path)
+      if (output.kind !== 'send') return effectOf(output, path)
+      if (!addresses.isReachable(node, output.to)) return { kind: 'none' }
+      const packet = releases.translate(node, output.to.node, output.packet)
+      return effectOf({ ...output, packet }, path)
     },
     tick: () => ({ kind: 'tick' }),
     // So views, calls and crashes come in the middle of a step of recovery, as they do with millions of locks.

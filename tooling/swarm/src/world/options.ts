@@ -147,6 +147,8 @@ export interface SwarmOptions {
   readonly handsOver?: true
   /** The programs make long-lived tickets and markers, and the faults may or may not cost some. */
   readonly reservations?: 'kept' | 'may be lost'
+  /** Every second start of this node is one of a release without reservations. */
+  readonly downgrades?: NodeName
   /** The hand-written script that runs instead of the drawn faults. */
   readonly schedule: string | undefined
   /** The time within which the service must come back after the faults have ended. */

@@ -105,7 +105,8 @@ export function postgres(database: PostgresPool | string, options: PostgresOptio
     },
     close: async () => connections.close(),
   }
-  return portable(store, portableSettings(database, settings, tableName))
+  const copy = portableSettings(database, settings, tableName, () => table.place)
+  return portable(store, copy)
 }
 
 function fail(error: unknown): never {

@@ -45,6 +45,8 @@ export interface Settings {
   readonly pool: Pool | undefined
   /** The driver's class, once it is known. */
   Client?: object | undefined
+  /** The password of the last login, which a function may have given. */
+  lastPassword?: unknown
   /** True when the pool prepares each new connection. */
   hasHooks(): boolean
   /** The options for a new client. Throws `StoreSetupError`. */

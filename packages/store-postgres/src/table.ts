@@ -36,6 +36,8 @@ export interface TableLocation {
    * table.
    */
   readonly isMarked: boolean
+  /** The role that a hook of the pool has set, quoted for SQL. */
+  readonly role: string | undefined
   /** The statements that each transaction begins with. */
   readonly opening: readonly Statement[]
 }
@@ -91,7 +93,8 @@ export class Table {
     }
     refuseAny(tableError(relation, look.role))
     const { database } = look
-    this.#location ??= { database, schema, name, isMarked, opening }
+    const role = opening.length > 0 || look.role === bare.role ? undefined : look.role
+    this.#location ??= { database, schema, name, isMarked, role, opening }
     this.warnIfOpen(name, relation.openTo)
     return this.#location
   }

@@ -14,6 +14,8 @@ export type StoreSpec =
       readonly asksPassword: boolean
       /** The environment variables of the driver. */
       readonly env: NodeJS.ProcessEnv
+      /** The role to set after the login, quoted for SQL. */
+      readonly role?: string | undefined
     }
 
 /** What a thread needs to open its copy of a store. */
@@ -21,6 +23,11 @@ export interface Portable {
   /** The current settings, or why no copy would behave like this store. */
   spec(): Promise<StoreSpec | string>
   password?(parameters: object): unknown
+  /**
+   * Where `spec` gives a reason: settings that are good enough to write a proof of death during `process.exit()`,
+   * when the program runs no more callbacks. Such a proof is true in any table.
+   */
+  exitSpec?(): StoreSpec | undefined
 }
 
 interface Mark extends Portable {

@@ -117,6 +117,28 @@ needs('initdb')('the thread follows a pool, or leaves the calls to the program',
   ])
 })
 
+needs('initdb')('a pool with hooks leaves a proof of death at process.exit()', async () => {
+  const { port, sql } = await startPostgres()
+  sql("CREATE ROLE owner; CREATE ROLE shop LOGIN NOINHERIT PASSWORD 'first' IN ROLE owner")
+  sql('CREATE SCHEMA "Shop" AUTHORIZATION owner')
+  writeFileSync(sql('SHOW hba_file'), 'host all shop all scram-sha-256\nhost all admin all trust\n')
+  sql('SELECT pg_reload_conf()')
+  const { start } = programOf(`${HEAD}
+    const login = { host: '127.0.0.1', port: ${port}, database: 'postgres', user: 'shop' }
+    const pool = new pg.Pool({ ...login, password: async () => 'first' })
+    pool.on('connect', (client) => client.query('SET ROLE owner; SET search_path = "Shop"'))
+    const cluster = await embed({ store: postgres(pool), ...usual, name: 'last', cluster: 'c' + process.pid })
+    await cluster.lockspace('shop').acquire('order')
+    process.exit(7)`)
+  // The write has 1 s, which a busy machine may miss.
+  let journal = ''
+  for (let attempt = 0; attempt < 10 && journal === ''; attempt += 1) {
+    expect(await start().ended).toMatchObject({ code: 7 })
+    journal = sql(`SELECT record FROM "Shop".holdfast WHERE cluster LIKE '%.journal'`)
+  }
+  expect(journal).toContain('death last/')
+})
+
 test('when the thread dies, the locks are lost, and then the process ends with the reason', async () => {
   const { start } = programOf(`${HEAD}
     const started = once(process, 'worker')

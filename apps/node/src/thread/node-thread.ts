@@ -13,9 +13,10 @@ const program: ToProgram = new Rpc((workerData as WorkerData).port)
 
 async function start({ options, store, hasFence, env }: StartRequest): Promise<Started> {
   Object.assign(process.env, env)
+  const threadStore = await createThreadStore(program, store)
   const node = await createDaemonNode({
     ...withBuffers(options),
-    store: await createThreadStore(program, store),
+    store: threadStore,
     onEvent: (event) => program.notify('event', event),
     ...(hasFence && { fence: (...target) => program.call('fence', ...target) }),
   })
@@ -27,7 +28,8 @@ async function start({ options, store, hasFence, env }: StartRequest): Promise<S
     renewTls: (tls) => node.renewTls(withBuffers(tls)),
     reloadAccess: () => node.reloadAccess(),
     close: () => node.close(),
-    exit: (storeMs) => node.exit(storeMs > 0 ? AbortSignal.timeout(storeMs) : undefined),
+    exit: (storeMs, spec) =>
+      node.exit(threadStore.detach(spec) ? AbortSignal.timeout(storeMs) : undefined),
   })
   return { name: node.name, address: node.address, httpAddress: node.httpAddress }
 }

@@ -45,8 +45,8 @@ interface ThreadApi {
   renewTls(tls: NodeTls): Promise<void>
   reloadAccess(): Promise<void>
   close(): Promise<void>
-  /** The process exits, and blocks meanwhile. The thread may use the store for `storeMs`. */
-  exit(storeMs: number): Promise<void>
+  /** The process exits, and blocks meanwhile. The thread may use its store, or else `spec`, for `storeMs`. */
+  exit(storeMs: number, spec: StoreSpec | undefined): Promise<void>
   /** `news` carries lease updates, for a session with `mayBlockMs`. */
   openSession(session: number, limits: StandInLimits, news?: MessagePort): Promise<void>
   /** The program is ready for the session's events. */

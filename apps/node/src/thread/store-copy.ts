@@ -72,6 +72,16 @@ export class StoreCopy {
   }
 }
 
+/** Opens a copy that never calls the program. */
+export async function openForExit(spec: StoreSpec): Promise<Store> {
+  const { options, role, env } = spec.kind === 'postgres' ? spec : {}
+  const onConnect = (client: { query(sql: string): unknown }): unknown =>
+    client.query(`SET ROLE ${role}`)
+  Object.assign(process.env, env)
+  const poolOptions = { ...withBuffers(options), ...(role && { onConnect }) }
+  return withoutWarnings(await loadAdapter(spec, poolOptions))
+}
+
 /** The message of a failed clone quotes the program's source, which may contain a secret. */
 function obstacleOf({ name, message }: Error): string {
   return name === 'DataCloneError'

@@ -77,8 +77,6 @@ class ThreadedNode implements Node {
   readonly #over = Promise.withResolvers<StartEnd>()
   #state: 'starting' | 'running' | 'ended' = 'starting'
   #closing: Promise<void> | undefined
-  /** True when the store's calls need this thread's event loop. */
-  #servesStore = false
 
   constructor(worker: Worker, thread: ToThread, options: StoreNodeOptions) {
     this.#worker = worker
@@ -159,11 +157,11 @@ class ThreadedNode implements Node {
   #exit(): void {
     if (this.#state === 'ended') return
     this.#ports.abandonAll()
-    this.#thread.callBlocking(EXIT_MS, 'exit', this.#servesStore ? 0 : EXIT_MS)
+    const spec = portableOf(this.#options.store)?.exitSpec?.()
+    this.#thread.callBlocking(EXIT_MS, 'exit', EXIT_MS, isCloneable(spec) ? spec : undefined)
   }
 
   #onEvent(event: NodeEvent): void {
-    if (event.kind === 'no-thread') this.#servesStore = true
     if (event.kind === 'started') this.address = event.address
     if (event.kind === 'store-found') portableOf(this.#options.store)?.notePlace(event.store)
     this.#options.onEvent?.(event)

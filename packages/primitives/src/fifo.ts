@@ -22,7 +22,7 @@ export class Fifo<Item> {
 
   /** Removes and returns the oldest item. */
   take(): Item | undefined {
-    if (this.length === 0) return undefined
+    if (this.#head === this.#items.length) return undefined
     const { first } = this
     this.drop(1)
     return first

@@ -51,6 +51,8 @@ export class Inbox<Input> {
    * The lane of the latest input. It stays when it is empty, because the next input often has the same lane.
    */
   #latest = new Lane<Input>(undefined)
+  /** Most inputs find the inbox empty and are taken before the next one comes. They never enter a lane. */
+  #only: Input | undefined
   #size = 0
   #shareLeft = SHARE
   #ahead = 0
@@ -68,11 +70,13 @@ export class Inbox<Input> {
 
   /** True when a priority input is waiting. */
   get isPressed(): boolean {
+    this.#sortOnly()
     return this.#first.size > 0
   }
 
   /** True when an input waits in this lane. */
   has(lane: number): boolean {
+    this.#sortOnly()
     return (this.#lanes.get(lane)?.size ?? 0) > 0
   }
 
@@ -81,6 +85,28 @@ export class Inbox<Input> {
    * `hasRoom`.
    */
   put(input: Input): boolean {
+    if (this.#size === 0 && Math.min(this.#limits.laneMax, this.#limits.allMax) > 1) {
+      this.#only = input
+      this.#size = 1
+      return true
+    }
+    this.#sortOnly()
+    return this.#putInLane(input)
+  }
+
+  #sortOnly(): void {
+    const only = this.#takeOnly()
+    if (only !== undefined) this.#putInLane(only)
+  }
+
+  #takeOnly(): Input | undefined {
+    const only = this.#only
+    if (only !== undefined) this.#size = 0
+    this.#only = undefined
+    return only
+  }
+
+  #putInLane(input: Input): boolean {
     const number = this.#rules.laneOf(input)
     const lane = number === undefined ? this.#first : this.#laneOf(number)
     if (lane.size === 0 && lane !== this.#first) this.#busy.addLast(lane)
@@ -96,6 +122,7 @@ export class Inbox<Input> {
 
   /** Returns the next input for the machine. */
   take(): Input | undefined {
+    if (this.#only !== undefined) return this.#takeOnly()
     const lane = this.#next()
     const input = lane?.take()
     if (lane === undefined || input === undefined) return undefined

@@ -9,9 +9,9 @@ export type Millis = number
 
 /** The earliest of the instants that are set; `undefined` when none is. */
 export function earliestOf(...instants: readonly (Instant | undefined)[]): Instant | undefined {
-  return instants.reduce(earlierOf, undefined)
-}
-
-function earlierOf(a: Instant | undefined, b: Instant | undefined): Instant | undefined {
-  return a === undefined || (b !== undefined && b < a) ? b : a
+  let earliest: Instant | undefined
+  for (const at of instants) {
+    if (earliest === undefined || (at !== undefined && at < earliest)) earliest = at
+  }
+  return earliest
 }

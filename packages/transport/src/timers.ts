@@ -38,11 +38,25 @@ export const clearInterval: typeof globalThis.clearInterval = timers.clearInterv
 export const setImmediate: typeof globalThis.setImmediate = timers.setImmediate
 /** Resolves after a time in ms: `setTimeout` of `node:timers/promises`. */
 export const delay: typeof import('node:timers/promises').setTimeout = timers.delay
-/** As the global of this name. */
-export const queueMicrotask: (task: () => void) => void = genuine(
-  globalThis.queueMicrotask,
-  'queueMicrotask',
-)
+
+const queueHostMicrotask = genuine(globalThis.queueMicrotask, 'queueMicrotask')
+/** A native promise, even where a library has replaced the global class. */
+const resolved = (async () => undefined)()
+
+/** As the global of this name, which is slower because it creates an `AsyncResource` for each task. */
+export function queueMicrotask(task: () => void): void {
+  void resolved.then(() => {
+    try {
+      task()
+    } catch (error) {
+      // Many programs only log a rejection, and would go on with a broken state machine.
+      queueHostMicrotask(() => {
+        throw error
+      })
+    }
+  })
+}
+
 /** As `process.nextTick`. */
 export const nextTick: (task: () => void) => void = genuine(process.nextTick, 'nextTick')
 

@@ -182,6 +182,9 @@ class ClientChannel implements Reader {
     const known = this.#peer.isNew ? event : forProtocolV1(event)
     this.#events.push(known)
     this.#flushScheduler.plan(known)
+    // The client closes the channel when it has read that event. The node does not wait for longer than
+    // `CLOSING_MS`.
+    if (event.kind === 'closed') setTimeout(() => this.#end('session closed'), CLOSING_MS).unref()
   }
 
   #flush(): void {
@@ -195,11 +198,6 @@ class ClientChannel implements Reader {
       return
     }
     this.#gateway.onSent()
-    // The client closes the channel when it has read that event. The node does not wait for longer than
-    // `CLOSING_MS`.
-    if (events.some(({ kind }) => kind === 'closed')) {
-      setTimeout(() => this.#end('session closed'), CLOSING_MS).unref()
-    }
   }
 
   /**

@@ -153,7 +153,8 @@ export class GuardedDispatcher implements ClientDispatcher, RestrictedSession, V
     if (call.kind === 'ping' && call.tokenDigest !== undefined) this.#onToken(call.tokenDigest)
     const forbidden = authorize(this, call)
     if (forbidden === undefined) {
-      this.#logAction(call)
+      const action = actionOf(call)
+      if (action !== undefined) this.#logAction(action)
       this.pass(withoutHiddenSearch(this.user, call))
       return
     }
@@ -277,9 +278,7 @@ export class GuardedDispatcher implements ClientDispatcher, RestrictedSession, V
     this.#guard.notify({ kind: 'forbidden', ...this.#who(), call, ...forbidden })
   }
 
-  #logAction(call: SessionCall): void {
-    const action = actionOf(call)
-    if (action === undefined) return
+  #logAction(action: string): void {
     this.#guard.notify({ kind: 'operator-action', ...this.#who(), action: visible(action) })
   }
 

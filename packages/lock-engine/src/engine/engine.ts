@@ -329,6 +329,10 @@ class Engine implements LockEngine {
     return holders.registry.locks.size + masters.copies.size + names
   }
 
+  get loneCalls(): number {
+    return this.#tables.lone.completedCalls
+  }
+
   get idle(): boolean {
     return this.#tables.holders.lockCount === 0 && this.#tables.masters.copies.size === 0
   }

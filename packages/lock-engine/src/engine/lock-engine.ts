@@ -231,6 +231,8 @@ export interface LockEngine extends Machine<EngineInput, EngineOutput> {
   readonly lockCount: number
   /** How many locks, names and entries of the directory the tables have. Their memory grows with this number. */
   readonly rowCount: number
+  /** How many calls `handle` has completed on the fast path for uncontended locks. They change no other lock. */
+  readonly loneCalls: number
   /** True when this node holds no lock and masters none. */
   readonly idle: boolean
   /** The sessions, open or ended, that have locks which could stay as orphans. */

@@ -18,7 +18,7 @@ type Unlock = Extract<LockCall, { readonly kind: 'unlock' }>
 const isNumber = isUint()
 
 export function isPlainRequest(call: PlainRequest): boolean {
-  for (const field in call) if (!isPlainField(field as keyof PlainRequest)) return false
+  if (!hasOnlyPlainFields(call)) return false
   const { resource, mode, notify, noQueue, useValue, alone, timeoutMs, label } = call
   return (
     useValue === false &&
@@ -34,23 +34,26 @@ export function isPlainRequest(call: PlainRequest): boolean {
 }
 
 /** A request with any other field takes the slow path. */
-function isPlainField(field: keyof PlainRequest): boolean {
-  switch (field) {
-    case 'kind':
-    case 'call':
-    case 'lock':
-    case 'resource':
-    case 'mode':
-    case 'useValue':
-    case 'notify':
-    case 'noQueue':
-    case 'alone':
-    case 'timeoutMs':
-    case 'label':
-      return true
-    default:
-      return false
+function hasOnlyPlainFields(call: PlainRequest): boolean {
+  for (const field in call) {
+    switch (field as keyof PlainRequest) {
+      case 'kind':
+      case 'call':
+      case 'lock':
+      case 'resource':
+      case 'mode':
+      case 'useValue':
+      case 'notify':
+      case 'noQueue':
+      case 'alone':
+      case 'timeoutMs':
+      case 'label':
+        break
+      default:
+        return false
+    }
   }
+  return true
 }
 
 /** True if the timeout is absent or valid. */

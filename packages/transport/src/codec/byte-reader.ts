@@ -57,20 +57,18 @@ export class ByteReader {
 
   /** Reads a varint from 0 to `max`. */
   uint(max: number = Number.MAX_SAFE_INTEGER): number {
-    const first = this.byte()
-    const value = first < 0x80 ? first : this.#longUint(first)
-    if (value > max) this.refuse('number-refused')
-    return value
-  }
-
-  #longUint(first: number): number {
-    let value = first & 0x7f
-    for (let unit = 0x80; unit <= Number.MAX_SAFE_INTEGER; unit *= 0x80) {
-      const next = this.byte()
+    let value = 0
+    for (let unit = 1; unit <= Number.MAX_SAFE_INTEGER; unit *= 0x80) {
+      const next = this.#bytes[this.#at]
+      if (next === undefined) {
+        this.refuse('cut-short')
+        return 0
+      }
+      this.#at += 1
       value += (next & 0x7f) * unit
       if (next >= 0x80) continue
       // A last byte of zero adds nothing, so the number would have a shorter form.
-      if (next === 0) this.refuse('number-refused')
+      if (value > max || (next === 0 && unit > 1)) this.refuse('number-refused')
       return value
     }
     this.refuse('number-refused')
@@ -133,7 +131,7 @@ export class ByteReader {
   /** Skips `length` bytes, and returns their start offset. */
   #skip(length: number): number {
     const start = this.#at
-    if (length > this.left) this.refuse('cut-short')
+    if (start + length > this.#bytes.length) this.refuse('cut-short')
     else this.#at += length
     return start
   }

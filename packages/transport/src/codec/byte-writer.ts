@@ -52,7 +52,7 @@ export class ByteWriter {
 
   /** Writes a number from 0 to 255. */
   byte(value: number): void {
-    this.#ensureCapacity(1)
+    if (this.#at === this.#block.length) this.#moveToNextBlock(1)
     this.#block[this.#at] = value
     this.#at += 1
   }
@@ -66,7 +66,7 @@ export class ByteWriter {
       this.refused = true
       return
     }
-    this.#ensureCapacity(VALUE_BYTES_MAX)
+    if (this.#at + VALUE_BYTES_MAX > this.#block.length) this.#moveToNextBlock(VALUE_BYTES_MAX)
     const block = this.#block
     let at = this.#at
     let rest = value

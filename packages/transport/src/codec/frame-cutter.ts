@@ -36,8 +36,9 @@ export class FrameCutter<Item> {
     const start = writer.length
     this.#layout.write(writer, item, isOther)
     invariant(!writer.refused, 'what stands around an item can be written')
-    const fits = writer.length <= frameBytesMax
-    const isLong = !fits || writer.length > SHARED_FRAME_BYTES
+    const { length } = writer
+    const fits = length <= frameBytesMax
+    const isLong = !fits || length > SHARED_FRAME_BYTES
     if (isLong && this.#items > 0) {
       writer.takeBack(start)
       this.#cut()

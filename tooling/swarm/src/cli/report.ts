@@ -7,6 +7,7 @@ type Floors = Partial<Record<keyof WorkCounts, number>>
 /** A run with less work than this proves nothing and fails. The numbers are averages per seed. */
 const floors: Floors = {
   grants: 100,
+  shortTurns: 2,
   faults: 3,
   viewChanges: 2,
   simulatedMs: 6_000,
@@ -104,7 +105,7 @@ export function reportLines(
   return [
     `${seeds} seeds in ${(realMs / 1_000).toFixed(1)} s: ${perSecond.toFixed(1)} seeds per second, ${(cpuMs / seeds).toFixed(0)} ms of processor each`,
     `simulated   ${(counts.simulatedMs / 3_600_000).toFixed(2)} hours, ${Math.round(counts.simulatedMs / realMs)} times real time`,
-    `events      ${counts.events}`,
+    `events      ${counts.events}; ${counts.shortTurns} short turns of nodes`,
     `grants      ${counts.grants} checked; ${counts.lostLocks} locks lost with their sessions`,
     ...(programs ? ofPrograms : kindsOfCalls),
     `moves       ${counts.moves} with ${counts.reclaimedLocks} locks, ${counts.reclaimedPlaces} places and ${counts.movedSpaces} lockspaces; ${counts.lies} lies`,

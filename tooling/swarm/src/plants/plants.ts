@@ -4,6 +4,7 @@ import { callPlants } from './call-plants.ts'
 import { clientPlants } from './client-plants.ts'
 import { clockPlants } from './clock-plants.ts'
 import { deadlockPlants } from './deadlock-plants.ts'
+import { fastPathPlants } from './fast-path-plants.ts'
 import { freeingPlants } from './freeing-plants.ts'
 import { libraryPlants } from './library-plants.ts'
 import { lockPlants } from './lock-plants.ts'
@@ -23,7 +24,7 @@ import { ticketPlants } from './ticket-plants.ts'
 const groups: Readonly<Record<string, readonly Bug[]>> = {
   membership: membershipPlants,
   store: [...storePlants, ...storeCopyPlants, ...storeFailoverPlants, ...storeDeathPlants],
-  locks: lockPlants,
+  locks: [...lockPlants, ...fastPathPlants],
   recovery: recoveryPlants,
   calls: callPlants,
   deadlock: deadlockPlants,

@@ -1,4 +1,5 @@
 import type { FaultName } from '../base/fault-names.ts'
+import type { WorldNode } from '../base/world-node.ts'
 import type { Checker } from '../checkers/checker.ts'
 import { isFromSearch } from '../checkers/deadlocks.ts'
 import type { ExemptionCounts } from '../checkers/exemptions.ts'
@@ -7,6 +8,7 @@ const numbers = [
   'events',
   'simulatedMs',
   'grants',
+  'shortTurns',
   'rangeGrants',
   'childGrants',
   'ownerGrants',
@@ -70,6 +72,16 @@ export function addCounts(sum: WorkCounts, more: WorkCounts): void {
 
 function addByName(sum: Record<string, number>, more: Record<string, number>): void {
   for (const [name, count] of Object.entries(more)) sum[name] = (sum[name] ?? 0) + count
+}
+
+/** Returns a function to call after each turn of a node. */
+export function countShortTurns(counts: WorkCounts): (node: WorldNode) => void {
+  const counted = new WeakMap<object, number>()
+  return ({ machine }) => {
+    if (machine === undefined) return
+    counts.shortTurns += machine.shortTurns - (counted.get(machine) ?? 0)
+    counted.set(machine, machine.shortTurns)
+  }
 }
 
 /** Counts what the clients do. */

@@ -21,7 +21,7 @@ import type { Checker, Hooks } from '../checkers/checker.ts'
 import type { KnownLocks } from '../checkers/known-locks.ts'
 import { WaitObserver } from '../observer/observer.ts'
 import { countMessages, RouteReader, type RouteReaderSetup } from '../observer/route-reader.ts'
-import { createCounter, type WorkCounts } from './counts.ts'
+import { countShortTurns, createCounter, type WorkCounts } from './counts.ts'
 import { createMoveCounter } from './move-counts.ts'
 
 export interface Watch {
@@ -85,6 +85,7 @@ export function createWatch(setup: WatchSetup): Watch {
   return {
     observer: {
       ...observeSessions(setup, { tell, waitObserver, routes }),
+      onTurn: countShortTurns(counts),
       onStart() {
         counts.starts += 1
       },

@@ -256,7 +256,20 @@ export class LockLayer {
   /** Dispatches outputs. Recovery goes first, because its transfers must precede resent calls on the link. */
   routeOutputs(now: Instant): void {
     for (const output of this.recovery.drain()) this.#onRecovery(output, now)
-    for (const output of this.engine.drain()) this.#onEngine(output, now)
+    for (const output of this.engine.drain()) {
+      this.#budgetLeft -= 1
+      this.#onEngine(output, now)
+    }
+  }
+
+  /** Dispatches the engine's outputs outside a batch. Returns true if all were events for sessions. */
+  routeEngineOutputs(now: Instant): boolean {
+    let areEvents = true
+    for (const output of this.engine.drain()) {
+      areEvents &&= output.kind === 'event'
+      this.#onEngine(output, now)
+    }
+    return areEvents
   }
 
   #onRecovery(output: RecoveryOutput, now: Instant): void {
@@ -283,7 +296,6 @@ export class LockLayer {
   }
 
   #onEngine(output: EngineOutput, now: Instant): void {
-    this.#budgetLeft -= 1
     if (output.kind === 'send') this.send(output.to, output.message, now)
     else if (output.kind === 'propose') this.#node.membership.handle(output, now)
     else if (output.kind === 'observed')

@@ -25,5 +25,7 @@ export interface NodeMachine extends Machine<NodeInput, NodeOutput> {
   longestSilenceMs(now: Instant): number
   /** How many link messages wait to be sent or acknowledged. */
   readonly linkPending: number
+  /** How many turns took the fast path, because they had only uncontended calls. */
+  readonly shortTurns: number
   readonly stopped: boolean
 }

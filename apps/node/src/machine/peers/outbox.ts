@@ -12,6 +12,8 @@ export interface Outbox {
   datagram(to: { readonly node: NodeName; readonly address: string }, message: unknown): void
   /** Returns all outputs, with the packets last. */
   take(links: PeerLinks, now: Instant): readonly NodeOutput[]
+  /** The same for a turn that has sent nothing to a peer. */
+  takeLocal(): readonly NodeOutput[]
 }
 
 interface Datagrams {
@@ -37,6 +39,12 @@ export function createOutbox(): Outbox {
     if (datagrams.size > 0) datagrams = new Map()
   }
 
+  const takeLocal = (): readonly NodeOutput[] => {
+    const taken = outputs
+    outputs = []
+    return taken
+  }
+
   return {
     put: (output) => void outputs.push(output),
     observe: (fact) => void outputs.push({ kind: 'observed', fact }),
@@ -48,9 +56,8 @@ export function createOutbox(): Outbox {
     },
     take(links, now) {
       packets(links, now)
-      const taken = outputs
-      outputs = []
-      return taken
+      return takeLocal()
     },
+    takeLocal,
   }
 }

@@ -1,0 +1,58 @@
+import { expect, test } from 'vitest'
+import { MachineCluster, type StartOptions } from './cluster.ts'
+
+function start(options: StartOptions = {}) {
+  const cluster = new MachineCluster(['n1'])
+  cluster.start('n1', options)
+  cluster.ready().run(1_000)
+  const session = cluster.session('n1')
+  const pair = (name: string): bigint | undefined => {
+    const call = cluster.request('n1', session, 1, name)
+    cluster.call('n1', session, { kind: 'unlock', lock: 1 })
+    return cluster.completion('n1', session, call)?.token
+  }
+  return { cluster, session, pair, machine: cluster.machine('n1') }
+}
+
+test('an uncontended pair takes two short turns', () => {
+  const { pair, machine } = start()
+  expect(pair('a')).toBeDefined()
+  expect(machine.shortTurns).toBe(2)
+})
+
+test('T1: a request that waits times out on time', () => {
+  const { cluster, session } = start()
+  const other = cluster.session('n1')
+  cluster.request('n1', session, 1, {})
+  const call = cluster.request('n1', other, 1, { timeoutMs: 3 })
+  cluster.run(4)
+  expect(cluster.completion('n1', other, call)?.outcome).toBe('timed-out')
+})
+
+test('T2: no turn is short once a deadline has come', () => {
+  const { cluster, pair, machine } = start()
+  cluster.now = machine.deadline() ?? 0
+  expect(pair('a')).toBeDefined()
+  expect(machine.shortTurns).toBe(0)
+})
+
+test('T3: a grant that asks for new tokens takes an ordinary turn', () => {
+  const { cluster, session, machine } = start({ engineLimits: { tokensPerView: 1 } })
+  cluster.request('n1', session, 1, {})
+  expect(machine.shortTurns).toBe(0)
+})
+
+test('a node that has stalled beyond its lease grants nothing', () => {
+  const { cluster, session, pair } = start()
+  pair('a')
+  cluster.now += 60_000
+  expect(pair('a')).toBeUndefined()
+  expect(cluster.heard('n1', session).at(-1)).toMatchObject({ reason: 'authority-lost' })
+})
+
+test('beyond one chunk of idle names, an unlock retires its name, whose tokens still rise', () => {
+  const { pair, machine } = start({ engineLimits: { portion: 5 } })
+  for (let name = 0; name < 20; name += 1) pair(`${name}`)
+  expect(pair('again')).toBeLessThan(pair('again') ?? 0n)
+  expect(machine.engine.rowCount).toBe(5)
+})

@@ -7,7 +7,6 @@
  *
  *     sole      that node has all locks of the tree, and its count is above twice this node's + 16
  *     busier    its count is above 1.13 times this node's, times (weight of this / weight of that), + 80
- *     weight    this node has weight 0, and that node does not
  *
  * So a node of twice the weight needs little more than half the activity. The added constants prevent
  * flapping: of two equally active nodes, one would have to lead by six standard deviations.
@@ -269,7 +268,7 @@ export class Activity {
     const own = tree.uses.get(this.#self)?.count ?? 0
     const ownWeight = this.#weights.get(this.#self) ?? 0
     const share = ownWeight / (this.#weights.get(node) ?? 1)
-    const isBusier = ownWeight === 0 || count > busierMargin * own * share + busierLead
+    const isBusier = count > busierMargin * own * share + busierLead
     const maySuffice = count > soleMargin * own + soleLead
     if (!isBusier && !maySuffice) return undefined
     const { locksMax } = this.#tuning

@@ -110,16 +110,16 @@ describe('a tree moves to another node', () => {
     expect(betterMaster({ 1: 100, 2: 300, 3: 1000 }, nobody, { weights })).toBe(2)
   })
 
-  test('with weight, whatever it does, when this one has none; and never to one without', () => {
+  test('with weight, whatever this one does without any; and never to one without', () => {
     const none = { weights: { 1: 0 } }
-    expect(betterMaster({ 1: 1000, 2: 1 }, nobody, none)).toBe(2)
+    expect(betterMaster({ 1: 1000, 2: 11 }, nobody, none)).toBe(2)
     expect(betterMaster({ 1: 1000 }, nobody, none)).toBeUndefined()
     expect(betterMaster({ 2: 1000 }, sole(2), { weights: { 2: 0 } })).toBeUndefined()
     expect(betterMaster({ 2: 1000 }, sole(2), { weights: { 1: 0, 2: 0 } })).toBeUndefined()
     // When nobody has weight, all are alike.
     expect(betterMaster({ 2: 1000 }, sole(2), { weights: { 1: 0, 2: 0, 3: 0 } })).toBe(2)
     expect(
-      betterMaster({ 1: 1000, 2: 1 }, nobody, { weights: { 1: 0, 2: 0, 3: 0 } }),
+      betterMaster({ 1: 1000, 2: 11 }, nobody, { weights: { 1: 0, 2: 0, 3: 0 } }),
     ).toBeUndefined()
   })
 

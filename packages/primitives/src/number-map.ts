@@ -101,6 +101,23 @@ export class NumberMap<Value> {
     return Array.from(new Float64Array(keys).sort())
   }
 
+  /**
+   * The keys, one by one, so that a caller can read a large map in chunks. Only a small map gives them in
+   * order. A key that stays in the map comes exactly once. One that is added or deleted meanwhile may come.
+   */
+  *scan(): Generator<number, void> {
+    if (this.size <= SORTED_MAX) return yield* this.keys()
+    // An entry changes its slot only in a resize, which leaves this array as it is.
+    const keys = this.#keys
+    yield* [...this.#others.keys()]
+    for (let step = 0; step < keys.length; step += SLOTS_OF_KEY) {
+      // In the order of their hashes, the keys would overfill the first buckets of a map that receives them.
+      const first = Math.imul(step, 0x9e3779b1) & (keys.length - 1)
+      for (let slot = first; slot < first + SLOTS_OF_KEY; slot += 1)
+        if (keys[slot] !== FREE) yield keys[slot] as number
+    }
+  }
+
   /** The values, in key order. */
   values(): readonly Value[] {
     return this.keys().map((key) => this.get(key) as Value)

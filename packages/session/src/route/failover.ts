@@ -328,6 +328,8 @@ export class FailoverManager implements CallSink {
   }
 
   #attach(conn: NodeConnection, now: Instant): void {
+    // A pause of one node can delay the renewals of all. Against a stale lease, any candidate would win then.
+    if (this.conn.end === undefined && !this.conn.isLeaving) this.#owner.ping(now)
     this.#route += 1
     if (this.#introduction !== undefined) conn.send(this.#introduction)
     conn.send({

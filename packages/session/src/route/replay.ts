@@ -83,11 +83,21 @@ export function* replay(
   if (!isEmpty) yield { kind: 'reclaims-end', call: OWN_CALL }
 }
 
-/** A lock has a higher number than its parent, so parents come first. */
+/** The numbers of all locks, without a pause to sort them all. A child has a higher number than its parent. */
+function* parentsFirst(locks: Ledger['locks']): Generator<number, void> {
+  const children: number[] = []
+  for (const number of locks.scan()) {
+    const lock = locks.get(number)
+    if (lock === undefined || parentOf(lock) === undefined) yield number
+    else children.push(number)
+  }
+  yield* Float64Array.from(children).sort()
+}
+
 function* entries({ locks }: Ledger, now: Instant): Generator<SessionCall, void> {
   let some: LedgerEntry[] = []
   let bytes = 0
-  for (const number of locks.keys()) {
+  for (const number of parentsFirst(locks)) {
     const lock = locks.get(number)
     if (lock === undefined || !isGranted(lock)) continue
     const entry = entryOf(number, lock, now)

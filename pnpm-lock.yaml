@@ -751,6 +751,9 @@ importers:
       esbuild:
         specifier: 'catalog:'
         version: 0.28.2
+      get-port:
+        specifier: 'catalog:'
+        version: 7.2.0
       markdown-table:
         specifier: 'catalog:'
         version: 3.1.0

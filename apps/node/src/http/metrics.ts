@@ -71,6 +71,11 @@ const counters: readonly Family[] = [
     read: ({ tally }) => [[tally.sessionsEnded['session-expired'] ?? 0]],
   },
   {
+    name: 'session_failovers_total',
+    help: 'Sessions that have failed over to this node',
+    read: ({ tally }) => [[tally.failovers]],
+  },
+  {
     name: 'remaster_total',
     help: 'Trees that this node has taken over from another master',
     read: ({ tally }) => [[tally.remastered]],

@@ -49,6 +49,7 @@ export class Tally {
   readonly locksLost: Record<string, number> = { ...CLOSE_REASONS, 'lockspace-left': 0 }
   readonly bytes = { in: 0, out: 0 }
   remastered = 0
+  failovers = 0
   deadlocks = 0
   recoveries = 0
   /** From the last new view to each stage of its recovery. */
@@ -90,6 +91,7 @@ export class Tally {
       else addOne(modes, mode)
       if (this.#converting.get(session)?.delete(event.call)) addOne(this.conversions, outcome)
     } else if (event.kind === 'blocking') this.blockingCallbacks += 1
+    else if (event.kind === 'replay') this.failovers += 1
     else if (event.kind === 'lost') addOne(this.locksLost, 'lockspace-left')
     else if (event.kind === 'closed') addOne(this.sessionsEnded, event.reason)
   }

@@ -1,0 +1,76 @@
+/** Three daemons on loopback, from the built command, with the default timing. */
+import { spawn } from 'node:child_process'
+import { randomUUID } from 'node:crypto'
+import { once } from 'node:events'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { createInterface } from 'node:readline'
+import { fileURLToPath } from 'node:url'
+import getPort from 'get-port'
+
+const COMMAND = fileURLToPath(new URL('../../../../apps/cli/dist/main.js', import.meta.url))
+
+export interface TrialNode {
+  readonly address: string
+  readonly log: readonly string[]
+  signal(signal: NodeJS.Signals): void
+  metric(name: string): Promise<number>
+  /** The resident memory now (`VmRSS`) or at its peak (`VmHWM`), in MiB. */
+  memory(field: 'VmRSS' | 'VmHWM'): number
+}
+
+export async function startNodes(
+  parts: AsyncDisposableStack,
+  token: string,
+): Promise<readonly TrialNode[]> {
+  const folder = mkdtempSync(join(tmpdir(), 'holdfast-many-locks-'))
+  parts.defer(() => rmSync(folder, { recursive: true }))
+  const env = { ...process.env, HOLDFAST_CLIENT_TOKEN: token, HOLDFAST_PEER_TOKEN: randomUUID() }
+  const plans = await Promise.all(
+    ['n1', 'n2', 'n3'].map(async (name) => ({
+      name,
+      port: await getPort(),
+      http: await getPort(),
+    })),
+  )
+  const peers = plans.map(({ name, port }) => `${name}=tcp://127.0.0.1:${port}`)
+  return plans.map(({ name, port, http }) => {
+    const flags = {
+      name,
+      port,
+      peers,
+      'http-port': http,
+      'data-dir': join(folder, name),
+      log: 'json',
+    }
+    const args = Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`)
+    const command = [COMMAND, 'node', '--quick-start', '--end-with-stdin', ...args]
+    const child = spawn(process.execPath, command, { env })
+    const gone = once(child, 'exit')
+    parts.defer(async () => {
+      child.kill('SIGKILL')
+      await gone
+    })
+    const log: string[] = []
+    for (const input of [child.stdout, child.stderr])
+      createInterface({ input }).on('line', (line) => log.push(line))
+    return {
+      address: `tcp://127.0.0.1:${port}`,
+      log,
+      signal: (signal) => void child.kill(signal),
+      async metric(metric) {
+        const response = await fetch(`http://127.0.0.1:${http}/metrics`)
+        return numberAfter(`holdfast_${metric}`, await response.text())
+      },
+      memory: (field) =>
+        Math.round(
+          numberAfter(`${field}:`, readFileSync(`/proc/${child.pid}/status`, 'utf8')) / 1_024,
+        ),
+    }
+  })
+}
+
+function numberAfter(name: string, text: string): number {
+  return Number(new RegExp(`^${name}(?:{.*})?\\s+(\\d+)`, 'm').exec(text)?.[1])
+}

@@ -106,7 +106,8 @@ export class Tally {
     }
     if (event.kind === 'locks-lost')
       this.locksLost[event.why] = (this.locksLost[event.why] ?? 0) + event.count
-    if (event.kind === 'locks' && event.fact.kind === 'taken-over') this.remastered += 1
+    if (event.kind === 'locks' && event.fact.kind === 'taken-over')
+      this.remastered += event.fact.count ?? 1
     if (event.kind === 'locks' && event.fact.kind === 'deadlock') this.deadlocks += 1
   }
 }

@@ -74,7 +74,6 @@ import { lockModes } from '../model/lock-mode.ts'
 import { tokenOfLone } from '../model/lone-lock.ts'
 import type { ResourceName } from '../model/messages.ts'
 import { isPlainLabel } from '../model/plain-calls.ts'
-import { rootOf } from '../model/resource-key.ts'
 import type { GivenView } from '../model/view.ts'
 import { isDeadlockMessage } from '../protocol/deadlock-messages.ts'
 import { isLockMessage } from '../protocol/lock-messages.ts'
@@ -169,7 +168,7 @@ class Engine implements LockEngine {
   #onReceived(from: NodeId, epoch: Epoch, message: unknown): void {
     const { view, lone, holders, search, queries, now } = this.#tables
     if (isLockMessage(message)) {
-      if ('key' in message) lone.unfoldKey(rootOf(message.key))
+      lone.unfoldNamedIn(from, message)
       const appointed =
         message.kind === 'appointed' ? holders.lookupKey(from, message.lock) : undefined
       dispatch(this.#tables, { from, epoch, message })
@@ -268,7 +267,7 @@ class Engine implements LockEngine {
   }
 
   transfersDone(): void {
-    this.#tables.reclaims.master.onTransfersDone()
+    this.#tables.reclaims.onTransfersDone()
   }
 
   activate(now: Instant): Rest {
@@ -311,6 +310,23 @@ class Engine implements LockEngine {
     return this.#tables.longWork.isSpent
   }
 
+  get workDone(): number {
+    return this.#tables.longWork.done
+  }
+
+  noteTakesBatches(member: NodeId): void {
+    this.#tables.reclaims.holder.takeBatches.add(member)
+  }
+
+  sizeOf(session: number): number {
+    const entry = this.#tables.holders.registry.sessions.get(session)
+    return entry === undefined ? 0 : entry.locks.size + entry.lone.size
+  }
+
+  get #mastersNoLock(): boolean {
+    return this.#tables.masters.copies.size + this.#tables.lone.masterHalves.size === 0
+  }
+
   get reserved(): LockEngine['reserved'] {
     return this.#tables.reserved
   }
@@ -326,7 +342,7 @@ class Engine implements LockEngine {
   get rowCount(): number {
     const { holders, masters, lone, directory } = this.#tables
     const names = masters.trees.size + lone.names.size + directory.entries.size
-    return holders.registry.locks.size + masters.copies.size + names
+    return holders.registry.locks.size + masters.copies.size + lone.holderHalves.size + names
   }
 
   get loneCalls(): number {
@@ -334,15 +350,16 @@ class Engine implements LockEngine {
   }
 
   get idle(): boolean {
-    return this.#tables.holders.lockCount === 0 && this.#tables.masters.copies.size === 0
+    return this.#tables.holders.lockCount === 0 && this.#mastersNoLock
   }
 
   get quiet(): boolean {
-    return this.#tables.masters.copies.size === 0 && this.#tables.holders.isQuiet
+    return this.#mastersNoLock && this.#tables.holders.isQuiet
   }
 
   get hasOnlyOrphans(): boolean {
-    return this.#tables.holders.isQuiet && this.#tables.masters.copies.areAllOrphans
+    const { holders, masters, lone } = this.#tables
+    return holders.isQuiet && lone.masterHalves.size === 0 && masters.copies.areAllOrphans
   }
 
   get hasOrphans(): boolean {

@@ -225,6 +225,15 @@ export interface LockEngine extends Machine<EngineInput, EngineOutput> {
    * the event loop.
    */
   readonly isSpent: boolean
+  /** The steps of work since the last `drain`, in the unit of the limit `portion`. */
+  readonly workDone: number
+  /**
+   * This member of the installed view runs a release after 0.2.0. The engine then reclaims plain locks there in
+   * batches, and keeps them compact.
+   */
+  noteTakesBatches(member: NodeId): void
+  /** How many locks a session has, in any state. Unlike `countsOf`, this reads none of them. */
+  sizeOf(session: number): number
   /** How long the locks that this node masters were waited for and held. */
   readonly times: LockTimes
   /** How many locks the sessions of this node have, in any state. */

@@ -162,6 +162,17 @@ export class Tables implements MasterServices, LockTables {
     return this.takeover.current.isSuperseded(takenOver)
   }
 
+  hasOpened(takenOver: Epoch): boolean {
+    return this.takeover.current.hasOpened(takenOver)
+  }
+
+  noteRebuilt(copy: MasterCopy): void {
+    const none = { conversion: undefined, value: undefined, unlock: undefined, partner: undefined }
+    this.takeover.master
+      .rebuiltOf(copy.resource)
+      .locks.set(copy, { ...none, write: 'due', known: 0 })
+  }
+
   get isOpen(): boolean {
     return this.takeover.current.isOpen
   }

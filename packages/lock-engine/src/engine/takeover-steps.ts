@@ -13,6 +13,7 @@
 import type { Instant, NodeId } from '@holdfast/primitives'
 import type { EngineView } from '../model/view.ts'
 import { isTransferRecord, type Transfer } from '../protocol/transfer.ts'
+import { chain } from '../services/bounded-iteration.ts'
 import type { Job } from '../services/long-work.ts'
 import { changeTo, lostWithoutLeaving } from '../takeover/rule.ts'
 import type { Portion, Rest } from './lock-engine.ts'
@@ -57,7 +58,7 @@ export class TakeoverSteps {
     tables.activity.install(view, tables.now)
     yield* takeover.directory.install(change)
     tables.search.install(view)
-    tables.reclaims.install(change.lost)
+    yield* tables.reclaims.install(change.lost)
     tables.queries.install()
 
     const transfers: Transfer[] = []
@@ -122,6 +123,7 @@ export class TakeoverSteps {
   }
 
   *activate(): Job {
+    yield* this.#tables.takeover.lone.activate()
     yield* this.#tables.takeover.master.activate()
     this.#tables.spaces.onActivated()
     yield* this.#handleOwnMessages()
@@ -129,7 +131,7 @@ export class TakeoverSteps {
 
   *open(): Job {
     const { takeover, holders, spaces } = this.#tables
-    this.#tables.reclaims.master.onTransfersDone()
+    this.#tables.reclaims.onTransfersDone()
     takeover.current.open()
     this.#tables.proposals.onOpen(this.#tables.now)
     yield* takeover.master.open()
@@ -162,8 +164,4 @@ export class TakeoverSteps {
     for (let left = this.#chunkSize; left > 0 && this.#hasRest; left -= 1)
       this.#hasRest = step.next().done !== true
   }
-}
-
-function* chain<Item>(...lists: readonly Iterable<Item>[]): Generator<Item, void> {
-  for (const list of lists) yield* list
 }

@@ -74,7 +74,7 @@ export class HolderTable {
     this.#onAnswered = onAnswered
     this.registry = new LockRegistry(engine.limits.knownMastersMax)
     this.calls = new SessionCalls(engine, this.registry, (lock) => this.advance(lock))
-    this.lone = new LoneIndex(engine, this.registry, this.calls)
+    this.lone = new LoneIndex(this.registry, this.calls)
   }
 
   get lockCount(): number {

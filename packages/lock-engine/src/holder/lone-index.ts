@@ -16,22 +16,20 @@ import {
 } from '../model/lone-lock.ts'
 import type { ResourceKey } from '../model/resource-key.ts'
 import { defaultAttributes as attributes } from '../model/space-attributes.ts'
-import type { ClusterView } from '../services/services.ts'
-import type { HeldLock } from './lock.ts'
+import type { Mastery } from '../model/view.ts'
+import { type HeldLock, noteMaster } from './lock.ts'
 import { newLock } from './new-lock.ts'
 import type { LockRegistry, SessionLocks } from './registry.ts'
 import type { SessionCalls } from './session-calls.ts'
 
 /** Read-only view of one session's lone locks, by lock number. */
-export type LoneOfSession = Pick<NumberMap<LoneLock>, 'get' | 'each' | 'size'>
+export type LoneOfSession = Pick<NumberMap<LoneLock>, 'get' | 'scan' | 'size'>
 
 export class LoneIndex {
-  readonly #engine: ClusterView
   readonly #registry: LockRegistry
   readonly #calls: SessionCalls
 
-  constructor(engine: ClusterView, registry: LockRegistry, calls: SessionCalls) {
-    this.#engine = engine
+  constructor(registry: LockRegistry, calls: SessionCalls) {
     this.#registry = registry
     this.#calls = calls
   }
@@ -64,11 +62,16 @@ export class LoneIndex {
     this.#registry.loneCount += 1
   }
 
-  /** Returns nothing when the session has no lone lock of that number. */
-  remove(session: number, lock: number): LoneLock | undefined {
+  /** Puts another object in the place of the lock's present one. */
+  replace(lone: LoneLock): void {
+    this.#registry.sessions.get(lone.session)?.lone.set(lone.lock, lone)
+  }
+
+  /** Returns nothing when the session has no lone lock of that number, or one with a mark in `except`. */
+  remove(session: number, lock: number, except = 0): LoneLock | undefined {
     const locks = this.#registry.sessions.get(session)?.lone
     const lone = locks?.get(lock)
-    if (locks === undefined || lone === undefined) return undefined
+    if (locks === undefined || lone === undefined || (lone.terms & except) !== 0) return undefined
     locks.delete(lock)
     this.#registry.loneCount -= 1
     return lone
@@ -100,10 +103,14 @@ export class LoneIndex {
     this.add(this.#registry.sessions.get(held.session) as SessionLocks, lone)
   }
 
-  /** Replaces a held lone lock by the lock that an ordinary request would have made. Returns its number. */
-  unfold(lone: LoneLock, key: ResourceKey): number {
+  /** Replaces a held lone lock by the lock that an ordinary request would have made. Without a master it is yet to be reclaimed. */
+  unfold(
+    lone: LoneLock,
+    key: ResourceKey,
+    mastery: Mastery | undefined,
+    number: number = this.#registry.nextNumber(),
+  ): HeldLock {
     const { session, lock, name, common } = lone
-    const { self } = this.#engine.view
     const call = {
       kind: 'request',
       call: 0,
@@ -117,12 +124,12 @@ export class LoneIndex {
       ...(common.label && { label: common.label }),
     } as const
     const tree = this.#registry.treeFor(key)
-    const number = this.#registry.nextNumber()
     const held = newLock({ call, session, number, key, tree, parent: undefined, attributes })
-    tree.mastery = { master: self, takenOver: common.takenOver }
-    held.sentTo = self
-    held.sentFor = common.takenOver
-    held.wasSent = true
+    if (mastery !== undefined) noteMaster(tree, mastery)
+    held.sentTo = mastery?.master
+    held.sentFor = mastery?.takenOver ?? 0
+    held.wasSent = mastery !== undefined
+    held.isReclaiming = mastery === undefined
     held.attemptCount = onlyAttempt
     held.pending = undefined
     held.granted = call.mode
@@ -130,7 +137,7 @@ export class LoneIndex {
     held.token = tokenOfLone(lone)
     this.remove(session, lock)
     this.#registry.add(this.#registry.sessions.get(session) as SessionLocks, held)
-    return number
+    return held
   }
 }
 

@@ -66,9 +66,10 @@ export class LockRegistry {
     return this.locks.size + this.loneCount
   }
 
-  nextNumber(): number {
-    this.#lastNumber += 1
-    return this.#lastNumber
+  /** Returns the first of `count` new numbers. */
+  nextNumber(count = 1): number {
+    this.#lastNumber += count
+    return this.#lastNumber - count + 1
   }
 
   add(entry: SessionLocks, lock: HeldLock): void {

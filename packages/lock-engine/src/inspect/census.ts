@@ -38,7 +38,7 @@ export function* takeCensus(tables: LockTables & { readonly lone: LoneLocks }): 
     waiters: 0,
     waitingSince: Number.POSITIVE_INFINITY,
     mastered: 0,
-    remote: 0,
+    remote: lone.holderHalves.size,
     spaces: new Map(),
   }
   for (const resource of masters.trees.resources) {

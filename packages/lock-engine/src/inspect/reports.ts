@@ -6,8 +6,9 @@ import type { SessionLocks } from '../holder/registry.ts'
 import type { LoneLocks } from '../lone/lone-locks.ts'
 import type { MasterCopy } from '../master/resource.ts'
 import { commonMode } from '../model/conversion.ts'
+import { has } from '../model/flags.ts'
 import type { LockMode } from '../model/lock-mode.ts'
-import { keyOfLone, type LoneLock, modeOf, tokenOfLone } from '../model/lone-lock.ts'
+import { keyOfLone, type LoneLock, mark, modeOf, tokenOfLone } from '../model/lone-lock.ts'
 import type { LockRange, ResourceName } from '../model/messages.ts'
 import { intersection } from '../model/range.ts'
 import { nameOf, showKey } from '../model/resource-key.ts'
@@ -129,7 +130,10 @@ export function heldReports({ holders, lone }: AllLocks): readonly HeldReport[] 
 
 function heldLone(lone: LoneLock): HeldReport {
   const { name, common, session, lock } = lone
-  const facts = { granted: modeOf(lone), token: tokenOfLone(lone) }
+  const facts = {
+    granted: has(lone.terms, mark.claimed) ? undefined : modeOf(lone),
+    token: tokenOfLone(lone),
+  }
   const resource = { space: common.space, name }
   return defined<HeldReport>({ resource, session, lock, ...facts, orphan: false, unlocking: false })
 }

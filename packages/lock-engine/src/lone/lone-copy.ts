@@ -2,11 +2,16 @@
  * Converts an uncontended lock in compact form (lone lock) to its master copy. `holder/lone-index.ts` does
  * the same for the holder table.
  */
+
 import { newCopy } from '../master/new-copy.ts'
 import type { MasterCopy, Resource } from '../master/resource.ts'
-import { onlyAttempt as ask, type LoneLock, modeOf, tokenOfLone } from '../model/lone-lock.ts'
+import { noteSurvival } from '../master/survival.ts'
+import { has } from '../model/flags.ts'
+import { canWriteValue } from '../model/lock-mode.ts'
+import { onlyAttempt as ask, type LoneLock, mark, modeOf, tokenOfLone } from '../model/lone-lock.ts'
 import { emptyValue } from '../model/value-block.ts'
 import type { ClusterView } from '../services/services.ts'
+import { isMasterHalf } from './master-halves.ts'
 
 /** Puts the copy among the granted locks of the resource. */
 export function masterCopyOf(
@@ -18,10 +23,14 @@ export function masterCopyOf(
   const { session, lock: sessionLock, terms: flags, since } = lone
   const { label } = lone.common
   const fields = { lock, ask, session, sessionLock, flags, ...(label && { label }) }
-  const copy = newCopy(resource, view.self, fields, since)
+  const copy = newCopy(resource, isMasterHalf(lone) ? lone.group.holder : view.self, fields, since)
+  // As `survivingValue` decides for one lock that has never used the value block.
+  if (has(flags, mark.rebuilt))
+    resource.value = { ...emptyValue, sequence: canWriteValue(modeOf(lone)) ? 0 : 1, valid: false }
   copy.queue = 'granted'
   copy.granted = modeOf(lone)
   copy.token = tokenOfLone(lone)
+  if (isMasterHalf(lone) && lone.group.state === 'stranded') noteSurvival(copy, { stranded: true })
   resource.insert(copy)
   return copy
 }

@@ -41,6 +41,11 @@ export class LoneTable {
     this.newestTakeover = Math.max(this.newestTakeover, takenOver)
   }
 
+  /** Puts another object in the place of the name's present one. */
+  replace(lone: LoneLock): void {
+    this.#spaces.get(lone.common.space)?.set(lone.name, lone)
+  }
+
   remove({ name, common: { space } }: LoneLock): void {
     const names = this.#spaces.get(space)
     if (names?.delete(name) !== true) return

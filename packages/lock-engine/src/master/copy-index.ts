@@ -2,7 +2,7 @@ import type { NodeId } from '@holdfast/primitives'
 import { BusyMap } from '@holdfast/primitives/internal'
 import type { LockId } from '../model/lock-id.ts'
 import type { MasterCopy, Resource } from './resource.ts'
-import { Routes } from './routes.ts'
+import { type KnownRoute, Routes } from './routes.ts'
 import { isOrphan } from './survival.ts'
 import { Tally } from './tally.ts'
 
@@ -13,7 +13,7 @@ export class CopyIndex {
   readonly #below = new Tally<string>()
   #size = 0
   /** Locks of lost nodes. The index above forgets them, because another process may get the node's id. */
-  stranded: readonly MasterCopy[] = []
+  stranded: MasterCopy[] = []
   readonly routes: Routes<MasterCopy>
 
   constructor(self: () => NodeId) {
@@ -65,6 +65,13 @@ export class CopyIndex {
     this.#size += 1
     const above = parentOf(copy)
     if (above !== undefined) this.#below.add(above)
+  }
+
+  /** Adds a lock that was stranded while it was in compact form. */
+  addStranded(copy: MasterCopy, route: KnownRoute<MasterCopy>): void {
+    copy.route = route
+    route.copies.set(copy.sessionLock, copy)
+    this.stranded.push(copy)
   }
 
   /** No reclaim and no sweep finds the copy from now on. */

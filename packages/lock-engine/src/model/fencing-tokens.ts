@@ -34,6 +34,11 @@ export function tokenOf(era: number, counter: number): bigint {
   return (BigInt(era) << counterBits) | BigInt(counter)
 }
 
+/** The inverse of `tokenOf`. */
+export function partsOf(token: bigint): { readonly era: number; readonly counter: number } {
+  return { era: Number(token >> counterBits), counter: Number(token & BigInt(counterMax)) }
+}
+
 /** False when the next grant would need a token beyond the last one. */
 export function hasTokenLeft(view: EngineView, counter: number): boolean {
   return counter < counterMax && erasAfter(view) >= 0

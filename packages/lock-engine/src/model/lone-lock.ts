@@ -17,7 +17,7 @@ export interface LoneLock {
   common: SharedFields
   session: number
   lock: number
-  /** Bits of `traits`. The three lowest bits are the rank of the mode. */
+  /** Bits of `traits` and of `mark`. The three lowest bits are the rank of the mode. */
   terms: number
   /** The counter of the newest token of this name. */
   counter: number
@@ -41,6 +41,27 @@ export interface SharedFields {
 export const onlyAttempt = 1
 
 const rankBits = 7
+
+/** The bits of `terms` that a session failover sets. See `../reclaim/README.md`. */
+export const mark: Readonly<Record<'claimed' | 'rebuilt' | 'holderHalf' | 'masterHalf', number>> = {
+  /** The client has listed the lock, and no master has confirmed it. Only its session has the object. */
+  claimed: 1 << 24,
+  /** The name's earlier master is lost, and with it the value block and the token counter. */
+  rebuilt: 1 << 25,
+  /** Another node masters the name. Only the session has the object. */
+  holderHalf: 1 << 26,
+  /** No session of this node has the lock. Only the table of names has the object. */
+  masterHalf: 1 << 27,
+}
+
+/** The marks of a lock that is not in the table of names. */
+export const unmastered: number = mark.claimed | mark.holderHalf
+
+/** The fields of a lone lock, in the order that gives all such objects one hidden class. */
+export function loneWith(lone: LoneLock, terms: number): LoneLock {
+  const { name, common, session, lock, counter, since } = lone
+  return { name, common, session, lock, terms, counter, since }
+}
 
 export function keyOfLone({ name, common }: LoneLock): ResourceKey {
   return keyOf({ space: common.space, name })

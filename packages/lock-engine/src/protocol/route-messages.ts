@@ -8,13 +8,16 @@
  *     directory to holder         reclaim-at; a directory node that is the master replies like a master
  *     holder to master            reclaim, with `takenOver`
  *     master to holder            reclaimed, gone, not-here
+ *     holder to either            reclaim-batch, for plain locks; the reply is reclaim-verdicts
  */
 import type { Epoch, NodeId } from '@holdfast/primitives'
-import { isFlag, isOpenUnion, isUint } from '@holdfast/primitives/internal'
+import { isFlag, isListOf, isOpenUnion, isUint } from '@holdfast/primitives/internal'
 import { counterMax } from '../model/fencing-tokens.ts'
 import type { LockId } from '../model/lock-id.ts'
+import type { LockMode } from '../model/lock-mode.ts'
+import { isKey, type ResourceKey } from '../model/resource-key.ts'
 import type { Route } from '../model/route.ts'
-import { type Held, isHeld, isLockId } from './lock-messages.ts'
+import { type Held, isHeld, isLockId, isMode } from './lock-messages.ts'
 import { isClaimedLock, isRoute, type LockRecord } from './transfer.ts'
 
 export interface Reclaim {
@@ -58,6 +61,44 @@ export type ReclaimAnswer =
   /** No master has the lock, and none will restore it. */
   | { readonly kind: 'reclaim-gone'; readonly lock: number }
 
+/** The most locks in a `reclaim-batch`. */
+export const batchLocksMax = 256
+
+/** Plain granted locks of one session. Each list has one item for each lock. */
+export interface ReclaimBatch {
+  readonly kind: 'reclaim-batch'
+  /** The holder's number of the first lock. The others count on from it. */
+  readonly lock: number
+  readonly session: number
+  readonly route: Route
+  readonly keys: readonly ResourceKey[]
+  readonly sessionLocks: readonly number[]
+  readonly modes: readonly LockMode[]
+}
+
+/** The answers to one lock of a batch. */
+export const verdict = {
+  /** The lock needs an ordinary `reclaim`. */
+  ordinary: 0,
+  /** The master is lost, and the holder takes the name over in this view. */
+  appointed: 1,
+  /** The sender has given its lone lock the new route. The detail is its `takenOver`. */
+  rebound: 2,
+  /** The detail is the master. */
+  elsewhere: 3,
+} as const
+
+export interface ReclaimVerdicts {
+  readonly kind: 'reclaim-verdicts'
+  /** As in the batch. */
+  readonly lock: number
+  readonly session: number
+  readonly verdicts: readonly number[]
+  readonly details: readonly number[]
+  /** The sender's token counter (E3). */
+  readonly counter: number
+}
+
 export type RouteMessage =
   /** Comes before the session's first request at the receiver. */
   | { readonly kind: 'route'; readonly session: number; readonly route: Route }
@@ -65,9 +106,13 @@ export type RouteMessage =
   | { readonly kind: 'route-end'; readonly session: number; readonly sweeps: boolean }
   | Reclaim
   | ReclaimAnswer
+  | ReclaimBatch
+  | ReclaimVerdicts
 
 const number = isUint()
 const counter = isUint(counterMax)
+
+const numbers = isListOf(number, batchLocksMax)
 
 const isMessage = isOpenUnion<RouteMessage>({
   route: [{ session: number, route: isRoute }, {}],
@@ -82,6 +127,21 @@ const isMessage = isOpenUnion<RouteMessage>({
   ],
   'reclaim-at': [{ lock: number, master: number, takenOver: number }, { counter }],
   'reclaim-not-here': [{ lock: number }, { counter }],
+  'reclaim-batch': [
+    {
+      lock: number,
+      session: number,
+      route: isRoute,
+      keys: isListOf(isKey, batchLocksMax),
+      sessionLocks: numbers,
+      modes: isListOf(isMode, batchLocksMax),
+    },
+    {},
+  ],
+  'reclaim-verdicts': [
+    { lock: number, session: number, verdicts: numbers, details: numbers, counter },
+    {},
+  ],
   'reclaim-gone': [{ lock: number }, {}],
 })
 

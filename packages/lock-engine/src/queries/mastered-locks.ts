@@ -59,9 +59,11 @@ export class MasteredLocks {
     const { holder } = filter
     // An unfolded lone lock gets a new copy. So leave out copies that are newer than this search.
     const newest = this.masters.trees.newestSerial
+    const halves = this.#lone.findHalves(filter)
     const copies = holder === undefined ? this.#copies() : this.masters.copiesHeldBy(holder)
     for (const copy of copies) yield copy !== undefined && copy.serial <= newest ? copy : undefined
     yield* this.#lone.find(filter, newest)
+    yield* halves
   }
 
   /** All locks of the resources on which a call waits. No call waits for a lone lock. */

@@ -28,31 +28,46 @@ import {
 } from '../model/resource-key.ts'
 import { type LedgerEntry, type LedgerPlace, ledgerNumberMax } from '../model/route.ts'
 import { copyBytes } from '../model/value-block.ts'
-import type { Reclaim, ReclaimAnswer } from '../protocol/route-messages.ts'
+import type { Reclaim, ReclaimAnswer, ReclaimVerdicts } from '../protocol/route-messages.ts'
 import type { Job } from '../services/long-work.ts'
 import { lockRecord } from '../takeover/lock-records.ts'
+import { visitsPerClaim } from './batch-verdicts.ts'
+import { LoneClaims, visitsPerRecord } from './lone-claims.ts'
 import { overlaps } from './overlap.ts'
+import { claimOf } from './plain-entry.ts'
 import type { ReclaimTables } from './tables.ts'
 
 /** State carried over from the replies that redirected a reclaim. */
 type Redirect = Pick<Reclaim, 'takenOver' | 'isRefuted' | 'counter'>
 
-/** Creating a holder's record costs about as much as visiting this many queue entries. */
-const visitsPerEntry = 48
+/** The reclaims of one session, from its first entry until its last answer. */
+interface Move {
+  readonly claims: LoneClaims
+  /** The full records that were sent in this view, and have no answer. */
+  unanswered: Set<HeldLock>
+  /** Claims go first, because each may turn into a full record. A new view begins with them again. */
+  stage: 'claims' | 'records' | 'answers'
+}
 
 export class HolderReclaims {
+  /** The members that understand `reclaim-batch`. */
+  readonly takeBatches: Set<NodeId> = new Set()
   readonly #tables: ReclaimTables
-  /** For each session after its `reclaims-end`: the locks for which no master has answered. */
-  readonly #unanswered = new Map<number, Set<HeldLock>>()
+  readonly #moves = new Map<number, Move>()
   readonly #formerOrphans = new WeakSet<HeldLock>()
+  #hasTransfers = false
 
   constructor(tables: ReclaimTables) {
     this.#tables = tables
   }
 
-  /** True from the first entry of a session until its last answer. */
+  begin(session: number): void {
+    const claims = new LoneClaims(this.#tables, session, this.takeBatches)
+    this.#moves.set(session, { claims, unanswered: new Set(), stage: 'claims' })
+  }
+
   isUnderWay(session: number): boolean {
-    return this.#replaying(session) !== undefined || this.#unanswered.has(session)
+    return this.#moves.has(session)
   }
 
   #replaying(session: number): SessionLocks | undefined {
@@ -63,8 +78,10 @@ export class HolderReclaims {
   take(session: number, entries: readonly LedgerEntry[], places: readonly LedgerPlace[]): void {
     const locks = this.#replaying(session)
     if (locks === undefined) return
-    this.#tables.countVisits(entries.length * visitsPerEntry)
+    this.#tables.countVisits(entries.length * visitsPerClaim)
     for (const entry of entries) {
+      if (this.#claim(session, locks, entry)) continue
+      this.#tables.countVisits(visitsPerRecord)
       const lock = this.#hold(session, locks, entry)
       if (typeof lock === 'string') this.#fail(session, `lock ${entry.lock} of the ledger: ${lock}`)
     }
@@ -98,6 +115,16 @@ export class HolderReclaims {
     return lock
   }
 
+  /** Notes a plain lock in compact form. Returns false for any other entry. */
+  #claim(session: number, locks: SessionLocks, entry: LedgerEntry): boolean {
+    const isNew = !locks.lone.has(entry.lock) && !locks.locks.has(entry.lock)
+    const claim = isNew ? claimOf(this.#tables, session, entry) : undefined
+    if (claim === undefined) return false
+    this.#tables.lone.holderHalves.addClaim(locks, claim)
+    this.#moves.get(session)?.claims.add(claim)
+    return true
+  }
+
   /** Creates the holder's record of a granted lock. Returns an error message if the entry is invalid. */
   #hold(session: number, locks: SessionLocks, entry: LedgerEntry): HeldLock | string {
     const { holders, lone, now } = this.#tables
@@ -111,6 +138,7 @@ export class HolderReclaims {
       ...params
     } = entry
     const call = { ...params, kind: 'request', call: 0, noQueue: false, useValue: false } as const
+    if (entry.parent !== undefined) lone.unfoldOne(session, entry.parent)
     const parent = entry.parent === undefined ? undefined : locks.locks.get(entry.parent)
     const key =
       parent === undefined ? keyOfPath(entry.resource) : keyBelow(parent.key, entry.resource.name)
@@ -144,34 +172,75 @@ export class HolderReclaims {
     const locks = this.#replaying(session)
     if (locks === undefined) return
     locks.phase = undefined
-    // A repeated request for a free name was granted here at once, so no master has to answer for it.
-    const unanswered = new Set([...locks.locks.values()].filter(({ isReclaiming }) => isReclaiming))
-    this.#unanswered.set(session, unanswered)
-    this.#tables.begin(this.#sendReclaims(session, unanswered))
+    this.#tables.begin(this.#proceed(session))
   }
 
   /**
    * Resends unanswered reclaims: masters drop those of the previous view, and this node drops their replies.
    */
-  install(): void {
-    for (const [session, locks] of this.#unanswered)
-      this.#tables.later(this.#sendReclaims(session, locks))
+  *install(lost: ReadonlySet<NodeId>): Job {
+    this.#hasTransfers = false
+    for (const node of lost) this.takeBatches.delete(node)
+    for (const [session, move] of this.#moves) {
+      move.claims.install()
+      move.unanswered = new Set()
+      move.stage = 'claims'
+      yield this.#tables.later(this.#proceed(session))
+    }
+  }
+
+  onTransfersDone(): void {
+    if (this.#hasTransfers) return
+    this.#hasTransfers = true
+    for (const [session, { claims }] of this.#moves)
+      if (claims.maySend) this.#tables.later(this.#proceed(session))
   }
 
   /** The session has ended or migrated again. */
   stop(session: number): void {
-    this.#unanswered.delete(session)
+    this.#moves.delete(session)
   }
 
-  *#sendReclaims(session: number, locks: ReadonlySet<HeldLock>): Job {
-    const { epoch } = this.#tables.view
-    this.#endIfDone(session)
-    for (const lock of locks) {
-      if (this.#tables.view.epoch !== epoch || !this.#unanswered.has(session)) return
-      this.#sendReclaim(lock)
-      this.#tables.countVisits(visitsPerEntry)
+  onVerdicts(from: NodeId, verdicts: ReclaimVerdicts): void {
+    this.#moves.get(verdicts.session)?.claims.onVerdicts(from, verdicts)
+    this.#tables.begin(this.#proceed(verdicts.session))
+  }
+
+  /** Sends what may be sent. Several of these jobs may run for one session. */
+  *#proceed(session: number): Job {
+    const move = this.#moves.get(session)
+    if (move === undefined || this.#replaying(session) !== undefined) return
+    // This node answers its own batches, so E1 holds them back here.
+    while (this.#hasTransfers && move.claims.maySend && this.#moves.has(session))
+      yield move.claims.sendSome()
+    if (move.claims.isDone && move.stage === 'claims') yield* this.#sendRecords(session, move)
+  }
+
+  *#sendRecords(session: number, move: Move): Job {
+    const { unanswered } = move
+    const isCurrent = (): boolean => this.#moves.get(session)?.unanswered === unanswered
+    move.stage = 'records'
+    for (const lock of this.#unconfirmed(session)) {
+      if (!isCurrent()) return
+      if (lock !== undefined) {
+        unanswered.add(lock)
+        this.#sendReclaim(lock)
+        this.#tables.countVisits(visitsPerRecord)
+      }
       yield
     }
+    if (isCurrent()) move.stage = 'answers'
+    this.#endIfDone(session)
+  }
+
+  /** Granted locks go first, because a request may wait for one. Yields `undefined` for a step without a result. */
+  *#unconfirmed(session: number): Iterable<HeldLock | undefined> {
+    const requests: HeldLock[] = []
+    for (const lock of this.#tables.holders.registry.locksOfSession(session)) {
+      if (lock.isReclaiming && lock.granted === undefined) requests.push(lock)
+      yield lock.isReclaiming && lock.granted !== undefined ? lock : undefined
+    }
+    yield* requests
   }
 
   #sendReclaim(lock: HeldLock, to?: NodeId, redirect: Redirect = {}): void {
@@ -216,14 +285,15 @@ export class HolderReclaims {
     } else {
       if (answer.kind === 'reclaimed') holders.onReclaimed(lock, from, answer)
       else holders.onGone(lock)
-      this.#unanswered.get(lock.session)?.delete(lock)
+      this.#moves.get(lock.session)?.unanswered.delete(lock)
       this.#endIfDone(lock.session)
     }
   }
 
   #endIfDone(session: number): void {
-    if (this.#unanswered.get(session)?.size !== 0) return
-    this.#unanswered.delete(session)
+    const move = this.#moves.get(session)
+    if (move?.stage !== 'answers' || move.unanswered.size > 0) return
+    this.#moves.delete(session)
     this.#tables.emit({ kind: 'route', session, step: 'reclaimed' })
   }
 

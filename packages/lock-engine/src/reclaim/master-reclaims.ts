@@ -16,13 +16,14 @@
 import type { Epoch, NodeId } from '@holdfast/primitives'
 import type { Tree } from '../master/resource.ts'
 import { type ResourceKey, rootOf } from '../model/resource-key.ts'
-import type { Reclaim, ReclaimAnswer } from '../protocol/route-messages.ts'
+import type { Reclaim, ReclaimAnswer, ReclaimBatch } from '../protocol/route-messages.ts'
 import type { Job } from '../services/long-work.ts'
+import { verdictsFor } from './batch-verdicts.ts'
 import { reclaimInClosedTree } from './closed-tree.ts'
 import { reclaimInOpenTree } from './open-tree.ts'
 import type { ReclaimTables } from './tables.ts'
 
-type Waiting = readonly [from: NodeId, reclaim: Reclaim]
+type Waiting = readonly [from: NodeId, reclaim: Reclaim | ReclaimBatch]
 
 export class MasterReclaims {
   readonly #tables: ReclaimTables
@@ -58,14 +59,19 @@ export class MasterReclaims {
     if (this.#waiting === waiting) this.#waiting = undefined
   }
 
-  onReclaim(from: NodeId, reclaim: Reclaim): void {
-    const { route, session } = reclaim.record
+  onReclaim(from: NodeId, reclaim: Reclaim | ReclaimBatch): void {
+    const { route, session } = reclaim.kind === 'reclaim' ? reclaim.record : reclaim
     if (route !== undefined) this.#tables.masters.copies.routes.learn(from, session, route)
     if (this.#waiting === undefined) this.#answer(from, reclaim)
     else this.#waiting.push([from, reclaim]) // E1
   }
 
-  #answer(from: NodeId, reclaim: Reclaim): void {
+  #answer(from: NodeId, reclaim: Reclaim | ReclaimBatch): void {
+    if (reclaim.kind === 'reclaim') this.#answerOne(from, reclaim)
+    else this.#tables.send(from, verdictsFor(this.#tables, from, reclaim))
+  }
+
+  #answerOne(from: NodeId, reclaim: Reclaim): void {
     const { masters, lone } = this.#tables
     const { key, lock, route, session } = reclaim.record
     // The session ended or migrated again while its reclaim waited.

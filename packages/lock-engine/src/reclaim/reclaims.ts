@@ -8,16 +8,16 @@
  */
 import type { Epoch, NodeId } from '@holdfast/primitives'
 import type { HeldLock } from '../holder/lock.ts'
+import { has } from '../model/flags.ts'
+import { type LoneLock, unmastered } from '../model/lone-lock.ts'
 import type { Route } from '../model/route.ts'
 import type { RouteMessage } from '../protocol/route-messages.ts'
 import type { Job } from '../services/long-work.ts'
 import { HolderReclaims } from './holder-reclaims.ts'
+import { visitsPerRecord } from './lone-claims.ts'
 import { MasterReclaims } from './master-reclaims.ts'
 import { sweep } from './sweep.ts'
 import type { ReclaimTables } from './tables.ts'
-
-/** Unfolding and dropping a lock costs about as much as visiting this many queue entries. */
-const visitsPerLock = 48
 
 export class Reclaims {
   readonly holder: HolderReclaims
@@ -35,7 +35,10 @@ export class Reclaims {
     const { holders, masters, view } = this.#tables
     const entry = holders.registry.sessions.get(session)
     if (entry === undefined) return
-    if (replays) entry.phase = 'replaying'
+    if (replays) {
+      entry.phase = 'replaying'
+      this.holder.begin(session)
+    }
     holders.registry.routes.set(session, { route, told: new Set(), isKnown: false })
     masters.copies.routes.learn(view.self, session, route)
   }
@@ -56,22 +59,40 @@ export class Reclaims {
    * orphans stay.
    */
   *forget(session: number): Job {
-    const { holders, lone } = this.#tables
-    const entry = holders.registry.sessions.get(session)
+    const entry = this.#tables.holders.registry.sessions.get(session)
     this.holder.stop(session)
     if (entry !== undefined) entry.phase = 'replaced'
     while (entry !== undefined && entry.lone.size + entry.locks.size > 0) {
-      // Newest first, so that no child outlives its parent.
-      const full = Array.from(entry.locks.values(), (one) => one.sessionLock).reverse()
-      for (const lock of [...entry.lone.keys(), ...full]) {
-        lone.unfoldOne(session, lock)
-        const held = entry.locks.get(lock)
-        if (held !== undefined) this.#forgetLock(held)
-        this.#tables.countVisits(visitsPerLock)
-        yield
-      }
+      for (const lock of entry.lone.scan()) yield this.#forgetLone(entry.lone.get(lock))
+      for (const lock of entry.locks.values()) yield* this.#forgetSubtree(lock)
     }
     this.#tables.emit({ kind: 'route', session, step: 'forgotten' })
+  }
+
+  /** Of a lock that this node masters, the master's half stays. */
+  #forgetLone(lock: LoneLock | undefined): void {
+    if (lock === undefined) return
+    const { holders, masters, lone, view } = this.#tables
+    const { session } = lock
+    const route = masters.copies.routes.of(view.self, session)
+    if (has(lock.terms, unmastered)) lone.holderHalves.drop(lock)
+    else if (route === undefined) lone.unfold(lock)
+    else {
+      holders.lone.remove(session, lock.lock)
+      lone.masterHalves.bind(
+        lock,
+        { holder: view.self, session, route },
+        holders.registry.nextNumber(),
+      )
+    }
+  }
+
+  /** No child outlives its parent. */
+  *#forgetSubtree(lock: HeldLock): Job {
+    for (const child of lock.below ?? []) yield* this.#forgetSubtree(child)
+    if (this.#tables.holders.registry.lockOf(lock.session, lock.sessionLock) === lock)
+      this.#forgetLock(lock)
+    yield this.#tables.countVisits(visitsPerRecord)
   }
 
   #forgetLock(lock: HeldLock): void {
@@ -97,7 +118,7 @@ export class Reclaims {
 
   #onEnd(from: NodeId, session: number, sweeps: boolean): void {
     const route = this.#tables.masters.copies.routes.end(from, session)
-    if (route !== undefined && sweeps) this.#tables.begin(sweep(this.#tables, route))
+    if (route !== undefined && sweeps) sweep(this.#tables, route)
   }
 
   /** `epoch`: the view of the sender. */
@@ -106,15 +127,24 @@ export class Reclaims {
     if (message.kind === 'route') masters.copies.routes.learn(from, message.session, message.route)
     else if (message.kind === 'route-end') this.#onEnd(from, message.session, message.sweeps)
     else if (epoch !== view.epoch) return
-    else if (message.kind === 'reclaim') this.master.onReclaim(from, message)
+    else if (message.kind === 'reclaim' || message.kind === 'reclaim-batch')
+      this.master.onReclaim(from, message)
+    else if (message.kind === 'reclaim-verdicts') this.holder.onVerdicts(from, message)
     else this.holder.onAnswer(from, message)
   }
 
-  install(lost: ReadonlySet<NodeId>): void {
+  /** Every member has sent its transfers for the installed view. */
+  onTransfersDone(): void {
+    this.master.onTransfersDone()
+    this.holder.onTransfersDone()
+  }
+
+  *install(lost: ReadonlySet<NodeId>): Job {
     for (const { told } of this.#tables.holders.registry.routes.values()) {
       for (const node of lost) told.delete(node)
+      yield
     }
     this.master.install()
-    this.holder.install()
+    yield* this.holder.install(lost)
   }
 }

@@ -13,14 +13,27 @@ import { noteSurvival } from '../master/survival.ts'
 import { flag, has } from '../model/flags.ts'
 import { canWriteValue } from '../model/lock-mode.ts'
 import { invalidated } from '../model/value-block.ts'
+import { chain } from '../services/bounded-iteration.ts'
 import type { Job } from '../services/long-work.ts'
 import type { ReclaimTables } from './tables.ts'
 
-export function* sweep(tables: ReclaimTables, route: KnownRoute<MasterCopy>): Job {
-  const copies = route.copies.values()
+export function sweep(tables: ReclaimTables, route: KnownRoute<MasterCopy>): void {
+  const halves = tables.lone.masterHalves.groups.get(route)
+  if (halves !== undefined) tables.lone.freeGroup(halves)
+  tables.begin(sweepCopies(tables, route))
+}
+
+function* sweepCopies(tables: ReclaimTables, route: KnownRoute<MasterCopy>): Job {
+  // By the length of their keys, so that parents come first.
+  const lists: MasterCopy[][] = []
   const staying = new Set<MasterCopy>()
   // Requests go first, so that no pass grants what is about to be freed.
-  for (const copy of copies) {
+  for (const lock of route.copies.scan()) {
+    const copy = route.copies.get(lock)
+    if (copy === undefined) continue
+    const { length } = copy.resource.key
+    lists[length] ??= []
+    lists[length].push(copy)
     if (copy.route === route && copy.granted === undefined) free(tables, copy)
     else if (has(copy.traits, flag.persistent)) {
       for (
@@ -34,8 +47,12 @@ export function* sweep(tables: ReclaimTables, route: KnownRoute<MasterCopy>): Jo
   }
   const stays = (copy: MasterCopy): boolean =>
     copy.route === route && staying.has(copy) && copy.placed && copy.resource.tree.state === 'open'
-  yield* tables.takeover.orphans.hold(copies, stays)
-  for (const copy of copies.toReversed()) {
+  yield* tables.takeover.orphans.hold(chain(...Object.values(lists)), stays)
+  for (const list of Object.values(lists).reverse()) yield* freeAll(tables, route, list)
+}
+
+function* freeAll(tables: ReclaimTables, route: KnownRoute<MasterCopy>, copies: MasterCopy[]): Job {
+  for (let copy = copies.pop(); copy !== undefined; copy = copies.pop()) {
     if (copy.route === route) free(tables, copy)
     yield
   }

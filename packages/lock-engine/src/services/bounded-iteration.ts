@@ -13,3 +13,8 @@ export function* iterateBounded<Entry>(
     yield entry
   }
 }
+
+/** Joins lists without copying them. */
+export function* chain<Item>(...lists: readonly Iterable<Item>[]): Generator<Item, void> {
+  for (const list of lists) yield* list
+}

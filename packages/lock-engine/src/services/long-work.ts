@@ -37,6 +37,11 @@ export class LongWork {
     return this.#left <= 0
   }
 
+  /** The steps of this turn so far. */
+  get done(): number {
+    return this.#chunkSize - this.#left
+  }
+
   /** Charges the budget for scanning a long queue, which costs as much as many steps. */
   spend(visits: number): void {
     this.#left -= Math.floor(visits / visitsPerStep)

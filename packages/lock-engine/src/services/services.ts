@@ -19,7 +19,12 @@ export type EngineMessage = LockMessage | DeadlockMessage | QueryMessage | Route
 export type EngineFact =
   | { readonly kind: 'rejected'; readonly from: NodeId; readonly reason: string }
   | { readonly kind: 'appointed'; readonly key: ResourceKey }
-  | { readonly kind: 'taken-over'; readonly key: ResourceKey }
+  | {
+      readonly kind: 'taken-over'
+      readonly key: ResourceKey
+      /** For a batch of trees: their number. `key` is the first. */
+      readonly count?: number
+    }
   /** A call was failed as a deadlock victim; `words` describes the cycle. */
   | { readonly kind: 'deadlock'; readonly key: ResourceKey; readonly words: string }
   /** Fencing tokens run out after this many more views. No write mode is granted after that. */

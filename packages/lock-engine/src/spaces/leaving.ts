@@ -84,10 +84,11 @@ function* discard(tables: SessionTables, session: number, numbers: readonly numb
   for (const lock of numbers) {
     // The locks of a session that has migrated belong to its new node.
     if (holders.getsEvents(session)) {
+      const isFreed = lone.free(session, lock)
+      lone.unfoldOne(session, lock)
       const held = holders.registry.lockOf(session, lock)
       // The session gets `lost` before the completion of a pending call.
-      if (held !== undefined || lone.free(session, lock))
-        tables.event(session, { kind: 'lost', lock })
+      if (held !== undefined || isFreed) tables.event(session, { kind: 'lost', lock })
       if (held !== undefined) holders.calls.discard(held)
     }
     yield

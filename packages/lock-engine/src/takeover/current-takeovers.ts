@@ -42,6 +42,10 @@ export class CurrentTakeovers {
     return this.#opened === (this.#change?.view.epoch ?? 0)
   }
 
+  hasOpened(takenOver: Epoch): boolean {
+    return takenOver <= this.#opened
+  }
+
   /** True when a newer view was installed before the view of that takeover was active. */
   isSuperseded(takenOver: Epoch): boolean {
     return takenOver > this.#opened && !this.#views.has(takenOver)

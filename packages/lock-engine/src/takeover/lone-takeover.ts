@@ -30,6 +30,8 @@ export class LoneTakeover {
     table.onUnfold = undefined
     this.#early = []
     table.names.forgetShared()
+    table.masterHalves.strand(change.lost)
+    if (!change.movesNothing) yield* table.holderHalves.install(change.apply)
     if (table.names.size === 0) return
     for (const root of takenAway) table.unfoldKey(root)
     const isStaying = view.members.some(({ id, eligible }) => id === view.self && eligible)
@@ -44,6 +46,14 @@ export class LoneTakeover {
     table.onUnfold = (lone) => {
       const entry = this.#entryOf(lone, change)
       if (entry !== undefined) this.#early.push(entry)
+    }
+  }
+
+  /** The view is active, and all reclaims are done. */
+  *activate(): Job {
+    for (const group of this.#table.masterHalves.groups.values()) {
+      if (group.state === 'stranded') this.#table.freeGroup(group)
+      yield
     }
   }
 

@@ -185,6 +185,10 @@ export class MasterTakeover {
     this.#allValuesIn = this.#master.view.epoch
   }
 
+  get hasAllValues(): boolean {
+    return this.#allValuesIn === this.#master.view.epoch
+  }
+
   /** The state collected from transfers and reclaims for a resource in a closed tree. */
   rebuiltOf(resource: Resource): RebuiltResource {
     const rebuilt = this.#rebuilt.get(resource) ?? newRebuilt(resource)
@@ -224,8 +228,7 @@ export class MasterTakeover {
     for (const resource of resources) {
       const rebuilt = this.#rebuilt.get(resource) ?? newRebuilt(resource)
       this.#rebuilt.delete(resource)
-      if (this.#allValuesIn === this.#master.view.epoch)
-        rebuilt.handedOver ??= emptyHandover(resource)
+      if (this.hasAllValues) rebuilt.handedOver ??= emptyHandover(resource)
       const own = writes.get(resource.key)?.filter(({ takenOver }) => takenOver === tree.takenOver)
       finishRebuild(this.#master, this.#table, rebuilt, own ?? [])
       yield

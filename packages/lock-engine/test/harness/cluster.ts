@@ -63,6 +63,8 @@ export interface ClusterOptions {
   readonly delayOf?: (message: EngineMessage) => number
   /** The option `loneLocks` of the engine. */
   readonly loneLocks?: boolean
+  /** With false, each engine takes the others for 0.2.0. */
+  readonly takesBatches?: boolean
   /** Gives each transfer record twice. */
   readonly repeatsTransfers?: boolean
   readonly onEvent?: (process: Process, session: number, event: EngineEvent) => void
@@ -247,6 +249,7 @@ export class Cluster {
       this.give(to, received)
       return
     }
+    if (this.#options.takesBatches !== false) to.engine.noteTakesBatches(from.id)
     to.recovery.handle(received, this.now)
     this.#drain(to)
     if (!this.#options.repeatsTransfers) return

@@ -21,6 +21,7 @@ import { joinDuringIsolation } from './join-during-isolation.ts'
 import { lateJoin } from './late-join.ts'
 import { leaderDiesAtCommit } from './leader-dies-at-commit.ts'
 import { linkLags } from './link-lags.ts'
+import { loneMoves } from './lone-moves.ts'
 import { longSteps, longStepsInFaults } from './long-steps.ts'
 import { loopersWithDisks } from './loopers-with-disks.ts'
 import { lyingClient } from './lying-client.ts'
@@ -179,6 +180,7 @@ export const schedules: readonly Schedule[] = [
   clientsCloseInMoves,
   moveNeverEnds,
   busyRecovery,
+  ...loneMoves,
 ]
 
 /** With the scripts that need programs. */

@@ -93,7 +93,7 @@ export class LockLayer {
   readonly #views: View[] = []
   /** The newest epoch that recovery knows to be active. */
   #activated: Epoch = 0
-  /** The remaining budget of this batch. Each call, message and engine output costs one unit. */
+  /** The remaining budget of this batch. Each call, message, engine output and step of the engine costs one unit. */
   #budgetLeft = 0
 
   constructor(node: LockLayerContext, limits: Partial<EngineLimits>) {
@@ -230,7 +230,7 @@ export class LockLayer {
       const hadCall = this.takesCalls && this.#node.giveCall(now)
       const hadMessage = this.#deliver(now)
       if (!hadCall && !hadMessage && !this.#node.routes.hasWork) return
-      this.#budgetLeft -= this.engine.isSpent ? this.#batchSize : 1
+      this.#budgetLeft -= 1 + this.engine.workDone
       this.routeOutputs(now)
     }
   }
@@ -241,6 +241,7 @@ export class LockLayer {
     const { from, epoch, message } = next
     if (isForRecovery(message)) {
       this.#budgetLeft -= TRANSFER_COST
+      if ((message as { batches?: unknown }).batches === true) this.engine.noteTakesBatches(from)
       this.reservations.onRecoveryMessage(from, message, now)
       this.recovery.handle({ kind: 'received', from, message }, now)
     } else if (isRouteMessage(message)) this.#node.routes.receive(from, epoch, message, now)
@@ -276,7 +277,7 @@ export class LockLayer {
     const { outbox, membership } = this.#node
     switch (output.kind) {
       case 'send':
-        this.send(output.to, { ...output.message, reserves: true }, now)
+        this.send(output.to, { ...output.message, reserves: true, batches: true }, now)
         this.links.noteTransfer(output.to)
         break
       case 'recovered':

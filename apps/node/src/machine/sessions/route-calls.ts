@@ -113,8 +113,7 @@ export class RouteCalls {
     }
     if (!takesSessions(now) || !routes.barrier.takesAttaches)
       return `node ${self} takes no sessions now`
-    const counts = routes.table.ofId(id).map((earlier) => engine.countsOf(earlier.session))
-    const here = counts.reduce((sum, { held, waiting }) => sum + held + waiting, 0)
+    const here = routes.table.ofId(id).reduce((sum, one) => sum + engine.sizeOf(one.session), 0)
     if (!engine.hasRoomFor(locks - here))
       return `node ${self} has no capacity for ${locks} more locks`
     Object.assign(open, { id, branchOf, outliveMs, isStandby: false })

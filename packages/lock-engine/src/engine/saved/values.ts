@@ -9,8 +9,10 @@
 import { type Check, hasShape, isListOf } from '@holdfast/primitives/internal'
 import { stayingAsOrphans } from '../../holder/subtree.ts'
 import { isOrphan } from '../../master/survival.ts'
+import { has } from '../../model/flags.ts'
 import { internalSession } from '../../model/lock-id.ts'
 import { canWriteValue } from '../../model/lock-mode.ts'
+import { mark } from '../../model/lone-lock.ts'
 import { keyOfPath, nameOf } from '../../model/resource-key.ts'
 import { invalidated } from '../../model/value-block.ts'
 import { isWriterName } from '../../protocol/transfer.ts'
@@ -39,7 +41,7 @@ export const isSavedValue: Check<SavedValue> = hasShape<SavedValue>(
  * become orphans.
  */
 export function saveValues(
-  { masters, holders }: Tables,
+  { masters, holders, lone }: Tables,
   sessions: ReadonlySet<number>,
 ): { readonly values: readonly SavedValue[]; readonly hasAllValues: boolean } {
   const saved: SavedValue[] = []
@@ -71,7 +73,9 @@ export function saveValues(
       writers,
     })
   }
-  return { values: saved, hasAllValues: true }
+  // The value of a rebuilt lone lock is lost, and must not come back as one that nobody has written.
+  const hasAllValues = ![...lone.names].some(({ terms }) => has(terms, mark.rebuilt))
+  return { values: saved, hasAllValues }
 }
 
 /** See `LockEngine.restoreValue`. Of two values for one resource the first one counts. */

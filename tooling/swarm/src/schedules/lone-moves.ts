@@ -1,0 +1,47 @@
+/**
+ * The failover schedules again, with many plain locks that are mostly alone on their names. Those stay compact
+ * over a move, and travel in batches. Chunks are tiny, so faults and other clients fall between them.
+ */
+import { optionNames, type WorkloadOptions } from '../client/behaviours/workload.ts'
+import { movesInRecovery, nextNodeLost } from './move-races.ts'
+import { brokenMoves, movesInFaults, oneNodeFails, rollingRestarts } from './moves.ts'
+import type { Schedule } from './schedule.ts'
+import { clientsCloseInMoves } from './troubled-moves.ts'
+
+const plain = {
+  terms: Object.fromEntries(optionNames.map((name) => [name, 0])) as WorkloadOptions['terms'],
+  modes: ['EX', 'EX', 'PR'],
+  rangeShare: 0,
+  ownerShare: 0,
+  useValueShare: 10,
+  convertShare: 10,
+  noQueueShare: 70,
+} as const
+
+function withLoneLocks(schedule: Schedule): Schedule {
+  return {
+    ...schedule,
+    name: `lone-${schedule.name}`,
+    prepare(options) {
+      const world = schedule.prepare(options)
+      const { promiseMs } = world.timing
+      const clients = world.clients
+        .slice(0, 4)
+        .map((one, place) => ({ ...one, kind: 'worker' as const, place }))
+      const names = { spaces: ['a'], hotNames: 24 * clients.length, hotShare: 100, locksMax: 12 }
+      const pace = { thinkMs: promiseMs / 6, holdMs: 3 * promiseMs, closeShare: 1 }
+      const workload = { ...world.workload, ...plain, ...names, ...pace }
+      return { ...world, clients, workload, portion: Math.min(world.portion, 16) }
+    },
+  }
+}
+
+export const loneMoves: readonly Schedule[] = [
+  oneNodeFails,
+  brokenMoves,
+  movesInFaults,
+  movesInRecovery,
+  nextNodeLost,
+  rollingRestarts,
+  clientsCloseInMoves,
+].map(withLoneLocks)

@@ -15,10 +15,12 @@ const QUEUED_MS: Millis = 25
  */
 export class FlushScheduler {
   readonly #write: () => void
+  readonly #defer: (task: () => void) => void
   #isDue = false
   #timer: NodeJS.Timeout | undefined
 
-  constructor(write: () => void) {
+  constructor(write: () => void, defer: (task: () => void) => void = queueMicrotask) {
+    this.#defer = defer
     this.#write = write
   }
 
@@ -29,7 +31,7 @@ export class FlushScheduler {
     else {
       this.#isDue = true
       const isUnlock = event.kind === 'completion' && event.outcome === 'unlocked'
-      queueMicrotask(isUnlock ? this.#runLast : this.#run)
+      this.#defer(isUnlock ? this.#runLast : this.#run)
     }
   }
 

@@ -5,6 +5,7 @@ import { withBuffers } from './cloneable.ts'
 import type { Started, StartRequest, ToProgram } from './protocol.ts'
 import { Rpc } from './rpc.ts'
 import type { WorkerData } from './start-worker.ts'
+import { sendEvents } from './thread-events.ts'
 import { serveSessions } from './thread-sessions.ts'
 import { createThreadStore } from './thread-store.ts'
 import { forwardWarnings } from './thread-warnings.ts'
@@ -17,7 +18,7 @@ async function start({ options, store, hasFence, env }: StartRequest): Promise<S
   const node = await createDaemonNode({
     ...withBuffers(options),
     store: threadStore,
-    onEvent: (event) => program.notify('event', event),
+    onEvent: sendEvents(program),
     ...(hasFence && { fence: (...target) => program.call('fence', ...target) }),
   })
   void node.stopped.then((end) => program.notify('stopped', end))

@@ -4,7 +4,7 @@ import type { SessionEvent, SessionPort, StandInNews } from '@holdfast/session'
 import { isForStandIn, StandIn, type StandInLimits, toEnd } from '@holdfast/session/internal'
 import { createCallReader, createEventWriter, PeerVersion } from '@holdfast/session/wire'
 import { SHARED_FRAME_BYTES } from '@holdfast/transport/internal'
-import { clearTimeout, setTimeout, sharedNow } from '@holdfast/transport/timers'
+import { clearTimeout, setImmediate, setTimeout, sharedNow } from '@holdfast/transport/timers'
 import { FlushScheduler } from '../gateway/flush-scheduler.ts'
 import type { ToProgram } from './protocol.ts'
 
@@ -45,9 +45,10 @@ class ThreadSession {
   constructor(port: SessionPort, send: (frame: Uint8Array) => void, keepalive?: Keepalive) {
     this.#port = port
     this.#keepalive = keepalive
+    // Each message wakes the program's thread, so the answers from all peers' sockets share one.
     this.#flushes = new FlushScheduler(() => {
       for (const frame of this.#writer.encode(this.#unsent.splice(0))) send(frame)
-    })
+    }, setImmediate)
   }
 
   listen(): void {

@@ -11,6 +11,7 @@ export const fastPathPlants: readonly Bug[] = [
   },
   {
     name: 'unlock-forgets-the-counter',
+    seed: 12,
     file: 'packages/lock-engine/src/lone/lone-locks.ts',
     find: 'if (hasManyIdle && isIndexedHere) this.#retire(lone)',
     replace: 'if (hasManyIdle && isIndexedHere) this.names.remove(lone)',

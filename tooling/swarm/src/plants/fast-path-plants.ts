@@ -4,10 +4,18 @@ import type { Bug } from './plant.ts'
 export const fastPathPlants: readonly Bug[] = [
   {
     name: 'calls-skip-the-lease',
+    schedule: 'eager-client',
     file: 'apps/node/src/machine/node-machine.ts',
     find: 'this.#watchAuthority(now)\n    this.#take(input, now)',
     replace: 'if (!isCall) this.#watchAuthority(now)\n    this.#take(input, now)',
-    note: 'N1: a node that has stalled answers a call before it notices that its lease has ended',
+    also: [
+      {
+        file: 'apps/node/src/machine/locks/short-turns.ts',
+        find: 'if (now >= (this.deadline ?? now)) this.cancel() // T2',
+        replace: '',
+      },
+    ],
+    note: 'N1, T2: a node grants in a short turn before it notices that its lease has ended',
   },
   {
     name: 'unlock-forgets-the-counter',

@@ -148,6 +148,24 @@ test('a hand-off causes no message between nodes, wherever the programs connecte
   await Promise.all(work)
 })
 
+test('two waits for a name lead a quiet program to its master', async () => {
+  const rival = await warm()
+  let held = (await holdAll(rival, namesOf('wanted'))).find((lock) => nodeOf(lock) === 'n3')
+  const space = (await connectTo(0)).lockspace('s')
+  const { host } = (await space.acquire('own')).handle.home
+  const used: string[] = []
+  for (let wait = 1; wait <= 4; wait += 1) {
+    const waiting = space.acquire(held.name)
+    await new Promise((resolve) => held.onBlocking(resolve))
+    if (wait === 3) await expect.poll(() => host.sessions[1]?.machine.failover.hasSpare).toBe(true)
+    await held.unlock()
+    used.push(nodeOf(await waiting))
+    await (await waiting).unlock()
+    held = await rival.lockspace('s').acquire(held.name)
+  }
+  expect(used).toEqual(['n1', 'n1', 'n1', 'n3'])
+})
+
 test('a quiet program, one with direct: false, and one behind a proxy keep one connection', async () => {
   const port = Number(new URL(nodes[0].address).port)
   const proxy = createServer((near) => {

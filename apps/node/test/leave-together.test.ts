@@ -76,13 +76,13 @@ test('an idle leave ends the waiting calls of all connections, and no grant cros
   const ends = locks.map((lock) => lock.handle.convert('EX'))
   await Promise.all(locks.map(({ name }) => space.whoHas(name)))
   // The rival unlocks at the instant of the verdict, within the node. So the grants meet the leave on its way.
-  const holdings = Object.getPrototypeOf(locks[0].handle.home.holdings)
-  const { useOf } = holdings
-  vi.spyOn(holdings, 'useOf').mockImplementation(function (name) {
+  const { calls } = locks[0].handle.home.machine.ledger
+  const verdict = vi.spyOn(calls, 'each').mockImplementation(() => {
     for (const lock of theirs) lock.release()
-    return useOf.call(this, name)
+    return calls.values()
   })
   await space.leave({ force: 'idle' })
+  expect(verdict).toHaveBeenCalledOnce()
   expect(new Set((await Promise.all(ends)).map(({ outcome }) => outcome))).toEqual(
     new Set(['lost']),
   )

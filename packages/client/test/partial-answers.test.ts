@@ -1,10 +1,7 @@
 /** A refused or partial answer is never taken for a complete one. */
-import { clientLimits } from '@holdfast/session/internal'
 import { performance } from '@holdfast/transport/timers'
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest'
-import { CallOrder } from '../src/session/call-order.ts'
-import { openSession } from '../src/session/session.ts'
-import { SharedDeadlockParty } from '../src/session/shared-deadlock-party.ts'
+import { SessionManager } from '../src/manager/session-manager.ts'
 import { createFakeNode, type FakeNode } from './fake-node.ts'
 import { setting } from './setting.ts'
 
@@ -33,14 +30,8 @@ async function answer(node: FakeNode, fields: object) {
 
 async function open() {
   const node = createFakeNode()
-  const session = await openSession({
-    clock: { now: () => node.now, jumps: () => node.jumps },
-    limits: clientLimits(),
-    order: new CallOrder(true),
-    party: new SharedDeadlockParty(),
-    onCallbackError: expect.unreachable,
-    port: await node.openPort(),
-  })
+  const clock = { now: () => node.now, jumps: () => node.jumps }
+  const session = await new SessionManager({ openPort: node.openPort, clock }).next(undefined)
   onTestFinished(() => session.close())
   return { node, session }
 }

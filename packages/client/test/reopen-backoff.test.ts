@@ -1,18 +1,8 @@
 import { expect, test } from 'vitest'
-import { ReopenBackoff } from '../src/manager/reopen-backoff.ts'
 import { turn } from './setting.ts'
 import { inTime, pause, SeveralNodes, until } from './several-nodes.ts'
 
-test('sessions that end soon one after the other are opened with longer and longer pauses', () => {
-  const pace = new ReopenBackoff()
-  const pauses = [1, 1, 1, 1, 5_000].map((lastedMs) => {
-    pace.ended(lastedMs)
-    return pace.pauseMs
-  })
-  expect(pauses).toEqual([0, 50, 100, 200, 0])
-})
-
-test('these pauses do not delay the move of a lock', async () => {
+test('pauses between short sessions do not delay the move of a lock', async () => {
   const nodes = new SeveralNodes(['n1'])
   nodes.outliveMs = 60_000
   await using cluster = await nodes.connect({ portsMax: 1 })

@@ -11,7 +11,7 @@ export interface Alarm {
 }
 
 /** Re-arms the timer only when the deadline moves earlier, since most deadlines move later. */
-export function createAlarm(now: () => Instant, ring: () => void): Alarm {
+export function createAlarm(now: () => Instant, ring: (at: Instant) => void): Alarm {
   let timer: NodeJS.Timeout | undefined
   let armedAt = Number.POSITIVE_INFINITY
   return {
@@ -23,7 +23,7 @@ export function createAlarm(now: () => Instant, ring: () => void): Alarm {
       if (at === undefined) return
       const onTime = (): void => {
         armedAt = Number.POSITIVE_INFINITY
-        ring()
+        ring(at)
       }
       timer = setTimeout(onTime, Math.min(TIMER_MS_MAX, Math.max(0, Math.ceil(at - now()))))
       if (!keepsAlive) timer.unref()

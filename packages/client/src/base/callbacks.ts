@@ -32,3 +32,12 @@ export class ContextAbortController extends AbortController {
     this.#context.runInAsyncScope(super.abort, this, reason)
   }
 }
+
+export function warnOfCallback(error: unknown): void {
+  try {
+    process.emitWarning(error as Error, 'HoldfastCallbackWarning')
+  } catch {
+    // Node.js accepts only a string, or an error of its own realm. An error from a Jest test is neither.
+    process.emitWarning(String(error), 'HoldfastCallbackWarning')
+  }
+}

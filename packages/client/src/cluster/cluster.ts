@@ -12,7 +12,7 @@ import {
   type OpenLockspaceOptions,
   openLockspace,
 } from '../lockspace/open-lockspace.ts'
-import { SessionManager } from '../manager/session-manager.ts'
+import { type Callbacks, SessionManager } from '../manager/session-manager.ts'
 import type { ClusterOptions, LeavingNode } from '../session/cluster-options.ts'
 import { pagesOf } from '../session/lists.ts'
 import { queryAny } from '../session/query-any.ts'
@@ -108,15 +108,13 @@ export async function openCluster(
   checkNodeVersion(process.versions.node)
   const { onCallbackError } = options
   const bound = onCallbackError === undefined ? {} : { onCallbackError: inContext(onCallbackError) }
-  const manager = new SessionManager({ ...options, ...bound }, signal, dialBranch)
+  const manager = new SessionManager({ ...options, ...bound }, dialBranch)
   await manager.openFirst(signal)
   return new ConnectedCluster(manager)
 }
 
 class ConnectedCluster implements Cluster {
   readonly #manager: SessionManager
-  readonly #leaving: Removers = new Map()
-  readonly #closed: Removers = new Map()
   readonly #anySession = (): ReturnType<SessionManager['any']> => this.#manager.any(undefined)
 
   constructor(manager: SessionManager) {
@@ -188,11 +186,11 @@ class ConnectedCluster implements Cluster {
   }
 
   onLeaving(callback: (leaving: LeavingNode) => unknown): () => void {
-    return listen(this.#leaving, callback, (bound) => this.#manager.onLeaving(bound))
+    return listen(this.#manager.leavingCallbacks, callback)
   }
 
   onClosed(callback: (end: SessionEnd) => void): () => void {
-    return listen(this.#closed, callback, (bound) => this.#manager.onClosed(bound))
+    return listen(this.#manager.closedCallbacks, callback)
   }
 
   close(): Promise<void> {
@@ -210,20 +208,10 @@ class ConnectedCluster implements Cluster {
   }
 }
 
-/** The callbacks of one kind, each with the function that removes it. */
-type Removers = Map<unknown, () => void>
-
 /** Registers a callback, bound to the current async context. A callback registered twice runs once. */
-function listen<Payload>(
-  removers: Removers,
-  callback: (payload: Payload) => unknown,
-  add: (bound: (payload: Payload) => unknown) => () => void,
-): () => void {
-  if (!removers.has(callback)) removers.set(callback, add(inContext(callback)))
-  return () => {
-    removers.get(callback)?.()
-    removers.delete(callback)
-  }
+function listen<Event>(all: Callbacks<Event>, callback: (event: Event) => unknown): () => void {
+  if (!all.has(callback)) all.set(callback, inContext(callback))
+  return () => void all.delete(callback)
 }
 
 async function allOf<Item>(items: AsyncIterable<Item>): Promise<readonly Item[]> {

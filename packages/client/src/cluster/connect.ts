@@ -95,7 +95,7 @@ export async function connectOnBehalf(
 ): Promise<Sessions> {
   const plain = clusterOptionsOf(addresses, { ...options, outliveMs: OUTLIVE_MS })
   const openPort: ClusterOptions['openPort'] = (...how) => plain.openPort(...how).then(wrap)
-  const manager = new SessionManager({ ...plain, openPort }, options.signal)
+  const manager = new SessionManager({ ...plain, openPort })
   await manager.openFirst(options.signal)
   return manager
 }

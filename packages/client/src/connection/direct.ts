@@ -8,7 +8,10 @@ import { isLocalAddress } from './addresses.ts'
 import { createPortOpener, type DialOptions } from './dial.ts'
 import { addressFor, isSameEndpoint, textOfAddress } from './member-addresses.ts'
 
-/** Rejects when that node is not directly reachable. */
+/** `outliveMs` caps each lease, and a failover needs as much as the fastest timing gives. */
+const OUTLIVE_MS_MIN = 1_000
+
+/** Rejects when that node is not directly reachable, or when its failure would cost the branch's locks. */
 export type DialBranch = (
   node: NodeName,
   status: NodeStatus,
@@ -24,7 +27,12 @@ export function createBranchDial(
   return async (node, status, signal) => {
     const address = directAddress(given, status, node, follows)
     if (address === undefined) throw new Error(`the program has no direct address of ${node}`)
-    return await createPortOpener([address], { ...options, patienceMs: 0 })(signal)
+    const port = await createPortOpener([address], { ...options, patienceMs: 0 })(signal)
+    const { outliveMs = 0, mayBreak = true } = port
+    if (outliveMs === 0 ? !mayBreak : outliveMs >= OUTLIVE_MS_MIN) return port
+    const reason = 'with this outliveMs, a branch could not fail over'
+    port.close(reason)
+    throw new Error(reason)
   }
 }
 

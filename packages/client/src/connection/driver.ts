@@ -42,7 +42,7 @@ export abstract class Driver<Input, Output extends { readonly kind: string }> {
   readonly #closing = new AbortController()
   readonly #alarm: Alarm
   #lastConnection = FIRST
-  #isExecuting = false
+  isExecuting = false
 
   constructor(
     machine: Machine<Input | ConnectionInput, Output | ConnectionOutput>,
@@ -56,15 +56,14 @@ export abstract class Driver<Input, Output extends { readonly kind: string }> {
     this.#lostMs = clock.lostMs?.() ?? 0
     this.#alarm = createAlarm(
       () => clock.now(),
-      () => this.tick(),
+      () => this.put({ kind: 'tick' }),
     )
   }
 
   protected abstract execute(output: Output): void
 
-  protected tick(): void {
-    this.put({ kind: 'tick' })
-  }
+  /** Runs after the last output. */
+  protected onExecuted?(): void
 
   /**
    * Reports new clock jumps to the state machine. Call this before any input that depends on lease validity.
@@ -87,14 +86,15 @@ export abstract class Driver<Input, Output extends { readonly kind: string }> {
   }
 
   /** Executing an output may feed the state machine another input. The outermost call drains the results. */
-  protected executeAll(): void {
-    if (this.#isExecuting) return
-    this.#isExecuting = true
+  executeAll(): void {
+    if (this.isExecuting) return
+    this.isExecuting = true
     for (let outputs = this.#machine.drain(); outputs.length > 0; outputs = this.#machine.drain())
       for (const output of outputs) this.#carryOut(output as ConnectionOutput)
-    this.#isExecuting = false
+    this.isExecuting = false
     // Between two connections nothing else keeps the process alive.
     this.#alarm.set(this.#machine.deadline(), this.#ports.size === 0)
+    this.onExecuted?.()
   }
 
   #carryOut(output: ConnectionOutput): void {

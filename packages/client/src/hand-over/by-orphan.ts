@@ -24,7 +24,7 @@ export async function leaveOrphan(
   const { opened } = home
   await lock.unlock({ orphan: true, handOver: params } as UnlockOptions)
   // A session failover completes that call without the node's answer.
-  const isSure = home.opened === opened && !home.isBetweenNodes
+  const isSure = home.opened === opened && !home.machine.isBetweenNodes
   // Another node may get the ticket next, so the master must know of it.
   await new Promise<void>((resolve) => home.flush(record.resource, resolve))
   if (isSure) return params.id

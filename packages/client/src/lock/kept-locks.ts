@@ -149,7 +149,7 @@ export class KeptLock implements KeptLockLink {
       // A revocation may race with the unlock, which the node then refuses.
       if (completion.outcome === 'unlocked' || completion.outcome === 'lost' || this.#isLost) return
       const subject = { resource: this.resource, mode: this.#mode }
-      home.onCallbackError(outcomeError(subject, completion, home.ended))
+      home.host.onCallbackError(outcomeError(subject, completion, home.ended))
     })
   }
 

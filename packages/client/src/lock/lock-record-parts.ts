@@ -69,6 +69,6 @@ export function newerToken(
 export function runLockCallback(lock: { readonly home: Session }, callback: () => unknown): void {
   runCallbackSafely(callback, (error) => {
     if (LockLostError.find(error) !== undefined || LockUnlockedError.is(error)) return
-    lock.home.onCallbackError(error)
+    lock.home.host.onCallbackError(error)
   })
 }

@@ -136,7 +136,7 @@ export class GrantedLock implements Lock {
     this.assertHeld()
     assertSignal(signal)
     signal?.throwIfAborted()
-    const wait = this.handle.home.backUpFirst ? backupWait(options) : undefined
+    const wait = this.handle.home.host.backUpFirst ? backupWait(options) : undefined
     const useValue =
       value !== undefined || (this.value !== undefined && !writesValue(this.mode, mode))
     const completion = await convertWithTimeout(this.handle, mode, { ...options, useValue })
@@ -234,7 +234,7 @@ export class GrantedLock implements Lock {
   }
 
   #reportFailure(error: unknown): void {
-    if (!LockLostError.is(error)) this.handle.home.onCallbackError(error)
+    if (!LockLostError.is(error)) this.handle.home.host.onCallbackError(error)
   }
 }
 

@@ -1,6 +1,6 @@
 /** Turns the options of a program into a lock, and into the call that asks for it. */
-import { textOfName } from '@holdfast/session'
-import { type Name, nameOf, rangeOf } from '../base/name.ts'
+import { type ResourceName, textOfName } from '@holdfast/session'
+import { rangeOf } from '../base/name.ts'
 import type { Lock } from '../lock/lock.ts'
 import type { LockHandle } from '../lock/lock-handle.ts'
 import { LockRecord } from '../lock/lock-record.ts'
@@ -11,7 +11,7 @@ import type { LockspaceContext } from './lockspace-context.ts'
 
 export interface WantedLock {
   readonly kind: FirstCall['kind']
-  readonly name: Name
+  readonly resource: ResourceName
   readonly options: AcquireOptions | EnqueueOptions
   /** The value of `notify` when the options leave it out. */
   readonly notify: boolean
@@ -20,7 +20,7 @@ export interface WantedLock {
 }
 
 /**
- * Creates the lock in the session of its parent, if it has one. Throws `TypeError` for a wrong name or parent.
+ * Creates the lock in the session of its parent, if it has one. Throws `TypeError` for a wrong parent.
  */
 export function newLock(
   context: LockspaceContext,
@@ -30,11 +30,11 @@ export function newLock(
   const { space, manager } = context
   const { mode = 'EX', parent: above } = wanted.options
   const parent = parentOf(context, above)
-  const name = nameOf(wanted.name)
+  const { name } = wanted.resource
   if (parent !== undefined) return parent.newChild(name, mode)
   // A kept lock that no task uses must not block this request.
   manager.kept.find(space, name)?.unlockIdle()
-  return new LockRecord(session, { space, name }, mode)
+  return new LockRecord(session, wanted.resource, mode)
 }
 
 /** Options that the call does not have, or has in another form. */
@@ -91,7 +91,7 @@ export function parentOf(
   if (lock === undefined) return undefined
   const parent = recordOf(lock)
   if (parent === undefined) throw new TypeError('a parent is a lock that this package gave')
-  if (!manager.isOwn(parent.home)) {
+  if (parent.home.host !== manager) {
     throw new TypeError('the parent is a lock of another connection: acquire it on this one')
   }
   if (parent.resource.space === space) return parent

@@ -3,26 +3,31 @@
  * one's NL locks at once. So the client checks the locks of all sessions at one instant, and no later call or
  * grant changes the decision.
  */
-import { leaveError } from '@holdfast/lock-engine/internal'
+import { leaveRefusal } from '@holdfast/session/internal'
 import { CallRefusedError } from '../base/errors.ts'
 import type { Session } from '../session/session.ts'
+import type { LockspaceContext } from './lockspace-context.ts'
 
 export async function leaveTogether(
   sessions: readonly Session[],
-  space: string,
+  { manager, space }: LockspaceContext,
   force: 'unused' | 'idle',
   leaveIn: (session: Session) => Promise<void>,
 ): Promise<void> {
   // An earlier unlock counts, and so does an earlier request that is granted at once.
-  const resumes = await Promise.all(sessions.map((one) => one.pause(space)))
+  await new Promise<void>((resolve) =>
+    manager.afterBacklog(() => {
+      manager.machine.scheduler.pause(space)
+      manager.machine.barrier({ space }, undefined, resolve)
+    }),
+  )
   try {
     const live = sessions.filter(({ ended }) => ended === undefined)
-    const uses = live.map(({ holdings }) => holdings.useOf(space))
-    const sum = (count: 'all' | 'used'): number => uses.reduce((all, use) => all + use[count], 0)
-    const refusal = leaveError(force, sum('all'), sum('used'))
+    const ledgers = live.map(({ machine }) => machine.ledger)
+    const refusal = leaveRefusal(ledgers, space, force)
     if (refusal !== undefined) throw new CallRefusedError('leave-space', refusal)
     await Promise.all(live.map(leaveIn))
   } finally {
-    for (const resume of resumes) resume()
+    manager.step(() => manager.machine.scheduler.resume(space))
   }
 }

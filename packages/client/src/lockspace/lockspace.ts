@@ -16,9 +16,10 @@ import type {
 import { isTraced, traceAcquire, traceEnqueued } from '../lock/traces.ts'
 import { repeatInAnySession } from '../session/query-any.ts'
 import { WITHOUT_HOLDER, whoHas } from '../session/who-has.ts'
-import { acquire, acquireHandOver, acquireOrphan, type Redemption } from './acquire.ts'
+import { acquire, acquireHandOver, acquireOrphan } from './acquire.ts'
+import type { Redemption } from './acquisition.ts'
 import { firstCall, newLock } from './first-call.ts'
-import { type LockspaceContext, nextSession } from './lockspace-context.ts'
+import type { LockspaceContext } from './lockspace-context.ts'
 
 /** A set of names. The same name in another lockspace is another resource. */
 export interface Lockspace {
@@ -203,7 +204,8 @@ export class NamedLockspace implements Lockspace {
     assertCallback('onBlocking', options.onBlocking)
     assertCallback('onCompletion', options.onCompletion)
     const notify = options.onBlocking !== undefined
-    const wanted = { kind, name: options.name, options, notify, alone: false }
+    const resource = { space: context.space, name: nameOf(options.name) }
+    const wanted = { kind, resource, options, notify, alone: false }
     const lock = newLock(context, context.manager.last(), wanted)
     const call = firstCall(context, lock, wanted)
     lock.enqueue(call, options)
@@ -212,10 +214,16 @@ export class NamedLockspace implements Lockspace {
   }
 
   async purge(options: PurgeOptions = {}): Promise<number> {
-    const session = await nextSession(this.#context, undefined)
+    const { manager, space, assertOpen } = this.#context
+    assertOpen?.()
+    const session = await manager.next(undefined)
+    // The lockspace may have failed to open in a new session.
+    assertOpen?.()
     // An earlier unlock on a branch may make an orphan.
-    await this.#context.manager.branches?.settled(this.#context.space)
-    const { count } = await session.ask({ ...options, kind: 'purge', space: this.#context.space })
+    await new Promise<void>((end) =>
+      manager.step(() => manager.machine.barrier({ space }, undefined, end)),
+    )
+    const { count } = await session.ask({ ...options, kind: 'purge', space })
     return count
   }
 

@@ -124,7 +124,9 @@ async function openUntil(
   manager.openSpaces.add(space, spaceManager, session)
   // The other sessions get no further request of this lockspace. But they may have earlier locks, which count when the program leaves.
   const attributes = spaceManager.attributes
-  const others = manager.othersInUse.filter((one) => one !== session)
+  const others = manager.sessions.filter(
+    (one) => one !== session && one !== manager.present && one.machine.ledger.locks.size > 0,
+  )
   await Promise.allSettled(others.map((one) => spaceManager.openIn(one, { attributes })))
   // Another session may have replaced that one meanwhile. If it ends, too, the next one opens all lockspaces.
   if (manager.present !== session) {
@@ -167,7 +169,7 @@ class LockspaceManager implements ReopenableSpace {
     session: Session,
     { create, attributes, onRecovery: _, ...others }: OpenLockspaceOptions,
   ): Promise<void> {
-    session.onRecovery(this.#passOnRecovery)
+    session.recoveryListeners.add(this.#passOnRecovery)
     const asking = session.ask({
       // Unknown options are sent along, so that the node refuses them by their names.
       ...others,
@@ -177,7 +179,7 @@ class LockspaceManager implements ReopenableSpace {
       ...(create === undefined ? {} : { create }),
       ...(attributes === undefined ? {} : { attributes }),
     })
-    asking.catch(() => session.offRecovery(this.#passOnRecovery))
+    asking.catch(() => session.recoveryListeners.delete(this.#passOnRecovery))
     this.#attributes = (await asking).attributes
     this.#sessions = [...this.#sessions.filter(({ ended }) => ended === undefined), session]
   }
@@ -205,7 +207,7 @@ class LockspaceManager implements ReopenableSpace {
     const all = present === undefined ? earlier : [...earlier, present]
     const { force = 'unused' } = options
     const leaveIn = (one: Session): Promise<void> => this.#leaveIn(one, options)
-    if (all.length > 1 && force !== 'discard') await leaveTogether(all, this.space, force, leaveIn)
+    if (all.length > 1 && force !== 'discard') await leaveTogether(all, this, force, leaveIn)
     else await Promise.all(all.map(leaveIn))
     this.#end()
   }
@@ -218,7 +220,7 @@ class LockspaceManager implements ReopenableSpace {
     this.manager.kept.unlockIdle(this.space)
     try {
       await session.ask({ ...others, kind: 'leave-space', space: this.space, force })
-      session.offRecovery(this.#passOnRecovery)
+      session.recoveryListeners.delete(this.#passOnRecovery)
       this.#sessions = this.#sessions.filter((one) => one !== session)
     } catch (error) {
       // The end of the session has closed the lockspace, too.

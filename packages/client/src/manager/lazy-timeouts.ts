@@ -1,5 +1,5 @@
 /**
- * A newly started call with a timeout. Most are granted at once, and a timer with a signal would cost more
+ * A newly started call with a timeout. Most are granted at once, and a timer would cost more
  * than the lock. So they share one timer, and only those still waiting when it fires get their own.
  */
 import type { Millis } from '@holdfast/primitives'

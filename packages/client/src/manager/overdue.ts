@@ -4,7 +4,7 @@
  * are failed in batches that leave time for pings.
  */
 import type { NodeStatus } from '@holdfast/session'
-import { delay, setImmediate } from '@holdfast/transport/timers'
+import { delay } from '@holdfast/transport/timers'
 import { queryAny } from '../session/query-any.ts'
 import { textOfStoreWait } from '../session/store-wait.ts'
 import type { SessionManager } from './session-manager.ts'
@@ -17,8 +17,6 @@ type EndCall = (reason: string) => void
  * up, it stays below 250.
  */
 const REASON_MS = 145
-/** How many calls end in one turn of the event loop. */
-const BATCH_SIZE = 500
 
 /** The calls that wait for the status query in flight. */
 const waiting = new WeakMap<SessionManager, EndCall[]>()
@@ -33,10 +31,7 @@ async function endAll(manager: SessionManager, calls: EndCall[]): Promise<void> 
   waiting.set(manager, calls)
   const reason = await findReason(manager)
   waiting.delete(manager)
-  for (const [at, end] of calls.entries()) {
-    if (at % BATCH_SIZE === BATCH_SIZE - 1) await new Promise((resolve) => setImmediate(resolve))
-    end(reason)
-  }
+  for (const end of calls) manager.chunks.run(() => end(reason))
 }
 
 async function findReason(manager: SessionManager): Promise<string> {
@@ -53,7 +48,8 @@ async function findReason(manager: SessionManager): Promise<string> {
 }
 
 /** A node that is up may turn the program away, as after a change of the token. */
-function refusalIn({ failure }: SessionManager): string | undefined {
+function refusalIn({ failure, current }: SessionManager): string | undefined {
+  if (current !== undefined) return undefined
   return failure?.attempts.find(({ code, mayPass }) => code === 'refused' || !mayPass)?.detail
 }
 

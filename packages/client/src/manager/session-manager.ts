@@ -1,288 +1,341 @@
-import type { Millis, NodeName } from '@holdfast/primitives'
-import type { SessionEnd } from '@holdfast/session'
+import type { Instant, Millis, NodeName } from '@holdfast/primitives'
+import type { ResourceName, SessionEnd, SessionPort } from '@holdfast/session'
+import {
+  type BranchTarget,
+  clientLimits,
+  type Member,
+  type Noted,
+  ProgramMachine,
+  type ProgramOutput,
+  type RoutedOptions,
+} from '@holdfast/session/internal'
 import { clearTimeout, queueMicrotask, setTimeout } from '@holdfast/transport/timers'
 import { abortable } from '../base/abortable.ts'
-import { runCallbackSafely } from '../base/callbacks.ts'
+import { createAlarm } from '../base/alarm.ts'
+import { runCallbackSafely, warnOfCallback } from '../base/callbacks.ts'
+import { Chunks } from '../base/chunks.ts'
 import { type ConnectError, SessionClosedError } from '../base/errors.ts'
 import type { DialBranch } from '../connection/direct.ts'
 import { KeptLocks } from '../lock/kept-locks.ts'
 import type { ClusterOptions, LeavingNode } from '../session/cluster-options.ts'
 import { statusAt } from '../session/node-discovery.ts'
-import type { Session } from '../session/session.ts'
-import type { Branches } from './branches.ts'
+import { Session, type SessionHost } from '../session/session.ts'
+import type { SessionClock } from '../session/session-driver.ts'
+import { systemClock } from '../session/system-clock.ts'
 import { LazyTimeouts } from './lazy-timeouts.ts'
 import { OpenSpaces } from './open-spaces.ts'
-import { SessionOpener } from './session-opener.ts'
-import { SessionSearch } from './session-search.ts'
 
-/**
- * Maintains one session for new calls, on a node that can grant. That session fails over by itself. When it
- * is lost, the next call opens another one. The manager decides when a session is needed, and `SessionOpener`
- * opens it.
- */
-export class SessionManager {
+/** A request in the backlog. */
+export interface Request {
+  begin(): void
+  /** No session could be opened. The search goes on for the requests that stay in the backlog. */
+  onNoSession?(error: unknown): void
+}
+
+/** Maps each callback to a copy that is bound to its async context. */
+export type Callbacks<Event> = Map<unknown, (event: Event) => unknown>
+
+/** The interval of node discovery. */
+const LEARN_MS = 30_000
+/** How many requests begin in one turn of the event loop, and how many time out or abort. */
+const CHUNK_SIZE = 2_048
+
+/** Drives the program machine: dials for it, sets its timer, and turns its state into promises and callbacks. */
+export class SessionManager implements SessionHost {
+  readonly machine: ProgramMachine<Request>
   readonly reconnect: boolean
   readonly backUpFirst: boolean
   readonly onCallbackError: (error: unknown) => void
   readonly openSpaces: OpenSpaces = new OpenSpaces()
   readonly kept: KeptLocks = new KeptLocks()
   readonly lazyTimeouts: LazyTimeouts = new LazyTimeouts()
-  /** The direct sessions (branches) that belong to the current session. */
-  branches: Branches | undefined
+  readonly chunks: Chunks = new Chunks(CHUNK_SIZE)
+  readonly closedCallbacks: Callbacks<SessionEnd> = new Map()
+  readonly leavingCallbacks: Callbacks<LeavingNode> = new Map()
+  /** The sessions whose end has not been reported yet. */
+  sessions: readonly Session[] = []
+  /** Why the last dial has found no node; `undefined` once a dial has found one. */
+  failure: ConnectError | undefined
   readonly #options: ClusterOptions
-  readonly #opener: SessionOpener
-  readonly #closedCallbacks = new Set<(end: SessionEnd) => unknown>()
-  readonly #leavingCallbacks = new Set<(leaving: LeavingNode) => unknown>()
-  /** All sessions that were ever opened here. */
-  readonly #own = new WeakSet<Session>()
-  readonly #open = new Set<Session>()
-  /** The session for new calls. It may be failing over. */
-  #present: Session | undefined
-  /** The newest session, even if it has ended or has not opened the lockspaces yet. */
-  #newest: Session | undefined
-  #opening: Promise<Session> | undefined
-  #search: SessionSearch | undefined
+  readonly #dialBranch: DialBranch | undefined
+  readonly #clock: SessionClock
+  readonly #drivers = new WeakMap<Member, Session>()
+  readonly #closing = new AbortController()
+  readonly #begins = new Chunks(CHUNK_SIZE, () => this.run())
+  /** A pause between dials ends with its timer, even if the program's own clock stands still. */
+  readonly #alarm = createAlarm(
+    () => this.#clock.now(),
+    (at) => {
+      this.#alarmAt = undefined
+      this.step(() => this.machine.primary.elapse(at))
+    },
+  )
+  #alarmAt: Instant | undefined
+  #nextReview: PromiseWithResolvers<void> | undefined
+  #dialing: Promise<void> | undefined
   #learnTimer: NodeJS.Timeout | undefined
+  #isRunning = false
 
-  constructor(options: ClusterOptions, signal: AbortSignal | undefined, dialBranch?: DialBranch) {
+  constructor(options: ClusterOptions, dialBranch?: DialBranch) {
+    const { reconnect = true, portsMax = 1, others, onCallbackError = warnOfCallback } = options
     this.#options = options
-    this.reconnect = options.reconnect ?? true
+    this.#dialBranch = dialBranch
+    this.#clock = options.clock ?? systemClock()
+    this.reconnect = reconnect
     this.backUpFirst = options.backUpFirst ?? false
-    const report = options.onCallbackError ?? warn
     // The callback may throw to terminate the program. It is deferred, so that it cannot interrupt the
     // delivery of other events.
-    this.onCallbackError = (error) => queueMicrotask(() => report(error))
-    this.#opener = new SessionOpener(options, signal, {
-      reconnect: this.reconnect,
-      dialBranch,
-      onCallbackError: this.onCallbackError,
-      learn: (session, onChange) => this.#learn(session, onChange),
-      onOpened: (session) => this.#watch(session),
-    })
+    this.onCallbackError = (error) => queueMicrotask(() => onCallbackError(error))
+    const addresses = (): number => portsMax + (others?.tokens.size ?? 0)
+    this.machine = new ProgramMachine({ reconnect, addresses, hasBranches: !!dialBranch })
   }
 
   /** The session for new locks; `undefined` during a failover. */
   get current(): Session | undefined {
-    return this.#present?.isMoving === false ? this.#present : undefined
+    const { current } = this.machine
+    return current && this.#drivers.get(current)
   }
 
   /** The session that holds the program's locks, even during a failover. */
   get present(): Session | undefined {
-    return this.#present
-  }
-
-  /** The other sessions that have locks or calls: branches, and sessions that could not migrate. */
-  get othersInUse(): readonly Session[] {
-    const earlier = [...this.#open].filter((one) => one !== this.#present && !one.isIdle)
-    return [...new Set([...(this.branches?.inUse ?? []), ...earlier])]
-  }
-
-  /** Why there is no session, when the last dial has found no node. */
-  get failure(): ConnectError | undefined {
-    return this.current === undefined ? this.#opener.failure : undefined
+    const { session } = this.machine.primary
+    return session && this.#drivers.get(session)
   }
 
   /** The node that answers queries, whether or not it can grant. */
   get node(): NodeName | undefined {
-    return (this.#present ?? this.#search?.standby)?.opened.node
+    const { session, observer } = this.machine.primary
+    return (session ?? observer)?.opened?.node
+  }
+
+  /** The session for a request that may use a branch. */
+  route(resource: ResourceName): Session | undefined {
+    const member = this.machine.branches?.sessionFor(resource, this.#clock.now())
+    return member ? this.#drivers.get(member) : this.present
   }
 
   async openFirst(signal: AbortSignal | undefined): Promise<void> {
-    try {
-      await this.#any(signal)
-    } catch (error) {
+    signal?.throwIfAborted()
+    await this.any(signal).catch((error: unknown) => {
       // A session that opens after the abort must be closed.
       void this.close()
       throw error
-    }
-    this.#opener.forgetFirstSignal()
+    })
   }
 
   /** A session for queries. It may be on a node that cannot grant, if no other node can. */
-  async any(signal: AbortSignal | undefined): Promise<Session> {
-    this.#assertReconnects()
-    return this.#any(signal)
+  any(signal: AbortSignal | undefined): Promise<Session> {
+    const { primary } = this.machine
+    return this.#until(
+      () => (primary.isObserverOffered ? primary.observer : primary.session),
+      signal,
+    )
   }
 
   /** Resolves with the current session or a new one, once a node can grant. */
-  async next(signal: AbortSignal | undefined): Promise<Session> {
-    this.#assertReconnects()
-    return this.#session(signal)
+  next(signal: AbortSignal | undefined): Promise<Session> {
+    return this.#until(() => this.machine.current, signal)
   }
 
-  #assertReconnects(): void {
-    if (this.reconnect || this.#present !== undefined || this.#opening !== undefined) return
-    throw new SessionClosedError(this.#newest?.ended ?? { reason: 'connection-lost' })
+  async #until(pick: () => Member | undefined, signal: AbortSignal | undefined): Promise<Session> {
+    for (let member = pick(); ; member = pick()) {
+      if (member !== undefined) return this.#drivers.get(member) as Session
+      if (this.machine.ended !== undefined) throw new SessionClosedError(this.machine.ended)
+      this.#want()
+      this.#nextReview ??= Promise.withResolvers()
+      await abortable(this.#nextReview.promise, signal)
+    }
   }
 
-  /** The current session, or else the newest one. In the latter case a new one is opened for later calls. */
+  #want(): void {
+    const { primary, ended } = this.machine
+    if (!ended && !primary.session && !primary.isSearching) this.step(() => primary.want())
+  }
+
+  /** The present session, or else the newest one. In the latter case a new one is opened for later calls. */
   last(): Session {
-    if (this.#present !== undefined) return this.#present
-    // Later calls get the reason when no session can be opened.
-    this.next(undefined).catch(() => undefined)
-    const last = this.#search?.standby ?? this.#newest
+    this.#want()
+    const { session, observer, newest } = this.machine.primary
+    const last = session ?? observer ?? newest
     if (last === undefined) throw new SessionClosedError({ reason: 'refused' })
-    return last
+    return this.#drivers.get(last) as Session
   }
 
-  isOwn(session: Session): boolean {
-    return this.#own.has(session)
+  /** Begins the request, or returns its place in the backlog. Throws when it needs a session, and none will come. */
+  submit(request: Request, kind: 'new' | 'repeated' | 'bound'): Noted<Request> | undefined {
+    const { machine } = this
+    if (machine.ended && kind !== 'bound') throw new SessionClosedError(machine.ended)
+    if (this.#begins.left > 0 && machine.mayBegin(kind)) {
+      this.#begins.spend()
+      request.begin()
+      return undefined
+    }
+    const noted = machine.backlog.add(request, kind)
+    this.run()
+    return noted
   }
 
-  onLeaving(callback: (leaving: LeavingNode) => unknown): () => void {
-    this.#leavingCallbacks.add(callback)
-    return () => void this.#leavingCallbacks.delete(callback)
-  }
-
-  onClosed(callback: (end: SessionEnd) => unknown): () => void {
-    this.#closedCallbacks.add(callback)
-    return () => void this.#closedCallbacks.delete(callback)
+  afterBacklog(input: () => void): void {
+    this.submit({ begin: () => this.step(input) }, 'bound')
   }
 
   async close(): Promise<void> {
-    this.#opener.close()
+    this.#closing.abort(new SessionClosedError({ reason: 'asked' }))
     clearTimeout(this.#learnTimer)
-    // The primary session closes last, so that it still sends the calls that wait for a branch.
-    for (const session of [...this.#open].reverse()) session.close()
+    // A lease that has expired unnoticed is the true reason for the loss of its locks.
+    for (const session of this.sessions) session.isLeaseValid()
+    this.step(() => this.machine.close())
     this.lazyTimeouts.close()
-    await this.#opening?.catch(() => undefined)
+    await this.#dialing
   }
 
-  #any(signal: AbortSignal | undefined): Promise<Session> {
-    if (this.#present !== undefined) return Promise.resolve(this.#present)
-    const found = this.#session(signal)
-    const { answer } = this.#search ?? {}
-    if (answer === undefined) return found
-    // A session that can grant must become current before it is returned, so that queries stay behind earlier
-    // calls.
-    const first = answer.then((session) => (session.canGrant ? found : session))
-    return abortable(Promise.race([found, first]), signal)
+  step(input: (now: Instant) => void): void {
+    const now = this.#clock.now()
+    input(now)
+    this.machine.review(now)
+    this.run()
   }
 
-  async #session(signal: AbortSignal | undefined): Promise<Session> {
-    while (this.#present?.isMoving === true) await abortable(this.#present.authorityOrEnd, signal)
-    if (this.#present !== undefined && this.#present.ended === undefined) return this.#present
-    if (this.#opener.isClosed) throw new SessionClosedError({ reason: 'asked' })
-    this.#opening ??= this.#openNext().finally(() => {
-      this.#opening = undefined
-    })
-    return await abortable(this.#opening, signal)
-  }
-
-  /** Chooses the next session, reopens the lockspaces there, and makes it current. */
-  async #openNext(): Promise<Session> {
-    const session = await this.#find()
-    if (this.#opener.isClosed) session.close()
-    const openedAt = this.#opener.clock.now()
-    if (session.ended === undefined) {
-      session.onEnd((end) => this.#onEnd(session, end, this.#opener.clock.now() - openedAt))
-      await this.openSpaces.reopenIn(session)
-    }
-    if (session.ended !== undefined) throw new SessionClosedError(session.ended)
-    // A node may have begun to leave meanwhile.
-    if (session.canGrant || session.isMoving || !this.reconnect) {
-      this.#present = session
-      this.branches = this.#opener.branchesOf(session)
-      return session
-    }
-    session.close()
-    return this.#openNext()
-  }
-
-  async #find(): Promise<Session> {
-    const { portsMax = 1, others } = this.#options
-    const addresses = portsMax + (others?.tokens.size ?? 0)
-    const search = new SessionSearch({
-      open: () => this.#opener.openAny(addresses),
-      addresses,
-      signal: this.#opener.closing,
-    })
-    this.#search = search
+  /** Only the outermost call works. So all requests of a lost session are back in the backlog before one begins. */
+  run(): void {
+    if (this.#isRunning) return
+    for (const session of this.sessions) if (session.isExecuting) return
+    this.#isRunning = true
     try {
-      // `last` must find this session from the moment at which the search is gone.
-      this.#newest = await search.found
-      return this.#newest
+      while (this.#runOne());
     } finally {
-      this.#search = undefined
+      this.#isRunning = false
     }
   }
 
-  /** Listens to each session from the moment at which it opens. */
-  #watch(session: Session): void {
-    this.#own.add(session)
-    this.#newest ??= session
-    this.#open.add(session)
-    session.onEnd(() => this.#open.delete(session))
-    session.onLeaving((forMs) => this.#onLeaving(session, forMs))
-    if (!session.canGrant && session.branchOf === undefined) void this.#learnIfRefused(session)
+  /** Returns false when nothing is left to do. */
+  #runOne(): boolean {
+    const { outputs, backlog } = this.machine
+    for (const session of this.sessions) {
+      if (session.machine.outputs.length === 0) continue
+      session.executeAll()
+      return true
+    }
+    if (outputs.length > 0) {
+      for (const output of outputs.splice(0)) this.#execute(output)
+      return true
+    }
+    if (backlog.size === 0) return false
+    if (backlog.needsSession) this.#want()
+    const request = this.#begins.left > 0 ? this.machine.admit() : undefined
+    if (request === undefined) return outputs.length > 0
+    this.#begins.spend()
+    request.begin()
+    return true
+  }
+
+  #execute(output: ProgramOutput): void {
+    if (output.kind === 'passed') output.onEnd()
+    else if (output.kind === 'chosen')
+      void this.#prepare(this.#drivers.get(output.session) as Session)
+    else if (output.kind === 'dial') this.#dialing = this.#open(output.target)
+    else if (output.kind === 'failed') {
+      const error = 'end' in output ? new SessionClosedError(output.end) : output.error
+      this.#nextReview?.reject(error)
+      this.#nextReview = undefined
+      for (const request of this.machine.backlog.unbound()) request.onNoSession?.(error)
+    } else {
+      const at = this.machine.deadline()
+      if (at !== this.#alarmAt) this.#alarm.set(at, this.machine.primary.isSearching)
+      this.#alarmAt = at
+      this.#nextReview?.resolve()
+      this.#nextReview = undefined
+    }
+  }
+
+  async #open(target: BranchTarget | undefined): Promise<void> {
+    const { signal } = this.#closing
+    const dialing =
+      (target && this.#dialBranch?.(target.node, target.status, signal)) ?? this.#dial(signal)
+    await dialing
+      .then((port) => this.#drive(port, target))
+      .catch((error: unknown) => this.step((now) => this.machine.onNotDialed(error, target, now)))
+  }
+
+  #drive(port: SessionPort, target: BranchTarget | undefined): void {
+    const { name, limits } = this.#options
+    const clock = this.#clock
+    // An embedded node dies with the program, and a threaded port fails over by itself.
+    const staysOnPort = port.isEmbedded || port.shortcut || port.readNews || port.lasts
+    const dial = this.reconnect && !staysOnPort ? this.#dial : undefined
+    const create = (options: RoutedOptions): Member =>
+      this.machine.onDialed(options, target, clock.now())
+    const session = new Session(
+      { port, dial, clock, name, limits: clientLimits(limits), create },
+      this,
+    )
+    this.#drivers.set(session.machine, session)
+    this.sessions = [...this.sessions, session]
+    session.onEnd(() => {
+      this.sessions = this.sessions.filter((one) => one !== session)
+    })
+    // The machine handles a session that ends before it opens.
+    session
+      .begin()
+      .then(() => (target ? undefined : this.#learnIfRefused(session)))
+      .catch(() => undefined)
+  }
+
+  readonly #dial = async (signal: AbortSignal, onFailedMove?: () => void): Promise<SessionPort> => {
+    const { openPort, others } = this.#options
+    const onFailed = (error: ConnectError): void => {
+      this.failure = error
+      onFailedMove?.()
+    }
+    const port = await openPort(signal, others?.tokens, onFailed, onFailedMove !== undefined)
+    this.failure = undefined
+    return port
+  }
+
+  async #prepare(session: Session): Promise<void> {
+    session.onEnd((end) => {
+      // The machine itself closes a session that it no longer needs.
+      if (end.reason !== 'asked' || this.#closing.signal.aborted)
+        this.#notify(this.closedCallbacks, end)
+    })
+    // A thread must know the other nodes before the program has a lock, because the program may block from then on.
+    if (session.port.setOthers !== undefined)
+      await new Promise<void>((resolve) => void this.learn(session, resolve).then(resolve))
+    await this.openSpaces.reopenIn(session).catch(() => session.close())
+    this.step(() => this.machine.onPrepared(session.machine))
   }
 
   /** A member whose lease runs out gives a new session none. A program with one address needs the others then. */
   async #learnIfRefused(session: Session): Promise<void> {
-    if (this.#options.others === undefined) return
-    const status = await statusAt(session).catch(() => undefined)
-    if (status?.state === 'member' && status.active && !session.canGrant) await this.#learn(session)
+    if (this.#options.others === undefined || session.canGrant) return
+    const { state, active } = await statusAt(session)
+    if (state === 'member' && active && !session.canGrant) await this.learn(session)
   }
 
-  /** Node discovery: a program with one address periodically asks its node for the others. Never rejects. */
-  async #learn(session: Session, onChange?: () => void): Promise<void> {
+  /** Node discovery: a program with one address periodically asks its node for the others. */
+  async learn(session: Session, onChange?: () => void): Promise<void> {
     const { others } = this.#options
-    if (others === undefined || !this.reconnect) return
+    if (others === undefined || !this.reconnect || this.#closing.signal.aborted) return
     clearTimeout(this.#learnTimer)
-    if (this.#opener.isClosed) return
-    this.#learnTimer = setTimeout(
-      () => this.#present && this.#learn(this.#present),
-      LEARN_MS,
-    ).unref()
+    this.#learnTimer = setTimeout(() => this.present && this.learn(this.present), LEARN_MS).unref()
     const status = await statusAt(session).catch(() => undefined)
     if (status === undefined) return
-    await others.learn(status, this.#opener.closing, () => {
-      session.setOthers(others.tokens)
+    await others.learn(status, this.#closing.signal, () => {
+      session.port.setOthers?.(others.tokens)
       onChange?.()
     })
   }
 
-  #onLeaving(session: Session, forMs: Millis): void {
-    void this.#learn(session)
-    if (this.#present !== session) return
-    const leaving = { node: session.opened.node, forMs }
-    for (const callback of this.#leavingCallbacks) {
-      runCallbackSafely(() => callback(leaving), this.onCallbackError)
-    }
-    if (this.reconnect && !session.isMoving) this.#replace(session)
+  onNodeLeaving(session: Session, forMs: Millis): void {
+    if (session.machine.opened === undefined) return
+    const { newest, observer } = this.machine.primary
+    void this.learn(session)
+    if (session.machine === newest && newest !== observer)
+      this.#notify(this.leavingCallbacks, { node: session.opened.node, forMs })
   }
 
-  /** A session that cannot migrate keeps its locks where they are. New locks go to a new session. */
-  #replace(session: Session): void {
-    this.#present = undefined
-    // A program in the node's own process has no other node.
-    if (session.isEmbedded) return
-    this.next(undefined).then(
-      () => session.closeWhenIdle(),
-      () => undefined,
-    )
-  }
-
-  #onEnd(session: Session, end: SessionEnd, lastedMs: Millis): void {
-    if (this.#present === session) this.#present = undefined
-    // The manager itself has closed a session that it no longer needs.
-    if (end.reason === 'asked' && !this.#opener.isClosed) return
-    // A graceful shutdown would have ended any session, so it does not count towards the backoff.
-    if (end.reason !== 'node-stopped') this.#opener.backoff.ended(lastedMs)
-    for (const callback of this.#closedCallbacks) {
-      runCallbackSafely(() => callback(end), this.onCallbackError)
-    }
-  }
-}
-
-/** The interval of node discovery. */
-const LEARN_MS = 30_000
-
-function warn(error: unknown): void {
-  try {
-    process.emitWarning(error as Error, 'HoldfastCallbackWarning')
-  } catch {
-    // Node.js accepts only a string, or an error of its own realm. An error from a Jest test is neither.
-    process.emitWarning(String(error), 'HoldfastCallbackWarning')
+  #notify<Event>(callbacks: Callbacks<Event>, event: Event): void {
+    for (const callback of callbacks.values())
+      runCallbackSafely(() => callback(event), this.onCallbackError)
   }
 }

@@ -13,12 +13,14 @@ import type {
   SessionCall,
   SessionEnd,
   SessionEvent,
+  SessionOutput,
   SessionPort,
 } from '@holdfast/session'
 import { CLIENT_LIMITS } from '@holdfast/session'
+import { createRoutedSession, type RoutedSession } from '@holdfast/session/internal'
 import { queueMicrotask } from '@holdfast/transport/timers'
 import type { ClusterOptions } from './cluster-options.ts'
-import { type SessionClock, SessionDriver, type SubclassOutput } from './session-driver.ts'
+import { type SessionClock, SessionDriver } from './session-driver.ts'
 import { systemClock } from './system-clock.ts'
 
 /** The calls that a tool can make. The session makes the others itself. */
@@ -98,22 +100,22 @@ export async function openRawSession(options: RawSessionOptions): Promise<RawSes
   return session
 }
 
-class ToolSession extends SessionDriver implements RawSession {
+class ToolSession extends SessionDriver<RoutedSession> implements RawSession {
   readonly #onEvent: (event: RawEvent) => void
   readonly #onEnd: (end: SessionEnd) => void
   /** Events that came during `send`. The tool gets them after it has the number of its call. */
-  #early: SubclassOutput[] | undefined
+  #early: SessionOutput[] | undefined
 
   constructor(port: SessionPort, options: RawSessionOptions) {
     const { onEvent, onEnd, name, clock = systemClock() } = options
-    super({ port, limits: CLIENT_LIMITS, clock, name })
+    super({ port, limits: CLIENT_LIMITS, clock, name, create: createRoutedSession })
     this.#onEvent = onEvent
     this.#onEnd = onEnd
   }
 
   send(numberless: NumberlessCall): number {
     const call = { ...numberless, call: this.nextNumber() } as RawCall
-    const early: SubclassOutput[] = []
+    const early: SessionOutput[] = []
     this.#early = early
     this.putCall({ kind: 'call', call } as AskedOfLock)
     this.#early = undefined
@@ -125,12 +127,12 @@ class ToolSession extends SessionDriver implements RawSession {
     return call.call
   }
 
-  protected handleOutput(output: SubclassOutput): void {
+  protected handleOutput(output: SessionOutput): void {
     if (this.#early === undefined) this.#execute(output)
     else this.#early.push(output)
   }
 
-  #execute(output: SubclassOutput): void {
+  #execute(output: SessionOutput): void {
     switch (output.kind) {
       case 'completed':
         this.#onEvent(output.completion)
@@ -157,7 +159,7 @@ class ToolSession extends SessionDriver implements RawSession {
         break
       case 'ended':
         // If the session was never open, `begin` reports its end.
-        if (this.wasOpen) this.#onEnd(output.end)
+        if (this.machine.opened !== undefined) this.#onEnd(output.end)
         break
       default:
       // The completion already reports an unlock, and a tool ignores backpressure (`room`).

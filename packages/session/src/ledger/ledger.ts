@@ -20,11 +20,13 @@ import {
   applyParams,
   isFirstCall,
   isGranted,
+  isOfParty,
   linksOf,
   newLock,
   noteConverted,
   noteGranted,
   parentOf,
+  pathOf,
   type SessionLock,
 } from './session-lock.ts'
 
@@ -32,25 +34,22 @@ export type OpenSpace = Extract<PlainCall, { readonly kind: 'open-space' }>
 
 /** A call of the program that has not ended. */
 export interface OpenCall {
-  readonly asked: Asked
+  asked: Asked
   /** Absent when the call names no lock of the session, or asks for a number that is taken. */
   readonly lock: SessionLock | undefined
   /** `queued`: the call is waiting in a queue at its master. */
   state: 'unsent' | 'sent' | 'queued' | 'ended'
   place: { readonly place: number; readonly since: Instant } | undefined
-}
-
-/** The call has been queued at its master. */
-export interface Queued {
-  readonly kind: 'queued'
-  readonly asked: Asked
+  /** True for a call that was made during the present pause of its lockspace. */
+  isPaused: boolean
+  /** Why the machine keeps the call from waiting. Unless it is granted, it ends with `deadlock`. */
+  deadlock?: string
 }
 
 export interface LedgerContext {
   put(output: SessionOutput): void
-  onQueued?: ((queued: Queued) => void) | undefined
-  /** A call on this lock has been answered or queued, so the next one may be sent. */
-  onSettled(lock: SessionLock): void
+  /** A call has been answered or queued, so the next one may be sent. */
+  onSettled(open: OpenCall, was: OpenCall['state']): void
 }
 
 export const LEFT: LockEnd = { reason: 'lockspace-left' }
@@ -64,6 +63,8 @@ export class Ledger {
   heldCount = 0
   /** The same with those that are `unlocking`. */
   grantedCount = 0
+  /** The held child locks of the session's own party, by path and number. Absent before `indexParty`. */
+  partyChildren: Map<string, Map<number, SessionLock>> | undefined
   readonly #context: LedgerContext
   #sentCount = 0
 
@@ -85,7 +86,7 @@ export class Ledger {
 
   add(asked: Asked): OpenCall {
     const lock = isOfLock(asked) ? this.#lockOf(asked) : undefined
-    const open: OpenCall = { asked, lock, state: 'unsent', place: undefined }
+    const open: OpenCall = { asked, lock, state: 'unsent', place: undefined, isPaused: false }
     this.calls.set(asked.call.call, open)
     return open
   }
@@ -102,11 +103,12 @@ export class Ledger {
 
   /** Only this changes the state of a call, so the counts of the locks follow from the states. */
   setState(open: OpenCall, state: OpenCall['state']): void {
-    this.#count(open, -1)
+    const was = open.state
+    if (was !== 'unsent') this.#count(open, -1)
     open.state = state
-    this.#count(open, 1)
     if (state === 'ended') this.calls.delete(open.asked.call.call)
-    if (state !== 'sent' && open.lock !== undefined) this.#context.onSettled(open.lock)
+    else this.#count(open, 1)
+    if (state !== 'sent') this.#context.onSettled(open, was)
   }
 
   #count({ asked: { call }, lock, state }: OpenCall, change: 1 | -1): void {
@@ -140,7 +142,10 @@ export class Ledger {
     if (lock !== undefined && lock.state !== 'gone') this.#apply(lock, asked.call, end, now)
     if (asked.call.kind === 'unlock' && end.also !== undefined)
       for (const below of end.also) this.#unlock(below)
-    this.#context.put({ kind: 'completed', asked, completion: withoutNoted(end) })
+    const reason =
+      end.outcome === 'denied' || end.outcome === 'cancelled' ? open.deadlock : undefined
+    const completion = withoutNoted(reason ? { ...end, outcome: 'deadlock', reason } : end)
+    this.#context.put({ kind: 'completed', asked, completion })
   }
 
   #apply(lock: SessionLock, call: LockCall, end: CompletionEvent, now: Instant): void {
@@ -160,7 +165,6 @@ export class Ledger {
     const open = this.calls.get(number)
     if (open?.lock === undefined) return
     this.setState(open, 'queued')
-    this.#context.onQueued?.({ kind: 'queued', asked: open.asked })
     if (place !== undefined) open.place = { place, since: open.place?.since ?? now }
     if (open.asked.call.kind === 'convert') applyParams(open.lock, open.asked.call)
   }
@@ -221,6 +225,20 @@ export class Ledger {
     this.grantedCount += Number(isGranted(lock))
     invariant(this.heldCount >= 0, 'a lock stops being held only once')
     if (state === 'gone') this.locks.delete(number)
+    if (this.partyChildren !== undefined) this.#index(number, lock)
+  }
+
+  indexParty(): void {
+    this.partyChildren = new Map()
+    for (const number of this.locks.keys()) this.#index(number, this.locks.get(number))
+  }
+
+  #index(number: number, lock: SessionLock | undefined): void {
+    if (lock?.links?.parent === undefined || !isOfParty(lock)) return
+    const key = pathOf(lock)
+    const locks = this.partyChildren?.get(key) ?? new Map()
+    if (lock.state === 'held') this.partyChildren?.set(key, locks.set(number, lock))
+    else if (locks.delete(number) && locks.size === 0) this.partyChildren?.delete(key)
   }
 
   #unlock(number: number, state: 'unlocking' | 'gone' = 'gone'): void {

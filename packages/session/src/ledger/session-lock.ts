@@ -1,6 +1,6 @@
 /** A lock in the ledger, from its request until its end. A program may have a million, so a plain one is one small object. */
 
-import { valueMove } from '@holdfast/lock-engine/internal'
+import { keyOfPath, valueMove } from '@holdfast/lock-engine/internal'
 import { type LedgerEntry, lockModes, type Noted } from '@holdfast/lock-engine/messages'
 import type { Instant } from '@holdfast/primitives'
 import { type Draft, defined } from '@holdfast/primitives/internal'
@@ -73,6 +73,15 @@ export function linksOf(lock: SessionLock): LockLinks {
 
 export function parentOf(lock: SessionLock): SessionLock | undefined {
   return lock.links?.parent
+}
+
+export function rootOf({ links, resource }: SessionLock): ResourceName {
+  return links?.parent === undefined ? resource : rootOf(links.parent)
+}
+
+/** The key of the resource with the names above it, which only the listener has. */
+export function pathOf({ listener, resource }: SessionLock): string {
+  return keyOfPath(listener?.resource ?? resource)
 }
 
 /** True for a call that asks for a new lock. */

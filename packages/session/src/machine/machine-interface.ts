@@ -4,8 +4,6 @@ import type { Instant, Machine, Millis } from '@holdfast/primitives'
 import type { DeprecatedMembers, DeprecatedOptions } from '../contract/deprecated-members.ts'
 import type { SessionInput, SessionOutput } from '../contract/inputs-outputs.ts'
 import type { LockListener } from '../contract/session-types.ts'
-import type { Holdings } from '../ledger/holdings.ts'
-import type { Queued } from '../ledger/ledger.ts'
 import type { SessionEnd } from '../model/end-reasons.ts'
 import type { SessionCall } from '../model/messages.ts'
 import type { ConnectionInput, ConnectionOutput, FailoverOptions } from '../route/types.ts'
@@ -46,32 +44,16 @@ export interface SessionMachineOptions extends DeprecatedOptions {
 }
 
 /** An `event` or `disconnected` without a connection is about the session as a whole. */
-export type RoutedInput =
-  | SessionInput
-  | ConnectionInput
-  | { readonly kind: 'end'; readonly end: SessionEnd }
+export type RoutedInput = SessionInput | ConnectionInput
 /** Here a `send` names its connection. */
-export type RoutedOutput = SessionOutput | ConnectionOutput | Queued
+export type RoutedOutput = SessionOutput | ConnectionOutput
 
-/** A session state machine that also manages its connections. */
-export interface RoutedSession
-  extends Omit<SessionMachine, 'handle' | 'drain'>,
-    Machine<RoutedInput, RoutedOutput> {
-  readonly holdings: Holdings
-  /** True while a connection to another node is ready for a move. */
-  readonly hasSpare: boolean
-  /** The part of `isMoving` in which the session has left its node. A node that only leaves still answers. */
-  readonly isBetweenNodes: boolean
-  /**
-   * Makes deadlock detection merge this session with its program's others. Every ping carries the flag, so
-   * later nodes learn it too.
-   */
-  join(now: Instant): void
-}
-
+/** The options of a session that manages its connections. */
 export interface RoutedOptions extends SessionMachineOptions, FailoverOptions {
   /** The call `introduce`, which each node gets first. */
   readonly introduction?: SessionCall
+  /** True when the node runs in the program's process. */
+  readonly isEmbedded?: boolean
   /** The wall clock minus the session's clock. Without it, pings are not aligned: see `nextPingAt`. */
   readonly wallOffsetMs?: Millis
 }

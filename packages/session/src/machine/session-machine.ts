@@ -20,9 +20,9 @@
 
 import { earliestOf, type Instant, type Millis } from '@holdfast/primitives'
 import { DeprecatedMembers } from '../contract/deprecated-members.ts'
+import type { SessionOutput } from '../contract/inputs-outputs.ts'
 import type { Asked, Event, LockListener, Opened } from '../contract/session-types.ts'
 import { endedLost, endedRefused, toEnd, whyRefused } from '../ledger/completions.ts'
-import { Holdings } from '../ledger/holdings.ts'
 import type { Ledger } from '../ledger/ledger.ts'
 import type { SessionEnd } from '../model/end-reasons.ts'
 import {
@@ -40,14 +40,13 @@ import type {
   RoutedInput,
   RoutedOptions,
   RoutedOutput,
-  RoutedSession,
   SessionMachine,
   SessionMachineOptions,
 } from './machine-interface.ts'
 import { giveUp } from './revocation.ts'
 
 /** Events that stay in order behind a grant that waits for a valid lease. */
-type Parked = Event<'completion' | 'blocking' | 'lost'>
+type Parked = Event<'completion' | 'blocking' | 'lost' | 'space'>
 
 /** The connection of a caller that has only one, and closes it by itself. */
 const ONLY = { connection: 0, outliveMs: 0, mayBreak: true }
@@ -59,35 +58,38 @@ export function createSessionMachine(
   options: SessionMachineOptions = {},
 ): SessionMachine {
   // Without an offer the session never dials, and with `ONLY` it closes no connection.
-  return new Session({ ...options, limits, first: ONLY }) as SessionMachine
+  return new RoutedSession({ ...options, limits, first: ONLY }) as SessionMachine
 }
 
 /** Creates a session that opens and closes its own connections, and fails over between them. */
 export function createRoutedSession(options: RoutedOptions): RoutedSession {
-  return new Session(options)
+  return new RoutedSession(options)
 }
 
-class Session extends DeprecatedMembers implements RoutedSession {
-  readonly #options: RoutedOptions
-  readonly #put = (output: RoutedOutput): void => void this.#outputs.push(output)
-  readonly #failover: FailoverManager
-  readonly #ledger: Ledger
-  readonly #discards: Discards
+/** A `SessionMachine` that also manages its connections. */
+export class RoutedSession extends DeprecatedMembers {
+  readonly options: RoutedOptions
+  readonly #put = (output: RoutedOutput): void => void this.outputs.push(output)
+  readonly failover: FailoverManager
+  readonly ledger: Ledger
+  protected readonly discards: Discards
   readonly #numbers: { last: number }
-  #outputs: RoutedOutput[] = []
+  outputs: RoutedOutput[] = []
   #parked: Parked[] = []
-  #isReady = false
+  /** The node and the session's name there, from the first pong on. */
+  opened: Opened | undefined
   /**
    * True once the node has answered a ping while holding its own lease. It ends the session if it loses that
    * lease.
    */
   #hasAuthority = false
-  #ended: SessionEnd | undefined
+  ended: SessionEnd | undefined
   #lasts = false
-  #isLeaving = false
-  #isMoving = false
-  #hadBackpressure = false
-  #isJoint = false
+  isLeaving = false
+  /** The part of `isMoving` in which the session has left its node. A node that only leaves still answers. */
+  isBetweenNodes = false
+  isCrowded = false
+  isJoint = false
   #pingAt: Instant = 0
   #openedAt: Instant | undefined
 
@@ -96,24 +98,23 @@ class Session extends DeprecatedMembers implements RoutedSession {
     const putPlain = (output: ConnectionOutput): void => {
       if (output.kind === 'send') this.#put({ kind: 'send', call: output.call })
     }
-    this.#options = options
+    this.options = options
     this.#numbers = options.numbers ?? { last: 0 }
-    this.#failover = new FailoverManager(options, {
+    this.failover = new FailoverManager(options, {
       put: options.first === ONLY ? putPlain : this.#put,
-      emit: this.#put,
-      onQueued: options.first === ONLY ? undefined : this.#put,
+      emit: (output) => this.emit(output),
       handleEvent: (event, now) => this.#handleEvent(event, now),
       ping: (now) => this.#ping(now),
       onBroken: (detail) => this.#end({ reason: 'connection-lost', detail }),
     })
-    this.#ledger = this.#failover.ledger
-    this.#discards = new Discards(this.#ledger, this.#put)
-    this.#failover.begin(options.introduction)
+    this.ledger = this.failover.ledger
+    this.discards = new Discards(this.ledger, this.#put)
+    this.failover.begin(options.introduction)
   }
 
   handle(input: RoutedInput, now: Instant): void {
     if (input.kind === 'heard') {
-      this.#failover.conn.lease.applyUpdate(input.news)
+      this.failover.conn.lease.applyUpdate(input.news)
       return
     }
     // Check for expiry first: an input that arrives after the deadline is too late, even if it was sent in
@@ -121,40 +122,39 @@ class Session extends DeprecatedMembers implements RoutedSession {
     this.#checkDeadlines(now)
     if (input.kind === 'call') this.#onCall(input, now)
     else this.#take(input, now)
-    if (this.#ended !== undefined) return
+    if (this.ended !== undefined) return
     if (this.#parked.length > 0 && now < this.trustedUntil)
       for (const event of this.#parked.splice(0)) this.#pass(event, now)
-    if (input.kind !== 'call') this.#failover.flush(now)
-    const { isCrowded } = this.#failover
-    if (this.#hadBackpressure && !isCrowded) this.#put({ kind: 'room' })
-    this.#hadBackpressure = isCrowded
+    if (input.kind !== 'call') this.failover.flush(now)
+    const { isCrowded } = this.failover
+    if (this.isCrowded && !isCrowded) this.#put({ kind: 'room' })
+    this.isCrowded = isCrowded
   }
 
   #take(input: RoutedInput, now: Instant): void {
     const { kind } = input
     if ('connection' in input || kind === 'tick' || kind === 'not-dialed')
-      this.#failover.take(input, now)
-    else if (kind === 'event') this.#failover.take({ ...input, connection: ONLY.connection }, now)
+      this.failover.take(input, now)
+    else if (kind === 'event') this.failover.take({ ...input, connection: ONLY.connection }, now)
     else if (kind === 'disconnected') this.#end({ reason: 'connection-lost', detail: input.reason })
     else if (kind === 'clock-jumped') this.#onClockJumped(input.lostMs ?? Infinity, now)
-    else if (kind === 'close') this.#stop({ reason: 'asked' })
-    else if (kind === 'end') this.#stop(input.end)
+    else if (kind === 'close') this.stop({ reason: 'asked' })
   }
 
   drain(): readonly RoutedOutput[] {
-    if (this.#outputs.length === 0) return NOTHING
-    const taken = this.#outputs
-    this.#outputs = []
+    if (this.outputs.length === 0) return NOTHING
+    const taken = this.outputs
+    this.outputs = []
     return taken
   }
 
   deadline(): Instant | undefined {
-    if (this.#ended !== undefined || this.#openedAt === undefined) return undefined
-    const { sessionTimeoutAt, until } = this.#failover.conn.lease
+    if (this.ended !== undefined || this.#openedAt === undefined) return undefined
+    const { sessionTimeoutAt, until } = this.failover.conn.lease
     const next = Math.min(sessionTimeoutAt, this.#pingDueAt)
     return earliestOf(
-      this.#ledger.heldCount > 0 ? Math.min(next, until) : next,
-      this.#failover.deadline(),
+      this.ledger.heldCount > 0 ? Math.min(next, until) : next,
+      this.failover.deadline(),
     )
   }
 
@@ -164,96 +164,88 @@ class Session extends DeprecatedMembers implements RoutedSession {
   }
 
   get trustedUntil(): Instant {
-    return this.#ended === undefined ? this.#failover.conn.lease.until : Number.NEGATIVE_INFINITY
-  }
-
-  get ended(): SessionEnd | undefined {
-    return this.#ended
+    return this.ended === undefined ? this.failover.conn.lease.until : Number.NEGATIVE_INFINITY
   }
 
   get canGrant(): boolean {
-    return this.#hasAuthority && !this.#isLeaving && !this.#isMoving && this.#ended === undefined
+    return this.#hasAuthority && !this.isLeaving && !this.isBetweenNodes && this.ended === undefined
   }
 
   get isMoving(): boolean {
-    return this.#lasts && (this.#isMoving || this.#isLeaving) && this.#ended === undefined
-  }
-
-  get isBetweenNodes(): boolean {
-    return this.#isMoving
-  }
-
-  get hasSpare(): boolean {
-    return this.#failover.hasSpare
+    return this.#lasts && (this.isBetweenNodes || this.isLeaving) && this.ended === undefined
   }
 
   get isIdle(): boolean {
-    return this.#ledger.heldCount + this.#ledger.calls.size === 0
+    return this.ledger.heldCount + this.ledger.calls.size === 0
   }
 
-  get holdings(): Holdings {
-    return new Holdings(this.#ledger)
-  }
-
+  /** Makes deadlock detection merge this session with its program's others. Each ping tells the node. */
   join(now: Instant): void {
-    if (this.#isJoint) return
-    this.#isJoint = true
-    this.#pingAt = now
+    if (this.isJoint) return
+    this.isJoint = true
+    this.ledger.indexParty()
+    this.#ping(now)
   }
 
-  get isCrowded(): boolean {
-    return this.#hadBackpressure && this.#ended === undefined
+  /** Receives the ledger's outputs for the program. */
+  protected emit(output: SessionOutput): void {
+    this.outputs.push(output)
   }
 
   hold(lock: number, listener: LockListener): void {
-    this.#ledger.hold(lock, listener)
+    this.ledger.hold(lock, listener)
   }
 
   letGo(lock: number): void {
-    this.#ledger.letGo(lock)
+    this.ledger.letGo(lock)
   }
 
   #checkDeadlines(now: Instant): void {
-    const { opened, lease } = this.#failover.conn
-    if (this.#ended !== undefined || opened === undefined) return
-    const isTooLate = this.#ledger.heldCount > 0 && now >= lease.until
+    const { opened, lease } = this.failover.conn
+    if (this.ended !== undefined || opened === undefined) return
+    const isTooLate = this.ledger.heldCount > 0 && now >= lease.until
     if (isTooLate || now >= lease.sessionTimeoutAt)
-      this.#stop(lease.expiryReason(now, pingInterval(opened.leaseMs, this.#options.limits)))
+      this.stop(lease.expiryReason(now, pingInterval(opened.leaseMs, this.options.limits)))
     else if (now >= this.#pingDueAt) this.#ping(now)
   }
 
   get #pingDueAt(): Instant {
-    const { end, lease } = this.#failover.conn
+    const { end, lease } = this.failover.conn
     return end === undefined ? Math.min(this.#pingAt, lease.pingBy) : this.#pingAt
   }
 
   #onCall(asked: Asked, now: Instant): void {
     const { call } = asked
-    const reason = whyRefused(call, this.#ledger.calls.size, this.#options.limits)
-    if (this.#ended !== undefined) this.#put(endedLost(asked))
-    else if (reason !== undefined) this.#put(endedRefused(asked, reason))
+    const reason = whyRefused(call, this.ledger.calls.size, this.options.limits)
+    if (this.ended !== undefined) this.emit(endedLost(asked))
+    else if (reason !== undefined) this.emit(endedRefused(asked, reason))
     else {
-      if (call.kind === 'leave-space' && call.force === 'discard') this.#discards.add(call)
-      this.#failover.call(asked, now)
+      // In a paused lockspace, the program has checked the leave for all its sessions.
+      if (
+        call.kind === 'leave-space' &&
+        (call.force === 'discard' || this.failover.scheduler.isPaused(call.space))
+      )
+        this.discards.add(call)
+      this.failover.call(asked, now)
     }
   }
 
   #ping(now: Instant): void {
-    const { opened } = this.#failover.conn
-    if (opened === undefined || this.#ended !== undefined) return
-    const { limits, wallOffsetMs } = this.#options
+    const { opened } = this.failover.conn
+    if (opened === undefined || this.ended !== undefined) return
+    const { limits, wallOffsetMs } = this.options
     this.#pingAt = nextPingAt(now, pingInterval(opened.leaseMs, limits), wallOffsetMs)
-    this.#failover.ping(this.nextNumber(), now, this.#isJoint)
+    this.failover.ping(this.nextNumber(), now, this.isJoint)
   }
 
   // --- events --------------------------------------------------------------------------------------
 
   #handleEvent(event: SessionEvent, now: Instant): void {
     const { kind } = event
-    if (kind === 'completion' || kind === 'blocking' || kind === 'lost')
+    if (kind === 'completion' || kind === 'blocking' || kind === 'lost' || kind === 'space')
       this.#onLockEvent(event, now)
     else if (kind === 'pong') this.#onPong(now)
-    else if ('call' in event) this.#ledger.onEvent(event, now)
+    else if ('call' in event) this.ledger.onEvent(event, now)
     else if (kind === 'revoking') this.#onRevoking(event)
     else if (kind === 'recovery') this.#put({ kind: 'recovery', recovery: event })
     else this.#onLifecycleEvent(event, now)
@@ -266,11 +258,11 @@ class Session extends DeprecatedMembers implements RoutedSession {
     if (event.kind === 'opened') this.#onOpened(now)
     else if (event.kind === 'attached') this.#lasts = true
     else if (event.kind === 'leaving') {
-      this.#isLeaving = true
+      this.isLeaving = true
       this.#put({ kind: 'leaving', forMs: event.forMs })
     } else if (event.kind === 'moving') this.#onMoving(event, now)
     else if (event.kind === 'moved') this.#onMoved({ ...event, kind: 'opened' }, now)
-    else if (event.kind === 'closed' && event.reason === 'revoked') this.#stop(toEnd(event))
+    else if (event.kind === 'closed' && event.reason === 'revoked') this.stop(toEnd(event))
     else if (event.kind === 'closed') this.#end(toEnd(event))
   }
 
@@ -282,27 +274,27 @@ class Session extends DeprecatedMembers implements RoutedSession {
   }
 
   #pass(event: Parked, now: Instant): void {
-    this.#ledger.onEvent(event, now)
-    if (event.kind === 'completion') this.#discards.onCompleted(event.lock)
+    this.ledger.onEvent(event, now)
+    if (event.kind === 'completion') this.discards.onCompleted(event.lock)
   }
 
   #onOpened(now: Instant): void {
     if (this.#openedAt !== undefined) return
     this.#openedAt = now
-    const { survival } = this.#options
-    if (survival) this.#failover.conn.send({ kind: 'ticket', call: this.nextNumber(), ...survival })
+    const { survival } = this.options
+    if (survival) this.failover.conn.send({ kind: 'ticket', call: this.nextNumber(), ...survival })
     this.#ping(now)
   }
 
   #onPong(now: Instant): void {
-    const { opened } = this.#failover.conn
+    const { opened } = this.failover.conn
     const isLeaseValid = now < this.trustedUntil
-    if (isLeaseValid && !this.#isLeaving && !this.#hasAuthority) {
+    if (isLeaseValid && !this.isLeaving && !this.#hasAuthority) {
       this.#hasAuthority = true
       this.#put({ kind: 'authority' })
     }
-    if (!this.#isReady && opened !== undefined) this.#put({ kind: 'ready', opened })
-    this.#isReady = true
+    if (this.opened === undefined && opened !== undefined) this.#put({ kind: 'ready', opened })
+    this.opened ??= opened
     if (isLeaseValid) return
     this.#pingAt = Math.min(
       this.#pingAt,
@@ -311,21 +303,22 @@ class Session extends DeprecatedMembers implements RoutedSession {
   }
 
   #onRevoking(event: Event<'revoking'>): void {
-    const locks = giveUp(this.#ledger, event)
-    this.#failover.conn.send({ kind: 'give-up', call: this.nextNumber(), locks })
+    const locks = giveUp(this.ledger, event)
+    this.failover.conn.send({ kind: 'give-up', call: this.nextNumber(), locks })
   }
 
   #onMoving(event: Event<'moving'>, now: Instant): void {
-    this.#isMoving = true
-    this.#isLeaving = false
-    if (this.#options.offer === undefined) this.#failover.conn.lease.dropPings()
-    this.#ledger.onEvent(event, now)
+    this.isBetweenNodes = true
+    this.isLeaving = false
+    if (this.options.offer === undefined) this.failover.conn.lease.dropPings()
+    this.ledger.onEvent(event, now)
   }
 
   #onMoved(opened: Opened, now: Instant): void {
-    this.#isMoving = false
+    this.isBetweenNodes = false
     this.#hasAuthority = true
-    this.#failover.conn.open(opened, now)
+    this.failover.conn.open(opened, now)
+    this.opened &&= opened
     this.#put({ kind: 'rerouted', opened })
     if (this.canGrant) this.#put({ kind: 'authority' })
     this.#ping(now)
@@ -333,30 +326,31 @@ class Session extends DeprecatedMembers implements RoutedSession {
 
   #onClockJumped(lostMs: Millis, now: Instant): void {
     const detail = 'this machine was suspended, or its clock was set forward'
-    if (this.#ledger.heldCount > 0 && now + lostMs >= this.trustedUntil)
-      this.#stop({ reason: 'stalled', detail })
-    this.#failover.take({ kind: 'clock-jumped', lostMs }, now)
+    if (this.ledger.heldCount > 0 && now + lostMs >= this.trustedUntil)
+      this.stop({ reason: 'stalled', detail })
+    this.failover.take({ kind: 'clock-jumped', lostMs }, now)
     this.#ping(now)
   }
 
   // --- the end -------------------------------------------------------------------------------------
 
   /** Ends a session that its node still has. */
-  #stop(end: SessionEnd): void {
-    if (this.#ended !== undefined) return
-    this.#failover.sendLastCalls()
-    if (this.#options.first === ONLY)
-      this.#failover.conn.send({ kind: 'close', call: this.nextNumber() })
+  stop(end: SessionEnd): void {
+    if (this.ended !== undefined) return
+    this.failover.sendLastCalls()
+    if (this.options.first === ONLY)
+      this.failover.conn.send({ kind: 'close', call: this.nextNumber() })
     this.#end(end)
   }
 
   #end(end: SessionEnd): void {
-    if (this.#ended !== undefined) return
-    this.#ended = end
+    if (this.ended !== undefined) return
+    this.ended = end
+    this.isCrowded = false
     this.#parked = []
-    this.#ledger.endAll(end)
+    this.ledger.endAll(end)
     // The nodes free the locks on `close`, so it must follow the reports of their loss.
-    this.#failover.end({ close: this.#options.first !== ONLY })
+    this.failover.end({ close: this.options.first !== ONLY })
     this.#put({ kind: 'ended', end })
   }
 }

@@ -20,7 +20,7 @@ import { earliestOf, type Instant } from '@holdfast/primitives'
 import type { Asked, CompletionEvent, Event } from '../contract/session-types.ts'
 import { toEnd } from '../ledger/completions.ts'
 import { Ledger, type OpenCall } from '../ledger/ledger.ts'
-import { type CallSink, Outgoing } from '../ledger/outgoing.ts'
+import { type CallSink, Scheduler, Sender } from '../ledger/scheduler.ts'
 import type { SessionEnd } from '../model/end-reasons.ts'
 import type { SessionCall, SessionEvent } from '../model/messages.ts'
 import { ticketOf } from '../model/ticket.ts'
@@ -41,11 +41,12 @@ const FAILOVER_REASONS: readonly string[] = ['authority-lost', 'node-evicted', '
 
 export class FailoverManager implements CallSink {
   readonly ledger: Ledger
+  readonly scheduler: Scheduler
+  readonly sender: Sender = new Sender(this)
   /** The connection of the current route. */
   conn: NodeConnection
   readonly #options: FailoverOptions
   readonly #owner: FailoverOwner
-  readonly #outgoing = new Outgoing(this)
   readonly #saves: Saves
   readonly #next: NextNode
   /** The earlier connections with `outliveMs` 0, each with the instant by which its node has ended the session there. */
@@ -68,10 +69,10 @@ export class FailoverManager implements CallSink {
     this.#options = options
     this.#owner = owner
     this.#wantsStandby = options.keepsSpare === true
+    this.scheduler = options.scheduler ?? new Scheduler()
     this.ledger = new Ledger({
       put: owner.emit,
-      onQueued: owner.onQueued,
-      onSettled: (lock) => this.#outgoing.onSettled(lock),
+      onSettled: (open, was) => this.scheduler.onSettled(this.sender, open, was),
     })
     this.conn = new NodeConnection(first, limits.guardMs, owner.put)
     this.#saves = new Saves(owner)
@@ -116,7 +117,7 @@ export class FailoverManager implements CallSink {
     // Status queries bypass the queue: a program makes them precisely when its calls are stuck.
     else if (call.kind === 'query' && call.what === 'status' && this.conn.end === undefined)
       this.send(open, now)
-    else this.#outgoing.put(open, now) // C4
+    else this.scheduler.put(this.sender, open, now) // C4
   }
 
   ping(call: number, now: Instant, isJoint = false): void {
@@ -149,7 +150,7 @@ export class FailoverManager implements CallSink {
    * existing locks.
    */
   get isCrowded(): boolean {
-    return this.conn.unread + this.#outgoing.length >= AHEAD_MAX / 2
+    return this.conn.unread + this.sender.arrivals.length >= AHEAD_MAX / 2
   }
 
   send(open: OpenCall, now: Instant): void {
@@ -170,7 +171,7 @@ export class FailoverManager implements CallSink {
       else this.conn.send(next.value, weightOf(next.value))
       if (this.conn.wantsPing) this.#owner.ping(now)
     }
-    this.#outgoing.flush(now)
+    this.scheduler.run(this.sender, now)
   }
 
   // --- events --------------------------------------------------------------------------------------
@@ -402,7 +403,8 @@ export class FailoverManager implements CallSink {
   /** Call this when the session ends. A persistent lock whose unlock was not sent would stay as an orphan. */
   sendLastCalls(): void {
     if (this.#phase !== 'serving') return
-    for (const { asked } of this.#outgoing.takeAll()) this.conn.send(asked.call)
+    for (const { asked, state } of this.ledger.calls.values())
+      if (state === 'unsent' && asked.call.kind !== 'save') this.conn.send(asked.call)
   }
 
   /** `close`: the program has been notified of the end, so the nodes may free its locks (C3). */

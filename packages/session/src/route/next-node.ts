@@ -9,6 +9,7 @@ import { earliestOf, type Instant, type Millis } from '@holdfast/primitives'
 import type { ClientLimits } from '../model/limits.ts'
 import type { SessionEvent } from '../model/messages.ts'
 import { NodeConnection } from './node-connection.ts'
+import { NodeSearch } from './node-search.ts'
 import { type Connection, OWN_CALL, type Put } from './types.ts'
 
 /**
@@ -40,13 +41,10 @@ const ANSWER_PART = 1 / 10
 
 export class NextNode {
   conn: NodeConnection | undefined
-  /** Consecutive failed attempts for the current goal. */
-  failures = 0
+  readonly search: NodeSearch = new NodeSearch()
   readonly #context: NextNodeContext
   #goal: Goal
   #state: 'new' | 'spare' | 'attaching' = 'new'
-  #isDialing = false
-  #dialAt: Instant = Number.NEGATIVE_INFINITY
   /** The deadline for the candidate's answer. */
   #answerAt: Instant | undefined
   #timeOuts = 0
@@ -64,12 +62,12 @@ export class NextNode {
 
   /** True when a further attempt would follow this one at once. */
   get hasQuickTry(): boolean {
-    return this.failures < QUICK_TRIES
+    return this.search.failures < QUICK_TRIES
   }
 
   /** True when the quick attempts are over. */
   get isBackingOff(): boolean {
-    return this.failures > QUICK_TRIES
+    return this.search.failures > QUICK_TRIES
   }
 
   /** Takes the step that is due. */
@@ -88,16 +86,13 @@ export class NextNode {
 
   #begin(goal: Goal): void {
     this.#goal = goal
-    this.failures = 0
     this.#timeOuts = 0
     const isHasty = this.#shortRoutes > QUICK_TRIES
-    this.#dialAt = this.#takenAt + (isHasty ? MOVE_PAUSE_MS.most : 0)
+    this.search.restart(this.#takenAt + (isHasty ? MOVE_PAUSE_MS.most : 0))
   }
 
   #dialIfDue(now: Instant): void {
-    if (this.#goal === undefined || this.#isDialing || now < this.#dialAt) return
-    this.#isDialing = true
-    this.#context.put({ kind: 'dial' })
+    if (this.#goal !== undefined && this.search.takeDial(now)) this.#context.put({ kind: 'dial' })
   }
 
   #attach(conn: NodeConnection, now: Instant): void {
@@ -136,14 +131,14 @@ export class NextNode {
 
   onDialed(connection: Connection): void {
     const { limits, put } = this.#context
-    this.#isDialing = false
+    this.search.isDialing = false
     this.#state = 'new'
     this.conn = new NodeConnection(connection, limits.guardMs, put)
   }
 
   onNotDialed(goesOn: boolean, now: Instant): void {
-    this.#isDialing = goesOn
-    this.failures = Math.max(this.failures, QUICK_TRIES)
+    this.search.isDialing = goesOn
+    this.search.failures = Math.max(this.search.failures, QUICK_TRIES)
     this.#pause(now)
   }
 
@@ -162,7 +157,7 @@ export class NextNode {
     if (event.authorityMs === 0 || isUseless) this.drop(now)
     else if (this.#state === 'spare') {
       this.#answerAt = undefined
-      this.failures = 0
+      this.search.failures = 0
     }
     return this.conn?.attached !== undefined
   }
@@ -186,16 +181,11 @@ export class NextNode {
   #pause(now: Instant): void {
     const { isLeaving, end } = this.#context.current()
     const moveMs = isLeaving && end === undefined ? LEAVE_PAUSE_MS : MOVE_PAUSE_MS
-    const { first, most } = this.#goal === 'move' ? moveMs : STANDBY_PAUSE_MS
-    this.failures += 1
-    const pauseMs: Millis = this.isBackingOff
-      ? Math.min(most, first * 2 ** (this.failures - QUICK_TRIES))
-      : 0
-    this.#dialAt = now + pauseMs
+    this.search.onFailed(now, this.#goal === 'move' ? moveMs : STANDBY_PAUSE_MS, QUICK_TRIES)
   }
 
   deadline(): Instant | undefined {
-    const isPaused = this.#goal !== undefined && this.conn === undefined && !this.#isDialing
-    return earliestOf(this.#answerAt, isPaused ? this.#dialAt : undefined)
+    const isPaused = this.#goal !== undefined && this.conn === undefined
+    return earliestOf(this.#answerAt, isPaused ? this.search.deadline() : undefined)
   }
 }

@@ -2,7 +2,7 @@
 import type { Instant, Machine, Millis } from '@holdfast/primitives'
 import type { SessionOutput } from '../contract/inputs-outputs.ts'
 import type { StandInNews } from '../contract/session-types.ts'
-import type { LedgerContext } from '../ledger/ledger.ts'
+import type { Scheduler } from '../ledger/scheduler.ts'
 import type { ClientLimits } from '../model/limits.ts'
 import type { SessionCall, SessionEvent } from '../model/messages.ts'
 import type { Offer } from '../model/ticket.ts'
@@ -83,6 +83,8 @@ export interface FailoverOptions extends Pick<LastingOptions, 'limits' | 'first'
   readonly isRelied?: (() => boolean) | undefined
   /** True for a session that wants a spare connection before its first lock. */
   readonly keepsSpare?: boolean
+  /** The sessions of a program share one. */
+  readonly scheduler?: Scheduler
 }
 
 /** The state machine that owns a `FailoverManager`. */
@@ -90,7 +92,6 @@ export interface FailoverOwner {
   readonly put: Put
   /** Receives the ledger's outputs for the program. */
   readonly emit: (output: SessionOutput) => void
-  readonly onQueued?: LedgerContext['onQueued']
   /** Receives a session event, and passes it to the ledger as soon as it may be delivered to the program. */
   handleEvent(event: SessionEvent, now: Instant): void
   /** Many calls have been sent, so a ping is due. */

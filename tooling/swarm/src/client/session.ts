@@ -181,7 +181,7 @@ export class VirtualSession {
       // The checkers must know the new route before the program sees any event of the failover.
       for (const output of outputs) if (isForTransport(output)) this.transport.carryOut(output)
       for (const output of outputs)
-        if (!isForTransport(output) && output.kind !== 'queued') this.#execute(output)
+        if (!isForTransport(output)) this.#execute(output)
     }
     this.#executing = false
     this.#setAlarm(this.#machine.deadline())

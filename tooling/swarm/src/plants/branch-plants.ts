@@ -1,55 +1,55 @@
 import type { Bug } from './plant.ts'
 
-const order = 'packages/client/src/session/call-order.ts'
-const branches = 'packages/client/src/manager/branches.ts'
-const party = 'packages/client/src/session/shared-deadlock-party.ts'
+const order = 'packages/session/src/ledger/scheduler.ts'
+const branches = 'packages/session/src/program/branches.ts'
+const party = 'packages/session/src/program/deadlock-party.ts'
 const joint = 'packages/lock-engine/src/deadlock/joint-parties.ts'
 
 const bugs: readonly Bug[] = [
   {
     name: 'branch-overtakes',
     file: order,
-    find: 'if (calls.sender !== sender || calls.waiting?.first !== undefined) return undefined // U1',
+    find: 'sender.isShared = true',
     replace: '',
     note: 'U1: a call in a branch passes an earlier call on its name',
   },
   {
     name: 'first-branch-overtakes',
-    file: order,
-    find: ' && (this.#early?.unsettled ?? 0) === 0',
-    replace: '',
+    file: branches,
+    find: 'ledger.calls.each()',
+    replace: '[]',
     note: 'U1: a call in the first branch passes a call from before that branch opened',
   },
   {
     name: 'branch-overtakes-conversion',
     seed: 11,
     file: order,
-    find: 'if (this.#isStarted && hasConverted)',
-    replace: 'if (false)',
+    find: 'if (converter === sender)',
+    replace: 'if (true)',
     note: 'U2: a request in a branch comes before the down-conversion that another node has answered',
   },
   {
     name: 'queued-call-never-settles',
-    file: 'packages/session/src/ledger/ledger.ts',
-    find: "this.#context.onQueued?.({ kind: 'queued', asked: open.asked })",
-    replace: '',
+    file: order,
+    find: "sender.isShared && was === 'sent'",
+    replace: "sender.isShared && was !== 'unsent' && open.state === 'ended'",
     note: 'the unlock of a lock waits behind the request that waits for it',
   },
   {
     name: 'branch-loses-alone',
     seed: 45,
     file: branches,
-    find: "branch.hasLostLocks || end.reason === 'revoked'",
+    find: "hasLostLocks || end.reason === 'revoked'",
     replace: "end.reason === 'revoked'",
-    note: 'a program loses only the locks of one branch',
+    note: 'C7: a program loses only the locks of one branch',
   },
   {
     name: 'branches-outlive-the-first',
     seed: 5,
     file: branches,
-    find: 'for (const branch of this.#sessions.slice(1)) branch.endWith(end)',
-    replace: '',
-    note: 'a program loses only the locks of its first session',
+    find: 'one.stop(primary.ended)',
+    replace: 'void one',
+    note: 'C7: a program loses only the locks of its first session',
   },
   {
     name: 'idle-first-session-gives-up',
@@ -63,8 +63,8 @@ const bugs: readonly Bug[] = [
   {
     name: 'branch-takes-short-lease',
     file: branches,
-    find: 'return hasSpare && trustedUntil - now > neededMs // C6',
-    replace: 'return true',
+    find: 'return canFailOver ? session : primary',
+    replace: 'return session',
     also: [
       {
         file: 'apps/node/src/machine/sessions/first-leases.ts',
@@ -77,9 +77,9 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'branch-is-a-party',
-    file: party,
-    find: 'member.join() // J1',
-    replace: '',
+    file: 'packages/session/src/machine/session-machine.ts',
+    find: 'this.nextNumber(), now, this.isJoint',
+    replace: 'this.nextNumber(), now, false',
     note: 'the deadlock search takes a branch for another program, and misses a cycle through it',
   },
   {
@@ -92,8 +92,8 @@ const bugs: readonly Bug[] = [
   {
     name: 'own-lock-needs-the-search',
     file: party,
-    find: 'return mayWait(call) ?',
-    replace: 'return false ?',
+    find: 'other === session ?',
+    replace: 'true ?',
     note: 'J2: a call waits for a lock that its program holds in another session, until the search comes',
   },
   {
@@ -102,6 +102,20 @@ const bugs: readonly Bug[] = [
     find: 'if (refusal !== undefined) throw',
     replace: 'if (false) throw',
     note: 'a leave that one session refuses frees the NL locks of the others',
+  },
+  {
+    name: 'backlog-out-of-order',
+    file: 'packages/session/src/program/backlog.ts',
+    find: 'queue.addLast(noted)',
+    replace: 'queue.addFirst(noted)',
+    note: 'U3: of the requests that have waited in the backlog, a later one begins first',
+  },
+  {
+    name: 'call-passes-the-pause',
+    file: order,
+    find: 'this.#paused.has(root.space)',
+    replace: 'false',
+    note: 'U4: a request after a leave reaches its node first, and is freed with the lockspace',
   },
   {
     name: 'all-programs-one-party',

@@ -37,12 +37,12 @@ const bugs: readonly Bug[] = [
   {
     name: 'aborted-child-stays',
     seed: 9,
-    file: 'packages/client/src/lockspace/acquire.ts',
+    file: 'packages/client/src/lockspace/acquisition.ts',
     find: 'this.#lock?.parentNumber !== undefined',
     replace: 'false',
     also: [
       {
-        file: 'packages/client/src/lockspace/acquire.ts',
+        file: 'packages/client/src/lockspace/acquisition.ts',
         find: 'lock.parentNumber === undefined',
         replace: 'true',
       },
@@ -69,7 +69,7 @@ const bugs: readonly Bug[] = [
     name: 'discarded-lock-hears-late',
     seed: 71,
     file: 'packages/session/src/machine/discards.ts',
-    find: 'listener?.resource?.space === space',
+    find: "state === 'held'",
     replace: 'false',
     note: 'a lock counts as held after its program has discarded the lockspace, and another program has it by then',
     schedule: 'operator-revokes',
@@ -128,7 +128,7 @@ const bugs: readonly Bug[] = [
     name: 'shortcut-lock-unknown',
     seed: 6,
     file: 'packages/client/src/session/session-driver.ts',
-    find: 'this.#machine.hold(request.lock, listener)',
+    find: 'this.machine.hold(request.lock, listener)',
     replace: '',
     note: 'the session of an embedded program does not know a lock that it got within the call',
     schedule: 'operator-revokes',

@@ -56,8 +56,18 @@ const pipeline: Job = async ({ cluster, process, checker, random, checkError }) 
   await Promise.all(Array.from({ length: 8 }, () => lane().catch(checkError)))
 }
 
+/** Waits for one name a few times, which alone opens a branch at its master. */
+const contention: Job = async (context) => {
+  const space = context.cluster.lockspace('rush')
+  const lane = async (): Promise<void> => {
+    for (let left = 4; left > 0 && !context.process.isClosed; left -= 1)
+      await holding(context, await take(context, space, 'rush/a', { mode: 'EX' }), () => delay(20))
+  }
+  await Promise.all([0, 1].map(() => lane().catch(context.checkError)))
+}
+
 /** A busy program begins with one of these. */
-export const openingJobs: readonly Job[] = [burst, burst, pipeline]
+export const openingJobs: readonly Job[] = [burst, burst, pipeline, contention]
 
 /** Holds locks in several sessions. When one is lost with its session, all must be lost. */
 const spread: Job = async (context) => {
@@ -218,11 +228,15 @@ const leaving: Job = async ({ cluster, process, checker, random }) => {
       locks.push(await cluster.lockspace(name).acquire(one, { mode: 'NL' }))
     const space = await cluster.openLockspace(name)
     const converting = random.pick(locks).handle.convert(random.pick(['NL', 'EX']))
-    const hasLeft = await space.leave({ force: 'idle' }).then(
+    const leave = space.leave({ force: 'idle' }).then(
       () => true,
       () => false,
     )
-    await converting
+    const later = cluster.lockspace(name).acquire('later', { mode: 'NL' })
+    const [hasLeft, last] = await Promise.all([leave, later, converting])
+    const isFreed = last.signal.reason?.reason === 'lockspace-left'
+    last.release()
+    if (isFreed) throw new Violation('programs', `leaving ${name} has freed a later lock`)
     const held = locks.filter((lock) => lock.held).length
     const left = locks.filter(({ signal }) => signal.reason?.reason === 'lockspace-left').length
     if (hasLeft ? held > 0 : left > 0 && held > 0)

@@ -26,6 +26,7 @@ export const layouts: Readonly<Record<string, Layers>> = {
     ['frames', 'ledger'],
     ['route'],
     ['machine'],
+    ['program'],
   ],
   'packages/client/src': [
     ['base'],

@@ -99,11 +99,13 @@ async function connect(request: DialRequest): Promise<void> {
 function serve(
   node: FailoverDriver,
   others: Map<string, string>,
-  { port, news, limits, done }: DialRequest,
+  { port, leaseUpdates, limits, done }: DialRequest,
 ): void {
   const post = (message: FromThread): void => port.postMessage(message)
   const postUpdate = (message: StandInNews): void =>
-    news.postMessage(message.kind === 'ended' ? message : { ...message, at: message.at + leadMs })
+    leaseUpdates.postMessage(
+      message.kind === 'ended' ? message : { ...message, at: message.at + leadMs },
+    )
   const standIn = new StandIn(limits, sharedNow())
   let timer: NodeJS.Timeout | undefined
   let events: SessionEvent[] = []

@@ -58,9 +58,9 @@ function threadScript({ url = '' }: { readonly url?: string }): string {
 export function createThreadDial(limits: ThreadLimits, token?: TokenSource): Dial {
   return async (addresses, dialing, signal) => {
     const calls = new MessageChannel()
-    const news = new MessageChannel()
+    const leaseUpdates = new MessageChannel()
     const done = new Int32Array(new SharedArrayBuffer(4))
-    const theirs = { port: calls.port2, news: news.port2, done }
+    const theirs = { port: calls.port2, leaseUpdates: leaseUpdates.port2, done }
     const params = {
       dialing: cloneable(dialing),
       limits,
@@ -68,17 +68,17 @@ export function createThreadDial(limits: ThreadLimits, token?: TokenSource): Dia
     }
     const request: DialRequest = { addresses, ...params, ...theirs }
     thread ??= startThread()
-    thread.postMessage(request, [calls.port2, news.port2])
+    thread.postMessage(request, [calls.port2, leaseUpdates.port2])
     const { port1: port } = calls
     try {
       const first = await dialResult(port, signal)
       if (first.kind === 'not-dialed') throw new ConnectError(first.attempts)
       if (first.kind === 'failed') throw first.error
-      const ends = { port, news: news.port1, done }
+      const ends = { port, leaseUpdates: leaseUpdates.port1, done }
       return { port: new ThreadedPort(ends, token), at: first.at }
     } catch (error) {
       port.close()
-      news.port1.close()
+      leaseUpdates.port1.close()
       throw error
     }
   }

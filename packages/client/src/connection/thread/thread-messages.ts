@@ -22,7 +22,7 @@ export interface DialRequest {
   /** Takes `ToThread`, and gives a `DialResult` and then `FromThread`. */
   readonly port: MessagePort
   /** Carries lease updates, which the program reads on each tick and after a possible stall. */
-  readonly news: MessagePort
+  readonly leaseUpdates: MessagePort
   /** One number: 1 when the last calls are on their way to the node. */
   readonly done: Int32Array<SharedArrayBuffer>
 }

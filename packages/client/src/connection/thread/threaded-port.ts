@@ -9,7 +9,7 @@ import type { DialRequest, FromThread, ToThread } from './thread-messages.ts'
 /** Timeout for the last calls to reach the socket. They normally take far less than a millisecond. */
 const LAST_CALLS_MS = 200
 
-type OwnEnds = Pick<DialRequest, 'port' | 'news' | 'done'>
+type OwnEnds = Pick<DialRequest, 'port' | 'leaseUpdates' | 'done'>
 
 export class ThreadedPort implements SessionPort {
   readonly lasts = true
@@ -65,7 +65,7 @@ export class ThreadedPort implements SessionPort {
   }
 
   readNews(now: Instant): Iterable<StandInNews> {
-    return readLeaseUpdates(this.#ends.news, now)
+    return readLeaseUpdates(this.#ends.leaseUpdates, now)
   }
 
   /** Returns when the last calls are on their way: the program may end next, and the thread with it. */
@@ -80,14 +80,14 @@ export class ThreadedPort implements SessionPort {
   #end(): void {
     this.#isClosed = true
     this.#ends.port.close()
-    this.#ends.news.close()
+    this.#ends.leaseUpdates.close()
   }
 }
 
 /** The lease updates that another thread has posted, converted to the clock of `now`. */
-export function* readLeaseUpdates(news: MessagePort, now: Instant): Iterable<StandInNews> {
+export function* readLeaseUpdates(leaseUpdates: MessagePort, now: Instant): Iterable<StandInNews> {
   for (;;) {
-    const received = receiveMessageOnPort(news)
+    const received = receiveMessageOnPort(leaseUpdates)
     if (received === undefined) return
     const update = received.message as StandInNews
     yield update.kind === 'ended' ? update : { ...update, at: now - (sharedNow() - update.at) }

@@ -2,26 +2,28 @@
  * Waits until masters have a session's earlier calls. A flush is a query, which follows those calls over the ordered links
  * between nodes. It visits one member after the other, until it finds a lock.
  */
-import type { LockFilter, ResourceName } from '@holdfast/session'
-import { setTimeout } from '@holdfast/transport/timers'
-import { retryPauseMs, type SendQuery } from './pages.ts'
+import type { Instant } from '@holdfast/primitives'
+import type { Answer } from '../contract/session-types.ts'
+import type { LockFilter, ResourceName } from '../model/messages.ts'
 
 /** Further flushes share one query, so that a burst of any size takes two rounds. */
 const IN_FLIGHT_MAX = 8
 /** No program has this session, so the query finds no lock and visits every member. */
 const EVERY_MEMBER: LockFilter = { session: '0' }
+const RETRY_MS = { step: 20, most: 320 }
 
-interface Flush {
-  readonly resource: ResourceName
-  onEnd(): void
-}
+/** Gets `undefined` when the session has ended. */
+export type OnAnswer = (answer: Answer | undefined, now: Instant) => void
+type Send = (filter: LockFilter, onAnswer: OnAnswer) => void
 
 export class Flushes {
-  readonly #send: SendQuery
-  readonly #waiting: Flush[] = []
+  retryAt: Instant | undefined
+  readonly #send: Send
+  readonly #waiting: { readonly resource: ResourceName; onEnd(): void }[] = []
+  readonly #retries: (() => void)[] = []
   #inFlight = 0
 
-  constructor(send: SendQuery) {
+  constructor(send: Send) {
     this.#send = send
   }
 
@@ -29,6 +31,11 @@ export class Flushes {
   add(resource: ResourceName, onEnd: () => void): void {
     this.#waiting.push({ resource, onEnd })
     this.#sendWaiting()
+  }
+
+  retry(): void {
+    this.retryAt = undefined
+    for (const retry of this.#retries.splice(0)) retry()
   }
 
   #sendWaiting(): void {
@@ -45,13 +52,14 @@ export class Flushes {
   }
 
   #attempt(filter: LockFilter, round: number, onEnd: () => void): void {
-    this.#send({ kind: 'query', what: 'locks', scope: 'cluster', limit: 1, filter }, (answer) => {
+    this.#send(filter, (answer, now) => {
       // Only a complete report counts. During a recovery a former master may still answer a branch without these calls.
       const isComplete = answer?.kind === 'report' && answer.partial !== true
       if (isComplete || answer === undefined) return onEnd()
       // A user who has lost the right to the lockspace may still make a query that names none.
       const next = answer.kind === 'refused' && answer.code === 'forbidden' ? EVERY_MEMBER : filter
-      setTimeout(() => this.#attempt(next, round + 1, onEnd), retryPauseMs(round))
+      this.#retries.push(() => this.#attempt(next, round + 1, onEnd))
+      this.retryAt ??= now + Math.min(RETRY_MS.most, RETRY_MS.step * round)
     })
   }
 }

@@ -1,0 +1,193 @@
+/**
+ * Sends a busy program's requests straight to each resource's directory node, which then becomes its master.
+ * The program has a direct session (branch) at each such node. Operators see these as part of the primary session.
+ *
+ * The routing is only a hint, because any node forwards requests for another master. Each session has its own
+ * lease and fails over independently. But all lose their locks together (C7 in `moves.md`). So a branch gets
+ * requests only while it could fail over (C6).
+ */
+import { directoryNode, keyOf } from '@holdfast/lock-engine/internal'
+import type { Instant, Millis, NodeName } from '@holdfast/primitives'
+import type { OpenCall } from '../ledger/ledger.ts'
+import type { NodeStatus, ResourceName } from '../model/messages.ts'
+import { NodeSearch } from '../route/node-search.ts'
+import { beforeChildCall, endLongWaits } from './deadlock-party.ts'
+import { Demand } from './demand.ts'
+import type { Member, Report } from './member.ts'
+
+/** After this many requests for a node's resources, the program opens a branch there. */
+const MISSES_MIN = 8
+const BRANCHES_MAX = 15
+/** How often the member list is refreshed and unneeded branches are closed. */
+const REFRESH_MS: Millis = 5_000
+const BACKOFF = { first: 500, most: 60_000 }
+
+/** A member of the cluster, at which the program may open a branch. */
+export interface BranchTarget {
+  readonly node: NodeName
+  readonly of: Branches
+  readonly search: NodeSearch
+  status: NodeStatus
+  misses: number
+}
+
+export class Branches {
+  readonly primary: Member
+  refreshAt: Instant | undefined
+  readonly #dial: (target: BranchTarget) => void
+  readonly #demand = new Demand()
+  /** The primary session is at index 0. */
+  #sessions: readonly Member[] = []
+  readonly #opening = new Map<Member, BranchTarget>()
+  #directory: NonNullable<Report['directory']> = []
+  /** By the numeric id of the member. */
+  #targets = new Map<number, BranchTarget>()
+  /** The last contended resource, whose branch opens as soon as the directory is known. */
+  #contended: ResourceName | undefined
+  #longWaits: ReadonlySet<OpenCall> = new Set()
+
+  constructor(primary: Member, dial: (target: BranchTarget) => void) {
+    this.primary = primary
+    this.#dial = dial
+    this.#add(primary)
+  }
+
+  /** True while a branch has locks or calls. */
+  get isInUse(): boolean {
+    return this.#sessions.some((one) => one !== this.primary && !one.isIdle)
+  }
+
+  /** Counts a request, and returns the session for it. */
+  sessionFor(resource: ResourceName, now: Instant): Member {
+    const { primary } = this
+    if (this.#demand.onRequest(resource.name, now) && this.refreshAt === undefined)
+      this.#refresh(now)
+    this.#contended = this.#demand.isContended ? resource : undefined
+    const session = this.#directory.length === 0 ? primary : this.#seek(resource, now)
+    if (session === undefined || session === primary) return primary
+    // The leases of two healthy nodes differ by a heartbeat and a ping at most, which is less than half.
+    const neededMs = Math.max(0, primary.trustedUntil - now) / 2
+    const canFailOver = session.failover.hasSpare && session.trustedUntil - now > neededMs // C6
+    return canFailOver ? session : primary
+  }
+
+  /** The session at the resource's directory node. If there is none, this may begin to open one. */
+  #seek(resource: ResourceName, now: Instant): Member | undefined {
+    const target = this.#targets.get(directoryNode(keyOf(resource), this.#directory))
+    const session = target && this.#sessionAt(target.node)
+    if (target === undefined || session !== undefined) return session
+    target.misses += 1
+    if (target.misses < MISSES_MIN && resource !== this.#contended) return undefined
+    target.misses = 0
+    if (this.#sessions.length <= BRANCHES_MAX && target.search.takeDial(now)) this.#dial(target)
+    return undefined
+  }
+
+  #sessionAt(node: NodeName | undefined): Member | undefined {
+    for (const one of this.#sessions) if (one.opened?.node === node && one.canGrant) return one
+    return undefined
+  }
+
+  /** `branch` is absent when the dial has failed. */
+  onDialed(target: BranchTarget, branch: Member | undefined, now: Instant): void {
+    if (branch !== undefined && this.primary.ended === undefined) this.#opening.set(branch, target)
+    else this.#onProbed(target, branch, undefined, now)
+  }
+
+  review(now: Instant): void {
+    const { primary } = this
+    for (const { ended: end, hasLostLocks } of this.#sessions) {
+      const isLoss = end && end.reason !== 'asked' && (hasLostLocks || end.reason === 'revoked')
+      if (isLoss) primary.stop(end) // C7
+    }
+    if (primary.ended !== undefined) {
+      for (const one of [...this.#sessions, ...this.#opening.keys()]) one.stop(primary.ended) // C7
+      return
+    }
+    this.#sessions = this.#sessions.filter(({ ended }) => ended === undefined)
+    this.#probeOpened(now)
+    if (now >= (this.refreshAt ?? Infinity)) this.#refresh(now)
+  }
+
+  #probeOpened(now: Instant): void {
+    for (const [branch, target] of this.#opening) {
+      if (branch.opened === undefined && branch.ended === undefined) continue
+      this.#opening.delete(branch)
+      branch.askStatus(now, (report, at) => this.#onProbed(target, branch, report, at))
+    }
+  }
+
+  #onProbed(
+    { search, node, status }: BranchTarget,
+    branch: Member | undefined,
+    report: Report | undefined,
+    now: Instant,
+  ): void {
+    // A node offers no directory if it runs an earlier release, is short of capacity, or has a quota for this user.
+    const isOffered = directoryIn(report).length > 0 && isOneCluster(status, report?.status)
+    search.isDialing = false
+    if (!isOffered || !branch?.canGrant || branch.opened?.node !== node || this.primary.ended) {
+      search.onFailed(now, BACKOFF, 0)
+      branch?.stop({ reason: 'asked' })
+      return
+    }
+    search.restart(now + 2 * BACKOFF.first)
+    this.#add(branch)
+    for (const { failover, ledger } of [this.primary, branch])
+      failover.scheduler.share(failover.sender, ledger.calls.each())
+    this.refreshAt ??= now
+  }
+
+  #add(session: Member): void {
+    this.#sessions = [...this.#sessions, session]
+    session.failover.sender.hooks = {
+      flush: (root, onEnd) => session.flushes.add(root, onEnd),
+      beforeChildCall: (open, now) => beforeChildCall(this.#sessions, session, open, now),
+      onWaited: ({ name }, now) => this.#demand.onWaited(name, now),
+    }
+  }
+
+  #refresh(now: Instant): void {
+    const branches = this.#sessions.slice(1)
+    const isWaiting = this.#sessions.some(({ ledger }) => ledger.calls.size > 0)
+    const isBusy = this.#demand.isBusy(now) || (this.#demand.isContended && isWaiting)
+    this.refreshAt = isBusy || branches.length > 0 ? now + REFRESH_MS : undefined
+    for (const branch of branches) {
+      const isWanted = isBusy && this.#sessionAt(branch.opened?.node) === branch
+      if (!isWanted && branch.isIdle) branch.stop({ reason: 'asked' })
+    }
+    if (!isBusy) this.#directory = []
+    if (!isBusy && !branches.some(({ isJoint }) => isJoint)) return
+    this.primary.askStatus(now, (report, at) => {
+      if (report && !report.directory)
+        this.#longWaits = endLongWaits(this.#sessions, this.#longWaits, at)
+      if (report?.status && isBusy) this.#learn(report, report.status, at)
+    })
+  }
+
+  #learn(report: Report, status: NodeStatus, now: Instant): void {
+    const known = this.#targets
+    this.#directory = directoryIn(report)
+    this.#targets = new Map()
+    for (const { id, node } of status.members) {
+      const old = known.get(id)
+      const target =
+        old?.node === node ? old : { node, of: this, search: new NodeSearch(), misses: 0 }
+      this.#targets.set(id, Object.assign(target, { status }))
+    }
+    if (this.#contended && this.#directory.length > 0) this.#seek(this.#contended, now)
+  }
+}
+
+/** Without reservations a ticket is lost with its node, and that must not be one which only routing has chosen. */
+function directoryIn(report: Report | undefined): NonNullable<Report['directory']> {
+  return report?.reserves === true ? (report.directory ?? []) : []
+}
+
+/** A later process at a member's address may belong to another cluster. That one does not count the first node as its member. */
+function isOneCluster(own: NodeStatus | undefined, other: NodeStatus | undefined): boolean {
+  const first = own?.members.find(({ node }) => node === own.node)
+  return (other?.members ?? []).some(
+    ({ node, address }) => node === first?.node && address === first.address,
+  )
+}

@@ -1,0 +1,168 @@
+/**
+ * Chooses the primary session, which takes new locks and fails over by itself. Its node must be able to grant. A node
+ * cannot while it leaves, or before it is a member of a cluster with a quorum.
+ *
+ *     dial ──► candidate ──► can it grant? ── yes ──► chosen ── lockspaces reopened ──► primary
+ *                                 └── no ──► observer: answers queries, and may qualify later
+ */
+import { earliestOf, type Instant, type Millis } from '@holdfast/primitives'
+import type { SessionEnd } from '../model/end-reasons.ts'
+import { NodeSearch } from '../route/node-search.ts'
+import type { Member } from './member.ts'
+
+/** Why there is no session: the last one has ended, or the driver's dial has failed. */
+type Failure = { readonly end: SessionEnd } | { readonly error: unknown }
+
+export type PrimaryOutput =
+  /** Open a port to the next address. */
+  | { readonly kind: 'dial'; readonly target?: undefined }
+  /** Reopen the program's lockspaces in this session. */
+  | { readonly kind: 'chosen'; readonly session: Member }
+  /** The search has given up. */
+  | ({ readonly kind: 'failed' } & Failure)
+
+const BACKOFF = { first: 40, most: 2_000 }
+/** Some call may make a node close every session quickly, and repeating it without a pause would load the node. */
+const REOPEN = { first: 25, most: 5_000, stableMs: 5_000 }
+/** A node that has just started can grant within moments. So an observer gets queries only after this time. */
+const START_MS: Millis = 100
+/** A node that stops may accept a connection and end it at once. It may take this long until it is gone. */
+const STOPPING_MS: Millis = 2_000
+
+export class Primary {
+  session: Member | undefined
+  /** The last chosen session, even if it has ended. Before that, the first one that has opened. */
+  newest: Member | undefined
+  observer: Member | undefined
+  /** True when each address has been tried, so that queries should wait no longer. */
+  isObserverOffered = false
+  isSearching = false
+  readonly #put: (output: PrimaryOutput) => void
+  readonly #addresses: () => number
+  readonly #search = new NodeSearch()
+  readonly #reopening = new NodeSearch()
+  #candidate: Member | undefined
+  #chosen: Member | undefined
+  #chosenAt: Instant = 0
+  #offerAt: Instant | undefined
+  /** The attempts in a row that have opened no session. */
+  #errors: { readonly count: number; readonly since: Instant } | undefined
+
+  constructor(addresses: () => number, put: (output: PrimaryOutput) => void) {
+    this.#addresses = addresses
+    this.#put = put
+  }
+
+  want(): void {
+    if (this.session !== undefined || this.isSearching) return
+    this.isSearching = true
+    this.#errors = undefined
+    this.#search.restart(this.#reopening.dialAt)
+  }
+
+  onDialed(candidate: Member): void {
+    this.#candidate = candidate
+  }
+
+  onNotDialed(failure: Failure, now: Instant): void {
+    this.#search.isDialing = false
+    if (!this.isSearching || this.#chosen !== undefined) return
+    const { count, since } = this.#errors ?? { count: 0, since: now }
+    this.#errors = { count: count + 1, since }
+    this.#tryNext(now)
+    const isStopping =
+      'end' in failure && ['connection-lost', 'node-stopped'].includes(failure.end.reason)
+    const mayPass = isStopping && now - since < STOPPING_MS
+    if (count + 1 >= this.#addresses() && !mayPass && !this.observer) this.#giveUp(failure, now)
+  }
+
+  /** `mustGrant`: false for a program that will open no other session. */
+  onPrepared(session: Member, mustGrant: boolean): void {
+    if (session !== this.#chosen) return
+    this.#chosen = undefined
+    // The node may have begun to leave meanwhile.
+    if (mustGrant && !session.canGrant && !session.isMoving) session.stop({ reason: 'asked' })
+    else this.session = session
+    this.isSearching = this.session === undefined
+  }
+
+  review(now: Instant): void {
+    const end = (this.session ?? this.#chosen)?.ended
+    if (end !== undefined) this.#onEnded(end, now)
+    if (this.observer?.ended) this.#dropObserver()
+    if (this.observer?.canGrant) this.#choose(this.observer, now)
+    if (this.#candidate?.opened || this.#candidate?.ended) this.#judge(this.#candidate, now)
+    this.elapse(now)
+  }
+
+  /** Ends the pauses that last until then. */
+  elapse(until: Instant): void {
+    if (until >= (this.#offerAt ?? Infinity)) {
+      this.#offerAt = undefined
+      this.isObserverOffered = true
+    }
+    if (this.#mayDial && this.#search.takeDial(until)) this.#put({ kind: 'dial' })
+  }
+
+  deadline(): Instant | undefined {
+    return earliestOf(this.#offerAt, this.#mayDial ? this.#search.deadline() : undefined)
+  }
+
+  get #mayDial(): boolean {
+    return this.isSearching && this.#chosen === undefined && this.#offerAt === undefined
+  }
+
+  #judge(candidate: Member, now: Instant): void {
+    this.#candidate = undefined
+    this.#search.isDialing = false
+    if (candidate.ended !== undefined) this.onNotDialed({ end: candidate.ended }, now)
+    // The observer may have qualified meanwhile.
+    else if (!this.isSearching || this.#chosen) candidate.stop({ reason: 'asked' })
+    else if (candidate.canGrant) this.#choose(candidate, now)
+    else {
+      if (this.observer !== undefined) candidate.stop({ reason: 'asked' })
+      this.observer ??= candidate
+      this.newest ??= candidate
+      this.#errors = undefined
+      this.#tryNext(now)
+    }
+  }
+
+  /** Also a single address may lead to another node next time. */
+  #tryNext(now: Instant): void {
+    const addresses = this.#addresses()
+    this.#search.onFailed(now, BACKOFF, addresses - 1)
+    if (this.observer && !this.isObserverOffered && this.#search.failures >= addresses)
+      this.#offerAt = now + (this.#search.failures === addresses ? START_MS : 0)
+  }
+
+  #choose(session: Member, now: Instant): void {
+    if (session !== this.observer) this.observer?.stop({ reason: 'asked' })
+    this.#dropObserver()
+    this.#chosen = session
+    this.#chosenAt = now
+    this.newest = session
+    this.#put({ kind: 'chosen', session })
+  }
+
+  #dropObserver(): void {
+    this.observer = undefined
+    this.isObserverOffered = false
+    this.#offerAt = undefined
+  }
+
+  #onEnded(end: SessionEnd, now: Instant): void {
+    if (now - this.#chosenAt >= REOPEN.stableMs) this.#reopening.restart(now)
+    // A graceful shutdown would have ended any session, so it does not count.
+    else if (end.reason !== 'node-stopped') this.#reopening.onFailed(now, REOPEN, 1)
+    if (this.#chosen !== undefined) this.#giveUp({ end }, now)
+    this.session = undefined
+    this.#chosen = undefined
+  }
+
+  #giveUp(failure: Failure, now: Instant): void {
+    this.isSearching = false
+    this.#reopening.dialAt = Math.max(this.#reopening.dialAt, now + START_MS)
+    this.#put({ kind: 'failed', ...failure })
+  }
+}

@@ -1,0 +1,184 @@
+import { earliestOf, type Instant } from '@holdfast/primitives'
+import { invariant } from '@holdfast/primitives/internal'
+import { Scheduler } from '../ledger/scheduler.ts'
+import type { RoutedOptions } from '../machine/machine-interface.ts'
+import type { SessionEnd } from '../model/end-reasons.ts'
+import type { ResourceName } from '../model/messages.ts'
+import { secretOfBranch } from '../model/ticket.ts'
+import { Backlog } from './backlog.ts'
+import { Branches, type BranchTarget } from './branches.ts'
+import { Member, type Owner } from './member.ts'
+import { Primary, type PrimaryOutput } from './primary.ts'
+
+/** An action for the driver. Each session has outputs of its own, too. */
+export type ProgramOutput =
+  | PrimaryOutput
+  /** Open a port to that member. */
+  | { readonly kind: 'dial'; readonly target: BranchTarget }
+  /** A barrier or a flush has passed. */
+  | { readonly kind: 'passed'; readonly onEnd: () => void }
+  /** The sessions or the deadline may have changed. */
+  | { readonly kind: 'reviewed' }
+
+interface ProgramOptions {
+  /** With false the program ends with its first primary session. */
+  readonly reconnect: boolean
+  readonly hasBranches: boolean
+  /** How many addresses the driver tries in turn. */
+  readonly addresses: () => number
+}
+
+/**
+ * All sessions of one program, as a pure state machine.
+ *
+ *     request ──► backlog ──► primary session or branch ──► scheduler ──► send
+ *
+ * The driver gives an input to the session that it is for. Then it performs the outputs of all sessions and of this
+ * machine, and begins the requests of `admit`.
+ */
+export class ProgramMachine<Request> implements Owner {
+  readonly outputs: ProgramOutput[] = []
+  readonly steps: Owner['steps'] = []
+  readonly backlog: Backlog<Request> = new Backlog()
+  readonly scheduler: Scheduler = new Scheduler()
+  readonly primary: Primary
+  branches: Branches | undefined
+  /** Why the program will get no further session. */
+  ended: SessionEnd | undefined
+  readonly #options: ProgramOptions
+  readonly #numbers = { last: 0 }
+  #sessions: readonly Member[] = []
+  /** Former primary sessions that could not migrate. They keep their locks, and close after the last one. */
+  #retired: readonly Member[] = []
+  #branchCount = 0
+  #isReviewing = false
+
+  constructor(options: ProgramOptions) {
+    this.#options = options
+    this.primary = new Primary(options.addresses, (output) => this.outputs.push(output))
+  }
+
+  /** The session for new locks; `undefined` during a failover. */
+  get current(): Member | undefined {
+    const { session } = this.primary
+    return session?.isMoving === false ? session : undefined
+  }
+
+  /** Backpressure. A session that fails over does not count, because it gets no new names meanwhile. */
+  get isCrowded(): boolean {
+    for (const one of this.#sessions) if (one.isCrowded && !one.isBetweenNodes) return true
+    return false
+  }
+
+  /** True when a request need not enter the backlog. */
+  mayBegin(kind: 'new' | 'repeated' | 'bound'): boolean {
+    const hasSession = kind === 'bound' || (kind === 'new' && this.current !== undefined)
+    return hasSession && this.backlog.size === 0 && !this.isCrowded // U3
+  }
+
+  /** The next request of the backlog, if it may begin now. */
+  admit(): Request | undefined {
+    return this.isCrowded ? undefined : this.backlog.take(this.current !== undefined)
+  }
+
+  /** Answers `dial`, and returns the session for that port. */
+  onDialed(given: RoutedOptions, target: BranchTarget | undefined, now: Instant): Member {
+    const isRelied = (): boolean => this.branches?.primary === session && this.branches.isInUse
+    const shared = { ...given, numbers: this.#numbers, scheduler: this.scheduler, isRelied }
+    const session: Member = new Member(
+      { ...shared, ...(target && this.#branchOptions(target)) },
+      this,
+    )
+    this.#sessions = [...this.#sessions, session]
+    if (this.ended !== undefined) session.stop({ reason: 'asked' })
+    else if (target === undefined) this.primary.onDialed(session)
+    else target.of.onDialed(target, session, now)
+    return session
+  }
+
+  #branchOptions({ of }: BranchTarget): Partial<RoutedOptions> {
+    this.#branchCount += 1
+    const secret = secretOfBranch(of.primary.options.offer?.secret ?? '', this.#branchCount)
+    return { offer: { secret, lasts: true }, keepsSpare: true }
+  }
+
+  onNotDialed(error: unknown, target: BranchTarget | undefined, now: Instant): void {
+    if (target === undefined) this.primary.onNotDialed({ error }, now)
+    else target.of.onDialed(target, undefined, now)
+  }
+
+  /** Answers `chosen`. */
+  onPrepared(session: Member): void {
+    this.primary.onPrepared(session, this.#options.reconnect)
+    if (this.primary.session !== session || !this.#options.hasBranches) return
+    this.#branchCount = 0
+    this.branches = new Branches(session, (target) => this.outputs.push({ kind: 'dial', target }))
+  }
+
+  /** See `Scheduler.barrier`. */
+  barrier(scope: Partial<ResourceName>, own: Member | undefined, onEnd: () => void): void {
+    this.scheduler.barrier(scope, own?.failover.sender, () =>
+      this.outputs.push({ kind: 'passed', onEnd }),
+    )
+  }
+
+  /** See `Flushes`. */
+  flush(session: Member, resource: ResourceName, onEnd: () => void): void {
+    session.flushes.add(resource, () => this.outputs.push({ kind: 'passed', onEnd }))
+  }
+
+  close(): void {
+    this.#end({ reason: 'asked' })
+    for (const session of this.#sessions.toReversed()) session.stop({ reason: 'asked' })
+  }
+
+  #end(end: SessionEnd): void {
+    this.ended = end
+    this.primary.isSearching = false
+    this.outputs.push({ kind: 'failed', end })
+  }
+
+  deadline(): Instant | undefined {
+    return earliestOf(this.primary.deadline(), this.branches?.refreshAt)
+  }
+
+  /** Takes each step that is due. Call this at the deadline, and after each input of this machine. */
+  review(now: Instant): void {
+    if (this.#isReviewing) return
+    this.#isReviewing = true
+    do {
+      for (const { ended, flushes } of this.#sessions) if (ended) flushes.retry()
+      this.#sessions = this.#sessions.filter(({ ended }) => ended === undefined)
+      for (const step of this.steps.splice(0)) step(now)
+      this.#reviewRoles(now)
+      for (const { failover } of this.#sessions) this.scheduler.run(failover.sender, now)
+    } while (this.steps.length > 0 || this.#sessions.some(({ ended }) => ended))
+    this.#isReviewing = false
+    if (this.outputs.at(-1)?.kind !== 'reviewed') this.outputs.push({ kind: 'reviewed' })
+  }
+
+  #reviewRoles(now: Instant): void {
+    const { primary, branches } = this
+    const { reconnect } = this.#options
+    branches?.review(now)
+    if (branches?.primary.ended) {
+      invariant(!branches.isInUse, 'C7: no branch outlives its primary session')
+      this.branches = undefined
+    }
+    if (reconnect && this.current?.isLeaving && !this.current.ended) this.#retire(this.current)
+    primary.review(now)
+    if (primary.session !== undefined) {
+      for (const one of this.#retired) if (one.isIdle) one.stop({ reason: 'asked' })
+      this.#retired = this.#retired.filter(({ ended }) => ended === undefined)
+    } else if (!reconnect && !primary.isSearching && this.ended === undefined)
+      this.#end(primary.newest?.ended ?? { reason: 'connection-lost' })
+  }
+
+  #retire(session: Member): void {
+    this.primary.session = undefined
+    // A program in the node's own process has no other node.
+    if (session.options.isEmbedded) return
+    this.#retired = [...this.#retired, session]
+    this.primary.want()
+  }
+}

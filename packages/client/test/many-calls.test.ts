@@ -1,4 +1,5 @@
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
+import { useTimeoutClock } from '../src/base/timeout-clock.ts'
 import { setting, turn } from './setting.ts'
 
 /** Half of the calls that may be on their way: the other half is for locks that the program has. */
@@ -24,4 +25,82 @@ test('many calls are made by a program in turn: locks are given back before new 
     await turn()
   }
   expect(node.calls).toHaveLength(5_001)
+})
+
+const BURST = 7_000
+
+/** Makes a burst on one name at a node that reads nothing. `errors` gets the outcomes. */
+async function burst(optionsOf: () => object, options = {}) {
+  const { node, cluster } = await setting(options)
+  onTestFinished(() => cluster.close())
+  const space = cluster.lockspace('orders')
+  const errors: unknown[] = []
+  node.answers = false
+  for (let at = 0; at < BURST; at += 1)
+    space.acquire('a', { label: `${at}`, ...optionsOf() }).catch((error) => errors.push(error))
+  return { node, cluster, errors }
+}
+
+/** Waits until the list has the whole burst. */
+async function expectChunks(list: readonly unknown[]): Promise<void> {
+  for (let known = list.length; known < BURST; known = list.length) {
+    await turn()
+    // A refill may lie within the turn that the test sees.
+    expect(list.length - known).toBeLessThanOrEqual(2 * NEW_LOCKS_MAX)
+  }
+}
+
+function fakeTimeouts(): (ms: number) => void {
+  let now = 0
+  const timers = new Map<() => void, number>()
+  const wait = (ms: number, task: () => void) => {
+    timers.set(task, now + ms)
+    return () => void timers.delete(task)
+  }
+  onTestFinished(useTimeoutClock({ now: () => now, wait }))
+  return (ms) => {
+    now += ms
+    for (const [task, at] of timers) if (at <= now && timers.delete(task)) task()
+  }
+}
+
+test('a burst begins in chunks and in order, with the time that is left, also in the next session', async () => {
+  const pass = fakeTimeouts()
+  const { node } = await burst(() => ({ timeoutMs: 1_000 }))
+  await turn()
+  pass(400)
+  node.calls.length = 0
+  node.answers = true
+  node.cut('cable')
+  await expectChunks(node.calls)
+  expect(node.calls.findIndex(({ label }, at) => label !== `${at}`)).toBe(-1)
+  expect(new Set(node.calls.map(({ timeoutMs }) => timeoutMs))).toEqual(new Set([600]))
+})
+
+test.each([
+  ['timeout', 'LockTimeoutError'],
+  ['shared signal', 'AbortError'],
+  ['own signal', 'AbortError'],
+  ['close', 'SessionClosedError'],
+  ['loss', 'SessionClosedError'],
+])('a burst ends in chunks by its %s, and the noted calls never begin', async (way, name) => {
+  const pass = fakeTimeouts()
+  const stops = [new AbortController()]
+  const optionsOf = () => {
+    if (way === 'own signal') stops.push(new AbortController())
+    return { timeoutMs: 1_000, signal: stops.at(-1).signal }
+  }
+  const { node, cluster, errors } = await burst(optionsOf, { reconnect: false })
+  for (let left = 4; left > 0; left -= 1) await turn()
+  if (way === 'timeout') pass(1_100)
+  else if (way === 'close') void cluster.close()
+  else if (way === 'loss') node.cut('cable')
+  else for (const stop of stops) stop.abort(stops[0].signal.reason)
+  await Promise.resolve()
+  expect(errors.length).toBeLessThan(BURST)
+  await expectChunks(errors)
+  expect(errors.at(-1)).toMatchObject({ name })
+  node.answerPings()
+  await turn()
+  expect(node.calls.filter(({ kind }) => kind === 'request')).toHaveLength(NEW_LOCKS_MAX)
 })

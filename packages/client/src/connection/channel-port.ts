@@ -11,7 +11,7 @@ import {
   type WireOptions,
 } from '@holdfast/session/wire'
 import type { Channel } from '@holdfast/transport'
-import { queueMicrotask, setImmediate } from '@holdfast/transport/timers'
+import { setImmediate } from '@holdfast/transport/timers'
 import { deliverEvents } from '../base/deprecated.ts'
 
 /** How many calls the port writes before it checks again whether the channel is full. */
@@ -26,6 +26,8 @@ const FIRST_BATCH_SIZE = 64
  * answers trigger more calls.
  */
 const BUSY_CALLS = 4
+/** Cheaper than `queueMicrotask`, which creates an async resource each time. */
+const RESOLVED = Promise.resolve()
 
 type FrameChannel = Pick<Channel, 'send' | 'receive' | 'close'>
 
@@ -107,8 +109,8 @@ class CallQueue {
       return
     }
     const count = this.#waiting.push(call)
-    if (call.kind === 'ping') queueMicrotask(this.#endTurn)
-    else if (count === 1) (this.#isBusy ? setImmediate : queueMicrotask)(this.#endTurn)
+    if (call.kind === 'ping' || (count === 1 && !this.#isBusy)) void RESOLVED.then(this.#endTurn)
+    else if (count === 1) setImmediate(this.#endTurn)
     if (count !== this.#batchSize) return
     this.#batchSize *= 2
     this.#flush()

@@ -11,7 +11,6 @@ import type {
 import { runCallbackSafely } from '../base/callbacks.ts'
 import { LockLostError, LockUnlockedError } from '../base/errors.ts'
 import type { Session } from '../session/session.ts'
-import type { Conversions } from './conversions.ts'
 import type { Completion } from './lock-handle.ts'
 import type { LockTreeNode } from './lock-tree-node.ts'
 
@@ -37,8 +36,8 @@ export interface Extras {
   onBlocking?: Map<unknown, (wanted: LockMode) => unknown>
   /** The mode that another session waits for because of this lock. */
   blockedMode?: LockMode | undefined
-  /** Absent before the first conversion. */
-  conversions?: Conversions
+  /** The conversions that have no answer yet. */
+  conversions?: Set<Extract<LockCall, { readonly kind: 'convert' }>>
   controller?: AbortController
   unlocking?: Promise<void> | undefined
   /** How many unlocks have no answer yet. */

@@ -1,6 +1,12 @@
 /** The client's record of one lock: it makes the calls on the lock, and follows the node's events. */
 
-import { type Claim, canWrite, forgetsWhatItBlocks } from '@holdfast/lock-engine/internal'
+import {
+  type Claim,
+  canWrite,
+  forgetsWhatItBlocks,
+  isDown,
+  whileConverting,
+} from '@holdfast/lock-engine/internal'
 import { isUint8Array } from '@holdfast/primitives/internal'
 import type { CompletionEvent, LockEnd, LockListener } from '@holdfast/session'
 import {
@@ -16,7 +22,6 @@ import { ContextAbortController, inContext } from '../base/callbacks.ts'
 import { LockLostError, type LockSubject, LockUnlockedError } from '../base/errors.ts'
 import { rangeOf } from '../base/name.ts'
 import type { Session } from '../session/session.ts'
-import { Conversions } from './conversions.ts'
 import type { CancelFlags, ConvertFlags, UnlockFlags } from './granted-lock-options.ts'
 import { type Completion, completionOf, grantOf, type LockHandle } from './lock-handle.ts'
 import type {
@@ -277,36 +282,31 @@ export class LockRecord implements LockHandle, LockListener {
     const call = withOwnValue(given)
     const givesUp = call.kind === 'unlock' && call.subtree !== 'below'
     if (givesUp) this.#ensureExtras().unlocksPending = this.#unlocksPending + 1
-    if (call.kind === 'convert') {
-      // The completion of the request shows the lock before this conversion, so it is created now.
-      void this.completion
-      const extras = this.#ensureExtras()
-      extras.conversions ??= new Conversions(this, (next, end) => this.#send(next, this, end))
-    }
+    const goesDown = call.kind === 'convert' && this.#noteConversion(call)
     if (call.kind !== 'request') this.leaveKept()
     const finish = (event: CompletionEvent): void => {
       if (givesUp) this.#ensureExtras().unlocksPending = this.#unlocksPending - 1
+      if (call.kind === 'convert') this.#extras?.conversions?.delete(call)
       this.#applyCompletion(call, event)
       const onCompletion = this.#extras?.onCompletion
       if (onCompletion !== undefined)
         runLockCallback(this, () => onCompletion(completionOf(call, event)))
       settle(event)
     }
-    const conversions = this.#extras?.conversions
-    if (conversions === undefined) this.#send(call, this.#kept ?? this, finish)
-    else conversions.put(call, finish)
-  }
-
-  #send(
-    call: LockCall,
-    to: LockRecord | KeptLockLink,
-    settle: (event: CompletionEvent) => void,
-  ): void {
     const freesSubtree =
       call.kind === 'unlock' && call.subtree !== undefined && !willBeRefused(call)
-    const finish =
-      (freesSubtree ? this.#extras?.treeNode?.beginUnlock(settle) : undefined) ?? settle
-    this.home.call(call, to, finish)
+    const onEnd = freesSubtree ? this.#extras?.treeNode?.beginUnlock(finish) : undefined
+    this.home.call(call, this.#kept ?? this, onEnd ?? finish, goesDown)
+  }
+
+  /** Returns true for a down-conversion, however the pending ones end. */
+  #noteConversion(call: Extract<LockCall, { readonly kind: 'convert' }>): boolean {
+    // The completion of the request shows the lock before this conversion, so it is created now.
+    void this.completion
+    const from = this.#certainClaim() ?? this.claim
+    const extras = this.#ensureExtras()
+    extras.conversions = (extras.conversions ?? new Set()).add(call)
+    return isDown(from, { mode: call.mode, range: call.range ?? from.range })
   }
 
   /**
@@ -329,7 +329,9 @@ export class LockRecord implements LockHandle, LockListener {
   /** What the program can rely on, however its pending conversions end. */
   #certainClaim(): Claim | undefined {
     if (this.#phase === 'requested') return undefined
-    return this.#extras?.conversions?.certainClaim() ?? this.claim
+    let certain = this.claim
+    for (const one of this.#extras?.conversions ?? []) certain = whileConverting(certain, one)
+    return certain
   }
 
   /** Notes the state of the lock after a call. The session reports separately when the lock is gone. */

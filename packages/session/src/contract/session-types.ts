@@ -41,6 +41,8 @@ export interface AskedOfLock {
   readonly kind: 'call'
   readonly call: LockCall
   readonly listener?: LockListener
+  /** True for a down-conversion. The lock's next conversion then waits for its answer, instead of being refused. */
+  readonly isDown?: boolean
   /** Called once, with the completion of the call. */
   readonly onEnd?: (completion: CompletionEvent) => void
 }

@@ -111,11 +111,13 @@ export class Ledger {
     if (state !== 'sent') this.#context.onSettled(open, was)
   }
 
-  #count({ asked: { call }, lock, state }: OpenCall, change: 1 | -1): void {
+  #count({ asked, lock, state }: OpenCall, change: 1 | -1): void {
     if (lock === undefined || state === 'unsent' || state === 'ended') return
+    const { call, isDown } = asked as AskedOfLock
     this.#sentCount += change
+    if (isDown && state === 'sent') linksOf(lock).downs += change
     if (call.kind === 'unlock' && call.subtree !== undefined) linksOf(lock).treeUnlocks += change
-    if (state === 'queued') linksOf(lock).queued = change > 0 ? (call as LockCall) : undefined
+    if (state === 'queued') linksOf(lock).queued = change > 0 ? call : undefined
     else lock.inFlight += change
     for (let above = parentOf(lock); above !== undefined; above = parentOf(above)) {
       if (state === 'queued') linksOf(above).queuedBelow += change

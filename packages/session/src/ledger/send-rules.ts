@@ -35,7 +35,7 @@ export type Turn = 'now' | 'later' | CompletionEvent
 
 /**
  * A session without failover receives no queue positions, and replays nothing. Its calls wait only for a
- * subtree unlock.
+ * subtree unlock or a down-conversion.
  */
 export function turnOf(call: LockCall, lock: SessionLock, canMove: boolean): Turn {
   if (call.kind === 'cancel') return 'now'
@@ -44,12 +44,17 @@ export function turnOf(call: LockCall, lock: SessionLock, canMove: boolean): Tur
   // A forced unlock joins the unlock for which it has waited.
   if (lock.state === 'gone' && call.kind === 'unlock' && call.force === true)
     return { kind: 'completion', call: call.call, lock: call.lock, outcome: 'unlocked' }
-  if (!canMove) return 'now'
+  if (!canMove) return turnWithoutFailover(call, lock)
   if (isFirstCall(call)) return turnOfRequest(call, lock)
   if (call.kind === 'unlock' && !isGranted(lock) && call.orphan !== true) return 'now'
   if (lock.inFlight > 0) return 'later'
   if (lock.links === undefined) return 'now'
   return call.kind === 'unlock' ? turnOfUnlock(call, lock) : turnOfConversion(call, lock)
+}
+
+/** A node refuses a conversion while another one has no answer, and a down-conversion may need one from the master. */
+function turnWithoutFailover({ kind }: LockCall, { links }: SessionLock): Turn {
+  return kind === 'convert' && (links?.downs ?? 0) > 0 ? 'later' : 'now'
 }
 
 export function isBelowUnlock(lock: SessionLock): boolean {

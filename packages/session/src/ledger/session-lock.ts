@@ -42,6 +42,8 @@ interface LockLinks {
   queuedBelow: number
   /** How many unlocks of its subtree have no answer. */
   treeUnlocks: number
+  /** How many of its calls with `isDown` have no answer. */
+  downs: number
 }
 
 export function newLock(
@@ -63,7 +65,7 @@ export function newLock(
 }
 
 function newLinks(parent: SessionLock | undefined): LockLinks {
-  return { parent, queued: undefined, queuedBelow: 0, treeUnlocks: 0 }
+  return { parent, queued: undefined, queuedBelow: 0, treeUnlocks: 0, downs: 0 }
 }
 
 export function linksOf(lock: SessionLock): LockLinks {

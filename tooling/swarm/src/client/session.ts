@@ -180,8 +180,7 @@ export class VirtualSession {
     for (let outputs = this.#machine.drain(); outputs.length > 0; outputs = this.#machine.drain()) {
       // The checkers must know the new route before the program sees any event of the failover.
       for (const output of outputs) if (isForTransport(output)) this.transport.carryOut(output)
-      for (const output of outputs)
-        if (!isForTransport(output)) this.#execute(output)
+      for (const output of outputs) if (!isForTransport(output)) this.#execute(output)
     }
     this.#executing = false
     this.#setAlarm(this.#machine.deadline())

@@ -1,0 +1,76 @@
+import { expect, test } from 'vitest'
+import { clientLimits, type Member, ProgramMachine } from '../src/internal.ts'
+import { Demand } from '../src/program/demand.ts'
+
+const options = { limits: clientLimits(), first: { connection: 1, outliveMs: 0, mayBreak: true } }
+const newProgram = () =>
+  new ProgramMachine({ reconnect: true, hasBranches: false, addresses: () => 1 })
+const tell = (session: Member, event: object, now = 0) =>
+  session.handle({ kind: 'event', connection: 1, event }, now)
+
+function open(program: ProgramMachine<unknown>, now: number, authorityMs = 60_000): Member {
+  program.primary.want()
+  program.review(now)
+  const session = program.onDialed(options, undefined, now)
+  tell(session, { kind: 'opened', session: 'n1/1', node: 'n1', leaseMs: 60_000 }, now)
+  tell(session, { ...session.drain().at(-1).call, kind: 'pong', authorityMs }, now)
+  program.onPrepared(session)
+  return session
+}
+
+test('sessions that end soon one after the other are opened with longer and longer pauses', () => {
+  const program = newProgram()
+  let now = 0
+  const pauses = [1, 1, 1, 1, 5_000].map((lastedMs) => {
+    const endedAt = now + lastedMs
+    tell(open(program, now), { kind: 'closed', reason: 'session-expired' }, endedAt)
+    program.primary.want()
+    now = program.deadline()
+    return now - endedAt
+  })
+  expect(pauses).toEqual([0, 50, 100, 200, 0])
+})
+
+test('queries go to the next session that cannot grant, when the first one has ended', () => {
+  const program = newProgram()
+  tell(open(program, 0, 0), { kind: 'closed', reason: 'authority-lost' })
+  expect(program.primary.isObserverOffered).toBe(false)
+  const second = open(program, program.deadline(), 0)
+  expect([program.primary.observer === second, program.primary.isObserverOffered]).toEqual([
+    true,
+    true,
+  ])
+})
+
+test('very many lists may wait for one call of another session', () => {
+  const program = newProgram()
+  const [session, resource] = [open(program, 0), { space: 's', name: 'a' }]
+  const flags = { mode: 'EX', noQueue: false, useValue: false, notify: true }
+  session.handle(
+    { kind: 'call', call: { kind: 'request', call: 9, lock: 8, resource, ...flags } },
+    0,
+  )
+  program.scheduler.share(session.failover.sender, session.ledger.calls.each())
+  program.outputs.length = 0
+  for (let at = 0; at < 50_000; at += 1) program.barrier(resource, undefined, () => undefined)
+  expect(program.outputs.length).toBe(0)
+  tell(session, { kind: 'queued', call: 9 })
+  expect(program.outputs.length).toBe(50_000)
+})
+
+test.each([
+  [1, [false, false, true, true]],
+  [11_000, [false, false, false, false]],
+])(
+  'with waits of a minute and pauses of %i ms, requests count as busy: %j',
+  (pauseMs, expected) => {
+    const demand = new Demand()
+    const found = expected.map((_, round) => {
+      const now = round * (60_000 + pauseMs)
+      const isBusy = demand.onRequest('a', now)
+      demand.onWaited('a', now + 60_000)
+      return isBusy
+    })
+    expect(found).toEqual(expected)
+  },
+)

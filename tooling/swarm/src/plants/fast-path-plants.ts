@@ -4,6 +4,7 @@ import type { Bug } from './plant.ts'
 export const fastPathPlants: readonly Bug[] = [
   {
     name: 'calls-skip-the-lease',
+    seed: 6,
     schedule: 'eager-client',
     file: 'apps/node/src/machine/node-machine.ts',
     find: 'this.#watchAuthority(now)\n    this.#take(input, now)',

@@ -50,3 +50,14 @@ test('a value may be undefined', () => {
   map.set(7, undefined)
   expect([map.has(7), map.get(7), map.has(8)]).toEqual([true, undefined, false])
 })
+
+test('a scan gives each key that stays exactly once, while the map grows', () => {
+  const map = new NumberMap<number>()
+  const keys = Array.from({ length: 20_000 }, (_, at) => at * at)
+  for (const key of keys) map.set(key, 0)
+  const seen: number[] = []
+  for (const key of map.scan()) {
+    if (map.get(key) === 0) map.set(2 ** 30 + seen.push(key), 1)
+  }
+  expect(seen.sort((a, b) => a - b)).toEqual(keys)
+})

@@ -1,6 +1,7 @@
 /** Indexes the locks that this node holds: by number, session, resource tree and owner. */
 import type { NodeId } from '@holdfast/primitives'
 import { BusyMap, NumberMap } from '@holdfast/primitives/internal'
+import { flag, has } from '../model/flags.ts'
 import type { LoneLock } from '../model/lone-lock.ts'
 import type { ResourceKey } from '../model/resource-key.ts'
 import type { Route } from '../model/route.ts'
@@ -25,6 +26,8 @@ export interface SessionLocks {
    */
   phase?: 'replaying' | 'replaced' | undefined
   quota?: Quota
+  /** True once the session has asked for a persistent lock. Only then must its end look for orphans. */
+  mayPersist?: boolean
   /** The name under which the deadlock search groups this session with others of the same program. */
   joint?: string
 }
@@ -74,6 +77,7 @@ export class LockRegistry {
 
   add(entry: SessionLocks, lock: HeldLock): void {
     entry.locks.set(lock.sessionLock, lock)
+    if (has(lock.traits, flag.persistent)) entry.mayPersist = true
     this.#add(lock)
   }
 

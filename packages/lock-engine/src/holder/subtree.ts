@@ -1,5 +1,7 @@
 /** Helpers for parent and child locks: traversal, release order, and which locks survive as orphans. */
 import { flag, has } from '../model/flags.ts'
+import { chain } from '../services/bounded-iteration.ts'
+import type { Job } from '../services/long-work.ts'
 import type { HeldLock } from './lock.ts'
 
 /** The lock and all locks below it. Each comes after its parent. */
@@ -18,19 +20,31 @@ export function isGrantedOrPending({ granted, pending }: HeldLock): boolean {
 /**
  * The order in which locks can be freed: children before parents. On one resource, locks with pending calls go
  * first, so that a pass does not grant what is about to be freed. The oldest lock follows, because the younger
- * ones may wait for its value.
+ * ones may wait for its value. Give the locks oldest first.
  */
-export function deepestFirst(locks: readonly HeldLock[]): readonly HeldLock[] {
-  // The locks come oldest first. Without parents and pending calls that order is right already.
-  if (locks.every(({ parent, pending }) => parent === undefined && pending === undefined))
-    return locks
-  return [...locks].sort(
-    (a, b) => b.key.length - a.key.length || waits(b) - waits(a) || a.number - b.number,
-  )
+export function* deepestFirstInSteps(locks: Iterable<HeldLock>): Job<Iterable<HeldLock>> {
+  const byRank: HeldLock[][] = []
+  let count = 0
+  for (const lock of locks) {
+    const depth = lock.key === lock.tree.key ? 0 : lock.key.length
+    const rank = 2 * depth + (lock.pending === undefined ? 0 : 1)
+    byRank[rank] ??= []
+    byRank[rank].push(lock)
+    count += 1
+    if (count % locksPerStep === 0) yield
+  }
+  return chain(...Object.values(byRank).reverse())
 }
 
-function waits({ pending }: HeldLock): number {
-  return pending === undefined ? 0 : 1
+const locksPerStep = 16
+
+/** The same without pauses, for a few locks. */
+export function deepestFirst(locks: readonly HeldLock[]): Iterable<HeldLock> {
+  const job = deepestFirstInSteps(locks.toSorted((a, b) => a.number - b.number))
+  for (;;) {
+    const step = job.next()
+    if (step.done === true) return step.value
+  }
 }
 
 /** The locks that stay when their session ends: granted persistent locks, and all their parents. */

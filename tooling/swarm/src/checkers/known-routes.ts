@@ -3,6 +3,7 @@
  * session of its own. This file infers from the calls that reach the nodes which of these belong to one
  * client session.
  */
+import type { SessionEvent } from '@holdfast/session'
 import { offerIn } from '@holdfast/session/internal'
 import { DefaultMap } from '../base/default-map.ts'
 import type { CallFact } from '../base/facts.ts'
@@ -12,6 +13,11 @@ export interface KnownRoute {
   readonly number: number
   /** True once a `confirm` has announced a list of locks to reclaim (ledger). */
   hasLedger: boolean
+}
+
+/** True for an event that shows that a route's replay has taken effect. */
+export function isEffect({ kind }: SessionEvent): boolean {
+  return kind === 'resumed' || kind === 'completion' || kind === 'queued'
 }
 
 export class KnownRoutes {

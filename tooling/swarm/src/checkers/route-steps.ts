@@ -1,7 +1,7 @@
 import type { Incarnation } from '@holdfast/primitives'
 import type { AuthorityFact, EventFact, Process } from '../base/facts.ts'
 import { type Checker, Violation } from './checker.ts'
-import { KnownRoutes } from './known-routes.ts'
+import { isEffect, KnownRoutes } from './known-routes.ts'
 
 const NAME = 'route-steps'
 
@@ -11,7 +11,7 @@ const NAME = 'route-steps'
  * - Every node that may free locks has the new route's node in its view. Otherwise its poll of all members
  *   would miss that route.
  * - A node ends a route as `continued` only after the `confirm` of a later one.
- * - A revoked session replays nowhere while the node that revoked it is a member.
+ * - A revoked session is served nowhere while the node that revoked it is a member.
  */
 export function createRouteSteps(): Checker {
   const routes = new KnownRoutes()
@@ -30,6 +30,7 @@ export function createRouteSteps(): Checker {
   }
   const assertNotBanned = ({ process, session }: EventFact): void => {
     const revoker = banned.get(session)
+    banned.delete(session)
     if (revoker === undefined || !hasMember(authorities.get(process.incarnation), revoker)) return
     throw new Violation(NAME, `${process.node} serves a session that ${revoker.node} has revoked`)
   }
@@ -49,7 +50,7 @@ export function createRouteSteps(): Checker {
       if (route === undefined) return
       if (event.kind === 'attached' && route.number > 1 && authorities.has(process.incarnation))
         assertKnownToAll(fact)
-      if (event.kind === 'replay') assertNotBanned(fact)
+      if (isEffect(event)) assertNotBanned(fact)
       if (event.kind !== 'closed') return
       if (event.reason === 'revoked') revokers.set(route.secret, process)
       if (event.reason !== 'continued' || routes.isReplaced(session)) return

@@ -3,7 +3,7 @@ import { DefaultMap } from '../base/default-map.ts'
 import type { Belief, KeptFact, MasteredFact, SessionLease, SettledFact } from '../base/facts.ts'
 import { type Checker, Violation } from './checker.ts'
 import { claimText } from './conflict.ts'
-import { KnownRoutes } from './known-routes.ts'
+import { isEffect, KnownRoutes } from './known-routes.ts'
 import { weakerOf } from './lock-modes.ts'
 
 const NAME = 'trusted-locks'
@@ -22,7 +22,7 @@ interface SessionHistory {
  * - No node forgets a route before the lease has expired or a later route has resumed service.
  * - When all members have recovered, the masters have the lock exactly once, and not under a route older than
  *   the serving one.
- * - When a replay begins, no member has records of the earlier routes.
+ * - When a replay takes effect, no member has records of the earlier routes.
  */
 export function createTrustedLocks(): Checker {
   const known = new KnownRoutes()
@@ -50,13 +50,13 @@ export function createTrustedLocks(): Checker {
       leases.set(session, trust)
       histories.of(trust).routes = [...routesOf(trust), session]
     },
-    onEvent({ session, event: { kind } }) {
-      const trust = kind === 'replay' || kind === 'resumed' ? leases.get(session) : undefined
+    onEvent({ session, event }) {
+      const trust = isEffect(event) ? leases.get(session) : undefined
       const index = routesOf(trust).indexOf(session)
       if (trust === undefined || index < 0) return
-      if (kind === 'resumed') histories.of(trust).routes = routesOf(trust).slice(index)
-      else if (known.get(session)?.hasLedger === true)
+      if (known.get(session)?.hasLedger === true)
         for (const earlier of routesOf(trust).slice(0, index)) emptied.add(earlier)
+      if (event.kind === 'resumed') histories.of(trust).routes = routesOf(trust).slice(index)
     },
     onForgotten({ at, process, session }) {
       const trust = leases.get(session)

@@ -8,6 +8,7 @@ import { fastPathPlants } from './fast-path-plants.ts'
 import { freeingPlants } from './freeing-plants.ts'
 import { libraryPlants } from './library-plants.ts'
 import { lockPlants } from './lock-plants.ts'
+import { loneMovePlants } from './lone-move-plants.ts'
 import { membershipPlants } from './membership-plants.ts'
 import { movePlants } from './move-plants.ts'
 import type { Bug, Plant } from './plant.ts'
@@ -30,7 +31,7 @@ const groups: Readonly<Record<string, readonly Bug[]>> = {
   deadlock: deadlockPlants,
   client: [...clientPlants, ...restartPlants],
   clocks: clockPlants,
-  moves: [...movePlants, ...freeingPlants],
+  moves: [...movePlants, ...freeingPlants, ...loneMovePlants],
   library: libraryPlants,
   branches: branchPlants,
   tickets: [...ticketPlants, ...reservationPlants],

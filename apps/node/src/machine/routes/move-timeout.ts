@@ -3,6 +3,9 @@
  * so the node bans a session whose route stays unfinished too long. A route remains unfinished while any
  * higher route of its session is, so retrying does not reset the timeout.
  *
+ * Each lock that the client delivers prolongs the timeout, so a large failover that makes progress never meets
+ * it. Only the furthest route counts, so delivering the same locks again gains nothing.
+ *
  * The clock runs only while the node's grace has elapsed (`reclaim-barrier.ts`). Until then no poll of the
  * members can complete, whatever the client does.
  */
@@ -11,9 +14,14 @@ import { Schedule } from '@holdfast/primitives/internal'
 import { isUnfinished, type Route } from './route-table.ts'
 
 export const MOVE_MS_MAX: Millis = 60_000
+/** Several times what the reclaim of a full record takes on a slow machine. */
+const MS_PER_LOCK: Millis = 1
 
 interface Due {
   readonly route: Route
+  readonly sinceMs: Millis
+  /** The route's progress when this deadline was set. */
+  readonly progress: number
 }
 
 export class MoveTimeout {
@@ -41,16 +49,22 @@ export class MoveTimeout {
 
   /** Call this when the route becomes unfinished. */
   begin(route: Route, now: Instant): void {
-    const due = { route }
+    this.#set(route, this.#elapsedMs(now))
+  }
+
+  #set(route: Route, sinceMs: Millis): void {
+    const due = { route, sinceMs, progress: route.progress }
     this.#newest.set(route, due)
-    this.#dues.add(due, this.#elapsedMs(now) + MOVE_MS_MAX)
+    this.#dues.add(due, sinceMs + MOVE_MS_MAX + due.progress * MS_PER_LOCK)
   }
 
   /** Returns a route that has timed out, and restarts its timeout. */
   takeOverdue(now: Instant): Route | undefined {
-    const route = now >= (this.deadline() ?? Infinity) ? this.#dues.peek()?.route : undefined
-    if (route !== undefined) this.begin(route, now)
-    return route
+    const due = now >= (this.deadline() ?? Infinity) ? this.#dues.peek() : undefined
+    if (due === undefined) return undefined
+    const hasProgressed = due.route.progress > due.progress
+    this.#set(due.route, hasProgressed ? due.sinceMs : this.#elapsedMs(now))
+    return hasProgressed ? undefined : due.route
   }
 
   deadline(): Instant | undefined {

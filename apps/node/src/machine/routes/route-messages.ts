@@ -1,5 +1,5 @@
 /**
- * Peer messages for session failover. All except `route-ban` are valid only in the view in which they were
+ * Peer messages for session failover. All except `route-ban` and `route-progress` are valid only in the view in which they were
  * sent.
  */
 import { type Check, isOpenUnion, isText, isUint, isWord } from '@holdfast/primitives/internal'
@@ -23,6 +23,8 @@ export interface RouteAsk {
 export type RouteMessage =
   | RouteAsk
   | { readonly kind: 'route-answer'; readonly ask: number }
+  /** A route of the session has delivered so many entries of its ledger. */
+  | { readonly kind: 'route-progress'; readonly id: string; readonly entries: number }
   /** An operator revoked the session, or its failover timed out. */
   | { readonly kind: 'route-ban'; readonly id: string; readonly detail: string }
   /**
@@ -44,6 +46,7 @@ const isMessage: Check<RouteMessage> = isOpenUnion<RouteMessage>({
     {},
   ],
   'route-answer': [{ ask: number }, {}],
+  'route-progress': [{ id, entries: number }, {}],
   'route-ban': [{ id, detail: isText(2_048) }, {}],
   'reclaims-done': [{}, {}],
 })

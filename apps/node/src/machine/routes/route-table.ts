@@ -16,18 +16,21 @@ export interface Route {
    * The progress of the route:
    *
    * - `attached`: the node grants leases, but the client has not confirmed.
-   * - `moving`: the `move` round is running.
    * - `replaying`: the client is sending its ledger of locks.
    * - `reclaiming`: waiting for the masters to respond.
    * - `serving`: normal operation.
    * - `replaced`: a higher route has been confirmed.
    * - `forgotten`: the engine has closed the session, and the route has left the table.
    */
-  phase: 'attached' | 'moving' | 'replaying' | 'reclaiming' | 'serving' | 'replaced' | 'forgotten'
+  phase: 'attached' | 'replaying' | 'reclaiming' | 'serving' | 'replaced' | 'forgotten'
   /** When the client last made progress in the failover. */
   activeAt: Instant
   /** How many entries of the ledger have not come yet. */
   entriesLeft: number
+  /** The most entries that a route of this session has delivered in the present failover. */
+  progress: number
+  /** How many entries this route has delivered. */
+  delivered: number
   /**
    * The locks excluded from this failover, and why. The route serves only after the client has given them up.
    */
@@ -80,6 +83,8 @@ export class RouteTable {
       ...name,
       activeAt: now,
       entriesLeft: 0,
+      progress: 0,
+      delivered: 0,
       hasRecords: true,
       isGivenUp: false,
       hasStartedPoll: false,

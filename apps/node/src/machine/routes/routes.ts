@@ -9,13 +9,14 @@
  *   that route's number.
  * - P2: A route's locks are freed only after the client's `close`, or after a poll of all members
  *   (`roll-call`). The poll starts once the client can no longer rely on this route's lease.
- * - P3: Replay starts only when no member has lock records of an earlier route, so no node reports a lock
+ * - P3: A replay takes effect only when no member has lock records of an earlier route, so no node reports a lock
  *   that has since been released.
  *
  * Lease expiry alone is not enough for P2. A client may have left n1 and hold a valid lease from n2, with its
  * reclaims still in flight. If n1 freed the locks when the lease it granted expired, they could get a second
  * holder. So n2 withholds its poll response until the new route has finished.
  */
+import { defaultLimits } from '@holdfast/lock-engine'
 import type { View } from '@holdfast/membership'
 import type { Epoch, Instant, Millis, NodeId } from '@holdfast/primitives'
 import { Fifo } from '@holdfast/primitives/internal'
@@ -46,6 +47,8 @@ interface PendingRequest {
 /** Ban duration. No client keeps trying to fail over for longer than this after its last lease expires. */
 const BAN_MS: Millis = 60_000
 const TOO_SLOW = `the session has not finished its move to another connection within ${MOVE_MS_MAX / 1_000} s`
+/** A route reports its progress after each so many entries, up to the most locks that a session can have. */
+const PROGRESS = { step: 8_192, most: defaultLimits.locksPerSessionMax }
 const BANS_MAX = 10_000
 /** Maximum messages sent or delivered locally per step. */
 const BATCH_SIZE = 200
@@ -77,7 +80,24 @@ export class Routes {
 
   onServing(route: Route): void {
     route.phase = 'serving'
+    route.progress = 0
     this.#onFinished(route)
+  }
+
+  /** The client has delivered further entries. The nodes of its earlier routes time the failover, too. */
+  onEntries(route: Route, count: number): void {
+    route.delivered = Math.min(route.delivered + count, PROGRESS.most)
+    if (route.delivered < route.progress + PROGRESS.step) return
+    route.progress = route.delivered
+    this.#reportProgress(route)
+  }
+
+  #reportProgress({ id, progress: entries }: Route): void {
+    for (const to of this.#view?.members ?? []) this.#outgoing.push([to, { kind: 'route-progress', id, entries }])
+  }
+
+  #onProgress(id: string, entries: number): void {
+    for (const route of this.table.ofId(id)) route.progress = Math.max(route.progress, entries)
   }
 
   /**
@@ -174,6 +194,7 @@ export class Routes {
     this.barrier.install(view)
     this.limit.setGraceElapsed(false, now)
     this.rounds.install(members)
+    for (const route of this.table.all()) if (route.progress > 0) this.#reportProgress(route)
     // Resend the bans, which a new member has not received.
     for (const [, message] of bans)
       if (message.kind === 'route-ban') this.ban(message.id, message.detail)
@@ -207,6 +228,7 @@ export class Routes {
 
   receive(from: NodeId, epoch: Epoch, message: RouteMessage, now: Instant): void {
     if (message.kind === 'route-ban') this.#onBan(message.id, message.detail, now)
+    else if (message.kind === 'route-progress') this.#onProgress(message.id, message.entries)
     else if (epoch !== this.#view?.epoch) return
     else if (message.kind === 'reclaims-done') this.barrier.onDone(from)
     else if (message.kind === 'route-answer') this.rounds.onAnswer(from, message.ask)

@@ -197,8 +197,9 @@ export class Lifetimes {
   }
 
   countLost(session: SessionNumber, why: CloseReason | undefined): void {
+    if (why === undefined) return
     const { held: count } = this.#context.engine.countsOf(session)
-    if (why !== undefined && count > 0)
+    if (count > 0)
       this.#context.outbox.observe({ kind: 'locks-lost', why, count })
   }
 

@@ -6,26 +6,24 @@
  * has been reclaimed or given up. Serving earlier would let the old route's poll complete, and free a lock
  * that the client still relies on.
  */
-import type { EngineInput, EngineOutput, LockEngine } from '@holdfast/lock-engine'
+import type { EngineOutput, LockEngine } from '@holdfast/lock-engine'
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { SessionCall, SessionEvent } from '@holdfast/session'
 import { firstSecretIn, offerIn, REVOKED_MAX } from '@holdfast/session/internal'
 import type { SessionNumber } from '../model/inputs.ts'
 import type { Route } from '../routes/route-table.ts'
 import type { Routes } from '../routes/routes.ts'
+import type { ReplayGate, RouteInput } from './replay-gate.ts'
 import type { OpenSession } from './sessions.ts'
 
 type Call<Kind> = Extract<SessionCall, { readonly kind: Kind }>
 export type RouteCall = Call<'ticket' | 'spare' | 'attach' | 'confirm' | 'reclaim' | 'reclaims-end'>
-export type RouteInput = Extract<
-  EngineInput,
-  { readonly kind: 'reclaim' | 'reclaims-end' | 'session-replaced' }
->
 
 export interface RouteCallsContext {
   readonly self: string
   readonly engine: LockEngine
   readonly routes: Routes
+  readonly gate: Pick<ReplayGate, 'close' | 'open'>
   /** Absent if the node does not support session failover. */
   readonly idOf: ((secret: string) => string) | undefined
   /** The fields of the event `attached` that describe the node. */
@@ -128,35 +126,33 @@ export class RouteCalls {
   }
 
   #confirm(route: Route, { entries }: Call<'confirm'>, now: Instant): void {
-    const { engine, routes, notify } = this.#sessionManager
+    const { engine, routes, notify, gate } = this.#sessionManager
     const { session, id, number } = route
     const replays = entries !== undefined
     route.entriesLeft = entries ?? 0
-    route.phase = 'moving'
+    route.phase = 'replaying'
+    route.activeAt = Number.POSITIVE_INFINITY
     engine.handle({ kind: 'session-route', session, route: { id, number }, replays }, now)
-    routes.rounds.begin('move', route, () => {
-      if (route.phase !== 'moving') return
-      route.phase = 'replaying'
-      route.activeAt = Number.POSITIVE_INFINITY
-      notify(session, { kind: 'replay' })
-    })
-    if (replays) return
-    // The client has nothing that an earlier route could report, so it need not wait for a silent member.
+    // The round may wait for a dead member's eviction. The ledger travels meanwhile, and takes no effect.
+    if (replays) gate.close(session) // P3
+    routes.rounds.begin('move', route, () => gate.open(session))
     notify(session, { kind: 'replay' })
-    this.#serve(route)
+    // The client has nothing that an earlier route could report, so it need not wait for a silent member.
+    if (!replays) this.#serve(route)
   }
 
   #replay(route: Route, call: Call<'reclaim' | 'reclaims-end'>, now: Instant): string | undefined {
-    const { enqueue } = this.#sessionManager
+    const { enqueue, routes } = this.#sessionManager
     const { session } = route
     route.activeAt = now
     route.entriesLeft -= call.kind === 'reclaim' ? call.entries.length : 0
     // A missing entry's lock would be freed while the client still relies on it.
     if (route.entriesLeft < 0 || (call.kind === 'reclaims-end' && route.entriesLeft > 0))
       return 'the ledger has another length than `confirm` said'
-    if (call.kind === 'reclaim')
+    if (call.kind === 'reclaim') {
+      routes.onEntries(route, call.entries.length)
       enqueue({ kind: 'reclaim', session, entries: call.entries, places: call.places })
-    else {
+    } else {
       route.phase = 'reclaiming'
       enqueue({ kind: 'reclaims-end', session })
       this.#notifyWithheld(route)

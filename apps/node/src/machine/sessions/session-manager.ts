@@ -14,8 +14,9 @@ import { countsAfterEnd, isForEngine, isNewWork, queryError, withoutCycle } from
 import { LeavingNotices } from './leaving-notices.ts'
 import { Lifetimes } from './lifetimes.ts'
 import type { SessionManagerContext, SessionQuery } from './manager-context.ts'
-import { type GiveUp, type OrphanRevoked, Revocations } from './revocations.ts'
-import { RouteCalls, type RouteInput } from './route-calls.ts'
+import { Revocations } from './revocations.ts'
+import { ReplayGate, type WaitingCall } from './replay-gate.ts'
+import { RouteCalls } from './route-calls.ts'
 import { type OpenSession, Sessions } from './sessions.ts'
 
 type Ping = Extract<SessionCall, { readonly kind: 'ping' }>
@@ -23,12 +24,6 @@ type Introduction = Extract<SessionCall, { readonly kind: 'introduce' }>
 
 /** A drained node keeps the locks of its sessions for as long as their programs want them. */
 const DRAINED_FOR_MS: Millis = 365 * 24 * 3_600_000
-
-/** A call for the lock engine. Without a `call` it stands for the end of the session. */
-interface WaitingCall {
-  readonly session: SessionNumber
-  readonly call: EngineCall | GiveUp | OrphanRevoked | RouteInput | undefined
-}
 
 type Opening = Extract<NodeInput, { readonly kind: 'session-opened' }>
 
@@ -49,6 +44,8 @@ export class SessionManager {
     overtakes: () => false,
   })
 
+  readonly #gate = new ReplayGate((waiting) => this.#backlog.put(waiting))
+
   #isDrained = false
 
   constructor(context: SessionManagerContext) {
@@ -57,13 +54,13 @@ export class SessionManager {
     this.lifetimes = new Lifetimes(context, this.#sessions, {
       mayGrantLease: (route, now) => this.routeCalls.mayGrantLease(route, now),
       onReplaced: (session) =>
-        this.#backlog.put({ session, call: { kind: 'session-replaced', session } }),
+        this.#gate.put({ session, call: { kind: 'session-replaced', session } }),
     })
     this.revocations = new Revocations({
       ...context,
       isOpen: (session) => this.#sessions.has(session),
       end: (session, detail, now) => this.lifetimes.revoke(session, detail, now),
-      enqueue: (call) => this.#backlog.put({ session: call.session, call }),
+      enqueue: (call) => this.#gate.put({ session: call.session, call }),
     })
     this.routeCalls = this.#createRouteCalls()
     this.notices = new LeavingNotices({
@@ -89,6 +86,7 @@ export class SessionManager {
       this.#context
     return new RouteCalls({
       ...this.#context,
+      gate: this.#gate,
       facts: ({ isEmbedded }) => ({
         saves: saves && !isEmbedded,
         hasOthers: !isAlone(membership.view, self),
@@ -99,7 +97,7 @@ export class SessionManager {
       onServing: ({ id }) => onServing(id),
       notify: (session, event) => this.#sessions.has(session) && outbox.notify(session, event),
       end: (session, reason, detail, now) => this.lifetimes.endByNode(session, reason, now, detail),
-      enqueue: (call) => this.#backlog.put({ session: call.session, call }),
+      enqueue: (call) => this.#gate.put({ session: call.session, call }),
     })
   }
 
@@ -200,7 +198,7 @@ export class SessionManager {
         break
       case 'give-up':
         this.routeCalls.onGivenUp(session, call.locks)
-        if (this.routeCalls.takesCalls(session, now)) this.#backlog.put({ session, call })
+        if (this.routeCalls.takesCalls(session, now)) this.#gate.put({ session, call })
         break
       default:
         open.hasCalled = true
@@ -247,7 +245,7 @@ export class SessionManager {
 
   /** Queues the release of an ended session's locks behind its pending calls. */
   free(session: SessionNumber): void {
-    this.#backlog.put({ session, call: undefined })
+    this.#gate.put({ session, call: undefined })
   }
 
   /** By rising number. */
@@ -367,7 +365,7 @@ export class SessionManager {
       const state = this.#isDrained ? 'drained' : 'leaving the cluster'
       const reason = `node ${self} is ${state}: connect to another node`
       outbox.notify(session, refusalOf(call, reason, 'leaving'))
-    } else if (this.#context.takesCalls() && this.isBacklogEmpty(now)) {
+    } else if (this.#context.takesCalls() && this.isBacklogEmpty(now) && !this.#gate.isClosed(session)) {
       engine.handle({ kind: 'call', session, call }, now)
     } else this.#addToBacklog({ session, call }, now)
   }
@@ -380,7 +378,7 @@ export class SessionManager {
     const { self, limits, engine, outbox } = this.#context
     const isLimited = this.#context.authorityMs(now) === 0 || engine.memoryFault !== undefined
     if (!isLimited || this.#backlog.size < limits.heldCallsMax) {
-      this.#backlog.put(waiting)
+      this.#gate.put(waiting)
     } else {
       const reason = `node ${self} cannot act now and ${limits.heldCallsMax} calls wait: try again later`
       outbox.notify(waiting.session, refusalOf(waiting.call, reason))

@@ -1,0 +1,143 @@
+// @module-tag slow
+/** No input of a failover does work that grows with the number of locks. Work is counted in table accesses. */
+import { NumberMap } from '@holdfast/primitives/internal'
+import { expect, onTestFinished, test } from 'vitest'
+import { MachineCluster, named } from './cluster.ts'
+
+const LOCKS = 3_000
+const CHUNK = 8
+/** A step that reads each lock just once is far above this. A `BusyMap` may copy 1,024 entries. */
+const WORK_MAX = LOCKS / 2
+const secret = 'secret_of_a_large_program'
+
+let work = 0
+
+function countWork(): void {
+  const iterators = [new Map(), new Set()].map((one) => Object.getPrototypeOf(one.values()))
+  for (const table of [Map.prototype, NumberMap.prototype, ...iterators]) {
+    for (const method of ['get', 'next'].filter((one) => one in table)) {
+      const original = table[method]
+      table[method] = function counted(key) {
+        work += 1
+        return original.call(this, key)
+      }
+      onTestFinished(() => {
+        table[method] = original
+      })
+    }
+  }
+}
+
+class CountedCluster extends MachineCluster {
+  most = 0
+
+  override start(name: string): void {
+    super.start(name, { engineLimits: { portion: CHUNK } })
+  }
+
+  override give(...given: Parameters<MachineCluster['give']>): void {
+    work = 0
+    super.give(...given)
+    this.most = Math.max(this.most, work)
+  }
+}
+
+/** A session that keeps pinging. */
+function connect(cluster: MachineCluster, node: string) {
+  const session = cluster.session(node)
+  const ping = (): void => {
+    cluster.ping(node, session)
+    cluster.later(400, ping)
+  }
+  cluster.later(1, ping)
+  const heard = () => cluster.heard(node, session)
+  const has = (kind: string) => heard().some((event) => event.kind === kind)
+  return { session, heard, has, say: (call) => cluster.call(node, session, call) }
+}
+
+function hold(cluster: MachineCluster, count: number, terms = {}) {
+  const first = connect(cluster, 'n1')
+  first.say({ kind: 'ticket', ticket: `v2-lasting-${secret}`, outliveMs: 10_000 })
+  for (let lock = 1; lock <= count; lock += 1) {
+    cluster.request('n1', first.session, lock, { ...named(lock), ...terms })
+    if (lock % 100 === 0) cluster.run(5)
+  }
+  cluster.run(100)
+  const grants = first.heard().filter((event) => event.kind === 'completion')
+  expect(grants).toHaveLength(count)
+  return grants.map(({ lock, mode, token }) => ({ lock, mode, token, notify: false, ...named(lock), ...terms }))
+}
+
+function attach(cluster: MachineCluster, node: string, route: number, locks: number) {
+  const next = connect(cluster, node)
+  next.say({ kind: 'attach', secret, route, locks, outliveMs: 10_000 })
+  next.say({ kind: 'confirm', entries: locks })
+  cluster.runUntil(() => next.has('replay'))
+  return next
+}
+
+function move(cluster: MachineCluster, node: string, route: number, entries: readonly object[]) {
+  const next = attach(cluster, node, route, entries.length)
+  for (let at = 0; at < entries.length; at += CHUNK)
+    next.say({ kind: 'reclaim', entries: entries.slice(at, at + CHUNK), places: [] })
+  next.say({ kind: 'reclaims-end' })
+  cluster.runUntil(() => next.has('resumed'))
+  cluster.run(4_000)
+  return next
+}
+
+const stories = [
+  { story: 'its master dies', steps: ['kill n1', 'n2'] },
+  { story: 'it leaves its master, and that next node dies', steps: ['n2', 'kill n2', 'n3'] },
+  { story: 'it reconnects to its master', steps: ['n1'] },
+]
+const forms = [
+  { form: 'plain', terms: {}, trees: 0 },
+  { form: 'full', terms: { priority: 1 }, trees: LOCKS },
+]
+
+test.each(stories.flatMap((story) => forms.map((form) => ({ ...story, ...form }))))(
+  'a session keeps $form locks in their form, in bounded steps, when $story',
+  ({ steps, terms, trees }) => {
+    const cluster = new CountedCluster().ready()
+    const entries = hold(cluster, LOCKS, terms)
+    countWork()
+    const routes = steps.map((step, at) =>
+      step.startsWith('kill') ? cluster.crash(step.slice(5)) : move(cluster, step, at + 2, entries),
+    )
+    const engines = [...cluster.nodes.values()].filter(({ up }) => up).map(({ machine }) => machine.engine)
+    const tables = engines.map((engine) => engine.describe()).join()
+    expect(tables.split(' open: ').length - 1).toBe(trees)
+    expect(tables.split(' lone: ').length - 1).toBe(LOCKS - trees)
+    expect(engines.flatMap((engine) => engine.locks(2 * LOCKS)).length).toBe(LOCKS)
+    for (const engine of engines) engine.checkInvariants()
+    routes.at(-1).say({ kind: 'close' })
+    cluster.runUntil(() => engines.every(({ idle }) => idle))
+    expect(cluster.most).toBeLessThan(WORK_MAX)
+  },
+)
+
+test('the sweep of locks that nobody reclaims has bounded steps', () => {
+  const cluster = new CountedCluster().ready()
+  hold(cluster, LOCKS, { priority: 1 })
+  countWork()
+  move(cluster, 'n2', 2, [])
+  expect(cluster.machine('n1').engine.idle).toBe(true)
+  expect(cluster.most).toBeLessThan(WORK_MAX)
+})
+
+test.each([
+  { seconds: 65, outcome: 'resumed' },
+  { seconds: 75, outcome: 'closed' },
+])('9,000 locks prolong the minute of a move: one of $seconds s ends $outcome', ({ seconds, outcome }) => {
+  const cluster = new MachineCluster().ready()
+  const entries = hold(cluster, 9_000)
+  const next = attach(cluster, 'n2', 2, entries.length)
+  for (let second = 0; second < seconds; second += 1) {
+    next.say({ kind: 'reclaim', entries: entries.splice(0, 200), places: [] })
+    cluster.run(1_000)
+  }
+  next.say({ kind: 'reclaims-end' })
+  cluster.run(1_000)
+  expect(['resumed', 'closed'].filter(next.has)).toEqual([outcome])
+})

@@ -3,7 +3,7 @@
  * calls has an answer of its own.
  *
  *     attach, ping ──► attached, pong   the new node grants a lease at once, backed by its own
- *     confirm      ──► replay           every member has dropped the earlier routes
+ *     confirm      ──► replay           the node is ready for the ledger
  *     reclaim, the unanswered calls, reclaim, reclaims-end ──► resumed
  */
 import type { LedgerEntry, LedgerPlace } from '@holdfast/lock-engine/messages'

@@ -3,7 +3,7 @@
  * over a move, and travel in batches. Chunks are tiny, so faults and other clients fall between them.
  */
 import { optionNames, type WorkloadOptions } from '../client/behaviours/workload.ts'
-import { movesInRecovery, nextNodeLost } from './move-races.ts'
+import { entriesComeLate, movesInRecovery, nextNodeLost } from './move-races.ts'
 import { brokenMoves, movesInFaults, oneNodeFails, rollingRestarts } from './moves.ts'
 import type { Schedule } from './schedule.ts'
 import { clientsCloseInMoves } from './troubled-moves.ts'
@@ -42,6 +42,7 @@ export const loneMoves: readonly Schedule[] = [
   movesInFaults,
   movesInRecovery,
   nextNodeLost,
+  entriesComeLate,
   rollingRestarts,
   clientsCloseInMoves,
 ].map(withLoneLocks)

@@ -27,7 +27,7 @@ describe('the session looks for another node', () => {
     ],
   ])('when %s', (_, trouble) => {
     const session = holding()
-    session.pass(400)
+    session.pass(AUTHORITY_MS / 5)
     trouble(session)
     expect(session.take()).toContain('dial')
     session.replayAt(2)
@@ -46,7 +46,7 @@ describe('the session looks for another node', () => {
 
   test('no more when its node answers again', () => {
     const session = holding()
-    session.pass(400)
+    session.pass(AUTHORITY_MS / 5)
     session.ping()
     session.pass(1_000)
     session.dialed(2)

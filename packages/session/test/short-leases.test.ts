@@ -23,7 +23,7 @@ test('a lease does not grow when it only loses less to the drift of clocks', () 
     trust.asked({ call: 1, at, after: 0 })
     trust.answered({ kind: 'pong', call: 1, sent: at, authorityMs: (900 - at) * 0.9 }, at)
   }
-  expect(trust.stalledAt).toBe(150 + 810 / 3)
+  expect(trust.stalledAt).toBe(810 / 5 + 810 / 3)
 })
 
 test('a stand-in pings sooner after a short lease, too', () => {

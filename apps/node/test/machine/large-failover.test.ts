@@ -65,7 +65,14 @@ function hold(cluster: MachineCluster, count: number, terms = {}) {
   cluster.run(100)
   const grants = first.heard().filter((event) => event.kind === 'completion')
   expect(grants).toHaveLength(count)
-  return grants.map(({ lock, mode, token }) => ({ lock, mode, token, notify: false, ...named(lock), ...terms }))
+  return grants.map(({ lock, mode, token }) => ({
+    lock,
+    mode,
+    token,
+    notify: false,
+    ...named(lock),
+    ...terms,
+  }))
 }
 
 function attach(cluster: MachineCluster, node: string, route: number, locks: number) {
@@ -105,7 +112,9 @@ test.each(stories.flatMap((story) => forms.map((form) => ({ ...story, ...form })
     const routes = steps.map((step, at) =>
       step.startsWith('kill') ? cluster.crash(step.slice(5)) : move(cluster, step, at + 2, entries),
     )
-    const engines = [...cluster.nodes.values()].filter(({ up }) => up).map(({ machine }) => machine.engine)
+    const engines = [...cluster.nodes.values()]
+      .filter(({ up }) => up)
+      .map(({ machine }) => machine.engine)
     const tables = engines.map((engine) => engine.describe()).join()
     expect(tables.split(' open: ').length - 1).toBe(trees)
     expect(tables.split(' lone: ').length - 1).toBe(LOCKS - trees)
@@ -129,15 +138,18 @@ test('the sweep of locks that nobody reclaims has bounded steps', () => {
 test.each([
   { seconds: 65, outcome: 'resumed' },
   { seconds: 75, outcome: 'closed' },
-])('9,000 locks prolong the minute of a move: one of $seconds s ends $outcome', ({ seconds, outcome }) => {
-  const cluster = new MachineCluster().ready()
-  const entries = hold(cluster, 9_000)
-  const next = attach(cluster, 'n2', 2, entries.length)
-  for (let second = 0; second < seconds; second += 1) {
-    next.say({ kind: 'reclaim', entries: entries.splice(0, 200), places: [] })
+])(
+  '9,000 locks prolong the minute of a move: one of $seconds s ends $outcome',
+  ({ seconds, outcome }) => {
+    const cluster = new MachineCluster().ready()
+    const entries = hold(cluster, 9_000)
+    const next = attach(cluster, 'n2', 2, entries.length)
+    for (let second = 0; second < seconds; second += 1) {
+      next.say({ kind: 'reclaim', entries: entries.splice(0, 200), places: [] })
+      cluster.run(1_000)
+    }
+    next.say({ kind: 'reclaims-end' })
     cluster.run(1_000)
-  }
-  next.say({ kind: 'reclaims-end' })
-  cluster.run(1_000)
-  expect(['resumed', 'closed'].filter(next.has)).toEqual([outcome])
-})
+    expect(['resumed', 'closed'].filter(next.has)).toEqual([outcome])
+  },
+)

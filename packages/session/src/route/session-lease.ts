@@ -23,6 +23,8 @@ const RHO = 0.01
  * time left for failover.
  */
 const SUSPECT_PART = 1 / 3
+/** A healthy node renews within this fraction of the lease. It is also the usual interval of pings. */
+const RENEWAL_PART = 1 / 5
 /** Two pongs backed by the same node lease differ by less than this fraction of their duration. */
 const GROWTH_PART = 1 / 20
 /**
@@ -107,7 +109,11 @@ export class SessionLease {
     // usual interval, the session could expire between that renewal and the next ping.
     const halfLeftMs = (this.until - this.#pingSentAt) / 2
     const mayHurry = this.#pings.length === 0 && halfLeftMs >= PING_MS_MIN
-    return this.#pingSentAt + (mayHurry ? Math.min(usualMs, halfLeftMs) : usualMs)
+    // A busy node renews late. At the usual interval only one more ping could show that before it is suspected.
+    const isLate =
+      this.#pingSentAt >= this.#renewalDueAt && this.#pingSentAt < (this.stalledAt ?? NEVER)
+    const hurriedMs = Math.min(isLate ? usualMs / 3 : usualMs, halfLeftMs)
+    return this.#pingSentAt + (mayHurry ? hurriedMs : usualMs)
   }
 
   asked(ping: Ping): void {
@@ -205,7 +211,14 @@ export class SessionLease {
    */
   get stalledAt(): Instant | undefined {
     if (this.lastGrant === undefined || this.pingsWithoutRenewal === 0) return undefined
-    return this.#unrenewedSince + this.lastGrant.authorityMs * SUSPECT_PART
+    // The pings of flow control come before a renewal is due, and prove nothing.
+    return (
+      Math.max(this.#unrenewedSince, this.#renewalDueAt) + this.lastGrant.authorityMs * SUSPECT_PART
+    )
+  }
+
+  get #renewalDueAt(): Instant {
+    return (this.lastGrant?.at ?? 0) + (this.lastGrant?.authorityMs ?? 0) * RENEWAL_PART
   }
 
   /**

@@ -93,7 +93,8 @@ export class Routes {
   }
 
   #reportProgress({ id, progress: entries }: Route): void {
-    for (const to of this.#view?.members ?? []) this.#outgoing.push([to, { kind: 'route-progress', id, entries }])
+    for (const to of this.#view?.members ?? [])
+      this.#outgoing.push([to, { kind: 'route-progress', id, entries }])
   }
 
   #onProgress(id: string, entries: number): void {

@@ -199,8 +199,7 @@ export class Lifetimes {
   countLost(session: SessionNumber, why: CloseReason | undefined): void {
     if (why === undefined) return
     const { held: count } = this.#context.engine.countsOf(session)
-    if (count > 0)
-      this.#context.outbox.observe({ kind: 'locks-lost', why, count })
+    if (count > 0) this.#context.outbox.observe({ kind: 'locks-lost', why, count })
   }
 
   #freeAt(session: SessionNumber, at: Instant, outlives: boolean): void {

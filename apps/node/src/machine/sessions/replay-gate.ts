@@ -2,12 +2,14 @@
  * Holds back a replay until every member has dropped the session's earlier routes (P3 in `../routes/routes.ts`).
  * Only its beginning passes: the lockspaces, and the list of locks, which the engine merely notes.
  */
-import type { EngineCall } from '@holdfast/lock-engine'
+import type { EngineCall, EngineInput } from '@holdfast/lock-engine'
 import type { SessionNumber } from '../model/inputs.ts'
 import type { GiveUp, OrphanRevoked } from './revocations.ts'
-import type { EngineInput } from '@holdfast/lock-engine'
 
-export type RouteInput = Extract<EngineInput, { readonly kind: 'reclaim' | 'reclaims-end' | 'session-replaced' }>
+export type RouteInput = Extract<
+  EngineInput,
+  { readonly kind: 'reclaim' | 'reclaims-end' | 'session-replaced' }
+>
 
 /** A call for the lock engine. Without a `call` it stands for the end of the session. */
 export interface WaitingCall {
@@ -41,7 +43,8 @@ export class ReplayGate {
     const { session, call } = waiting
     if (call === undefined || call.kind === 'session-replaced') this.#held.delete(session)
     const held = this.#held.get(session)
-    const isListing = call?.kind === 'reclaim' || (call?.kind === 'open-space' && call.again === true)
+    const isListing =
+      call?.kind === 'reclaim' || (call?.kind === 'open-space' && call.again === true)
     if (held === undefined || (isListing && held.length === 0)) this.#pass(waiting)
     else held.push(waiting)
   }

@@ -14,8 +14,8 @@ import { countsAfterEnd, isForEngine, isNewWork, queryError, withoutCycle } from
 import { LeavingNotices } from './leaving-notices.ts'
 import { Lifetimes } from './lifetimes.ts'
 import type { SessionManagerContext, SessionQuery } from './manager-context.ts'
-import { Revocations } from './revocations.ts'
 import { ReplayGate, type WaitingCall } from './replay-gate.ts'
+import { Revocations } from './revocations.ts'
 import { RouteCalls } from './route-calls.ts'
 import { type OpenSession, Sessions } from './sessions.ts'
 
@@ -365,7 +365,11 @@ export class SessionManager {
       const state = this.#isDrained ? 'drained' : 'leaving the cluster'
       const reason = `node ${self} is ${state}: connect to another node`
       outbox.notify(session, refusalOf(call, reason, 'leaving'))
-    } else if (this.#context.takesCalls() && this.isBacklogEmpty(now) && !this.#gate.isClosed(session)) {
+    } else if (
+      this.#context.takesCalls() &&
+      this.isBacklogEmpty(now) &&
+      !this.#gate.isClosed(session)
+    ) {
       engine.handle({ kind: 'call', session, call }, now)
     } else this.#addToBacklog({ session, call }, now)
   }

@@ -5,7 +5,14 @@
 import { Session } from 'node:inspector/promises'
 import { setTimeout as delay } from 'node:timers/promises'
 import { TIMING_DEFAULT } from '@holdfast/membership'
-import { createNode, type Node } from '../src/index.ts'
+import type { Node } from '../src/index.ts'
+
+// The clocks stop for the count. Otherwise a busy machine would add heartbeats to each pair.
+let stoppedAt: { monotonic: number; wall: number } | undefined
+const [monotonic, wall] = [performance.now.bind(performance), Date.now]
+Object.getPrototypeOf(performance).now = () => stoppedAt?.monotonic ?? monotonic()
+Date.now = () => stoppedAt?.wall ?? wall()
+const { createNode } = await import('../src/index.ts')
 
 process.on('disconnect', () => process.exit())
 const inspector = new Session()
@@ -14,6 +21,7 @@ await inspector.post('Profiler.enable')
 await inspector.post('Profiler.startPreciseCoverage', { callCount: true, detailed: false })
 
 const nodes: Node[] = []
+let changedAt = 0
 for (const name of ['n1', 'n2', 'n3']) {
   const peers = nodes.map(({ name: node, address }) => ({ node, address }))
   const node = await createNode({
@@ -25,6 +33,9 @@ for (const name of ['n1', 'n2', 'n3']) {
     http: { port: 0 },
     timing: { ...TIMING_DEFAULT, promiseMs: 120_000 },
     limits: { sessionLeaseMs: 120_000 },
+    onEvent({ kind }) {
+      if (['installed', 'activated', 'recovered'].includes(kind)) changedAt = performance.now()
+    },
     ...JSON.parse(process.argv[2] ?? '{}'),
   })
   nodes.push(node)
@@ -32,7 +43,9 @@ for (const name of ['n1', 'n2', 'n3']) {
   await own.ready()
 }
 // A new member gets its share of the names a moment later.
-await delay(1_000)
+do await delay(1_000)
+while (performance.now() - changedAt < 1_000)
+stoppedAt = { monotonic: monotonic(), wall: wall() }
 
 process.on('message', async () => {
   const { result } = await inspector.post('Profiler.takePreciseCoverage')

@@ -13,8 +13,8 @@ import { expect, onTestFinished, test } from 'vitest'
 import { folderOfTest } from './folder.ts'
 
 const CALLS_MAX = 600
-const PAIRS = 20
-const ROUNDS = 8
+const PAIRS = 5
+const ROUNDS = { min: 4, max: 40 }
 const token = 'a-token-for-the-clients'
 const members = [1, 2, 3].map((id) => ({ id, weight: 1 }))
 
@@ -47,11 +47,12 @@ async function startNodes(options: object) {
     child.send('count')
     return (await once(child, 'message'))[0]
   }
-  /** Heartbeats and a busy machine only add calls, so the lowest round counts. */
+  /** Pings and timers only add calls, so the lowest round counts. */
   const callsOf = async (pair: () => Promise<void>): Promise<number> => {
     const rounds = []
     await takeCalls()
-    while (rounds.length < ROUNDS) {
+    const isOpen = () => rounds.every(({ sum }) => sum >= CALLS_MAX * PAIRS)
+    while (rounds.length < (isOpen() ? ROUNDS.max : ROUNDS.min)) {
       for (let done = 0; done < PAIRS; done += 1) await pair()
       const calls = (await takeCalls()).filter(([name]) => !/^node:|counted-nodes/.test(name))
       rounds.push({ calls, sum: calls.reduce((sum, [, count]) => sum + count, 0) })

@@ -1,5 +1,5 @@
 /** Runs benchmarks alternately on this checkout and on another, to find regressions. */
-import { execFileSync } from 'node:child_process'
+import { spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { median } from './measure/compare.ts'
 import { HERE } from './measure/root.ts'
@@ -52,7 +52,8 @@ export function compareCheckouts(
 function runIn(checkout: string, args: readonly string[]): Verdict {
   const command = [...process.execArgv, '--import', HOOK, MAIN, ...args, '--json']
   const env = { ...process.env, BENCH_CHECKOUT: checkout }
-  const text = execFileSync(process.execPath, command, { env, encoding: 'utf8', stdio: 'pipe' })
+  const { stdout: text, stderr } = spawnSync(process.execPath, command, { env, encoding: 'utf8' })
+  if (text === '') throw new Error(`the benchmark does not run on ${checkout}: ${stderr}`)
   return (JSON.parse(text) as { readonly rows: readonly [Verdict] }).rows[0]
 }
 

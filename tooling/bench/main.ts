@@ -10,6 +10,7 @@ import { measureRanges, rangeTable } from './measure/ranges.ts'
 import type { Row } from './measure/row.ts'
 import { groups, rows } from './rows/index.ts'
 import { machineTable, measureMachine, measureStages, stageTable } from './stages.ts'
+import { updatePage } from './update-page.ts'
 import { lineOf, measureRow, type Verdict, verdictMarkdown } from './verdict.ts'
 
 const { values, positionals } = parseArgs({
@@ -17,6 +18,7 @@ const { values, positionals } = parseArgs({
   options: {
     json: { type: 'boolean', default: false },
     markdown: { type: 'boolean', default: false },
+    update: { type: 'boolean', default: false },
     seconds: { type: 'string', default: '4' },
     transport: { type: 'string', default: 'tcp' },
     scale: { type: 'string', default: '1' },
@@ -49,7 +51,7 @@ function chosenRows(): readonly Row[] {
   const names = rows.map(({ name }) => name).join(', ')
   if (unknown !== undefined)
     stop(
-      `${unknown} is not measured: there are ${names}; cluster, agent, ranges, names, stages, machine`,
+      `${unknown} is not measured: there are ${names}; ${[...groups.keys()].join(', ')}, ranges, names, stages, machine`,
     )
   return rows.filter(({ name }) => what === undefined || asked.includes(name))
 }
@@ -79,6 +81,7 @@ async function measureTable(chosen: readonly Row[]): Promise<void> {
     verdicts.push(verdict)
     const out = values.json || values.markdown ? process.stderr : process.stdout
     out.write(lineOf(verdict))
+    if (values.update && !updatePage(verdict)) out.write('    not written to the manual\n')
   }
   if (values.json || values.markdown) print(verdicts, verdictMarkdown)
 }

@@ -1,4 +1,4 @@
-import { type MeasureOptions, NotMeasured, type Row } from './measure/row.ts'
+import { type Cells, type MeasureOptions, NotMeasured, type Row } from './measure/row.ts'
 import { watchOtherWork } from './measure/system.ts'
 
 /** A benchmark with its result; also the JSON output. */
@@ -11,6 +11,7 @@ export interface Verdict {
   /** `undefined`: the row has no target, or was not measured. */
   readonly reached?: boolean
   readonly detail: string
+  readonly cells?: Cells
   /** The share of the CPUs that other processes used during the benchmark. */
   readonly busy: number
 }
@@ -30,14 +31,16 @@ async function judge(row: Row, options: MeasureOptions): Promise<Omit<Verdict, '
   const { name, what, against } = row
   const base = { name, what, against, target: targetOf(row) }
   try {
-    const { ratio, detail } = await row.measure(options)
+    const finding = await row.measure(options)
+    const { ratio } = finding
     const reached = ratio >= (row.atLeast ?? 0) && ratio <= (row.atMost ?? Number.POSITIVE_INFINITY)
     const hasTarget = row.atLeast !== undefined || row.atMost !== undefined
-    return { ...base, ratio, ...(hasTarget ? { reached } : {}), detail }
+    return { ...base, ...finding, ...(hasTarget ? { reached } : {}) }
   } catch (error) {
     // A row that fails must not stop the others.
     const reason = error instanceof Error ? error.message : String(error)
     if (error instanceof NotMeasured) return { ...base, detail: reason }
+    process.exitCode = 1
     return { ...base, reached: false, detail: `FAILED: ${reason}` }
   }
 }

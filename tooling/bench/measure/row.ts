@@ -28,7 +28,11 @@ export interface Finding {
   readonly ratio: number
   /** Both figures with their units, and what else a reader should know. */
   readonly detail: string
+  /** The figures for a table, by the heading of their column. */
+  readonly cells?: Cells
 }
+
+export type Cells = Readonly<Record<string, string>>
 
 /** Why a row cannot be measured here. */
 export class NotMeasured extends Error {}

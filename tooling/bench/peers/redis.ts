@@ -39,6 +39,8 @@ export interface RedisLocks extends BaselineLocks {
   /** Like `pair`, over a connection without pipelining. */
   readonly pairAlone: Pair
   readonly client: Redis
+  /** Resolves with the function that unlocks. */
+  acquire(key: string): Promise<() => Promise<unknown>>
 }
 
 /** The lock that the documentation of Redis recommends: `SET NX PX` with a token, and a script. */
@@ -63,6 +65,10 @@ export async function openRedisLocks(port: number, inFlight: number): Promise<Re
     }
   return {
     client,
+    async acquire(key) {
+      const token = await lock(client, key)
+      return () => client.evalsha(script, 1, key, token)
+    },
     pair: pairOf(client),
     pairAlone: pairOf(plain),
     async pairWithoutWait(lane) {

@@ -6,9 +6,10 @@ import { compare, inMs, median, type Round } from '../measure/compare.ts'
 import { latencies } from '../measure/lanes.ts'
 import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
 import { memoryOf } from '../measure/system.ts'
+import { warmLatency } from '../measure/warm-up.ts'
 import { startRedis } from '../peers/redis.ts'
 import { goPairs, pythonPairs, startAgent, startPairs } from '../sides/agent.ts'
-import { startDaemons, warmUpMsOf } from '../sides/daemons.ts'
+import { startDaemons } from '../sides/daemons.ts'
 import { unlocking } from './client.ts'
 
 const PROGRAMS = 100
@@ -56,7 +57,7 @@ async function compareWithNode(
   await using program = startPairs(command, agent)
   const pair = unlocking((await daemons.connect(0)).lockspace('default'), { timeoutMs: 5_000 })
   const fromNode: Round = async (roundMs) => median(await latencies(pair, roundMs))
-  return inMs(await compare(program.latency, fromNode, forMs, warmUpMsOf(forMs)))
+  return inMs(await compare(program.latency, fromNode, forMs, warmLatency))
 }
 
 async function compareWithRedis({ transport, forMs }: MeasureOptions): Promise<Finding> {
@@ -66,7 +67,7 @@ async function compareWithRedis({ transport, forMs }: MeasureOptions): Promise<F
   await using agent = await startAgent(daemons.addresses[0] ?? '')
   await using ours = startPairs(command, agent)
   await using theirs = startPairs([...command, String(redis.port)], agent)
-  return inMs(await compare(ours.latency, theirs.latency, forMs, warmUpMsOf(forMs)))
+  return inMs(await compare(ours.latency, theirs.latency, forMs, warmLatency))
 }
 
 async function measureMemory({ transport, forMs }: MeasureOptions): Promise<Finding> {
@@ -78,7 +79,7 @@ async function measureMemory({ transport, forMs }: MeasureOptions): Promise<Find
     while (holders.length < count)
       holders.push(programs.use(await hold(agent.socket, `lane/${holders.length}`)))
     // The garbage of the pings counts, too.
-    await delay(warmUpMsOf(forMs))
+    await delay(5 * forMs)
     if (holders.some(({ isLost }) => isLost())) throw new Error('locks were lost')
     return memoryOf([agent.pid], 'Rss') / 2 ** 20
   }

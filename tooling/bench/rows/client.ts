@@ -2,9 +2,10 @@
  * A client and a daemon in separate processes, compared with Redis, etcd and ZooKeeper with one client each.
  */
 import { type AcquireOptions, type Cluster, connect, type Lockspace } from '@holdfast/client'
-import { compare, inMs, median } from '../measure/compare.ts'
+import { compare, inMs, median, perSecond, type Round, thousands } from '../measure/compare.ts'
 import { latencies, type Pair, runLanes } from '../measure/lanes.ts'
 import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
+import { warmLatency, warmRate, warmUpPairs } from '../measure/warm-up.ts'
 import { openEtcdLocks, startEtcd } from '../peers/etcd.ts'
 import { openRedisLocks, type RedisLocks, startRedis } from '../peers/redis.ts'
 import type { BaselineLocks, Server } from '../peers/server.ts'
@@ -15,6 +16,8 @@ import { type Echo, openEcho } from './echo.ts'
 
 const MANY = 128
 const ROUNDS = 8
+
+const warmMany = (side: Round): Promise<void> => warmRate(side, warmUpPairs(MANY))
 
 export const clientRows: readonly Row[] = [
   {
@@ -87,7 +90,12 @@ async function withRedis(
 
 async function compareRates(space: Lockspace, redis: RedisLocks, forMs: number): Promise<Finding> {
   const theirRate = rate(redis.pair, MANY)
-  const { ours, theirs, ratio } = await compare(rate(unlocking(space), MANY), theirRate, forMs)
+  const { ours, theirs, ratio } = await compare(
+    rate(unlocking(space), MANY),
+    theirRate,
+    forMs,
+    warmMany,
+  )
   // Few programs enable pipelining, so the row also reports Redis without it.
   const plain = await rate(redis.pairAlone, MANY)(forMs / ROUNDS)
   const figures = `${thousands(ours)}/s, ${thousands(theirs)}/s`
@@ -114,7 +122,7 @@ export function rate(pair: Pair, inFlight: number): (forMs: number) => Promise<n
 
 async function compareLatency(ours: Pair, theirs: Pair, forMs: number): Promise<Finding> {
   const latency = (pair: Pair) => async (roundMs: number) => median(await latencies(pair, roundMs))
-  return inMs(await compare(latency(ours), latency(theirs), forMs))
+  return inMs(await compare(latency(ours), latency(theirs), forMs, warmLatency))
 }
 
 async function measureCpuTime({ forMs }: MeasureOptions): Promise<Finding> {
@@ -159,11 +167,7 @@ async function measureStore(
     rate(unlocking(cluster.lockspace('bench')), MANY),
     rate(store.pair, MANY),
     forMs,
+    warmMany,
   )
-  const { ours, theirs, ratio } = compared
-  return { ratio, detail: `${thousands(ours)}/s, ${thousands(theirs)}/s` }
-}
-
-export function thousands(figure: number): string {
-  return Math.round(figure).toLocaleString('en')
+  return perSecond(compared)
 }

@@ -4,7 +4,7 @@
  */
 
 import getPort from 'get-port'
-import { type Compared, compared, inMs, medians } from '../measure/compare.ts'
+import { type Compared, compared, inMs, medians, withNote } from '../measure/compare.ts'
 import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
 import { startRedis } from '../peers/redis.ts'
 import { untilListening } from '../peers/server.ts'
@@ -45,8 +45,10 @@ async function measureStart(): Promise<Finding> {
     hundreds.push(compared(ours.inHundredMs, theirs.inHundredMs))
     await Promise.all([ours.end(), theirs.end()])
   }
-  const { ratio, detail } = inMs(medians(seconds))
-  return { ratio, detail: `${detail}; the first 100 locks ${medians(hundreds).ratio.toFixed(2)}` }
+  return withNote(
+    inMs(medians(seconds)),
+    `the first 100 locks ${medians(hundreds).ratio.toFixed(2)}`,
+  )
 }
 
 async function measureQuiet({ forMs }: MeasureOptions): Promise<Finding> {

@@ -3,7 +3,7 @@ import { setImmediate as turn } from 'node:timers/promises'
 import type { Cluster } from '@holdfast/client'
 import { createNode } from '@holdfast/node'
 import { Mutex } from 'async-mutex'
-import { compare } from '../measure/compare.ts'
+import { compare, sideBySide } from '../measure/compare.ts'
 import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
 
 const NAME = 'order/42'
@@ -39,7 +39,7 @@ async function againstMutex(
   const ours = open(cluster)
   const compared = await compare(speed(ours), speed(lockMutex), forMs)
   const [holdfast, mutex] = [1 / compared.ours, 1 / compared.theirs]
-  return { ratio: compared.ratio, detail: `${holdfast.toFixed(2)} µs, ${mutex.toFixed(2)} µs` }
+  return sideBySide(compared.ratio, `${holdfast.toFixed(2)} µs`, `${mutex.toFixed(2)} µs`)
 }
 
 /** Pairs per microsecond of CPU time. No other process is involved, so load on the host does not matter. */

@@ -1,12 +1,12 @@
 /** The memory of daemons as the system counts it, which is what a container must allow. */
 import { spawn } from 'node:child_process'
 import { setTimeout as delay } from 'node:timers/promises'
+import { ofCells, sideBySide, thousands, withNote } from '../measure/compare.ts'
 import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
 import { memoryOf } from '../measure/system.ts'
 import { openRedisLocks, setKeys, startRedis } from '../peers/redis.ts'
 import { startDaemons } from '../sides/daemons.ts'
 import { holdMany, openSessions } from '../sides/hold-many.ts'
-import { thousands } from './client.ts'
 
 /** How long a node has been idle when it is measured, ms. */
 const IDLE_MS = 12_000
@@ -64,9 +64,13 @@ async function measure({ transport, many, scale }: MeasureOptions): Promise<Find
   const locks = await holdMany(count, clusters)
   const bytes = (memoryOf(pids) - allBefore) / count
   if (!locks.every((lock) => lock.held)) throw new Error('locks were lost')
-  const detail = `${bytes.toFixed(0)} B, ${key.toFixed(0)} B, at ${thousands(count)}`
+  const held = sideBySide(bytes / key, `${bytes.toFixed(0)} B`, `${key.toFixed(0)} B`)
   await Promise.all(clusters.map((cluster) => cluster.close()))
-  return { idle, held: { ratio: bytes / key, detail }, back: await untilBack(pids, before) }
+  return {
+    idle,
+    held: withNote(held, `at ${thousands(count)}`),
+    back: await untilBack(pids, before),
+  }
 }
 
 const WS_SERVER = `new (require('ws').WebSocketServer)({ host: '127.0.0.1', port: 0 })
@@ -82,8 +86,12 @@ function compareIdle(pids: readonly number[], bare: number): Finding {
     memoryOf([bare], field),
   ]
   const [ours, theirs] = both('Pss')
-  const detail = `${inMiB(ours)}, ${inMiB(theirs)}; RSS ${both('Rss').map(inMiB).join(', ')}`
-  return { ratio: ours / theirs, detail }
+  const [ourRss, theirRss] = both('Rss').map(inMiB)
+  return sideBySide(
+    ours / theirs,
+    `${inMiB(ours)} (RSS ${ourRss})`,
+    `${inMiB(theirs)} (RSS ${theirRss})`,
+  )
 }
 
 /** Ends as soon as the target is met. */
@@ -95,7 +103,9 @@ async function untilBack(pids: readonly number[], idle: readonly number[]): Prom
     const ratio = Math.max(...now.map((bytes, at) => bytes / (idle[at] ?? 0)))
     const ms = performance.now() - since
     if (ratio > BACK_RATIO && ms < BACK_MS) continue
-    return { ratio, detail: `${inMiB(Math.max(...now))} after ${(ms / 1_000).toFixed(0)} s` }
+    return ofCells(ratio, {
+      Holdfast: `${inMiB(Math.max(...now))} after ${(ms / 1_000).toFixed(0)} s`,
+    })
   }
 }
 

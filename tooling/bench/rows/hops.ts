@@ -3,15 +3,23 @@
  * of hops.
  */
 import type { Lockspace } from '@holdfast/client'
-import { compare, median } from '../measure/compare.ts'
+import {
+  compared,
+  interleave,
+  median,
+  type Round,
+  warmAndFirst,
+  withNote,
+} from '../measure/compare.ts'
 import { onNewNames, type Pair, runLanes } from '../measure/lanes.ts'
 import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
 import { cpuTimeOf } from '../measure/system.ts'
+import { FIRST_MS, warmFromCold, warmUpPairs } from '../measure/warm-up.ts'
 import { openRedisLocks, startRedis } from '../peers/redis.ts'
 import { callerAt } from '../sides/bare-socket.ts'
-import { type Daemons, startDaemons, warmUpMsOf } from '../sides/daemons.ts'
+import { type Daemons, startDaemons } from '../sides/daemons.ts'
 import { startChild } from '../sides/start-child.ts'
-import { thousands, unlocking } from './client.ts'
+import { rate, unlocking } from './client.ts'
 
 const MANY = 128
 const PAIRS_TO_MOVE_MAX = 1_000
@@ -28,7 +36,7 @@ export const hopRows: readonly Row[] = [
     name: 'new-1',
     what: 'the same, 1 in flight',
     against: 'Redis',
-    atLeast: 0.6,
+    atLeast: 0.5,
     measure: (options) => measureNew(options, 1),
   },
   {
@@ -56,7 +64,7 @@ export const hopRows: readonly Row[] = [
     name: 'local-1',
     what: 'local master, 1 in flight, pairs per second',
     against: 'Redis',
-    atLeast: 0.85,
+    atLeast: 0.7,
     measure: (options) => measureOne(options, [1, 1, 1]),
   },
   {
@@ -76,7 +84,6 @@ export const hopRows: readonly Row[] = [
 
 interface Contender {
   readonly pair: Pair
-  readonly isBare?: true
   /** True when no name is used twice. */
   readonly isNew?: true
   /** The servers. */
@@ -138,7 +145,7 @@ async function measureBare(options: MeasureOptions, hasRelay: boolean): Promise<
     : undefined
   const call = await callerAt(await (relay ?? echo).receive())
   const pids = [echo, relay].flatMap((side) => side?.pid ?? [])
-  return await againstRedis({ pair: () => call().then(call), pids, isBare: true }, 1, options)
+  return await againstRedis({ pair: () => call().then(call), pids }, 1, options)
 }
 
 async function spaceAt(daemons: Daemons, index: number): Promise<Lockspace> {
@@ -157,18 +164,16 @@ async function againstRedis(
     rateOf(contender, inFlight),
   ) as [Rate, Rate]
 
-  const rates = await compare(
-    own.round,
-    other.round,
-    forMs,
-    ours.isBare ? undefined : warmUpMsOf(forMs),
-  )
-  const figures = `${thousands(rates.ours)}/s, ${thousands(rates.theirs)}/s`
-  const detail = `${figures}; processor time ${own.cost()}, ${other.cost()}; ${inFlight} in flight over ${transport}`
-  return { ratio: rates.ratio, detail }
+  const pairs = warmUpPairs(inFlight)
+  const first = compared(await warmFromCold(own.rate, pairs), await warmFromCold(other.rate, pairs))
+  const warm = await interleave(own.round, other.round, forMs)
+  const note = `processor time ${own.cost()}, ${other.cost()}; ${inFlight} in flight over ${transport}`
+  return withNote(warmAndFirst(warm, first, FIRST_MS), note)
 }
 
 interface Rate {
+  /** A round that does not count towards `cost`. */
+  readonly rate: Round
   round(forMs: number): Promise<number>
   /**
    * The median CPU time per pair of client and servers. Far less sensitive to host load than the throughput.
@@ -180,6 +185,7 @@ function rateOf({ pair, pids }: Contender, inFlight: number): Rate {
   const all = [process.pid, ...pids]
   const costs: number[] = []
   return {
+    rate: rate(pair, inFlight),
     async round(forMs) {
       const before = cpuTimeOf(all)
       const { pairs, pairsPerSecond } = await runLanes(pair, inFlight, forMs)

@@ -7,8 +7,10 @@ import { contendedRows } from './contended.ts'
 import { embeddedRows } from './embedded.ts'
 import { eventLoopRows } from './event-loop-delay.ts'
 import { fileRows } from './files.ts'
+import { fleetRows } from './fleet.ts'
 import { footprintRows } from './footprint.ts'
 import { hopRows } from './hops.ts'
+import { latencyRows } from './latency.ts'
 import { memoryRows } from './memory.ts'
 import { optionRows } from './options.ts'
 import { reclaimRows } from './reclaim.ts'
@@ -24,6 +26,7 @@ import { stressRows } from './stress.ts'
 const clusterRows: readonly Row[] = [
   ...optionRows,
   ...hopRows,
+  ...latencyRows,
   ...contendedRows,
   ...footprintRows,
   ...recoveryRows,
@@ -33,6 +36,8 @@ const clusterRows: readonly Row[] = [
 export const groups: ReadonlyMap<string, readonly Row[]> = new Map([
   ['cluster', clusterRows],
   ['agent', agentRows],
+  ['latency', latencyRows],
+  ['fleet', fleetRows],
 ])
 
 /** All benchmarks, in table order. */
@@ -54,4 +59,5 @@ export const rows: readonly Row[] = [
   ...eventLoopRows,
   ...stressRows,
   ...reclaimRows,
+  ...fleetRows,
 ]

@@ -1,5 +1,6 @@
 /** Heap usage of locks and names, compared with Redis keys. */
 
+import { sideBySide, thousands, withNote } from '../measure/compare.ts'
 import { heapBytes } from '../measure/heap-bytes.ts'
 import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
 import { SingleNodeEngine } from '../measure/single-node-engine.ts'
@@ -36,8 +37,8 @@ async function againstKey(
 ): Promise<Finding> {
   const key = await keyBytes(options.many)
   const bytes = await measure(options)
-  const detail = `${bytes.toFixed(0)} B, ${key.toFixed(0)} B, at ${options.many.toLocaleString('en')}`
-  return { ratio: bytes / key, detail }
+  const finding = sideBySide(bytes / key, `${bytes.toFixed(0)} B`, `${key.toFixed(0)} B`)
+  return withNote(finding, `at ${thousands(options.many)}`)
 }
 
 const keysMeasured = new Map<number, number>()

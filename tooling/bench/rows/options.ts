@@ -1,10 +1,12 @@
 /** What a usual option adds to the cost of a lock. Each row gives the worst option, and lists them all. */
-import { compare, median } from '../measure/compare.ts'
+
+import { interleave, median } from '../measure/compare.ts'
 import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
 import { cpuTimeOf } from '../measure/system.ts'
-import { startDaemons, warmUpMsOf } from '../sides/daemons.ts'
+import { warmRate, warmUpPairs } from '../measure/warm-up.ts'
+import { startDaemons } from '../sides/daemons.ts'
 import { USUAL } from '../sides/usual-options.ts'
-import { costOf, unlocking } from './client.ts'
+import { costOf, rate, unlocking } from './client.ts'
 import { holdLocks } from './memory.ts'
 
 const HELD = 100_000
@@ -35,12 +37,12 @@ async function measureTime(options: MeasureOptions): Promise<Finding> {
   const sides = Object.entries(USUAL).map(
     ([name, given]) => [name, costOf(unlocking(space, given), nodes, lanes)] as const,
   )
-  const warmUpMs = warmUpMsOf(options.forMs) / (sides.length + 1)
-  for (const round of [plain, ...sides.map(([, one]) => one)]) await round(warmUpMs)
+  for (const given of [undefined, ...Object.values(USUAL)])
+    await warmRate(rate(unlocking(space, given), lanes), warmUpPairs(lanes) / sides.length)
   const ratios = new Map<string, number>()
   const costs: number[] = []
   for (const [name, round] of sides) {
-    const { theirs, ratio } = await compare(round, plain, options.forMs, 100)
+    const { theirs, ratio } = await interleave(round, plain, options.forMs)
     ratios.set(name, ratio)
     costs.push(theirs)
   }

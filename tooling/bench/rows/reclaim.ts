@@ -3,6 +3,7 @@ import { once } from 'node:events'
 import { type AddressInfo, createConnection, createServer, type Socket } from 'node:net'
 import { connect, type Lock } from '@holdfast/client'
 import getPort from 'get-port'
+import { ofCells } from '../measure/compare.ts'
 import type { Row } from '../measure/row.ts'
 import { type BenchChild, startChild } from '../sides/start-child.ts'
 import { CLIENT_TOKEN } from '../sides/tokens.ts'
@@ -19,7 +20,7 @@ export const reclaimRows: readonly Row[] = [
     atMost: 1,
     async measure() {
       const { ms } = await reclaim(LOCKS)
-      return { ratio: ms / WITHIN_MS, detail: `${ms.toFixed(0)} ms` }
+      return ofCells(ms / WITHIN_MS, { Holdfast: `${(ms / 1_000).toFixed(2)} s` })
     },
   },
   {

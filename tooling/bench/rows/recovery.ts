@@ -1,11 +1,10 @@
 /** How long names are unavailable when one of three daemons crashes or leaves. */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Lock } from '@holdfast/client'
-import { median } from '../measure/compare.ts'
+import { median, thousands } from '../measure/compare.ts'
 import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
 import { type Daemons, startDaemons } from '../sides/daemons.ts'
 import { startChild } from '../sides/start-child.ts'
-import { thousands } from './client.ts'
 import { inBatches } from './stress.ts'
 
 const LOCKS = 200_000
@@ -92,7 +91,9 @@ async function measureUnaffected(
   locks.find((lock) => !lock.held)?.signal.throwIfAborted()
   const waits = `${local.toFixed(0)} ms with a local master, ${remote.toFixed(0)} ms with a remote one`
   const detail = `${waits}; ${thousands(count)} locks were back after ${seconds} s; over ${options.transport}`
-  return { ratio: Math.max(local, remote) / WAIT_MS, detail }
+  const waitMs = Math.max(local, remote)
+  const cells = { Holdfast: `${seconds} s; ${(waitMs / 1_000).toFixed(1)} s` }
+  return { ratio: waitMs / WAIT_MS, detail, cells }
 }
 
 async function measureBack(options: MeasureOptions): Promise<Finding> {
@@ -108,6 +109,7 @@ async function measureBack(options: MeasureOptions): Promise<Finding> {
   }
   return {
     ratio: median(times) / BACK_MS,
+    cells: { Holdfast: `${(median(times) / 1_000).toFixed(1)} s` },
     detail: times.map((ms) => `${ms.toFixed(0)} ms`).join(', '),
   }
 }

@@ -1,11 +1,11 @@
 /** Locks of a program with a node of its own, mastered by another node. */
 import { createNode } from '@holdfast/node'
 import getPort from 'get-port'
-import { compare } from '../measure/compare.ts'
+import { compare, thousands } from '../measure/compare.ts'
 import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
 import { startChild } from '../sides/start-child.ts'
 import { CLIENT_TOKEN, PEER_TOKEN } from '../sides/tokens.ts'
-import { rate, thousands, unlocking } from './client.ts'
+import { rate, unlocking } from './client.ts'
 import { openEcho } from './echo.ts'
 
 const MANY = 128

@@ -1,11 +1,10 @@
 /** Three replicas of a service on one PostgreSQL: with a node in each, or with advisory locks. */
 import { existsSync } from 'node:fs'
-import { compare, type Round } from '../measure/compare.ts'
+import { compared, interleave, type Round, warmAndFirst } from '../measure/compare.ts'
 import { type Finding, type MeasureOptions, NotMeasured, type Row } from '../measure/row.ts'
+import { FIRST_MS, warmFromCold, warmUpPairs } from '../measure/warm-up.ts'
 import { startPostgres } from '../peers/postgres.ts'
-import { warmUpMsOf } from '../sides/daemons.ts'
 import { startChild } from '../sides/start-child.ts'
-import { thousands } from './client.ts'
 
 const IN_FLIGHT = 16
 const THREAD_MIB = 30
@@ -43,8 +42,9 @@ async function measure({ forMs }: MeasureOptions): Promise<Finding> {
     }
   }
   const [own, other] = [await start('holdfast'), await start('postgres')]
-  const { ours, theirs, ratio } = await compare(own, other, forMs, warmUpMsOf(forMs))
-  return { ratio, detail: `${thousands(ours)}/s, ${thousands(theirs)}/s` }
+  const pairs = 3 * warmUpPairs(IN_FLIGHT)
+  const first = compared(await warmFromCold(own, pairs), await warmFromCold(other, pairs))
+  return warmAndFirst(await interleave(own, other, forMs), first, FIRST_MS)
 }
 
 async function measureThreadMemory({ forMs }: MeasureOptions): Promise<Finding> {
@@ -64,5 +64,5 @@ async function measureThreadMemory({ forMs }: MeasureOptions): Promise<Finding> 
   const [without, threaded] = [await rssWith(false), await rssWith(true)]
   const [idle, busy] = [threaded.idle - without.idle, threaded.busy - without.busy]
   const detail = `${Math.round(idle)} MiB idle, ${Math.round(busy)} MiB busy`
-  return { ratio: Math.max(idle, busy) / THREAD_MIB, detail }
+  return { ratio: Math.max(idle, busy) / THREAD_MIB, detail, cells: { Holdfast: detail } }
 }

@@ -3,12 +3,20 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { createNode, type Node } from '@holdfast/node'
 import { postgres } from '@holdfast/store-postgres'
 import getPort from 'get-port'
-import { type Compared, compared, inMs, median, medians, WARM_UP_MS } from '../measure/compare.ts'
+import {
+  type Compared,
+  compared,
+  inMs,
+  median,
+  medians,
+  thousands,
+  WARM_UP_MS,
+} from '../measure/compare.ts'
 import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
 import { startPostgres } from '../peers/postgres.ts'
 import { startChild } from '../sides/start-child.ts'
 import { PEER_TOKEN } from '../sides/tokens.ts'
-import { rate, thousands, unlocking } from './client.ts'
+import { rate, unlocking } from './client.ts'
 
 const MANY = 128
 const ROUNDS = 5

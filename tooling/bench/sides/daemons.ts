@@ -18,6 +18,8 @@ export interface Daemons extends AsyncDisposable {
   connect(index: number): Promise<Cluster>
   /** The same for a program that stays at this node, as one behind a balancer does. */
   connectOnly(index: number): Promise<Cluster>
+  /** Stops the node gracefully, and starts a new process for it. */
+  restart(index: number): Promise<void>
 }
 
 interface DaemonOptions {
@@ -26,10 +28,8 @@ interface DaemonOptions {
   readonly weights?: readonly number[]
 }
 
-/** Warm-up time per side for benchmarks with daemons, in ms. V8 compiles in four processes for about 20 s. */
-export function warmUpMsOf(forMs: number): number {
-  return 5 * forMs
-}
+/** Further nodes join the cluster of these. */
+const FOUNDERS = 3
 
 let isBuilt = false
 
@@ -44,29 +44,44 @@ export async function startDaemons({
   const ports = await Promise.all(weights.map(() => getPort()))
   const urls = ports.map((port) => `${transport === 'ws' ? 'ws' : 'tcp'}://127.0.0.1:${port}`)
   const socketOf = (index: number): string => join(folder, `${index}.sock`)
-  const pids = ports.map((port, index) => {
+  const start = (index: number): Daemon => {
     const flags = {
       name: `n${index}`,
-      port,
+      port: ports[index],
       weight: weights[index],
-      peers: urls.map((url, at) => `n${at}=${url}`),
+      peers: urls.slice(0, FOUNDERS).map((url, at) => `n${at}=${url}`),
       'data-dir': join(folder, `n${index}`),
       'http-port': 0,
       ...(transport === 'unix' && { 'socket-path': socketOf(index) }),
     }
-    return startDaemon(parts, flags)
-  })
+    return startDaemon(flags, index >= FOUNDERS)
+  }
+  const running: Daemon[] = []
+  parts.defer(async () => void (await Promise.all(running.map((one) => one.stop('SIGKILL')))))
   const addresses = urls.map((url, index) =>
     transport === 'unix' ? `unix:${socketOf(index)}` : url,
   )
   const open = (index: number, follow = true): Promise<Cluster> =>
     connect(addresses[index], { token: CLIENT_TOKEN, patienceMs: 60_000, follow })
+  for (const index of ports.keys()) {
+    running.push(start(index))
+    // Dozens of processes that start at once would starve those that run.
+    if (index >= FOUNDERS) await (await open(index, false)).close()
+  }
   await Promise.all(
     addresses.map(async (_, index) => untilComplete(await open(index), ports.length)),
   )
   const all = parts.move()
   return {
-    pids,
+    get pids() {
+      return running.map(({ pid }) => pid)
+    },
+    async restart(index) {
+      await running[index]?.stop('SIGTERM')
+      running[index] = start(index)
+      await using cluster = await open(index, false)
+      await cluster.ready()
+    },
     addresses,
     connect: async (index) => all.use(await open(index)),
     connectOnly: async (index) => all.use(await open(index, false)),
@@ -81,19 +96,26 @@ function build(): void {
   isBuilt = true
 }
 
-function startDaemon(parts: AsyncDisposableStack, flags: object): number {
+interface Daemon {
+  readonly pid: number
+  stop(signal: NodeJS.Signals): Promise<unknown>
+}
+
+function startDaemon(flags: object, joins: boolean): Daemon {
   const args = Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`)
   const command = [join(ROOT, 'apps/cli/dist/main.js'), 'node', '--quick-start', '--end-with-stdin']
-  const child = spawn(process.execPath, [...command, ...args], {
+  const child = spawn(process.execPath, [...command, ...args, ...(joins ? ['--join'] : [])], {
     stdio: ['pipe', 'ignore', 'inherit'],
     env: { ...process.env, HOLDFAST_CLIENT_TOKEN: CLIENT_TOKEN, HOLDFAST_PEER_TOKEN: PEER_TOKEN },
   })
   const gone = once(child, 'exit')
-  parts.defer(async () => {
-    child.kill('SIGKILL')
-    await gone
-  })
-  return child.pid ?? 0
+  return {
+    pid: child.pid ?? 0,
+    stop(signal) {
+      child.kill(signal)
+      return gone
+    },
+  }
 }
 
 /** A new member gets its names only in its second view, so wait until the view is stable. */

@@ -1,0 +1,87 @@
+/** What many clients and many members cost. */
+import { setTimeout as delay } from 'node:timers/promises'
+import type { Cluster, Lock } from '@holdfast/client'
+import { median, ofCells, thousands } from '../measure/compare.ts'
+import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
+import { cpuTimeOf, memoryOf } from '../measure/system.ts'
+import { underCheckedLoad } from '../sides/checked-load.ts'
+import { startDaemons } from '../sides/daemons.ts'
+
+const MEMBERS = 30
+/** The CPU time that an idle client may cost the nodes, in ms per second. */
+const CLIENT_MS = 0.5
+
+export const fleetRows: readonly Row[] = [
+  ...[300, 1_000].map(
+    (count): Row => ({
+      name: `idle-${count}`,
+      what: `${thousands(count)} idle clients with a lock each: the cost of one at three nodes`,
+      against: `${CLIENT_MS} ms of CPU time a second`,
+      atMost: 1,
+      measure: (options) => measureIdleClients(Math.ceil(count * options.scale), options),
+    }),
+  ),
+  {
+    name: `members-${MEMBERS}`,
+    what: `${MEMBERS} members idle, and then restart one by one under a checked load`,
+    against: 'a wait of 1 s',
+    measure: measureMembers,
+  },
+]
+
+/** The CPU time of each process, in ms per second. */
+async function loadsOf(pids: readonly number[], forMs: number): Promise<readonly number[]> {
+  const [since, before] = [performance.now(), pids.map((pid) => cpuTimeOf([pid]))]
+  await delay(forMs)
+  return pids.map((pid, at) => (cpuTimeOf([pid]) - (before[at] ?? 0)) / (performance.now() - since))
+}
+
+async function measureIdleClients(count: number, options: MeasureOptions): Promise<Finding> {
+  await using daemons = await startDaemons(options)
+  const { pids } = daemons
+  const loadOver = async (forMs: number): Promise<number> =>
+    (await loadsOf(pids, forMs)).reduce((sum, load) => sum + load)
+  const bytesBefore = memoryOf(pids)
+  const [clients, locks]: [Cluster[], Lock[]] = [[], []]
+  while (locks.length < count) {
+    const client = await daemons.connect(locks.length % pids.length)
+    clients.push(client)
+    locks.push(await client.lockspace('bench').acquire(`held/${locks.length}`))
+  }
+  await delay(4 * options.forMs)
+  const loaded = await loadOver(5 * options.forMs)
+  const bytes = memoryOf(pids) - bytesBefore
+  for (const lock of locks) lock.assertHeld()
+  await Promise.all(clients.map((client) => client.close()))
+  // The median leaves out the cleanup, and the garbage collection that follows it.
+  const empty: number[] = []
+  while (empty.length < 7) empty.push(await loadOver(1_000))
+  const each = (loaded - median(empty)) / count
+  return ofCells(each / CLIENT_MS, {
+    'CPU per client': `${each.toFixed(2)} ms/s`,
+    'PSS per client': `${(bytes / count / 1_024).toFixed(0)} KiB`,
+    'CPU without clients': `${median(empty).toFixed(0)} ms/s`,
+  })
+}
+
+async function measureMembers({ transport, scale, forMs }: MeasureOptions): Promise<Finding> {
+  const weights = Array.from({ length: Math.max(3, Math.ceil(MEMBERS * scale)) }, () => 1)
+  await using daemons = await startDaemons({ transport, weights })
+  await delay(forMs)
+  const loads = await loadsOf(daemons.pids, forMs)
+  const rss = median(daemons.pids.map((pid) => memoryOf([pid], 'Rss')))
+  const clients: Cluster[] = []
+  for (const index of weights.keys()) clients.push(await daemons.connect(index))
+  const since = performance.now()
+  const { grants, longestWaitMs } = await underCheckedLoad(clients, async () => {
+    for (const index of weights.keys()) await daemons.restart(index)
+  })
+  const { members } = await (await daemons.connect(0)).status()
+  if (members.length !== weights.length) throw new Error(`only ${members.length} members are left`)
+  return ofCells(longestWaitMs / 1_000, {
+    'idle CPU': `${median(loads).toFixed(0)} ms/s, at most ${Math.max(...loads).toFixed(0)}`,
+    RSS: `${(rss / 2 ** 20).toFixed(0)} MiB`,
+    'rolling restart': `${((performance.now() - since) / 1_000).toFixed(0)} s, ${thousands(grants)} grants`,
+    'longest wait': `${(longestWaitMs / 1_000).toFixed(1)} s`,
+  })
+}

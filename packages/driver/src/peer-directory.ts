@@ -2,7 +2,7 @@ import type { Instant, NodeName } from '@holdfast/primitives'
 import type { Channel, Packet } from '@holdfast/transport'
 import type { Cancel } from './clock.ts'
 import { Peer } from './peer.ts'
-import { PEER_LIMITS, type PeerLimits, SWEEP_MS } from './peer-limits.ts'
+import { IDLE_SWEEP_MS, PEER_LIMITS, type PeerLimits, SWEEP_MS } from './peer-limits.ts'
 import type { PeerDirectoryOptions } from './peer-options.ts'
 
 /** The peer that a packet is for. */
@@ -89,8 +89,12 @@ class Directory implements PeerDirectory {
 
   #sweepLater(): void {
     const { clock } = this.#options
-    this.#sweepDue = clock.now() + SWEEP_MS
-    this.#cancelSweep = clock.after(SWEEP_MS, () => clock.soon(() => this.#sweep()))
+    const now = clock.now()
+    const idleMs = Math.min(IDLE_SWEEP_MS, this.#limits.redialMs, this.#limits.silenceMs)
+    const isIdle = [...this.#peers.values()].every((peer) => peer.isHealthyUntil(now + idleMs))
+    const pauseMs = Math.max(SWEEP_MS, isIdle ? idleMs : 0)
+    this.#sweepDue = now + pauseMs
+    this.#cancelSweep = clock.after(pauseMs, () => clock.soon(() => this.#sweep()))
   }
 
   /**

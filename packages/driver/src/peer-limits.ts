@@ -38,3 +38,5 @@ export const PEER_LIMITS: PeerLimits = {
 
 /** How often the directory checks its peers, in ms: a fifth of the shortest limit. */
 export const SWEEP_MS: Millis = 50
+/** The same while no peer needs a dial or is about to time out. An idle node then wakes less often. */
+export const IDLE_SWEEP_MS: Millis = 250

@@ -190,6 +190,11 @@ export class Peer {
     return this.#channels.newest() !== undefined
   }
 
+  /** True when a channel is open, and cannot time out before that instant. */
+  isHealthyUntil(at: Instant): boolean {
+    return this.isConnected() && !this.#channels.isSilentSince(at - this.#options.limits.silenceMs)
+  }
+
   /** True when no packet was sent for long, and no channel is open. */
   isForgotten(now: Instant): boolean {
     const { limits } = this.#options

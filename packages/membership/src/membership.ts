@@ -182,6 +182,7 @@ function step(state: State, input: MembershipInput, now: Instant): void {
   invariant(now >= state.now, 'instants given to a machine do not fall')
   const ranAt = state.now
   state.now = now
+  state.evidence.isRoutine = false
   noteLateness(state, ranAt)
   take(state, input)
   takeOwnMessages(state)

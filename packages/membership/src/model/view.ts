@@ -158,8 +158,17 @@ export function processKey(process: ProcessId): string {
   return `${process.node}/${process.incarnation}`
 }
 
+/** Each input looks up several members, and a list of members never changes. */
+const indexes = new WeakMap<View['members'], ReadonlyMap<NodeName, ViewMember>>()
+
 export function memberOf(view: View | undefined, node: NodeName): ViewMember | undefined {
-  return view?.members.find((member) => member.node === node)
+  if (view === undefined) return undefined
+  let index = indexes.get(view.members)
+  if (index === undefined) {
+    index = new Map(view.members.map((member) => [member.node, member]))
+    indexes.set(view.members, index)
+  }
+  return index.get(node)
 }
 
 /** True when this incarnation is a member of the view. */

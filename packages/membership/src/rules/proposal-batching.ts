@@ -12,6 +12,10 @@ import { electorateOf, type State } from './state.ts'
 export function review(state: State): void {
   const { view } = state.memory
   if (state.timers.get('batch') !== undefined || view === undefined) return
+  // A plan reads all members, so one for each heartbeat would cost the square of their number.
+  const { evidence, now, timing } = state
+  if (evidence.isRoutine && now < evidence.reviewedAt + timing.batchMs) return
+  evidence.reviewedAt = now
   if (state.agreement.plan(state, view) === undefined) return
   state.timers.set('batch', state.now + state.timing.batchMs)
 }

@@ -96,7 +96,13 @@ export function commonState(
     },
     condition: { lateness: 0, leaseMood: 'none', isQuorate: true, isDiskHung: false },
     peers: { addresses: new Map(), evictions: new Map(), told: new Map(), otherDisks: new Set() },
-    evidence: { reports: new Map(), badLinks: new Map(), judgeFrom: now },
+    evidence: {
+      reports: new Map(),
+      badLinks: new Map(),
+      judgeFrom: now,
+      isRoutine: false,
+      reviewedAt: now,
+    },
     pending: { joins: new Map(), leaves: new Map(), notes: new Map(), orders: new Map() },
     notes: { number: 0, own: undefined, learnedAt: undefined },
     waits: {

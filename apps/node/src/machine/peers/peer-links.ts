@@ -113,10 +113,7 @@ export class PeerLinks {
 
   /** The segments to send now, by peer. */
   flush(now: Instant): readonly { readonly peer: LinkPeer; readonly segment: LinkSegment }[] {
-    if (this.#earliest !== undefined && this.#earliest <= now) {
-      for (const entry of this.#byIncarnation.values()) this.#touched.add(entry)
-      this.#earliest = undefined
-    }
+    if (this.#earliest !== undefined && this.#earliest <= now) this.#touchDue(now)
     if (this.#touched.size + this.#arrived.size === 0) return []
     const sending: { peer: LinkPeer; segment: LinkSegment }[] = []
     for (const entry of this.#touched) {
@@ -128,6 +125,16 @@ export class PeerLinks {
     this.#touched.clear()
     this.#passTurn()
     return sending
+  }
+
+  #touchDue(now: Instant): void {
+    this.#earliest = undefined
+    for (const entry of this.#byIncarnation.values()) {
+      const at = entry.link.deadline()
+      if (at === undefined) continue
+      if (at <= now) this.#touched.add(entry)
+      else this.#earliest = Math.min(at, this.#earliest ?? at)
+    }
   }
 
   /** Rotates the peers, so that a busy one cannot starve the others. */

@@ -16,7 +16,8 @@ export function createOnePower(): Checker {
   const authorities = new Map<Incarnation, AuthorityFact>()
 
   const onPower = (fact: AuthorityFact): void => {
-    for (const other of authorities.values()) {
+    const isKnown = addsNothing(fact, authorities.get(fact.process.incarnation))
+    for (const other of isKnown ? [] : authorities.values()) {
       if (other.mayContinueUntil <= fact.at) {
         authorities.delete(other.process.incarnation)
       } else if (other.process.incarnation !== fact.process.incarnation) {
@@ -32,6 +33,13 @@ export function createOnePower(): Checker {
     onPower,
     onEnd: ({ process }) => void authorities.delete(process.incarnation),
   }
+}
+
+/** True when the process already had this authority, without a gap. All others have been compared with it then. */
+function addsNothing(fact: AuthorityFact, last: AuthorityFact | undefined): boolean {
+  if (last?.epoch !== fact.epoch || last.members !== fact.members) return false
+  const gainsTakeover = fact.mayTakeOverUntil > fact.at && last.mayTakeOverUntil <= fact.at
+  return last.mayContinueUntil > fact.at && !gainsTakeover
 }
 
 /** @param one The process that may take over. */

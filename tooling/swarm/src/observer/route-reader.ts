@@ -91,10 +91,12 @@ export function countMessages({ link }: Packet, kind: string): number {
 /** The members of a view, if all of them act in that view and have recovered. */
 function settledMembers(nodes: readonly WorldNode[]): readonly NodeMachine[] | undefined {
   const ready = nodes.filter(isRecovered)
+  const machines = new Map(ready.map(({ incarnation, machine }) => [incarnation, machine]))
   for (const { machine } of ready) {
     const { epoch, members = [] } = machine?.view ?? {}
+    if (members.length > ready.length) continue
     const found = members.flatMap((member) => {
-      const other = ready.find(({ incarnation }) => incarnation === member.incarnation)?.machine
+      const other = machines.get(member.incarnation)
       return other !== undefined && other.view?.epoch === epoch ? [other] : []
     })
     if (found.length > 0 && found.length === members.length) return found

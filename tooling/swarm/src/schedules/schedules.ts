@@ -25,6 +25,7 @@ import { loneMoves } from './lone-moves.ts'
 import { longSteps, longStepsInFaults } from './long-steps.ts'
 import { loopersWithDisks } from './loopers-with-disks.ts'
 import { lyingClient } from './lying-client.ts'
+import { manyMembers } from './many-members.ts'
 import {
   answersDieWithNode,
   clientsDieInMoves,
@@ -183,8 +184,8 @@ export const schedules: readonly Schedule[] = [
   ...loneMoves,
 ]
 
-/** With the scripts that need programs. */
-const all = [...schedules, ...forPrograms]
+/** With the scripts that need programs, and one that takes minutes. */
+const all = [...schedules, ...forPrograms, manyMembers]
 
 export function findSchedule(name: string): Schedule {
   const schedule = all.find((candidate) => candidate.name === name)

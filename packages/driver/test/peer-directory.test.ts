@@ -101,6 +101,19 @@ describe('a peer directory', () => {
     expect(b.packets.length).toBe(10)
   })
 
+  it('wakes about four times a second while its peers answer', async () => {
+    const [a, b] = [await createNode('a'), await createNode('b')]
+    await beat([a, b], 800)
+    const { after } = clock
+    let timers = 0
+    clock.after = (ms, task) => {
+      timers += 1
+      return after(ms, task)
+    }
+    await beat([a, b], 4_000)
+    expect(timers / 2 / 4).toBeCloseTo(4, 0)
+  })
+
   it('reads a flood from a peer in portions, one in each turn of the event loop', async () => {
     const [a, b] = [await createNode('a'), await createNode('b')]
     await beat([a, b], 400)

@@ -8,6 +8,7 @@ import { underCheckedLoad } from '../sides/checked-load.ts'
 import { startDaemons } from '../sides/daemons.ts'
 
 const MEMBERS = 30
+const WAVES = 10
 /** The CPU time that an idle client may cost the nodes, in ms per second. */
 const CLIENT_MS = 0.5
 
@@ -23,7 +24,7 @@ export const fleetRows: readonly Row[] = [
   ),
   {
     name: `members-${MEMBERS}`,
-    what: `${MEMBERS} members idle, and then restart one by one under a checked load`,
+    what: `${MEMBERS} members idle, and then restart three at a time under a checked load`,
     against: 'a wait of 1 s',
     measure: measureMembers,
   },
@@ -41,7 +42,6 @@ async function measureIdleClients(count: number, options: MeasureOptions): Promi
   const { pids } = daemons
   const loadOver = async (forMs: number): Promise<number> =>
     (await loadsOf(pids, forMs)).reduce((sum, load) => sum + load)
-  const bytesBefore = memoryOf(pids)
   const [clients, locks]: [Cluster[], Lock[]] = [[], []]
   while (locks.length < count) {
     const client = await daemons.connect(locks.length % pids.length)
@@ -50,7 +50,7 @@ async function measureIdleClients(count: number, options: MeasureOptions): Promi
   }
   await delay(4 * options.forMs)
   const loaded = await loadOver(5 * options.forMs)
-  const bytes = memoryOf(pids) - bytesBefore
+  const rss = Math.max(...pids.map((pid) => memoryOf([pid], 'Rss')))
   for (const lock of locks) lock.assertHeld()
   await Promise.all(clients.map((client) => client.close()))
   // The median leaves out the cleanup, and the garbage collection that follows it.
@@ -59,7 +59,7 @@ async function measureIdleClients(count: number, options: MeasureOptions): Promi
   const each = (loaded - median(empty)) / count
   return ofCells(each / CLIENT_MS, {
     'CPU per client': `${each.toFixed(2)} ms/s`,
-    'PSS per client': `${(bytes / count / 1_024).toFixed(0)} KiB`,
+    'RSS of a node': `${(rss / 2 ** 20).toFixed(0)} MiB`,
     'CPU without clients': `${median(empty).toFixed(0)} ms/s`,
   })
 }
@@ -74,7 +74,10 @@ async function measureMembers({ transport, scale, forMs }: MeasureOptions): Prom
   for (const index of weights.keys()) clients.push(await daemons.connect(index))
   const since = performance.now()
   const { grants, longestWaitMs } = await underCheckedLoad(clients, async () => {
-    for (const index of weights.keys()) await daemons.restart(index)
+    for (let wave = 0; wave < WAVES; wave += 1) {
+      const due = [...weights.keys()].filter((index) => index % WAVES === wave)
+      await Promise.all(due.map((index) => daemons.restart(index)))
+    }
   })
   const { members } = await (await daemons.connect(0)).status()
   if (members.length !== weights.length) throw new Error(`only ${members.length} members are left`)

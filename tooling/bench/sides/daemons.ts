@@ -1,10 +1,11 @@
 /** A cluster as operators run it: each node is the built command `holdfast node`. */
 import { execFileSync, spawn } from 'node:child_process'
+import { randomInt } from 'node:crypto'
 import { once } from 'node:events'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { type Cluster, connect } from '@holdfast/client'
-import getPort from 'get-port'
+import getPort, { portNumbers } from 'get-port'
 import { ROOT } from '../measure/root.ts'
 import type { TransportName } from '../measure/row.ts'
 import { makeTempDir, removeTempDir } from '../peers/temp-dir.ts'
@@ -41,7 +42,7 @@ export async function startDaemons({
   build()
   await using parts = new AsyncDisposableStack()
   const folder = parts.adopt(makeTempDir(), removeTempDir)
-  const ports = await Promise.all(weights.map(() => getPort()))
+  const ports = await freePorts(weights.length)
   const urls = ports.map((port) => `${transport === 'ws' ? 'ws' : 'tcp'}://127.0.0.1:${port}`)
   const socketOf = (index: number): string => join(folder, `${index}.sock`)
   const start = (index: number): Daemon => {
@@ -66,7 +67,7 @@ export async function startDaemons({
   for (const index of ports.keys()) {
     running.push(start(index))
     // Dozens of processes that start at once would starve those that run.
-    if (index >= FOUNDERS) await (await open(index, false)).close()
+    if (index >= FOUNDERS && index % 3 === 2) await (await open(index, false)).close()
   }
   await Promise.all(
     addresses.map(async (_, index) => untilComplete(await open(index), ports.length)),
@@ -87,6 +88,14 @@ export async function startDaemons({
     connectOnly: async (index) => all.use(await open(index, false)),
     [Symbol.asyncDispose]: () => all.disposeAsync(),
   }
+}
+
+/** Below the ephemeral range, so that the system gives no other process the port of a stopped node. */
+async function freePorts(count: number): Promise<readonly number[]> {
+  const first = randomInt(20_000, 30_000)
+  const ports: number[] = []
+  while (ports.length < count) ports.push(await getPort({ port: portNumbers(first, 32_000) }))
+  return ports
 }
 
 /** From its sources a node would also load a compiler. */

@@ -36,9 +36,8 @@ export function sendHeartbeats(state: State): void {
 }
 
 export function onHeartbeat(state: State, from: ProcessId, message: MessageOf<'heartbeat'>): void {
-  const hasNews = message.suspects.length > 0 || message.active > state.activeEpoch
   // A process gets its own heartbeat as part of another input.
-  state.evidence.isRoutine = !hasNews && from.node !== state.self.node
+  state.evidence.isRoutine = message.suspects.length === 0 && from.node !== state.self.node
   if (message.active <= message.epoch) noteActive(state, message.active)
   const { view } = state.memory
   if (view === undefined || message.epoch !== view.epoch) return

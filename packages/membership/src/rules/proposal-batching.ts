@@ -3,7 +3,7 @@ import type { NodeName } from '@holdfast/primitives'
 import { isQuorum, votesOf, votesTotal } from '../model/quorum.ts'
 import { isMember, type View } from '../model/view.ts'
 import { isAnotherNearlySuspect, liveVoters, membersToEvict } from './evidence.ts'
-import { electorateOf, type State } from './state.ts'
+import { electorateOf, isLeader, type State } from './state.ts'
 
 /**
  * Lets the leader look for a reason to change the view. After the first reason the leader waits for `batchMs`, so that
@@ -14,8 +14,10 @@ export function review(state: State): void {
   if (state.timers.get('batch') !== undefined || view === undefined) return
   // A plan reads all members, so one for each heartbeat would cost the square of their number.
   const { evidence, now, timing } = state
-  if (evidence.isRoutine && now < evidence.reviewedAt + timing.batchMs) return
-  evidence.reviewedAt = now
+  if (evidence.isRoutine && now < evidence.stableUntil) return
+  const { joins, leaves } = state.pending
+  const isStable = isLeader(state) && state.activeEpoch >= view.epoch && joins.size + leaves.size === 0
+  evidence.stableUntil = isStable ? now + timing.batchMs : now
   if (state.agreement.plan(state, view) === undefined) return
   state.timers.set('batch', state.now + state.timing.batchMs)
 }

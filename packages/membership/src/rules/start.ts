@@ -101,7 +101,7 @@ export function commonState(
       badLinks: new Map(),
       judgeFrom: now,
       isRoutine: false,
-      reviewedAt: now,
+      stableUntil: now,
     },
     pending: { joins: new Map(), leaves: new Map(), notes: new Map(), orders: new Map() },
     notes: { number: 0, own: undefined, learnedAt: undefined },

@@ -68,10 +68,10 @@ export interface Evidence {
   readonly badLinks: Map<string, Instant>
   /** Before this instant no peer is suspected. */
   judgeFrom: Instant
-  /** True while the current input is a heartbeat that reports no suspect and no newly active view. */
+  /** True while the current input is a heartbeat that reports no suspect. */
   isRoutine: boolean
-  /** When the leader last looked for a reason to change the view. */
-  reviewedAt: Instant
+  /** Until then such a heartbeat starts no review, because the last one found a stable cluster. */
+  stableUntil: Instant
 }
 
 export interface Report {

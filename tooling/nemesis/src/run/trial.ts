@@ -65,7 +65,7 @@ async function play(scene: Scene, index: number): Promise<Round> {
   const { holder, waiter } = scene
   const moment = phaseOf(index)
   // Heartbeats follow the clock, whereas pings start with the session. So the partition is scheduled by the
-  // clock, and the holder connects at the right offset before it.
+  // clock, and the holder connects at the right offset before it. Ping slots shift that by up to 100 ms.
   const leadMs = SETTLE_MS + moment.pingMs
   const beats = Math.ceil((now() + leadMs - moment.beatMs) / PERIODS_MS.beat)
   const planned = beats * PERIODS_MS.beat + moment.beatMs

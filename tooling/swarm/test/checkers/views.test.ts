@@ -49,6 +49,17 @@ describe('one-power', () => {
     checker.onPower?.(power(b, 2, { at: 50, until: 200, members: [a, b] }))
   })
 
+  test.each([
+    ['begins to take over', { until: 200, takesOver: false }],
+    ['regains its lease', { until: 10 }],
+  ])('a process is compared again when it %s in the same view', (_, before) => {
+    const [checker, members] = [createOnePower(), [b]]
+    checker.onPower?.({ ...power(b, 2, { at: 0, ...before }), members })
+    checker.onPower?.(power(a, 1, { at: 20, until: 100, takesOver: false }))
+    const again = { ...power(b, 2, { at: 50, until: 200 }), members }
+    expect(() => checker.onPower?.(again)).toThrow(/may continue/)
+  })
+
   test('a power ends with its process', () => {
     const checker = createOnePower()
     checker.onPower?.(power(a, 1, { at: 0, until: 100 }))

@@ -10,7 +10,7 @@ import { measureRanges, rangeTable } from './measure/ranges.ts'
 import type { Row } from './measure/row.ts'
 import { groups, rows } from './rows/index.ts'
 import { machineTable, measureMachine, measureStages, stageTable } from './stages.ts'
-import { updatePage } from './update-page.ts'
+import { updatePages } from './update-pages.ts'
 import { lineOf, measureRow, type Verdict, verdictMarkdown } from './verdict.ts'
 
 const { values, positionals } = parseArgs({
@@ -81,7 +81,7 @@ async function measureTable(chosen: readonly Row[]): Promise<void> {
     verdicts.push(verdict)
     const out = values.json || values.markdown ? process.stderr : process.stdout
     out.write(lineOf(verdict))
-    if (values.update && !updatePage(verdict)) out.write('    not written to the manual\n')
+    if (values.update && !updatePages(verdict)) out.write('    not written to the manual\n')
   }
   if (values.json || values.markdown) print(verdicts, verdictMarkdown)
 }

@@ -16,7 +16,8 @@ export function review(state: State): void {
   const { evidence, now, timing } = state
   if (evidence.isRoutine && now < evidence.stableUntil) return
   const { joins, leaves } = state.pending
-  const isStable = isLeader(state) && state.activeEpoch >= view.epoch && joins.size + leaves.size === 0
+  const isStable =
+    isLeader(state) && state.activeEpoch >= view.epoch && joins.size + leaves.size === 0
   evidence.stableUntil = isStable ? now + timing.batchMs : now
   if (state.agreement.plan(state, view) === undefined) return
   state.timers.set('batch', state.now + state.timing.batchMs)

@@ -1,9 +1,11 @@
 import { execFileSync } from 'node:child_process'
 import { dirname, join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
 import pg from 'pg'
 import { asUser, findProgram, type Server, startServer } from './server.ts'
 
 const USER = 'postgres'
+const CANNOT_CONNECT_NOW = '57P03'
 
 export function startPostgres(connectionsMax = 200): Promise<Server> {
   const program = findProgram('postgres', '/usr/lib/postgresql/*/bin/postgres')
@@ -30,12 +32,24 @@ export interface PostgresLocks {
   unlock(key: number): Promise<unknown>
 }
 
-/** Advisory locks of one session, which is one connection. */
-export async function openPostgresLocks(port: number): Promise<PostgresLocks> {
+/** The server listens a moment before it accepts sessions. */
+async function connect(port: number): Promise<pg.Client> {
   const client = new pg.Client({ host: '127.0.0.1', port, user: USER, database: USER })
   // The benchmark ends the server while connections are open.
   client.on('error', () => undefined)
-  await client.connect()
+  try {
+    await client.connect()
+    return client
+  } catch (error) {
+    if ((error as pg.DatabaseError).code !== CANNOT_CONNECT_NOW) throw error
+    await delay(100)
+    return await connect(port)
+  }
+}
+
+/** Advisory locks of one session, which is one connection. */
+export async function openPostgresLocks(port: number): Promise<PostgresLocks> {
+  const client = await connect(port)
   const lock = { name: 'lock', text: 'select pg_advisory_lock($1)' }
   const unlock = { name: 'unlock', text: 'select pg_advisory_unlock($1)' }
   return {

@@ -6,32 +6,32 @@
 /** A function, or an object as for `addEventListener`. It must not throw. */
 export type AbortListener = (() => void) | { handleEvent(): void }
 
-const listenersOf = new WeakMap<AbortSignal, Set<AbortListener>>()
+/** A single listener needs no set, which counts when each call of a burst has its own signal. */
+const listenersOf = new WeakMap<AbortSignal, AbortListener | Set<AbortListener>>()
 
 /** Calls the listener once, when the signal aborts. A signal that has aborted already calls nothing. */
 export function onAbort(signal: AbortSignal | undefined, listener: AbortListener): void {
   if (signal === undefined || signal.aborted) return
   const listeners = listenersOf.get(signal)
-  if (listeners !== undefined) {
-    listeners.add(listener)
-    return
-  }
-  listenersOf.set(signal, new Set([listener]))
-  signal.addEventListener('abort', notifyListeners)
+  if (listeners instanceof Set) listeners.add(listener)
+  else listenersOf.set(signal, listeners ? new Set([listeners, listener]) : listener)
+  if (listeners === undefined) signal.addEventListener('abort', notifyListeners)
 }
 
 /** Removes the listener. After the last one, the signal has no listener of this package. */
 export function offAbort(signal: AbortSignal | undefined, listener: AbortListener): void {
   const listeners = signal && listenersOf.get(signal)
-  if (signal === undefined || listeners?.delete(listener) !== true || listeners.size > 0) return
+  const isLast = listeners instanceof Set ? listeners.delete(listener) && listeners.size === 0 : listeners === listener
+  if (signal === undefined || !isLast) return
   listenersOf.delete(signal)
   signal.removeEventListener('abort', notifyListeners)
 }
 
 function notifyListeners(this: AbortSignal): void {
+  const listeners = listenersOf.get(this)
   // Any code can dispatch an event of that name.
-  if (!this.aborted) return
-  for (const listener of listenersOf.get(this) ?? []) {
+  if (!this.aborted || listeners === undefined) return
+  for (const listener of listeners instanceof Set ? listeners : [listeners]) {
     offAbort(this, listener)
     if (typeof listener === 'function') listener()
     else listener.handleEvent()

@@ -86,14 +86,14 @@ export abstract class Driver<Input, Output extends { readonly kind: string }> {
   }
 
   /** Executing an output may feed the state machine another input. The outermost call drains the results. */
-  executeAll(): void {
+  executeAll(keepsDeadline = false): void {
     if (this.isExecuting) return
     this.isExecuting = true
     for (let outputs = this.#machine.drain(); outputs.length > 0; outputs = this.#machine.drain())
       for (const output of outputs) this.#carryOut(output as ConnectionOutput)
     this.isExecuting = false
     // Between two connections nothing else keeps the process alive.
-    this.#alarm.set(this.#machine.deadline(), this.#ports.size === 0)
+    if (!keepsDeadline) this.#alarm.set(this.#machine.deadline(), this.#ports.size === 0)
     this.onExecuted?.()
   }
 

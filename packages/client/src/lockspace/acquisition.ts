@@ -5,7 +5,7 @@ import {
   orphanNotReady,
   reservationPrefix,
 } from '@holdfast/lock-engine/internal'
-import type { Instant, Millis } from '@holdfast/primitives'
+import type { Instant } from '@holdfast/primitives'
 import type { CompletionEvent, ResourceName } from '@holdfast/session'
 import type { Noted } from '@holdfast/session/internal'
 import { setTimeout } from '@holdfast/transport/timers'
@@ -20,7 +20,7 @@ import { KeptLock } from '../lock/kept-locks.ts'
 import { GrantedLock, type Lock } from '../lock/lock.ts'
 import type { LockRecord } from '../lock/lock-record.ts'
 import type { AcquireOptions } from '../lock/request-options.ts'
-import type { LazilyTimedCall } from '../manager/lazy-timeouts.ts'
+import type { TimedCall } from '../manager/lazy-timeouts.ts'
 import { endOverdue } from '../manager/overdue.ts'
 import type { Request } from '../manager/session-manager.ts'
 import type { Session } from '../session/session.ts'
@@ -31,18 +31,17 @@ import type { LockspaceContext } from './lockspace-context.ts'
 /** Marks the options of a call that must stay in the primary session. */
 export const IN_FIRST_SESSION: unique symbol = Symbol('in the first session')
 
-/** The client's timer ends this many ms after `timeoutMs`. So the node usually ends the wait, and can name the holder. */
-const TIMER_LAG_MS = 100
-
 /** The adoption of a hand-over. `prepare` runs first, subject to the call's timeout and signal. */
 export interface Redemption {
   readonly params: HandOverParams
   prepare(signal: AbortSignal | undefined): Promise<void>
 }
 
-export class Acquisition implements Request, LazilyTimedCall {
-  before: LazilyTimedCall | undefined
-  behind: LazilyTimedCall | undefined
+export class Acquisition implements Request, TimedCall {
+  before: TimedCall | undefined
+  behind: TimedCall | undefined
+  slot: TimedCall['slot']
+  deadline: Instant = 0
   readonly #context: LockspaceContext
   readonly #kind: WantedLock['kind']
   readonly #resource: ResourceName
@@ -52,8 +51,6 @@ export class Acquisition implements Request, LazilyTimedCall {
   /** The lock of the attempt that is under way. */
   #lock: LockRecord | undefined
   #handOver: HandOverParams | undefined
-  #calledAt: Instant = 0
-  #timer: 'lazy' | (() => void) | undefined
   #isOver = false
   #retries = 0
   /** Until when this request may still be queued in a lost session, too. */
@@ -76,7 +73,10 @@ export class Acquisition implements Request, LazilyTimedCall {
 
   start(redemption?: Redemption): Promise<Lock> {
     const { signal, timeoutMs } = this.#options
-    if (timeoutMs !== undefined) this.#startTimer()
+    if (timeoutMs !== undefined) {
+ this.deadline = timeoutClock.now() + Number(timeoutMs)
+ this.#context.manager.lazyTimeouts.add(this)
+}
     if (redemption === undefined) this.#submit()
     else this.#redeem(redemption)
     // A listener costs more than all the rest of a noted call.
@@ -105,27 +105,12 @@ export class Acquisition implements Request, LazilyTimedCall {
     this.#context.manager.chunks.run(() => this.#fail(this.#options.signal?.reason))
   }
 
-  #startTimer(): void {
-    this.#calledAt = timeoutClock.now()
-    this.#timer = 'lazy'
-    this.#context.manager.lazyTimeouts.add(this)
-    if (!timeoutClock.isReal()) this.armTimer()
-  }
-
-  get #leftMs(): Millis {
-    return (this.#options.timeoutMs ?? Infinity) - Math.floor(timeoutClock.now() - this.#calledAt)
-  }
-
   /** The node enforces the timeout only while it can grant, and has the call. */
-  armTimer(): void {
-    const { manager } = this.#context
-    manager.lazyTimeouts.remove(this)
-    this.#timer = timeoutClock.wait(this.#leftMs + TIMER_LAG_MS, () =>
-      endOverdue(manager, (reason) => {
-        const subject = { resource: this.#resource, mode: this.#options.mode ?? 'EX' }
-        if (!this.#isOver) this.#fail(new LockTimeoutError(subject, reason))
-      }),
-    )
+  onTimeout(): void {
+    endOverdue(this.#context.manager, (reason) => {
+      const subject = { resource: this.#resource, mode: this.#options.mode ?? 'EX' }
+      if (!this.#isOver) this.#fail(new LockTimeoutError(subject, reason))
+    })
   }
 
   #submit(): void {
@@ -176,12 +161,13 @@ export class Acquisition implements Request, LazilyTimedCall {
 
   /** The node gets the time that is left. An adoption never queues there, so it needs none. */
   #optionsForNode(): AcquireOptions {
-    if (this.#timer === undefined || (this.#kind === 'request' && !this.#noted))
+    if (this.slot === undefined || (this.#kind === 'request' && !this.#noted))
       return this.#options
     const { timeoutMs, ...others } = this.#options
     if (this.#kind === 'adopt') return others
     if (!isPlainTimeout(timeoutMs)) return this.#options
-    return { ...others, timeoutMs: Math.max(TIME_IS_UP, this.#leftMs) }
+    const leftMs = Math.round(this.deadline - timeoutClock.now())
+    return { ...others, timeoutMs: Math.max(TIME_IS_UP, leftMs) }
   }
 
   /** Locks with an owner, persistent locks, and locks of an open lockspace stay in the primary session. */
@@ -204,8 +190,7 @@ export class Acquisition implements Request, LazilyTimedCall {
     this.#isOver = true
     if (this.#options.signal) offAbort(this.#options.signal, this)
     if (this.#noted) machine.backlog.remove(this.#noted)
-    if (this.#timer === 'lazy') lazyTimeouts.remove(this)
-    else this.#timer?.()
+    if (this.slot) lazyTimeouts.remove(this)
   }
 
   /** Rejects without waiting for the node. If the node still grants the lock, the client gives it back. */

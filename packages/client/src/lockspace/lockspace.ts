@@ -139,19 +139,18 @@ export class NamedLockspace implements Lockspace {
     return this.#context.manager.backUpFirst ? newWithBackup(granting, options) : granting
   }
 
-  async tryAcquire(
+  tryAcquire(
     name: Name,
     options: Omit<AcquireOptions, 'noQueue'> = NO_OPTIONS,
   ): Promise<Lock | undefined> {
-    // The spread below would turn a wrong argument, such as `"PR"`, into an object.
+try {
+    // The copy below would turn a wrong argument, such as `"PR"`, into an object.
     assertObject(options, 'a lock', 'mode: "PR"')
-    const once = { ...options, noQueue: true, [WITHOUT_HOLDER]: true }
-    try {
-      return await this.acquire(name, once)
-    } catch (error) {
-      if (LockDeniedError.is(error)) return undefined
-      throw error
-    }
+    const once = Object.assign({}, options, ONCE)
+    return this.acquire(name, once).catch(unlessDenied)
+} catch (error) {
+ return Promise.reject(error)
+}
   }
 
   async whoHas(name: Name, wanted?: AcquireOptions): Promise<string | undefined> {
@@ -165,7 +164,7 @@ export class NamedLockspace implements Lockspace {
     )
   }
 
-  async request<Result>(
+  request<Result>(
     name: Name,
     optionsOrBody: AcquireOptions | LockBody<Result>,
     maybeBody?: LockBody<Result>,
@@ -173,16 +172,15 @@ export class NamedLockspace implements Lockspace {
     const options = typeof optionsOrBody === 'function' ? NO_OPTIONS : optionsOrBody
     const body = maybeBody ?? optionsOrBody
     if (typeof body !== 'function') {
-      throw new TypeError('request needs a function to run under the lock, as its last argument')
+      const why = 'request needs a function to run under the lock, as its last argument'
+ return Promise.reject(new TypeError(why))
     }
-    await using lock = await this.acquire(name, options)
     try {
-      const result = await body(lock)
-      assertNotLost(lock)
-      return result
-    } catch (error) {
-      throw errorOfBody(error, [lock])
-    }
+    // A suspended function would double the memory of a call that waits.
+    return this.acquire(name, options).then((lock) => runUnder(lock, body))
+} catch (error) {
+ return Promise.reject(error)
+}
   }
 
   acquireOrphan(name: Name, options: AcquireOrphanOptions = NO_OPTIONS): Promise<Lock> {
@@ -233,6 +231,22 @@ export class NamedLockspace implements Lockspace {
 }
 
 const NO_OPTIONS = {}
+const ONCE = { noQueue: true, [WITHOUT_HOLDER]: true }
+
+function unlessDenied(error: unknown): undefined {
+  if (!LockDeniedError.is(error)) throw error
+}
+
+async function runUnder<Result>(granted: Lock, body: LockBody<Result>): Promise<Result> {
+  await using lock = granted
+  try {
+    const result = await body(lock)
+    assertNotLost(lock)
+    return result
+  } catch (error) {
+    throw errorOfBody(error, [lock])
+  }
+}
 
 function adopting(
   { space, manager }: LockspaceContext,

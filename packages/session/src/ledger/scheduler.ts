@@ -77,8 +77,11 @@ type Converted = Map<string, Sender>
 
 /** A node that does not pass a conversion on for this long is evicted. */
 const CONVERSION_MS: Millis = 30_000
+const WAITING_MAX = 2_048
 
 export class Scheduler {
+  /** Backpressure: a tree on which so many calls wait that the program should request no new locks. */
+  crowded: Tree | undefined
   readonly #trees = new Trees<Sender, Waiter>()
   /** The trees whose first waiter may have its turn. */
   readonly #due = new Set<Tree>()
@@ -107,6 +110,7 @@ export class Scheduler {
     const isInArrivals = !isNext || root === undefined
     const waiter = { sender, open, isInArrivals, before: undefined, behind: undefined }
     if (root) this.#trees.ensure(root).waiting.addLast(waiter)
+    if (tree && tree.waiting.size >= WAITING_MAX) this.crowded = tree
     if (isInArrivals) sender.arrivals.push(waiter)
   }
 
@@ -175,6 +179,7 @@ export class Scheduler {
     for (let next = waiting.first; next !== undefined; next = waiting.first) {
       if (!this.#tryWaiter(next, tree, now)) return
       waiting.remove(next)
+      if (tree === this.crowded && waiting.size < WAITING_MAX) this.crowded = undefined
     }
     this.#release(tree, 0)
   }

@@ -67,7 +67,7 @@ export class ProgramMachine<Request> implements Owner {
   /** Backpressure. A session that fails over does not count, because it gets no new names meanwhile. */
   get isCrowded(): boolean {
     for (const one of this.#sessions) if (one.isCrowded && !one.isBetweenNodes) return true
-    return false
+    return this.scheduler.crowded !== undefined
   }
 
   /** True when a request need not enter the backlog. */

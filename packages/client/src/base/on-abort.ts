@@ -13,6 +13,7 @@ const listenersOf = new WeakMap<AbortSignal, AbortListener | Set<AbortListener>>
 export function onAbort(signal: AbortSignal | undefined, listener: AbortListener): void {
   if (signal === undefined || signal.aborted) return
   const listeners = listenersOf.get(signal)
+  if (listeners === listener) return
   if (listeners instanceof Set) listeners.add(listener)
   else listenersOf.set(signal, listeners ? new Set([listeners, listener]) : listener)
   if (listeners === undefined) signal.addEventListener('abort', notifyListeners)
@@ -21,7 +22,10 @@ export function onAbort(signal: AbortSignal | undefined, listener: AbortListener
 /** Removes the listener. After the last one, the signal has no listener of this package. */
 export function offAbort(signal: AbortSignal | undefined, listener: AbortListener): void {
   const listeners = signal && listenersOf.get(signal)
-  const isLast = listeners instanceof Set ? listeners.delete(listener) && listeners.size === 0 : listeners === listener
+  const isLast =
+    listeners instanceof Set
+      ? listeners.delete(listener) && listeners.size === 0
+      : listeners === listener
   if (signal === undefined || !isLast) return
   listenersOf.delete(signal)
   signal.removeEventListener('abort', notifyListeners)

@@ -72,16 +72,15 @@ export class Acquisition implements Request, TimedCall {
   }
 
   start(redemption?: Redemption): Promise<Lock> {
-    const { signal, timeoutMs } = this.#options
+    const { signal, timeoutMs, parent } = this.#options
+    if (signal && (parent || redemption || !this.#context.manager.pollsSignals()))
+      onAbort(signal, this)
     if (timeoutMs !== undefined) {
- this.deadline = timeoutClock.now() + Number(timeoutMs)
- this.#context.manager.lazyTimeouts.add(this)
-}
+      this.deadline = timeoutClock.now() + Number(timeoutMs)
+      this.#context.manager.lazyTimeouts.add(this)
+    }
     if (redemption === undefined) this.#submit()
     else this.#redeem(redemption)
-    // A listener costs more than all the rest of a noted call.
-    if (signal && this.#noted) this.#context.manager.chunks.run(() => this.#listen(signal))
-    else if (signal) this.#listen(signal)
     return this.#outcome.promise
   }
 
@@ -95,14 +94,23 @@ export class Acquisition implements Request, TimedCall {
     )
   }
 
-  #listen(signal: AbortSignal): void {
-    if (signal.aborted) this.#fail(signal.reason)
-    else if (!this.#isOver) onAbort(signal, this)
+  /** A call that has left the backlog is polled once more, and listens from then on. */
+  checkSignal(): void {
+    if (this.#isOver) return
+    if (this.#options.signal?.aborted) this.handleEvent()
+    else if (this.#noted?.queue === undefined) onAbort(this.#options.signal, this)
   }
 
-  /** The signal has aborted, perhaps for a whole burst. */
+  /** The signal has aborted. */
   handleEvent(): void {
-    this.#context.manager.chunks.run(() => this.#fail(this.#options.signal?.reason))
+    this.#failInChunk(this.#options.signal?.reason)
+  }
+
+  /** For a cause that may end a whole burst. */
+  #failInChunk(error: unknown): void {
+    const { machine, chunks } = this.#context.manager
+    if (this.#noted) machine.backlog.remove(this.#noted)
+    chunks.run(() => this.#fail(error))
   }
 
   /** The node enforces the timeout only while it can grant, and has the call. */
@@ -130,9 +138,7 @@ export class Acquisition implements Request, TimedCall {
   onNoSession(error: unknown): void {
     const { noQueue, signal, timeoutMs } = this.#options
     if (isNoNodeUp(error) && (noQueue !== true || (signal ?? timeoutMs) !== undefined)) return
-    const { machine, chunks } = this.#context.manager
-    if (this.#noted) machine.backlog.remove(this.#noted)
-    chunks.run(() => this.#fail(error))
+    this.#failInChunk(error)
   }
 
   begin(): void {
@@ -161,8 +167,7 @@ export class Acquisition implements Request, TimedCall {
 
   /** The node gets the time that is left. An adoption never queues there, so it needs none. */
   #optionsForNode(): AcquireOptions {
-    if (this.slot === undefined || (this.#kind === 'request' && !this.#noted))
-      return this.#options
+    if (this.slot === undefined || (this.#kind === 'request' && !this.#noted)) return this.#options
     const { timeoutMs, ...others } = this.#options
     if (this.#kind === 'adopt') return others
     if (!isPlainTimeout(timeoutMs)) return this.#options

@@ -143,14 +143,14 @@ export class NamedLockspace implements Lockspace {
     name: Name,
     options: Omit<AcquireOptions, 'noQueue'> = NO_OPTIONS,
   ): Promise<Lock | undefined> {
-try {
-    // The copy below would turn a wrong argument, such as `"PR"`, into an object.
-    assertObject(options, 'a lock', 'mode: "PR"')
-    const once = Object.assign({}, options, ONCE)
-    return this.acquire(name, once).catch(unlessDenied)
-} catch (error) {
- return Promise.reject(error)
-}
+    try {
+      // The copy below would turn a wrong argument, such as `"PR"`, into an object.
+      assertObject(options, 'a lock', 'mode: "PR"')
+      const once = Object.assign({}, options, ONCE)
+      return this.acquire(name, once).catch(unlessDenied)
+    } catch (error) {
+      return Promise.reject(error)
+    }
   }
 
   async whoHas(name: Name, wanted?: AcquireOptions): Promise<string | undefined> {
@@ -173,14 +173,14 @@ try {
     const body = maybeBody ?? optionsOrBody
     if (typeof body !== 'function') {
       const why = 'request needs a function to run under the lock, as its last argument'
- return Promise.reject(new TypeError(why))
+      return Promise.reject(new TypeError(why))
     }
     try {
-    // A suspended function would double the memory of a call that waits.
-    return this.acquire(name, options).then((lock) => runUnder(lock, body))
-} catch (error) {
- return Promise.reject(error)
-}
+      // A suspended function would double the memory of a call that waits.
+      return this.acquire(name, options).then((lock) => runUnder(lock, body))
+    } catch (error) {
+      return Promise.reject(error)
+    }
   }
 
   acquireOrphan(name: Name, options: AcquireOrphanOptions = NO_OPTIONS): Promise<Lock> {

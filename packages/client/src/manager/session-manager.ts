@@ -30,6 +30,7 @@ export interface Request {
   begin(): void
   /** No session could be opened. The search goes on for the requests that stay in the backlog. */
   onNoSession?(error: unknown): void
+  checkSignal?(): void
 }
 
 /** Maps each callback to a copy that is bound to its async context. */
@@ -39,6 +40,7 @@ export type Callbacks<Event> = Map<unknown, (event: Event) => unknown>
 const LEARN_MS = 30_000
 /** How many requests begin in one turn of the event loop, and how many time out or abort. */
 const CHUNK_SIZE = 2_048
+const POLL_MS = 100
 
 /** Drives the program machine: dials for it, sets its timer, and turns its state into promises and callbacks. */
 export class SessionManager implements SessionHost {
@@ -74,6 +76,8 @@ export class SessionManager implements SessionHost {
   #nextReview: PromiseWithResolvers<void> | undefined
   #dialing: Promise<void> | undefined
   #learnTimer: NodeJS.Timeout | undefined
+  #pollTimer: NodeJS.Timeout | undefined
+  readonly #begunSincePoll: Request[] = []
   #isRunning = false
 
   constructor(options: ClusterOptions, dialBranch?: DialBranch) {
@@ -175,6 +179,20 @@ export class SessionManager implements SessionHost {
     return noted
   }
 
+  /** True when the backlog is so long that its signals are polled: a listener costs as much as a noted call. */
+  pollsSignals(): boolean {
+    if (this.machine.backlog.size <= 2 * CHUNK_SIZE) return false
+    this.#pollTimer ??= setTimeout(this.#poll, POLL_MS).unref()
+    return true
+  }
+
+  readonly #poll = (): void => {
+    const { backlog } = this.machine
+    for (const request of this.#begunSincePoll.splice(0)) request.checkSignal?.()
+    backlog.eachUnbound((request) => request.checkSignal?.())
+    this.#pollTimer = backlog.size > 0 ? setTimeout(this.#poll, POLL_MS).unref() : undefined
+  }
+
   afterBacklog(input: () => void): void {
     this.submit({ begin: () => this.step(input) }, 'bound')
   }
@@ -224,6 +242,7 @@ export class SessionManager implements SessionHost {
     if (backlog.needsSession) this.#want()
     const request = this.#begins.left > 0 ? this.machine.admit() : undefined
     if (request === undefined) return outputs.length > 0
+    if (this.#pollTimer !== undefined) this.#begunSincePoll.push(request)
     this.#begins.spend()
     request.begin()
     return true
@@ -238,7 +257,7 @@ export class SessionManager implements SessionHost {
       const error = 'end' in output ? new SessionClosedError(output.end) : output.error
       this.#nextReview?.reject(error)
       this.#nextReview = undefined
-      for (const request of this.machine.backlog.unbound()) request.onNoSession?.(error)
+      this.machine.backlog.eachUnbound((request) => request.onNoSession?.(error))
     } else {
       const at = this.machine.deadline()
       if (at !== this.#alarmAt) this.#alarm.set(at, this.machine.primary.isSearching)

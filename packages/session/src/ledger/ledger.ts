@@ -22,28 +22,35 @@ import {
   isGranted,
   isOfParty,
   linksOf,
-  newLock,
   noteConverted,
   noteGranted,
   parentOf,
   pathOf,
-  type SessionLock,
+  SessionLock,
 } from './session-lock.ts'
 
 export type OpenSpace = Extract<PlainCall, { readonly kind: 'open-space' }>
 
-/** A call of the program that has not ended. */
-export interface OpenCall {
+/**
+ * A call of the program that has not ended. A call's records are classes or spreads: after a burst V8 would allocate object
+ * literals in the old generation (pretenuring), where each keeps all that it refers to until a full collection.
+ */
+export class OpenCall {
   asked: Asked
   /** Absent when the call names no lock of the session, or asks for a number that is taken. */
   readonly lock: SessionLock | undefined
   /** `queued`: the call is waiting in a queue at its master. */
-  state: 'unsent' | 'sent' | 'queued' | 'ended'
+  state: 'unsent' | 'sent' | 'queued' | 'ended' = 'unsent'
   place: { readonly place: number; readonly since: Instant } | undefined
   /** True for a call that was made during the present pause of its lockspace. */
-  isPaused: boolean
+  isPaused = false
   /** Why the machine keeps the call from waiting. Unless it is granted, it ends with `deadlock`. */
   deadlock?: string
+
+  constructor(asked: Asked, lock: SessionLock | undefined) {
+    this.asked = asked
+    this.lock = lock
+  }
 }
 
 export interface LedgerContext {
@@ -53,6 +60,7 @@ export interface LedgerContext {
 }
 
 export const LEFT: LockEnd = { reason: 'lockspace-left' }
+const COMPLETED = { kind: 'completed', asked: null, completion: null } as const
 const NO_NAME = { space: '', name: '' }
 
 export class Ledger {
@@ -86,7 +94,7 @@ export class Ledger {
 
   add(asked: Asked): OpenCall {
     const lock = isOfLock(asked) ? this.#lockOf(asked) : undefined
-    const open: OpenCall = { asked, lock, state: 'unsent', place: undefined, isPaused: false }
+    const open = new OpenCall(asked, lock)
     this.calls.set(asked.call.call, open)
     return open
   }
@@ -96,7 +104,7 @@ export class Ledger {
     if (!isFirstCall(call)) return known
     if (known !== undefined) return undefined
     const parent = call.parent === undefined ? undefined : this.locks.get(call.parent)
-    const lock = newLock(call.resource, listener, parent)
+    const lock = new SessionLock(call.resource, listener, parent)
     this.locks.set(call.lock, lock)
     return lock
   }
@@ -147,7 +155,7 @@ export class Ledger {
     const reason =
       end.outcome === 'denied' || end.outcome === 'cancelled' ? open.deadlock : undefined
     const completion = withoutNoted(reason ? { ...end, outcome: 'deadlock', reason } : end)
-    this.#context.put({ kind: 'completed', asked, completion })
+    this.#context.put({ ...COMPLETED, asked, completion })
   }
 
   #apply(lock: SessionLock, call: LockCall, end: CompletionEvent, now: Instant): void {
@@ -209,7 +217,7 @@ export class Ledger {
   hold(number: number, listener: LockListener): void {
     const { resource = NO_NAME, parentNumber } = listener
     const parent = parentNumber === undefined ? undefined : this.locks.get(parentNumber)
-    const lock = newLock(resource, listener, parent)
+    const lock = new SessionLock(resource, listener, parent)
     this.locks.set(number, lock)
     this.#setLockState(number, lock, 'held')
   }

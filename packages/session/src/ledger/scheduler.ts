@@ -19,7 +19,7 @@ import type { LockCall, ResourceName } from '../model/messages.ts'
 import type { OpenCall } from './ledger.ts'
 import { turnOf } from './send-rules.ts'
 import { isFirstCall, rootOf } from './session-lock.ts'
-import { newTree, type Tree as TreeOf, Trees } from './trees.ts'
+import { Tree as TreeOf, Trees } from './trees.ts'
 
 /** Carries a session's calls to its node. */
 export interface CallSink {
@@ -118,7 +118,7 @@ export class Scheduler {
   putFirst(sender: Sender, open: OpenCall): void {
     const tree: Tree = open.lock
       ? this.#trees.ensure(rootOf(open.lock))
-      : newTree({ space: '', name: '' })
+      : new TreeOf({ space: '', name: '' })
     tree.waiting.addFirst({
       sender,
       open,

@@ -14,23 +14,29 @@ type Rare = { -readonly [Field in keyof LedgerEntry]?: LedgerEntry[Field] | unde
 const NOTIFY = 8
 const ALONE = 16
 
-export interface SessionLock {
+export class SessionLock {
   readonly resource: ResourceName
   readonly listener: LockListener | undefined
   /**
    * `unlocking`: the lock has been reported as unlocked, because its conversion completed with that outcome.
    * The unlock itself is still unanswered, so a replay still needs the lock.
    */
-  state: 'asked' | 'held' | 'unlocking' | 'gone'
+  state: 'asked' | 'held' | 'unlocking' | 'gone' = 'asked'
   /** The rank of the mode, `NOTIFY` and `ALONE`. */
-  bits: number
+  bits = 0
   token: bigint | undefined
   /** In whole ms. */
-  since: Instant
+  since: Instant = 0
   rare: Rare | undefined
   /** How many calls on this lock and its descendants have been sent, but neither answered nor queued. */
-  inFlight: number
+  inFlight = 0
   links: LockLinks | undefined
+
+  constructor(resource: ResourceName, listener: LockListener | undefined, parent?: SessionLock) {
+    this.resource = resource
+    this.listener = listener
+    this.links = parent && newLinks(parent)
+  }
 }
 
 /** What only a lock in a tree needs, or one that has had to wait. */
@@ -44,24 +50,6 @@ interface LockLinks {
   treeUnlocks: number
   /** How many of its calls with `isDown` have no answer. */
   downs: number
-}
-
-export function newLock(
-  resource: ResourceName,
-  listener: LockListener | undefined,
-  parent?: SessionLock,
-): SessionLock {
-  return {
-    resource,
-    listener,
-    state: 'asked',
-    bits: 0,
-    token: undefined,
-    since: 0,
-    rare: undefined,
-    inFlight: 0,
-    links: parent && newLinks(parent),
-  }
 }
 
 function newLinks(parent: SessionLock | undefined): LockLinks {

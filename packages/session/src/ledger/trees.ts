@@ -2,22 +2,20 @@
 import { BusyMap, Queue, type Queued } from '@holdfast/primitives/internal'
 import type { ResourceName } from '../model/messages.ts'
 
-export interface Tree<Sender, Waiter extends Queued<Waiter>> {
+export class Tree<Sender, Waiter extends Queued<Waiter>> {
   readonly root: ResourceName
-  readonly waiting: Queue<Waiter>
+  readonly waiting: Queue<Waiter> = new Queue()
   /** How many calls were sent, but neither answered nor queued at the master. All are of `sender`. */
-  unsettled: number
+  unsettled = 0
   sender: Sender | undefined
+
+  constructor(root: ResourceName) {
+    this.root = root
+  }
 }
 
 /** Beyond this many lockspaces, the entries of those without calls are dropped. */
 const SPACES_MAX = 64
-
-export function newTree<Sender, Waiter extends Queued<Waiter>>(
-  root: ResourceName,
-): Tree<Sender, Waiter> {
-  return { root, waiting: new Queue(), unsettled: 0, sender: undefined }
-}
 
 export class Trees<Sender, Waiter extends Queued<Waiter>> {
   readonly #spaces = new Map<string, BusyMap<string, Tree<Sender, Waiter>>>()
@@ -30,7 +28,7 @@ export class Trees<Sender, Waiter extends Queued<Waiter>> {
     const names = this.#spaces.get(root.space) ?? this.#addSpace(root.space)
     const known = names.get(root.name)
     if (known !== undefined) return known
-    const tree = newTree<Sender, Waiter>(root)
+    const tree = new Tree<Sender, Waiter>(root)
     names.set(root.name, tree)
     return tree
   }

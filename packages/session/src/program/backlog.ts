@@ -54,8 +54,9 @@ export class Backlog<Request> {
     return this.size > this.#queues.bound.size
   }
 
-  /** The requests that need a session. */
-  unbound(): readonly Request[] {
-    return [...this.#queues.repeated, ...this.#queues.new].map(({ request }) => request)
+  /** Visits the requests that need a session. Each may remove itself. */
+  eachUnbound(visit: (request: Request) => void): void {
+    for (const queue of [this.#queues.repeated, this.#queues.new])
+      for (const { request } of queue) visit(request)
   }
 }

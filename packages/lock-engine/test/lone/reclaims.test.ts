@@ -1,4 +1,4 @@
-/** The rules of batched reclaims that honest clients of one release do not reach in the swarm. */
+/** The rules of batched reclaims that the swarm seldom or never reaches. */
 import { expect, test } from 'vitest'
 import { nameIndexedBy } from '../harness/directory-node.ts'
 import { entryOf, replace, replay, routed } from '../harness/routes.ts'
@@ -81,4 +81,17 @@ test('a member of 0.2.0 gets no batch', () => {
   world.pass(1)
   expect(steps).toEqual(['forgotten', 'reclaimed'])
   expect(kinds).not.toContain('reclaim-batch')
+})
+
+test('a batch is repeated in a new view, and waits there for the entry of its living master', () => {
+  const { world, steps, first, entry } = start()
+  replace(world, first)
+  replay(world, routed(world, 2, 2), [entry])
+  // The batch dies with the directory node. Node 2 gets all entries.
+  world.halt(3, { mute: true })
+  world.installAll(world.propose({ weights: { 1: 0 } }))
+  world.cluster.goOn(world.node(2))
+  expect(steps).toEqual(['forgotten'])
+  world.pass(1)
+  expect(steps).toEqual(['forgotten', 'reclaimed'])
 })

@@ -19,22 +19,6 @@ export const loneMovePlants: readonly Bug[] = [
     schedule: 'lone-one-node-fails',
   },
   {
-    name: 'batch-before-transfers',
-    file: 'packages/lock-engine/src/reclaim/holder-reclaims.ts',
-    find: 'this.#hasTransfers && move.claims',
-    replace: 'move.claims',
-    note: 'E1: a node appoints itself for a name whose master has not reported yet',
-    schedule: 'lone-entries-come-late',
-  },
-  {
-    name: 'batches-not-repeated',
-    file: 'packages/lock-engine/src/reclaim/holder-reclaims.ts',
-    find: 'move.claims.install()',
-    replace: '',
-    note: 'a move waits for ever for the answer to a batch of an earlier view',
-    schedule: 'lone-moves-in-faults',
-  },
-  {
     name: 'halves-freed-at-install',
     file: 'packages/lock-engine/src/lone/master-halves.ts',
     find: "group.state = 'stranded'",
@@ -60,6 +44,7 @@ export const loneMovePlants: readonly Bug[] = [
   },
   {
     name: 'rebuilt-name-opens-early',
+    seed: 12,
     file: 'packages/lock-engine/src/lone/lone-locks.ts',
     find: '!this.#tables.hasOpened(common.takenOver)',
     replace: 'false',

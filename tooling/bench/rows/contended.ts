@@ -1,6 +1,6 @@
 /** One contended name, compared with PostgreSQL advisory locks. Each client has its own connection. */
 import { setTimeout as delay } from 'node:timers/promises'
-import type { Cluster } from '@holdfast/client'
+import { type Cluster, LockLostError } from '@holdfast/client'
 import {
   type Compared,
   compare,
@@ -174,9 +174,11 @@ async function compareGrants(
   const first = compared(ourFirst.rate, theirFirst.rate)
   const costs = `processor time ${ours.cpuUs.toFixed(0)} µs, ${theirs.cpuUs.toFixed(0)} µs`
   const order = `${ours.disorder} and ${theirs.disorder} grants out of order`
+  const finding = warmAndFirst(compared(ours.rate, theirs.rate), first, START_MS)
+  const lost = String(ourFirst.lost + ours.lost)
   return withNote(
-    warmAndFirst(compared(ours.rate, theirs.rate), first, START_MS),
-    `${costs}; ${order}; ${count} clients over ${options.transport}`,
+    { ...finding, cells: { ...finding.cells, 'locks lost': lost } },
+    `${costs}; ${order}; ${lost} locks lost; ${count} clients over ${options.transport}`,
   )
 }
 
@@ -187,6 +189,7 @@ interface Turns {
   readonly cpuUs: number
   /** Only a hint: a server reads its connections in any order. */
   readonly disorder: number
+  readonly lost: number
 }
 
 /**
@@ -197,9 +200,14 @@ interface Turns {
 async function takeTurns({ clients, pids, nodes = 1 }: Contender, forMs: number): Promise<Turns> {
   const cpuBefore = cpuTimeOf([process.pid, ...pids])
   const since = performance.now()
-  const counts = { grants: 0, disorder: 0 }
+  const counts = { grants: 0, disorder: 0, lost: 0 }
   const queues = Array.from({ length: nodes }, () => ({ asked: 0, waiting: new Set<number>() }))
   const end = performance.now() + forMs
+  // Hundreds of clients in one process can saturate it for longer than their leases last.
+  const countLoss = (error: unknown): undefined => {
+    if (!LockLostError.is(error)) throw error
+    counts.lost += 1
+  }
   const loop = async (lock: Client, number: number): Promise<void> => {
     const queue = queues[number % nodes]
     for (let round = 0; queue !== undefined && performance.now() < end; round += 1) {
@@ -207,17 +215,18 @@ async function takeTurns({ clients, pids, nodes = 1 }: Contender, forMs: number)
       const own = queue.asked
       // In the first round all requests are in flight at once.
       if (round > 0) queue.waiting.add(own)
-      const unlock = await lock()
+      const unlock = await lock().catch(countLoss)
       const [oldest = own] = queue.waiting
       if (queue.waiting.delete(own) && own - oldest > 1) counts.disorder += 1
+      if (unlock === undefined) continue
       counts.grants += 1
-      await unlock()
+      await unlock().catch(countLoss)
     }
   }
   await Promise.all(clients.map(loop))
-  const { grants, disorder } = counts
+  const { grants, disorder, lost } = counts
   const rate = (1_000 * grants) / (performance.now() - since)
-  return { rate, cpuUs: (cpuTimeOf([process.pid, ...pids]) - cpuBefore) / grants, disorder }
+  return { rate, cpuUs: (cpuTimeOf([process.pid, ...pids]) - cpuBefore) / grants, disorder, lost }
 }
 
 async function measureHandOff(ours: Contender, theirs: Contender, forMs: number): Promise<Finding> {

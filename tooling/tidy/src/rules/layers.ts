@@ -80,7 +80,7 @@ export const layouts: Readonly<Record<string, Layers>> = {
     ['faults'],
     ['run'],
     ['failover'],
-    ['deployment'],
+    ['deployment', 'many-locks'],
   ],
   'tooling/bench': [['measure'], ['peers'], ['sides'], ['rows']],
   'tooling/releases/src': [['checkout'], ['names', 'declarations']],

@@ -13,6 +13,11 @@ const COPIED_MAX = 1_024
 export class BusyMap<Key, Value extends object> {
   #map = new Map<Key, Value>()
   #deletions = 0
+  readonly #copiedMax: number
+
+  constructor(copiedMax: number = COPIED_MAX) {
+    this.#copiedMax = copiedMax
+  }
 
   /** The number of entries. */
   get size(): number {
@@ -38,7 +43,7 @@ export class BusyMap<Key, Value extends object> {
   delete(key: Key): void {
     this.#map.delete(key)
     this.#deletions += 1
-    if (this.#deletions < DELETIONS_MAX || this.#map.size > COPIED_MAX) return
+    if (this.#deletions < DELETIONS_MAX || this.#map.size > this.#copiedMax) return
     this.#deletions = 0
     this.#map = new Map(this.#map)
   }

@@ -46,7 +46,8 @@ export class Acquisition implements Request, TimedCall {
   readonly #kind: WantedLock['kind']
   readonly #resource: ResourceName
   readonly #options: AcquireOptions
-  readonly #outcome = Promise.withResolvers<Lock>()
+  /** It also rejects, which saves a function for each call that waits. */
+  #resolve: ((outcome: Lock | Promise<never>) => void) | undefined
   #noted: Noted<Request> | undefined
   /** The lock of the attempt that is under way. */
   #lock: LockRecord | undefined
@@ -72,6 +73,9 @@ export class Acquisition implements Request, TimedCall {
   }
 
   start(redemption?: Redemption): Promise<Lock> {
+    const outcome = new Promise<Lock>((resolve) => {
+ this.#resolve = resolve
+})
     const { signal, timeoutMs, parent } = this.#options
     if (signal && (parent || redemption || !this.#context.manager.pollsSignals()))
       onAbort(signal, this)
@@ -80,14 +84,14 @@ export class Acquisition implements Request, TimedCall {
       this.#context.manager.lazyTimeouts.add(this)
     }
     if (redemption === undefined) this.#submit()
-    else this.#redeem(redemption)
-    return this.#outcome.promise
+    else this.#redeem(redemption, outcome)
+    return outcome
   }
 
-  #redeem({ params, prepare }: Redemption): void {
+  #redeem({ params, prepare }: Redemption, outcome: Promise<Lock>): void {
     const ending = new AbortController()
     this.#handOver = params
-    this.#outcome.promise.catch((error: unknown) => ending.abort(error))
+    outcome.catch((error: unknown) => ending.abort(error))
     prepare(ending.signal).then(
       () => this.#submit(),
       (error: unknown) => this.#fail(error),
@@ -202,7 +206,7 @@ export class Acquisition implements Request, TimedCall {
   #fail(error: unknown): void {
     if (this.#isOver) return
     this.#end()
-    this.#outcome.reject(error)
+    this.#resolve?.(Promise.reject(error))
     const handOver = this.#handOver
     // A reservation outlasts the grant, so nothing has to be put back.
     if (handOver?.id.startsWith(reservationPrefix)) void this.#lock?.unlock()
@@ -226,7 +230,7 @@ export class Acquisition implements Request, TimedCall {
     const granted = new GrantedLock(lock)
     if (!this.#isOver) {
       this.#end()
-      this.#outcome.resolve(granted)
+      this.#resolve?.(granted)
     }
     // `fail` has already unlocked an adopted lock, and a lock below another one.
     else if (this.#kind === 'request' && lock.parentNumber === undefined) granted.release()
@@ -252,7 +256,7 @@ export class Acquisition implements Request, TimedCall {
 
   #reject(lock: LockRecord, completion: CompletionEvent): void {
     const { outcome } = completion
-    const { reject } = this.#outcome
+    const reject = (error: Error): void => this.#resolve?.(Promise.reject(error))
     this.#end()
     if (outcome === 'denied' && this.#kind === 'adopt') {
       reject(new LockDeniedError(lock.subject(), 'each orphan of that name has another mode'))

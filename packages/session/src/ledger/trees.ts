@@ -16,6 +16,8 @@ export class Tree<Sender, Waiter extends Queued<Waiter>> {
 
 /** Beyond this many lockspaces, the entries of those without calls are dropped. */
 const SPACES_MAX = 64
+/** About so many trees come and go during a burst. */
+const BUSY_TREES = 16_384
 
 export class Trees<Sender, Waiter extends Queued<Waiter>> {
   readonly #spaces = new Map<string, BusyMap<string, Tree<Sender, Waiter>>>()
@@ -45,7 +47,7 @@ export class Trees<Sender, Waiter extends Queued<Waiter>> {
   #addSpace(space: string): BusyMap<string, Tree<Sender, Waiter>> {
     if (this.#spaces.size % SPACES_MAX === SPACES_MAX - 1)
       for (const [old, { size }] of this.#spaces) if (size === 0) this.#spaces.delete(old)
-    const names = new BusyMap<string, Tree<Sender, Waiter>>()
+    const names = new BusyMap<string, Tree<Sender, Waiter>>(BUSY_TREES)
     this.#spaces.set(space, names)
     return names
   }

@@ -96,7 +96,7 @@ test.each([
   else if (way === 'close') void cluster.close()
   else if (way === 'loss') node.cut('cable')
   else for (const stop of stops) stop.abort(stops[0].signal.reason)
-  await Promise.resolve()
+  await new Promise((resolve) => process.nextTick(resolve))
   expect(errors.length).toBeLessThan(BURST)
   await expectChunks(errors)
   expect(errors.at(-1)).toMatchObject({ name })

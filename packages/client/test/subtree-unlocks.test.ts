@@ -52,13 +52,14 @@ test('a lock that an abort listener asks for goes with the subtree', async () =>
   expect(await whenFreed(nodes, acquiring)).toEqual([false, true])
 })
 
-test('a lock that passes the unlock, which waits behind conversions, goes with the subtree', async () => {
+test('a later lock does not pass an unlock that waits behind conversions', async () => {
   await using play = await family()
-  const { nodes, space, parent } = play
+  const { nodes, space, parent, child } = play
   void parent.handle.convert('PW')
   void parent.handle.convert('PR')
   void parent.handle.unlock({ subtree: 'below' })
-  expect(await whenFreed(nodes, space.acquire('c', { parent }))).toEqual([false, true])
+  const later = await space.acquire('c', { parent })
+  expect([child.held, later.held, nodes.lockCount]).toEqual([false, true, 2])
 })
 
 test('a later lock stays when the next node repeats the unlock', async () => {

@@ -190,9 +190,9 @@ export class GrantedLock implements Lock {
     const call = { kind: 'unlock', call: home.nextNumber(), lock } as const
     handle.call(options === undefined ? call : withOptions(call, options), (completion) => {
       if (completion.outcome === 'unlocked') {
- handle.unlocking = RESOLVED
- end()
-}
+        handle.unlocking = RESOLVED
+        end()
+      }
       // During the call the lock was lost, or unlocked together with one above it.
       else if (handle.lostError() !== undefined) end(this.#lostDuring(options))
       else if (handle.isUnlocked) onGone()

@@ -74,8 +74,8 @@ export class Acquisition implements Request, TimedCall {
 
   start(redemption?: Redemption): Promise<Lock> {
     const outcome = new Promise<Lock>((resolve) => {
- this.#resolve = resolve
-})
+      this.#resolve = resolve
+    })
     const { signal, timeoutMs, parent } = this.#options
     if (signal && (parent || redemption || !this.#context.manager.pollsSignals()))
       onAbort(signal, this)
@@ -98,11 +98,12 @@ export class Acquisition implements Request, TimedCall {
     )
   }
 
-  /** A call that has left the backlog is polled once more, and listens from then on. */
-  checkSignal(): void {
-    if (this.#isOver) return
-    if (this.#options.signal?.aborted) this.handleEvent()
-    else if (this.#noted?.queue === undefined) onAbort(this.#options.signal, this)
+  checkSignal(listens = false): boolean {
+    const { signal } = this.#options
+    if (this.#isOver || signal === undefined) return false
+    if (signal.aborted) this.handleEvent()
+    else if (listens) onAbort(signal, this)
+    return !signal.aborted && !listens
   }
 
   /** The signal has aborted. */

@@ -30,7 +30,8 @@ export interface Request {
   begin(): void
   /** No session could be opened. The search goes on for the requests that stay in the backlog. */
   onNoSession?(error: unknown): void
-  checkSignal?(): void
+  /** Returns true when it has to be polled again. With `listens` it adds a listener instead. */
+  checkSignal?(listens?: boolean): boolean
 }
 
 /** Maps each callback to a copy that is bound to its async context. */
@@ -77,7 +78,8 @@ export class SessionManager implements SessionHost {
   #dialing: Promise<void> | undefined
   #learnTimer: NodeJS.Timeout | undefined
   #pollTimer: NodeJS.Timeout | undefined
-  readonly #begunSincePoll: Request[] = []
+  /** The requests that have left the backlog, and are still polled. */
+  #begun: Request[] = []
   #isRunning = false
 
   constructor(options: ClusterOptions, dialBranch?: DialBranch) {
@@ -188,9 +190,11 @@ export class SessionManager implements SessionHost {
 
   readonly #poll = (): void => {
     const { backlog } = this.machine
-    for (const request of this.#begunSincePoll.splice(0)) request.checkSignal?.()
+    const listens = backlog.size === 0 || this.#begun.length > 8 * CHUNK_SIZE
+    this.#begun = this.#begun.filter((request) => request.checkSignal?.(listens))
     backlog.eachUnbound((request) => request.checkSignal?.())
-    this.#pollTimer = backlog.size > 0 ? setTimeout(this.#poll, POLL_MS).unref() : undefined
+    const isNeeded = backlog.size + this.#begun.length > 0
+    this.#pollTimer = isNeeded ? setTimeout(this.#poll, POLL_MS).unref() : undefined
   }
 
   afterBacklog(input: () => void): void {
@@ -242,7 +246,7 @@ export class SessionManager implements SessionHost {
     if (backlog.needsSession) this.#want()
     const request = this.#begins.left > 0 ? this.machine.admit() : undefined
     if (request === undefined) return outputs.length > 0
-    if (this.#pollTimer !== undefined) this.#begunSincePoll.push(request)
+    if (this.#pollTimer !== undefined) this.#begun.push(request)
     this.#begins.spend()
     request.begin()
     return true

@@ -109,6 +109,7 @@ const bugs: readonly Bug[] = [
     find: 'queue.addLast(noted)',
     replace: 'queue.addFirst(noted)',
     note: 'U3: of the requests that have waited in the backlog, a later one begins first',
+    schedule: 'broken-moves',
   },
   {
     name: 'call-passes-the-pause',

@@ -39,7 +39,7 @@ async function open(): Promise<{
   const limits = { ...CLIENT_LIMITS, mayBlockMs: 9_000 }
   workerData.emit('message', {
     port,
-    news: port,
+    leaseUpdates: port,
     addresses: [],
     dialing,
     limits,

@@ -13,7 +13,8 @@ test.each([
   const cluster = await warm()
   const locks = await holdAll(cluster, namesOf('held'))
   const { home } = locks.find((lock) => nodeOf(lock) === 'n3').handle
-  const spy = vi.spyOn(home, field, 'get').mockImplementation(() => valueIn(home))
+  const part = field === 'hasSpare' ? home.machine.failover : home.machine
+  const spy = vi.spyOn(part, field, 'get').mockImplementation(() => valueIn(home))
   expect(await pairs(cluster, namesOf('during'))).toEqual(['n1', 'n2'])
   spy.mockRestore()
   expect(await pairs(cluster, namesOf('after'))).toContain('n3')

@@ -15,6 +15,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'first-branch-overtakes',
+    seed: 18,
     file: branches,
     find: 'ledger.calls.each()',
     replace: '[]',

@@ -66,7 +66,8 @@ async function measureIdleClients(count: number, options: MeasureOptions): Promi
 
 async function measureMembers({ transport, scale, forMs }: MeasureOptions): Promise<Finding> {
   const weights = Array.from({ length: Math.max(3, Math.ceil(MEMBERS * scale)) }, () => 1)
-  await using daemons = await startDaemons({ transport, weights })
+  // With so many members on one machine, a view change can starve one for longer than the default lease.
+  await using daemons = await startDaemons({ transport, weights, timing: 'wan' })
   await delay(forMs)
   const loads = await loadsOf(daemons.pids, forMs)
   const rss = median(daemons.pids.map((pid) => memoryOf([pid], 'Rss')))

@@ -27,6 +27,7 @@ interface DaemonOptions {
   readonly transport: TransportName
   /** One for each node. Default: three nodes of weight 1. */
   readonly weights?: readonly number[]
+  readonly timing?: string
 }
 
 /** Further nodes join the cluster of these. */
@@ -38,6 +39,7 @@ let isBuilt = false
 export async function startDaemons({
   transport,
   weights = [1, 1, 1],
+  timing,
 }: DaemonOptions): Promise<Daemons> {
   build()
   await using parts = new AsyncDisposableStack()
@@ -53,6 +55,7 @@ export async function startDaemons({
       peers: urls.slice(0, FOUNDERS).map((url, at) => `n${at}=${url}`),
       'data-dir': join(folder, `n${index}`),
       'http-port': 0,
+      ...(timing && { timing }),
       ...(transport === 'unix' && { 'socket-path': socketOf(index) }),
     }
     return startDaemon(flags, index >= FOUNDERS)

@@ -104,3 +104,35 @@ test.each([
   await turn()
   expect(node.calls.filter(({ kind }) => kind === 'request')).toHaveLength(NEW_LOCKS_MAX)
 })
+
+test.each([
+  ['a literal', (options: object) => options],
+  ['a prototype', (options: object) => Object.create(options)],
+])('a noted call keeps the options that %s had at the call', async (_, wrap) => {
+  const { node, cluster } = await burst(() => ({}))
+  const options = { mode: 'EX', label: 'last', range: { start: 1n, end: 2n } }
+  const space = cluster.lockspace('orders')
+  space.acquire('b', wrap(options)).catch(() => undefined)
+  options.mode = 'NL'
+  options.range.end = 9n
+  while (node.calls.length <= BURST) {
+    node.answerPings()
+    await turn()
+  }
+  expect(node.calls.at(-1)).toMatchObject({ mode: 'EX', label: 'last', range: { end: 2n } })
+})
+
+test('an abort ends all requests below a parent before the program can unlock that', async () => {
+  const { node, cluster } = await setting()
+  onTestFinished(() => cluster.close())
+  const [space, stop, errors] = [cluster.lockspace('orders'), new AbortController(), []]
+  const acquiring = space.acquire('table')
+  await node.grantNext()
+  const options = { parent: await acquiring, signal: stop.signal }
+  for (let at = 0; at < 3_000; at += 1)
+    space.acquire(`${at}`, options).catch((error) => errors.push(error))
+  while (node.calls.at(-1)?.resource.name !== '2999') await turn()
+  stop.abort()
+  await new Promise((resolve) => process.nextTick(resolve))
+  expect(errors.length).toBe(3_000)
+})

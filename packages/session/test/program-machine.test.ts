@@ -11,7 +11,7 @@ const tell = (session: Member, event: object, now = 0) =>
 function open(program: ProgramMachine<unknown>, now: number, authorityMs = 60_000): Member {
   program.primary.want()
   program.review(now)
-  const session = program.onDialed(options, undefined, now)
+  const session = program.onDialed(options, undefined)
   tell(session, { kind: 'opened', session: 'n1/1', node: 'n1', leaseMs: 60_000 }, now)
   tell(session, { ...session.drain().at(-1).call, kind: 'pong', authorityMs }, now)
   program.onPrepared(session)
@@ -74,3 +74,29 @@ test.each([
     expect(found).toEqual(expected)
   },
 )
+
+test('the end of the last session passes its barriers, and lifts the backpressure of its trees', () => {
+  const program = newProgram()
+  const [session, resource] = [open(program, 0), { space: 's', name: 'a' }]
+  const request = { kind: 'request', mode: 'EX', noQueue: false, useValue: false, notify: true }
+  program.scheduler.share(session.failover.sender, [])
+  program.scheduler.pause('s')
+  for (let call = 10; call < 3_000; call += 1)
+    session.handle({ kind: 'call', call: { ...request, call, lock: call, resource } }, 0)
+  program.barrier(resource, undefined, () => undefined)
+  program.backlog.add('child', 'bound')
+  expect(program.admit()).toBeUndefined()
+  program.close()
+  program.review(0)
+  expect.soft(program.outputs.map(({ kind }) => kind)).toContain('passed')
+  expect(program.admit()).toBe('child')
+})
+
+test('requests keep their order when a second session is lost while they are repeated', () => {
+  const { backlog } = newProgram()
+  const noted = [1, 2, 3, 4].map((request) => backlog.add(request, 'repeated'))
+  const begun = [backlog.take(true), backlog.take(true)]
+  backlog.remove(noted[2])
+  for (const request of begun) backlog.add(request, 'repeated')
+  expect(noted.map(() => backlog.take(true))).toEqual([1, 2, 4, undefined])
+})

@@ -126,7 +126,7 @@ class ConnectedCluster implements Cluster {
   }
 
   get canGrant(): boolean {
-    return this.#manager.current !== undefined
+    return this.#manager.machine.current !== undefined
   }
 
   lockspace(name: Name): Lockspace {

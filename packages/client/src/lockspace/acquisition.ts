@@ -11,7 +11,7 @@ import type { Noted } from '@holdfast/session/internal'
 import { setTimeout } from '@holdfast/transport/timers'
 import { TIME_IS_UP } from '../base/deadline.ts'
 import { LockDeniedError, LockTimeoutError } from '../base/errors.ts'
-import { type Name, nameOf } from '../base/name.ts'
+import { type Name, nameOf, rangeOf } from '../base/name.ts'
 import { offAbort, onAbort } from '../base/on-abort.ts'
 import { outcomeError } from '../base/outcome-error.ts'
 import { backoffMs, isNoNodeUp } from '../base/retry.ts'
@@ -67,9 +67,7 @@ export class Acquisition implements Request, TimedCall {
     this.#context = context
     this.#kind = kind
     this.#resource = { space: context.space, name: nameOf(name) }
-    // The program may change its options while the call waits. A copy would lack those of a prototype.
-    const isLiteral = Object.getPrototypeOf(Object.getPrototypeOf(options) ?? options) === null
-    this.#options = isLiteral ? { ...options } : options
+    this.#options = copyOf(options)
   }
 
   start(redemption?: Redemption): Promise<Lock> {
@@ -111,11 +109,12 @@ export class Acquisition implements Request, TimedCall {
     this.#failInChunk(this.#options.signal?.reason)
   }
 
-  /** For a cause that may end a whole burst. */
+  /** For a cause that may end a whole burst. A child lock cannot wait, because the unlock of its parent may follow. */
   #failInChunk(error: unknown): void {
     const { machine, chunks } = this.#context.manager
     if (this.#noted) machine.backlog.remove(this.#noted)
-    chunks.run(() => this.#fail(error))
+    if (this.#lock && this.#options.parent) this.#fail(error)
+    else chunks.run(() => this.#fail(error))
   }
 
   /** The node enforces the timeout only while it can grant, and has the call. */
@@ -147,19 +146,13 @@ export class Acquisition implements Request, TimedCall {
   }
 
   begin(): void {
-    const [context, kind] = [this.#context, this.#kind]
+    const [context, kind, resource] = [this.#context, this.#kind, this.#resource]
     try {
       this.#options.signal?.throwIfAborted()
       // The lockspace may have been left meanwhile, or have failed to open in a new session.
       context.assertOpen?.()
       const options = this.#optionsForNode()
-      const wanted = {
-        kind,
-        resource: this.#resource,
-        options,
-        notify: true,
-        alone: kind === 'request',
-      }
+      const wanted = { kind, resource, options, notify: true, alone: kind === 'request' }
       const lock = newLock(context, this.#session(), wanted)
       const call = firstCall(context, lock, wanted)
       const kept = options.keep === true ? new KeptLock(context.manager.kept, lock) : undefined
@@ -270,4 +263,16 @@ export class Acquisition implements Request, TimedCall {
       void busyError(outcome, { ...blocked, session: lock.home }).then(reject)
     } else reject(outcomeError(lock.subject(), completion, lock.home.ended))
   }
+}
+
+/** The program may change its options while the call waits. They may be inherited, or getters of a class. */
+function copyOf(options: AcquireOptions): AcquireOptions {
+  const copy: Record<string, unknown> = { ...options }
+  if (Object.getPrototypeOf(options) !== Object.prototype) {
+    const { mode, signal, timeoutMs, parent, owner } = options
+    Object.assign(copy, { mode, signal, timeoutMs, parent, owner })
+    for (const key in options) copy[key] = options[key as keyof AcquireOptions]
+  }
+  if (options.range !== undefined) copy['range'] = rangeOf(options.range)
+  return copy
 }

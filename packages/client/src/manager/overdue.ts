@@ -48,8 +48,8 @@ async function findReason(manager: SessionManager): Promise<string> {
 }
 
 /** A node that is up may turn the program away, as after a change of the token. */
-function refusalIn({ failure, current }: SessionManager): string | undefined {
-  if (current !== undefined) return undefined
+function refusalIn({ failure, machine }: SessionManager): string | undefined {
+  if (machine.current !== undefined) return undefined
   return failure?.attempts.find(({ code, mayPass }) => code === 'refused' || !mayPass)?.detail
 }
 

@@ -79,7 +79,7 @@ export class SessionManager implements SessionHost {
   #learnTimer: NodeJS.Timeout | undefined
   #pollTimer: NodeJS.Timeout | undefined
   /** The requests that have left the backlog, and are still polled. */
-  #begun: Request[] = []
+  readonly #begun: Request[] = []
   #isRunning = false
 
   constructor(options: ClusterOptions, dialBranch?: DialBranch) {
@@ -94,12 +94,6 @@ export class SessionManager implements SessionHost {
     this.onCallbackError = (error) => queueMicrotask(() => onCallbackError(error))
     const addresses = (): number => portsMax + (others?.tokens.size ?? 0)
     this.machine = new ProgramMachine({ reconnect, addresses, hasBranches: !!dialBranch })
-  }
-
-  /** The session for new locks; `undefined` during a failover. */
-  get current(): Session | undefined {
-    const { current } = this.machine
-    return current && this.#drivers.get(current)
   }
 
   /** The session that holds the program's locks, even during a failover. */
@@ -191,7 +185,7 @@ export class SessionManager implements SessionHost {
   readonly #poll = (): void => {
     const { backlog } = this.machine
     const listens = backlog.size === 0 || this.#begun.length > 8 * CHUNK_SIZE
-    this.#begun = this.#begun.filter((request) => request.checkSignal?.(listens))
+    for (const one of this.#begun.splice(0)) if (one.checkSignal?.(listens)) this.#begun.push(one)
     backlog.eachUnbound((request) => request.checkSignal?.())
     const isNeeded = backlog.size + this.#begun.length > 0
     this.#pollTimer = isNeeded ? setTimeout(this.#poll, POLL_MS).unref() : undefined
@@ -286,8 +280,7 @@ export class SessionManager implements SessionHost {
     // An embedded node dies with the program, and a threaded port fails over by itself.
     const staysOnPort = port.isEmbedded || port.shortcut || port.readNews || port.lasts
     const dial = this.reconnect && !staysOnPort ? this.#dial : undefined
-    const create = (options: RoutedOptions): Member =>
-      this.machine.onDialed(options, target, clock.now())
+    const create = (options: RoutedOptions): Member => this.machine.onDialed(options, target)
     const session = new Session(
       { port, dial, clock, name, limits: clientLimits(limits), create },
       this,

@@ -116,16 +116,10 @@ export class Scheduler {
 
   /** For a call of the machine itself. Waiting calls may depend on it, so it goes before them. */
   putFirst(sender: Sender, open: OpenCall): void {
-    const tree: Tree = open.lock
-      ? this.#trees.ensure(rootOf(open.lock))
-      : new TreeOf({ space: '', name: '' })
-    tree.waiting.addFirst({
-      sender,
-      open,
-      isInArrivals: false,
-      before: undefined,
-      behind: undefined,
-    })
+    const root = open.lock && rootOf(open.lock)
+    const tree: Tree = root ? this.#trees.ensure(root) : new TreeOf({ space: '', name: '' })
+    const waiter = { sender, open, isInArrivals: false, before: undefined, behind: undefined }
+    tree.waiting.addFirst(waiter)
     this.#due.add(tree)
   }
 
@@ -154,7 +148,7 @@ export class Scheduler {
       for (const tree of stalled) this.#due.add(tree)
       stalled.clear()
     }
-    if (this.#due.size > 0) this.#runDue(now)
+    if (this.#due.size > 0) this.runDue(now)
     for (let next = arrivals.first; next !== undefined && sink.isOpen; next = arrivals.first) {
       const { open } = next
       if (open.lock === undefined && !this.#trySend(sender, open, undefined, now)) return
@@ -162,11 +156,12 @@ export class Scheduler {
       next.isInArrivals = false
       const tree = open.lock && this.#trees.find(rootOf(open.lock))
       if (tree !== undefined) this.#advance(tree, now)
-      this.#runDue(now)
+      this.runDue(now)
     }
   }
 
-  #runDue(now: Instant): void {
+  /** Call this after the end of a session, which may have been the last one. */
+  runDue(now: Instant): void {
     for (const tree of this.#due) {
       this.#due.delete(tree)
       this.#advance(tree, now)

@@ -22,18 +22,24 @@ export class Backlog<Request> {
     bound: new Queue<Noted<Request>>(),
   }
   #last = 0
+  /** The first repeated request that is younger than one which has begun, and may come back. */
+  #rest: Noted<Request> | undefined
 
   add(request: Request, kind: 'new' | 'repeated' | 'bound'): Noted<Request> {
     this.#last += 1
     const queue = this.#queues[kind]
-    const noted = { request, order: this.#last, queue, before: undefined, behind: undefined }
-    queue.addLast(noted)
+    const rest = kind === 'repeated' ? this.#rest : undefined
+    const order = rest?.order ?? this.#last
+    const noted = { request, order, queue, before: undefined, behind: undefined }
+    if (rest) queue.addBefore(noted, rest)
+    else queue.addLast(noted)
     this.size += 1
     return noted
   }
 
   remove(noted: Noted<Request>): void {
     if (noted.queue === undefined) return
+    if (noted === this.#rest) this.#rest = noted.behind
     noted.queue.remove(noted)
     noted.queue = undefined
     this.size -= 1
@@ -45,7 +51,8 @@ export class Backlog<Request> {
       (fresh.first?.order ?? Infinity) < (bound.first?.order ?? Infinity) ? fresh : bound
     const next = hasSession ? (repeated.first ?? older.first) : bound.first // U3
     if (next === undefined) return undefined
-    invariant(next.order < (next.behind?.order ?? Infinity), 'U3: the older request begins first')
+    invariant(next.order <= (next.behind?.order ?? Infinity), 'U3: the older request begins first')
+    if (next.queue === repeated) this.#rest = next
     this.remove(next)
     return next.request
   }

@@ -10,7 +10,7 @@ import { directoryNode, keyOf } from '@holdfast/lock-engine/internal'
 import type { Instant, Millis, NodeName } from '@holdfast/primitives'
 import type { OpenCall } from '../ledger/ledger.ts'
 import type { NodeStatus, ResourceName } from '../model/messages.ts'
-import { NodeSearch } from '../route/node-search.ts'
+import { isFit, NodeSearch } from '../route/node-search.ts'
 import { beforeChildCall, endLongWaits } from './deadlock-party.ts'
 import { Demand } from './demand.ts'
 import type { Member, Report } from './member.ts'
@@ -38,7 +38,6 @@ export class Branches {
   readonly #demand = new Demand()
   /** The primary session is at index 0. */
   #sessions: readonly Member[] = []
-  readonly #opening = new Map<Member, BranchTarget>()
   #directory: NonNullable<Report['directory']> = []
   /** By the numeric id of the member. */
   #targets = new Map<number, BranchTarget>()
@@ -65,9 +64,8 @@ export class Branches {
     this.#contended = this.#demand.isContended ? resource : undefined
     const session = this.#directory.length === 0 ? primary : this.#seek(resource, now)
     if (session === undefined || session === primary) return primary
-    // The leases of two healthy nodes differ by a heartbeat and a ping at most, which is less than half.
-    const neededMs = Math.max(0, primary.trustedUntil - now) / 2
-    const canFailOver = session.failover.hasSpare && session.trustedUntil - now > neededMs // C6
+    const lease = { leftMs: primary.trustedUntil - now, now }
+    const canFailOver = session.failover.hasSpare && isFit(session, { lease }) // C6
     return canFailOver ? session : primary
   }
 
@@ -88,12 +86,6 @@ export class Branches {
     return undefined
   }
 
-  /** `branch` is absent when the dial has failed. */
-  onDialed(target: BranchTarget, branch: Member | undefined, now: Instant): void {
-    if (branch !== undefined && this.primary.ended === undefined) this.#opening.set(branch, target)
-    else this.#onProbed(target, branch, undefined, now)
-  }
-
   review(now: Instant): void {
     const { primary } = this
     for (const { ended: end, hasLostLocks } of this.#sessions) {
@@ -101,32 +93,20 @@ export class Branches {
       if (isLoss) primary.stop(end) // C7
     }
     if (primary.ended !== undefined) {
-      for (const one of [...this.#sessions, ...this.#opening.keys()]) one.stop(primary.ended) // C7
+      for (const one of this.#sessions) one.stop(primary.ended) // C7
       return
     }
     this.#sessions = this.#sessions.filter(({ ended }) => ended === undefined)
-    this.#probeOpened(now)
     if (now >= (this.refreshAt ?? Infinity)) this.#refresh(now)
   }
 
-  #probeOpened(now: Instant): void {
-    for (const [branch, target] of this.#opening) {
-      if (branch.opened === undefined && branch.ended === undefined) continue
-      this.#opening.delete(branch)
-      branch.askStatus(now, (report, at) => this.#onProbed(target, branch, report, at))
-    }
-  }
-
-  #onProbed(
-    { search, node, status }: BranchTarget,
-    branch: Member | undefined,
-    report: Report | undefined,
-    now: Instant,
-  ): void {
+  /** `report` is the answer to a status query in that session. Both are absent when the dial has failed. */
+  onCandidate(target: BranchTarget, now: Instant, branch?: Member, report?: Report): void {
+    const { search, node, status } = target
     // A node offers no directory if it runs an earlier release, is short of capacity, or has a quota for this user.
     const isOffered = directoryIn(report).length > 0 && isOneCluster(status, report?.status)
     search.isDialing = false
-    if (!isOffered || !branch?.canGrant || branch.opened?.node !== node || this.primary.ended) {
+    if (!isOffered || !branch || !isFit(branch, { at: node }) || this.primary.ended) {
       search.onFailed(now, BACKOFF, 0)
       branch?.stop({ reason: 'asked' })
       return

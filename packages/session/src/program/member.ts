@@ -8,6 +8,8 @@ import { Flushes, type OnAnswer } from './flushes.ts'
 export type Report = AnswerTo<{ readonly kind: 'query' }>
 type OwnQuery = AskedOfNode & { readonly onAnswer?: OnAnswer }
 
+const ROUTINE = new Set(['call', 'completion', 'queued', 'blocking', 'heard'])
+
 /** The program machine, as its sessions see it. */
 export interface Owner {
   /** The steps that wait for `review`, because a session or the scheduler is in the middle of one. */
@@ -36,18 +38,11 @@ export class Member extends RoutedSession {
     const { retryAt } = this.flushes
     if (retryAt !== undefined && (now >= retryAt || this.ended)) this.flushes.retry()
     const kind = input.kind === 'event' ? input.event.kind : input.kind
-    const isRoutine =
-      kind === 'call' ||
-      kind === 'completion' ||
-      kind === 'queued' ||
-      kind === 'blocking' ||
-      kind === 'heard'
-    if (!isRoutine || this.ended || this.#owner.steps.length > 0) this.#owner.review(now)
+    if (!ROUTINE.has(kind) || this.ended || this.#owner.steps.length > 0) this.#owner.review(now)
   }
 
   override deadline(): Instant | undefined {
-    const { retryAt } = this.flushes
-    return retryAt === undefined ? super.deadline() : earliestOf(super.deadline(), retryAt)
+    return earliestOf(super.deadline(), this.flushes.retryAt)
   }
 
   askStatus(now: Instant, onReport: (report: Report | undefined, now: Instant) => void): void {

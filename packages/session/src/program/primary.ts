@@ -7,7 +7,7 @@
  */
 import { earliestOf, type Instant, type Millis } from '@holdfast/primitives'
 import type { SessionEnd } from '../model/end-reasons.ts'
-import { NodeSearch } from '../route/node-search.ts'
+import { isFit, NodeSearch } from '../route/node-search.ts'
 import type { Member } from './member.ts'
 
 /** Why there is no session: the last one has ended, or the driver's dial has failed. */
@@ -41,7 +41,6 @@ export class Primary {
   readonly #addresses: () => number
   readonly #search = new NodeSearch()
   readonly #reopening = new NodeSearch()
-  #candidate: Member | undefined
   #chosen: Member | undefined
   #chosenAt: Instant = 0
   #offerAt: Instant | undefined
@@ -58,10 +57,6 @@ export class Primary {
     this.isSearching = true
     this.#errors = undefined
     this.#search.restart(this.#reopening.dialAt)
-  }
-
-  onDialed(candidate: Member): void {
-    this.#candidate = candidate
   }
 
   onNotDialed(failure: Failure, now: Instant): void {
@@ -81,7 +76,7 @@ export class Primary {
     if (session !== this.#chosen) return
     this.#chosen = undefined
     // The node may have begun to leave meanwhile.
-    if (mustGrant && !session.canGrant && !session.isMoving) session.stop({ reason: 'asked' })
+    if (mustGrant && !isFit(session) && !session.isMoving) session.stop({ reason: 'asked' })
     else this.session = session
     this.isSearching = this.session === undefined
   }
@@ -90,9 +85,7 @@ export class Primary {
     const end = (this.session ?? this.#chosen)?.ended
     if (end !== undefined) this.#onEnded(end, now)
     if (this.observer?.ended) this.#dropObserver()
-    if (this.observer?.canGrant) this.#choose(this.observer, now)
-    if (this.#candidate?.opened || this.#candidate?.ended) this.#judge(this.#candidate, now)
-    this.elapse(now)
+    if (this.observer && isFit(this.observer)) this.#choose(this.observer, now)
   }
 
   /** Ends the pauses that last until then. */
@@ -112,13 +105,12 @@ export class Primary {
     return this.isSearching && this.#chosen === undefined && this.#offerAt === undefined
   }
 
-  #judge(candidate: Member, now: Instant): void {
-    this.#candidate = undefined
+  onCandidate(candidate: Member, now: Instant): void {
     this.#search.isDialing = false
     if (candidate.ended !== undefined) this.onNotDialed({ end: candidate.ended }, now)
     // The observer may have qualified meanwhile.
     else if (!this.isSearching || this.#chosen) candidate.stop({ reason: 'asked' })
-    else if (candidate.canGrant) this.#choose(candidate, now)
+    else if (isFit(candidate)) this.#choose(candidate, now)
     else {
       if (this.observer !== undefined) candidate.stop({ reason: 'asked' })
       this.observer ??= candidate

@@ -48,6 +48,8 @@ export class ProgramMachine<Request> implements Owner {
   readonly #options: ProgramOptions
   readonly #numbers = { last: 0 }
   #sessions: readonly Member[] = []
+  /** The sessions that wait for their first pong. A branch has a target. */
+  readonly #candidates = new Map<Member, BranchTarget | undefined>()
   /** Former primary sessions that could not migrate. They keep their locks, and close after the last one. */
   #retired: readonly Member[] = []
   #branchCount = 0
@@ -82,29 +84,26 @@ export class ProgramMachine<Request> implements Owner {
   }
 
   /** Answers `dial`, and returns the session for that port. */
-  onDialed(given: RoutedOptions, target: BranchTarget | undefined, now: Instant): Member {
+  onDialed(given: RoutedOptions, target: BranchTarget | undefined): Member {
     const isRelied = (): boolean => this.branches?.primary === session && this.branches.isInUse
     const shared = { ...given, numbers: this.#numbers, scheduler: this.scheduler, isRelied }
-    const session: Member = new Member(
-      { ...shared, ...(target && this.#branchOptions(target)) },
-      this,
-    )
+    const session: Member = new Member({ ...shared, ...this.#branchOptions(target) }, this)
     this.#sessions = [...this.#sessions, session]
     if (this.ended !== undefined) session.stop({ reason: 'asked' })
-    else if (target === undefined) this.primary.onDialed(session)
-    else target.of.onDialed(target, session, now)
+    else this.#candidates.set(session, target)
     return session
   }
 
-  #branchOptions({ of }: BranchTarget): Partial<RoutedOptions> {
+  #branchOptions(target: BranchTarget | undefined): Partial<RoutedOptions> {
+    if (target === undefined) return {}
     this.#branchCount += 1
-    const secret = secretOfBranch(of.primary.options.offer?.secret ?? '', this.#branchCount)
+    const secret = secretOfBranch(target.of.primary.options.offer?.secret ?? '', this.#branchCount)
     return { offer: { secret, lasts: true }, keepsSpare: true }
   }
 
   onNotDialed(error: unknown, target: BranchTarget | undefined, now: Instant): void {
     if (target === undefined) this.primary.onNotDialed({ error }, now)
-    else target.of.onDialed(target, undefined, now)
+    else target.of.onCandidate(target, now)
   }
 
   /** Answers `chosen`. */
@@ -152,6 +151,7 @@ export class ProgramMachine<Request> implements Owner {
       for (const step of this.steps.splice(0)) step(now)
       this.#reviewRoles(now)
       for (const { failover } of this.#sessions) this.scheduler.run(failover.sender, now)
+      this.scheduler.runDue(now)
     } while (this.steps.length > 0 || this.#sessions.some(({ ended }) => ended))
     this.#isReviewing = false
     if (this.outputs.at(-1)?.kind !== 'reviewed') this.outputs.push({ kind: 'reviewed' })
@@ -167,11 +167,24 @@ export class ProgramMachine<Request> implements Owner {
     }
     if (reconnect && this.current?.isLeaving && !this.current.ended) this.#retire(this.current)
     primary.review(now)
+    this.#reviewCandidates(now)
+    primary.elapse(now)
     if (primary.session !== undefined) {
       for (const one of this.#retired) if (one.isIdle) one.stop({ reason: 'asked' })
       this.#retired = this.#retired.filter(({ ended }) => ended === undefined)
     } else if (!reconnect && !primary.isSearching && this.ended === undefined)
       this.#end(primary.newest?.ended ?? { reason: 'connection-lost' })
+  }
+
+  #reviewCandidates(now: Instant): void {
+    for (const [session, target] of this.#candidates) {
+      if (target?.of.primary.ended) session.stop({ reason: 'asked' })
+      if (!session.opened && !session.ended) continue
+      this.#candidates.delete(session)
+      if (target === undefined) this.primary.onCandidate(session, now)
+      else
+        session.askStatus(now, (report, at) => target.of.onCandidate(target, at, session, report))
+    }
   }
 
   #retire(session: Member): void {

@@ -348,12 +348,8 @@ export class FailoverManager implements CallSink {
   #confirm(next: NodeConnection, now: Instant): void {
     const last = this.conn
     const { lastGrant } = next.lease
-    // Without locks no deadline presses, so the session can try another node.
-    if (this.ledger.isEmpty && this.#next.hasQuickTry && next.isMuchShorterThan(last)) {
-      this.#next.drop(now)
-      return
-    }
-    if (lastGrant === undefined || !this.#mayMove(now) || !next.isBetterThan(last, now)) {
+    const isWorth = this.#next.isWorthMove(next, this.ledger.isEmpty, now)
+    if (lastGrant === undefined || !this.#mayMove(now) || !isWorth) {
       this.#next.drop(now)
       return
     }

@@ -9,7 +9,7 @@ import { earliestOf, type Instant, type Millis } from '@holdfast/primitives'
 import type { ClientLimits } from '../model/limits.ts'
 import type { SessionEvent } from '../model/messages.ts'
 import { NodeConnection } from './node-connection.ts'
-import { NodeSearch } from './node-search.ts'
+import { isFit, NodeSearch } from './node-search.ts'
 import { type Connection, OWN_CALL, type Put } from './types.ts'
 
 /**
@@ -58,11 +58,6 @@ export class NextNode {
 
   get hasSpare(): boolean {
     return this.#state === 'spare' && this.conn?.lease.lastGrant !== undefined
-  }
-
-  /** True when a further attempt would follow this one at once. */
-  get hasQuickTry(): boolean {
-    return this.search.failures < QUICK_TRIES
   }
 
   /** True when the quick attempts are over. */
@@ -152,14 +147,24 @@ export class NextNode {
     if (event.kind !== 'pong') return false
 
     if (conn.onPong(event, now) === undefined) return false
-    const isUseless =
-      this.#state === 'spare' && conn.opened?.node === this.#context.current().opened?.node
-    if (event.authorityMs === 0 || isUseless) this.drop(now)
+    const notAt = this.#state === 'spare' ? this.#context.current().opened?.node : undefined
+    if (!isFit(conn, { notAt })) this.drop(now)
     else if (this.#state === 'spare') {
       this.#answerAt = undefined
       this.search.failures = 0
     }
     return this.conn?.attached !== undefined
+  }
+
+  /** A node whose own lease is about to expire must not cost the session the time to find a better one. */
+  isWorthMove(next: NodeConnection, isEmpty: boolean, now: Instant): boolean {
+    const { lease, end, isLeaving } = this.#context.current()
+    const fullMs = lease.lastGrant?.authorityMs ?? 0
+    // Without locks no deadline presses, so the session can try another node.
+    const mayWait = isEmpty && this.search.failures < QUICK_TRIES
+    if (mayWait && (next.lease.lastGrant?.authorityMs ?? 0) < fullMs / 2) return false
+    const isGain = end !== undefined || isLeaving || next.lease.outlasts(lease)
+    return isGain && isFit(next, { lease: { leftMs: Math.min(lease.until - now, fullMs), now } })
   }
 
   /** Hands the connection over to the session. */

@@ -23,6 +23,8 @@ export class NodeConnection {
   /** Absent when the session cannot fail over from this connection. */
   attached: Event<'attached'> | undefined
   isLeaving = false
+  /** True when the last pong has granted a lease. */
+  canGrant = false
   /** Why the connection has ended. */
   end: string | undefined
   readonly #put: Put
@@ -70,23 +72,12 @@ export class NodeConnection {
   onPong(pong: Event<'pong'>, now: Instant): Instant | undefined {
     const ping = this.lease.answered(pong, now)
     this.#read = Math.max(this.#read, ping?.after ?? 0)
+    if (ping) this.canGrant = pong.authorityMs > 0
     return ping?.at
   }
 
-  /**
-   * Whether to fail over to this node. One whose own lease is about to expire must not cost the session the
-   * time to find a better one.
-   */
-  isBetterThan(last: NodeConnection, now: Instant): boolean {
-    const { until } = this.lease
-    const leftMs = Math.min(last.lease.until - now, last.lease.lastGrant?.authorityMs ?? 0)
-    const isEnough = until > now && until - now >= leftMs / 2
-    return isEnough && (last.end !== undefined || last.isLeaving || this.lease.outlasts(last.lease))
-  }
-
-  /** True when this node promises less than half of what that one did while it was healthy. */
-  isMuchShorterThan(last: NodeConnection): boolean {
-    return (this.lease.lastGrant?.authorityMs ?? 0) < (last.lease.lastGrant?.authorityMs ?? 0) / 2
+  get trustedUntil(): Instant {
+    return this.lease.until
   }
 
   /** With `close` the node need not wait for the session lease to expire. */

@@ -1,5 +1,26 @@
-/** The search for a node, whether for a new session, a branch, a standby connection or a failover. It has one dial at a time. */
-import type { Instant, Millis } from '@holdfast/primitives'
+/** The search for a node, for a new session, a branch, a standby connection or a failover: when to dial, and which node is fit. */
+import type { Instant, Millis, NodeName } from '@holdfast/primitives'
+
+/** A session or a connection at the node in question. */
+interface Candidate {
+  readonly opened: { readonly node: NodeName } | undefined
+  readonly canGrant: boolean
+  readonly trustedUntil: Instant
+}
+
+interface Need {
+  readonly at?: NodeName | undefined
+  readonly notAt?: NodeName | undefined
+  /** What is left of the lease that the program would otherwise rely on. */
+  readonly lease?: { readonly leftMs: Millis; readonly now: Instant }
+}
+
+export function isFit(candidate: Candidate, { at, notAt, lease }: Need = {}): boolean {
+  const node = candidate.opened?.node
+  if (node === notAt || node !== (at ?? node) || !candidate.canGrant) return false
+  // The leases of two healthy nodes differ by a heartbeat and a ping at most, which is less than half.
+  return !lease || candidate.trustedUntil - lease.now > Math.max(0, lease.leftMs) / 2
+}
 
 /** After the quick tries, the pause doubles with each failure: from twice `first`, up to `most`. */
 export interface Backoff {

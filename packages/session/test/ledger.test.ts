@@ -137,3 +137,32 @@ test('each reclaim of the largest locks fits into a frame, and the node can read
     entries.length,
   )
 })
+
+test('a ledger that is too large to sort lists each lock once, after its parent', () => {
+  const session = new LastingBench()
+  for (let tree = 0; tree < 3_400; tree += 1) {
+    session.hold({ parent: session.hold({ parent: session.hold() }) })
+    session.ping()
+    session.pong(1)
+  }
+  session.cut(1)
+  session.replayAt(2)
+  for (let round = 0; round < 100; round += 1) session.pong(2)
+  const entries = session.sent('reclaim').flatMap((one) => one.entries)
+  const places = new Map(entries.map(({ lock }, at) => [lock, at]))
+  expect([entries.length, places.size]).toEqual([10_200, 10_200])
+  expect(entries.filter(({ parent }, at) => places.get(parent) > at)).toEqual([])
+})
+
+test.each([
+  ['stays while it has a child', false, 2],
+  ['goes after its last child', true, 0],
+])('a parent that is to become an orphan %s', (_, unlocksChild, count) => {
+  const session = new LastingBench()
+  const parent = session.hold()
+  const lock = session.hold({ parent })
+  if (unlocksChild)
+    session.complete(session.call({ kind: 'unlock', lock }), { outcome: 'unlocked' })
+  session.call({ kind: 'unlock', lock: parent, orphan: true })
+  expect(replayOf(session).entries).toHaveLength(count)
+})

@@ -1,6 +1,6 @@
 // @module-tag slow
 /** No input of a failover does work that grows with the number of locks. Work is counted in table accesses. */
-import { NumberMap } from '@holdfast/primitives/internal'
+import { Inbox, NumberMap } from '@holdfast/primitives/internal'
 import { expect, onTestFinished, test } from 'vitest'
 import { MachineCluster, named } from './cluster.ts'
 
@@ -14,8 +14,8 @@ let work = 0
 
 function countWork(): void {
   const iterators = [new Map(), new Set()].map((one) => Object.getPrototypeOf(one.values()))
-  for (const table of [Map.prototype, NumberMap.prototype, ...iterators]) {
-    for (const method of ['get', 'next'].filter((one) => one in table)) {
+  for (const table of [Map.prototype, NumberMap.prototype, Inbox.prototype, ...iterators]) {
+    for (const method of ['get', 'next', 'put'].filter((one) => one in table)) {
       const original = table[method]
       table[method] = function counted(key) {
         work += 1
@@ -153,3 +153,32 @@ test.each([
     expect(['resumed', 'closed'].filter(next.has)).toEqual([outcome])
   },
 )
+
+test('calls that wait for the eviction of a node pass in bounded steps, and in order', () => {
+  const cluster = new CountedCluster().ready()
+  cluster.crash('n1')
+  const next = attach(cluster, 'n2', 2, 0)
+  const calls = Array.from({ length: LOCKS }, () => next.say({ kind: 'cancel', lock: 1 }))
+  next.say({ kind: 'reclaims-end' })
+  countWork()
+  cluster.runUntil(() => next.has('resumed'))
+  const ends = next.heard().filter((event) => event.kind === 'completion')
+  expect(ends.map(({ call }) => call)).toEqual(calls)
+  expect(cluster.most).toBeLessThan(WORK_MAX)
+})
+
+test('a member of 0.2.0 gets no message that it does not know', () => {
+  const cluster = new MachineCluster()
+  // Such a member never announces that it takes batches.
+  cluster.machine('n2').engine.noteTakesBatches = () => undefined
+  const entries = hold(cluster.ready(), 8_200)
+  const kinds = new Set()
+  const give = cluster.give.bind(cluster)
+  cluster.give = (name, input) => {
+    for (const { message } of input.packet?.link?.messages ?? []) kinds.add(message.kind)
+    give(name, input)
+  }
+  move(cluster, 'n2', 2, entries)
+  const asked = ['reclaim', 'reclaim-batch', 'route-progress']
+  expect(asked.filter((kind) => kinds.has(kind))).toEqual(['reclaim'])
+})

@@ -318,6 +318,10 @@ class Engine implements LockEngine {
     this.#tables.reclaims.holder.takeBatches.add(member)
   }
 
+  takesBatches(member: NodeId): boolean {
+    return this.#tables.reclaims.holder.takeBatches.has(member)
+  }
+
   sizeOf(session: number): number {
     const entry = this.#tables.holders.registry.sessions.get(session)
     return entry === undefined ? 0 : entry.locks.size + entry.lone.size

@@ -232,6 +232,8 @@ export interface LockEngine extends Machine<EngineInput, EngineOutput> {
    * batches, and keeps them compact.
    */
   noteTakesBatches(member: NodeId): void
+  /** True from `noteTakesBatches` until that member's process is lost. */
+  takesBatches(member: NodeId): boolean
   /** How many locks a session has, in any state. Unlike `countsOf`, this reads none of them. */
   sizeOf(session: number): number
   /** How long the locks that this node masters were waited for and held. */

@@ -230,9 +230,11 @@ export class Ledger {
 
   #setLockState(number: number, lock: SessionLock, state: SessionLock['state']): void {
     this.heldCount += Number(state === 'held') - Number(lock.state === 'held')
-    this.grantedCount -= Number(isGranted(lock))
+    const wasGranted = isGranted(lock)
     lock.state = state
-    this.grantedCount += Number(isGranted(lock))
+    const change = Number(isGranted(lock)) - Number(wasGranted)
+    this.grantedCount += change
+    if (lock.links?.parent !== undefined) linksOf(lock.links.parent).grantedChildren += change
     invariant(this.heldCount >= 0, 'a lock stops being held only once')
     if (state === 'gone') this.locks.delete(number)
     if (this.partyChildren !== undefined) this.#index(number, lock)

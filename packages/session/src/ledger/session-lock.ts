@@ -46,6 +46,7 @@ interface LockLinks {
   queued: LockCall | undefined
   /** How many calls on its descendants are queued. */
   queuedBelow: number
+  grantedChildren: number
   /** How many unlocks of its subtree have no answer. */
   treeUnlocks: number
   /** How many of its calls with `isDown` have no answer. */
@@ -53,7 +54,7 @@ interface LockLinks {
 }
 
 function newLinks(parent: SessionLock | undefined): LockLinks {
-  return { parent, queued: undefined, queuedBelow: 0, treeUnlocks: 0, downs: 0 }
+  return { parent, queued: undefined, queuedBelow: 0, grantedChildren: 0, treeUnlocks: 0, downs: 0 }
 }
 
 export function linksOf(lock: SessionLock): LockLinks {

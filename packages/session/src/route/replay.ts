@@ -9,7 +9,7 @@
 import type { LedgerEntry, LedgerPlace } from '@holdfast/lock-engine/messages'
 import type { Instant } from '@holdfast/primitives'
 import type { Ledger, OpenCall } from '../ledger/ledger.ts'
-import { entryOf, isGranted, parentOf, type SessionLock } from '../ledger/session-lock.ts'
+import { entryOf, isGranted, type SessionLock } from '../ledger/session-lock.ts'
 import type { LockCall, SessionCall, SessionEvent } from '../model/messages.ts'
 import { RECLAIMS_MAX } from '../model/route-messages.ts'
 import { OWN_CALL } from './types.ts'
@@ -27,7 +27,7 @@ export function settle(ledger: Ledger): readonly SessionEvent[] {
   const doubts = calls.flatMap(({ asked: { call } }) =>
     NOT_REPEATED.includes(call.kind) ? [call.call] : [],
   )
-  const going = locksThatGo(ledger, calls)
+  const going = locksThatGo(calls)
   const ends = calls.flatMap(({ asked, lock }): SessionEvent[] => {
     if (lock === undefined || !going.has(lock)) return []
     const { kind, call, lock: number } = asked.call as LockCall
@@ -41,15 +41,14 @@ export function settle(ledger: Ledger): readonly SessionEvent[] {
  * The locks whose unlock has certainly completed, because their request has. A lock that was to become an
  * orphan is dropped too, because the previous node may already hold that orphan.
  */
-function locksThatGo({ locks }: Ledger, calls: readonly OpenCall[]): ReadonlySet<SessionLock> {
+function locksThatGo(calls: readonly OpenCall[]): ReadonlySet<SessionLock> {
   const going = new Set<SessionLock>()
   for (const { asked, lock } of calls) {
     if (asked.call.kind !== 'unlock' || lock === undefined) continue
+    // A node refuses the unlock of a parent.
+    if (isParent(lock)) continue
     if (lock.state === 'gone' || asked.call.orphan === true) going.add(lock)
   }
-  // A node refuses the unlock of a parent.
-  for (const lock of going.size === 0 ? [] : locks.each())
-    if (isGranted(lock)) going.delete(parentOf(lock) as SessionLock)
   return going
 }
 
@@ -83,15 +82,20 @@ export function* replay(
   if (!isEmpty) yield { kind: 'reclaims-end', call: OWN_CALL }
 }
 
-/** The numbers of all locks, without a pause to sort them all. A child has a higher number than its parent. */
+/** The numbers of all locks, each after its parent. No step reads more than one lock and its ancestors. */
 function* parentsFirst(locks: Ledger['locks']): Generator<number, void> {
-  const children: number[] = []
-  for (const number of locks.scan()) {
+  const parents = new Set<number>()
+  function* fromRoot(number: number): Generator<number, void> {
+    if (parents.has(number)) return
     const lock = locks.get(number)
-    if (lock === undefined || parentOf(lock) === undefined) yield number
-    else children.push(number)
+    if (lock?.rare?.parent !== undefined) yield* fromRoot(lock.rare.parent)
+    if (lock !== undefined && isParent(lock)) parents.add(number)
+    yield number
   }
-  yield* Float64Array.from(children).sort()
+  for (const number of locks.scan()) {
+    if (locks.get(number)?.links === undefined) yield number
+    else yield* fromRoot(number)
+  }
 }
 
 function* entries({ locks }: Ledger, now: Instant): Generator<SessionCall, void> {
@@ -110,6 +114,10 @@ function* entries({ locks }: Ledger, now: Instant): Generator<SessionCall, void>
     bytes = 0
   }
   if (some.length > 0) yield { kind: 'reclaim', call: OWN_CALL, entries: some, places: [] }
+}
+
+function isParent({ links }: SessionLock): boolean {
+  return links !== undefined && links.grantedChildren > 0
 }
 
 export function weightOf(call: SessionCall): number {

@@ -7,13 +7,13 @@ const AT_ONCE = 1_000
 const PROBES = 50
 
 process.on('disconnect', () => process.exit())
-const [{ addresses, count, options }] = await once(process, 'message')
+const [{ addresses, count, options, terms }] = await once(process, 'message')
 const space = (await connect(addresses, options)).lockspace('many')
 const locks: Lock[] = []
 while (locks.length < count) {
   const length = Math.min(AT_ONCE, count - locks.length)
   const names = Array.from({ length }, (_, at) => `order/${locks.length + at}`)
-  locks.push(...(await Promise.all(names.map((name) => space.acquire(name)))))
+  locks.push(...(await Promise.all(names.map((name) => space.acquire(name, terms)))))
 }
 process.send?.('holding')
 

@@ -14,7 +14,8 @@ const COMMAND = fileURLToPath(new URL('../../../../apps/cli/dist/main.js', impor
 export interface TrialNode {
   readonly address: string
   readonly log: readonly string[]
-  signal(signal: NodeJS.Signals): void
+  /** Resolves when the process has ended. */
+  signal(signal: NodeJS.Signals): Promise<unknown>
   metric(name: string): Promise<number>
   /** The resident memory now (`VmRSS`) or at its peak (`VmHWM`), in MiB. */
   memory(field: 'VmRSS' | 'VmHWM'): number
@@ -58,7 +59,10 @@ export async function startNodes(
     return {
       address: `tcp://127.0.0.1:${port}`,
       log,
-      signal: (signal) => void child.kill(signal),
+      signal(signal) {
+        child.kill(signal)
+        return gone
+      },
       async metric(metric) {
         const response = await fetch(`http://127.0.0.1:${http}/metrics`)
         return numberAfter(`holdfast_${metric}`, await response.text())

@@ -10,14 +10,18 @@ import { startNodes, type TrialNode } from './nodes.ts'
 /** Long enough for the first views, for standby connections, and for a late loss to show. */
 const SETTLE_MS = 3_000
 
+type Switch = 'single' | 'full' | 'hang' | 'stop' | 'logs'
+
 const flags = new Command('many-locks')
   .option('--locks <count>', 'how many locks the program holds', Number, 100_000)
   .option('--single', 'the program has one session, and no branches')
   .option('--may-block-ms <ms>', "the program's option mayBlockMs", Number)
-  .option('--hang', 'stop the node instead of killing it')
+  .option('--full', 'the locks have an option, so they need full records')
+  .option('--hang', 'freeze the node instead of killing it')
+  .option('--stop', 'stop the node gracefully instead of killing it')
   .option('--logs', "print the survivors' logs")
   .parse()
-  .opts<{ locks: number; single?: true; mayBlockMs?: number; hang?: true; logs?: true }>()
+  .opts<{ locks: number; mayBlockMs?: number } & Partial<Record<Switch, true>>>()
 
 await using parts = new AsyncDisposableStack()
 const token = randomUUID()
@@ -25,7 +29,8 @@ const nodes = await startNodes(parts, token)
 const [victim, ...survivors] = nodes as [TrialNode, ...TrialNode[]]
 const addresses = nodes.map(({ address }) => address)
 const common = { token, order: 'given', patienceMs: 60_000 } as const
-const bystander = parts.use(await connect(addresses.toReversed(), { ...common, direct: false }))
+// With all addresses it would take the node that starts first, which may be the victim.
+const bystander = parts.use(await connect(addresses.slice(-1), { ...common, direct: false }))
 await bystander.ready()
 while ((await bystander.status()).members.length < nodes.length) await delay(100)
 await delay(SETTLE_MS)
@@ -46,16 +51,18 @@ async function countMoves(): Promise<number> {
 }
 
 const options = { ...common, direct: flags.single !== true, mayBlockMs: flags.mayBlockMs }
-await ask({ addresses, count: flags.locks, options })
+await ask({ addresses, count: flags.locks, options, terms: flags.full && { priority: 1 } })
 await delay(SETTLE_MS)
 const atVictim = await victim.metric('locks')
 const movesBefore = await countMoves()
 const memoryBefore = survivors.map((node) => node.memory('VmRSS'))
 
-victim.signal(flags.hang ? 'SIGSTOP' : 'SIGKILL')
+const gone = victim.signal((flags.hang && 'SIGSTOP') ?? (flags.stop && 'SIGTERM') ?? 'SIGKILL')
 const since = performance.now()
 const secondsUntil = (done: Promise<unknown>): Promise<string> =>
   done.then(() => `${((performance.now() - since) / 1_000).toFixed(1)} s`, String)
+// A stopping node serves on for a while, so earlier calls would show nothing.
+if (flags.stop) await gone
 // The dead node was the directory node of a third of these names.
 const fresh = Array.from({ length: 30 }, (_, at) => space.acquire(`new/${at}`))
 const [waited, resumed] = await Promise.all([Promise.all(fresh), ask('resume')].map(secondsUntil))

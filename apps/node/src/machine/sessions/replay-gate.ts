@@ -3,6 +3,7 @@
  * Only its beginning passes: the lockspaces, and the list of locks, which the engine merely notes.
  */
 import type { EngineCall, EngineInput } from '@holdfast/lock-engine'
+import { Fifo } from '@holdfast/primitives/internal'
 import type { SessionNumber } from '../model/inputs.ts'
 import type { GiveUp, OrphanRevoked } from './revocations.ts'
 
@@ -19,7 +20,10 @@ export interface WaitingCall {
 
 export class ReplayGate {
   readonly #pass: (waiting: WaitingCall) => void
-  readonly #held = new Map<SessionNumber, WaitingCall[]>()
+  readonly #held = new Map<
+    SessionNumber,
+    { readonly calls: Fifo<WaitingCall>; isDraining: boolean }
+  >()
 
   constructor(pass: (waiting: WaitingCall) => void) {
     this.#pass = pass
@@ -30,22 +34,33 @@ export class ReplayGate {
   }
 
   close(session: SessionNumber): void {
-    this.#held.set(session, [])
+    this.#held.set(session, { calls: new Fifo(), isDraining: false })
   }
 
   open(session: SessionNumber): void {
-    for (const waiting of this.#held.get(session) ?? []) this.#pass(waiting)
-    this.#held.delete(session)
+    const held = this.#held.get(session)
+    if (held !== undefined) held.isDraining = true
+    this.passNext(session)
+  }
+
+  /** Call this whenever the engine takes a call of the session. So a long replay passes one call at a time. */
+  passNext(session: SessionNumber): void {
+    const held = this.#held.get(session)
+    if (held?.isDraining !== true) return
+    const next = held.calls.take()
+    if (held.calls.length === 0) this.#held.delete(session)
+    if (next !== undefined) this.#pass(next)
   }
 
   /** The end of a route discards what it has replayed in vain. */
   put(waiting: WaitingCall): void {
     const { session, call } = waiting
-    if (call === undefined || call.kind === 'session-replaced') this.#held.delete(session)
-    const held = this.#held.get(session)
+    const isEnd = call === undefined || call.kind === 'session-replaced'
+    if (isEnd && this.#held.get(session)?.isDraining === false) this.#held.delete(session)
+    const calls = this.#held.get(session)?.calls
     const isListing =
       call?.kind === 'reclaim' || (call?.kind === 'open-space' && call.again === true)
-    if (held === undefined || (isListing && held.length === 0)) this.#pass(waiting)
-    else held.push(waiting)
+    if (calls === undefined || (isListing && calls.length === 0)) this.#pass(waiting)
+    else calls.push(waiting)
   }
 }

@@ -318,6 +318,7 @@ export class SessionManager {
     const next = this.isBacklogEmpty(now) ? undefined : this.#backlog.take()
     if (next === undefined) return false
     const { session, call } = next
+    this.#gate.passNext(session)
     const { engine, routes } = this.#context
     if (call === undefined) {
       this.lifetimes.countLost(session, routes.table.get(session)?.endedFor)

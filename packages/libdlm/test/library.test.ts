@@ -1,6 +1,6 @@
 /** Builds the libraries with each sanitizer, and runs the C tests against a real cluster. */
 import { execFile, spawn, spawnSync } from 'node:child_process'
-import { existsSync, globSync, mkdtempSync, rmSync } from 'node:fs'
+import { existsSync, globSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { constants, machine, tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -240,6 +240,10 @@ describe.skipIf(!canBuild)('the libraries (needs cc and libdlm-dev)', { tags: 's
       const granted = late.order('lock')
       await stage.locks('late', 2)
       late.child.kill('SIGSTOP')
+      // The thread that reads the grant runs on until another one has handled the signal.
+      const threads = globSync(`/proc/${late.child.pid}/task/*/stat`)
+      for (const stat of threads)
+        await expect.poll(() => readFileSync(stat, 'utf8')).toMatch(') T ')
       expect(await first.order('unlock')).toBe('0')
       expect(await first.order('lock')).toBe('0')
       late.child.kill('SIGCONT')

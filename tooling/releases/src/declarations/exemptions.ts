@@ -15,7 +15,17 @@ export const exemptions: Exemptions = {
     // The third argument of `createPortOpener` is for the client's own thread. No release has exported its type.
     'Dial',
   ],
-  handedOut: ['Cluster', 'Lock', 'LockHandle', 'Lockspace', 'Node', 'OpenLockspace', 'PeerVersion'],
+  handedOut: [
+    'Cluster',
+    'Lock',
+    'LockHandle',
+    'Lockspace',
+    'Node',
+    // Its private fields let no program supply one of its own.
+    'NumberMap',
+    'OpenLockspace',
+    'PeerVersion',
+  ],
 }
 
 /**

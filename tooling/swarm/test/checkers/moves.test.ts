@@ -60,10 +60,12 @@ describe('trusted-locks', () => {
     expect(() => moving().settle(copies)).toThrow(words)
   })
 
-  test('the last route has no records in the replay, and no copies after it', () => {
+  test('the last route has no records when the replay takes effect, and no copies after it', () => {
     const { second, settle } = moving()
     settle([{}], [1])
     second.hears({ kind: 'replay' })
+    settle([{}], [1])
+    second.hears({ kind: 'queued', call: 1, lock: 1 })
     expect(() => settle([{}], [1])).toThrow(/has records/)
     second.hears({ kind: 'resumed' })
     expect(() => settle([{}])).toThrow(/next route serves/)
@@ -93,11 +95,11 @@ describe('route-steps', () => {
     end()
   })
 
-  test('a revoked session replays nowhere', () => {
+  test('a revoked session is served nowhere', () => {
     const { first, second } = acting([n1, n2])
     first.hears({ kind: 'closed', reason: 'revoked' })
     second.calls(confirm)
-    expect(() => second.hears({ kind: 'replay' })).toThrow(/n1 has revoked/)
+    expect(() => second.hears({ kind: 'resumed' })).toThrow(/n1 has revoked/)
   })
 })
 

@@ -87,6 +87,14 @@ export class Branches {
   }
 
   review(now: Instant): void {
+    this.#endTogether()
+    if (this.primary.ended || now < (this.refreshAt ?? Infinity)) return
+    this.#refresh(now)
+    // Its query may be the first input after a lease has expired.
+    this.#endTogether()
+  }
+
+  #endTogether(): void {
     const { primary } = this
     for (const { ended: end, hasLostLocks } of this.#sessions) {
       const isLoss = end && end.reason !== 'asked' && (hasLostLocks || end.reason === 'revoked')
@@ -97,7 +105,6 @@ export class Branches {
       return
     }
     this.#sessions = this.#sessions.filter(({ ended }) => ended === undefined)
-    if (now >= (this.refreshAt ?? Infinity)) this.#refresh(now)
   }
 
   /** `report` is the answer to a status query in that session. Both are absent when the dial has failed. */

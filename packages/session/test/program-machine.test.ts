@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest'
-import { clientLimits, type Member, ProgramMachine } from '../src/internal.ts'
+import { clientLimits, ProgramMachine } from '../src/internal.ts'
 import { Demand } from '../src/program/demand.ts'
+import { Member } from '../src/program/member.ts'
+import { NodeSearch } from '../src/route/node-search.ts'
 
 const options = { limits: clientLimits(), first: { connection: 1, outliveMs: 0, mayBreak: true } }
 const newProgram = () =>
@@ -99,4 +101,28 @@ test('requests keep their order when a second session is lost while they are rep
   backlog.remove(noted[2])
   for (const request of begun) backlog.add(request, 'repeated')
   expect(noted.map(() => backlog.take(true))).toEqual([1, 2, 4, undefined])
+})
+
+test('a branch ends with a primary session whose expiry is first noticed by a refresh', () => {
+  const program = new ProgramMachine({ reconnect: true, hasBranches: true, addresses: () => 1 })
+  const primary = open(program, 0, 3_000)
+  const resource = { space: 's', name: 'a' }
+  const flags = { mode: 'EX', noQueue: false, useValue: false, notify: true }
+  const hold = (session: Member) => {
+    const [call, lock] = [session.nextNumber(), session.nextNumber()]
+    session.handle({ kind: 'call', call: { kind: 'request', call, lock, resource, ...flags } }, 0)
+    tell(session, { kind: 'completion', call, lock, outcome: 'granted', mode: 'EX', token: 1n })
+  }
+  const status = { node: 'n1', members: [{ id: 1, node: 'n1', address: 'a' }] }
+  const target = { node: 'n2', of: program.branches, search: new NodeSearch(), status, misses: 0 }
+  const branch = new Member({ ...options, scheduler: program.scheduler }, program)
+  tell(branch, { kind: 'opened', session: 'n2/1', node: 'n2', leaseMs: 60_000 })
+  tell(branch, { ...branch.drain().at(-1).call, kind: 'pong', authorityMs: 60_000 })
+  hold(primary)
+  hold(branch)
+  for (let at = 0; at < 100; at += 1) program.branches.sessionFor(resource, 0)
+  program.branches.onCandidate(target, 0, branch, { reserves: true, directory: [{}], status })
+  expect(program.branches.isInUse).toBe(true)
+  program.review(5_000)
+  expect([primary.hasLostLocks, branch.hasLostLocks]).toEqual([true, true])
 })

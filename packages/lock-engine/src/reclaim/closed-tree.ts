@@ -44,6 +44,8 @@ export function reclaimInClosedTree(
     (reported.granted ?? reported.wanted) !== undefined &&
     reported.queue !== 'converting'
   if (isKept) rebind(tables, reported, from, record)
+  // The deadlock search drops a call while the node that reported it is gone.
+  if (isKept && reported.wanted !== undefined) tables.watch(reported)
   const copy = isKept ? reported : accept(tables, rebuilt, from, reclaim)
   if (copy === undefined) {
     tables.send(from, { kind: 'reclaim-gone', lock: record.lock })

@@ -1,5 +1,6 @@
 /** Jobs for rarely used calls. The programs of a world share some of them, so that they contend. */
 import {
+  CallRefusedError,
   type Lock,
   type LockHandle,
   type LockMode,
@@ -197,8 +198,14 @@ const web: Job = async (context) => {
       [`web/${name}`, heldBy(lock.mode === 'shared' ? 'PR' : 'EX', lock, () => lock.signal)],
     ])
     if (lock.signal.aborted || random.chance(3, 4)) return
-    const { held } = await locks.query()
-    if (lock.signal.aborted || held.some((one) => one.name === name)) return
+    const { held } = await locks.query().catch((error: unknown) => {
+      // A query gives up on a recovery that faults prolong.
+      if (!CallRefusedError.is(error) || !error.message.includes('locks may be missing'))
+        throw error
+      context.checker.assertExcused(process, 'failed to query', error)
+      return { held: undefined }
+    })
+    if (lock.signal.aborted || held === undefined || held.some((one) => one.name === name)) return
     throw new Violation('programs', `a query does not show ${name} of ${process.program}`)
   }
   let running: Promise<void> | undefined

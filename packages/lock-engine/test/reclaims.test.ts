@@ -107,6 +107,42 @@ test('a moved request keeps its place when the master dies before it has repeate
   expect([outcomes(next.locks.get(1)), outcomes(later)]).toEqual([['granted EX'], []])
 })
 
+test.each([1, 2])(
+  'the deadlock search rereads a request that node %i left in a closed tree',
+  (at) => {
+    const world = new World({ nodes: 4 })
+    world.hold(world.session(3), 'a', 'NL')
+    const first = routed(world, at)
+    const [ahead, ofSession] = [world.hold(world.session(2), 'a', 'EX'), { alone: false }]
+    const held = world.request(first, 'a', 'EX', ofSession)
+    world.request(first, 'a', 'EX', ofSession)
+    world.settle()
+    world.unlock(ahead)
+    world.settle()
+    const remove = (node: number) => {
+      world.halt(node, { mute: true })
+      const view = world.propose()
+      world.installAll(view)
+      world.settle()
+      return view
+    }
+    remove(3)
+    const view = remove(at)
+    world.pass(5_000)
+    const next = routed(world, 4, 2)
+    replay(
+      world,
+      next,
+      [entryOf(held, ofSession)],
+      () => void world.request(next, 'a', 'EX', ofSession),
+    )
+    world.settle()
+    world.activateAll(view)
+    world.pass(5_000)
+    expect(outcomes(next.locks.get(2))).toEqual(['deadlock'])
+  },
+)
+
 test('the deadlock search finds a cycle through a request that has moved while its tree was closed', () => {
   const { world, first } = start()
   const [other, ofSession] = [world.session(2), { alone: false }]

@@ -65,6 +65,7 @@ const bugs: readonly Bug[] = [
     find: '() => this.#onLost(signal.reason)',
     replace: '() => undefined',
     note: 'a program goes on with a term, a slot or a job that was revoked',
+    seed: 72,
   },
 ]
 

@@ -5,6 +5,7 @@ import { type Name, nameOf } from '../base/name.ts'
 import { errorOfBody } from '../lock/body-error.ts'
 import type { Lock, WriteLock } from '../lock/lock.ts'
 import type { LockHandle } from '../lock/lock-handle.ts'
+import { LockRecord } from '../lock/lock-record.ts'
 import type { FirstCall } from '../lock/lock-record-parts.ts'
 import type {
   AcquireOptions,
@@ -233,6 +234,8 @@ export function runUnder<Result>(this: LockBody<Result>, granted: Lock): Promise
 async function runBody<Result>(this: Task, body: LockBody<Result>, granted: Lock): Promise<Result> {
   await using lock = granted
   try {
+    // The loss may have come with the grant. No listener of the body would hear of it.
+    if (lock.handle instanceof LockRecord && lock.handle.lostError()) lock.assertHeld()
     const result = await callIn(this, body, lock)
     assertNotLost(lock)
     return result

@@ -138,6 +138,7 @@ class LockElection implements Election {
     onAbort(shutdown, stop)
     try {
       await announce(lock, termValue.of({ token: String(token), about }))
+      lock.signal.throwIfAborted()
       shutdown?.throwIfAborted()
       const term = { token, about, signal, assertLeading: () => lock.assertHeld() }
       const result = await runInsideRecipe(this.#lockspace, [lock], () => body(term))

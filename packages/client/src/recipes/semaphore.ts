@@ -21,7 +21,7 @@ import { bodyAndOptions, type HoldOptions, holdChecks, type OptionsFirst } from 
 import { runInsideRecipe, waitUnlessSelfBlocked } from './nested-calls.ts'
 import { SLOTS_MAX } from './semaphore-names.ts'
 import { SemaphoreQueue } from './semaphore-queue.ts'
-import { Slots } from './semaphore-slots.ts'
+import { releaseAll, Slots } from './semaphore-slots.ts'
 
 /** The size of a semaphore. */
 export interface SemaphoreOptions {
@@ -69,9 +69,12 @@ export function semaphore(
     acquire: (options) => watchCall(() => acquire(slots, options)),
     async tryAcquire(options = {}) {
       const { weight = 1, maxHoldMs, ...limits } = checked(slots, options)
-      const order = SemaphoreQueue.of(slots).likelyFree()
-      const locks = await slots.tryEach(order, weight, deadline(limits))
-      return locks && handOut(slots, locks, maxHoldMs)
+      const timeLeft = deadline(limits)
+      for (;;) {
+        const locks = await slots.tryEach(SemaphoreQueue.of(slots).likelyFree(), weight, timeLeft)
+        const slot = locks && handOut(slots, locks, maxHoldMs)
+        if (slot || !locks) return slot
+      }
     },
     request: <Result>(
       first: SlotOptions | LockBody<Result>,
@@ -94,11 +97,21 @@ function acquire(slots: Slots, options: SlotOptions = {}): Promise<Lock> {
   return waitUnlessSelfBlocked(wanted, options, (limit) => {
     const limits = { signal, timeoutMs, ...limit } as WaitOptions
     return runAsTask(lockspace, slots.name || '-', limits, (left) =>
-      SemaphoreQueue.of(slots)
-        .take(slots, weight, { ...limits, ...left })
-        .then((locks) => handOut(slots, locks, maxHoldMs)),
+      take(slots, weight, maxHoldMs, { ...limits, ...left }),
     )
   })
+}
+
+function take(
+  slots: Slots,
+  weight: number,
+  maxHoldMs: number | undefined,
+  limits: WaitOptions,
+): Promise<Lock> {
+  const timeLeft = deadline(limits)
+  return SemaphoreQueue.of(slots)
+    .take(slots, weight, limits)
+    .then((locks) => handOut(slots, locks, maxHoldMs) ?? take(slots, weight, maxHoldMs, timeLeft()))
 }
 
 function checked({ name, names }: Slots, options: SlotOptions): SlotOptions {
@@ -107,7 +120,12 @@ function checked({ name, names }: Slots, options: SlotOptions): SlotOptions {
   throw new TypeError(`weight: ${options.weight} is more than the ${names.length} slots of ${name}`)
 }
 
-function handOut(slots: Slots, locks: readonly Lock[], maxHoldMs: number | undefined): Lock {
+/** Gives all back if one was lost while the call waited for its other requests. The caller then starts again. */
+function handOut(slots: Slots, locks: readonly Lock[], maxHoldMs?: number): Lock | undefined {
+  if (!locks.every(({ held }) => held)) {
+    releaseAll(locks)
+    return undefined
+  }
   const queue = SemaphoreQueue.of(slots)
   for (const lock of locks) queue.noteUse(limitHold(lock, maxHoldMs))
   return joinLocks(locks)

@@ -38,7 +38,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'branch-loses-alone',
-    seed: 45,
+    seed: 28,
     file: branches,
     find: "hasLostLocks || end.reason === 'revoked'",
     replace: "end.reason === 'revoked'",
@@ -54,7 +54,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'idle-first-session-gives-up',
-    seed: 49,
+    seed: 6,
     file: 'packages/session/src/route/failover.ts',
     find: ' && this.#options.isRelied?.() !== true',
     replace: '',
@@ -63,6 +63,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'branch-takes-short-lease',
+    seed: 19,
     file: branches,
     find: 'return canFailOver ? session : primary',
     replace: 'return session',
@@ -121,6 +122,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'all-programs-one-party',
+    seed: 20,
     file: 'packages/lock-engine/src/deadlock/tables-graph.ts',
     find: '.slice(0, partyLengthMax)',
     replace: '.slice(0, 1)',

@@ -59,7 +59,7 @@ export const callPlants: readonly Bug[] = [
   },
   {
     name: 'owner-forgotten-by-the-new-master',
-    seed: 11,
+    seed: 15,
     file: 'packages/lock-engine/src/takeover/lock-records.ts',
     find: '    owner,\n    parent: parent?.sessionLock,\n',
     replace: '    parent: parent?.sessionLock,\n',
@@ -76,7 +76,6 @@ export const callPlants: readonly Bug[] = [
   },
   {
     name: 'demoted-keeps-its-mode',
-    seed: 4,
     file: 'packages/lock-engine/src/master/operations.ts',
     find: "  placeGranted(master, copy, 'NL', range)\n",
     replace: '  placeGranted(master, copy, copy.granted as LockMode, range)\n',
@@ -94,7 +93,6 @@ export const callPlants: readonly Bug[] = [
   },
   {
     name: 'time-limit-too-early',
-    seed: 9,
     file: 'packages/lock-engine/src/holder/wait-timeouts.ts',
     find: 'clock.endsAt = now + clock.leftMs',
     replace: 'clock.endsAt = now + clock.leftMs / 2',
@@ -102,7 +100,7 @@ export const callPlants: readonly Bug[] = [
   },
   {
     name: 'value-moves-by-the-mode-asked-for',
-    seed: 8,
+    seed: 10,
     file: 'packages/lock-engine/src/master/granting.ts',
     find: '  const move = valueMove(copy.granted, mode)\n',
     replace: '  const move = valueMove(copy.granted, wanted.mode)\n',

@@ -50,7 +50,7 @@ export const clientPlants: readonly Bug[] = [
   },
   {
     name: 'pong-from-before-the-jump',
-    seed: 9,
+    seed: 42,
     file: lease,
     find: 'askedAt - lostMs',
     replace: 'askedAt',
@@ -102,7 +102,7 @@ export const clientPlants: readonly Bug[] = [
   },
   {
     name: 'kept-lock-used-while-it-goes-back',
-    seed: 4,
+    seed: 145,
     file: 'packages/session/src/machine/kept-uses.ts',
     find: 'return this.isIdle && this.#usesLeft > 0',
     replace: 'return !this.#isInUse && this.#usesLeft > 0',

@@ -4,7 +4,7 @@ import type { Bug } from './plant.ts'
 export const deadlockPlants: readonly Bug[] = [
   {
     name: 'no-second-reading',
-    seed: 318,
+    seed: 70,
     file: 'packages/lock-engine/src/deadlock/batch.ts',
     find: 'const whole = this.#deadlocks.filter((deadlock) => !this.#hasChanged(deadlock))',
     replace: 'const whole = this.#deadlocks',
@@ -33,7 +33,7 @@ export const deadlockPlants: readonly Bug[] = [
   },
   {
     name: 'queue-order-not-an-edge',
-    seed: 17,
+    seed: 8,
     file: 'packages/lock-engine/src/deadlock/queue-order.ts',
     find: '  return isBefore(copy, waiter) ? blockerOf(copy, false) : undefined\n',
     replace: '  return undefined\n',
@@ -42,7 +42,7 @@ export const deadlockPlants: readonly Bug[] = [
   },
   {
     name: 'waiters-lose-for-others',
-    seed: 5,
+    seed: 7,
     file: 'packages/lock-engine/src/deadlock/cycles.ts',
     find: 'this.#firstToLose(holding.size > 0 ? holding.keys() : component, component)',
     replace: 'this.#firstToLose(component, component)',

@@ -23,7 +23,7 @@ export const fastPathPlants: readonly Bug[] = [
   },
   {
     name: 'unlock-forgets-the-counter',
-    seed: 12,
+    seed: 65,
     file: 'packages/lock-engine/src/lone/idle-names.ts',
     find: 'if (hasManyIdle && isIndexedHere) this.#retire(lone)',
     replace: 'if (hasManyIdle && isIndexedHere) this.#own.names.remove(lone)',

@@ -28,7 +28,6 @@ export const freeingPlants: readonly Bug[] = [
   },
   {
     name: 'no-roll-call-for-unfinished-route',
-    seed: 12,
     file: routes,
     find: letGo,
     replace: "route.isGivenUp || route.phase !== 'serving'",
@@ -158,7 +157,7 @@ export const freeingPlants: readonly Bug[] = [
   },
   {
     name: 'waiters-of-lost-node-dropped',
-    seed: 10,
+    seed: 3,
     file: 'packages/lock-engine/src/takeover/stranded-locks.ts',
     find: "copy.route !== undefined && copy.placed && copy.queue !== 'granted'",
     replace: 'false',

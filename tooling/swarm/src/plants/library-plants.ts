@@ -51,7 +51,6 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'child-freed-before-its-tree',
-    seed: 16,
     file: turns,
     find: "if (isBelowUnlock(lock)) return 'later'",
     replace: '',
@@ -67,7 +66,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'discarded-lock-hears-late',
-    seed: 71,
+    seed: 95,
     file: 'packages/session/src/machine/discards.ts',
     find: "state === 'held'",
     replace: 'false',
@@ -83,7 +82,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'silent-signal',
-    seed: 1,
+    seed: 8,
     file: 'packages/client/src/lock/lock-record.ts',
     find: '    this.abortSignal()\n  }\n\n  heardBlocking',
     replace: '  }\n\n  heardBlocking',
@@ -101,7 +100,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'old-news-of-the-thread',
-    seed: 16,
+    seed: 13,
     file: 'packages/client/src/connection/thread/threaded-port.ts',
     find: 'now - (sharedNow() - update.at)',
     replace: 'now',

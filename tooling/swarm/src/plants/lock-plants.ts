@@ -29,7 +29,7 @@ export const lockPlants: readonly Bug[] = [
   },
   {
     name: 'two-protected-writers',
-    seed: 3,
+    seed: 11,
     file: 'packages/lock-engine/src/model/lock-mode.ts',
     find: "PW: ['NL', 'CR'],",
     replace: "PW: ['NL', 'CR', 'PW'],",
@@ -51,7 +51,7 @@ export const lockPlants: readonly Bug[] = [
   },
   {
     name: 'one-grant-per-pass',
-    seed: 2,
+    seed: 13,
     file: 'packages/lock-engine/src/master/granting.ts',
     find: '  if (!isOver) master.passAgain(resource, freed)\n',
     replace: '',
@@ -66,7 +66,7 @@ export const lockPlants: readonly Bug[] = [
   },
   {
     name: 'no-pass-after-down-conversion',
-    seed: 7,
+    seed: 18,
     file: 'packages/lock-engine/src/master/operations.ts',
     find: '  placeGranted(master, copy, wanted.mode, wanted.range)\n  pass(master, resource, [range])\n',
     replace: '  placeGranted(master, copy, wanted.mode, wanted.range)\n',
@@ -74,7 +74,7 @@ export const lockPlants: readonly Bug[] = [
   },
   {
     name: 'cancel-drops-the-old-mode',
-    seed: 16,
+    seed: 25,
     file: 'packages/lock-engine/src/master/operations.ts',
     find: "  resource.remove(copy)\n  keepGranted(master, copy)\n  pass(master, resource, ['nothing'])\n",
     replace: "  resource.remove(copy)\n  pass(master, resource, ['nothing'])\n",
@@ -130,7 +130,7 @@ export const lockPlants: readonly Bug[] = [
   },
   {
     name: 'ghosts-block-nobody',
-    seed: 2,
+    seed: 4,
     file: 'packages/lock-engine/src/takeover/stranded-locks.ts',
     find: "  copy.queue = 'granted'\n  copy.resource.insert(copy)\n  return true",
     replace: '  return true',
@@ -147,7 +147,7 @@ export const lockPlants: readonly Bug[] = [
   },
   {
     name: 'retiring-master-grants',
-    seed: 178,
+    seed: 41,
     file: 'packages/lock-engine/src/master/master-table.ts',
     find: "tree === undefined || tree.state === 'retiring' || tree.takenOver < fields.takenOver",
     replace: 'tree === undefined || tree.takenOver < fields.takenOver',

@@ -44,7 +44,7 @@ export const loneMovePlants: readonly Bug[] = [
   },
   {
     name: 'rebuilt-name-opens-early',
-    seed: 12,
+    seed: 3,
     file: 'packages/lock-engine/src/lone/lone-locks.ts',
     find: '!this.#tables.hasOpened(common.takenOver)',
     replace: 'false',
@@ -61,6 +61,7 @@ export const loneMovePlants: readonly Bug[] = [
   },
   {
     name: 'batch-ignores-rivals',
+    seed: 15,
     file: 'packages/lock-engine/src/takeover/lone-arrivals.ts',
     find: 'lone.isOn && !hasRows &&',
     replace: 'lone.isOn &&',

@@ -35,7 +35,7 @@ export const membershipPlants: readonly Bug[] = [
   },
   {
     name: 'leader-keeps-to-a-hung-disk',
-    seed: 23,
+    seed: 24,
     file: 'packages/membership/src/by-voters/disk-watch.ts',
     find: "if (isHung && isReplaceable && state.role.current.kind !== 'follower') resign(state)",
     replace: '',
@@ -58,7 +58,7 @@ export const membershipPlants: readonly Bug[] = [
   },
   {
     name: 'half-of-the-votes',
-    seed: 22,
+    seed: 59,
     file: 'packages/membership/src/model/quorum.ts',
     find: 'if (2 * votes === total) return winsTie(electorate, present)',
     replace: 'if (2 * votes === total) return true',
@@ -220,7 +220,7 @@ export const membershipPlants: readonly Bug[] = [
   },
   {
     name: 'old-disk-blocks-substitutes',
-    seed: 3,
+    seed: 21,
     file: 'packages/membership/src/by-voters/substitutes.ts',
     find: ' || !isQuorum(view, onDisks)',
     replace: '',
@@ -334,7 +334,7 @@ export const membershipPlants: readonly Bug[] = [
   },
   {
     name: 'addresses-of-the-disk-only',
-    seed: 12,
+    seed: 42,
     file: 'packages/membership/src/rules/state.ts',
     find: '[heard, listed?.address, agreed?.address]',
     replace: '[heard, agreed?.address ?? listed?.address]',

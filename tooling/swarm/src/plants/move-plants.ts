@@ -45,7 +45,6 @@ export const movePlants: readonly Bug[] = [
   },
   {
     name: 'reclaim-after-a-gap',
-    seed: 5,
     file: 'packages/session/src/route/failover.ts',
     find: 'now < this.conn.lease.until || this.ledger.isEmpty',
     replace: 'true',
@@ -151,6 +150,7 @@ export const movePlants: readonly Bug[] = [
   },
   {
     name: 'late-request-taken',
+    seed: 13,
     file: masterRoutes,
     find: 'for (const lower of all.slice(1)) lower.isOutdated = true',
     replace: '',
@@ -216,7 +216,7 @@ export const movePlants: readonly Bug[] = [
   },
   {
     name: 'repeated-conversion-carried-out',
-    seed: 24,
+    seed: 308,
     file: 'packages/lock-engine/src/master/operations.ts',
     find: 'message.call !== undefined && message.call <= copy.grantedCall',
     replace: 'false',
@@ -275,7 +275,7 @@ export const movePlants: readonly Bug[] = [
   },
   {
     name: 'newcomer-creates-the-lockspace',
-    seed: 8,
+    seed: 10,
     file: 'packages/lock-engine/src/spaces/space.ts',
     find: '!this.#host.isRecovering() || ',
     replace: 'true || ',

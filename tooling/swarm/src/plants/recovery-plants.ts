@@ -35,7 +35,7 @@ export const recoveryPlants: readonly Bug[] = [
   },
   {
     name: 'transfers-forgotten',
-    seed: 4,
+    seed: 3,
     file: 'packages/recovery/src/coordinator.ts',
     find: "context.emit({ kind: 'send', to, message: { kind: 'transfer', epoch: view.epoch, records } })",
     replace: 'void [to, records]',
@@ -43,7 +43,7 @@ export const recoveryPlants: readonly Bug[] = [
   },
   {
     name: 'ghost-locks-freed-at-install',
-    seed: 2,
+    seed: 4,
     file: 'packages/recovery/src/coordinator.ts',
     find: 'yield* sendBatch(round, context)',
     replace:
@@ -68,7 +68,7 @@ export const recoveryPlants: readonly Bug[] = [
   },
   {
     name: 'takeover-without-activation',
-    seed: 2,
+    seed: 4,
     file: 'apps/node/src/machine/locks/lock-layer.ts',
     find: '||\n      !routes.barrier.areAllDone(epoch) ||\n      !membership.mayTakeOver(now)',
     replace: '',
@@ -100,13 +100,12 @@ export const recoveryPlants: readonly Bug[] = [
   },
   {
     name: 'calls-outrun-the-transfers',
-    seed: 57,
     file: 'apps/node/src/machine/locks/lock-layer.ts',
     find: ' && !hasTransfers',
     replace: '',
     also: [
       {
-        file: 'packages/lock-engine/src/services/bounded-iteration.ts',
+        file: 'packages/primitives/src/sharded-map.ts',
         find: 'left -= 1',
         replace: '',
       },
@@ -124,7 +123,7 @@ export const recoveryPlants: readonly Bug[] = [
   },
   {
     name: 'packets-of-a-former-start',
-    seed: 536,
+    seed: 45,
     file: 'apps/node/src/machine/node-machine.ts',
     find: ' || packet.to !== this.#parts.self.incarnation) return',
     replace: ') return',
@@ -133,7 +132,7 @@ export const recoveryPlants: readonly Bug[] = [
   },
   {
     name: 'newer-epoch-not-held',
-    seed: 2,
+    seed: 6,
     file: 'apps/node/src/machine/peers/peer-links.ts',
     find: 'first !== undefined && first.epoch <= this.#installed',
     replace: 'first !== undefined',

@@ -11,7 +11,6 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'rebuild-ignores-reservations',
-    seed: 3,
     file: 'packages/lock-engine/src/takeover/rebuild.ts',
     find: 'table.placeholders.place(resource)',
     replace: '',
@@ -20,6 +19,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'reservation-on-one-member',
+    seed: 14,
     file: 'apps/node/src/machine/reservations/primary.ts',
     find: 'Math.min(...this.#applied.values())',
     replace: 'Math.max(...this.#applied.values())',
@@ -28,7 +28,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'reservation-dropped-at-once',
-    seed: 7,
+    seed: 25,
     file: 'apps/node/src/machine/reservations/primary.ts',
     find: "this.#commit({ kind: 'reservation-end', id, nonce }, drop, now)",
     replace: 'drop(now)',
@@ -37,6 +37,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'reservation-not-stored',
+    seed: 9,
     file: 'apps/node/src/machine/reservations/primary.ts',
     find: '!needsStore || serial <= this.#stored',
     replace: 'true',
@@ -85,6 +86,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'every-nonce-wins',
+    seed: 113,
     file: 'apps/node/src/machine/reservations/primary.ts',
     find: "nonce === given ? 'done' : 'gone'",
     replace: "'done'",
@@ -109,7 +111,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'stored-version-falls',
-    seed: 2,
+    seed: 20,
     file: 'packages/membership/src/by-store/attachment.ts',
     find: '(found !== undefined && isBefore(source, found))',
     replace: 'false',

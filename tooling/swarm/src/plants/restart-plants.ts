@@ -43,7 +43,7 @@ export const restartPlants: readonly Bug[] = [
   },
   {
     name: 'long-promise-before-the-write',
-    seed: 57,
+    seed: 138,
     file: list,
     find: 'listed?.isWritten !== true ||\n      now > this.#writtenAt + MARKER_SLACK_MS',
     replace: 'listed === undefined',

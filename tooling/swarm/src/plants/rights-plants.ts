@@ -13,7 +13,6 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'waiter-outlives-its-right',
-    seed: 9,
     file: lost,
     find: "this.#session.pass({ kind: 'cancel', call: OWN_CANCEL, lock })",
     replace: '',
@@ -28,6 +27,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'lock-withheld-in-silence',
+    seed: 8,
     file: lost,
     find: 'this.#session.withhold(locks, forbidden)',
     replace: '',

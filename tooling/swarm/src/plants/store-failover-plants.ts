@@ -30,6 +30,7 @@ export const storeFailoverPlants: readonly Bug[] = [
   },
   {
     name: 'failover-after-the-outage-time',
+    seed: 9,
     file: `${folder}/failover.ts`,
     find: 'now >= outage.ceiling || ',
     replace: '',
@@ -38,6 +39,7 @@ export const storeFailoverPlants: readonly Bug[] = [
   },
   {
     name: 'unconfirmed-ghost-goes-quickly',
+    seed: 14,
     file: `${folder}/ghosts.ts`,
     find: 'if (ghost.isUnconfirmed === true) return slow',
     replace: '',
@@ -46,6 +48,7 @@ export const storeFailoverPlants: readonly Bug[] = [
   },
   {
     name: 'slow-wait-without-a-write',
+    seed: 23,
     file: `${folder}/ghosts.ts`,
     find: 'untilWritten(state, view, outwaited),',
     replace: 'outwaited,',
@@ -54,6 +57,7 @@ export const storeFailoverPlants: readonly Bug[] = [
   },
   {
     name: 'failover-repeats-an-epoch',
+    seed: 14,
     file: `${folder}/failover.ts`,
     find: '2 + Math.ceil(waitOutMs(base, state.now - writtenAt) / ERA_MS)',
     replace: '1',

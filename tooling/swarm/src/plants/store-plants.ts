@@ -210,7 +210,7 @@ export const storePlants: readonly Bug[] = [
   },
   {
     name: 'reads-are-trusted',
-    seed: 4,
+    seed: 195,
     file: `${folder}/by-store/responses.ts`,
     find: '  noteRecord(state, record)\n  if (state.life.ended) return\n  if (memory',
     replace:

@@ -14,7 +14,7 @@ import { hasMember, inRounds, type Stage } from './stage.ts'
 const HELD = 50
 /** Each chunk of a recovery step takes this long, and the client makes `CALLS_PER_CHUNK` calls meanwhile. */
 const CHUNK_MS = 1
-const CALLS_PER_CHUNK = 4
+const CALLS_PER_CHUNK = 12
 const SLOWER_MAX = 3
 
 /** How long the survivor has needed for its transfers in the first round. */
@@ -70,7 +70,7 @@ function measure(stage: Stage, survivor: WorldNode, client: BusyClient): void {
   poll()
 }
 
-/** Takes locks with value blocks, each on a new name, and keeps them. */
+/** Takes locks, each on a new name, and keeps them. */
 interface BusyClient {
   take(count: number): void
   granted(): number
@@ -80,7 +80,9 @@ interface BusyClient {
 function openClient(stage: Stage, node: WorldNode): BusyClient {
   const { world, random, promiseMs } = stage
   const [space = 'a'] = world.options.workload.spaces
-  const terms = { mode: 'EX', noQueue: false, useValue: true, notify: false } as const
+  const full = { mode: 'EX', noQueue: false, useValue: true, notify: false } as const
+  // Lone locks join a table that the transfers are still reading.
+  const load = world.options.seed % 2 === 0 ? full : { ...full, useValue: false, alone: true }
   let [last, granted] = [0, 0]
   const connection = world.connect(node, 'busy', random, {
     onEvent(event) {
@@ -102,6 +104,7 @@ function openClient(stage: Stage, node: WorldNode): BusyClient {
     take(count) {
       for (const end = last + count; last < end; last += 1) {
         const resource = { space, name: `busy-${connection.session}-${last}` }
+        const terms = last < HELD ? full : load
         connection.call({ kind: 'request', call: last + 1, lock: last + 1, resource, ...terms })
       }
     },

@@ -152,7 +152,9 @@ const deathAfterFailover = once(
         stage.atEnd(world.store.cut([leader.name], 'loudly'))
         world.store.promote(record)
         reachStandby()
-        stage.when(() => others.every((node) => epochOf(node) > epochOf(leader)), exit)
+        // Their last message goes only to the members of their own view.
+        if (world.options.seed % 2 === 1) stage.after(promiseMs / 10, exit)
+        else stage.when(() => others.every((node) => epochOf(node) > epochOf(leader)), exit)
         stage.expect(4 * promiseMs, () =>
           isActiveWithout(leader, others[0]) ? 'a lost view is active' : undefined,
         )

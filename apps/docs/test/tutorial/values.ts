@@ -1,5 +1,5 @@
 /** A port, a process id, a token, or the id of a session. */
-const VALUE = /\b(?:\d{4,}|[\da-f]{8})\b/g
+const VALUE = /\b(?:\d{4,}|[\da-f]{8}|(?<=(?:process|pid) )\d+)\b/g
 
 /**
  * The values of a run that stand where the page has its own. A value of the page means the same

@@ -40,9 +40,11 @@ async function use(resource: string, lock, work: Promise<unknown>): Promise<void
   await work
   lock.assertHeld()
   const reading = lock.value && lock.read(counter)
-  if (reading?.state === 'not-valid') throw new Error(`the value of ${resource} is invalid`)
-  const count = reading && BigInt(reading.value ?? 0)
-  process.send({ hold: { resource, by: name, from, to: now(), token: lock.token, count } })
+  const isInvalid = reading?.state === 'not-valid'
+  const count = reading && BigInt(reading.value ?? reading.last ?? 0)
+  process.send({
+    hold: { resource, by: name, from, to: now(), token: lock.token, count, isInvalid },
+  })
   await lock.unlock(reading && { value: counter.of(count + 1n) })
 }
 

@@ -104,6 +104,8 @@ async function upgrade(trial, released: string, startNode, settings): Promise<vo
   }
 
   for (const at of nodes.keys()) await restart(at)
+  await work()
+  const upgradedAt = process.hrtime.bigint()
   expect(await holdfast(settings[0].port, 'timing')).toContain('rho=0.01')
   await holdfast(settings[0].port, 'timing', 'rho=0.05')
   await restart(0)
@@ -114,6 +116,8 @@ async function upgrade(trial, released: string, startNode, settings): Promise<vo
     await (at % 3 ? current : old).call('redeem', ticket)
   const programs = [old, current, ...nodes.filter((node) => node.call)]
   await Promise.all(programs.map(({ call }) => call('finish')))
+  // 0.2.0 invalidates a value if a writer's request is in flight when its master leaves. The bytes stay.
+  expect(trial.holds.filter(({ isInvalid, from }) => isInvalid && from > upgradedAt)).toEqual([])
 }
 
 /** The holds of a name follow each other, with rising tokens, and each reads the value that the last one wrote. */

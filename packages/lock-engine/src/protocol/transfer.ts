@@ -80,7 +80,7 @@ export type TransferRecord =
   /**
    * A holder to the node that may be the new master: what the unlock of a lock in PW or EX writes. The
    * holder does not know whether the old master received that unlock. The value counts only if the
-   * old master reports that this lock could still write.
+   * old master reports that this lock could still write. An unanswered request is reported as writing nothing.
    */
   | {
       readonly kind: 'final-write'

@@ -13,10 +13,16 @@ import { type HeldLock, hasConfirmed, type KnownTree } from '../holder/lock.ts'
 import { sendFollowUps, sendPending } from '../holder/requests.ts'
 import type { LockId } from '../model/lock-id.ts'
 import type { Transfer } from '../protocol/transfer.ts'
-import type { Job } from '../services/long-work.ts'
+import { forEachInSteps, type Job } from '../services/long-work.ts'
 import type { Services } from '../services/services.ts'
 import { EndedAdopters } from './ended-adopters.ts'
-import { entryOf, finalWritesAgain, finalWritesOf, recordOf } from './lock-records.ts'
+import {
+  entryOf,
+  finalWritesAgain,
+  finalWritesOf,
+  recordOf,
+  unusedGrantOf,
+} from './lock-records.ts'
 import { moveTree } from './moved-locks.ts'
 import type { MovedTrees } from './moved-trees.ts'
 import type { ViewChange } from './rule.ts'
@@ -39,13 +45,19 @@ export class HolderTakeover {
   *install(change: ViewChange, transfers: Transfer[]): Job {
     this.#moved = []
     this.#finalWrites = [...finalWritesAgain(this.#finalWrites, change)]
+    const reportUnusedGrant = (lock: HeldLock): void => {
+      const transfer = unusedGrantOf(lock, change)
+      if (transfer !== undefined) transfers.push(transfer)
+    }
     for (const tree of this.#table.registry.trees.values()) {
       this.#noteUncertain(tree, change.view.self)
-      if (yield* moveTree(tree, change)) this.#moved.push(tree)
+      const moves = yield* moveTree(tree, change)
+      if (moves) this.#moved.push(tree)
       else {
         for (const write of finalWritesOf(tree, change)) this.#finalWrites.push(write)
         this.endedAdopters.note(tree)
       }
+      yield* forEachInSteps(moves ? tree.locks : tree.unsent, reportUnusedGrant)
       for (const entry of entryOf(tree, change)) transfers.push(entry)
       yield
     }

@@ -54,6 +54,26 @@ export function finalWritesOf(tree: KnownTree, change: ViewChange): readonly Tra
   return transfers
 }
 
+/**
+ * An empty final write for an unanswered request in PW or EX. The old master may have granted it, and then names
+ * it as a writer. But the session never had that grant, so the value block stays valid.
+ *
+ * It holds for this view alone, because the request may be granted before the next.
+ */
+export function unusedGrantOf(lock: HeldLock, change: ViewChange): Transfer | undefined {
+  const { number, key, granted, pending, tree } = lock
+  if (granted !== undefined || pending === undefined || pending.order !== undefined)
+    return undefined
+  if (!lock.wasSent || !canWriteValue(pending.mode)) return undefined
+  // An adoption continues the lock of an earlier writer.
+  if (lock.isReclaiming || has(pending.flags, flag.adopt)) return undefined
+  if (lock.unlock?.invalidate === true || lock.unlock?.value !== undefined) return undefined
+  const unlock = { invalidate: false }
+  const takenOver = change.view.epoch
+  const record = { kind: 'final-write', key, takenOver, lock: number, unlock } as const
+  return { to: change.newMaster(tree.key), record }
+}
+
 /** Repeats the records of superseded takeovers, because their receivers have dropped them. */
 export function finalWritesAgain(
   writes: readonly Transfer[],

@@ -87,7 +87,9 @@ export function* finishRebuild(
   // All calls wait for this step, and most resources have nothing to resolve.
   const isSettled = finalWrites.length === 0 && hasOneLockAtRest(rebuilt)
   const writes = isSettled ? [] : yield* resolveLocks(master, table, rebuilt, finalWrites)
-  resource.value = yield* survivingValue(rebuilt)
+  // The report of an ended adopter does not say what its unlock wrote.
+  const ended = writes.filter(({ adopted }) => adopted === undefined)
+  resource.value = yield* survivingValue(rebuilt, ended)
   for (const copy of resource.unlocking ?? []) endLock(rebuilt, copy)
   for (const write of writes) writeFinal(rebuilt, write, write.unlock)
   for (const queue of [resource.granted, resource.parts])

@@ -15,14 +15,18 @@
  */
 
 import type { MasterCopy } from '../master/resource.ts'
-import { lockKey } from '../model/lock-id.ts'
+import { type LockId, lockKey } from '../model/lock-id.ts'
 import { canWriteValue, rankOf } from '../model/lock-mode.ts'
 import type { ValueBlock } from '../model/messages.ts'
 import { emptyValue, invalidated } from '../model/value-block.ts'
 import { forEachInSteps, type Job } from '../services/long-work.ts'
 import type { RebuiltLock, RebuiltResource } from './rebuild-state.ts'
 
-export function* survivingValue(rebuilt: RebuiltResource): Job<ValueBlock> {
+/** `ended`: the locks with a final write, which the caller applies afterwards. */
+export function* survivingValue(
+  rebuilt: RebuiltResource,
+  ended: readonly LockId[],
+): Job<ValueBlock> {
   const { resource, locks, known } = rebuilt
   let newest: ValueBlock = { ...emptyValue, valid: false }
   let current: ValueBlock | undefined
@@ -35,7 +39,8 @@ export function* survivingValue(rebuilt: RebuiltResource): Job<ValueBlock> {
     if (isNewer && excludesWriters(copy, lock) && value.sequence === lock.known) current = value
   })
   const isOutdated = current !== undefined && current.sequence < Math.max(known, newest.sequence)
-  const survivor = (yield* handedOverValue(rebuilt, newest)) ?? (isOutdated ? undefined : current)
+  const survivor =
+    (yield* handedOverValue(rebuilt, newest, ended)) ?? (isOutdated ? undefined : current)
   return survivor ?? { bytes: newest.bytes, sequence: yield* nextSequence(rebuilt), valid: false }
 }
 
@@ -65,6 +70,7 @@ function* nextSequence({ resource, locks, known }: RebuiltResource): Job<number>
 function* handedOverValue(
   rebuilt: RebuiltResource,
   newest: ValueBlock,
+  ended: readonly LockId[],
 ): Job<ValueBlock | undefined> {
   const { resource, known, handedOver } = rebuilt
   if (handedOver === undefined) return undefined
@@ -75,6 +81,7 @@ function* handedOverValue(
   const unreported = new Set<string>()
   yield* forEachInSteps(writers, (writer) => unreported.add(lockKey(writer)))
   yield* forEachInSteps(resource.allCopies(), (copy) => unreported.delete(lockKey(copy)))
+  for (const lock of ended) unreported.delete(lockKey(lock))
   // A writer that nobody reports was lost, before or after the old master went.
   return unreported.size === 0 ? value : invalidated(value)
 }

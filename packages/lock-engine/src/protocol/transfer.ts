@@ -167,6 +167,13 @@ export interface UnlockInFlight {
   readonly invalidate: boolean
 }
 
+export function changesValue(unlock: {
+  value?: Uint8Array | undefined
+  invalidate: boolean
+}): boolean {
+  return unlock.invalidate || unlock.value !== undefined
+}
+
 /** A record, and the node that needs it. */
 export interface Transfer {
   readonly to: NodeId

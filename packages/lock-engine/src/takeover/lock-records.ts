@@ -16,6 +16,7 @@ import type { Route } from '../model/route.ts'
 import type { LockRecord } from '../protocol/transfer.ts'
 import {
   type ConversionInFlight,
+  changesValue,
   entryFor,
   type QueuedRecord,
   type Transfer,
@@ -67,7 +68,7 @@ export function unusedGrantOf(lock: HeldLock, change: ViewChange): Transfer | un
   if (!lock.wasSent || !canWriteValue(pending.mode)) return undefined
   // An adoption continues the lock of an earlier writer.
   if (lock.isReclaiming || has(pending.flags, flag.adopt)) return undefined
-  if (lock.unlock?.invalidate === true || lock.unlock?.value !== undefined) return undefined
+  if (lock.unlock !== undefined && changesValue(lock.unlock)) return undefined
   const unlock = { invalidate: false }
   const takenOver = change.view.epoch
   const record = { kind: 'final-write', key, takenOver, lock: number, unlock } as const
@@ -167,10 +168,12 @@ function unlockInFlight({ granted, unlock }: HeldLock): UnlockInFlight | undefin
  * that the adopter has ended.
  */
 function finalWriteOf(lock: HeldLock): UnlockInFlight | undefined {
-  const { granted, unlock, value } = lock
+  const { granted, unlock, value, pending } = lock
   if (unlock === undefined) return undefined
-  const unlockWrites = canWriteValue(granted) && (unlock.invalidate || unlock.value !== undefined)
+  const unlockWrites = canWriteValue(granted) && changesValue(unlock)
   if (unlockWrites || !value.isUnconfirmed) return unlockInFlight(lock)
+  // The old master may have let others write, and then made this lock a writer again.
+  if (canWriteValue(pending?.mode)) return { invalidate: true }
   // The lock wrote when it went down from PW or EX, and that message may be lost. So the unlock repeats that write.
   const { valid, block } = value
   return { invalidate: !valid, ...(valid && block && { value: block.bytes }) }

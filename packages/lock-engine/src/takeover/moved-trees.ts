@@ -11,7 +11,7 @@
 import type { Epoch, NodeId } from '@holdfast/primitives'
 import { ShardedMap } from '@holdfast/primitives/internal'
 import type { MasterCopy, Resource } from '../master/resource.ts'
-import { isPlaceholder } from '../master/survival.ts'
+import { isPlaceholder, isStranded } from '../master/survival.ts'
 import { canWriteValue } from '../model/lock-mode.ts'
 import type { ResourceKey } from '../model/resource-key.ts'
 import type { Mastery } from '../model/view.ts'
@@ -72,7 +72,8 @@ export function* valueRecordsOf(
     const list = isAdopted(copy) ? formers : all
     list.push({
       holder,
-      lock,
+      // Only a reclaim can report a stranded lock. Its node may have restarted, and reused the number.
+      lock: isStranded(copy) ? 0 : lock,
       done,
 
       ...(copy.route && {

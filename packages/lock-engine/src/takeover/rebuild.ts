@@ -19,7 +19,7 @@ import { isSameLock, type LockId, lockKey } from '../model/lock-id.ts'
 import { canWriteValue } from '../model/lock-mode.ts'
 import type { ResourceKey } from '../model/resource-key.ts'
 import { invalidated, written } from '../model/value-block.ts'
-import type { LockRecord, UnlockInFlight } from '../protocol/transfer.ts'
+import { changesValue, type LockRecord, type UnlockInFlight } from '../protocol/transfer.ts'
 import { forEachInSteps, type Job } from '../services/long-work.ts'
 import { formersOf, joinPairs } from './adoption-pairs.ts'
 import { resolveConversions, restoreOrder } from './conversions-in-flight.ts'
@@ -88,8 +88,10 @@ export function* finishRebuild(
   const isSettled = finalWrites.length === 0 && hasOneLockAtRest(rebuilt)
   const writes = isSettled ? [] : yield* resolveLocks(master, table, rebuilt, finalWrites)
   // The report of an ended adopter does not say what its unlock wrote.
-  const ended = writes.filter(({ adopted }) => adopted === undefined)
-  resource.value = yield* survivingValue(rebuilt, ended)
+  const idle = writes.filter(
+    ({ adopted, unlock }) => adopted === undefined && !changesValue(unlock),
+  )
+  resource.value = yield* survivingValue(rebuilt, idle)
   for (const copy of resource.unlocking ?? []) endLock(rebuilt, copy)
   for (const write of writes) writeFinal(rebuilt, write, write.unlock)
   for (const queue of [resource.granted, resource.parts])
@@ -152,6 +154,7 @@ function endLock(rebuilt: RebuiltResource, copy: MasterCopy): void {
  */
 function writeFinal(rebuilt: RebuiltResource, lock: LockId, unlock: UnlockInFlight): void {
   const { resource, handedOver } = rebuilt
+  if (!changesValue(unlock)) return
   if (handedOver === undefined) {
     // If the value is valid, a holder read it after this lock had gone.
     if (resource.value.valid || unlock.value === undefined) return

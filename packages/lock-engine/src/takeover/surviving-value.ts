@@ -22,10 +22,10 @@ import { emptyValue, invalidated } from '../model/value-block.ts'
 import { forEachInSteps, type Job } from '../services/long-work.ts'
 import type { RebuiltLock, RebuiltResource } from './rebuild-state.ts'
 
-/** `ended`: the locks with a final write, which the caller applies afterwards. */
+/** `idle`: the locks whose final write is empty. The caller applies the other final writes afterwards. */
 export function* survivingValue(
   rebuilt: RebuiltResource,
-  ended: readonly LockId[],
+  idle: readonly LockId[],
 ): Job<ValueBlock> {
   const { resource, locks, known } = rebuilt
   let newest: ValueBlock = { ...emptyValue, valid: false }
@@ -40,7 +40,7 @@ export function* survivingValue(
   })
   const isOutdated = current !== undefined && current.sequence < Math.max(known, newest.sequence)
   const survivor =
-    (yield* handedOverValue(rebuilt, newest, ended)) ?? (isOutdated ? undefined : current)
+    (yield* handedOverValue(rebuilt, newest, idle)) ?? (isOutdated ? undefined : current)
   return survivor ?? { bytes: newest.bytes, sequence: yield* nextSequence(rebuilt), valid: false }
 }
 
@@ -70,7 +70,7 @@ function* nextSequence({ resource, locks, known }: RebuiltResource): Job<number>
 function* handedOverValue(
   rebuilt: RebuiltResource,
   newest: ValueBlock,
-  ended: readonly LockId[],
+  idle: readonly LockId[],
 ): Job<ValueBlock | undefined> {
   const { resource, known, handedOver } = rebuilt
   if (handedOver === undefined) return undefined
@@ -81,7 +81,7 @@ function* handedOverValue(
   const unreported = new Set<string>()
   yield* forEachInSteps(writers, (writer) => unreported.add(lockKey(writer)))
   yield* forEachInSteps(resource.allCopies(), (copy) => unreported.delete(lockKey(copy)))
-  for (const lock of ended) unreported.delete(lockKey(lock))
+  yield* forEachInSteps(idle, (lock) => unreported.delete(lockKey(lock)))
   // A writer that nobody reports was lost, before or after the old master went.
   return unreported.size === 0 ? value : invalidated(value)
 }

@@ -34,8 +34,12 @@ export function createCompatibleGrants(): Checker {
     others.add(belief)
   }
   const onOrphan = (fact: OrphanFact): void => {
-    orphans.add(fact.belief)
-    if (fact.certain) compare(fact)
+    const { at, belief, certain } = fact
+    orphans.add(belief)
+    if (!certain) return
+    // A stalled client may report its orphan after the node that would keep it has died.
+    if (belief.trust.until > at) compare(fact)
+    else beliefs.of(belief.resource).add(belief)
   }
   return {
     name: NAME,

@@ -72,6 +72,23 @@ describe('compatible-grants', () => {
     expect(twice).toThrow(/nobody left, or somebody has adopted before/)
   })
 
+  test('a new orphan conflicts only while its node has a lease', () => {
+    const checker = createCompatibleGrants()
+    checker.onGrant?.(grant(belief('b'), 'EX'))
+    const leave = (until) => {
+      const left = belief('nobody', { mode: 'PR', trust: { until } })
+      checker.onOrphan?.({
+        at: 100,
+        belief: left,
+        former: left,
+        certain: true,
+        incarnation: 'n1-1',
+      })
+    }
+    expect(() => leave(100)).not.toThrow()
+    expect(() => leave(101)).toThrow(/of nobody/)
+  })
+
   test('an orphan may be there again when its adopter has lost it, and not when the adopter gave it back', () => {
     const left = belief('nobody', { mode: 'PR' })
     const fact = { at: 100, belief: left, former: belief('a'), certain: true, incarnation: 'n1-1' }

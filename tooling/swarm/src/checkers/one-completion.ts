@@ -13,6 +13,8 @@ interface SessionRecord {
   readonly done: Set<number>
   /** The result of the last request or conversion of each lock. */
   readonly endings: Map<number, Outcome>
+  /** For each open cancel of a subtree: the locks whose call has ended as cancelled since. */
+  readonly cancelledDuring: Map<number, Set<number>>
   /** Locks whose request or conversion is open. */
   readonly pending: Set<number>
   /** Locks that were unlocked. */
@@ -32,6 +34,7 @@ export function createOneCompletion(): Checker {
         open: new Map(),
         done: new Set(),
         endings: new Map(),
+        cancelledDuring: new Map(),
         pending: new Set(),
         gone: new Set(),
         closed: false,
@@ -47,6 +50,7 @@ export function createOneCompletion(): Checker {
         return
       const record = sessions.of(process.incarnation).of(session)
       record.open.set(call.call, call)
+      if (call.kind === 'cancel' && call.subtree) record.cancelledDuring.set(call.call, new Set())
       // A call sent after the unlock of its lock may also complete after it.
       if (isAcquiring(call) && !isUnlocking(record, call.lock)) record.pending.add(call.lock)
     },
@@ -93,18 +97,24 @@ function take(record: SessionRecord, call: number, who: string): SessionCall {
 function complete(record: SessionRecord, completion: Completion, who: string): void {
   const { call, lock, outcome, also = [] } = completion
   const made = take(record, call, who)
-  if (isAcquiring(made)) {
-    record.endings.set(lock, outcome)
-    record.pending.delete(lock)
-  }
+  const cancelled = record.cancelledDuring.get(call)
+  record.cancelledDuring.delete(call)
+  if (isAcquiring(made)) noteEnding(record, lock, outcome)
   if (outcome === 'granted' && record.gone.has(lock)) {
     throw new Violation(NAME, `${who} was granted lock ${lock} after it was unlocked`)
   }
   if (made.kind === 'unlock' && outcome === 'unlocked') {
     noteGone(record, made.subtree === 'below' ? also : [lock, ...also], who)
   } else if (made.kind === 'cancel' && outcome === 'cancelled') {
-    checkCancelled(record, made.subtree === true ? also : [lock], who)
+    // A subtree is cancelled in chunks, so a lock's next call may end before the cancel does.
+    checkCancelled(record, cancelled ? also.filter((one) => !cancelled.has(one)) : [lock], who)
   }
+}
+
+function noteEnding(record: SessionRecord, lock: number, outcome: Outcome): void {
+  record.endings.set(lock, outcome)
+  record.pending.delete(lock)
+  if (outcome === 'cancelled') for (const locks of record.cancelledDuring.values()) locks.add(lock)
 }
 
 function noteGone(record: SessionRecord, locks: readonly number[], who: string): void {

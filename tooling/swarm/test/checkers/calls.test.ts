@@ -75,6 +75,20 @@ describe('one-completion', () => {
     expect(() => hear(checker, late)).toThrow(/after it was unlocked/)
   })
 
+  test('a cancel of a subtree may end after the next call of a lock that it names', () => {
+    const checker = createOneCompletion()
+    request(checker, 1)
+    request(checker, 2, 1)
+    const convert = { kind: 'convert', lock: 2, mode: 'EX', queueFair: false, ...plain }
+    call(checker, { ...convert, call: 3 })
+    call(checker, { kind: 'cancel', call: 4, lock: 1, subtree: true })
+    hear(checker, { kind: 'completion', call: 3, lock: 2, outcome: 'cancelled' })
+    call(checker, { ...convert, call: 5 })
+    hear(checker, { kind: 'completion', call: 5, lock: 2, outcome: 'granted', mode: 'EX' })
+    const done = { kind: 'completion', call: 4, lock: 1, outcome: 'cancelled', also: [2] }
+    expect(() => hear(checker, done)).not.toThrow()
+  })
+
   test('a cancel of a subtree names only what was cancelled', () => {
     const checker = createOneCompletion()
     request(checker, 1)

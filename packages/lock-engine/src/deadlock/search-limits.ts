@@ -20,7 +20,7 @@ export interface SearchLimits {
    */
   readonly pauseMs: Millis
   /**
-   * Work budget: the locks, parties and edges that a node visits per event-loop turn, at 1 to 3 µs each. The
+   * Work budget: the locks, parties and edges that a node visits per event-loop turn. The
    * rest waits for the next turn. Default 1,000.
    */
   readonly looksPerTurnMax: number

@@ -139,6 +139,10 @@ describe.skipIf(!hasEtcd)('with a server (skipped where etcd is not installed)',
     open: () => etcd(urlOf()),
     password: 'w0rd',
     async crash() {
+      // A single server before 3.4.21 may lose its very last write (etcd-io/etcd#14370), so another one follows.
+      const store = etcd(urlOf())
+      await store.swap('later', undefined, { stamp: 'a', text: '{}' }, patient())
+      await store.close()
       await kill()
       await start()
     },

@@ -17,9 +17,10 @@ onDemand.each([
   ['request', 'one-name', 1_000],
   ['tryAcquire', 'short-timeout', 700],
   ['request', 'shared-signal', 800],
-  ['request', 'own-signal', 700],
-  // These signals and their errors take almost 700 MiB without the client.
-  ['request', 'timeout-signal', 1_000],
+  // A loop this long also starts the thread of the side connection, which takes about 45 MiB.
+  ['request', 'own-signal', 800],
+  // These signals and their errors take almost 700 MiB without the client, and the peak varies by 250 MiB.
+  ['request', 'timeout-signal', 1_300],
   ['request', 'child', 700],
   ['enqueue', 'plain', 700],
   ['adopt', 'plain', 700],

@@ -19,6 +19,17 @@ function open(program: ProgramMachine, now: number, authorityMs = 60_000): Membe
   return session
 }
 
+/** Returns a function that grants the request. */
+function ask(session: Member) {
+  const [call, lock] = [session.nextNumber(), session.nextNumber()]
+  const resource = { space: 's', name: 'a' }
+  const flags = { mode: 'EX', noQueue: false, useValue: false, notify: true }
+  session.handle({ kind: 'call', call: { kind: 'request', call, lock, resource, ...flags } }, 0)
+  return () =>
+    tell(session, { kind: 'completion', call, lock, outcome: 'granted', mode: 'EX', token: 1n })
+}
+const hold = (session: Member) => ask(session)()
+
 test('sessions that end soon one after the other are opened with longer and longer pauses', () => {
   const program = newProgram()
   let now = 0
@@ -58,6 +69,45 @@ test('queries go to the next session that cannot grant, when the first one has e
     true,
     true,
   ])
+})
+
+test.each([
+  ['keeps a lock that it has got during its failover', true],
+  ['ends while its request only waits', false],
+])('when another node answers, a session from a drained node %s', (_, isGranted) => {
+  const program = newProgram()
+  program.primary.want()
+  const observer = program.onDialed(options, undefined)
+  tell(observer, { kind: 'opened', session: 'n2/1', node: 'n2', leaseMs: 60_000 })
+  const ping = observer.drain().at(-1).call
+  tell(observer, { kind: 'attached', id: 'a' })
+  tell(observer, { kind: 'leaving', forMs: 60_000 })
+  tell(observer, { ...ping, kind: 'pong', authorityMs: 60_000 })
+  expect(program.primary.observer === observer).toBe(true)
+  const grant = ask(observer)
+  tell(observer, { kind: 'moving' })
+  if (isGranted) grant()
+  const other = open(program, 0)
+  program.onPrepared(observer)
+  const [kept, closed] = isGranted ? [observer, other] : [other, observer]
+  expect([kept.ended, closed.ended]).toEqual([undefined, { reason: 'asked' }])
+  expect(program.primary.session === kept).toBe(true)
+})
+
+test('a session keeps its lock when its node begins to leave while it reopens lockspaces', () => {
+  const program = newProgram()
+  program.primary.want()
+  const session = program.onDialed(options, undefined)
+  tell(session, { kind: 'opened', session: 'n2/1', node: 'n2', leaseMs: 60_000 })
+  tell(session, { ...session.drain().at(-1).call, kind: 'pong', authorityMs: 60_000 })
+  hold(session)
+  tell(session, { kind: 'leaving', forMs: 60_000 })
+  program.onPrepared(session)
+  program.review(0)
+  expect(program.primary.isSearching).toBe(true)
+  expect(open(program, 0) === program.current).toBe(true)
+  program.review(0)
+  expect([session.ended, session.ledger.heldCount]).toEqual([undefined, 1])
 })
 
 test('very many lists may wait for one call of another session', () => {
@@ -129,12 +179,6 @@ test('a branch ends with a primary session whose expiry is first noticed by a re
   })
   const primary = open(program, 0, 3_000)
   const resource = { space: 's', name: 'a' }
-  const flags = { mode: 'EX', noQueue: false, useValue: false, notify: true }
-  const hold = (session: Member) => {
-    const [call, lock] = [session.nextNumber(), session.nextNumber()]
-    session.handle({ kind: 'call', call: { kind: 'request', call, lock, resource, ...flags } }, 0)
-    tell(session, { kind: 'completion', call, lock, outcome: 'granted', mode: 'EX', token: 1n })
-  }
   const status = { node: 'n1', members: [{ id: 1, node: 'n1', address: 'a' }] }
   const target = { node: 'n2', of: program.branches, status, misses: 0 }
   const branch = new Member({ ...options, scheduler: program.scheduler }, program)

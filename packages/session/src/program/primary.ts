@@ -31,6 +31,14 @@ function isOwnStall({ reason }: SessionEnd): boolean {
   return reason === 'stalled' || reason === 'session-expired'
 }
 
+/**
+ * `enqueue` does not wait for a primary session, so an observer or the chosen session may get a lock. The search must not
+ * close such a session: it becomes the primary one, and then fails over or retires like any other.
+ */
+function qualifies(session: Member): boolean {
+  return isFit(session) || session.ledger.heldCount > 0
+}
+
 export class Primary {
   session: Member | undefined
   /** The last chosen session, even if it has ended. Before that, the first one that has opened. */
@@ -81,7 +89,7 @@ export class Primary {
     if (session !== this.#chosen) return
     this.#chosen = undefined
     // The node may have begun to leave meanwhile.
-    if (mustGrant && !isFit(session) && !session.isMoving) session.stop({ reason: 'asked' })
+    if (mustGrant && !qualifies(session) && !session.isMoving) session.stop({ reason: 'asked' })
     else this.session = session
     this.isSearching = this.session === undefined
   }
@@ -90,7 +98,7 @@ export class Primary {
     const end = (this.session ?? this.#chosen)?.ended
     if (end !== undefined) this.#onEnded(end, now)
     if (this.observer?.ended) this.#dropObserver()
-    if (this.observer && isFit(this.observer)) this.#choose(this.observer, now)
+    if (this.observer && qualifies(this.observer)) this.#choose(this.observer, now)
   }
 
   /** Ends the pauses that last until then. */

@@ -40,7 +40,8 @@ test('a node whose memory runs short refuses new locks, keeps the others, and ta
   expect(String(error)).toContain('unlock some, or use another node')
   await expect(connect(node.address, { token })).rejects.toThrow('the memory of this node is short')
 
-  const some = locks.splice(0, Math.ceil(locks.length / 5))
+  // The node itself takes half of this heap. With a fifth of the locks gone, it can stay above the low watermark.
+  const some = locks.splice(0, Math.ceil(locks.length / 2))
   await Promise.all(some.map((lock) => lock.unlock()))
   // There is room again only when V8 has collected the memory of the unlocked ones.
   const another = (): Promise<boolean> =>

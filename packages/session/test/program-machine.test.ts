@@ -73,7 +73,7 @@ test('queries go to the next session that cannot grant, when the first one has e
 
 test.each([
   ['keeps a lock that it has got during its failover', true],
-  ['ends while its request only waits', false],
+  ['keeps a request that waits for its failover', false],
 ])('when another node answers, a session from a drained node %s', (_, isGranted) => {
   const program = newProgram()
   program.primary.want()
@@ -88,26 +88,39 @@ test.each([
   tell(observer, { kind: 'moving' })
   if (isGranted) grant()
   const other = open(program, 0)
+  if (!isGranted) tell(observer, { kind: 'moved', session: 'n1/2', node: 'n1', leaseMs: 60_000 })
   program.onPrepared(observer)
-  const [kept, closed] = isGranted ? [observer, other] : [other, observer]
-  expect([kept.ended, closed.ended]).toEqual([undefined, { reason: 'asked' }])
-  expect(program.primary.session === kept).toBe(true)
+  expect([observer.ended, other.ended]).toEqual([undefined, { reason: 'asked' }])
+  expect(program.primary.session === observer).toBe(true)
 })
 
-test('a session keeps its lock when its node begins to leave while it reopens lockspaces', () => {
+test('a request at a node that never grants holds up the search for 3 s', () => {
+  const program = newProgram()
+  const observer = open(program, 0, 0)
+  ask(observer)
+  expect([1_000, 3_999].map((now) => open(program, now).ended?.reason)).toEqual(['asked', 'asked'])
+  expect(observer.ended).toBeUndefined()
+  expect(open(program, 4_000) === program.current).toBe(true)
+  expect(observer.ended).toEqual({ reason: 'asked' })
+})
+
+test.each([
+  ['lock', hold],
+  ['request', ask],
+])('a session keeps its %s when its node begins to leave while it reopens lockspaces', (_, use) => {
   const program = newProgram()
   program.primary.want()
   const session = program.onDialed(options, undefined)
   tell(session, { kind: 'opened', session: 'n2/1', node: 'n2', leaseMs: 60_000 })
   tell(session, { ...session.drain().at(-1).call, kind: 'pong', authorityMs: 60_000 })
-  hold(session)
+  use(session)
   tell(session, { kind: 'leaving', forMs: 60_000 })
   program.onPrepared(session)
   program.review(0)
   expect(program.primary.isSearching).toBe(true)
   expect(open(program, 0) === program.current).toBe(true)
   program.review(0)
-  expect([session.ended, session.ledger.heldCount]).toEqual([undefined, 1])
+  expect([session.ended, session.ledger.locks.size]).toEqual([undefined, 1])
 })
 
 test('very many lists may wait for one call of another session', () => {

@@ -25,6 +25,8 @@ export type PrimaryOutput =
 const START_MS: Millis = 100
 /** A node that stops may accept a connection and end it at once. It may take this long until it is gone. */
 const STOPPING_MS: Millis = 2_000
+/** How long an observer with a request gets to qualify, after another node has. */
+const GRACE_MS: Millis = 3_000
 
 /** A program that blocks while a session opens has learned nothing about the nodes, so the search goes on. */
 function isOwnStall({ reason }: SessionEnd): boolean {
@@ -37,6 +39,11 @@ function isOwnStall({ reason }: SessionEnd): boolean {
  */
 function qualifies(session: Member): boolean {
   return isFit(session) || session.ledger.heldCount > 0
+}
+
+/** Closing the session would end a lock, or a request for one. */
+function isInUse(session: Member | undefined): boolean {
+  return session !== undefined && session.ended === undefined && session.ledger.locks.size > 0
 }
 
 export class Primary {
@@ -52,6 +59,7 @@ export class Primary {
   readonly #search: NodeSearch
   #chosen: Member | undefined
   #offerAt: Instant | undefined
+  #graceUntil: Instant | undefined
   /** The attempts in a row that have opened no session. */
   #errors: { readonly count: number; readonly since: Instant } | undefined
 
@@ -89,7 +97,8 @@ export class Primary {
     if (session !== this.#chosen) return
     this.#chosen = undefined
     // The node may have begun to leave meanwhile.
-    if (mustGrant && !qualifies(session) && !session.isMoving) session.stop({ reason: 'asked' })
+    const isWanted = isFit(session) || session.isMoving || isInUse(session)
+    if (mustGrant && !isWanted) session.stop({ reason: 'asked' })
     else this.session = session
     this.isSearching = this.session === undefined
   }
@@ -123,7 +132,7 @@ export class Primary {
     if (candidate.ended !== undefined) this.onNotDialed({ end: candidate.ended }, now)
     // The observer may have qualified meanwhile.
     else if (!this.isSearching || this.#chosen) candidate.stop({ reason: 'asked' })
-    else if (isFit(candidate)) this.#choose(candidate, now)
+    else if (isFit(candidate) && !this.#awaitsObserver(now)) this.#choose(candidate, now)
     else {
       if (this.observer !== undefined) candidate.stop({ reason: 'asked' })
       this.observer ??= candidate
@@ -131,6 +140,13 @@ export class Primary {
       this.#errors = undefined
       this.#tryNext(now)
     }
+  }
+
+  /** Once one node can grant, a starting node soon can, too, and a session at a leaving node soon fails over. */
+  #awaitsObserver(now: Instant): boolean {
+    if (!isInUse(this.observer)) return false
+    this.#graceUntil ??= now + GRACE_MS
+    return now < this.#graceUntil
   }
 
   /** Also a single address may lead to another node next time. */
@@ -155,6 +171,7 @@ export class Primary {
     this.observer = undefined
     this.isObserverOffered = false
     this.#offerAt = undefined
+    this.#graceUntil = undefined
   }
 
   #onEnded(end: SessionEnd, now: Instant): void {

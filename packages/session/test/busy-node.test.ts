@@ -8,7 +8,7 @@ function afterPings(...instants: number[]): SessionLease {
   const lease = new SessionLease(0)
   lease.begin(10_000, 0)
   for (const at of instants) {
-    lease.asked({ call: 1, at, after: 0 })
+    lease.asked({ call: 1, at, after: 0, unread: 0 })
     lease.answered({ kind: 'pong', call: 1, sent: at, authorityMs: 3_000 - at }, at)
   }
   return lease

@@ -12,7 +12,7 @@ test.each([1_700, 1_950, 2_100, 2_200])(
     for (let now = 0; now < 3_000; now = lease.pingBy) {
       if (now > 0) expect(lease.until).toBeGreaterThan(now)
       call += 1
-      lease.asked({ call, at: now, after: 0 })
+      lease.asked({ call, at: now, after: 0, unread: 0 })
       lease.answered({ call, authorityMs: now < renewedAt ? 2_400 - now : 2_400 }, now)
     }
     expect(call).toBeLessThan(14)

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import type { LockCall, SessionOutput } from '../src/index.ts'
 import { AHEAD_MAX } from '../src/route/node-connection.ts'
-import { type Bench, readyBench } from './session-bench.ts'
+import { type Bench, kinds, readyBench } from './session-bench.ts'
 
 /** The calls that were sent, oldest first, without pings. */
 const callsIn = (outputs: readonly SessionOutput[]): readonly { kind: string; call: number }[] =>
@@ -39,6 +39,38 @@ describe('many calls at once', () => {
     expect([...callsIn(sent), ...rest].map(({ call }) => call)).toEqual(
       Array.from({ length: 10_000 }, (_, at) => 1_000 + at),
     )
+  })
+
+  // The lease of 1,000 ms allows a delay of 125 ms.
+  test.each([
+    [125, 4_096],
+    [250, 2_048],
+    [900, 1_024],
+  ])('after a full window has taken %i ms, are sent %i at a time', (tookMs, window) => {
+    const session = readyBench()
+    for (let at = 0; at < 10_000; at += 1) session.put(request(1_000 + at))
+    expect(callsIn(session.pong(3 + tookMs))).toHaveLength(window)
+  })
+
+  test('get the full window back when the node is fast again', () => {
+    const session = readyBench()
+    for (let at = 0; at < AHEAD_MAX; at += 1) session.put(request(1_000 + at))
+    const { conn } = session.machine.failover
+    conn.onPong({ call: session.machine.nextNumber() - 1, authorityMs: 0 }, 60_000)
+    expect(conn.window).toBe(1_024)
+    for (let call = 100; call < 600; call += 1) {
+      conn.ping(60_000, call)
+      conn.onPong({ call, authorityMs: 2_000 }, 60_001)
+    }
+    expect(conn.window).toBe(AHEAD_MAX)
+  })
+
+  test('that fill a narrowed window are followed by a ping', () => {
+    const { machine, event, put } = readyBench()
+    const sent = Array.from({ length: 3_000 }, (_, at) => put(request(1_000 + at))).flat()
+    const ping = sent.findLast(({ call }) => call.kind === 'ping').call
+    machine.failover.conn.lease.lastGrant = { at: 0, authorityMs: 200 }
+    expect(kinds(event({ ...ping, kind: 'pong', authorityMs: 200 }, 39))).toContain('send ping')
   })
 
   test('that wait for their locks hold up nobody', () => {

@@ -20,7 +20,7 @@ test('a lease does not grow when it only loses less to the drift of clocks', () 
   trust.begin(10_000, 0)
   // The node's lease ends at 900, and it takes a tenth off for drift.
   for (const at of [0, 150, 300, 450, 600]) {
-    trust.asked({ call: 1, at, after: 0 })
+    trust.asked({ call: 1, at, after: 0, unread: 0 })
     trust.answered({ kind: 'pong', call: 1, sent: at, authorityMs: (900 - at) * 0.9 }, at)
   }
   expect(trust.stalledAt).toBe(810 / 5 + 810 / 3)

@@ -140,7 +140,7 @@ export class FailoverManager implements CallSink {
   }
 
   get isOpen(): boolean {
-    return this.isServing && this.conn.unread < AHEAD_MAX
+    return this.isServing && this.conn.unread < this.conn.window
   }
 
   get canMove(): boolean {
@@ -152,7 +152,7 @@ export class FailoverManager implements CallSink {
    * existing locks.
    */
   get isCrowded(): boolean {
-    return this.conn.unread + this.sender.arrivals.length >= AHEAD_MAX / 2
+    return this.conn.unread + this.sender.arrivals.length >= this.conn.window / 2
   }
 
   send(open: OpenCall, now: Instant): void {
@@ -168,6 +168,7 @@ export class FailoverManager implements CallSink {
 
   /** Sends what has had to wait. Call this after each input that is no call. */
   flush(now: Instant): void {
+    // Other programs wait for a replay, so it always has the full window.
     while (this.#replay !== undefined && this.conn.unread < AHEAD_MAX) {
       const { done, value } = this.#replay.next()
       if (done === true) this.#replay = undefined
@@ -243,6 +244,8 @@ export class FailoverManager implements CallSink {
     if (at === undefined) return
     this.#owner.onNews?.({ kind: 'answered', at, authorityMs: pong.authorityMs })
     this.#owner.handleEvent(pong, now)
+    // The calls since the last ping may fill a window that has just narrowed.
+    if (this.conn.wantsPing) this.#owner.ping(now)
   }
 
   #onClosed(event: Event<'closed'>, now: Instant): void {

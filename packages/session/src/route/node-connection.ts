@@ -1,7 +1,7 @@
 /**
  * One connection of a session to a node, with its lease and flow control.
  *
- * A burst of calls would delay the pongs, and the client would suspect the node. So at most `AHEAD_MAX` calls
+ * A burst of calls would delay the pongs, and the client would suspect the node. So only a window of calls
  * may be sent but unread. The node answers pings in order, so each pong acknowledges the calls before its
  * ping. A call that is waiting for its lock has been read, and delays no other.
  */
@@ -14,8 +14,13 @@ import { type Connection, OWN_CALL, type Put } from './types.ts'
 
 /** More calls than a fast network carries while an answer is in flight. */
 export const AHEAD_MAX = 4_096
-/** A ping follows each quarter, so that its answer comes before the limit is reached. */
-const CALLS_PER_PING = AHEAD_MAX / 4
+const WINDOW_MIN = 1_024
+/** How much each timely pong widens the window. Little, because a full GC slows a node again and again. */
+const WINDOW_STEP = 8
+/** A ping follows each quarter, so that its answer comes before the window is full. */
+const PINGS_PER_WINDOW = 4
+/** How long a ping may queue behind calls, as a fraction of the lease. After a third, the node is suspected. */
+const DELAY_PART = 1 / 8
 
 export class NodeConnection {
   readonly params: Connection
@@ -30,6 +35,8 @@ export class NodeConnection {
   canGrant = false
   /** Why the connection has ended. */
   end: string | undefined
+  /** How many calls may be unread. It narrows while the node is slow. */
+  window: number = AHEAD_MAX
   readonly #put: Put
   /** How many calls were sent, how many before the last ping, and how many the node has certainly read. */
   sent = 0
@@ -57,7 +64,7 @@ export class NodeConnection {
   }
 
   get wantsPing(): boolean {
-    return this.sent - this.#pinged >= CALLS_PER_PING
+    return this.sent - this.#pinged >= this.window / PINGS_PER_WINDOW
   }
 
   ping(now: Instant, call: number = OWN_CALL, isJoint = false, tasks?: readonly TaskWait[]): void {
@@ -65,7 +72,7 @@ export class NodeConnection {
     // Round down, because a later send time would extend the lease.
     const sent = Math.floor(now)
     this.#pinged = this.sent
-    this.lease.asked({ call, at: sent, after: this.sent })
+    this.lease.asked({ call, at: sent, after: this.sent, unread: this.unread })
     this.send({ kind: 'ping', call, sent, ...(isJoint && { isJoint }), ...(tasks && { tasks }) })
   }
 
@@ -73,9 +80,23 @@ export class NodeConnection {
   onPong(pong: Event<'pong'>, now: Instant): Instant | undefined {
     this.version = pong.version ?? this.version
     const ping = this.lease.answered(pong, now)
-    this.#read = Math.max(this.#read, ping?.after ?? 0)
-    if (ping) this.canGrant = pong.authorityMs > 0
-    return ping?.at
+    if (ping === undefined) return undefined
+    this.#read = Math.max(this.#read, ping.after)
+    this.canGrant = pong.authorityMs > 0
+    this.#resize(ping.unread, now - ping.at)
+    return ping.at
+  }
+
+  /** Fits the window to the rate at which the node has read the calls before a ping. */
+  #resize(calls: number, tookMs: Millis): void {
+    const grantedMs = this.lease.lastGrant?.authorityMs ?? Infinity
+    const targetMs = Math.min(grantedMs, this.opened?.leaseMs ?? Infinity) * DELAY_PART
+    if (tookMs <= targetMs) this.window = Math.min(AHEAD_MAX, this.window + WINDOW_STEP)
+    // Fewer calls do not explain the delay.
+    else if (calls > WINDOW_MIN) {
+      const inTime = Math.floor((calls * targetMs) / tookMs)
+      this.window = Math.max(WINDOW_MIN, Math.min(this.window, inTime))
+    }
   }
 
   get trustedUntil(): Instant {

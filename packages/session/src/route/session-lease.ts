@@ -44,8 +44,9 @@ interface Ping {
   readonly at: Instant
   /** The clock jumps since then. `at` is too coarse to tell a ping before a jump from one right after it. */
   lostMs?: Millis
-  /** How many calls were sent before it. */
+  /** How many calls were sent before it, and how many of them were still unacknowledged. */
   readonly after: number
+  readonly unread: number
 }
 
 /**

@@ -98,10 +98,9 @@ test('a request at a node that never grants holds up the search for 3 s', () => 
   const program = newProgram()
   const observer = open(program, 0, 0)
   ask(observer)
-  expect([1_000, 3_999].map((now) => open(program, now).ended?.reason)).toEqual(['asked', 'asked'])
-  expect(observer.ended).toBeUndefined()
-  expect(open(program, 4_000) === program.current).toBe(true)
-  expect(observer.ended).toEqual({ reason: 'asked' })
+  let now = 1_000
+  while (now < 10_000 && open(program, now) !== program.current) now = program.deadline()
+  expect([now, observer.ended]).toEqual([4_000, { reason: 'asked' }])
 })
 
 test.each([

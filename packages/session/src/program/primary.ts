@@ -60,6 +60,7 @@ export class Primary {
   #chosen: Member | undefined
   #offerAt: Instant | undefined
   #graceUntil: Instant | undefined
+  #isGraceOver = false
   /** The attempts in a row that have opened no session. */
   #errors: { readonly count: number; readonly since: Instant } | undefined
 
@@ -116,11 +117,17 @@ export class Primary {
       this.#offerAt = undefined
       this.isObserverOffered = true
     }
+    if (until >= (this.#graceUntil ?? Infinity)) {
+      this.#graceUntil = undefined
+      this.#isGraceOver = true
+      this.#search.restart(this)
+    }
     if (this.#mayDial && this.#search.takeDial(this, until)) this.#put({ kind: 'dial' })
   }
 
   deadline(): Instant | undefined {
-    return earliestOf(this.#offerAt, this.#mayDial ? this.#search.dialAt(this) : undefined)
+    const dialAt = this.#mayDial ? this.#search.dialAt(this) : undefined
+    return earliestOf(earliestOf(this.#offerAt, this.#graceUntil), dialAt)
   }
 
   get #mayDial(): boolean {
@@ -144,7 +151,7 @@ export class Primary {
 
   /** Once one node can grant, a starting node soon can, too, and a session at a leaving node soon fails over. */
   #awaitsObserver(now: Instant): boolean {
-    if (!isInUse(this.observer)) return false
+    if (this.#isGraceOver || !isInUse(this.observer)) return false
     this.#graceUntil ??= now + GRACE_MS
     return now < this.#graceUntil
   }
@@ -172,6 +179,7 @@ export class Primary {
     this.isObserverOffered = false
     this.#offerAt = undefined
     this.#graceUntil = undefined
+    this.#isGraceOver = false
   }
 
   #onEnded(end: SessionEnd, now: Instant): void {

@@ -34,7 +34,7 @@ class FailoverProxy implements LastingSession {
 
   constructor({ secret, lasts = true, ...options }: LastingOptions) {
     this.#failover = new FailoverManager(
-      { ...options, offer: { secret, lasts } },
+      { ...options, offer: { secret, lasts }, hasFixedWindow: true },
       {
         put: this.#put,
         emit: () => undefined,

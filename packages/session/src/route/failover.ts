@@ -240,7 +240,7 @@ export class FailoverManager implements CallSink {
   }
 
   #onPong(pong: Event<'pong'>, now: Instant): void {
-    const at = this.conn.onPong(pong, now)
+    const at = this.conn.onPong(pong, now, this.#options.hasFixedWindow)
     if (at === undefined) return
     this.#owner.onNews?.({ kind: 'answered', at, authorityMs: pong.authorityMs })
     this.#owner.handleEvent(pong, now)

@@ -77,13 +77,13 @@ export class NodeConnection {
   }
 
   /** Returns when the ping was sent, or `undefined` for a pong that answers none. */
-  onPong(pong: Event<'pong'>, now: Instant): Instant | undefined {
+  onPong(pong: Event<'pong'>, now: Instant, hasFixedWindow = false): Instant | undefined {
     this.version = pong.version ?? this.version
     const ping = this.lease.answered(pong, now)
     if (ping === undefined) return undefined
     this.#read = Math.max(this.#read, ping.after)
     this.canGrant = pong.authorityMs > 0
-    this.#resize(ping.unread, now - ping.at)
+    if (!hasFixedWindow) this.#resize(ping.unread, now - ping.at)
     return ping.at
   }
 

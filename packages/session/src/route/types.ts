@@ -84,6 +84,8 @@ export interface FailoverOptions extends Pick<LastingOptions, 'limits' | 'first'
   readonly isRelied?: (() => boolean) | undefined
   /** True for a session that wants a spare connection before its first lock. */
   readonly keepsSpare?: boolean
+  /** True for a proxy. With a narrower window than its program's, it would queue calls without backpressure. */
+  readonly hasFixedWindow?: boolean
   /** The sessions of a program share these two. */
   readonly scheduler?: Scheduler
   readonly search?: NodeSearch

@@ -126,7 +126,8 @@ test.for(GRANTS)(
   async ([kind, fields]) => {
     const [{ call }, name] = [await programOf(agent), `race-${kind}`]
     for (let turns = 0, outcome = ''; outcome !== 'granted'; turns += 1 + (turns >> 3)) {
-      const first = call(kind, { lock: 1, name, ...fields })
+      // A cancelled call may hold its name for one more round trip, which would deny the next run-once.
+      const first = call(kind, { lock: 1, name: `${name}-${turns}`, ...fields })
       for (let turn = 0; turn < turns; turn += 1) await new Promise(setImmediate)
       const cancel = await call('cancel', { lock: 1 })
       outcome = (await first).outcome

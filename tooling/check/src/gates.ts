@@ -12,10 +12,12 @@ export function packageOf(file: string): string {
 }
 
 export interface Gate {
-  /** How many packages must run the task. */
-  readonly runs: number
-  /** Patterns for the log of the task, each with the least number that it must find. A global one counts its matches. */
-  readonly evidence?: readonly (readonly [RegExp, number])[]
+  /** The packages that must run the task. Default: any one. */
+  readonly runsIn?: readonly string[]
+  /** The packages in which the task must pass a test. */
+  readonly tested?: readonly string[]
+  /** What the log of the task must count, the pattern that finds the number, and its minimum. */
+  readonly evidence?: readonly (readonly [what: string, pattern: RegExp, least: number])[]
 }
 
 function count(...globs: readonly string[]): number {
@@ -23,7 +25,7 @@ function count(...globs: readonly string[]): number {
 }
 
 /** The clients in other languages have sources too, but npm gets none of them. */
-const published = count('{packages,apps}/*/src/index.ts')
+const published = globSync('{packages,apps}/*/src/index.ts', { cwd: root }).map(packageOf)
 const sources = count('{packages,apps}/*/src/**/*.ts')
 /** Folders that another command tests. `vitest.config.ts` reads the same variable. */
 export const excluded: readonly string[] = process.env['EXCLUDE_TESTS']?.split(' ') ?? []
@@ -43,44 +45,37 @@ const quickFiles = tests - matching(/^\/\/ @module-tag slow$/m).length
 export type Gates = Readonly<Record<string, Gate>>
 
 export const quickGates: Gates = {
-  build: { runs: published },
-  lint: { runs: 1, evidence: [[/Checked (\d+) files/, sources + tests]] },
-  types: { runs: 1, evidence: [[/^Files: +(\d+)/m, sources]] },
-  purity: { runs: 1, evidence: [[/^Files: +(\d+)/m, count('apps/node/src/machine/**')]] },
-  boundaries: { runs: 1, evidence: [[/Checked (\d+) files/, sources + tests]] },
+  build: { runsIn: published },
+  lint: { evidence: [['checked files', /Checked (\d+) files/, sources + tests]] },
+  types: { evidence: [['checked files', /^Files: +(\d+)/m, sources]] },
+  purity: { evidence: [['checked files', /^Files: +(\d+)/m, count('apps/node/src/machine/**')]] },
+  boundaries: { evidence: [['checked files', /Checked (\d+) files/, sources + tests]] },
   'vitest:quick': {
-    runs: 1,
-    evidence: [
-      [/Test Files .*\((\d+)\)/, quickFiles],
-      // Each package must pass a test. The Python and C packages may lack their toolchains.
-      [
-        /(: [1-9]\d*|(client-python|libdlm): 0) tests ok$/gm,
-        new Set(testFiles.map(packageOf)).size,
-      ],
-    ],
+    evidence: [['test files', /Test Files .*\((\d+)\)/, quickFiles]],
+    tested: [...new Set(testFiles.map(packageOf))],
   },
 }
 
 export const slowGates: Gates = {
-  'check:package': { runs: published },
-  unused: { runs: 1, evidence: [[/knip looked at (\d+) files/, sources]] },
+  'check:package': { runsIn: published },
+  unused: { evidence: [['checked files', /knip looked at (\d+) files/, sources]] },
   'vitest:slow': {
-    runs: 1,
     evidence: [
-      [/Test Files .*\((\d+)\)/, slowFiles.length],
-      [/Tests +(\d+) passed/, slowFiles.length],
+      ['test files', /Test Files .*\((\d+)\)/, slowFiles.length],
+      ['passed tests', /Tests +(\d+) passed/, slowFiles.length],
     ],
   },
   simulate: {
-    runs: 1,
     // The seeds give far more of each.
     evidence: [
-      [/^grants +(\d+) checked/m, 6_000],
-      [/(\d+) of ranges/, 1_400],
-      [/(\d+) below others/, 1_000],
-      [/(\d+) adoptions/, 50],
-      [/(\d+) deadlock victims/, 100],
+      ['checked grants', /^grants +(\d+) checked/m, 6_000],
+      ['grants of ranges', /(\d+) of ranges/, 1_400],
+      ['grants of child locks', /(\d+) below others/, 1_000],
+      ['adoptions', /(\d+) adoptions/, 50],
+      ['deadlock victims', /(\d+) deadlock victims/, 100],
     ],
   },
-  faults: { runs: 1, evidence: [[/^\d+ faults, (\d+) grants, .*, 0 violations$/m, 1]] },
+  faults: {
+    evidence: [['grants without a violation', /^\d+ faults, (\d+) grants, .*, 0 violations$/m, 1]],
+  },
 }

@@ -7,7 +7,7 @@ import { once } from 'node:events'
 import { existsSync, globSync, readFileSync, rmSync } from 'node:fs'
 import { stripVTControlCharacters } from 'node:util'
 import { excluded, packageOf, quickGates, REPORT, root, slowFiles, slowGates } from './gates.ts'
-import { addUp, describeSkips, type Run } from './total.ts'
+import { addUp, describeSkips, printList, type Run } from './total.ts'
 
 const HEARTBEAT_MS = 10_000
 
@@ -63,12 +63,6 @@ function describeSlowTier(): readonly string[] {
     `the tests tagged slow, in ${slowFiles.length} files of ${[...names].sort().join(', ')}`,
     'simulated clusters, real network faults, package checks and unused code',
   ]
-}
-
-function printList(title: string, items: readonly string[]): void {
-  if (items.length > 0) console.log(title)
-  for (const item of items)
-    console.log(`- ${item.replace(/(.{1,78})(?: |$)/g, '$1\n  ').trimEnd()}`)
 }
 
 const [tier, ...args] = process.argv.slice(2)

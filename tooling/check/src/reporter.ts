@@ -35,7 +35,10 @@ export default class ProgressReporter implements Reporter {
 
   onTestRunEnd(): void {
     mkdirSync(dirname(REPORT), { recursive: true })
-    writeFileSync(REPORT, JSON.stringify(this.#report))
+    writeFileSync(
+      REPORT,
+      JSON.stringify({ ...this.#report, passedIn: Object.fromEntries(this.#passedIn) }),
+    )
   }
 
   #count(test: TestCase, folder: string): void {
@@ -44,7 +47,11 @@ export default class ProgressReporter implements Reporter {
       this.#report.passed += 1
       this.#passedIn.set(folder, (this.#passedIn.get(folder) ?? 0) + 1)
     } else if (result.state === 'skipped') {
-      this.#report.skipped.push({ folder, reason: result.note ?? skipReason(test) })
+      this.#report.skipped.push({
+        folder,
+        file: test.module.moduleId,
+        reason: result.note ?? skipReason(test),
+      })
     } else this.#report.failed += 1
   }
 }

@@ -11,7 +11,9 @@ export interface Run {
 export interface TestReport {
   passed: number
   failed: number
-  readonly skipped: { readonly folder: string; readonly reason: string }[]
+  readonly skipped: { readonly folder: string; readonly reason: string; readonly file?: string }[]
+  /** How many tests each package has passed. */
+  readonly passedIn?: Record<string, number>
 }
 
 /** Each test counts as one, and so does each task that runs no tests. */
@@ -24,9 +26,11 @@ export function addUp(gates: Gates, runs: readonly Run[], tests?: TestReport): T
   for (const [task, gate] of Object.entries(gates)) {
     const own = runs.filter((run) => run.task === task)
     for (const run of own) add(total, run, gate, tests)
-    if (own.length >= Math.max(1, gate.runs)) continue
+    const missing = (gate.runsIn ?? []).filter((one) => !own.some(({ folder }) => folder === one))
+    if (own.length > 0 && missing.length === 0) continue
     total.failed += 1
-    total.faults.push(`${task} ran in ${own.length} of ${gate.runs} packages`)
+    const where = missing.join(', ') || 'any package'
+    total.faults.push(`${task} did not run in ${where}: package.json needs a script of that name`)
   }
   return total
 }
@@ -38,7 +42,7 @@ function add(total: Total, run: Run, gate: Gate, tests?: TestReport): void {
     total.skipped.push({ folder: run.folder, reason })
     return
   }
-  const fault = run.isOk ? missingEvidence(run, gate) : 'failed'
+  const fault = run.isOk ? (missingEvidence(run, gate) ?? untested(gate, tests)) : 'failed'
   if (fault === undefined) {
     if (!isVitest) total.passed += 1
     return
@@ -49,12 +53,20 @@ function add(total: Total, run: Run, gate: Gate, tests?: TestReport): void {
 }
 
 function missingEvidence({ log }: Run, { evidence }: Gate): string | undefined {
-  for (const [pattern, least] of evidence ?? []) {
-    const found = log.match(pattern)
-    const seen = Number((pattern.global ? found?.length : found?.[1]) ?? 0)
-    if (seen < Math.max(1, least)) return `saw ${seen} and not ${least}: ${pattern}`
+  for (const [what, pattern, least] of evidence ?? []) {
+    const [seen, needed] = [Number(pattern.exec(log)?.[1] ?? 0), Math.max(1, least)]
+    if (seen < needed) return `reported ${seen} ${what}, but at least ${needed} are expected`
   }
   return undefined
+}
+
+/** A package may pass no test only if its tests say which program this machine lacks. */
+function untested({ tested = [] }: Gate, tests?: TestReport): string | undefined {
+  const lacksProgram = (folder: string): boolean | undefined =>
+    tests?.skipped.some((one) => one.folder === folder && /^(needs|without) /.test(one.reason))
+  const idle = tested.filter((folder) => !(tests?.passedIn?.[folder] || lacksProgram(folder)))
+  if (idle.length === 0) return undefined
+  return `passed no test in ${idle.join(', ')}: add a quick test, or skip one with "needs PROGRAM"`
 }
 
 /** One entry per reason, with the packages that it concerns. */
@@ -63,4 +75,10 @@ export function describeSkips({ skipped }: TestReport): readonly string[] {
     const names = new Set(tests.map(({ folder }) => folder.split('/')[1]))
     return `${tests.length} in ${[...names].sort().join(', ')}: ${reason}`
   })
+}
+
+export function printList(title: string, items: readonly string[]): void {
+  if (items.length > 0) console.log(title)
+  for (const item of items)
+    console.log(`- ${item.replace(/(.{1,78})(?: |$)/g, '$1\n  ').trimEnd()}`)
 }

@@ -10,7 +10,7 @@ import { root } from '../src/gates.ts'
 function runCi(cases = '') {
   const cwd = mkdtempSync(join(tmpdir(), 'holdfast-ci-'))
   onTestFinished(() => rmSync(cwd, { recursive: true }))
-  cpSync(join(root, '.ci/run'), join(cwd, '.ci/run'))
+  cpSync(join(root, '.ci'), join(cwd, '.ci'), { recursive: true })
   const scripts = {
     '.ci/toolchains': '',
     micromamba: '',
@@ -28,8 +28,15 @@ function runCi(cases = '') {
 describe.runIf(process.platform === 'linux')('.ci/run (needs Linux)', () => {
   test('runs each suite, and shows the output of the gate last', () => {
     const { status, stdout } = runCi()
-    expect(stdout).toContain('ran test\nran test:slow\nran stores\nran swarm --gate\n')
+    expect(stdout).toContain(
+      'ran start\nran test\nran test:skipped\nran test:slow\nran stores\nran swarm --gate\n',
+    )
     expect(status).toBe(0)
+  })
+
+  test("hides the machine's programs from the commands of the README", () => {
+    const { stdout } = runCi('*) command -v micromamba >/dev/null || echo "bare $1";;')
+    expect(stdout.match(/(?<=^bare ).*/gm)).toEqual(['install', 'start', 'test'])
   })
 
   test('leaves out of test:slow only what stores runs', () => {
@@ -40,9 +47,12 @@ describe.runIf(process.platform === 'linux')('.ci/run (needs Linux)', () => {
       expect(line).toMatch(new RegExp(`^test:slow omits .*(${filters})`))
   })
 
-  test.each(['test', 'test:slow', 'stores', 'swarm'])('fails when %s fails', (command) => {
-    expect(runCi(`${command}) exit 3;;`).status).toBe(3)
-  })
+  test.each(['start', 'test', 'test:skipped', 'test:slow', 'stores', 'swarm'])(
+    'fails when %s fails',
+    (command) => {
+      expect(runCi(`${command}) exit 3;;`).status).toBe(3)
+    },
+  )
 
   test('waits for a gate that outlasts the tests', () => {
     const gate = 'swarm) until [ -e tested ]; do sleep 0.1; done; sleep 0.2; echo late; exit 3;;'

@@ -3,18 +3,18 @@ import { quickGates, slowGates } from '../src/gates.ts'
 import { addUp, describeSkips } from '../src/total.ts'
 
 const gates = { ...quickGates, ...slowGates }
-const logOf = (files, tests) =>
-  `${`a: ${tests} tests ok\n`.repeat(99)} Test Files  1 passed (${files})\n`
+const logOf = (files) => ` Test Files  1 passed (${files})\n`
+const passedIn = Object.fromEntries(gates['vitest:quick'].tested.map((folder) => [folder, 1]))
 
 function totalOf(task, log, isOk = true, tests = undefined) {
   const run = { task, folder: 'tooling/check', isOk, log }
-  return addUp({ [task]: { ...gates[task], runs: 1 } }, [run], tests)
+  return addUp({ [task]: gates[task] }, [run], tests)
 }
 
 describe('the total', () => {
   it('counts each test, and each other task once', () => {
-    const tests = { passed: 7, failed: 0, skipped: [] }
-    expect(totalOf('vitest:quick', logOf(9999, 1), true, tests)).toEqual({ ...tests, faults: [] })
+    const tests = { passed: 7, failed: 0, skipped: [], passedIn }
+    expect(totalOf('vitest:quick', logOf(9999), true, tests)).toEqual({ ...tests, faults: [] })
     expect(totalOf('lint', 'Checked 99999 files')).toMatchObject({ passed: 1, failed: 0 })
   })
 
@@ -31,12 +31,23 @@ describe('the total', () => {
   )
 
   it('fails when a gate saw too little', () => {
-    expect(totalOf('lint', 'Checked 3 files').faults).toEqual([expect.stringContaining('saw 3')])
-    expect(totalOf('vitest:quick', logOf(1, 1)).failed).toBe(1)
+    expect(totalOf('lint', 'Checked 3 files').faults).toEqual([
+      expect.stringContaining('3 checked files'),
+    ])
+    expect(totalOf('vitest:quick', logOf(1), true, { passedIn }).failed).toBe(1)
   })
 
-  it('fails when packages pass no quick test', () => {
-    expect(totalOf('vitest:quick', logOf(9999, 0)).failed).toBe(1)
+  it.for([
+    ['needs helm', []],
+    ['on demand', [expect.stringContaining('passed no test in apps/chart: add')]],
+  ])('judges a package that passes no test by its reason: %s', ([reason, faults]) => {
+    const skipped = [{ folder: 'apps/chart', reason }]
+    const tests = { skipped, passedIn: { ...passedIn, 'apps/chart': 0 } }
+    expect(totalOf('vitest:quick', logOf(9999), true, tests).faults).toEqual(faults)
+  })
+
+  it('names the packages that lack a task', () => {
+    expect(totalOf('build', '').faults[0]).toMatch(/^build did not run in .*packages\/client,/)
   })
 
   it('fails for each gate that did not run', () => {

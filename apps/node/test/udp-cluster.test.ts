@@ -25,7 +25,6 @@ test('three whole nodes run over UDP, which is not ordered and loses what it lik
     const node = await createNode({
       name,
       peers: others.map(([other, at]) => ({ node: other, address: `udp://127.0.0.1:${at}` })),
-      timing: 'fast',
       quickStart: true,
       transport: (identity) => udpTransport({ identity, port }),
     })

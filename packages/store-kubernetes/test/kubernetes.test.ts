@@ -1,7 +1,8 @@
 /** The adapter on a mock. `pnpm stores` runs it on a real API server. */
+import { spawnSync } from 'node:child_process'
 import { networkInterfaces } from 'node:os'
 import { kubernetes } from '@holdfast/store-kubernetes'
-import { afterEach, describe, expect, test, vi } from 'vitest'
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { recordOf } from '../examples/alone.ts'
 import { fail, pass, startMock } from './mock-server.ts'
 
@@ -13,6 +14,9 @@ const hasIpv6 = Object.values(networkInterfaces())
   .flat()
   .some(({ address }) => address === '::1')
 
+const hasOpenssl = spawnSync('openssl', ['version']).status === 0
+
+beforeEach(({ skip }) => skip(!hasOpenssl, 'needs openssl'))
 afterEach(() => void vi.unstubAllEnvs())
 
 describe('a swap', () => {

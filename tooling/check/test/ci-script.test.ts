@@ -29,7 +29,7 @@ describe.runIf(process.platform === 'linux')('.ci/run (needs Linux)', () => {
   test('runs each suite, and shows the output of the gate last', () => {
     const { status, stdout } = runCi()
     expect(stdout).toContain(
-      'ran start\nran test\nran test:skipped\nran test:slow\nran stores\nran swarm --gate\n',
+      'ran start --once\nran test\nran test:skipped\nran test:slow\nran stores\nran swarm --gate\n',
     )
     expect(status).toBe(0)
   })

@@ -34,7 +34,7 @@ export type { JournalEntry } from './model/journal.ts'
 export type { MembershipMessage } from './model/messages.ts'
 export type { MembershipOptions, StoreOptions } from './model/options.ts'
 export type { MembershipOutput, RegisterRequest } from './model/outputs.ts'
-export type { SharedRecord } from './model/shared-record.ts'
+export type { RecordVersion, SharedRecord } from './model/shared-record.ts'
 export type { StoreTiming } from './model/store-timing.ts'
 export {
   checkTiming,

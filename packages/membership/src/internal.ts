@@ -4,11 +4,13 @@
  */
 
 export { evictionOf } from './by-store/shared-waits.ts'
-export { isAttachedItem } from './model/attachment.ts'
-export { deathOf, entriesAt, isJournal, type Journal, withEntries } from './model/journal.ts'
+export { attachmentOf, isAttachedItem } from './model/attachment.ts'
+export { deathOf, isJournal } from './model/journal.ts'
 export { type Electorate, isQuorum } from './model/quorum.ts'
 export { formatRefusal } from './model/record-formats.ts'
-export { sharedRecordRefusal } from './model/shared-record.ts'
-export { isRolledBack, nextSighting, type Sighting, versionOf } from './model/sighting.ts'
+export { sharedRecordRefusal, versionOf } from './model/shared-record.ts'
 export { driftUpgradeCommand, nameTiming, TIMINGS } from './model/timing-profiles.ts'
 export { isNewcomer } from './model/view.ts'
+export type { Call, Calls, Directory, Host, Steps, StoredText } from './register/io.ts'
+export { RegisterCore } from './register/register.ts'
+export { StoredJournal } from './register/stored-journal.ts'

@@ -3,8 +3,8 @@ export interface StoredRecord {
   /** The record's version: 1 to 64 letters and digits, new with each write. */
   readonly stamp: string
   /**
-   * JSON: about 1 KB, 200 bytes for each member, and up to 256 KiB for hand-over tickets and `runOnce` markers.
-   * It holds the secret of the nodes, so never log it.
+   * JSON in ASCII: about 1 KB, 200 bytes for each member, and up to 256 KiB for hand-over tickets and `runOnce`
+   * markers, or three times that if their names are not ASCII. It holds the secret of the nodes, so never log it.
    */
   readonly text: string
   /**

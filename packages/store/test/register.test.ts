@@ -1,5 +1,4 @@
 import { spawn } from 'node:child_process'
-import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import {
   chmodSync,
@@ -112,8 +111,8 @@ test('the machine knows the age of its own last write, also after a close', asyn
 })
 
 /** Runs the member of the record in a process of its own, and returns what a second register on this machine knows. */
-async function withMember(afterwards = '', secret?: string, sharesPod = false) {
-  const stored = { stamp: 's', text: JSON.stringify({ ...recordOf('c', 's'), secret }) }
+async function withMember(afterwards = '', sharesPod = false) {
+  const stored = { stamp: 's', text: JSON.stringify(recordOf('c', 's')) }
   const script = `
     const { openRegister } = await import(${JSON.stringify(import.meta.resolve('../src/register/index.ts'))})
     if (${!sharesPod}) {
@@ -179,8 +178,10 @@ test('a first client just before the death counts', async () => {
   expect((await nearby()).dead).toEqual([{ ...OLD, hadClients: true }])
 })
 
-test('a register that is closed without a write leaves nothing behind', async () => {
-  await withMember('await register.close()')
+test('a process that was never a member leaves nothing behind', async () => {
+  const register = await openRegister(inMemory(new Map()), 'shop')
+  await register.answer(request({ by: NEW }))
+  await register.close()
   expect(globSync(join(folder, '*/*'))).toEqual([])
 })
 
@@ -204,33 +205,32 @@ test('a swap reaches the store only for the timeline that the machine has read',
   ])
 })
 
-test("a record that has displaced a member's cluster is known as such, to its next start and to its machine", async () => {
+test('a former member, and the next process of its machine, wait for a record that is lost', async () => {
   const records = new Map()
-  const [first, second] = await Promise.all(
-    [1, 2].map(() => openRegister(inMemory(records), 'shop')),
-  )
+  const open = (place = 'memory') =>
+    openRegister({ ...inMemory(records), place: () => place }, 'shop')
+  const waits = async (register) =>
+    (await register.answer(request({ by: NEW }))).nearby.formerCluster !== undefined
+  const [first, second, elsewhere] = [await open(), await open(), await open('other table')]
   await first.answer({ ...write(undefined, recordOf('live', 's1')), by: OLD })
-  await second.answer(write('s1', recordOf('tried', 's2')))
-  await first.answer(request({ seat: { clusterId: 'live', era: 1 } }))
-  expect(await first.answer(request())).toMatchObject({ isRival: true })
-  expect((await second.answer(request({ by: NEW }))).nearby.hasOtherCluster).toBe(true)
-  await first.close()
-  expect((await second.answer(request({ by: NEW }))).nearby.hasOtherCluster).toBeUndefined()
+  expect(await waits(second)).toBe(false)
+  records.clear()
+  expect([await waits(second), await waits(elsewhere)]).toEqual([true, false])
+  first.noteEnd(OLD)
+  expect([await waits(second), await waits(first)]).toEqual([false, true])
 })
 
-test.for([
-  ['is killed', '', 'SIGKILL', [{ ...OLD, hadClients: true }]],
-  ['is frozen', '', 'SIGSTOP', []],
-  ['has only closed its register', 'await register.close()', 'SIGSTOP', []],
-] as const)('the socket marker of a process that %s', async ([, code, signal, dead], { skip }) => {
-  skip(process.platform !== 'linux', 'needs /proc/net/tcp')
-  const { child, mark, nearby, kill } = await withMember(
-    code,
-    randomBytes(32).toString('base64url'),
-  )
-  await (signal === 'SIGKILL' ? kill() : child.kill(signal))
-  if (mark) rmSync(mark)
-  expect((await nearby()).dead).toEqual(dead)
+test('the marker of an earlier container with this process id casts no doubt on the record', async () => {
+  const { mark, kill } = await withMember()
+  await kill()
+  const stale = { ...JSON.parse(readFileSync(mark, 'utf8')), pid: process.pid, clusterId: 'c' }
+  writeFileSync(mark, JSON.stringify(stale))
+  const next = recordOf('next', 's')
+  Object.assign(next.view, { founded: 9, members: [{ ...member, ...NEW }] })
+  const register = await openRegister(inMemory(new Map()), 'shop')
+  const { nearby } = await register.answer({ ...write(undefined, next), by: NEW })
+  expect(nearby).toEqual({ dead: [], era: 10, ageMs: expect.any(Number) })
+  expect(existsSync(mark)).toBe(false)
 })
 
 test('an ended incarnation is known to its process, and through the journal to others', async () => {
@@ -289,7 +289,6 @@ test('a cluster named like the journal of another takes its place', async () => 
   expect((await other.answer(write(undefined, recordOf('d', 't')))).outcome).toBe('swapped')
 })
 
-// This record has no secret, so TIME_WAIT proves nothing.
 test.for([
   ['is killed', '', 'SIGKILL', [{ ...OLD, hadClients: true }]],
   ['is frozen', '', 'SIGSTOP', []],
@@ -303,7 +302,7 @@ test.for([
   ],
 ] as const)('the pod marker of a process that %s', async ([, code, signal, dead], { skip }) => {
   skip(!existsSync('/dev/shm'), 'needs /dev/shm')
-  const { child, mark, nearby, kill } = await withMember(code, undefined, true)
+  const { child, mark, nearby, kill } = await withMember(code, true)
   await (signal === 'SIGKILL' ? kill() : child.kill(signal))
   if (mark) rmSync(mark)
   expect((await nearby()).dead).toEqual(dead)

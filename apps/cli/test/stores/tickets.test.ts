@@ -7,8 +7,8 @@ import { expect, onTestFinished } from 'vitest'
 import { SOURCE } from '../running.ts'
 import { needs, newFolder, startPostgres, urlAt } from './servers.ts'
 
-async function startReplica(port: number, folder: string) {
-  const args = [SOURCE, join(import.meta.dirname, 'job-replica.ts'), urlAt(port)]
+async function startReplica(url: string, folder: string) {
+  const args = [SOURCE, join(import.meta.dirname, 'job-replica.ts'), url]
   const env = { ...process.env, TMPDIR: folder }
   const child = spawn(process.execPath, args, { env, stdio: ['pipe', 'pipe', 'inherit'] })
   onTestFinished(() => void child.kill('SIGKILL'))
@@ -25,7 +25,7 @@ needs('initdb')(
   'they survive the death of one replica, and the stop and the crash of all',
   async () => {
     const [{ port }, folder] = [await startPostgres(), newFolder()]
-    const start = () => startReplica(port, folder)
+    const start = () => startReplica(urlAt(port), folder)
     const [first, second, third] = [await start(), await start(), await start()]
     const tickets = []
     for (const at of [0, 1, 2, 3]) tickets.push(await first.ask(`give order-${at}`))
@@ -53,5 +53,20 @@ needs('initdb')(
         expect(await only.ask(`${form}-${at}`)).toBe('true')
       await only.stop(signal)
     }
+  },
+)
+
+needs('initdb').each(['WIN1252', 'EUC_JP', 'SQL_ASCII'])(
+  'any name fits a database in %s',
+  async (encoding) => {
+    const [{ port, sql }, folder] = [await startPostgres(), newFolder()]
+    sql(`CREATE DATABASE postgres2 ENCODING '${encoding}' TEMPLATE template0`)
+    const start = () => startReplica(`${urlAt(port)}2`, folder)
+    const [first, name] = [await start(), 'Straße-鍵-🔒-\0']
+    const ticket = await first.ask(`give ${name}`)
+    expect(await first.ask('run März')).toBe('true')
+    await first.stop('SIGKILL')
+    const { ask } = await start()
+    expect([await ask('run März'), await ask(`redeem ${ticket}`)]).toEqual(['false', name])
   },
 )

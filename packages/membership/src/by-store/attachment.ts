@@ -17,6 +17,7 @@ import {
   type AttachmentVersion,
   attachmentOf,
 } from '../model/attachment.ts'
+import { precedes } from '../model/shared-record.ts'
 import type { View } from '../model/view.ts'
 import { isLeader } from '../rules/state.ts'
 import { isOutdated } from './dead-processes.ts'
@@ -119,5 +120,5 @@ function foundAttachment(state: StoreState, view: View): Attachment | undefined 
 }
 
 function isBefore(a: AttachmentVersion | undefined, b: AttachmentVersion): boolean {
-  return a === undefined || (a.era - b.era || a.serial - b.serial) < 0
+  return a === undefined || precedes(a, b)
 }

@@ -11,7 +11,8 @@
  * Invariant: a process becomes the sole member only when no earlier member can still act. If it trusted an
  * empty record restored from a backup, it would grant locks alongside the running members. So it first
  * watches the record for two keepalive intervals, in which members would write theirs back. If the store
- * shows that it may have lost writes, the process always waits for the outage time (`failover.ts`).
+ * shows that it may have lost writes, the process always waits for the outage time (`failover.ts`). So does
+ * a former member whose cluster the record does not continue (`../register/former-membership.ts`).
  *
  * The store may also be a copy whose members keep running on the original. So the view gets a new cluster id,
  * and with it a new secret. Only a process that sees the members' writes and takes a slot among them keeps

@@ -40,7 +40,7 @@ import {
   supportWithAge,
 } from './outage.ts'
 import { plan, propose } from './plan.ts'
-import { sendDueRequest } from './requests.ts'
+import { reportView, sendDueRequest } from './requests.ts'
 import { onResponse, timeOutRequest } from './responses.ts'
 import { initialVisibility, type StoreState } from './store-state.ts'
 import { reportWait, storeStatus } from './store-status.ts'
@@ -66,7 +66,8 @@ export function startByStore(options: MembershipOptions, now: Instant): StoreSta
     deaths: {
       withoutClients: new Set<string>(),
       era: 0,
-      hasOtherCluster: false,
+      lacksWrites: false,
+      formerCluster: undefined,
       writtenAt: undefined,
     },
     timeline: {
@@ -156,6 +157,7 @@ function adopt(state: StoreState, before: View | undefined, view: View): void {
   shortenOutage(state, view)
   watchGhosts(state, view)
   adoptTimeline(state, view)
+  reportView(state, view)
   register.proposal = undefined
   succession.outnumberedSince = undefined
   succession.polledAt = undefined

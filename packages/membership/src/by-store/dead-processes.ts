@@ -27,11 +27,15 @@ import {
 } from './store-state.ts'
 
 export function noteDeaths(state: StoreState, nearby: Nearby): void {
-  const { dead, era, ageMs, hasOtherCluster = false } = nearby
+  const { dead, era, ageMs, lacksWrites = false, formerCluster: former } = nearby
   state.deaths.writtenAt = ageMs === undefined ? undefined : state.now - waitMs(state.timing, ageMs)
   state.deaths.watchedSince = state.now - (nearby.watchedMs ?? 0)
   state.deaths.era = era
-  state.deaths.hasOtherCluster = hasOtherCluster
+  state.deaths.lacksWrites = lacksWrites
+  state.deaths.formerCluster = former && {
+    waitMs: former.waitMs,
+    since: state.now - former.waitedMs,
+  }
   state.deaths.withoutClients = new Set(dead.filter((one) => !one.hadClients).map(processKey))
   for (const process of dead) noteEvent(state, deathOf(process))
 }
@@ -73,11 +77,11 @@ export function predecessorsOverAt(state: StoreState, view: View): Instant {
 }
 
 /**
- * True when a process on this host has been in a later view, or runs in another cluster. The record then says
- * nothing about the current members.
+ * True when a process on this host has known a write that the record lacks. The record then says nothing
+ * about the current members.
  */
 export function isOutdated({ deaths }: StoreState, { view }: SharedRecord): boolean {
-  return view.founded + view.epoch < deaths.era || deaths.hasOtherCluster
+  return view.founded + view.epoch < deaths.era || deaths.lacksWrites
 }
 
 /**

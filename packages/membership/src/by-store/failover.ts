@@ -68,7 +68,15 @@ export function lostWritesOverAt(state: StoreState, found: FoundRecord): Instant
           storeParametersOf(view).outageMs,
           storeParametersOf(view).longestMs,
         )
-  return lostBefore(state, found) + outwaitMs(view ?? { timing }, longestMs)
+  const overAt = lostBefore(state, found) + outwaitMs(view ?? { timing }, longestMs)
+  return Math.max(overAt, formerClusterOverAt(state, found))
+}
+
+/** See `../register/former-membership.ts`. Members that answer a probe have just written, to whatever store. */
+function formerClusterOverAt({ deaths, visibility }: StoreState, found: FoundRecord): Instant {
+  if (deaths.formerCluster === undefined) return Number.NEGATIVE_INFINITY
+  const since = Math.min(found.since, deaths.formerCluster.since)
+  return Math.max(since, visibility.answeredAt ?? since) + deaths.formerCluster.waitMs
 }
 
 /**
@@ -76,8 +84,7 @@ export function lostWritesOverAt(state: StoreState, found: FoundRecord): Instant
  * loss.
  */
 export function lostBefore(state: StoreState, found: FoundRecord): Instant {
-  const { record, since } = found
-  if (state.visibility.isRival) return since
+  const { record } = found
   // Even the write that first named a timeline may be lost.
   if (record?.view.store?.timeline === undefined) return state.timeline.failoverAt
   // A cluster that ran on a copy has recorded the copy's timeline. Only the address reveals that the copy

@@ -3,9 +3,15 @@
  */
 import type { Instant } from '@holdfast/primitives'
 import { isDeath, type JournalEntry } from '../model/journal.ts'
-import { SHARED_FORMAT, type SharedRecord, serialOf } from '../model/shared-record.ts'
+import {
+  predecessorsOf,
+  SHARED_FORMAT,
+  type SharedRecord,
+  serialOf,
+} from '../model/shared-record.ts'
 import { keepaliveMs, requestMs } from '../model/store-timing.ts'
 import { isMember, type View } from '../model/view.ts'
+import { isSelfMember } from '../rules/state.ts'
 import { mustWriteAttachment, nextAttachment } from './attachment.ts'
 import { entryAt, entryView } from './bootstrap.ts'
 import { isOutdated } from './dead-processes.ts'
@@ -38,6 +44,19 @@ export function sendDueRequest(state: StoreState): void {
     else request(state, step.view?.())
   }
   if (register.open !== undefined) timers.set('register', register.open.until)
+}
+
+/**
+ * The register must remember each view of a member (`../register/former-membership.ts`), and learns it from a
+ * request. The first one cannot wait, because the process may die at any time after its admission.
+ */
+export function reportView(state: StoreState, view: View): void {
+  const { register, now } = state
+  if (!isMember(view, state.self) || register.found?.record?.view === view) return
+  state.visibility.readAt = now
+  if (state.life.joined !== undefined) return
+  register.open = undefined
+  register.notBefore = now
 }
 
 function nextStep(state: StoreState): Step {
@@ -118,6 +137,7 @@ function request(state: StoreState, view: View | undefined): void {
   }
   const seat = known && {
     seat: { clusterId: known.view.clusterId, era: known.view.founded + known.view.epoch },
+    known,
   }
   const journal = next === undefined ? journalPart(state, known) : undefined
   state.out.emit({
@@ -156,11 +176,15 @@ function recordOf(state: StoreState, view: View): SharedRecord {
   const active = Math.max(...known.filter((epoch) => epoch <= view.epoch), 0)
   const serial = Math.max((before && serialOf(before)) ?? 0, state.visibility.serial) + 1
   const attachment = nextAttachment(state, view)
+  // A member that writes its view over another cluster's record has not waited for that cluster.
+  const isPutBack = isSelfMember(state) && before?.view.clusterId !== view.clusterId
+  const predecessors = isPutBack ? [] : predecessorsOf(view, before)
   return {
     format: SHARED_FORMAT,
     stamp: random.hex16() + random.hex16() + serial,
     active,
     view,
     ...(attachment && { attachment }),
+    ...(predecessors.length > 0 && { predecessors }),
   }
 }

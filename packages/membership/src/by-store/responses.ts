@@ -2,6 +2,7 @@
  * Handles the store's responses. Only acknowledged writes are authoritative: a read may be stale, or may be
  * rolled back.
  */
+
 import type { RegisterAnswer } from '../model/inputs.ts'
 import { type SharedRecord, serialOf, sharedRecordRefusal } from '../model/shared-record.ts'
 import { keepaliveMs, requestMs } from '../model/store-timing.ts'
@@ -14,7 +15,8 @@ import { epochOf, halt, isSelfMember, learnAddress, peersOf } from '../rules/sta
 import { noteWallClock } from './attachment.ts'
 import { forgetCluster, isVacant } from './bootstrap.ts'
 import { noteDeaths } from './dead-processes.ts'
-import { noteWrite, outageOf } from './outage.ts'
+import { nearbyIn } from './deprecated.ts'
+import { noteWrite, outageOf, outwaitMs } from './outage.ts'
 import { isRival, mustYieldTo } from './rival-record.ts'
 import { noteEvent, pruneEvents } from './shared-waits.ts'
 import {
@@ -43,7 +45,8 @@ export function onResponse(state: StoreState, answer: RegisterAnswer): void {
   if (answer.timeOfDay !== undefined && open.sentAt !== undefined)
     noteWallClock(state, answer.timeOfDay, open.sentAt)
   const knownEvents = state.events.size
-  if (answer.nearby !== undefined) noteDeaths(state, answer.nearby)
+  if (answer.nearby !== undefined || answer.outcome === 'found')
+    noteDeaths(state, nearbyIn(answer, outwaitMs(state, state.given.outageMs)))
   if (answer.outcome === 'unknown') {
     onFailure(state, open, answer.reason)
     return
@@ -141,7 +144,6 @@ function onFound(
   } else if (record !== undefined) {
     const wasProven = state.visibility.isProven
     state.visibility.isForeign = answer.isForeign === true
-    state.visibility.isRival = answer.isRival === true
     noteVisibility(state, record, before)
     prepareJoin(state, record.view, !isSame || wasProven !== state.visibility.isProven)
   }

@@ -34,7 +34,7 @@ export function evictionOf(ghost: Ghost): string {
 function writeOf(state: StoreState, { stamp, view }: SharedRecord): string {
   const { timeline, deaths, options } = state
   const event = `write ${stamp} ${timeline.seen ?? ''}`
-  const isSuperseded = view.founded + view.epoch < deaths.era || deaths.hasOtherCluster
+  const isSuperseded = view.founded + view.epoch < deaths.era || deaths.lacksWrites
   const mayLackWrites = isSuperseded || isOffTimeline(state, view)
   return mayLackWrites ? `${event} ${options.self.address.replace(/:\d+$/, '')}` : event
 }

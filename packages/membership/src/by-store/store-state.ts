@@ -1,5 +1,5 @@
 /** The state that only agreement by a store has. */
-import type { Epoch, Instant, NodeName } from '@holdfast/primitives'
+import type { Epoch, Instant, Millis, NodeName } from '@holdfast/primitives'
 import { invariant } from '@holdfast/primitives/internal'
 import type { AttachmentSource, AttachmentVersion } from '../model/attachment.ts'
 import type { SharedRecord } from '../model/shared-record.ts'
@@ -86,16 +86,14 @@ interface WriteVisibility {
   isProven: boolean
   /** The sequence number in the leader's reply to this process's probe. */
   awaited: { readonly serial: number; readonly at: Instant } | undefined
+  /** When the last such reply arrived. */
+  answeredAt?: Instant
   /** When the last message from a member arrived, while visibility is unproven. */
   heardAt: Instant | undefined
   /** The sequence number of the latest acknowledged write known to this process. */
   serial: number
   /** True when the writer of the last record knew the store by another address. */
   isForeign: boolean
-  /**
-   * True when the last record displaced the cluster to which an earlier incarnation of this node belonged.
-   */
-  isRival: boolean
   /** True once this process has seen one record of the cluster follow another. */
   seesWrites: boolean
   /** Set when an extra read is due. */
@@ -126,7 +124,6 @@ export function initialVisibility(): WriteVisibility {
   return {
     isProven: false,
     isForeign: false,
-    isRival: false,
     seesWrites: false,
     awaited: undefined,
     heardAt: undefined,
@@ -144,9 +141,10 @@ interface Deaths {
   withoutClients: ReadonlySet<string>
   /** The highest era in which a process of this machine has been a member. */
   era: number
-  /** True while a process of this machine is a member of another cluster than that of the record. */
-  hasOtherCluster: boolean
-  /** Since when this host has watched the record (`model/sighting.ts`). */
+  /** See `../register/former-membership.ts`. */
+  lacksWrites: boolean
+  formerCluster: { readonly since: Instant; readonly waitMs: Millis } | undefined
+  /** Since when this host has watched the record (`../register/sighting.ts`). */
   watchedSince?: Instant
   /** When a process of this machine began to write the record that was found last. */
   writtenAt: Instant | undefined

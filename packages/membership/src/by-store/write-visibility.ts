@@ -92,7 +92,7 @@ export function probeFirst(state: StoreState, node: NodeName): boolean {
   const { visibility, register, options, self } = state
   if (visibility.isProven) return false
   const record = register.found?.record
-  if (record === undefined || visibility.awaited !== undefined || node === self.node) return true
+  if (record === undefined || !isProbeDue(state) || node === self.node) return true
   if (mayBeRelocatedCopy(state)) return true
   // A member with this name may live at another address. A second connection in its name would disturb its messages.
   const { address = options.self.address } = memberOf(record.view, self.node) ?? {}
@@ -102,6 +102,12 @@ export function probeFirst(state: StoreState, node: NodeName): boolean {
   if (serialOf(record) !== undefined && !mayDisturb)
     send(state, node, { kind: 'knock', wants: record.view.clusterId })
   return true
+}
+
+/** One reply is enough, except for a former member: it must start no cluster while the others write. */
+function isProbeDue({ visibility: { answeredAt }, deaths, given, now }: StoreState): boolean {
+  if (answeredAt === undefined) return true
+  return deaths.formerCluster !== undefined && now >= answeredAt + keepaliveMs(given)
 }
 
 /**
@@ -150,8 +156,9 @@ export function answerProbes(state: StoreState, probers: readonly Prober[]): voi
 
 function onWritten(state: StoreState, { knocker, serial }: MessageOf<'written'>): void {
   const { visibility, self, register, now } = state
-  if (knocker !== self.incarnation || visibility.isProven || visibility.awaited !== undefined)
-    return
+  if (knocker !== self.incarnation || visibility.isProven) return
+  visibility.answeredAt = now
+  if (visibility.awaited !== undefined) return
   visibility.awaited = { serial, at: now }
   visibility.readAt = now
   register.notBefore = now
@@ -188,6 +195,6 @@ export function mayPutBack(state: StoreState, view: View): boolean {
   if (!areMostBehind(state)) return false
   if (successionOrder(state, view).some((member) => hasStore(state, member))) return false
   if (!mayOverwrite(state, view)) return false
-  // Only a member with a lease knows that no later view has been lost with the record.
+  // Only a member with a lease knows that no later view has become active, and was lost with the record.
   return hasLease(state) || !isOlder(register.found?.record, view)
 }

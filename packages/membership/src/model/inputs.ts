@@ -16,7 +16,14 @@ export interface Nearby {
    * machine. Absent when the caller does not know.
    */
   readonly ageMs?: Millis
-  /** True when a living process on this machine is a member of another cluster than that of the record. */
+  /** True when the record in this answer lacks a write that a member on this machine knew to be acknowledged. */
+  readonly lacksWrites?: boolean
+  /**
+   * Present when the record does not continue a cluster that had a member on this machine. That cluster has
+   * stopped once the record has stayed unchanged for `waitMs`, of which `waitedMs` have passed.
+   */
+  readonly formerCluster?: { readonly waitMs: Millis; readonly waitedMs: Millis }
+  /** @deprecated Use `lacksWrites`. */
   readonly hasOtherCluster?: boolean
   /** For how long non-members on this machine have found the record in this answer, without a break. */
   readonly watchedMs?: Millis
@@ -43,10 +50,7 @@ export type RegisterAnswer = {
       readonly record: unknown
       /** True when the writer of the record knew the store by another address, as after a copy. */
       readonly isForeign?: boolean
-      /**
-       * True when an earlier incarnation in this process found this record while it was a member of another
-       * cluster.
-       */
+      /** @deprecated Use `formerCluster` and `lacksWrites` of `nearby`. */
       readonly isRival?: boolean
       /**
        * The store's timeline, queried after the read: up to 64 characters that change whenever it may have

@@ -29,6 +29,8 @@ export interface RegisterRequest {
   readonly by?: ProcessId
   /** That process's membership, while it has one: its cluster, and `founded + epoch` of its view. */
   readonly seat?: { readonly clusterId: string; readonly era: number }
+  /** That member's view, and the sequence number of the latest acknowledged write that it knows of. */
+  readonly known?: { readonly view: View; readonly serial: number }
 }
 
 /** An output of the state machine: an effect for the caller to execute, or an event to log. */

@@ -1,5 +1,5 @@
 import type { Epoch } from '@holdfast/primitives'
-import { hasShape, isOneOf } from '@holdfast/primitives/internal'
+import { hasShape, isListOf, isOneOf, isUint } from '@holdfast/primitives/internal'
 import { type Attachment, attachmentRefusal } from './attachment.ts'
 import { isEpoch, isId, isView } from './check-view.ts'
 import type { View } from './view.ts'
@@ -19,6 +19,39 @@ export interface SharedRecord {
   readonly view: View
   /** Absent until the layer above has used it. A writer of 0.2.0 drops it. */
   readonly attachment?: Attachment
+  /** The last records of the clusters that this one succeeds, newest first. A writer of 0.3.0 drops it. */
+  readonly predecessors?: readonly RecordVersion[]
+}
+
+/** The position of a record in the write history. */
+export interface RecordVersion {
+  readonly clusterId: string
+  /** `founded + epoch` of its view. */
+  readonly era: number
+  /** The sequence number of the write. */
+  readonly serial: number
+}
+
+const PREDECESSORS_MAX = 8
+
+/** A missing record precedes all others. */
+export function versionOf(record: SharedRecord | undefined): RecordVersion {
+  const { clusterId = '', founded = 0, epoch = 0 } = record?.view ?? {}
+  return { clusterId, era: founded + epoch, serial: (record && serialOf(record)) ?? 0 }
+}
+
+export function precedes(a: Omit<RecordVersion, 'clusterId'>, b: typeof a): boolean {
+  return (a.era - b.era || a.serial - b.serial) < 0
+}
+
+/** The predecessors for a write of this view over `before`. */
+export function predecessorsOf(
+  view: View,
+  before: SharedRecord | undefined,
+): readonly RecordVersion[] {
+  const { predecessors = [] } = before ?? {}
+  if (before === undefined || before.view.clusterId === view.clusterId) return predecessors
+  return [versionOf(before), ...predecessors].slice(0, PREDECESSORS_MAX)
 }
 
 /** The write's sequence number in its cluster. `undefined` for a stamp without one, from before 0.2.0. */
@@ -28,7 +61,12 @@ export function serialOf({ stamp }: SharedRecord): number | undefined {
 
 const isShared = hasShape<Omit<SharedRecord, 'attachment'>>(
   { format: isOneOf([SHARED_FORMAT]), stamp: isId, active: isEpoch, view: isView },
-  {},
+  {
+    predecessors: isListOf(
+      hasShape<RecordVersion>({ clusterId: isId, era: isUint(), serial: isUint() }, {}),
+      1_024,
+    ),
+  },
 )
 
 /**

@@ -6,5 +6,5 @@ export {
   /** @deprecated Internal to Holdfast. */ isWildcard,
   /** @deprecated Internal to Holdfast. */ reachableHost,
 } from './own-place.ts'
+export { type ProofOfDeath, publishDeaths } from './publish-deaths.ts'
 export { type HostRegister, openRegister, type Register, type RegisterOptions } from './register.ts'
-export { type ProofOfDeath, publishDeaths } from './stored-journal.ts'

@@ -5,6 +5,7 @@ import { clientPlants } from './client-plants.ts'
 import { clockPlants } from './clock-plants.ts'
 import { deadlockPlants } from './deadlock-plants.ts'
 import { fastPathPlants } from './fast-path-plants.ts'
+import { formerMemberPlants } from './former-member-plants.ts'
 import { freeingPlants } from './freeing-plants.ts'
 import { libraryPlants } from './library-plants.ts'
 import { lockPlants } from './lock-plants.ts'
@@ -13,6 +14,7 @@ import { membershipPlants } from './membership-plants.ts'
 import { movePlants } from './move-plants.ts'
 import type { Bug, Plant } from './plant.ts'
 import { recoveryPlants } from './recovery-plants.ts'
+import { registerPlants } from './register-plants.ts'
 import { reservationPlants } from './reservation-plants.ts'
 import { restartPlants } from './restart-plants.ts'
 import { rightsPlants } from './rights-plants.ts'
@@ -25,6 +27,7 @@ import { ticketPlants } from './ticket-plants.ts'
 const groups: Readonly<Record<string, readonly Bug[]>> = {
   membership: membershipPlants,
   store: [...storePlants, ...storeCopyPlants, ...storeFailoverPlants, ...storeDeathPlants],
+  register: [...registerPlants, ...formerMemberPlants],
   locks: [...lockPlants, ...fastPathPlants],
   recovery: recoveryPlants,
   calls: callPlants,

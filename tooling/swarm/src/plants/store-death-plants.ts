@@ -120,9 +120,9 @@ export const storeDeathPlants: readonly Bug[] = [
   {
     name: 'pod-forgets-record',
     seed: 2,
-    file: `${folder}/model/sighting.ts`,
-    find: 'serial - seen.serial) < 0',
-    replace: 'serial - seen.serial) < -1e15',
+    file: `${folder}/register/sighting.ts`,
+    find: 'precedes(versionOf(record), seen)',
+    replace: 'false',
     note: 'a death in the pod counts for an older record',
     schedule: 'dead-with-successors',
   },
@@ -145,7 +145,7 @@ export const storeDeathPlants: readonly Bug[] = [
   },
   {
     name: 'start-resets-watch',
-    file: `${folder}/model/sighting.ts`,
+    file: `${folder}/register/sighting.ts`,
     find: 'goesOn ? watch.since : now',
     replace: 'now',
     note: 'each container repeats the start-up delay',
@@ -153,7 +153,7 @@ export const storeDeathPlants: readonly Bug[] = [
   },
   {
     name: 'watch-spans-gap',
-    file: `${folder}/model/sighting.ts`,
+    file: `${folder}/register/sighting.ts`,
     find: ' && now - watch.until <= withinMs',
     replace: '',
     note: 'the start-up delay runs while nobody watches',

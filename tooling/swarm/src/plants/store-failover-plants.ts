@@ -81,14 +81,6 @@ export const storeFailoverPlants: readonly Bug[] = [
     schedule: 'tried-copy-swapped-in',
   },
   {
-    name: 'former-member-trusts-the-rival',
-    file: `${folder}/failover.ts`,
-    find: 'if (state.visibility.isRival) return since',
-    replace: '',
-    note: 'a process that has stepped down does not wait for its former cluster',
-    schedule: 'tried-copy-swapped-in',
-  },
-  {
     name: 'put-back-without-a-lease',
     file: `${folder}/write-visibility.ts`,
     find: 'return hasLease(state) || !isOlder(register.found?.record, view)',

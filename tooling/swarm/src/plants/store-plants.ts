@@ -253,8 +253,8 @@ export const storePlants: readonly Bug[] = [
   },
   {
     name: 'writes-without-comparing',
-    file: 'tooling/swarm/src/world/sim-store.ts',
-    find: ' || swap.expected !== this.record?.stamp',
+    file: 'tooling/swarm/src/world/store/sim-store.ts',
+    find: ' || expected !== (this.record ?? this.stranger)?.stamp',
     replace: '',
     note: 'the store writes whatever stamp it finds',
     schedule: 'store-faults',

@@ -80,7 +80,9 @@ import { someForgetful } from './some-forgetful.ts'
 import { storeCopies } from './store-copies.ts'
 import { storeDeaths } from './store-deaths.ts'
 import { storeFailovers } from './store-failovers.ts'
+import { formerMembers } from './store-former-members.ts'
 import { storeRaces } from './store-races.ts'
+import { registerFaults } from './store-register.ts'
 import { recordGoesBack, storeAway, storeFaultsDrawn, storeForgets } from './store-worlds.ts'
 import { supportComesLate } from './support-comes-late.ts'
 import { supportGoesAstray } from './support-goes-astray.ts'
@@ -177,6 +179,8 @@ export const schedules: readonly Schedule[] = [
   ...storeDeaths,
   ...storeCopies,
   ...storeFailovers,
+  ...formerMembers,
+  ...registerFaults,
   longSteps,
   longStepsInFaults,
   nodeLeftBehind,

@@ -2,21 +2,21 @@
 import type { WorldNode } from '../base/world-node.ts'
 import { Violation } from '../checkers/checker.ts'
 import type { Carried } from '../world/packet-path.ts'
-import type { SimStore } from '../world/sim-store.ts'
+import type { SimStore } from '../world/store/sim-store.ts'
 import type { Schedule } from './schedule.ts'
 import { hasMember, inRounds, isActiveWithout, type Stage } from './stage.ts'
 import { expectNoStop, OUTAGE, stagedOnStore } from './store-worlds.ts'
 
-const clusterOf = ({ machine }: WorldNode): string | undefined => machine?.view?.clusterId
+export const clusterOf = ({ machine }: WorldNode): string | undefined => machine?.view?.clusterId
 
-function forbid(stage: Stage, sentence: string, happens: () => boolean): void {
+export function forbid(stage: Stage, sentence: string, happens: () => boolean): void {
   stage.when(happens, () => {
     throw new Violation('one-record', sentence)
   })
 }
 
 /** The node uses a copy of the store until the end of the round. The checkers leave a cluster on that copy out. */
-function moveToCopy(stage: Stage, node: WorldNode, copy: SimStore): void {
+export function moveToCopy(stage: Stage, node: WorldNode, copy: SimStore): void {
   const { world } = stage
   world.rightfulCluster = world.store.record?.view.clusterId
   world.otherStores.set(node.name, copy)

@@ -42,7 +42,7 @@ const containersRestart = once(
   },
 )
 
-function cutOff(stage: Stage, nodes: readonly WorldNode[]): void {
+export function cutOff(stage: Stage, nodes: readonly WorldNode[]): void {
   partition(stage, nodes)
   cutFromStore(stage, nodes)
 }

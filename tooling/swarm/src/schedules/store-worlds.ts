@@ -25,6 +25,7 @@ function onStore(options: SwarmOptions, change: Partial<StoreSetup> = {}): Swarm
       outagesDiffer: false,
       sharesMachine: false,
       keepsPods: false,
+      tmp: 'new',
       isOnLoopback: false,
       addressesDiffer: false,
       hasTimeline: false,
@@ -79,6 +80,7 @@ export const storeFaultsDrawn: Schedule = {
       addressesDiffer: random.chance(1, 4),
       hasTimeline: random.chance(3, 4),
       keepsPods: random.chance(1, 2),
+      tmp: random.pick(['new', 'kept', 'shared'] as const),
     }
     return { ...onStore(options, change), faults, faultMs, calm: false }
   },

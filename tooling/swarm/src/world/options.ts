@@ -56,6 +56,8 @@ export interface StoreSetup {
   readonly sharesMachine: boolean
   /** True when a node restarts in its pod, which proves the death to that node alone. */
   readonly keepsPods: boolean
+  /** The temporary directory of a container: new at each start, kept by its pod, or one volume for all. */
+  readonly tmp: 'new' | 'kept' | 'shared'
   /** True when the nodes of that machine know that their cluster spans no other machine. */
   readonly isOnLoopback: boolean
   /** True when the store reveals failovers and copies, as PostgreSQL does. */

@@ -1,5 +1,5 @@
 /** A world: whole nodes, virtual clients and the checkers, created from the drawn options. */
-import type { MembershipTiming, RegisterRequest, View } from '@holdfast/membership'
+import type { MembershipTiming, View } from '@holdfast/membership'
 import type { NodeInput, NodeMachine, NodeOutput } from '@holdfast/node/internal/machine'
 import type { Incarnation, Instant, Millis, NodeName, Random } from '@holdfast/primitives'
 import { CLIENT_LIMITS, type LockCall } from '@holdfast/session'
@@ -28,9 +28,8 @@ import { createNodeProgram } from './node-program.ts'
 import { type ClientOptions, NO_CUTS_MS, type SwarmOptions } from './options.ts'
 import type { Carried } from './packet-path.ts'
 import { pressSwitch } from './power-switch.ts'
-import { SimMarkerFiles } from './sim-marker-files.ts'
-import { SimPods } from './sim-pods.ts'
-import { SimStore } from './sim-store.ts'
+import { Registers } from './store/registers.ts'
+import { SimStore } from './store/sim-store.ts'
 import { createWatch, type Watch } from './watch.ts'
 
 /** A client together with its behaviour. */
@@ -58,6 +57,7 @@ export class World {
   readonly counts = createCounts()
   readonly isExempt: IsExempt
   readonly store: SimStore
+  readonly registers: Registers
   /** The nodes whose requests go to another store than `store`. */
   readonly otherStores = new Map<NodeName, SimStore>()
   /** The nodes that run on machines of their own, although the others share one. */
@@ -84,8 +84,6 @@ export class World {
     Pick<Connection, 'incarnation' | 'deliver' | 'lose' | 'jam'>
   >()
   readonly #chance: Random
-  readonly #markers: SimMarkerFiles
-  readonly #pods: SimPods
   readonly #waitCycles = { clients: [] }
   #sessions = 0
   #closing = false
@@ -109,7 +107,7 @@ export class World {
       onSession: (node, { session, event }) =>
         this.#connections.get(`${node.incarnation}/${session}`)?.deliver(event),
       onFence: (node, ghost) => pressSwitch(this, this.#chance, node, ghost),
-      onRequest: (node, request) => this.#serve(node, request),
+      onRequest: (node, request) => this.registers.serve(node, request),
       onWrite: ({ name }, record) => this.lastWrites.set(name, record),
       onEnd: (node, why) => this.#onNodeEnd(node, why),
     })
@@ -129,9 +127,8 @@ export class World {
     this.simulation.network.setDefaultPath(options.path)
     this.store = new SimStore(this.simulation, options.store?.latencyMs ?? 0)
     if (options.store?.hasTimeline === true) this.store.timeline = 'first'
-    if (options.store?.addressesDiffer === true) this.store.addressOf = (node) => `store of ${node}`
-    this.#markers = new SimMarkerFiles(this.simulation, options.store?.isOnLoopback === true)
-    this.#pods = new SimPods(options.store?.keepsPods === true, () => this.simulation.now)
+    if (options.store?.addressesDiffer === true) this.store.addressOf = (node) => `${node}.straße`
+    this.registers = new Registers(this)
     this.#chance = this.simulation.random('world')
     this.workingClients = options.clients.map((client) => this.#createWorkingClient(client))
   }
@@ -183,7 +180,7 @@ export class World {
     const latency = { kind: 'uniform', minMs: maxMs / 4, maxMs } as const
     this.#sessions += 1
     this.counts.sessions += 1
-    this.#markers.acceptClient(node)
+    this.registers.acceptClient(node)
     const session = this.#sessions
     const time = { now: () => simulation.now, at: simulation.at }
     const setup = { node, session, label, latency, random, intercept: this.intercept, ...time }
@@ -359,19 +356,9 @@ export class World {
     })
   }
 
-  #serve(node: WorldNode, request: RegisterRequest): void {
-    const other = this.otherStores.get(node.name)
-    const isNear = other === undefined && !this.farNodes.has(node.name)
-    const hasMarkers = isNear && this.options.store?.sharesMachine === true
-    const store = other ?? this.store
-    const files = hasMarkers ? this.#markers.noteRequest(request) : undefined
-    store.serve(node, request, this.#pods.noteRequest(node.name, request, files))
-  }
-
   #onNodeEnd(node: WorldNode, why: 'crash' | 'stop'): void {
     this.lastWrites.delete(node.name)
-    this.#pods.noteEnd({ node: node.name, incarnation: node.incarnation as Incarnation }, why)
-    if (why === 'crash' && !this.farNodes.has(node.name)) this.#markers.noteCrash(node)
+    this.registers.noteEnd(node, why)
     for (const [key, connection] of this.#connections) {
       if (connection.incarnation !== node.incarnation) continue
       this.#connections.delete(key)

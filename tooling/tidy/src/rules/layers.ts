@@ -19,7 +19,7 @@ export const layouts: Readonly<Record<string, Layers>> = {
     ['inspect'],
     ['engine', 'script'],
   ],
-  'packages/membership/src': [['model'], ['rules'], ['by-voters', 'by-store']],
+  'packages/membership/src': [['model'], ['rules'], ['by-voters', 'by-store'], ['register']],
   'packages/session/src': [
     ['model'],
     ['checks', 'contract'],

@@ -7,8 +7,8 @@
  * restore. A member's reads do not count, because the delay must also outlast its clients' leases.
  */
 import type { Instant } from '@holdfast/primitives'
-import type { RegisterRequest } from './outputs.ts'
-import { type SharedRecord, serialOf } from './shared-record.ts'
+import type { RegisterRequest } from '../model/outputs.ts'
+import { precedes, type SharedRecord, versionOf } from '../model/shared-record.ts'
 
 /** What the processes of one pod have seen of the cluster's record. */
 export interface Sighting {
@@ -36,12 +36,5 @@ export function nextSighting(
 
 /** True when the pod has seen a newer record. The dead members of this one may then have successors. */
 export function isRolledBack(seen: Sighting, record: SharedRecord | undefined): boolean {
-  const { era, serial } = versionOf(record)
-  return (era - seen.era || serial - seen.serial) < 0
-}
-
-/** The position of a record in the write history. A missing record precedes all others. */
-export function versionOf(record: SharedRecord | undefined): Sighting {
-  if (record === undefined) return { era: 0, serial: 0 }
-  return { era: record.view.founded + record.view.epoch, serial: serialOf(record) ?? 0 }
+  return precedes(versionOf(record), seen)
 }

@@ -1,5 +1,3 @@
-import { randomBytes } from 'node:crypto'
-
 /**
  * How many secrets a process remembers. A stale read may return the record of an earlier cluster id at any
  * time.
@@ -12,13 +10,19 @@ const SECRETS_MAX = 8
  */
 export class Secrets {
   /** The secret of this member's cluster, or else that of the last record. */
-  present: string = generateSecret()
+  present: string
   /** Ordered from least to most recently used. */
   readonly #byCluster = new Map<string, string>()
+  readonly #generate: () => string
+
+  constructor(generate: () => string) {
+    this.#generate = generate
+    this.present = generate()
+  }
 
   /** The secret for a record of that cluster. Generates one for a new id, which happens only at bootstrap. */
   of(clusterId: string): string {
-    return this.#keep(clusterId, this.#byCluster.get(clusterId) ?? generateSecret())
+    return this.#keep(clusterId, this.#byCluster.get(clusterId) ?? this.#generate())
   }
 
   /** Call this when this process is a member of that cluster, or has written its record. */
@@ -39,8 +43,4 @@ export class Secrets {
     if (this.#byCluster.size > SECRETS_MAX) this.#byCluster.delete(oldest)
     return secret
   }
-}
-
-function generateSecret(): string {
-  return randomBytes(32).toString('base64url')
 }

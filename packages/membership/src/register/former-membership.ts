@@ -1,0 +1,164 @@
+/**
+ * Remembers the last membership of this process, its pod and its machine, which a restart makes the state
+ * machine forget.
+ *
+ * Invariant: a former member starts no cluster while its old one may still grant. A record that *continues* the
+ * membership has all writes that the member knew of, so the usual rules hold (`../by-store/bootstrap.ts`). Any
+ * other record says nothing about the members, whether it is missing, restored or another cluster's. But they stop
+ * within their outage time after their last write, so the process waits until the record has not changed for so long.
+ *
+ * Violation: `a` and `b` cannot log in to the store, and the record is deleted. `c` cannot write it back alone,
+ * so it steps down and restarts. It finds no record, and bootstraps a cluster beside `a` and `b`.
+ */
+import type { Instant, Millis } from '@holdfast/primitives'
+import { hasShape, isListOf, isUint } from '@holdfast/primitives/internal'
+import { outageOf, outwaitMs } from '../by-store/outage.ts'
+import { storeParametersOf } from '../by-store/store-state.ts'
+import { isId } from '../model/check-view.ts'
+import type { Nearby } from '../model/inputs.ts'
+import type { RegisterRequest } from '../model/outputs.ts'
+import {
+  precedes,
+  type RecordVersion,
+  type SharedRecord,
+  versionOf,
+} from '../model/shared-record.ts'
+import type { View } from '../model/view.ts'
+import type { Directory, Host } from './io.ts'
+import { parseObject } from './json.ts'
+
+/** The latest write that a member knew to be acknowledged, and who may act after it. */
+interface Membership extends RecordVersion {
+  readonly incarnations: readonly string[]
+  /** How long they and their clients may act after a write. */
+  readonly waitMs: Millis
+}
+
+const isMembership = hasShape<Membership>(
+  {
+    clusterId: isId,
+    era: isUint(),
+    serial: isUint(),
+    incarnations: isListOf(isId, 65_536),
+    waitMs: isUint(),
+  },
+  {},
+)
+
+/** The file in which the processes of a host share their wait, so that a crash loop does not start it anew. */
+const WAIT = 'wait.1.json'
+
+export class FormerMembership {
+  readonly #host: Host
+  readonly #directories: readonly Directory[]
+  #own: Membership | undefined
+
+  constructor(host: Host) {
+    this.#host = host
+    this.#directories = [host.tmp, host.pod]
+  }
+
+  /** `proposed`: a view that this member is about to write. It may die before it learns the outcome. */
+  note({ view, serial }: NonNullable<RegisterRequest['known']>, proposed: View = view): void {
+    const version = { clusterId: view.clusterId, era: view.founded + view.epoch, serial }
+    const next = merge({ ...version, ...actorsOf(view) }, { ...version, ...actorsOf(proposed) })
+    const hasJoined = this.#own?.clusterId !== next.clusterId
+    const over = (last: Membership | undefined): Membership =>
+      // A new cluster replaces the last, even if a wrong wall clock has given it a lower era.
+      last === undefined || (hasJoined && last.clusterId !== next.clusterId)
+        ? next
+        : merge(last, next)
+    this.#own = over(this.#own)
+    for (const directory of this.#directories) {
+      directory.write(this.#name(), JSON.stringify(over(this.#read(directory))))
+      if (hasJoined) directory.remove(WAIT)
+    }
+  }
+
+  /** Those whose proof of death `judge` may need. */
+  incarnations(): readonly string[] {
+    return this.#ofHost().flatMap((one) => one.incarnations)
+  }
+
+  /** Call this with each record that a non-member finds. */
+  judge(
+    record: SharedRecord | undefined,
+    timeline: string | undefined,
+    hasEnded: (incarnation: string) => boolean,
+  ): Pick<Nearby, 'formerCluster' | 'lacksWrites'> {
+    // Only a member writes the next view. So a cluster is over if all its members have ended on this host.
+    const awaited = this.#ofHost()
+      .filter(({ incarnations }) => !incarnations.every(hasEnded))
+      .concat(this.#own ?? [])
+      .filter((one) => !continues(record, one))
+    if (awaited.length === 0) {
+      for (const directory of this.#directories) directory.remove(WAIT)
+      return {}
+    }
+    const waitMs = Math.max(...awaited.map((one) => one.waitMs))
+    const serial = Math.max(...awaited.map((one) => one.serial))
+    const waitedMs = this.#waitedMs([record?.stamp, timeline, serial, this.#host.clockId].join())
+    const lacksWrites = awaited.some((one) => lacksWritesOf(record, one))
+    return { formerCluster: { waitMs, waitedMs }, ...(lacksWrites && { lacksWrites }) }
+  }
+
+  /** Leaves no file behind for a cluster that all have left. */
+  close(): void {
+    for (const directory of this.#directories)
+      if (this.#read(directory)?.incarnations.length === 0) directory.remove(this.#name())
+  }
+
+  /** For how long this host has known the state that `key` names. */
+  #waitedMs(key: string): Millis {
+    const now = this.#host.now()
+    const starts = this.#directories.map((directory) => {
+      const last: { key?: string; since?: Instant } = parseObject(directory.read(WAIT))
+      if (last.key === key && last.since !== undefined && last.since <= now) return last.since
+      directory.write(WAIT, JSON.stringify({ key, since: now }))
+      return now
+    })
+    return now - Math.min(...starts)
+  }
+
+  #ofHost(): readonly Membership[] {
+    return this.#directories.flatMap((directory) => this.#read(directory) ?? [])
+  }
+
+  /** The number is that of the format. Stores with one description may be at different places. */
+  #name(): string {
+    return `membership.1.${this.#host.digest(this.#host.place())}.json`
+  }
+
+  #read(directory: Directory): Membership | undefined {
+    const value = parseObject(directory.read(this.#name()))
+    return isMembership(value) ? (value as Membership) : undefined
+  }
+}
+
+function actorsOf(view: View): Pick<Membership, 'incarnations' | 'waitMs'> {
+  const { outageMs, longestMs } = storeParametersOf(view)
+  const all = [...view.members, ...(longestMs > 0 ? view.ghosts : [])]
+  // A lost view may have had more members, so `aloneMs` does not count.
+  const actsMs = Math.max(outageOf(view), outageMs, longestMs) + (view.timing.graceMs ?? 0)
+  const waitMs = Math.ceil(outwaitMs(view, actsMs))
+  return { incarnations: all.map((one) => one.incarnation), waitMs }
+}
+
+/** Several members of a host share a file, and one may lag. */
+function merge(a: Membership, b: Membership): Membership {
+  const newer = precedes(a, b) ? b : a
+  if (a.era !== b.era) return newer
+  const incarnations = [...new Set([...a.incarnations, ...b.incarnations])]
+  return { ...newer, incarnations, waitMs: Math.max(a.waitMs, b.waitMs) }
+}
+
+function continues(record: SharedRecord | undefined, known: RecordVersion): boolean {
+  return [versionOf(record), ...(record?.predecessors ?? [])].some(
+    (one) => one.clusterId === known.clusterId && !precedes(one, known),
+  )
+}
+
+/** False if the list of predecessors may just be too short. A doubt costs time, but no tickets. */
+function lacksWritesOf(record: SharedRecord | undefined, known: RecordVersion): boolean {
+  return precedes(record?.predecessors?.at(-1) ?? versionOf(record), known)
+}

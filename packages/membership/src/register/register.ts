@@ -1,0 +1,196 @@
+/**
+ * Answers the state machine's requests: reads and swaps the record, and adds what this host knows about it and
+ * about its members' deaths. One register serves all incarnations of a process. It does no I/O itself (`io.ts`).
+ */
+import type { Nearby, RegisterAnswer } from '../model/inputs.ts'
+import { isJournal, type JournalScope } from '../model/journal.ts'
+import type { RegisterRequest } from '../model/outputs.ts'
+import { type SharedRecord, sharedRecordRefusal, versionOf } from '../model/shared-record.ts'
+import type { ProcessId } from '../model/view.ts'
+import { FormerMembership } from './former-membership.ts'
+import { call, type Host, type Steps, type StoredText } from './io.ts'
+import { parseObject, toAsciiJson } from './json.ts'
+import { PodMarkers } from './pod-markers.ts'
+import { ProcessMarkers } from './process-markers.ts'
+import { Secrets } from './secrets.ts'
+import { isRolledBack } from './sighting.ts'
+import { StoredJournal } from './stored-journal.ts'
+import { TimelineGuard } from './timeline-guard.ts'
+
+/** How many of its ended incarnations a process remembers. */
+const ENDED_MAX = 8
+
+type Found = Omit<Extract<RegisterAnswer, { readonly outcome: 'found' }>, 'kind' | 'request'>
+
+export class RegisterCore {
+  readonly #cluster: string
+  readonly #host: Host
+  readonly #secrets: Secrets
+  readonly #markers: ProcessMarkers
+  readonly #pod: PodMarkers
+  readonly #former: FormerMembership
+  readonly #journal: StoredJournal
+  readonly #guard: TimelineGuard
+  /** The sequence number of the record that was last found or written. */
+  #serial = 0
+  /** The stamp of a journal in the record's place: a cluster named `x.journal` has priority over the journal of `x`. */
+  #journalStamp: string | undefined
+  #ended: readonly ProcessId[] = []
+  /** As of the latest request. An earlier one may end after it. */
+  #isMember = false
+  #isOnLoopback = false
+
+  constructor(cluster: string, host: Host, hadClients: boolean) {
+    this.#cluster = cluster
+    this.#host = host
+    this.#secrets = new Secrets(host.newSecret)
+    this.#markers = new ProcessMarkers(host, hadClients)
+    this.#pod = new PodMarkers(host)
+    this.#former = new FormerMembership(host)
+    this.#journal = new StoredJournal(cluster, host.newStamp)
+    this.#guard = new TimelineGuard(host.digest)
+  }
+
+  secret(): string {
+    return this.#secrets.present
+  }
+
+  noteClient(): boolean {
+    return this.#markers.noteClient()
+  }
+
+  noteLoopback(): void {
+    this.#isOnLoopback = true
+  }
+
+  noteEnd({ node, incarnation }: ProcessId): void {
+    const earlier = this.#ended.filter((one) => one.incarnation !== incarnation)
+    this.#ended = [{ node, incarnation }, ...earlier].slice(0, ENDED_MAX)
+    this.#markers.noteStop({ node, incarnation })
+  }
+
+  deaths(): JournalScope & { readonly dead: readonly ProcessId[] } {
+    return { place: this.#host.place(), serial: this.#serial, dead: this.#ended }
+  }
+
+  /** Notes the request at once, even if the store is unavailable. The steps answer it. */
+  answer(request: RegisterRequest): Steps<RegisterAnswer> {
+    const { by, seat, known, swap } = request
+    this.#isMember = seat !== undefined
+    if (seat !== undefined) this.#secrets.choose(seat.clusterId)
+    if (known !== undefined) this.#former.note(known, swap?.next.view)
+    if (by !== undefined) {
+      this.#markers.note(by, seat?.era ?? 0)
+      this.#pod.hold(by.incarnation)
+    }
+    return this.#execute(request, this.#host.uptime())
+  }
+
+  *read(): Steps<Found> {
+    const stored = yield* call('read', this.#cluster)
+    // After the read, so that a record of the new timeline is never labelled with the old one.
+    const timeline = yield* call('timeline')
+    const found = this.#decode(stored)
+    return { ...found, ...this.#guard.note(timeline, validRecord(found.record)) }
+  }
+
+  close(): void {
+    this.#markers.close()
+    this.#former.close()
+    this.#pod.close()
+  }
+
+  *#execute(request: RegisterRequest, began: number): Steps<RegisterAnswer> {
+    const { by, journal, withinMs } = request
+    const written = yield* this.#swap(request)
+    const found = written === undefined ? yield* this.read() : undefined
+    const head = { kind: 'register-answer', request: request.request } as const
+    const answer: RegisterAnswer = { ...head, ...(found ?? { outcome: 'swapped' }) }
+    if (by === undefined) return answer
+    const record = written ?? validRecord(found?.record)
+    const { era, serial } = versionOf(record)
+    this.#serial = serial
+    if (written !== undefined) {
+      this.#markers.note(
+        by,
+        era,
+        this.#isOnLoopback ? undefined : { stamp: written.stamp, uptime: began },
+      )
+      this.#former.note({ view: written.view, serial })
+    }
+    // A slow journal must not make the request time out.
+    const journalMs = (withinMs - 1_000 * (this.#host.uptime() - began)) / 3
+    const entries =
+      record && journal && journalMs > 0
+        ? yield* call('within', journalMs, this.#journal.exchange(journal, this.deaths()))
+        : undefined
+    const nearby = yield* this.#nearby(request, record, found)
+    return { ...answer, ...(entries && { journal: entries }), nearby }
+  }
+
+  /** Returns the record if the store has acknowledged it. */
+  *#swap({ swap, timeline }: RegisterRequest): Steps<SharedRecord | undefined> {
+    const condition = this.#guard.conditionFor(timeline)
+    if (swap === undefined || condition === undefined) return undefined
+    const { stamp, ...content } = swap.next
+    const { clusterId } = content.view
+    const secret = this.#secrets.of(clusterId)
+    const text = toAsciiJson({ ...content, secret, place: this.#host.place() })
+    const expected = swap.expected ?? this.#journalStamp
+    if (!(yield* call('swap', this.#cluster, expected, { stamp, text, ...condition })))
+      return undefined
+    this.#secrets.choose(clusterId)
+    return swap.next
+  }
+
+  /** Invalid JSON yields an empty record, which the state machine refuses. */
+  #decode(stored: StoredText | undefined): Found {
+    const parsed: { readonly secret?: unknown; readonly place?: unknown } = parseObject(
+      stored?.text,
+    )
+    const { secret, place = this.#host.place(), ...content } = parsed
+    this.#journalStamp = isJournal(parsed) ? stored?.stamp : undefined
+    if (stored === undefined || this.#journalStamp !== undefined)
+      return { outcome: 'found', record: undefined }
+    const record = { ...content, stamp: stored.stamp }
+    const clusterId = this.#isMember ? undefined : validRecord(record)?.view.clusterId
+    if (clusterId !== undefined) this.#secrets.adopt(clusterId, secret)
+    return { outcome: 'found', record, ...(place !== this.#host.place() && { isForeign: true }) }
+  }
+
+  *#nearby(
+    request: RegisterRequest,
+    record: SharedRecord | undefined,
+    found: Found | undefined,
+  ): Steps<Nearby> {
+    const seen = this.#pod.see(request, record)
+    const watchedMs = seen.watch && seen.watch.until - seen.watch.since
+    const { members = [], ghosts = [] } = record?.view ?? {}
+    const named = [...members, ...ghosts]
+    const incarnations = new Set(named.map((one) => one.incarnation))
+    const isOutside = request.seat === undefined && found !== undefined
+    const refusing =
+      isOutside || request.journal !== undefined
+        ? yield* this.#pod.deadAmong([...incarnations, ...this.#former.incarnations()])
+        : []
+    const gone = new Set([...refusing, ...this.#ended.map((one) => one.incarnation)])
+    const hasEnded = (one: string): boolean => gone.has(one) || this.#markers.hasEnded(one)
+    const nearby = this.#markers.read(incarnations, record?.stamp)
+    // Only a marker file shows that no session lease is left: a program may outlive its node.
+    const others = (isOutside && isRolledBack(seen, record) ? [] : named)
+      .filter((one) => gone.has(one.incarnation))
+      .filter((one) => !nearby.dead.some(({ incarnation }) => incarnation === one.incarnation))
+      .map(({ node, incarnation }) => ({ node, incarnation, hadClients: true }))
+    return {
+      ...nearby,
+      ...(isOutside && this.#former.judge(record, found.timeline, hasEnded)),
+      dead: [...nearby.dead, ...others],
+      ...(watchedMs ? { watchedMs } : {}),
+      ...(this.#isOnLoopback && { ageMs: 0 }),
+    }
+  }
+}
+
+function validRecord(value: unknown): SharedRecord | undefined {
+  return sharedRecordRefusal(value) === undefined ? (value as SharedRecord | undefined) : undefined
+}

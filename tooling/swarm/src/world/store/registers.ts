@@ -1,0 +1,159 @@
+/** Gives each process the shipped register, on a simulated host, and checks its answers against the truth. */
+import type { RegisterAnswer, RegisterRequest, SharedRecord } from '@holdfast/membership'
+import { RegisterCore } from '@holdfast/membership/internal'
+import { acceptChannel } from '@holdfast/node/internal/accept'
+import type { Instant, NodeName, Random } from '@holdfast/primitives'
+import type { WorldNode } from '../../base/world-node.ts'
+import { Violation } from '../../checkers/checker.ts'
+import type { SwarmOptions } from '../options.ts'
+import { createHost, SimDirectory, type SimHost } from './sim-host.ts'
+import { CLUSTER, type SimStore, type Time } from './sim-store.ts'
+
+interface Site {
+  readonly options: SwarmOptions
+  readonly simulation: Time
+  readonly nodes: readonly WorldNode[]
+  readonly store: SimStore
+  readonly otherStores: ReadonlyMap<NodeName, SimStore>
+  readonly farNodes: ReadonlySet<NodeName>
+}
+
+/** It outlasts the incarnations that stop by themselves. */
+interface Process {
+  readonly host: SimHost
+  readonly register: RegisterCore
+  readonly isOnLoopback: boolean
+}
+
+/** How far the clocks of two pods are apart. */
+const UPTIME_STEP_MS = 1e6
+
+export class Registers {
+  readonly #site: Site
+  readonly #random: Random
+  readonly #processes = new Map<NodeName, Process>()
+  readonly #directories = new Map<string, SimDirectory>()
+  readonly #withClients = new Set<string | undefined>()
+  /** When each write began, by its stamp. */
+  readonly #writes = new Map<string | undefined, Instant>()
+  /** The secret of each cluster id. */
+  readonly #secrets = new Map<string, string>()
+  #starts = 0
+
+  constructor(site: Site) {
+    this.#site = site
+    this.#random = site.simulation.random('registers')
+  }
+
+  of(node: WorldNode): Process {
+    const process = this.#processes.get(node.name) ?? this.#start(node)
+    this.#processes.set(node.name, process)
+    return process
+  }
+
+  /** Lets the node's shipped code accept a client. Only that code records the client in the marker. */
+  acceptClient(node: WorldNode): void {
+    if (this.#site.options.store === undefined) return
+    const ignore = (): void => undefined
+    const gateway = { accept: () => this.#withClients.add(node.incarnation) }
+    const acceptors = { peers: { accept: ignore }, gateway, register: this.of(node).register }
+    acceptChannel({ remote: { role: 'client' }, close: ignore }, acceptors)
+  }
+
+  noteEnd({ name, incarnation = '' }: WorldNode, why: 'crash' | 'stop'): void {
+    if (why === 'crash') this.#processes.delete(name)
+    else this.#processes.get(name)?.register.noteEnd({ node: name, incarnation })
+  }
+
+  serve(node: WorldNode, request: RegisterRequest): void {
+    const { simulation } = this.#site
+    const process = this.of(node)
+    if (request.swap !== undefined) this.#writes.set(request.swap.next.stamp, simulation.now)
+    this.#storeOf(node).serve(process.register.answer(request), {
+      node: node.name,
+      request,
+      refuses: process.host.refuses,
+      isRunning: () => this.#processes.get(node.name) === process,
+      onAnswer: (answer) => {
+        if (node.incarnation !== request.by?.incarnation) return
+        this.#checkNearby(process, request, answer)
+        this.#checkSecret(process, request, answer)
+        node.give({ ...answer, timeOfDay: simulation.now })
+      },
+    })
+  }
+
+  #storeOf({ name }: WorldNode): SimStore {
+    return this.#site.otherStores.get(name) ?? this.#site.store
+  }
+
+  #start(node: WorldNode): Process {
+    const { options, otherStores, farNodes, nodes, simulation } = this.#site
+    const { sharesMachine, keepsPods, tmp = 'new', isOnLoopback = false } = options.store ?? {}
+    const { name } = node
+    const isNear = sharesMachine === true && !otherStores.has(name) && !farNodes.has(name)
+    this.#starts += 1
+    const [fresh, index] = [String(this.#starts), nodes.indexOf(node) + 1]
+    // As on Linux, a restarted container has the namespace number and the PID of the last one.
+    const site = isNear
+      ? { tmp: 'machine', pod: 'machine', id: 'machine', pid: this.#starts, offsetMs: 0 }
+      : {
+          tmp: { new: fresh, kept: name, shared: 'volume' }[tmp],
+          pod: keepsPods ? name : fresh,
+          ...{ id: name, pid: index, offsetMs: index * UPTIME_STEP_MS },
+        }
+    const setup = {
+      tmp: this.#directory(`tmp of ${site.tmp}`),
+      pod: this.#directory(`pod of ${site.pod}`),
+      ...{ pid: site.pid, pidNamespace: site.id, clockId: site.id },
+      now: () => simulation.now + site.offsetMs,
+      place: () => this.#storeOf(node).addressOf(name),
+    }
+    const living = (): SimHost[] => Array.from(this.#processes.values(), (one) => one.host)
+    const host = createHost(setup, this.#random, living)
+    const register = new RegisterCore(CLUSTER, host, false)
+    if (isNear && isOnLoopback) register.noteLoopback()
+    return { host, register, isOnLoopback: isNear && isOnLoopback }
+  }
+
+  #directory(name: string): SimDirectory {
+    const directory = this.#directories.get(name) ?? new SimDirectory()
+    this.#directories.set(name, directory)
+    return directory
+  }
+
+  #checkNearby(process: Process, { swap }: RegisterRequest, answer: RegisterAnswer): void {
+    const { nodes, simulation } = this.#site
+    const { dead = [], ageMs } = answer.nearby ?? {}
+    for (const { node, incarnation, hadClients } of dead) {
+      if (nodes.some((one) => one.incarnation === incarnation))
+        fail(`${node} runs, and counts as dead`)
+      if (!hadClients && this.#withClients.has(incarnation))
+        fail(`the clients of ${node} are unknown`)
+    }
+    if (ageMs === undefined || process.isOnLoopback) return
+    const record = answer.outcome === 'found' ? (answer.record as SharedRecord) : swap?.next
+    const trueMs = simulation.now - (this.#writes.get(record?.stamp) ?? Number.NaN)
+    if (!(Math.abs(ageMs - trueMs) < 0.01)) fail(`a write of ${trueMs} ms ago has the age ${ageMs}`)
+  }
+
+  /** Simulated peers need no secret, so this stands for their handshake. */
+  #checkSecret(
+    { register }: Process,
+    { seat, swap }: RegisterRequest,
+    { outcome }: RegisterAnswer,
+  ): void {
+    const clusterId = outcome === 'swapped' ? swap?.next.view.clusterId : seat?.clusterId
+    if (clusterId === undefined) return
+    const secret = register.secret()
+    for (const [id, known] of this.#secrets) {
+      if (id === clusterId && known !== secret) fail('a member has another secret than its cluster')
+      if (id !== clusterId && known === secret) fail('two clusters have the same secret')
+    }
+    this.#secrets.set(clusterId, secret)
+  }
+}
+
+function fail(sentence: string): never {
+  throw new Violation('register', sentence)
+}

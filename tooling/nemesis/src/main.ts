@@ -11,6 +11,7 @@ import { tryAlerts } from './alerts/trial.ts'
 import { tryLease } from './deployment/lease-trial.ts'
 import { KUBERNETES_SCENARIOS, SCENARIOS } from './deployment/scenarios.ts'
 import { missingProgram } from './deployment/site.ts'
+import { tryTicket } from './deployment/ticket-trial.ts'
 import { tryDeployment } from './deployment/trial.ts'
 import { hasPostgres } from './failover/database.ts'
 import { tryFailovers } from './failover/trial.ts'
@@ -37,6 +38,7 @@ const EXIT = { green: 0, red: 1, skipped: 77 } as const
 const STORE_TRIALS = new Map<Arguments['trial'], typeof tryDeployment>([
   ['async-failover', tryFailovers],
   ['deployment', tryDeployment],
+  ['ticket', tryTicket],
   ['lease', tryLease],
 ])
 

@@ -1,4 +1,7 @@
+import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
+import { POD_VOLUMES } from '../src/deployment/pod.ts'
+import { judgeRestarts, type Restart } from '../src/deployment/ticket-trial.ts'
 import { formatVerdict, judgeEvent, type Played, TITLES } from '../src/deployment/verdict.ts'
 import { nameAt, PROBES } from '../src/deployment/workload.ts'
 import type { Event } from '../src/history/event.ts'
@@ -58,4 +61,23 @@ describe('the trial deployment', () => {
     expect(verdict.failures).toEqual([expect.stringContaining(words)])
     expect(`${TITLES}\n${formatVerdict(verdict)}`).not.toMatch(/.{81}/)
   })
+})
+
+test.each([
+  'chart/holdfast/templates/_node.tpl',
+  'chart/sidecars/node.yaml',
+  'docs/examples/deploy/kubernetes.yaml',
+  'docs/examples/deploy/kubernetes-store.yaml',
+])('a pod keeps the writable volumes of %s', (file) => {
+  const text = readFileSync(new URL(`../../../apps/${file}`, import.meta.url), 'utf8')
+  const paths = text.match(/(?<=mountPath: )\S+(?= })/g) ?? []
+  expect(new Set(POD_VOLUMES)).toEqual(new Set(['/dev/shm', ...paths]))
+})
+
+test('the trial ticket reports a slow restart, a rival and a repeated job', () => {
+  const good: Restart = { signal: 'SIGKILL', readyMs: 5_000, reused: 3, rivals: 0, repeats: 0 }
+  expect(judgeRestarts([good, good])).toEqual([])
+  expect(judgeRestarts([{ ...good, readyMs: 16_000 }])).toHaveLength(1)
+  for (const fault of [{ readyMs: 8_000 }, { rivals: 1 }, { repeats: 1 }])
+    expect(judgeRestarts([good, { ...good, ...fault }])).toHaveLength(1)
 })

@@ -8,6 +8,7 @@ import { type Cluster, connect } from '@holdfast/client'
 import { embed } from '@holdfast/node'
 import { runDaemon, storeAt } from '@holdfast/node/internal/daemon'
 import { readConfiguration } from '@holdfast/node/internal/settings'
+import { LOCKSPACE, writeAccessFile } from '../processes/access-file.ts'
 
 export interface ReplicaSettings {
   readonly name: string
@@ -24,7 +25,7 @@ const { name, folder, isEmbedded, hasBrokenFence, flags }: ReplicaSettings = JSO
 const read = readConfiguration({ flags, environment: {} })
 assert(read.ok, JSON.stringify(read))
 const { settings } = read
-const { store, host, tlsCert, tlsKey = '', clientToken: token = '' } = settings
+const { store, host, tlsCert, tlsKey = '' } = settings
 const ca = tlsCert && readFileSync(tlsCert, 'utf8')
 
 async function startEmbedded(): Promise<Cluster> {
@@ -42,7 +43,9 @@ async function startEmbedded(): Promise<Cluster> {
 }
 
 async function startDaemon(): Promise<Cluster> {
-  void runDaemon({ settings, endWithStdin: false }).then(process.exit)
+  const token = 'the-token-of-the-programs'
+  const accessFile = writeAccessFile('/tmp', token)
+  void runDaemon({ settings: { ...settings, accessFile }, endWithStdin: false }).then(process.exit)
   const address = ca ? `wss://${host}:7400` : 'ws://127.0.0.1:7400'
   const client = await connect(address, {
     cluster: settings.cluster,
@@ -54,7 +57,7 @@ async function startDaemon(): Promise<Cluster> {
   return client
 }
 
-const space = (await (isEmbedded ? startEmbedded() : startDaemon())).lockspace('nemesis')
+const space = (await (isEmbedded ? startEmbedded() : startDaemon())).lockspace(LOCKSPACE)
 let isStopping = false
 process.prependOnceListener('SIGTERM', () => {
   isStopping = true

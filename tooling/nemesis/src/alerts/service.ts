@@ -1,7 +1,14 @@
 /** One scenario's cluster: its pods, and their entries in service discovery. A `count` means the oldest pods. */
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import { type Container, deletePod, type Pod, startContainer, VOLUME } from '../deployment/pod.ts'
+import {
+  type Container,
+  DATA_DIR,
+  deletePod,
+  type Pod,
+  startContainer,
+  VOLUME,
+} from '../deployment/pod.ts'
 import { waitUntil } from '../failover/wait.ts'
 import { prove } from '../faults/testbed.ts'
 import { addressOf } from '../network/hosts.ts'
@@ -110,7 +117,7 @@ export class Service {
       tlsCa: cert,
       tlsKey: key,
     }
-    this.#flagsOf = ({ name }) => ({ ...shared, name, dataDir: join(this.#folder, name) })
+    this.#flagsOf = ({ name }) => ({ ...shared, name })
   }
 
   async #start(pod: Pod): Promise<void> {
@@ -119,7 +126,8 @@ export class Service {
       cluster,
       host: hostOf(pod),
       httpHost: '0.0.0.0',
-      clientToken: 'the-token-of-the-programs',
+      clientToken: 'the-token-of-the-operators',
+      dataDir: DATA_DIR,
     }
     const settings: ReplicaSettings = {
       name: pod.name,

@@ -84,7 +84,7 @@ export class Clients {
     const name = `c${this.#started}`
     const { host, ...location } = locationOf(placement, nodeSet.members)
     const own = { name, ...location, history: join(folder, `${name}.jsonl`) }
-    const full = { ...orders, ...own, token: nodeSet.clientToken }
+    const full = { ...orders, ...own, token: nodeSet.userToken }
     return startClient(host, full, join(folder, `${name}.log`))
   }
 }

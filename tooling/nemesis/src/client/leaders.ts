@@ -2,6 +2,7 @@
 import { randomUUID } from 'node:crypto'
 import { setTimeout as delay } from 'node:timers/promises'
 import { type Lock, LockLostError } from '@holdfast/client'
+import { LOCKSPACE } from '../processes/access-file.ts'
 import { type ConnectionSettings, connectBy } from './connection-settings.ts'
 
 export type LeadersOrder = 'start' | 'look' | 'stop'
@@ -34,7 +35,7 @@ async function lead(settings: ConnectionSettings, direct: boolean): Promise<Lead
     if (LockLostError.is(error)) loss ??= error.message
   }
   const take = async (): Promise<Lock> => {
-    const lock = await cluster.lockspace('trial').acquire(randomUUID())
+    const lock = await cluster.lockspace(LOCKSPACE).acquire(randomUUID())
     nodes.add(lock.handle.session.split('/')[0] ?? '')
     lock.signal.addEventListener('abort', () => onError(lock.signal.reason))
     return lock

@@ -5,6 +5,7 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Cluster, Lock } from '@holdfast/client'
 import { now } from '../history/event.ts'
+import { LOCKSPACE } from '../processes/access-file.ts'
 import { type ConnectionSettings, connectBy, findOutliveMs } from './connection-settings.ts'
 
 export type RivalCommand =
@@ -45,7 +46,7 @@ class Attempt {
   }
 
   async want(name: string): Promise<void> {
-    const space = this.#cluster.lockspace('trial')
+    const space = this.#cluster.lockspace(LOCKSPACE)
     while (!this.#isClosed) {
       this.#lock = await space.acquire(name, { mode: 'EX' }).catch(this.#onFailure)
       if (this.#lock !== undefined) break

@@ -3,6 +3,7 @@ import type { Cluster, Lock } from '@holdfast/client'
 import type { Random } from '@holdfast/primitives'
 import { now } from '../history/event.ts'
 import type { HistoryWriter } from '../history/history-writer.ts'
+import { LOCKSPACE } from '../processes/access-file.ts'
 import type { StoreClient } from '../store/store-client.ts'
 import type { HeldLockRecorder } from './held-lock-recorder.ts'
 import { restsMs, type Task, usesMs } from './workload.ts'
@@ -30,7 +31,7 @@ export async function use(given: Use): Promise<void> {
   writeEvent({ kind: 'asked', at: now(), client, call, name, mode })
   let failure: string | undefined
   try {
-    const lock = await cluster.lockspace('nemesis').acquire(name, { mode })
+    const lock = await cluster.lockspace(LOCKSPACE).acquire(name, { mode })
     const token = lock.token === undefined ? {} : { token: String(lock.token) }
     const isAtHome = home !== undefined && cluster.node === home
     const isOnBranch = !lock.handle.session.startsWith(`${cluster.node}/`)

@@ -4,7 +4,7 @@ import { waitUntil } from '../failover/wait.ts'
 import { prove } from '../faults/testbed.ts'
 import { now } from '../history/event.ts'
 import { type Container, deletePod, type Pod, startContainer } from './pod.ts'
-import type { ReplicaSettings } from './replica.ts'
+import type { Command, ReplicaSettings } from './replica.ts'
 
 export class Deployment {
   /** When each replica was told to stop. It no longer counts as living then. */
@@ -37,8 +37,17 @@ export class Deployment {
     await this.#start(pods)
   }
 
-  async restart(count: number): Promise<void> {
-    await this.#start(await this.#stop(count, 'SIGKILL'))
+  async restart(count: number, signal: NodeJS.Signals = 'SIGKILL', backOffMs = 0): Promise<void> {
+    const pods = await this.#stop(count, signal)
+    await delay(backOffMs)
+    await this.#start(pods)
+  }
+
+  /** Asks one replica after the other. */
+  async askEach(command: Command, count?: number): Promise<readonly number[]> {
+    const answers: number[] = []
+    for (const { ask } of this.#containers.slice(0, count)) answers.push(await ask(command))
+    return answers
   }
 
   async block(count: number, ms: number): Promise<void> {

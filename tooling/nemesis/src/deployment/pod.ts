@@ -1,7 +1,8 @@
-/** A pod keeps its network, host name and `/dev/shm`. Each start of its container has new process ids, mounts and `/tmp`. */
+/** A pod keeps its network, host name and volumes. Each start of its container has new process ids and mounts. */
 import { spawn } from 'node:child_process'
+import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
-import { closeSync, mkdirSync, openSync, writeFileSync } from 'node:fs'
+import { closeSync, mkdirSync, openSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Readable } from 'node:stream'
 import { prove } from '../faults/testbed.ts'
@@ -13,12 +14,16 @@ import type { Command, ReplicaSettings } from './replica.ts'
 
 /** Where containers see the run's directory, which their own `/tmp` hides. */
 export const VOLUME = '/run/volume'
+export const DATA_DIR = '/var/lib/holdfast'
+/** The writable volumes of the chart and the manifests, and the `/dev/shm` that each pod has. */
+export const POD_VOLUMES: readonly string[] = ['/dev/shm', '/tmp', DATA_DIR]
 const ANSWER_MS = 60_000
 /** Until the new `/proc` is mounted, the old one tells the process id by which the trial can signal it. */
 const ENTRYPOINT = `read pid rest </proc/self/stat
 mount -t proc none /proc
-mount -t tmpfs none /tmp
-mount --bind /run/$(hostname).shm /dev/shm
+mount -t tmpfs none /var/lib
+mkdir ${DATA_DIR}
+for path in ${POD_VOLUMES.join(' ')}; do mount --bind /run/$(hostname).volumes$path $path; done
 echo $pid >&4
 exec "$@" 4>&-`
 
@@ -43,7 +48,7 @@ export async function mountVolume(folder: string): Promise<void> {
 export async function createPod(port: Port, add: typeof addHost = addHost): Promise<Pod> {
   const name = `pod-${port}`
   await add(name, port)
-  mkdirSync(`/run/${name}.shm`)
+  for (const path of POD_VOLUMES) mkdirSync(`/run/${name}.volumes${path}`, { recursive: true })
   writeFileSync(`/run/${name}`, '')
   await command('unshare', `--uts=/run/${name}`, 'hostname', name)
   return { name, port }
@@ -53,6 +58,17 @@ export async function createPod(port: Port, add: typeof addHost = addHost): Prom
 export async function deletePod({ name, port }: Pod): Promise<void> {
   await command('ip', '-n', name, 'link', 'delete', `host${port}`)
   await command('ip', 'netns', 'delete', name)
+}
+
+/**
+ * Linux gives a new namespace the lowest free number, so on a quiet host a container gets that of its predecessor.
+ * This occupies the lower numbers that other programs have freed.
+ */
+export async function fillNamespacesBelow(number: number): Promise<void> {
+  const file = `/run/${randomUUID()}`
+  writeFileSync(file, '')
+  await command('unshare', `--uts=${file}`, 'true')
+  if (statSync(file).ino < number) await fillNamespacesBelow(number)
 }
 
 export async function startContainer<Settings extends Pick<ReplicaSettings, 'name' | 'folder'>>(

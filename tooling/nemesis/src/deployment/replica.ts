@@ -1,8 +1,10 @@
 /** Process 1 of a container. It keeps a lock of its own, runs for leader, and takes short locks and advisory locks. */
 import assert from 'node:assert'
 import { once } from 'node:events'
+import { readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
+import { handOver, OrphanNotFoundError, redeem } from '@holdfast/client'
 import { runOnce } from '@holdfast/client/recipes'
 import { embed } from '@holdfast/node'
 import pg from 'pg'
@@ -29,8 +31,13 @@ export type Command =
   | { readonly kind: 'block'; readonly ms: number }
   /** Answers with 1 if the job ran, or else 0. */
   | { readonly kind: 'run-once'; readonly job: string }
+  /** Each answers with 1 if it got the ticket's lock, or else 0. */
+  | { readonly kind: 'hand-over' | 'rival' | 'redeem' }
+  | { readonly kind: 'pid-namespace' | 'loaded-at' }
 
 const HOLD_MS = 5
+/** Longer than any trial. */
+const DAY_MS = 86_400_000
 
 assert.equal(process.pid, 1)
 const settings: ReplicaSettings = JSON.parse(String(process.env['NEMESIS_CLIENT']))
@@ -71,6 +78,7 @@ void repeat(async () => {
   await database.query('SELECT pg_advisory_unlock(1)')
 })
 
+const loadedAt = now()
 const cluster = await embed({
   ...storeOptions(settings.store),
   closeOn: exits ? [] : ['SIGTERM'],
@@ -83,10 +91,27 @@ for (const name of [client, 'leader'])
 for (const probe of PROBES)
   void repeat(() => locks.use(nameAt(probe, now()), () => delay(HOLD_MS), probe))
 
+async function takeTicketLock(how: 'hand-over' | 'rival' | 'redeem'): Promise<boolean> {
+  const file = join(folder, 'ticket')
+  try {
+    await using lock = await (how === 'redeem'
+      ? redeem(lockspace, readFileSync(file, 'utf8'))
+      : lockspace.tryAcquire('handed-over'))
+    if (lock && how === 'hand-over') writeFileSync(file, await handOver(lock, { withinMs: DAY_MS }))
+    return lock !== undefined
+  } catch (error) {
+    if (!OrphanNotFoundError.is(error)) throw error
+    return false
+  }
+}
+
 async function answer(command: Command): Promise<number> {
   if (command.kind === 'served-since') return locks.servedSince(PROBES)
   if (command.kind === 'block') return block(command.ms)
-  const options = { atLeastMs: 600_000, returnEarly: true }
+  if (command.kind === 'loaded-at') return loadedAt
+  if (command.kind === 'pid-namespace') return statSync('/proc/self/ns/pid').ino
+  if (command.kind !== 'run-once') return Number(await takeTicketLock(command.kind))
+  const options = { atLeastMs: DAY_MS, returnEarly: true }
   return Number(await runOnce(lockspace, command.job, () => undefined, options))
 }
 

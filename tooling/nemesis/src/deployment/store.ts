@@ -2,6 +2,8 @@
 import { kubernetes } from '@holdfast/store-kubernetes'
 import { postgres } from '@holdfast/store-postgres'
 
+export const OUTAGE_MS = 15_000
+
 /** Each event has a table or Secret of its own, so that a failed one does not delay the next. */
 export type StoreSettings =
   | { readonly url: string; readonly table: string }
@@ -13,5 +15,5 @@ export function storeOptions(settings: StoreSettings): {
   outageMs?: number
 } {
   if ('secret' in settings) return { store: kubernetes(settings) }
-  return { store: postgres(settings.url, { table: settings.table }), outageMs: 15_000 }
+  return { store: postgres(settings.url, { table: settings.table }), outageMs: OUTAGE_MS }
 }

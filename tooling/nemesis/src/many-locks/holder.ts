@@ -1,6 +1,7 @@
 /** The program with many locks. It reports when it has them, and when asked, how many it has lost. */
 import { once } from 'node:events'
 import { connect, type Lock } from '@holdfast/client'
+import { LOCKSPACE } from '../processes/access-file.ts'
 import { lockerOf } from './shapes.ts'
 
 const AT_ONCE = 1_000
@@ -9,7 +10,7 @@ const PROBES = 50
 
 process.on('disconnect', () => process.exit())
 const [{ addresses, count, options, terms, shape }] = await once(process, 'message')
-const space = (await connect(addresses, options)).lockspace('many')
+const space = (await connect(addresses, options)).lockspace(LOCKSPACE)
 const acquire = await lockerOf(space, shape, terms)
 const locks: Lock[] = []
 while (locks.length < count) {

@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
 import getPort from 'get-port'
+import { writeAccessFile } from '../processes/access-file.ts'
 
 const COMMAND = fileURLToPath(new URL('../../../../apps/cli/dist/main.js', import.meta.url))
 
@@ -29,7 +30,12 @@ export async function startNodes(
 ): Promise<readonly TrialNode[]> {
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-many-locks-'))
   parts.defer(() => rmSync(folder, { recursive: true }))
-  const env = { ...process.env, HOLDFAST_CLIENT_TOKEN: token, HOLDFAST_PEER_TOKEN: randomUUID() }
+  const env = {
+    ...process.env,
+    HOLDFAST_ACCESS_FILE: writeAccessFile(folder, token),
+    HOLDFAST_CLIENT_TOKEN: randomUUID(),
+    HOLDFAST_PEER_TOKEN: randomUUID(),
+  }
   const plans = await Promise.all(
     ['n1', 'n2', 'n3'].map(async (name) => ({
       name,

@@ -5,6 +5,7 @@ import { once } from 'node:events'
 import { setTimeout as delay } from 'node:timers/promises'
 import { connect, LockDeniedError } from '@holdfast/client'
 import { Command, Option } from 'commander'
+import { LOCKSPACE } from '../processes/access-file.ts'
 import { startNodes, type TrialNode } from './nodes.ts'
 import { lockerOf, SHAPES, type Shape } from './shapes.ts'
 
@@ -43,7 +44,7 @@ async function untilComplete({ address }: TrialNode): Promise<void> {
 // Otherwise the bystander would take the node that starts first, which may be the victim.
 await untilComplete(victim)
 const bystander = parts.use(await connect(addresses.toReversed(), { ...common, direct: false }))
-const space = bystander.lockspace('many')
+const space = bystander.lockspace(LOCKSPACE)
 const own = await space.acquire('bystander')
 
 const holder = fork(new URL('holder.ts', import.meta.url))

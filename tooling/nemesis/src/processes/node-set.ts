@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { command } from '../network/command.ts'
 import { addHost, addressOf, LOOPBACK } from '../network/hosts.ts'
 import type { Port } from '../network/switch.ts'
+import { writeAccessFile } from './access-file.ts'
 import type { Certificate } from './certificate.ts'
 import { type Daemon, startDaemon } from './daemon.ts'
 import { queryStatus, type Status } from './node-status.ts'
@@ -28,7 +29,10 @@ const NODE_PORT = 7_400
  * flags.
  */
 export class NodeSet {
-  readonly clientToken: string = randomBytes(16).toString('hex')
+  /** The token of all clients, whose user has limited rights. */
+  readonly userToken: string = randomBytes(16).toString('hex')
+  readonly #adminToken = randomBytes(16).toString('hex')
+  readonly #accessFile: string
   readonly #peerToken = randomBytes(16).toString('hex')
   readonly #members = new Map<string, Member>()
   readonly #folder: string
@@ -37,6 +41,7 @@ export class NodeSet {
 
   constructor(folder: string, certificate: Certificate) {
     this.#folder = folder
+    this.#accessFile = writeAccessFile(folder, this.userToken)
     this.#certificate = certificate
   }
 
@@ -73,7 +78,8 @@ export class NodeSet {
       flags: this.#flagsOf(member),
       environment: {
         ...process.env,
-        HOLDFAST_CLIENT_TOKEN: this.clientToken,
+        HOLDFAST_CLIENT_TOKEN: this.#adminToken,
+        HOLDFAST_ACCESS_FILE: this.#accessFile,
         HOLDFAST_PEER_TOKEN: this.#peerToken,
       },
       log: join(this.#folder, `${member.name}.log`),
@@ -94,7 +100,7 @@ export class NodeSet {
 
   /** Asks a node for its view of the cluster. Returns `undefined` when the node does not answer. */
   readonly ask = (member: Member): Promise<Status | undefined> => {
-    const access = { token: this.clientToken, certificate: this.#certificate.cert }
+    const access = { token: this.userToken, certificate: this.#certificate.cert }
     return queryStatus(urlOf(member), access)
   }
 

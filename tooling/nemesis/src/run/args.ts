@@ -6,6 +6,7 @@ const TRIALS = [
   'busy-leader',
   'async-failover',
   'deployment',
+  'ticket',
   'lease',
   'alerts',
 ] as const
@@ -52,7 +53,7 @@ export function readArguments(
     .conflicts(['for', 'faults', 'nodes', 'seed'])
   const rounds = new Option(
     '--rounds <n>',
-    'the rounds of the trial (default: 20 cuts, 10 failovers, or 3 of lease)',
+    'the rounds of the trial (default: 20 cuts, 10 failovers, 5 restarts, or 3 of lease)',
   )
     .argParser((text) => readNumber(text, 1))
     .implies({ trial: 'local-holder' })

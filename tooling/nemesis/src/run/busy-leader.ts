@@ -49,7 +49,7 @@ export async function* leaderRounds(folder: string, rounds: number): AsyncGenera
   const host = hostOf(CLIENT_PORT)
   await addHost(host, CLIENT_PORT)
   const addresses = nodeSet.members.map(peerUrlOf)
-  const settings = { name: 'leaders', addresses, token: nodeSet.clientToken, certificate }
+  const settings = { name: 'leaders', addresses, token: nodeSet.userToken, certificate }
   const file = new URL('../client/leaders.ts', import.meta.url)
   const options = { file, host, settings, log: join(folder, 'leaders.log') }
   const leaders = await startProgram<LeadersOrder, readonly LeaderReport[]>(options)

@@ -50,7 +50,7 @@ async function build(folder: string): Promise<Scene> {
   const [n1, n2] = nodeSet.members as readonly [Member, Member]
   await awaitWhole(cluster)
   const start = (name: string, addresses: readonly string[]): Promise<Rival> => {
-    const settings = { name, addresses, token: nodeSet.clientToken, certificate }
+    const settings = { name, addresses, token: nodeSet.userToken, certificate }
     const file = new URL('../client/rival.ts', import.meta.url)
     return startProgram({ file, host: hostOf(n1.port), settings, log: join(folder, `${name}.log`) })
   }

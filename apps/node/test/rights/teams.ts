@@ -52,8 +52,8 @@ export async function startTeams(users: object[], options: Partial<NodeOptions> 
 }
 
 /** Three nodes with the same users. A program dials them in their order. */
-export async function startThree(users: object[]) {
-  const common = { peerToken: tokenOf('nodes'), quickStart: true }
+export async function startThree(users: object[], options = {}) {
+  const common = { peerToken: tokenOf('nodes'), quickStart: true, ...options }
   const first = await startTeams(users, common)
   const peers = [{ node: 'n1', address: first.node.address }]
   const all = [first]

@@ -17,13 +17,22 @@ import {
   type LockSubject,
   OrphanNotFoundError,
 } from '../base/errors.ts'
+import { warnOfFallback } from '../base/fallback-warning.ts'
 import type { UnlockOptions } from '../lock/granted-lock-options.ts'
 import { isHoldLimit } from '../lock/hold-limit.ts'
 import { partsOf } from '../lock/joint-lock.ts'
 import type { Lock } from '../lock/lock.ts'
 import { LockRecord } from '../lock/lock-record.ts'
 import type { AcquireOptions } from '../lock/request-options.ts'
-import { cancel, probeCommit, reserve, unreserve, withinLimits } from '../lock/reservation.ts'
+import {
+  askSupport,
+  cancel,
+  probeCommit,
+  reserve,
+  type Support,
+  unreserve,
+  withinLimits,
+} from '../lock/reservation.ts'
 import { acquire } from '../lockspace/acquire.ts'
 import { type Lockspace, NamedLockspace } from '../lockspace/lockspace.ts'
 import { repeatInAnySession } from '../session/query-any.ts'
@@ -88,9 +97,14 @@ export async function handOver(lock: Lock, options: HandOverOptions = {}): Promi
   if (partsOf(lock).length > 1) throw new TypeError('a lock on several slots cannot be handed over')
   lock.assertHeld()
   const forMs = Math.ceil(options.withinMs ?? WITHIN_MS)
-  const reserved = await withinLimits(record, options, (signal) =>
-    leaveReservation(lock, record, forMs, signal),
-  )
+  const reserved = await withinLimits(record, options, async (signal) => {
+    const asking = abortable(ticketSupport(record.home, record.subject()), signal)
+    // The end of the session shows as the loss of the lock.
+    const { reserves, isSingle } = await asking.finally(() => lock.assertHeld())
+    const id = reserves ? await leaveReservation(lock, record, forMs, signal) : undefined
+    if (id === undefined && !isSingle && lock.held) warnOfFallback('ticket')
+    return id
+  })
   const terms = { ...record.resource, mode: record.lastMode, forMs }
   if (reserved !== undefined) return textOfTicket({ ...terms, id: reserved })
   assertAtRest(lock, record)
@@ -109,9 +123,6 @@ async function leaveReservation(
   forMs: Millis,
   signal: AbortSignal,
 ): Promise<string | undefined> {
-  const asking = abortable(ticketSupport(record.home, record.subject()), signal)
-  // The end of the session shows as the loss of the lock.
-  if (!(await asking.finally(() => lock.assertHeld()))) return undefined
   assertAtRest(lock, record)
   const { mode, range } = lock
   const id = await reserve(record, { forMs, isMarker: false }, signal).catch((error: unknown) => {
@@ -158,9 +169,11 @@ export async function redeem(
     const asking = repeatInAnySession(
       () => context.manager.next(signal),
       async (one) => {
-        const reserves = await ticketSupport(one, subject)
+        const { reserves, isSingle } = await ticketSupport(one, subject)
+        if (!isReserved || signal === undefined) return
         // `spend` cannot be undone, so a call that may give up waits out an outage here.
-        if (reserves && isReserved && signal !== undefined) await probeCommit(one, own, signal)
+        if (reserves) await probeCommit(one, own, signal)
+        else if (!isSingle) warnOfFallback('redeem')
       },
     )
     await abortable(asking, signal)
@@ -201,12 +214,9 @@ function assertAtRest(lock: Lock, record: LockRecord): void {
   if (record.pendingConversions > 0) throw new LockRefusedError(record.subject(), CONVERTING)
 }
 
-/**
- * True if the cluster has reservations. Rejects if a node has no tickets at all, because it would end the
- * session at such a call, or keep the orphan for ever.
- */
-async function ticketSupport(session: Session, subject: LockSubject): Promise<boolean> {
-  const { directory, reserves = false } = await session.ask({ kind: 'query', what: 'status' })
-  if (directory !== undefined) return reserves
+/** Rejects if a node has no tickets at all, because it would end the session at such a call, or keep the orphan for ever. */
+async function ticketSupport(session: Session, subject: LockSubject): Promise<Support> {
+  const support = await askSupport(session)
+  if (support.hasTickets) return support
   throw new LockRefusedError(subject, 'a node is of a release without tickets: upgrade all nodes')
 }

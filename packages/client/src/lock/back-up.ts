@@ -7,6 +7,7 @@ import { performance } from '@holdfast/transport/timers'
 import { abortable } from '../base/abortable.ts'
 import { assertOptions, isTimeLeft } from '../base/check-options.ts'
 import type { WaitOptions } from '../base/deadline.ts'
+import { warnOfFallback } from '../base/fallback-warning.ts'
 import type { LockRecord } from './lock-record.ts'
 
 /** How long a program waits in `lock.backUp()`. */
@@ -38,16 +39,19 @@ export async function backUp(lock: LockRecord, options: BackUpOptions): Promise<
 
 /**
  * Call this when a call begins. The returned function waits for `lock.backUp()`, for at most a second and
- * subject to that call's timeout and signal. It never rejects.
+ * subject to that call's timeout and signal. It never rejects, but warns if `backUpFirst` has promised a backup.
  */
-export function backupWait({
-  signal,
-  timeoutMs = Infinity,
-}: WaitOptions): (lock: Granted) => Promise<unknown> {
+export function backupWait(
+  { signal, timeoutMs = Infinity }: WaitOptions,
+  isPromised = true,
+): (lock: Granted) => Promise<unknown> {
   const endsAt = performance.now() + timeoutMs
   return (lock) => {
     const leftMs = Math.min(BACK_UP_MS, endsAt - performance.now())
-    return abortable(lock.backUp({ timeoutMs: leftMs }), signal).catch(() => undefined)
+    return abortable(lock.backUp({ timeoutMs: leftMs }), signal).then(
+      (isSafe) => isPromised && !isSafe && warnOfFallback('backUp'),
+      () => undefined,
+    )
   }
 }
 

@@ -22,6 +22,7 @@ import { isNoNodeUp } from '../base/retry.ts'
 import type { DialBranch } from '../connection/direct.ts'
 import { KeptLocks } from '../lock/kept-locks.ts'
 import type { ClusterOptions, LeavingNode } from '../session/cluster-options.ts'
+import { discover } from '../session/node-discovery.ts'
 import { RunningTasks } from '../session/running-tasks.ts'
 import { Session, type SessionHost } from '../session/session.ts'
 import type { SessionClock } from '../session/session-driver.ts'
@@ -385,9 +386,7 @@ export class SessionManager implements SessionHost {
     if (others === undefined || !this.reconnect || this.#closing.signal.aborted) return
     clearTimeout(this.#learnTimer)
     this.#learnTimer = setTimeout(() => this.present && this.learn(this.present), LEARN_MS).unref()
-    const status = await session.status().catch(() => undefined)
-    if (status === undefined) return
-    await others.learn(status, this.#closing.signal, () => {
+    await discover(session, others, this.#closing.signal, () => {
       session.port.setOthers?.(others.tokens)
       onChange?.()
     })

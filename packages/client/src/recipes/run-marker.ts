@@ -10,11 +10,12 @@
 
 import { abortable } from '../base/abortable.ts'
 import { deadline, type WaitOptions } from '../base/deadline.ts'
+import { warnOfFallback } from '../base/fallback-warning.ts'
 import type { Name, RangeLike } from '../base/name.ts'
 import { backupWait } from '../lock/back-up.ts'
 import type { Lock } from '../lock/lock.ts'
 import { LockRecord } from '../lock/lock-record.ts'
-import { cancel, reserve, withinLimits } from '../lock/reservation.ts'
+import { askSupport, cancel, reserve, withinLimits } from '../lock/reservation.ts'
 import { INNER_TRY } from '../lock/traces.ts'
 import type { Lockspace } from '../lockspace/lockspace.ts'
 import { derivedName } from './derived-name.ts'
@@ -59,14 +60,14 @@ export class RunMarker implements AsyncDisposable {
   async set(job: Lock, limits: WaitOptions): Promise<void> {
     const range = this.#range
     if (range === undefined) return
-    const [wait, timeLeft] = [backupWait(limits), deadline(limits)]
+    const [wait, timeLeft] = [backupWait(limits, false), deadline(limits)]
     const lock = await this.#lockspace.tryAcquire(this.#name, {
       ...limits,
       range,
       persistent: true,
     })
     this.lock = lock
-    if (lock === undefined) return
+    if (lock === undefined) return warnOfFallback('noMarker', 'a lock holds the name JOB/ran')
     const id = await reserveWithin(lock, this.#forMs, timeLeft())
     if (id === undefined) {
       await wait(lock)
@@ -98,10 +99,15 @@ async function reserveWithin(
   limits: WaitOptions,
 ): Promise<string | undefined> {
   const record = lock.handle
-  if (!(record instanceof LockRecord)) return undefined
+  if (!(record instanceof LockRecord)) {
+    warnOfFallback('noMarker', 'the lockspace is not from this copy of the client')
+    return undefined
+  }
   return await withinLimits(record, limits, async (signal) => {
-    const { reserves } = await abortable(record.home.ask({ kind: 'query', what: 'status' }), signal)
-    return reserves === true ? reserve(record, { forMs, isMarker: true }, signal) : undefined
+    const { reserves, isSingle } = await abortable(askSupport(record.home), signal)
+    const id = reserves ? await reserve(record, { forMs, isMarker: true }, signal) : undefined
+    if (id === undefined && !isSingle) warnOfFallback('marker')
+    return id
   }).catch((error: unknown) => {
     lock.assertHeld()
     throw error

@@ -14,6 +14,7 @@ import { performance, timeOfDay } from '@holdfast/transport/timers'
 import { assertOptions } from '../base/check-options.ts'
 import { deadline, type WaitOptions } from '../base/deadline.ts'
 import { LockTimeoutError } from '../base/errors.ts'
+import { warnOfFallback } from '../base/fallback-warning.ts'
 import { type Name, resourceOf } from '../base/name.ts'
 import { eitherSignal, untilAbort } from '../base/on-abort.ts'
 import { timeoutClock } from '../base/timeout-clock.ts'
@@ -190,7 +191,9 @@ async function markDone(
   signal: AbortSignal,
 ): Promise<void> {
   if (signal.aborted) return
-  await marker.set(lock, { signal }).catch(() => undefined)
+  await marker.set(lock, { signal }).catch((error: unknown) => {
+    if (!signal.aborted) warnOfFallback('noMarker', error)
+  })
   if (call.early === undefined) return
   // Callers with `returnEarly` wait for PW, so CR lets them read the value at once. It keeps all other callers out.
   await lock.convert('CR', { value: JOB_DONE }).catch(() => undefined)

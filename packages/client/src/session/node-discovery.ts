@@ -4,6 +4,8 @@
  */
 import type { NodeStatus } from '@holdfast/session'
 import { readLoopbackToken } from '@holdfast/transport-ws/internal'
+import { CallRefusedError } from '../base/errors.ts'
+import { warnOfFallback } from '../base/fallback-warning.ts'
 import { introductionOf } from '../base/introduction.ts'
 import { isLocalAddress } from '../connection/addresses.ts'
 import { createPortOpener, type DialOptions, shuffled } from '../connection/dial.ts'
@@ -30,6 +32,19 @@ export interface OtherNodes {
    * all probes have failed. Calls `onChange` whenever `tokens` may have changed.
    */
   learn(status: NodeStatus, signal: AbortSignal, onChange?: () => void): Promise<void>
+}
+
+/** Asks a session's node for the others. If the session ends first, the next one asks again. */
+export async function discover(
+  session: { status(): Promise<NodeStatus> },
+  others: OtherNodes,
+  signal: AbortSignal,
+  onChange: () => void,
+): Promise<void> {
+  const status = await session.status().catch((error: unknown) => {
+    if (CallRefusedError.is(error) && others.tokens.size === 0) warnOfFallback('discovery', error)
+  })
+  if (status) await others.learn(status, signal, onChange)
 }
 
 interface FollowOptions extends DialOptions {
@@ -107,12 +122,12 @@ function behindSocket(given: string, options: FollowOptions): OthersIn {
 }
 
 /**
- * True for a socket, or the direct address of one of several nodes on a store. Behind a load balancer,
+ * True for a socket, or the direct address of one of several nodes. Behind a load balancer,
  * failover goes through the balancer.
  */
 function isOneOfSeveral(given: string, status: NodeStatus): boolean {
-  if (given.startsWith('unix:')) return status.members.length > 1
-  if (status.store === undefined || status.members.length < 2) return false
+  if (status.members.length < 2) return false
+  if (given.startsWith('unix:')) return true
   const own = new URL(given)
   return addressesFor(own, status).some((url) => isSameEndpoint(url, own))
 }

@@ -7,6 +7,7 @@ import type { Instant, Millis } from '@holdfast/primitives'
 import type { AskedOfLock } from '@holdfast/session'
 import type { Member } from '@holdfast/session/internal'
 import { clearTimeout, setTimeout } from '@holdfast/transport/timers'
+import { warnOfFallback } from '../base/fallback-warning.ts'
 import { asDependencyOf, type Resolve, type RunningTasks, type Task } from './running-tasks.ts'
 
 /** Who waits for a call: the tasks that await this promise, or a task that holds the locks with these numbers. */
@@ -50,6 +51,9 @@ const TRACES_MAX = 256
 const HARMLESS_MAX = 512
 const NO_STATE: SessionState = { sentTotal: 0, round: [], chosen: [], reports: new Map() }
 
+/** An embedded node names no protocol version, which leaves it at 1. */
+const dropsTasks = ({ failover: { conn } }: Member): boolean => conn.version > 1 && conn.version < 6
+
 export class TaskReporter {
   readonly #host: Host
   readonly #mayFail: boolean
@@ -89,6 +93,7 @@ export class TaskReporter {
     const all = await Promise.all(this.#host.sessions.map(({ machine }) => this.#read(machine)))
     this.#locks.clear()
     if (all.every(({ news }) => news.length === 0)) return
+    if (this.#mayFail && all.some(({ session }) => dropsTasks(session))) warnOfFallback('deadlocks')
     // The locks may be in any session, so each one tells its node.
     this.#host.step((now) => {
       for (const { session, news } of all) session.reportTasks(news, now)

@@ -45,7 +45,11 @@ export async function playSeeds(options: PoolOptions): Promise<void> {
     })
   const workers = Array.from({ length: Math.min(options.jobs, options.seeds) }, () =>
     fork(workerPath, options.plant === undefined ? [] : [options.plant], {
-      execArgv: ['--conditions=@holdfast/source', '--disable-warning=ExperimentalWarning'],
+      execArgv: [
+        '--conditions=@holdfast/source',
+        '--disable-warning=ExperimentalWarning',
+        '--disable-warning=HoldfastFallbackWarning',
+      ],
       env: { NODE_COMPILE_CACHE: cache, ...process.env },
     }),
   )

@@ -5,6 +5,14 @@ const lost = 'apps/node/src/rights/lost-rights.ts'
 
 const bugs: readonly Bug[] = [
   {
+    name: 'reservations-only-for-admins',
+    file: 'apps/node/src/rights/field-rules.ts',
+    find: 'reserves: show',
+    replace: 'reserves: hide',
+    schedule: 'tickets-in-failures',
+    note: 'the tickets and markers of an ordinary user die with their node',
+  },
+  {
     name: 'sessions-keep-their-rights',
     file: desk,
     find: 'for (const dispatcher of guard.open) dispatcher.onUsersChanged()',
@@ -35,9 +43,9 @@ const bugs: readonly Bug[] = [
   },
 ]
 
-/** The mutations of the rules for a user whose rights change. */
+/** The mutations of the rules for users and their rights. */
 export const rightsPlants: readonly Bug[] = bugs.map((bug) => ({
-  ...bug,
   programs: true,
   schedule: 'rights-in-restarts',
+  ...bug,
 }))

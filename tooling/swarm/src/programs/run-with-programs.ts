@@ -175,9 +175,9 @@ function drawJobs({ simulation, options }: World, random: Random): readonly Job[
   const menu = random.chance(1, 3)
     ? [...usual.slice(0, 2), convertThenRelease, convertThenRelease, pruner]
     : usual
+  if (options.reservations) return [...reservationJobs, ...reservationJobs, ...ticketJobs]
   if (options.hasAccessFile) return jobs.flatMap((job) => [job, teamMember, teamMember])
   if (options.limitsHolds) return jobs.flatMap((job) => [job, overstayer])
-  if (options.reservations) return [...reservationJobs, ...reservationJobs, ...ticketJobs]
   return options.handsOver || simulation.random('tickets').chance(1, 6) ? ticketJobs : menu
 }
 

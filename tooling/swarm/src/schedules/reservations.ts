@@ -14,6 +14,7 @@ const inFailures = inRounds({
     ...(options.seed % 3 === 0 ? stagedOnStore(options, 3) : withMovingClients(options)),
     faultMs: 12 * options.timing.promiseMs,
     mayLose: 'no lock',
+    ...(options.seed % 5 < 3 && { hasAccessFile: true }),
     reservations: 'kept',
   }),
   lengthInLeases: 6,

@@ -7,6 +7,7 @@ import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker } from '
 import { defined } from '@holdfast/primitives/internal'
 import type { SideConnection } from '@holdfast/session/internal'
 import { ConnectError } from '../../base/errors.ts'
+import { warnOfFallback } from '../../base/fallback-warning.ts'
 import { eitherSignal } from '../../base/on-abort.ts'
 import { type Dial, type Dialing, dialOnce, OUTLIVE_MS } from '../dial.ts'
 import type { TokenSource } from '../fresh-token.ts'
@@ -112,8 +113,9 @@ function openSide(params: Omit<SideRequest, 'port'>): SideConnection | undefined
     // The lease runs out meanwhile, and one script loads much faster than the modules.
     thread ??= startThread(THREAD_CODE)
     thread.postMessage({ ...params, port } satisfies SideRequest, [port])
-  } catch {
+  } catch (error) {
     // The program has not asked for a thread, and may forbid them. Its own pings remain (C8).
+    warnOfFallback('thread', error)
     own.close()
     return undefined
   }

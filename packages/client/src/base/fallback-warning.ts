@@ -1,0 +1,42 @@
+/** Each case in which the client goes on with a weaker guarantee than it was asked for. */
+import { visible } from '@holdfast/session/internal'
+
+const UPGRADE = `A node runs 0.2.0, or runs 0.3.0 and this user is no administrator.
+Upgrade all nodes.`
+
+/** Node.js puts up to 40 characters before the first line. */
+const WARNINGS = {
+  ticket: `a ticket is not replicated.
+It is void when its node dies.
+${UPGRADE}`,
+  marker: `a runOnce marker is not replicated.
+The job may be repeated when its node dies.
+${UPGRADE}`,
+  redeem: `redeem may outlast its timeout.
+It cannot check first that all members and the store answer.
+${UPGRADE}`,
+  noMarker: `runOnce could not store a marker.
+The job may run again within atLeastMs if this program or its node ends.
+Keep the job idempotent, and remove this cause:`,
+  backUp: `backUpFirst got no backup in time.
+A crash of the node may cost this program its locks. Give a single node a data
+directory, or the program a second address. lock.backUp() checks one lock.`,
+  deadlocks: `detectDeadlocks misses deadlocks.
+The node runs 0.2.0, which knows no tasks. Upgrade all nodes.`,
+  discovery: `this program knows no other node.
+Until a later query for them succeeds, it loses its locks when its node stops.
+Give it several addresses, or remove this cause:`,
+  thread: `the client cannot start a thread.
+A long loop of lock calls may then cost this program its locks.
+Await the calls in batches, or remove this cause:`,
+} as const
+
+export const warned: Set<string> = new Set()
+
+/** Warns once in a process for each case. */
+export function warnOfFallback(which: keyof typeof WARNINGS, cause?: unknown): void {
+  if (warned.has(which)) return
+  warned.add(which)
+  const detail = cause === undefined ? {} : { detail: visible(String(cause)) }
+  process.emitWarning(WARNINGS[which], { type: 'HoldfastFallbackWarning', ...detail })
+}

@@ -1,6 +1,7 @@
 """Code that looks locked is locked, or raises at once."""
 
 import asyncio
+import cProfile
 import functools
 import gc
 import inspect
@@ -13,7 +14,9 @@ from contextlib import AsyncExitStack, ExitStack, asynccontextmanager, closing, 
 import pytest
 from conftest import PATIENCE, attempt, is_held
 
-from holdfast import LockLost, lock
+from holdfast import Lock, LockLost, lock, semaphore
+
+pytestmark = pytest.mark.filterwarnings("ignore:the body of")
 
 
 def opaque(function):
@@ -142,7 +145,7 @@ def test_what_the_body_starts_or_returns_is_a_result(locked, name, recwarn):
         assert asyncio.run(main()) == (False, [False, False])
         with locked(lambda: ExitStack())():
             assert not is_held(name)
-    assert sum("without the lock" in str(one.message) for one in recwarn) == 3
+    assert sum("runs without the lock" in str(one.message) for one in recwarn) == 3
 
 
 def rows(name):
@@ -205,6 +208,64 @@ def test_a_decorator_gives_up_on_its_body(locked, name):
         locked(functools.wraps(work)(lambda: ThreadPoolExecutor().submit(work).result(0)))()
     go.set()
     assert seen.result(PATIENCE)
+
+
+def detached(function):
+    """It has neither `wraps` nor `*args`, and does not return its thread."""
+    return lambda later: bool(threaded(function)) if later else function()
+
+
+class Detached:
+    def __init__(self, function):
+        self.function = function
+
+    def __call__(self, later):
+        return detached(self.function)(later)
+
+
+@pytest.mark.parametrize("history", ["none", "profiled", "direct call"])
+@pytest.mark.parametrize(
+    "below",
+    [
+        detached,
+        lambda work: functools.wraps(work)(detached(work)),
+        lambda work: opaque(detached(work)),
+        lambda work: functools.partial(lambda one, later: detached(one)(later), work),
+        Detached,
+        lambda work: Detached(work).__call__,
+    ],
+)
+def test_above_another_decorator_it_warns_once(name, below, history, recwarn):
+    warnings.simplefilter("default")
+    ran = threading.Event()
+    work = lock(name)(below(lambda: ran.set()))
+    if history == "direct call":
+        work(False)
+    cProfile.Profile().runcall(work, True) if history == "profiled" else work(True)
+    assert ran.wait(PATIENCE)
+    assert [one.filename for one in recwarn if "above `def`" in str(one.message)] == [__file__]
+
+
+def test_directly_above_def_it_is_silent(name):
+    def sibling():
+        return is_held(name)
+
+    @wrapped
+    @semaphore(name, 1)
+    @Lock(name)
+    def work(*_):
+        return sibling()
+
+    @lock(name)
+    @contextmanager
+    def manager():
+        yield sibling()
+
+    warnings.simplefilter("error")
+    assert cProfile.Profile().runcall(work)
+    assert lock(name)(functools.partial(is_held, name))()
+    with manager() as was_held:
+        assert was_held
 
 
 def test_each_variant_of_a_generic_function(name):

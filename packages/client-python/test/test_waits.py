@@ -13,6 +13,8 @@ from conftest import PATIENCE, attempt, in_thread, is_held
 
 from holdfast import Lock, LockDeadlock, lock
 
+pytestmark = pytest.mark.filterwarnings("ignore:the body of")
+
 
 @pytest.fixture(autouse=True)
 def _no_grace(monkeypatch):

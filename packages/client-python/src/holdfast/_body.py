@@ -30,7 +30,7 @@ class Body:
         #: From the outermost decorator to the body.
         self.layers = _reach([function], _wrapped_by)
         codes = [one.__code__ for one in self.layers if inspect.isfunction(one)]
-        self._code = codes[-1] if codes else None
+        self.code = codes[-1] if codes else None
         is_wrapped = len(codes) > 1 or any(hasattr(one, "__wrapped__") for one in self.layers)
         #: The code through which a decorator can start the body. What the body starts is a result.
         self._entries = {*_reach(codes[:-1], _nested), *codes} if is_wrapped else set()
@@ -45,7 +45,7 @@ class Body:
             return make()
 
         def watch(frame: FrameType, event: str, value: object) -> None:
-            if frame.f_code is self._code:
+            if frame.f_code is self.code:
                 self.is_direct = self.is_understood = not frame.f_code.co_flags & RESUMABLE
                 sys.setprofile(None)
             elif event == "return" and frame.f_code.co_name in _STARTERS:
@@ -62,6 +62,20 @@ class Body:
 
     def is_run_by(self, *work: object) -> bool:
         return not self._entries.isdisjoint(_code_in(_reach(work, _parts)))
+
+
+def may_defer(layer: Any) -> bool:
+    """Whether this layer is somebody's wrapper, which may run the body at any time."""
+    if isinstance(layer, functools.partial):
+        return any(map(callable, (*layer.args, *layer.keywords.values())))
+    if inspect.ismethod(layer):
+        return not inspect.isclass(layer.__self__) and bool(_enclosed(layer.__self__))
+    if not inspect.isfunction(layer) or hasattr(layer, "__wrapped__"):
+        return not inspect.isbuiltin(layer)
+    # A wrapper without `wraps` encloses a function that is not its sibling.
+    own = layer.__qualname__
+    names = [getattr(one, "__qualname__", "") for one in _enclosed(layer)]
+    return any(one == own or one.rpartition(".")[0] != own.rpartition(".")[0] for one in names)
 
 
 def is_future(result: object) -> bool:

@@ -3,6 +3,9 @@
 The rule: the lock covers the body, however it is deferred, and a generator or coroutine that the
 body returns. Anything else is a result, as after a `with` block.
 
+That is certain only directly above `def`. No call shows what another decorator will do in the next
+one, so above one the lock is a best effort, with a warning.
+
 Each kind of deferred body has a runner. It takes a factory of blocks, and a function that makes the
 coroutine, generator or context manager.
 """
@@ -18,9 +21,10 @@ import sys
 import threading
 import warnings
 from collections.abc import AsyncGenerator, Callable, Generator, Iterator
+from types import FunctionType
 from typing import TYPE_CHECKING, Any
 
-from ._body import Body, is_future, is_running
+from ._body import Body, is_future, is_running, may_defer
 from ._place import loop_around
 from ._waiting import running_loop
 
@@ -34,9 +38,23 @@ class Blocks:
     def __init__(self, anew: Callable[[], Block], function: Any) -> None:
         self._anew, self.body = anew, Body(function)
         self._name = getattr(function, "__qualname__", type(function).__name__)
+        self._is_unsure = any(may_defer(one) for one in self.body.layers if not _is_known(one))
+        #: Makes the default filter warn once for each function, wherever it is called.
+        self._warned: dict[Any, Any] = {}
 
     def __call__(self) -> Block:
+        if self._is_unsure:
+            self._warn()
         return self._anew()
+
+    def _warn(self) -> None:
+        text = (
+            f"the body of {self._name} may run without the lock, which seems to be on a wrapper:\n"
+            "put `@lock` directly above `def`, or use `with` in the body"
+        )
+        code = self.body.code
+        file, line = (code.co_filename, code.co_firstlineno) if code else ("<unknown>", 0)
+        warnings.warn_explicit(text, RuntimeWarning, file, line, "holdfast", self._warned)
 
     def runner_for(self, result: object) -> Runner | None:
         """None for a mere result."""
@@ -182,6 +200,13 @@ _MANAGERS: dict[object, Runner] = {
     _entered_async.__code__: _entered_async,
 }
 _ASYNC_MANAGER = vars(contextlib)["_AsyncGeneratorContextManager"]
+
+
+def _is_known(layer: Any) -> bool:
+    """Whether it is the wrapper of a context manager, or of another lock."""
+    return type(layer) is FunctionType and (
+        layer.__code__ in _MANAGERS or layer.__globals__ is globals()
+    )
 
 
 def _plain_function(blocks: Blocks, function: Any, certain: Runner | None) -> Any:

@@ -73,6 +73,17 @@ func TestAGrantAfterTheDeadlineIsAskedForAgain(t *testing.T) {
 	equal(t, waiter.granted(t).Token(), uint64(1<<64-1))
 }
 
+// WithLock and RunOnce share this step. A goroutine may be starved between its grant and its work.
+func TestNoWorkStartsAfterTheDeadline(t *testing.T) {
+	s := newScript(t, Config{MayBlock: -1})
+	lock := s.hold(EX)
+	s.pass(time.Hour)
+	is(t, lock.runAndRelease(background, func(context.Context, *Lock) error {
+		t.Error("the work has started")
+		return nil
+	}, message{}), ErrLost)
+}
+
 func TestALossIsMarkedBeforeItsRecallIsAnswered(t *testing.T) {
 	s := newScript(t, Config{})
 	lost, kept := s.hold(EX), s.hold(PR)

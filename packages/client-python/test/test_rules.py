@@ -1,5 +1,6 @@
 """The protocol's rules of safety. The test plays the agent, line by line."""
 
+import asyncio
 import contextlib
 import json
 import os
@@ -11,7 +12,18 @@ import time
 import pytest
 from conftest import PATIENCE, attempt, in_thread, until
 
-from holdfast import LockBusy, LockError, LockLost, _connection, configure, lock, semaphore
+from holdfast import (
+    AsyncLock,
+    LockBusy,
+    LockError,
+    LockLost,
+    _connection,
+    configure,
+    lead,
+    lock,
+    run_once_async,
+    semaphore,
+)
 
 LONG = PATIENCE * 10_000
 
@@ -19,12 +31,12 @@ LONG = PATIENCE * 10_000
 class Peer:
     """The agent's end of one connection."""
 
-    def __init__(self, server):
+    def __init__(self, server, **more):
         self.socket = server.accept()[0]
         self.socket.settimeout(PATIENCE)
         self.lines = self.socket.makefile("rb")
         self.hello = self.read("hello")
-        self.write(kind="hello", version=1)
+        self.write(kind="hello", version=1, **more)
 
     def read(self, kind):
         """The next line that is no ping. With `None`, the end of the connection."""
@@ -67,7 +79,7 @@ def accept(monkeypatch, name):
         monkeypatch.setenv("HOLDFAST_AGENT", path)
         configure(name=name)
         stack.callback(configure)
-        yield lambda: stack.enter_context(contextlib.closing(Peer(server)))
+        yield lambda **more: stack.enter_context(contextlib.closing(Peer(server, **more)))
 
 
 class Block:
@@ -98,6 +110,48 @@ def test_a_question_reads_the_clock_though_the_keeper_sleeps(holder, monkeypatch
         with pytest.raises(LockLost):
             block.held.check()
     peer.read(None)
+
+
+async def inside(block, body):
+    async with block:
+        await body()
+
+
+@pytest.mark.parametrize(
+    ("kind", "call"),
+    [
+        ("request", lambda name, body: inside(lock(name), body)),
+        ("request", lambda name, body: inside(AsyncLock(name), body)),
+        ("request", lambda name, body: lock(name)(body)()),
+        ("slot", lambda name, body: inside(semaphore(name, 1), body)),
+        ("lead", lambda name, body: inside(lead(name), body)),
+        ("run-once", lambda name, body: run_once_async(name, body, at_least=0)),
+    ],
+)
+def test_no_body_starts_after_another_has_used_up_the_lease(accept, monkeypatch, kind, call):
+    async def body(*_):
+        started.append(True)
+        later = _connection.now() + LONG / 1000
+        monkeypatch.setattr(_connection, "now", lambda: later)
+
+    async def main():
+        tasks = [asyncio.ensure_future(call(str(at), body)) for at in range(12)]
+        peer = await asyncio.to_thread(accept, revision=2)
+        calls = [await asyncio.to_thread(peer.read, kind) for _ in tasks]
+        peer.write(kind="pong", sent=peer.sent, trustMs=LONG)
+        for one in calls:
+            peer.complete(one, "granted", mode="EX", token="1")
+        peer.write(kind="recall", recall=1)
+        peer.read("heard")  # All grants have arrived, and no task has run since.
+        await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
+        for task in tasks:
+            task.cancel()
+        await asyncio.gather(*tasks, return_exceptions=True)
+
+    started = []
+    configure(may_block=0)
+    asyncio.run(main())
+    assert started == [True]
 
 
 def test_a_late_pong_brings_no_lock_back_without_may_block(accept, monkeypatch):

@@ -40,17 +40,20 @@ export interface Root {
   readonly pipeEnd: Promise<unknown>
 }
 
-/** Starts the command with the input and output of this process. Rejects when it cannot be started. */
-export async function startRoot(launch: Launch): Promise<Root> {
-  if (hasProc()) return await startInThread(launch)
+/**
+ * Starts the command with the input and output of this process. Rejects when it cannot be started, or with the error
+ * of `assertMayStart`, which runs after the slow preparations.
+ */
+export async function startRoot(launch: Launch, assertMayStart: () => void): Promise<Root> {
+  if (hasProc()) return await startInThread(launch, assertMayStart)
   // Without a process list, only a process group can reach the descendants. But a new group would lose the
   // terminal.
   const detached = process.platform !== 'win32' && !isatty(0) && listProcesses().length === 0
-  const root = await startHere(launch, { detached })
+  const root = await startHere(launch, { detached }, assertMayStart)
   return detached ? { ...root, group: -root.pid } : root
 }
 
-async function startInThread(launch: Launch): Promise<Root> {
+async function startInThread(launch: Launch, assertMayStart: () => void): Promise<Root> {
   const gate = new Int32Array(new SharedArrayBuffer(4))
   const thread = new Worker(new URL(import.meta.url), {
     workerData: { launch, gate, cwd: leaveDeletedDirectory() },
@@ -64,6 +67,14 @@ async function startInThread(launch: Launch): Promise<Root> {
   })
   const messages = on(thread, 'message')
   const next = async <Message>(): Promise<Message> => (await messages.next()).value?.[0]
+  await next<'ready'>()
+  try {
+    assertMayStart()
+  } catch (error) {
+    await thread.terminate()
+    throw error
+  }
+  thread.postMessage('start')
   const { pid, pipe } = await next<Pick<Root, 'pid' | 'pipe'>>()
   const code = signalThatEnds(pid).then(async (signal) => {
     Atomics.store(gate, 0, 1)
@@ -87,6 +98,8 @@ function leaveDeletedDirectory(): string | undefined {
 }
 
 async function runThread(): Promise<void> {
+  parentPort?.postMessage('ready')
+  await new Promise((resolve) => parentPort?.once('message', resolve))
   const { pid, pipe, code, pipeEnd } = await startHere(workerData.launch, { cwd: workerData.cwd })
   parentPort?.ref()
   parentPort?.postMessage({ pid, pipe })
@@ -109,11 +122,16 @@ function signalThatEnds(pid: number): Promise<number> {
   })
 }
 
-async function startHere({ command, environment }: Launch, more: SpawnOptions): Promise<Root> {
+async function startHere(
+  { command, environment }: Launch,
+  more: SpawnOptions,
+  assertMayStart?: () => void,
+): Promise<Root> {
   const [file = '', ...rest] = command
   // Windows starts a script such as `npm.cmd` only through cmd.exe, which has its own rules for quotes.
   const start = process.platform === 'win32' ? (await import('cross-spawn')).default : spawn
   const unused = Array.from({ length: PIPE - 3 }, () => 'ignore' as const)
+  assertMayStart?.()
   const child = start(file, rest, {
     stdio: ['inherit', 'inherit', 'inherit', ...unused, 'pipe'],
     env: environment,

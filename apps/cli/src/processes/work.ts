@@ -45,15 +45,18 @@ export function enclosingRunPid(): string | undefined {
   return /(\d+)-\w+$/.exec(process.env[VARIABLE] ?? '')?.[1]
 }
 
-/** Starts the command without a shell. Rejects when it cannot be started. */
-export async function startProcessTree({ command, environment }: Launch): Promise<ProcessTree> {
+/** Starts the command without a shell. Rejects like `startRoot`. */
+export async function startProcessTree(
+  { command, environment }: Launch,
+  assertMayStart: () => void,
+): Promise<ProcessTree> {
   const mark = `${process.pid}-${randomBytes(12).toString('hex')}`
   const marks = [environment[VARIABLE], mark].filter(Boolean).join(' ')
   // Start the guard first, so that the command never runs unguarded. It knows the marker, and learns the pipe
   // and the pid later.
   const guard = startGuard(mark)
   const launch = { command, environment: { ...environment, [VARIABLE]: marks } }
-  const root = await startRoot(launch).catch((error: unknown) => {
+  const root = await startRoot(launch, assertMayStart).catch((error: unknown) => {
     guard.kill('SIGKILL')
     throw error
   })

@@ -295,10 +295,10 @@ export class LockRecord implements LockHandle, LockListener {
         this.#extras?.conversions?.splice(this.#extras.conversions.indexOf(call), 1)
       this.#applyCompletion(call, event)
       const onCompletion = this.#extras?.onCompletion
-      if (onCompletion !== undefined)
-        runLockCallback(this, () => onCompletion(completionOf(call, event)))
+      const end = onCompletion ? this.home.unlessExpired(event) : event
+      if (onCompletion) runLockCallback(this, () => onCompletion(completionOf(call, end)))
       settle?.(event)
-      resolve?.(completionOf(call, event))
+      resolve?.(completionOf(call, end))
     }
     const freesSubtree =
       call.kind === 'unlock' && call.subtree !== undefined && !willBeRefused(call)

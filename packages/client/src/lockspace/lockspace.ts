@@ -3,9 +3,9 @@ import { assertCallback, assertObject, rejecting } from '../base/check-options.t
 import { LockDeniedError, LockLostError } from '../base/errors.ts'
 import { type Name, nameOf } from '../base/name.ts'
 import { errorOfBody } from '../lock/body-error.ts'
+import { partsOf } from '../lock/joint-lock.ts'
 import type { Lock, WriteLock } from '../lock/lock.ts'
 import type { LockHandle } from '../lock/lock-handle.ts'
-import { LockRecord } from '../lock/lock-record.ts'
 import type { FirstCall } from '../lock/lock-record-parts.ts'
 import type {
   AcquireOptions,
@@ -13,6 +13,7 @@ import type {
   AdoptOptions,
   EnqueueOptions,
 } from '../lock/request-options.ts'
+import { startBody } from '../lock/start-body.ts'
 import { isTraced, traceEnqueued } from '../lock/traces.ts'
 import { repeatInAnySession } from '../session/query-any.ts'
 import { beginTask, callIn, endTask, type Task, watchCall } from '../session/running-tasks.ts'
@@ -234,9 +235,7 @@ export function runUnder<Result>(this: LockBody<Result>, granted: Lock): Promise
 async function runBody<Result>(this: Task, body: LockBody<Result>, granted: Lock): Promise<Result> {
   await using lock = granted
   try {
-    // The loss may have come with the grant. No listener of the body would hear of it.
-    if (lock.handle instanceof LockRecord && lock.handle.lostError()) lock.assertHeld()
-    const result = await callIn(this, body, lock)
+    const result = await startBody(partsOf(lock), () => callIn(this, body, lock))
     assertNotLost(lock)
     return result
   } catch (error) {

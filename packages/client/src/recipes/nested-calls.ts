@@ -18,6 +18,7 @@ import { eitherSignal } from '../base/on-abort.ts'
 import { errorOfBody } from '../lock/body-error.ts'
 import type { Lock } from '../lock/lock.ts'
 import type { AcquireOptions } from '../lock/request-options.ts'
+import { startBody } from '../lock/start-body.ts'
 import { type LockBody, type Lockspace, NamedLockspace, runUnder } from '../lockspace/lockspace.ts'
 import {
   asDependencyOf,
@@ -63,7 +64,7 @@ export async function runInsideRecipe<Result>(
   const running = { lockspace, locks, task: beginTask(locks) }
   try {
     return await bodies.run([running, ...runningBodies()], () =>
-      (runTask<Result>).call(running.task, body),
+      (runTask<Result>).call(running.task, () => startBody(locks, body)),
     )
   } catch (error) {
     throw errorOfBody(error, locks)

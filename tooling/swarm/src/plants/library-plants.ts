@@ -142,6 +142,15 @@ const bugs: readonly Bug[] = [
     schedule: 'hold-limits-in-restarts',
   },
   {
+    name: 'callback-without-clock',
+    seed: 1,
+    file: 'packages/client/src/lock/start-body.ts',
+    find: 'lock.assertHeld()',
+    replace: 'if (lock.handle.lostError()) lock.assertHeld()',
+    note: 'a callback starts after an earlier one has used up the lease',
+    schedule: 'late-callbacks',
+  },
+  {
     name: 'task-is-whole-program',
     seed: 1,
     file: 'packages/client/src/session/running-tasks.ts',

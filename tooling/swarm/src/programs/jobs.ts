@@ -298,7 +298,7 @@ export async function inBody(
   locks: readonly (readonly [key: string, Held])[],
 ): Promise<void> {
   const entries = locks.map(([key, lock]) => ({ process, key, lock }))
-  for (const entry of entries) checker.enter(entry)
+  for (const entry of entries) checker.enterCallback(entry)
   await delay(drawHoldMs(random))
   for (const entry of entries) checker.leave(entry)
 }
@@ -313,7 +313,7 @@ async function crowdSemaphore(context: JobContext): Promise<void> {
     const { noQueue: _, ...limits } = drawLimit(random)
     return pool.request({ ...limits, weight }, async (lock) => {
       const entry = { process, key: `recipes/${lock.name}`, lock, share: { weight, slots } }
-      checker.enter(entry)
+      checker.enterCallback(entry)
       checker.assertNewest(entry)
       checker.assertWithinLimit(entry, slots)
       await delay(drawHoldMs(random) / 4)

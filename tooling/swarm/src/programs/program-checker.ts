@@ -4,6 +4,7 @@
  *
  * - A lock's signal has aborted before another program gets a conflicting lock. A stalled program finds
  *   `held` false by then. Fencing tokens increase, and no valid value is stale.
+ * - No callback begins without its lock.
  * - A semaphore never has more slots in use than its size.
  * - A cached lock that blocks another one gets its blocking notice.
  * - Each call ends within its timeout, and only with an error that a fault or another program explains.
@@ -101,6 +102,14 @@ export class ProgramChecker {
   note(program: string, what: string, detail?: unknown): void {
     const { simulation } = this.#world
     simulation.trace.add(simulation.now, program, what, detail)
+  }
+
+  /** Call this as the first step of a callback. */
+  enterCallback(entry: Entry): void {
+    const { process, key, lock } = entry
+    if (!lock.held)
+      throw new Violation('programs', `a callback of ${process.program} began without ${key}`)
+    this.enter(entry)
   }
 
   enter(entry: Entry): void {

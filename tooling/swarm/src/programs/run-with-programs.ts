@@ -21,6 +21,7 @@ import {
 import { connectEmbedded } from './embedded.ts'
 import { guardNodes } from './guarded-nodes.ts'
 import { type Job, jobs, overstayer } from './jobs.ts'
+import { lateCallbacks } from './late-callbacks.ts'
 import { leader } from './leader-job.ts'
 import { convertThenRelease, pruner } from './overlapping-jobs.ts'
 import { type Clock, Process } from './process.ts'
@@ -177,6 +178,7 @@ function drawJobs({ simulation, options }: World, random: Random): readonly Job[
     : usual
   if (options.reservations) return [...reservationJobs, ...reservationJobs, ...ticketJobs]
   if (options.hasAccessFile) return jobs.flatMap((job) => [job, teamMember, teamMember])
+  if (options.schedule === 'late-callbacks') return [lateCallbacks]
   if (options.limitsHolds) return jobs.flatMap((job) => [job, overstayer])
   return options.handsOver || simulation.random('tickets').chance(1, 6) ? ticketJobs : menu
 }

@@ -45,6 +45,13 @@ const holdLimits: Schedule = {
   prepare: (options) => ({ ...rollingRestarts.prepare(options), limitsHolds: true }),
 }
 
+/** The programs run only the job of this name, in which a callback may use up the lease. */
+const lateCallbacks: Schedule = {
+  ...inFaults,
+  name: 'late-callbacks',
+  prepare: (options) => options,
+}
+
 export const forPrograms: readonly Schedule[] = [
   inRestarts,
   inFaults,
@@ -52,4 +59,5 @@ export const forPrograms: readonly Schedule[] = [
   ...withReservations,
   ...withTasks,
   holdLimits,
+  lateCallbacks,
 ]

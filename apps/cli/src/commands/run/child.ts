@@ -6,7 +6,7 @@
  * code is 76.
  */
 import { setTimeout as delay } from 'node:timers/promises'
-import type { Lock } from '@holdfast/client'
+import { type Lock, LockLostError } from '@holdfast/client'
 import { EXIT } from '../../io/exit-code.ts'
 import { after } from '../../io/timer.ts'
 import { isInForeground } from '../../processes/process-list.ts'
@@ -29,7 +29,7 @@ const LEFT_BEHIND_MS = 1_000
 const KILLED_MS = 2_000
 
 export interface ChildOptions extends Launch {
-  readonly lock: Pick<Lock, 'signal'>
+  readonly lock: Pick<Lock, 'signal' | 'assertHeld'>
   /** The time between SIGTERM and SIGKILL, in ms. */
   readonly graceMs: number
   /** True when the lock is free as soon as the command's own process has ended. */
@@ -48,13 +48,18 @@ export interface ChildOptions extends Launch {
  * - the command's own code, or 128 plus the number of the signal that ended it;
  * - 126 or 127 when it could not be started;
  * - 76 when the lock was lost meanwhile.
+ *
+ * Rejects with `LockLostError`, and starts nothing, when the lock was lost before.
  */
 export async function runChild(options: ChildOptions): Promise<number> {
   const { lock, leavesRunning } = options
-  const starting = startProcessTree(options).catch((error: NodeJS.ErrnoException) => error)
+  const starting = startProcessTree(options, () => lock.assertHeld()).catch(
+    (error: NodeJS.ErrnoException) => error,
+  )
   const stopForwarding = forwardSignals(starting)
   try {
     const work = await starting
+    if (LockLostError.is(work)) throw work
     if (work instanceof Error) {
       const exitCode = work.code === 'ENOENT' ? EXIT.notFound : EXIT.notExecutable
       options.onNotStarted(work, exitCode)

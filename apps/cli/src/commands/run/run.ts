@@ -99,6 +99,9 @@ async function runUnder(lock: Lock, { launch, options, terminal }: Job): Promise
     onLost: () => reportLost(terminal, name, lock),
     onLeftBehind: (processes) =>
       terminal.tell(leftBehind(name, processes, lock), { event: 'left-behind', processes }),
+  }).catch((error: unknown) => {
+    interruption.end()
+    throw error
   })
   const end = AbortSignal.any([interruption.signal, lock.signal])
   // With `--at-least`, a short job that starts on all machines runs on one of them.

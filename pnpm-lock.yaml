@@ -773,6 +773,8 @@ importers:
 
   tooling/launcher: {}
 
+  tooling/models: {}
+
   tooling/nemesis:
     dependencies:
       '@holdfast/client':

@@ -29,7 +29,7 @@ describe.runIf(process.platform === 'linux')('.ci/run (needs Linux)', () => {
   test('runs each suite, and shows the output of the gate last', () => {
     const { status, stdout } = runCi()
     expect(stdout).toContain(
-      'ran start --once\nran test\nran test:skipped\nran test:slow\nran stores\nran swarm --gate\n',
+      'ran start --once\nran test\nran test:skipped\nran models\nran test:slow\nran stores\nran swarm --gate\n',
     )
     expect(status).toBe(0)
   })
@@ -47,7 +47,7 @@ describe.runIf(process.platform === 'linux')('.ci/run (needs Linux)', () => {
       expect(line).toMatch(new RegExp(`^test:slow omits .*(${filters})`))
   })
 
-  test.each(['start', 'test', 'test:skipped', 'test:slow', 'stores', 'swarm'])(
+  test.each(['start', 'test', 'test:skipped', 'models', 'test:slow', 'stores', 'swarm'])(
     'fails when %s fails',
     (command) => {
       expect(runCi(`${command}) exit 3;;`).status).toBe(3)

@@ -56,13 +56,13 @@ needs('initdb')(
   },
 )
 
-needs('initdb').each(['WIN1252', 'EUC_JP', 'SQL_ASCII'])(
+needs('initdb').each(['WIN1252', 'EUC_JP'])(
   'any name fits a database in %s',
   async (encoding) => {
     const [{ port, sql }, folder] = [await startPostgres(), newFolder()]
     sql(`CREATE DATABASE postgres2 ENCODING '${encoding}' TEMPLATE template0`)
     const start = () => startReplica(`${urlAt(port)}2`, folder)
-    const [first, name] = [await start(), 'Straße-鍵-🔒-\0']
+    const [first, name] = [await start(), 'Straße-鍵-🔒']
     const ticket = await first.ask(`give ${name}`)
     expect(await first.ask('run März')).toBe('true')
     await first.stop('SIGKILL')

@@ -177,7 +177,7 @@ export const formerMemberPlants: readonly Bug[] = [
   },
   {
     name: 'admission-noted-late',
-    seed: 11,
+    seed: 12,
     file: `${folder}/by-store/by-store.ts`,
     find: 'reportView(state, view)',
     replace: '',

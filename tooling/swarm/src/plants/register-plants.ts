@@ -78,7 +78,7 @@ export const registerPlants: readonly Bug[] = [
   },
   {
     name: 'write-age-across-clocks',
-    seed: 1,
+    seed: 8,
     file: `${folder}/register/process-markers.ts`,
     find: 'one.space === pidNamespace && ',
     replace: '',

@@ -111,13 +111,13 @@ export const storeCopyPlants: readonly Bug[] = [
     schedule: 'one-death-proven',
   },
   {
-    name: 'restored-deaths-count',
-    seed: 8,
+    name: 'backup-passes-for-present',
+    seed: 11,
     file: `${folder}/by-store/dead-processes.ts`,
     find: 'view.founded + view.epoch < deaths.era',
     replace: 'false',
-    note: 'the dead members of a backup pass for the present ones',
-    schedule: 'dead-member-restored',
+    note: 'a machine forgets that it has been in a later view than the backup',
+    schedule: 'former-member-races',
   },
   {
     name: 'old-write-counts-as-present',

@@ -48,14 +48,14 @@ export function restart(stage: Stage, node: WorldNode): void {
 const REDEEMED = { id: 'redeemed', text: '', forMs: 1e9, mayReappear: false }
 
 /** A backup of a stopped cluster with a ticket that was redeemed since, or a copy on which a successor has run. */
-function otherRecord({ world, random }: Stage): SharedRecord {
+function otherRecord({ world, random }: Stage, isBackup = random.chance(1, 2)): SharedRecord {
   const record = world.store.record as SharedRecord
   const { founded, epoch } = record.view
   const view = { ...record.view, members: [], ghosts: [] }
   const attachment = attachmentOf({ era: founded + epoch, serial: 1 }, undefined, [REDEEMED])
   const backup = { ...record, view, attachment, stamp: `${random.hex16()}${random.hex16()}0` }
   const early = { ...versionOf(backup), era: founded }
-  if (random.chance(1, 2))
+  if (isBackup)
     return {
       ...backup,
       view: { ...view, founded: Math.max(0, founded - 9), epoch: 1, lastActive: 0 },
@@ -247,7 +247,14 @@ function allDiedHere(stage: Stage, node: WorldNode): void {
   stage.expectService(3.5 * stage.promiseMs, [node])
 }
 
-/** Nor for one whose successor has come and gone meanwhile. */
+/** But the machine still knows that a backup is older. */
+function allDiedBeforeRestore(stage: Stage, node: WorldNode): void {
+  for (const other of stage.others(node)) other.crash()
+  loseRecord(stage, [node], otherRecord(stage, true))
+  restart(stage, node)
+}
+
+/** Nobody waits for a cluster whose successor has come and gone meanwhile. */
 function missesASuccessor(stage: Stage, node: WorldNode): void {
   const [{ store }, old] = [stage.world, clusterOf(node)]
   const heir = stage.others(node)[0] as WorldNode
@@ -289,5 +296,6 @@ export const formerMembers: readonly Schedule[] = [
     { play: allDiedHere, store: { sharesMachine: true } },
     { play: allDiedHere, nodes: [1, 0] },
     { play: missesASuccessor, nodes: [2, 0] },
+    { play: allDiedBeforeRestore, store: { sharesMachine: true } },
   ]),
 ]

@@ -3,6 +3,7 @@ import type { WorldNode } from '../base/world-node.ts'
 import type { SimHost } from '../world/store/sim-host.ts'
 import type { Schedule } from './schedule.ts'
 import { hasMember, type Stage } from './stage.ts'
+import { forbid } from './store-copies.ts'
 import { inVariants, restart, type Variant } from './store-former-members.ts'
 import { expectNoStop, OUTAGE } from './store-worlds.ts'
 
@@ -76,11 +77,11 @@ const cleanedDirectory = withJoiner((stage, { incarnation = '' }, { tmp }) =>
 function failsOverInRequest(isLate: boolean): Variant {
   const play = ({ world: { store }, atEnd }: Stage): void => {
     const promote = (): void => store.promote(store.record)
-    const heal = store.install((_, { swap, withinMs }) => {
+    const heal = store.install((_, { swap }) => {
       if (isLate === (swap === undefined)) return undefined
       heal()
       if (isLate) promote()
-      return isLate ? { answerLateMs: withinMs } : { meanwhile: promote }
+      return isLate ? { isAbandoned: true } : { meanwhile: promote }
     })
     atEnd(heal)
   }
@@ -119,22 +120,29 @@ function journalThat(secondName: 'hangs' | 'needs-check'): Variant {
     store.journal = undefined
     for (const node of nodes) restart(stage, node)
     stage.expectService(4.5 * stage.promiseMs, nodes)
+    forbid(stage, 'the journal has made a request fail', () =>
+      nodes.some((one) => one.machine?.membership.status(one.localNow()).store?.failure),
+    )
   }
   return { play, nodes: [secondName === 'hangs' ? 1 : 3, 0] }
 }
 
-/** Some reads return the record of the last cluster, with its secret. */
+/** Around an admission, reads return the record of the last cluster, with its secret. */
 function readsRetiredRecord(stage: Stage, node: WorldNode): void {
-  const { world, random, promiseMs } = stage
-  const then = world.simulation.now
+  const { store, simulation } = stage.world
+  const [then, joiner] = [simulation.now, stage.node('n2')]
+  let isStale = false
   restart(stage, node)
-  stage.after(4 * promiseMs, () => {
-    const stale = (): object => ({ staleMs: world.simulation.now - then })
-    stage.after(
-      4 * promiseMs,
-      world.store.install(() => (random.chance(1, 3) ? stale() : undefined)),
-    )
-    for (const name of ['n2', 'n3']) restart(stage, stage.node(name))
+  stage.lose(['join'], { from: joiner, until: () => isStale })
+  stage.after(4 * stage.promiseMs, () => restart(stage, joiner))
+  stage.after(6 * stage.promiseMs, () => {
+    const heal = store.install((name, { seat }) => {
+      if (name !== joiner.name) return undefined
+      isStale = true
+      if (seat !== undefined) heal()
+      return { staleMs: simulation.now - then, isAbandoned: seat === undefined }
+    })
+    stage.atEnd(heal)
   })
 }
 
@@ -148,7 +156,7 @@ export const registerFaults: readonly Schedule[] = [
     damagedMarker,
     cleanedDirectory,
   ]),
-  inVariants('odd-stores', 9, [
+  inVariants('odd-stores', 10, [
     failsOverInRequest(false),
     failsOverInRequest(true),
     { play: reachesStandbyFirst, store: { hasTimeline: true }, nodes: [1, 0] },
@@ -156,7 +164,7 @@ export const registerFaults: readonly Schedule[] = [
     { play: namesCollide },
     journalThat('hangs'),
     journalThat('needs-check'),
-    { play: readsRetiredRecord, nodes: [1, 2] },
+    { play: readsRetiredRecord, nodes: [1, 1] },
     { play: () => undefined, store: { addressesDiffer: true } },
   ]),
 ]

@@ -40,6 +40,8 @@ export interface RequestFaults {
   readonly isRefused?: boolean
   /** A read is stale by this long. */
   readonly staleMs?: Millis
+  /** The register gets the response, but the state machine has just given up. */
+  readonly isAbandoned?: boolean
   /** Runs right after the first call of the request. */
   readonly meanwhile?: () => void
 }
@@ -182,7 +184,7 @@ export class SimStore {
     this.#drive(steps, run, (answer) => {
       if (answer.outcome === 'found' && run.ended?.includes(answer.timeline))
         throw new Violation('register', `${node} takes a record for one of an earlier timeline`)
-      caller.onAnswer(answer)
+      if (faults.isAbandoned !== true) caller.onAnswer(answer)
     })
   }
 

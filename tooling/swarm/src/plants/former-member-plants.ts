@@ -177,7 +177,7 @@ export const formerMemberPlants: readonly Bug[] = [
   },
   {
     name: 'admission-noted-late',
-    seed: 12,
+    seed: 13,
     file: `${folder}/by-store/by-store.ts`,
     find: 'reportView(state, view)',
     replace: '',

@@ -119,12 +119,12 @@ export const storeDeathPlants: readonly Bug[] = [
   },
   {
     name: 'pod-forgets-record',
-    seed: 2,
+    seed: 12,
     file: `${folder}/register/sighting.ts`,
     find: 'precedes(versionOf(record), seen)',
     replace: 'false',
     note: 'a death in the pod counts for an older record',
-    schedule: 'dead-with-successors',
+    schedule: 'former-member-races',
   },
   {
     name: 'death-in-copy',

@@ -274,6 +274,21 @@ function missesASuccessor(stage: Stage, node: WorldNode): void {
   )
 }
 
+/** The pod of a dead single node sees its successor's record, without joining. Then its own is restored. */
+function seesASuccessor(stage: Stage, node: WorldNode): void {
+  const [{ record }, heir] = [stage.world.store, stage.node('n2')]
+  node.crash()
+  stage.isolate(node)
+  heir.start()
+  stage.when(
+    () => isActiveWithout(heir, node),
+    () => {
+      restart(stage, node)
+      stage.after(stage.promiseMs, () => loseRecord(stage, [node], record))
+    },
+  )
+}
+
 export const formerMembers: readonly Schedule[] = [
   inVariants('former-member', 2 * OUTAGE + 4, [
     { play: stepsDownWithoutFiles },
@@ -297,5 +312,6 @@ export const formerMembers: readonly Schedule[] = [
     { play: allDiedHere, nodes: [1, 0] },
     { play: missesASuccessor, nodes: [2, 0] },
     { play: allDiedBeforeRestore, store: { sharesMachine: true } },
+    { play: seesASuccessor, nodes: [1, 1] },
   ]),
 ]

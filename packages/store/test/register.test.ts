@@ -298,14 +298,15 @@ test.for([
     `store.swap = () => true
     await register.answer(${JSON.stringify({ ...write('s', recordOf('c', `${'0'.repeat(32)}9`)), by: OLD })})`,
     'SIGKILL',
-    [],
+    'outdated',
   ],
 ] as const)('the pod marker of a process that %s', async ([, code, signal, dead], { skip }) => {
   skip(!existsSync('/dev/shm'), 'needs /dev/shm')
   const { child, mark, nearby, kill } = await withMember(code, true)
   await (signal === 'SIGKILL' ? kill() : child.kill(signal))
   if (mark) rmSync(mark)
-  expect((await nearby()).dead).toEqual(dead)
+  const known = await nearby()
+  expect(known.lacksWrites ? 'outdated' : known.dead).toEqual(dead)
 })
 
 test('the next process of a pod continues the watch of a record, unless a member saw it', async ({

@@ -16,7 +16,7 @@ export interface Nearby {
    * machine. Absent when the caller does not know.
    */
   readonly ageMs?: Millis
-  /** True when the record in this answer lacks a write that a member on this machine knew to be acknowledged. */
+  /** True when the record in this answer lacks a write that a process on this machine has known of. */
   readonly lacksWrites?: boolean
   /**
    * Present when the record does not continue a cluster that had a member on this machine. That cluster has

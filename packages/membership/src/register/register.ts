@@ -177,13 +177,14 @@ export class RegisterCore {
     const hasEnded = (one: string): boolean => gone.has(one) || this.#markers.hasEnded(one)
     const nearby = this.#markers.read(incarnations, record?.stamp)
     // Only a marker file shows that no session lease is left: a program may outlive its node.
-    const others = (isOutside && isRolledBack(seen, record) ? [] : named)
+    const others = named
       .filter((one) => gone.has(one.incarnation))
       .filter((one) => !nearby.dead.some(({ incarnation }) => incarnation === one.incarnation))
       .map(({ node, incarnation }) => ({ node, incarnation, hadClients: true }))
     return {
       ...nearby,
       ...(isOutside && this.#former.judge(record, found.timeline, hasEnded)),
+      ...(isOutside && isRolledBack(seen, record) && { lacksWrites: true }),
       dead: [...nearby.dead, ...others],
       ...(watchedMs ? { watchedMs } : {}),
       ...(this.#isOnLoopback && { ageMs: 0 }),

@@ -382,8 +382,10 @@ export class World {
   }
 }
 
-/** A takeover after a failover may reuse the epochs of lost views. Only the era orders two timelines. */
+/** A takeover on a store may reuse the epochs of lost views. Only the era orders two timelines or clusters. */
 function isNewer(view: View, other: View): boolean {
-  if (view.store?.timeline === other.store?.timeline) return view.epoch > other.epoch
+  const isOneHistory =
+    view.clusterId === other.clusterId && view.store?.timeline === other.store?.timeline
+  if (view.store === undefined || isOneHistory) return view.epoch > other.epoch
   return view.founded + view.epoch > other.founded + other.epoch
 }

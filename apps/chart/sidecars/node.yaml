@@ -32,9 +32,6 @@ spec:
           env:
             - name: HOLDFAST_HOST
               valueFrom: { fieldRef: { fieldPath: status.podIP } }
-            # Locks outlast 15 s without the database. Losing most pods stops grants for about as long.
-            - name: HOLDFAST_OUTAGE_MS
-              value: '15000'
             - name: HOLDFAST_HTTP_HOST
               value: 0.0.0.0
           # A readiness probe would take all pods out of their Service while the nodes wait for a takeover.

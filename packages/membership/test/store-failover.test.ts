@@ -36,7 +36,8 @@ describe('a failover to a standby that lags', () => {
     world.isAway = () => true
     world.run(30_000)
     Object.assign(world, { record, timeline: 'standby', isAway: () => false })
-    world.run(5_000)
+    // A write that the old primary has swallowed must time out first.
+    world.run(22_000)
     expect(world.record.view.store.timeline).toBe('standby')
     expect(world.secondsUntil(...names, 'x')).toBe(0)
     world.run(70_000)

@@ -1,5 +1,6 @@
 import { TIMING_FAST } from '@holdfast/membership'
 import { sharedRecordRefusal } from '@holdfast/membership/internal'
+import { createRandom } from '@holdfast/primitives'
 import { describe, expect, it } from 'vitest'
 import { StoreWorld, settled } from './world/store-world.ts'
 
@@ -154,7 +155,55 @@ describe('without the store', () => {
   })
 })
 
+describe('on a slow store', { tags: 'slow' }, () => {
+  const delays = {
+    'each request': (ms) => () => ms,
+    'each write': (ms) => ({ swap }) => (swap ? ms : 0),
+    'a request at most': (ms, random = createRandom('delays')) => () => random.below(ms),
+  }
+  describe.each(Object.keys(delays))('where %s takes', (kind) => {
+    it.each([
+      [3_300, 'a'],
+      [3_300, 'abc'],
+      [8_000, 'ab'],
+      [20_000, 'abc'],
+    ])('%d ms, %s keep their leases', (ms, names) => {
+      const world = settled(names)
+      world.storeDelayMs = delays[kind](ms)
+      world.run(150_000)
+      expect([...names].filter((node) => world.at(node).hasStopped)).toEqual([])
+    })
+
+    it.each([2_500, 4_000, 8_000])('%d ms, a node joins, and the leader is replaced', (ms) => {
+      const world = settled('abc')
+      world.storeDelayMs = delays[kind](ms)
+      world.run(20_000)
+      world.start('d')
+      expect(world.secondsUntil(...'abcd')).toBeLessThan(90)
+      world.crash('a')
+      expect(world.secondsUntil(...'bcd')).toBeLessThan(45)
+      expect([...'bcd'].filter((node) => world.at(node).hasStopped)).toEqual([])
+    })
+  })
+})
+
 describe('settings', () => {
+  it('a running cluster keeps its outage time when its nodes set none, and the next gets the default', () => {
+    const world = settled('a', { store: { outageMs: 15_000 } })
+    const outageAfter = (node: string) => {
+      world.secondsUntil(node)
+      world.run(1_000)
+      return world.record.view.store.outageMs
+    }
+    world.start('b')
+    world.secondsUntil('a', 'b')
+    world.leave('a')
+    expect(outageAfter('b')).toBe(15_000)
+    world.crash('b')
+    world.start('c')
+    expect(outageAfter('c')).toBe(60_000)
+  })
+
   it('the outage time of the oldest member holds', () => {
     const world = settled('a')
     world.start('b', { store: { outageMs: 150_000 } })

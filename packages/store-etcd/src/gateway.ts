@@ -17,7 +17,8 @@ const COMPARE_MS = 1_500
 
 export class Gateway {
   readonly #settings: Settings
-  readonly #agent: Agent
+  #agent: Agent
+  #next: { readonly agent: Agent; readonly isReady: boolean } | undefined
   /** How often a server has failed. The next one in the list takes its place. */
   #failures = 0
   #token: string | undefined
@@ -26,16 +27,36 @@ export class Gateway {
   #queueTail: Promise<unknown> = Promise.resolve()
 
   constructor(settings: Settings) {
-    const { tls } = settings
-    const options = { keepAlive: true, timeout: IDLE_MS }
     this.#settings = settings
+    this.#agent = this.#newAgent()
+  }
+
+  #newAgent(): Agent {
+    const { tls } = this.#settings
+    const options = { keepAlive: true, timeout: IDLE_MS }
     // A resumed TLS session would keep using the old certificate.
-    this.#agent = tls ? new SecureAgent({ ...options, maxCachedSessions: 0 }) : new Agent(options)
-    const connect = this.#agent.createConnection.bind(this.#agent)
-    this.#agent.createConnection = (target, done) => {
+    const agent = tls ? new SecureAgent({ ...options, maxCachedSessions: 0 }) : new Agent(options)
+    const connect = agent.createConnection.bind(agent)
+    agent.createConnection = (target, done) => {
       this.#renewedAtS = process.uptime()
       return connect(Object.assign({ secureContext: tls?.() }, target), done)
     }
+    return agent
+  }
+
+  /** Tries a new connection beside the old one, which serves on until that has worked. */
+  #renew(server: URL): void {
+    const next = { agent: this.#newAgent(), isReady: false }
+    this.#next?.agent.destroy()
+    this.#next = next
+    request(new URL('/version', server), { agent: next.agent }, (response) =>
+      response.resume().on('end', () => {
+        next.isReady = Number(response.statusCode) < 500
+      }),
+    )
+      .on('socket', (socket) => socket.unref())
+      .on('error', () => undefined)
+      .end()
   }
 
   /** Calls are serialized, so that one connection serves them all. */
@@ -82,16 +103,19 @@ export class Gateway {
   /** Tries each server once. Retrying a compare-and-swap is harmless, because its new stamp is unique. */
   async #callAny<Answer>(path: string, body: object, signal: AbortSignal): Promise<Answer> {
     signal.throwIfAborted()
-    if (process.uptime() >= this.#renewedAtS + AGE_S) this.close()
+    if (this.#next?.isReady) {
+      this.#agent.destroy()
+      this.#agent = this.#next.agent
+      this.#next = undefined
+    }
     const { servers } = this.#settings
     for (let tries = 1; ; tries += 1) {
       const failures = this.#failures
       try {
-        return (await this.#callOne(
-          new URL(path, servers[failures % servers.length]),
-          body,
-          signal,
-        )) as Answer
+        const url = new URL(path, servers[failures % servers.length])
+        const reply = await this.#callOne(url, body, signal)
+        if (process.uptime() >= this.#renewedAtS + AGE_S) this.#renew(url)
+        return reply as Answer
       } catch (error) {
         this.#failures = failures + 1
         this.#token = undefined
@@ -102,6 +126,8 @@ export class Gateway {
   }
 
   close(): void {
+    this.#next?.agent.destroy()
+    this.#next = undefined
     for (const sockets of Object.values(this.#agent.freeSockets)) {
       for (const socket of [...(sockets ?? [])]) socket.destroy()
     }

@@ -145,8 +145,14 @@ describe.skipIf(!hasPrograms)(
       await Promise.all(Array.from({ length: 6 }, () => store.read('shop', patient())))
       expect(sockets).toHaveLength(1)
       uptime.mockReturnValue(110)
-      await store.read('shop', patient())
+      await expect.poll(() => store.read('shop', patient()).then(() => sockets[0].destroyed)).toBe(true)
       expect(sockets).toHaveLength(2)
+      // From now on only the open connection works.
+      proxy.removeAllListeners('connection').on('connection', (socket) => socket.destroy())
+      for (const now of [120, 130]) {
+        uptime.mockReturnValue(now)
+        await Promise.all([once(proxy, 'connection'), store.read('shop', patient())])
+      }
     })
 
     test('with users, a certificate with a CN gets the real cause, and one without works', async () => {

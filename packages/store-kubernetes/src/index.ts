@@ -7,8 +7,6 @@ import { type KubernetesOptions, settingsOf } from './settings.ts'
 
 export type { KubernetesOptions } from './settings.ts'
 
-/** The lease duration with which the components of Kubernetes elect their leaders. */
-const LEASE_MS = 15_000
 /** Each conflict means that another write has succeeded, so this many can write at once. */
 const ATTEMPTS_MAX = 32
 
@@ -23,7 +21,6 @@ export function kubernetes(options: KubernetesOptions | string = {}): Store {
     // Without the server: the pods of one cluster may know it by different addresses.
     description: `kubernetes:${settings.namespace}/${settings.secret}`,
     host: new URL(settings.server).hostname.replace(/^\[|\]$/g, ''),
-    defaultOutageMs: LEASE_MS,
     async check(cluster, signal) {
       const secret = await client.getOrCreate(signal)
       if (secret.immutable || secret.type !== 'Opaque') {

@@ -162,8 +162,24 @@ describe.skipIf(!hasPostgres)('connections (skipped where PostgreSQL is not inst
     const store = await checked(proxy.url)
     proxy.logins = 0
     pass(10)
-    await store.read('shop', patient())
-    await store.read('shop', patient())
+    const [old] = proxy.sockets.slice(-2)
+    await expect.poll(() => store.read('shop', patient()).then(() => old.readableEnded || old.destroyed)).toBe(true)
     expect(proxy.logins).toBeGreaterThan(0)
+  })
+
+  test('a connection serves on while logins fail, also after a lock timeout', async () => {
+    const pass = holdClock()
+    await server.sql(`CREATE ROLE expired LOGIN SUPERUSER PASSWORD '${PASSWORD}'`)
+    const other = await session(server.urlOf())
+    const store = await checked(server.urlOf().replace('admin', 'expired'))
+    await other.query('ALTER ROLE expired NOLOGIN')
+    await other.query('BEGIN; LOCK holdfast')
+    await expect(store.read('shop', patient())).rejects.toThrow('locks the table')
+    await other.query('ROLLBACK')
+    await heals(store)
+    for (const cluster of ['late', 'later', 'latest']) {
+      pass(10)
+      expect(await store.swap(cluster, undefined, recordAt('a'), patient())).toBe(true)
+    }
   })
 })

@@ -129,7 +129,7 @@ function describeSecret() {
 }
 
 function describeNodes() {
-  test('embed, the daemon and joinCluster share a Secret, with an outage time of 15 s', async () => {
+  test('embed, the daemon and joinCluster share a Secret, with an outage time of 60 s', async () => {
     const { url, store } = await namespaceOf('nodes')
     const replica = programOf(`
       import { embed } from 'holdfast/node'
@@ -145,7 +145,7 @@ function describeNodes() {
     expect(replica.stdout()).toBe('ready\n')
     for (const name of ['holdfast', 'members.shop']) {
       const viewOf = async () => JSON.parse((await store.read(name, signal)).text).view
-      await expect.poll(viewOf).toHaveProperty('store.outageMs', 15_000)
+      await expect.poll(viewOf).toHaveProperty('store.outageMs', 60_000)
     }
     const { start } = programOf(`
       process.argv.push(...process.env.WORDS.split(' '), '--store', '${url}')

@@ -87,7 +87,7 @@ export const settings: readonly Setting[] = [
   {
     key: 'outageMs',
     about:
-      'how long nodes continue without the store, and wait after most have crashed, ms (default 60000; 15000 on kubernetes:)',
+      'how long nodes continue without the store, and wait after most have crashed, ms (default 60000)',
     ...millis(optionFields.outageMs),
   },
   {

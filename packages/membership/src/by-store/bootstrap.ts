@@ -179,7 +179,7 @@ function soleMemberView(state: StoreState, base: View, next: View): View {
     reason: isVacant(base) ? `${node} began` : `${node} took over: no member wrote to the store`,
   })
   return onTimeline(
-    { ...view, store: { ...storeParametersOf(view), longestMs: 0 } },
+    { ...view, store: { ...storeParametersOf(view), ...state.given, longestMs: 0 } },
     state.timeline.seen,
   )
 }

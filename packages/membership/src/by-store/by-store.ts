@@ -7,6 +7,7 @@
  *
  *     `leader-choice.ts`, `plan.ts`      who leads, and which view it writes
  *     `requests.ts`, `responses.ts`      reads and compare-and-swaps
+ *     `timeouts.ts`                      when a request is given up
  *     `write-visibility.ts`              how a process proves that it shares the members' store
  *     `outage.ts`                        how long members continue without the store
  *     `timeline.ts`, `failover.ts`       what happens when the store has lost writes
@@ -55,6 +56,7 @@ export function startByStore(options: MembershipOptions, now: Instant): StoreSta
       requests: 0,
       open: undefined,
       askedAt: now,
+      lastTookMs: 0,
       notBefore: now,
       found: undefined,
       failure: undefined,

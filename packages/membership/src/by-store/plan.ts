@@ -3,7 +3,7 @@
  * save the remaining members from waiting for the outage time after an eviction (`ghosts.ts`).
  */
 import type { NodeName } from '@holdfast/primitives'
-import { keepaliveMs, requestMs } from '../model/store-timing.ts'
+import { keepaliveMs, requestMs, type StoreTiming } from '../model/store-timing.ts'
 import { type Ghost, isMember, type View, type ViewMember } from '../model/view.ts'
 import { membersToEvict } from '../rules/evidence.ts'
 import { type Change, nextView } from '../rules/next-view.ts'
@@ -45,9 +45,18 @@ function viewAfter(state: StoreState, base: View, change: Change): View | undefi
   )
 }
 
+/** A node without a setting does not raise the outage time of a running cluster to its own default. */
+function nextTiming({ options, given }: StoreState, base: View): StoreTiming {
+  const { outageMs, aloneMs = 0 } = options.store ?? {}
+  if (outageMs !== undefined) return given
+  const keptMs = Math.min(given.outageMs, Math.max(storeParametersOf(base).outageMs, aloneMs))
+  return { outageMs: keptMs, aloneMs: Math.min(given.aloneMs, keptMs) }
+}
+
 function reasonOfStore(state: StoreState, base: View): string | undefined {
   const { outageMs, aloneMs, timeline } = storeParametersOf(base)
-  if (outageMs !== state.given.outageMs || aloneMs !== state.given.aloneMs)
+  const next = nextTiming(state, base)
+  if (outageMs !== next.outageMs || aloneMs !== next.aloneMs)
     return 'outage time changed'
   if (timeline !== nextTimeline(state, base))
     return timeline === undefined ? 'all members detect failovers' : 'a member detects no failovers'
@@ -76,7 +85,7 @@ export function withStoreParameters(state: StoreState, base: View, next: View): 
   const longestMs = Math.max(carried.longestMs, outageOf(base))
   const needed = new Set([...base.members, ...next.members, ...next.ghosts].map(({ node }) => node))
   const names = next.names.filter(({ node }) => needed.has(node))
-  const store = { ...state.given, widest, longestMs }
+  const store = { ...nextTiming(state, base), widest, longestMs }
   return onTimeline({ ...next, names, store }, storeParametersOf(base).timeline)
 }
 

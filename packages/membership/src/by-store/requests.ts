@@ -23,6 +23,7 @@ import { viewToPutBack } from './rival-record.ts'
 import { entriesToShare } from './shared-waits.ts'
 import { type KnownWrite, type StoreState, storeTiming } from './store-state.ts'
 import { isFailingOver, isOffTimeline } from './timeline.ts'
+import { deadlineOf, timeoutMs } from './timeouts.ts'
 import { knownWriteOf, lacks, mayPutBack } from './write-visibility.ts'
 
 /** How often a member that does not write reads within one outage time. */
@@ -43,7 +44,7 @@ export function sendDueRequest(state: StoreState): void {
     if (at > now) timers.set('register', at)
     else request(state, step.view?.())
   }
-  if (register.open !== undefined) timers.set('register', register.open.until)
+  if (register.open !== undefined) timers.set('register', deadlineOf(state, register.open))
 }
 
 /**
@@ -122,7 +123,7 @@ function isUninstalledOwnView(state: StoreState, view: View): boolean {
 function request(state: StoreState, view: View | undefined): void {
   const { register, visibility, self, now } = state
   const next = view && recordOf(state, view)
-  const withinMs = requestMs(storeTiming(state))
+  const withinMs = timeoutMs(state, next !== undefined)
   const known = knownWriteOf(state)
   const probers = next === undefined ? [] : [...visibility.probers.values()]
   if (next !== undefined) visibility.probers.clear()
@@ -144,6 +145,7 @@ function request(state: StoreState, view: View | undefined): void {
     kind: 'register-request',
     request: number,
     withinMs,
+    usualMs: requestMs(storeTiming(state)),
     by: self,
     ...seat,
     ...swap,

@@ -27,6 +27,7 @@ import {
   type StoreState,
   storeTiming,
 } from './store-state.ts'
+import { deadlineOf, hasLostSlowRace } from './timeouts.ts'
 import { noteTimeline } from './timeline.ts'
 import {
   answerProbes,
@@ -42,6 +43,7 @@ export function onResponse(state: StoreState, answer: RegisterAnswer): void {
   const { open } = register
   if (open?.number !== answer.request) return
   register.open = undefined
+  register.lastTookMs = state.now - register.askedAt
   if (answer.timeOfDay !== undefined && open.sentAt !== undefined)
     noteWallClock(state, answer.timeOfDay, open.sentAt)
   const knownEvents = state.events.size
@@ -51,12 +53,9 @@ export function onResponse(state: StoreState, answer: RegisterAnswer): void {
     onFailure(state, open, answer.reason)
     return
   }
-  // A replica answers reads, so only a write shows that writes work again.
-  if (register.failure !== undefined && (open.next !== undefined || !register.failure.isOfWrite)) {
-    register.failure = undefined
-    state.out.observe({ kind: 'store-answers' })
-    state.timers.set('heartbeat', state.now)
-  }
+  if (answer.outcome === 'found' && hasLostSlowRace(state, open))
+    onFailure(state, open, "the store is slow, and another member's write came first")
+  else onSuccess(state, open)
   if (answer.outcome === 'found') onFound(state, answer, open)
   else if (open.next !== undefined) onSwapped(state, open.next, open)
   for (const { event, ageMs } of answer.journal ?? []) noteEvent(state, event, ageMs)
@@ -68,9 +67,17 @@ export function onResponse(state: StoreState, answer: RegisterAnswer): void {
 /** Times out the pending request. If the store executes it later, a read will show that. */
 export function timeOutRequest(state: StoreState): void {
   const { open } = state.register
-  if (open === undefined || state.now < open.until) return
+  if (open === undefined || state.now < deadlineOf(state, open)) return
   const reason = `no answer within ${Math.round(requestMs(storeTiming(state)))} ms`
   onResponse(state, { kind: 'register-answer', request: open.number, outcome: 'unknown', reason })
+}
+
+function onSuccess({ register, out, timers, now }: StoreState, open: OpenRequest): void {
+  // A replica answers reads, so only a write shows that writes work again.
+  if (register.failure === undefined || (open.next === undefined && register.failure.isOfWrite)) return
+  register.failure = undefined
+  out.observe({ kind: 'store-answers' })
+  timers.set('heartbeat', now)
 }
 
 function onFailure(state: StoreState, open: OpenRequest, reason: string): void {

@@ -48,6 +48,8 @@ interface Register {
   /** The request in flight. There is at most one. */
   open: OpenRequest | undefined
   askedAt: Instant
+  /** How long the last request took, or ran until its timeout. */
+  lastTookMs: Millis
   /** The end of the backoff after a failed request. */
   notBefore: Instant
   found: FoundRecord | undefined

@@ -16,6 +16,8 @@ export interface RegisterRequest {
   readonly request: number
   /** The timeout. The state machine ignores a later response. */
   readonly withinMs: Millis
+  /** How long a request to a healthy store takes at most. Default `withinMs`. */
+  readonly usualMs?: Millis
   /**
    * Compare-and-swap: write `next` if the record has the stamp `expected`, or is absent for `undefined`.
    * Without `swap`, only read.

@@ -22,7 +22,7 @@ export function keepaliveMs({ aloneMs }: StoreTiming): Millis {
   return Math.min(2_000, aloneMs / 5)
 }
 
-/** The timeout of a store request, after which its outcome is unknown. */
+/** How long a request to a healthy store takes at most, and so the shortest timeout. */
 export function requestMs(timing: StoreTiming): Millis {
   return 1.5 * keepaliveMs(timing)
 }

@@ -101,7 +101,7 @@ export class RegisterCore {
   }
 
   *#execute(request: RegisterRequest, began: number): Steps<RegisterAnswer> {
-    const { by, journal, withinMs } = request
+    const { by, journal, withinMs, usualMs = withinMs } = request
     const written = yield* this.#swap(request)
     const found = written === undefined ? yield* this.read() : undefined
     const head = { kind: 'register-answer', request: request.request } as const
@@ -119,7 +119,7 @@ export class RegisterCore {
       this.#former.note({ view: written.view, serial })
     }
     // A slow journal must not make the request time out.
-    const journalMs = (withinMs - 1_000 * (this.#host.uptime() - began)) / 3
+    const journalMs = (usualMs - 1_000 * (this.#host.uptime() - began)) / 3
     const entries =
       record && journal && journalMs > 0
         ? yield* call('within', journalMs, this.#journal.exchange(journal, this.deaths()))

@@ -2,7 +2,7 @@
  * What the processes of one pod have seen of the record. The pod keeps this, so no restore of the store brings
  * back an old one. That lets a new container continue the start-up delay, which the journal must not do.
  *
- * Invariant: a watch consists of reads by non-members that found one stamp, at most a request's timeout apart.
+ * Invariant: a watch consists of reads by non-members that found one stamp, at most `usualMs` apart.
  * A single process knows no more. In a longer gap, a cluster could have started and lost its record to a
  * restore. A member's reads do not count, because the delay must also outlast its clients' leases.
  */
@@ -21,7 +21,7 @@ export interface Sighting {
 /** `record`: what the request has found or written. `now`: by a monotonic clock of the whole pod. */
 export function nextSighting(
   last: Sighting | undefined,
-  { seat, swap, withinMs }: RegisterRequest,
+  { seat, swap, withinMs, usualMs = withinMs }: RegisterRequest,
   record: SharedRecord | undefined,
   now: Instant,
 ): Sighting {
@@ -30,7 +30,7 @@ export function nextSighting(
   const { era, serial } = last && !isOwn && isRolledBack(last, record) ? last : versionOf(record)
   if (seat !== undefined || isOwn) return { era, serial }
   const watch = last?.watch
-  const goesOn = watch?.stamp === stamp && watch.until <= now && now - watch.until <= withinMs
+  const goesOn = watch?.stamp === stamp && watch.until <= now && now - watch.until <= usualMs
   return { era, serial, watch: { stamp, since: goesOn ? watch.since : now, until: now } }
 }
 

@@ -29,6 +29,8 @@ export class StoreWorld {
   writes = 0
   /** Which nodes the store does not answer. */
   isAway: (node: string) => boolean = () => false
+  /** How long the store takes before it executes a request. */
+  storeDelayMs: (request) => number = () => 0
   isCut: (from: string, to: string) => boolean = () => false
   /** How long messages wait until that node reads them. */
   readonly lagMs = new Map<string, number>()
@@ -121,7 +123,10 @@ export class StoreWorld {
       process.outputs.push(output)
       process.hasStopped ||= output.kind === 'observed' && output.fact.kind === 'lease-lost'
     } else if (!this.isAway(node)) {
-      this.#serve(process, output)
+      const delayMs = this.storeDelayMs(output)
+      const deliver = () => this.#serve(process, output)
+      if (delayMs === 0) deliver()
+      else this.#delayed.push({ at: this.now + delayMs, deliver })
     }
   }
 

@@ -3,6 +3,7 @@
  * connection whose call was aborted stays open, and counts toward the limit, until the server responds.
  */
 import { EventEmitter, once } from 'node:events'
+import { codeOf } from '../errors.ts'
 import type { Settings } from '../settings.ts'
 import { type Link, logIn, newLink, probeServer } from './login.ts'
 import { type Statement, transact } from './transaction.ts'
@@ -12,16 +13,17 @@ import { type Statement, transact } from './transaction.ts'
  * need it.
  */
 const IDLE_MS = 5_000
-/** A new connection follows a changed DNS name or proxy. */
+/** How often a connection in use is renewed, to follow a changed DNS name or proxy. */
 const AGE_MS = 10_000
 /** When a silent second connection is presumed lost. The server times out a statement, but not a login. */
-const LOST_MS = { login: 60_000, read: 10_000, write: 10_000, end: 5_000 }
+const LOST_MS = { login: 60_000, renewal: 10_000, read: 10_000, write: 10_000, end: 5_000 }
+/** A lock timeout, a statement timeout or a deadlock, which a new connection would not cure. */
+const BUSY_SERVER = /^(55P03|57014|40)/
 
 interface Connection extends Link {
-  readonly bornMs: number
   /** What the connection does, or did last. */
   task: keyof typeof LOST_MS
-  /** When its last transaction began. */
+  /** When its last transaction or login began. */
   askedMs: number
   stopTimer?: () => void
 }
@@ -33,6 +35,7 @@ export class Connections {
   readonly #capacity = new EventEmitter()
   #kept: Connection | undefined
   #busy: Connection | undefined
+  #dialedMs = 0
   #queueTail: Promise<unknown> = Promise.resolve()
 
   constructor(settings: Settings) {
@@ -58,9 +61,10 @@ export class Connections {
       const rows = await this.#awaitWork(connection, work, signal)
       const hasWritten = task === 'write' && rows.some((row) => Object(row).isWritten === true)
       for (const other of this.#open) {
-        if (other !== connection && (hasWritten || !mayWait(other))) this.#drop(other)
+        if (other !== connection && other !== this.#kept && !mayWait(other, hasWritten)) this.#drop(other)
       }
       this.#keep(connection)
+      if (nowMs() >= this.#dialedMs + AGE_MS) this.#renew(connection).catch(() => undefined)
       return rows as Row[]
     })
     this.#queueTail = Promise.allSettled([before, result]).then(() => undefined)
@@ -93,16 +97,38 @@ export class Connections {
   }
 
   async #connect(signal: AbortSignal): Promise<Connection> {
+    const connection = this.#add(await this.#prepare(signal), 'login')
+    await this.#awaitWork(connection, logIn(connection, this.#settings), signal)
+    return connection
+  }
+
+  /** Logs in beside the old connection, which serves on: the server may have no slot for another, or refuse the password. */
+  async #renew(old: Connection): Promise<void> {
+    const isDue = (): boolean => this.#open.size === 1 && (old === this.#kept || old === this.#busy)
+    const link = isDue() && (await this.#prepare(AbortSignal.timeout(IDLE_MS)))
+    if (!link || !isDue()) return
+    const next = this.#add(link, 'renewal')
+    this.#linger(next)
+    await logIn(next, this.#settings).then(
+      () => this.#keep(next),
+      () => this.#drop(next),
+    )
+  }
+
+  async #prepare(signal: AbortSignal): Promise<Link> {
+    this.#dialedMs = nowMs()
     // Probe first, so that the last connection slot is not spent on a login that gets blackholed.
     if (this.#open.size > 0) {
       const { socket } = await newLink(this.#settings)
       await until(probeServer(socket, this.#settings), signal).finally(() => socket.destroy())
     }
-    const link = await until(newLink(this.#settings), signal)
-    const connection: Connection = { ...link, bornMs: nowMs(), task: 'login', askedMs: 0 }
+    return await until(newLink(this.#settings), signal)
+  }
+
+  #add(link: Link, task: Connection['task']): Connection {
+    const connection: Connection = { ...link, task, askedMs: nowMs() }
     this.#open.add(connection)
     link.client.on('end', () => this.#drop(connection))
-    await this.#awaitWork(connection, logIn(link, this.#settings), signal)
     return connection
   }
 
@@ -122,7 +148,7 @@ export class Connections {
     } catch (error) {
       work.then(
         () => this.#keep(connection),
-        () => this.#fail(connection),
+        (cause) => this.#fail(connection, cause),
       )
       throw error
     } finally {
@@ -130,15 +156,14 @@ export class Connections {
     }
   }
 
+  /** Of two idle connections, the younger stays. */
   #keep(connection: Connection): void {
-    if (!this.#open.has(connection)) return
-    const leftMs = Math.min(IDLE_MS, connection.bornMs + AGE_MS - nowMs())
-    if (leftMs <= 0 || this.#kept !== undefined) {
-      this.#end(connection)
-      return
-    }
+    const idle = [...this.#open].filter((one) => one === connection || one === this.#kept)
+    const youngest = idle.pop()
+    for (const older of idle) this.#end(older)
+    if (youngest !== connection) return
     this.#kept = connection
-    setIdleTimer(connection, leftMs, () => this.#end(connection))
+    setIdleTimer(connection, IDLE_MS, () => this.#end(connection))
     this.#capacity.emit('change')
   }
 
@@ -151,12 +176,13 @@ export class Connections {
   }
 
   /** PgBouncer would discard a server connection whose failed transaction is still open. */
-  #fail(connection: Connection): void {
+  #fail(connection: Connection, cause: unknown): void {
     const end = (): void => this.#end(connection)
+    const isHealthy = BUSY_SERVER.test(codeOf(cause))
     this.#linger(connection)
     // dd-trace never reports a query on a closed client.
     if (connection.task === 'login' || connection.socket.destroyed) this.#drop(connection)
-    else connection.client.query('ROLLBACK').then(end, end)
+    else connection.client.query('ROLLBACK').then(isHealthy ? () => this.#keep(connection) : end, end)
   }
 
   #linger(connection: Connection): void {
@@ -179,8 +205,10 @@ export class Connections {
  * Whether a backend may still be blocked although the server responds to others. A write may wait for a
  * standby indefinitely.
  */
-function mayWait({ task, askedMs }: Connection): boolean {
-  return task === 'write' || (task === 'read' && nowMs() < askedMs + LOST_MS.read)
+function mayWait({ task, askedMs }: Connection, hasWritten: boolean): boolean {
+  const isYoung = nowMs() < askedMs + LOST_MS[task]
+  if (task === 'renewal') return isYoung
+  return !hasWritten && (task === 'write' || (task === 'read' && isYoung))
 }
 
 function nowMs(): number {

@@ -8,8 +8,12 @@ export type Statement = string
 export const SECRET = "current_setting('holdfast.secret')"
 
 /** Server-side timeouts bound every wait. They come first: even parsing blocks on a locked table. */
-const OPENING = `BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL lock_timeout = '2s'; SET LOCAL statement_timeout = '5s';
-  SET LOCAL idle_in_transaction_session_timeout = '5s'; SET LOCAL client_min_messages = warning`
+function opening(isWrite: boolean): string {
+  // A slow write must still succeed, because the members' leases depend on it.
+  const limit = isWrite ? '60s' : '5s'
+  return `BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL lock_timeout = '2s'; SET LOCAL statement_timeout = '${limit}';
+  SET LOCAL idle_in_transaction_session_timeout = '${limit}'; SET LOCAL client_min_messages = warning`
+}
 
 /**
  * An operator may weaken `synchronous_commit` after the check. This comes last, so that no statement undoes
@@ -39,10 +43,10 @@ export async function transact(
   secret: string | undefined,
 ): Promise<unknown[]> {
   const all = [...statements, ...(isWrite ? [DURABLE] : []), 'COMMIT']
-  if (secret === undefined) all.unshift(OPENING)
+  if (secret === undefined) all.unshift(opening(isWrite))
   else {
     // Traces and pg_stat_activity show the SQL, so the secret goes ahead as a parameter. That takes no lock.
-    await client.query(OPENING)
+    await client.query(opening(isWrite))
     await client.query("SELECT FROM set_config('holdfast.secret', $1, true)", [secret])
   }
   let warning: string | undefined

@@ -9,11 +9,11 @@ export type StoreSettings =
   | { readonly url: string; readonly table: string }
   | { readonly server: string; readonly serviceAccountDir: string; readonly secret: string }
 
-/** The options of `embed`. Both stores get the outage time that is the default on Kubernetes. */
+/** The options of `embed`. The outage time is that of a Kubernetes Lease, which keeps the trials short. */
 export function storeOptions(settings: StoreSettings): {
   store: ReturnType<typeof postgres>
   outageMs?: number
 } {
-  if ('secret' in settings) return { store: kubernetes(settings) }
+  if ('secret' in settings) return { store: kubernetes(settings), outageMs: OUTAGE_MS }
   return { store: postgres(settings.url, { table: settings.table }), outageMs: OUTAGE_MS }
 }

@@ -154,7 +154,7 @@ export const storeDeathPlants: readonly Bug[] = [
   {
     name: 'watch-spans-gap',
     file: `${folder}/register/sighting.ts`,
-    find: ' && now - watch.until <= withinMs',
+    find: ' && now - watch.until <= usualMs',
     replace: '',
     note: 'the start-up delay runs while nobody watches',
     schedule: 'watch-interrupted',

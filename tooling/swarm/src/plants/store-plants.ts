@@ -244,6 +244,14 @@ export const storePlants: readonly Bug[] = [
     schedule: 'store-forgets',
   },
   {
+    name: 'slow-store-counts-as-dead',
+    file: `${folder}/by-store/timeouts.ts`,
+    find: 'Math.min(...limits)',
+    replace: '0',
+    note: 'each request to a slow store times out',
+    schedule: 'store-slow',
+  },
+  {
     name: 'record-stays-lost',
     file: `${folder}/by-store/requests.ts`,
     find: 'return mayPutBack(state, known.view)',

@@ -124,6 +124,21 @@ export const storeAway: Schedule = inRounds({
   },
 })
 
+/** Each request, or each write, takes up to a quarter of the outage time, which is short here beside a lease. */
+export const storeSlow: Schedule = inRounds({
+  name: 'store-slow',
+  prepare: (options) => ({ ...stagedOnStore(options, 3), mayLose: 'nothing' }),
+  lengthInLeases: 2 * OUTAGE,
+  round(stage) {
+    const { world, random, promiseMs } = stage
+    const ms = (OUTAGE * promiseMs) / random.pick([4, 5])
+    const delay = random.pick([{ lateMs: ms }, { answerLateMs: ms }])
+    const readsToo = random.chance(1, 2)
+    stage.atEnd(world.store.install((_, { swap }) => (swap || readsToo ? delay : undefined)))
+    expectNoStop(stage, 2 * OUTAGE * promiseMs)
+  },
+})
+
 /**
  * An operator deletes the record of a healthy cluster, or restores an old one. A node starts at that moment.
  */

@@ -158,8 +158,14 @@ describe('without the store', () => {
 describe('on a slow store', { tags: 'slow' }, () => {
   const delays = {
     'each request': (ms) => () => ms,
-    'each write': (ms) => ({ swap }) => (swap ? ms : 0),
-    'a request at most': (ms, random = createRandom('delays')) => () => random.below(ms),
+    'each write':
+      (ms) =>
+      ({ swap }) =>
+        swap ? ms : 0,
+    'a request at most':
+      (ms, random = createRandom('delays')) =>
+      () =>
+        random.below(ms),
   }
   describe.each(Object.keys(delays))('where %s takes', (kind) => {
     it.each([

@@ -145,7 +145,9 @@ describe.skipIf(!hasPrograms)(
       await Promise.all(Array.from({ length: 6 }, () => store.read('shop', patient())))
       expect(sockets).toHaveLength(1)
       uptime.mockReturnValue(110)
-      await expect.poll(() => store.read('shop', patient()).then(() => sockets[0].destroyed)).toBe(true)
+      await expect
+        .poll(() => store.read('shop', patient()).then(() => sockets[0].destroyed))
+        .toBe(true)
       expect(sockets).toHaveLength(2)
       // From now on only the open connection works.
       proxy.removeAllListeners('connection').on('connection', (socket) => socket.destroy())

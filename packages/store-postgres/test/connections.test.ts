@@ -163,7 +163,9 @@ describe.skipIf(!hasPostgres)('connections (skipped where PostgreSQL is not inst
     proxy.logins = 0
     pass(10)
     const [old] = proxy.sockets.slice(-2)
-    await expect.poll(() => store.read('shop', patient()).then(() => old.readableEnded || old.destroyed)).toBe(true)
+    await expect
+      .poll(() => store.read('shop', patient()).then(() => old.readableEnded || old.destroyed))
+      .toBe(true)
     expect(proxy.logins).toBeGreaterThan(0)
   })
 

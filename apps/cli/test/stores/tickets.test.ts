@@ -56,17 +56,14 @@ needs('initdb')(
   },
 )
 
-needs('initdb').each(['WIN1252', 'EUC_JP'])(
-  'any name fits a database in %s',
-  async (encoding) => {
-    const [{ port, sql }, folder] = [await startPostgres(), newFolder()]
-    sql(`CREATE DATABASE postgres2 ENCODING '${encoding}' TEMPLATE template0`)
-    const start = () => startReplica(`${urlAt(port)}2`, folder)
-    const [first, name] = [await start(), 'Straße-鍵-🔒']
-    const ticket = await first.ask(`give ${name}`)
-    expect(await first.ask('run März')).toBe('true')
-    await first.stop('SIGKILL')
-    const { ask } = await start()
-    expect([await ask('run März'), await ask(`redeem ${ticket}`)]).toEqual(['false', name])
-  },
-)
+needs('initdb').each(['WIN1252', 'EUC_JP'])('any name fits a database in %s', async (encoding) => {
+  const [{ port, sql }, folder] = [await startPostgres(), newFolder()]
+  sql(`CREATE DATABASE postgres2 ENCODING '${encoding}' TEMPLATE template0`)
+  const start = () => startReplica(`${urlAt(port)}2`, folder)
+  const [first, name] = [await start(), 'Straße-鍵-🔒']
+  const ticket = await first.ask(`give ${name}`)
+  expect(await first.ask('run März')).toBe('true')
+  await first.stop('SIGKILL')
+  const { ask } = await start()
+  expect([await ask('run März'), await ask(`redeem ${ticket}`)]).toEqual(['false', name])
+})

@@ -4,8 +4,18 @@ import { visible } from '@holdfast/session/internal'
 const UPGRADE = `A node runs 0.2.0, or runs 0.3.0 and this user is no administrator.
 Upgrade all nodes.`
 
+type Fallback =
+  | 'ticket'
+  | 'marker'
+  | 'redeem'
+  | 'noMarker'
+  | 'backUp'
+  | 'deadlocks'
+  | 'discovery'
+  | 'thread'
+
 /** Node.js puts up to 40 characters before the first line. */
-const WARNINGS = {
+const WARNINGS: Readonly<Record<Fallback, string>> = {
   ticket: `a ticket is not replicated.
 It is void when its node dies.
 ${UPGRADE}`,
@@ -29,12 +39,12 @@ Give it several addresses, or remove this cause:`,
   thread: `the client cannot start a thread.
 A long loop of lock calls may then cost this program its locks.
 Await the calls in batches, or remove this cause:`,
-} as const
+}
 
 export const warned: Set<string> = new Set()
 
 /** Warns once in a process for each case. */
-export function warnOfFallback(which: keyof typeof WARNINGS, cause?: unknown): void {
+export function warnOfFallback(which: Fallback, cause?: unknown): void {
   if (warned.has(which)) return
   warned.add(which)
   const detail = cause === undefined ? {} : { detail: visible(String(cause)) }

@@ -56,8 +56,7 @@ function nextTiming({ options, given }: StoreState, base: View): StoreTiming {
 function reasonOfStore(state: StoreState, base: View): string | undefined {
   const { outageMs, aloneMs, timeline } = storeParametersOf(base)
   const next = nextTiming(state, base)
-  if (outageMs !== next.outageMs || aloneMs !== next.aloneMs)
-    return 'outage time changed'
+  if (outageMs !== next.outageMs || aloneMs !== next.aloneMs) return 'outage time changed'
   if (timeline !== nextTimeline(state, base))
     return timeline === undefined ? 'all members detect failovers' : 'a member detects no failovers'
   const areAddressesCurrent = base.members.every(

@@ -27,8 +27,8 @@ import {
   type StoreState,
   storeTiming,
 } from './store-state.ts'
-import { deadlineOf, hasLostSlowRace } from './timeouts.ts'
 import { noteTimeline } from './timeline.ts'
+import { deadlineOf, hasLostSlowRace } from './timeouts.ts'
 import {
   answerProbes,
   isOlder,
@@ -74,7 +74,8 @@ export function timeOutRequest(state: StoreState): void {
 
 function onSuccess({ register, out, timers, now }: StoreState, open: OpenRequest): void {
   // A replica answers reads, so only a write shows that writes work again.
-  if (register.failure === undefined || (open.next === undefined && register.failure.isOfWrite)) return
+  if (register.failure === undefined || (open.next === undefined && register.failure.isOfWrite))
+    return
   register.failure = undefined
   out.observe({ kind: 'store-answers' })
   timers.set('heartbeat', now)

@@ -61,7 +61,8 @@ export class Connections {
       const rows = await this.#awaitWork(connection, work, signal)
       const hasWritten = task === 'write' && rows.some((row) => Object(row).isWritten === true)
       for (const other of this.#open) {
-        if (other !== connection && other !== this.#kept && !mayWait(other, hasWritten)) this.#drop(other)
+        if (other !== connection && other !== this.#kept && !mayWait(other, hasWritten))
+          this.#drop(other)
       }
       this.#keep(connection)
       if (nowMs() >= this.#dialedMs + AGE_MS) this.#renew(connection).catch(() => undefined)
@@ -182,7 +183,8 @@ export class Connections {
     this.#linger(connection)
     // dd-trace never reports a query on a closed client.
     if (connection.task === 'login' || connection.socket.destroyed) this.#drop(connection)
-    else connection.client.query('ROLLBACK').then(isHealthy ? () => this.#keep(connection) : end, end)
+    else
+      connection.client.query('ROLLBACK').then(isHealthy ? () => this.#keep(connection) : end, end)
   }
 
   #linger(connection: Connection): void {

@@ -78,7 +78,7 @@ export const formerMemberPlants: readonly Bug[] = [
   },
   {
     name: 'former-member-revives-tickets',
-    seed: 1,
+    seed: 3,
     file: `${folder}/register/former-membership.ts`,
     find: 'lacksWrites && { lacksWrites }',
     replace: 'false',

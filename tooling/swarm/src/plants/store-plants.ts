@@ -210,13 +210,12 @@ export const storePlants: readonly Bug[] = [
   },
   {
     name: 'reads-are-trusted',
-    seed: 195,
     file: `${folder}/by-store/responses.ts`,
     find: '  noteRecord(state, record)\n  if (state.life.ended) return\n  if (memory',
     replace:
       '  noteRecord(state, record)\n  if (record) learnWithActive(state, record.view, record.active)\n  if (state.life.ended) return\n  if (memory',
     note: 'a view that was only read is installed',
-    schedule: 'store-faults',
+    schedule: 'unacknowledged-view',
   },
   {
     name: 'unknown-taken-for-done',

@@ -83,7 +83,13 @@ import { storeFailovers } from './store-failovers.ts'
 import { formerMembers } from './store-former-members.ts'
 import { storeRaces } from './store-races.ts'
 import { registerFaults } from './store-register.ts'
-import { recordGoesBack, storeAway, storeFaultsDrawn, storeForgets, storeSlow } from './store-worlds.ts'
+import {
+  recordGoesBack,
+  storeAway,
+  storeFaultsDrawn,
+  storeForgets,
+  storeSlow,
+} from './store-worlds.ts'
 import { supportComesLate } from './support-comes-late.ts'
 import { supportGoesAstray } from './support-goes-astray.ts'
 import { tieBreakerMoves } from './tie-breaker-moves.ts'

@@ -180,10 +180,35 @@ const replacedMembersReturn = once(
   },
 )
 
+/** A synchronous standby is away, so an eviction is visible but not acknowledged. Its promotion then undoes it. */
+const unacknowledgedView = once(
+  'unacknowledged-view',
+  OUTAGE + 3,
+  (options) => stagedOnStore(options, 3),
+  (stage, leader) => {
+    const { world, promiseMs } = stage
+    const [first, second] = stage.others(leader) as [WorldNode, WorldNode]
+    let endOutage: ReturnType<typeof world.store.loseStandby>
+    const removeRule = world.store.install((_, { swap }) => {
+      if (swap?.next.view.members.length === 2) endOutage ??= world.store.loseStandby()
+      return undefined
+    })
+    stage.atEnd(removeRule)
+    stage.atEnd(() => endOutage?.(false))
+    const heals = [partition(stage, [first]), cutFromStore(stage, [first])]
+    stage.after((OUTAGE + 1) * promiseMs, () => {
+      for (const node of [leader, second]) node.crash()
+      endOutage?.(true)
+      for (const heal of heals) heal()
+    })
+  },
+)
+
 export const storeFailovers: readonly Schedule[] = [
   standbyLags,
   standbyMissesCluster,
   witnessedFailover,
   triedCopy,
   replacedMembersReturn,
+  unacknowledgedView,
 ]

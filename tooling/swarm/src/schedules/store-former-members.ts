@@ -24,7 +24,8 @@ export function inVariants(
   lengthInLeases: number,
   variants: readonly Variant[],
 ): Schedule {
-  const of = (seed: number): Variant => variants[seed % variants.length] as Variant
+  // A sweep gives a script seeds at a fixed distance. The prime keeps them from all picking one variant.
+  const of = (seed: number): Variant => variants[(seed % 101) % variants.length] as Variant
   return once(
     name,
     lengthInLeases,
@@ -247,9 +248,10 @@ function allDiedHere(stage: Stage, node: WorldNode): void {
   stage.expectService(3.5 * stage.promiseMs, [node])
 }
 
-/** But the machine still knows that a backup is older. */
+/** But its marker files still show that a backup is older. */
 function allDiedBeforeRestore(stage: Stage, node: WorldNode): void {
   for (const other of stage.others(node)) other.crash()
+  stage.world.registers.of(node).host.pod.files.clear()
   loseRecord(stage, [node], otherRecord(stage, true))
   restart(stage, node)
 }

@@ -70,7 +70,9 @@ export class FormerMembership {
         : merge(last, next)
     this.#own = over(this.#own)
     for (const directory of this.#directories) {
-      directory.write(this.#name(), JSON.stringify(over(this.#read(directory))))
+      const last = this.#read(directory)
+      const text = JSON.stringify(over(last))
+      if (text !== JSON.stringify(last)) directory.write(this.#name(), text)
       if (hasJoined) directory.remove(WAIT)
     }
   }

@@ -45,6 +45,7 @@ describe.each([
       token: 'Secret',
       tokenFile: token,
       ca: PEM,
+      caFile: ca,
       warnings: [],
     })
   })

@@ -4,6 +4,7 @@
  */
 
 import { stat } from 'node:fs/promises'
+import { resolve } from 'node:path'
 import { messageOf, readPlain, readVariables } from '@holdfast/primitives/internal'
 import { readSettings } from './settings-file.ts'
 import { readPath, readPemFile, readTextFile, readTokenFile } from './text-file.ts'
@@ -19,6 +20,8 @@ export interface ClientSettings {
   readonly tokenFile?: string
   /** The certificate of a private CA, in PEM. */
   readonly ca?: string
+  /** The absolute path of the file that has it. */
+  readonly caFile?: string
 }
 
 type Environment = Readonly<Record<string, string | undefined>>
@@ -70,7 +73,7 @@ export async function readClientSettings(
     cluster: readPlain(all['HOLDFAST_CLUSTER'] ?? 'holdfast'),
     token: ofFile ?? token?.trim(),
     ...(path && { tokenFile: path }),
-    ...(ca && { ca }),
+    ...(ca && { ca, caFile: resolve(readPath(authority)) }),
   }
 }
 

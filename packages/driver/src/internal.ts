@@ -19,5 +19,6 @@ export {
   readTextFile,
   readTextStream,
   readTokenFile,
+  readWholePemFileSync,
   type TextFileOptions,
 } from './text-file.ts'

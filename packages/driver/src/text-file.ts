@@ -2,7 +2,7 @@
  * Reads hand-written text files, in the encodings that editors and Windows produce. Each error message states
  * its cause.
  */
-import { createReadStream, existsSync } from 'node:fs'
+import { createReadStream, existsSync, readFileSync, statSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { encodingOf, readPlain } from '@holdfast/primitives/internal'
 
@@ -26,7 +26,10 @@ export function readPath(text: string): string {
  * `encodingFault` finds them in a value.
  */
 export async function readTextFile(path: string, options: TextFileOptions = {}): Promise<string> {
-  const bytes = await readBytes(path, options.bytesMax ?? BYTES_MAX.text)
+  return decode(await readBytes(path, options.bytesMax ?? BYTES_MAX.text), path)
+}
+
+function decode(bytes: Buffer, path: string): string {
   const text = new TextDecoder(encodingOf(bytes)).decode(bytes)
   if (text.includes('\0'))
     throw new Error(`${path} is no text in UTF-8 or UTF-16: save it as UTF-8`)
@@ -76,7 +79,21 @@ export async function readTokenFile(path: string): Promise<string> {
  * other format.
  */
 export async function readPemFile(path: string): Promise<string> {
-  const lines = (await readTextFile(path, { bytesMax: BYTES_MAX.pem })).split('\n')
+  return pemIn(await readTextFile(path, { bytesMax: BYTES_MAX.pem }), path)
+}
+
+/** Like `readPemFile`, for a file that may be rewritten just now. Refuses a pipe, which would block. */
+export function readWholePemFileSync(path: string): string {
+  const stats = statSync(path)
+  if (!stats.isFile() || stats.size > BYTES_MAX.pem)
+    throw new Error(`${path} is no plain file of at most ${sizeOf(BYTES_MAX.pem)}`)
+  const pem = pemIn(decode(readFileSync(path), path), path)
+  if (/^-----END .*-----$/.test(pem.match(/^-.*/gm)?.at(-1) ?? '')) return pem
+  throw new Error(`${path} ends in the middle of a certificate`)
+}
+
+function pemIn(text: string, path: string): string {
+  const lines = text.split('\n')
   const pem = lines.map((line) => line.trim()).join('\n')
   if (/^-----BEGIN .*-----$/m.test(pem) && /^-----END .*-----$/m.test(pem)) return pem
   throw new Error(`${path} is not in the form PEM, with lines "-----BEGIN ..." and "-----END ..."`)

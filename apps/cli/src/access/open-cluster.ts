@@ -22,12 +22,12 @@ export function openCluster(
 }
 
 export function dialOptionsOf(access: Access): ConnectOptions {
-  const { cluster, ca } = access
+  const { cluster, ca, caFile } = access
   const token = tokenSourceOf(access)
   return {
     cluster,
     ...(token === undefined ? {} : { token }),
-    ...(ca === undefined ? {} : { tls: { ca } }),
+    ...(ca && caFile && { tls: { ca, caFile } }),
   }
 }
 

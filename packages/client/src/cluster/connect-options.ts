@@ -2,7 +2,6 @@
 import type { Millis } from '@holdfast/primitives'
 import { type Check, isShape, isWord, option, secret, worded } from '@holdfast/primitives/internal'
 import { isClientLimits } from '@holdfast/session/internal'
-import type { TlsSettings } from '@holdfast/transport-ws'
 import { isSignal } from '../base/check-options.ts'
 import type { DialOptions } from '../connection/dial.ts'
 import type { TokenSource } from '../connection/fresh-token.ts'
@@ -47,7 +46,12 @@ export const isConnectOptions: Check<ConnectOptions> = isShape<ConnectOptions>(
     cluster: option.text,
     token: secret(isTokenSource),
     order: isWord<NonNullable<ConnectOptions['order']>>({ given: true, random: true }),
-    tls: secret(isShape<TlsSettings>({}, { cert: option.pem, key: option.pem, ca: option.pem })),
+    tls: secret(
+      isShape<NonNullable<ConnectOptions['tls']>>(
+        {},
+        { cert: option.pem, key: option.pem, ca: option.pem, caFile: option.text },
+      ),
+    ),
     patienceMs: option.millis,
     outliveMs: option.millis,
     signal: isSignal,

@@ -67,10 +67,15 @@ function endpointOf(address: string): string {
 
 async function withToken(options: ConnectOptions, variables: Variables): Promise<ConnectOptions> {
   const { tls } = options
-  const environment = { ...variables, ...(tls?.ca !== undefined && { HOLDFAST_TLS_CA: '' }) }
-  const { ca, ...settings } = await readClientSettings(environment, { warn: warnOfSettings })
+  const environment = {
+    ...variables,
+    ...((tls?.ca ?? tls?.caFile) !== undefined && { HOLDFAST_TLS_CA: '' }),
+  }
+  const { ca, caFile, ...settings } = await readClientSettings(environment, {
+    warn: warnOfSettings,
+  })
   const token = tokenSourceOf(settings) ?? ''
-  return { ...options, token, ...(ca !== undefined && { tls: { ...tls, ca } }) }
+  return { ...options, token, ...(ca && caFile && { tls: { ...tls, ca, caFile } }) }
 }
 
 /** True if the token failed at a node that has published a loopback token for this account. */

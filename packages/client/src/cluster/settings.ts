@@ -11,23 +11,26 @@ export async function withSettings(
   options: ConnectOptions,
 ): Promise<{ readonly address: string; readonly options: ConnectOptions }> {
   const { cluster, token: own, tls } = options
+  const hasOwnCa = (tls?.ca ?? tls?.caFile) !== undefined
   const environment = {
     ...process.env,
     ...(cluster !== undefined && { HOLDFAST_CLUSTER: cluster }),
     // A placeholder that marks the token as given, so the program's token is never sent to the nodes in the
     // host-wide settings file.
     ...(own !== undefined && { HOLDFAST_ACCESS_TOKEN: 'given', HOLDFAST_ACCESS_TOKEN_FILE: '' }),
-    ...(tls?.ca !== undefined && { HOLDFAST_TLS_CA: '' }),
+    ...(hasOwnCa && { HOLDFAST_TLS_CA: '' }),
   }
-  const settings = await readClientSettings(environment, { warn: warnOfSettings })
-  const [token, ca] = [own ?? tokenSourceOf(settings), tls?.ca ?? settings.ca]
+  const { ca, caFile, ...settings } = await readClientSettings(environment, {
+    warn: warnOfSettings,
+  })
+  const token = own ?? tokenSourceOf(settings)
   return {
     address: settings.address,
     options: {
       ...options,
       cluster: settings.cluster,
       ...(token !== undefined && { token }),
-      ...(ca !== undefined && { tls: { ...tls, ca } }),
+      ...(!hasOwnCa && ca && caFile && { tls: { ...tls, ca, caFile } }),
     },
   }
 }

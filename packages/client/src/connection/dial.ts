@@ -17,6 +17,7 @@ import { TaskQueue } from '../base/task-queue.ts'
 import { isAddress, isLocalAddress } from './addresses.ts'
 import { createChannelPort } from './channel-port.ts'
 import { firstToAnswer } from './first-to-answer.ts'
+import { withFreshCa } from './fresh-ca.ts'
 import { freshToken, type TokenSource } from './fresh-token.ts'
 import { withTokenReporting } from './token-reporting.ts'
 
@@ -31,8 +32,12 @@ export interface DialOptions {
   readonly token?: TokenSource
   /** The order in which several addresses are tried: as given, or shuffled. Default `given`. */
   readonly order?: 'given' | 'random'
-  /** The nodes' certificate authority, if it is a private one, and this program's client certificate. */
-  readonly tls?: TlsSettings
+  /**
+   * The nodes' certificate authority, if it is a private one, and this program's client certificate. `caFile`
+   * is read before each connection attempt, so the CA can be rotated. While that file is missing or half
+   * written, its last good text counts, or else `ca`.
+   */
+  readonly tls?: TlsSettings & { readonly caFile?: string }
   /**
    * Retry budget for connecting, in ms: how long to retry while every node is down or full. With 0 each
    * address is tried once. A permanent error, such as a wrong token, rejects at once. Default 5,000.
@@ -204,9 +209,10 @@ const HEAD_START_MS = { first: 1_000, moving: 250 }
 
 export const dialOnce: Dial = async (addresses, dialing, signal) => {
   if (addresses.length === 0) throw new ConnectError([finalFailure('', 'no address was given')])
+  const fresh = { ...dialing, ...(dialing.tls && { tls: withFreshCa(dialing.tls) }) }
   const outcome = await firstToAnswer(
     addresses.map((address) => ({
-      dial: (over) => dialOne(address, dialing, over),
+      dial: (over) => dialOne(address, fresh, over),
       isBusy: dialQueueOf(address).watchBacklog(),
     })),
     dialing.isMoving === true ? HEAD_START_MS.moving : HEAD_START_MS.first,

@@ -80,7 +80,7 @@ livenessProbe:
   failureThreshold: 6
 readinessProbe:
   # The next pod must not stop while DNS caches still have this pod's old address. The node serves meanwhile.
-  initialDelaySeconds: 30
+  initialDelaySeconds: 35
   periodSeconds: 2
   timeoutSeconds: 2
 

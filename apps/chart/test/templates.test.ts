@@ -30,6 +30,14 @@ test.each(Object.entries(VARIANTS))(
   },
 )
 
+test.each([
+  [[], '45000'],
+  [[{ name: 'HOLDFAST_LEAVE_MS', value: '7s' }], '7s'],
+])('with the extraEnv %j, a pod has one time limit for its shutdown', async (extraEnv, value) => {
+  const [{ env }] = (await render({ extraEnv })).StatefulSet.spec.template.spec.containers
+  expect(env.filter(({ name }) => name === 'HOLDFAST_LEAVE_MS')).toMatchObject([{ value }])
+})
+
 test('OpenShift may choose all ids', async () => {
   const text = await helm(
     'template locks CHART --api-versions security.openshift.io/v1',

@@ -46,6 +46,11 @@
     - name: HOLDFAST_OUTAGE_MS
       value: {{ int . | squote }}
     {{- end }}
+    {{- if not (contains "\"HOLDFAST_LEAVE_MS\"" (toJson .Values.extraEnv)) }}
+    # A stopping node waits for its programs, whose DNS caches may have old addresses of the other pods.
+    - name: HOLDFAST_LEAVE_MS
+      value: '45000'
+    {{- end }}
     - name: HOLDFAST_TLS_CERT
       value: /etc/holdfast/tls/tls.crt
     - name: HOLDFAST_TLS_KEY

@@ -121,6 +121,9 @@ spec:
                 holdfast-0=wss://holdfast-0.holdfast.$(NAMESPACE).svc:7400,
                 holdfast-1=wss://holdfast-1.holdfast.$(NAMESPACE).svc:7400,
                 holdfast-2=wss://holdfast-2.holdfast.$(NAMESPACE).svc:7400
+            # A stopping node waits for its programs, whose DNS caches may have old addresses of the other pods.
+            - name: HOLDFAST_LEAVE_MS
+              value: '45000'
             - name: HOLDFAST_TLS_CERT
               value: /etc/holdfast/tls/tls.crt
             - name: HOLDFAST_TLS_KEY
@@ -141,7 +144,7 @@ spec:
             timeoutSeconds: 5
           readinessProbe:
             httpGet: { path: /readyz, port: http }
-            initialDelaySeconds: 30
+            initialDelaySeconds: 35
             periodSeconds: 2
             timeoutSeconds: 2
           volumeMounts:

@@ -69,7 +69,7 @@ export async function runDaemon({ settings: given, endWithStdin }: DaemonOptions
     log.write('info', 'leaving', { message, fields: { withinMs } })
     // `leave` rejects only if the node stopped for another reason, which the last log line reports.
     const left = node
-      .leave({ permanent: settings.permanent })
+      .leave({ permanent: settings.permanent, withinMs })
       .catch(() => undefined)
       .then(() => 'left' as const)
     const limit = new Promise<'late'>((end) => {

@@ -110,7 +110,7 @@ function checkOwnOptions(
 /** Leaves with a timeout, because leaving needs the store, which may be unavailable. */
 async function leave(node: Node, withinMs: number): Promise<void> {
   const limit = setTimeout(() => void node.close(), Math.min(withinMs, TIMER_MS_MAX))
-  await node.leave().catch(() => undefined)
+  await node.leave({ withinMs }).catch(() => undefined)
   clearTimeout(limit)
   await node.close()
 }

@@ -41,9 +41,10 @@ export interface Node extends AsyncDisposable {
   /**
    * Graceful shutdown: hands over all work, leaves the cluster, and then resolves. With `permanent` (default
    * false) the node also gives up its vote; use that for a node that will not return. Leaving needs a quorum
-   * and may block indefinitely, so apply a timeout and then call `close`.
+   * and may block indefinitely, so apply a timeout and then call `close`. Give that timeout as `withinMs`,
+   * and the node uses it to wait for programs that have yet to fail over.
    */
-  leave(options?: { readonly permanent?: boolean }): Promise<void>
+  leave(options?: { readonly permanent?: boolean; readonly withinMs?: number }): Promise<void>
   /**
    * Uses these certificates for new connections. Sessions and locks stay. Rejects with `NodeError` (`bad-options`),
    * and then keeps the old ones.
@@ -236,12 +237,12 @@ class RunningNode implements DaemonNode {
     await this.#options.access?.reload()
   }
 
-  async leave({ permanent = false } = {}): Promise<void> {
+  async leave({ permanent = false, withinMs = 0 } = {}): Promise<void> {
     const incarnation = this.#incarnation
     if (incarnation === undefined)
       throw new NodeError(`${this.name} does not run`, { code: 'stopped' })
     this.#isLeaving = true
-    incarnation.leave(permanent)
+    incarnation.leave(permanent, withinMs)
     const { why, reason } = await this.stopped
     if (why !== 'left')
       throw new NodeError(`${this.name} did not leave: ${reason}`, { code: 'stopped' })

@@ -230,8 +230,8 @@ export class RunningIncarnation {
   }
 
   /** Starts a graceful shutdown. `ended` resolves when it completes. */
-  leave(permanent: boolean): void {
-    this.put({ kind: 'leave', permanent, timeOfDay: timeOfDay() })
+  leave(permanent: boolean, withinMs: number): void {
+    this.put({ kind: 'leave', permanent, withinMs, timeOfDay: timeOfDay() })
   }
 
   /** Stops, and tells the peers, without the event loop. Other outputs may be of a step that has thrown. */

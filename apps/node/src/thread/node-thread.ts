@@ -27,7 +27,7 @@ async function start({ options, store, hasFence, env }: StartRequest): Promise<S
   serveSessions(program, () => node.openPort())
   program.serve({
     status: () => node.status(),
-    leave: (permanent) => node.leave({ permanent }),
+    leave: (permanent, withinMs) => node.leave({ permanent, withinMs }),
     renewTls: (tls) => node.renewTls(withBuffers(tls)),
     reloadAccess: () => node.reloadAccess(),
     close: () => node.close(),

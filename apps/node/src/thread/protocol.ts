@@ -42,7 +42,7 @@ export type Started = Pick<Node, 'name' | 'address' | 'httpAddress'>
 interface ThreadApi {
   start(request: StartRequest): Promise<Started>
   status(): Promise<NodeStatus>
-  leave(permanent: boolean): Promise<void>
+  leave(permanent: boolean, withinMs: number): Promise<void>
   renewTls(tls: NodeTls): Promise<void>
   reloadAccess(): Promise<void>
   close(): Promise<void>

@@ -128,8 +128,8 @@ class ThreadedNode implements Node {
     return this.#thread.call('status')
   }
 
-  leave({ permanent = false } = {}): Promise<void> {
-    return this.#thread.call('leave', permanent)
+  leave({ permanent = false, withinMs = 0 } = {}): Promise<void> {
+    return this.#thread.call('leave', permanent, withinMs)
   }
 
   async renewTls(tls: NodeTls): Promise<void> {

@@ -79,7 +79,7 @@ export interface Cluster extends AsyncDisposable {
   order(order: string): Promise<void>
   /**
    * Registers a callback for the graceful shutdown of the session's node. Calls and locks migrate to another
-   * node automatically. If none is reachable, the locks are lost after `forMs`. Returns a function that
+   * node automatically. If none is reachable, the locks may be lost after `forMs`. Returns a function that
    * removes the callback.
    */
   onLeaving(callback: (leaving: LeavingNode) => unknown): () => void

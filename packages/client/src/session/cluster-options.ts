@@ -60,6 +60,6 @@ export interface ClusterOptions {
 /** A node that leaves the cluster. */
 export interface LeavingNode {
   readonly node: NodeName
-  /** How long the node keeps locks that cannot migrate to another node, in ms. */
+  /** How long the node at least keeps locks that cannot migrate to another node, in ms. */
   readonly forMs: Millis
 }

@@ -281,7 +281,7 @@ export type SessionEvent =
     }
   /**
    * The node is shutting down gracefully, and will soon grant this session no new locks, except children of
-   * its own. It keeps the locks for `forMs` at most: migrate the session, or finish and unlock. Only nodes of
+   * its own. It may end the session after `forMs`: migrate the session, or finish and unlock. Only nodes of
    * version 1 send `saves`.
    */
   | { readonly kind: 'leaving'; readonly forMs: Millis; readonly saves?: boolean }

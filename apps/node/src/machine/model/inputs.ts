@@ -45,7 +45,13 @@ export type NodeInput =
   /** With a store: the process is about to exit. The node stops, and tells its peers. */
   | { readonly kind: 'exit' }
   /** An operator asks the node to hand over its work and leave. With `permanent` it also gives up its vote. */
-  | { readonly kind: 'leave'; readonly permanent?: boolean; readonly timeOfDay?: number }
+  | {
+      readonly kind: 'leave'
+      readonly permanent?: boolean
+      /** The time limit, after which the node is stopped abruptly. */
+      readonly withinMs?: number
+      readonly timeOfDay?: number
+    }
   /**
    * External fencing has confirmed that this incarnation is stopped. `withClients`: so are its remote
    * clients.

@@ -12,8 +12,8 @@ export interface NodeLimits {
   readonly sessionLeaseMs: Millis
   /**
    * Drain period: how long sessions get to finish during a graceful shutdown, in ms. The default follows the
-   * cluster's timing, so that locks pass on sooner than after a crash: 1,750, or 583 with `fast` and 3,500
-   * with `wan`.
+   * cluster's timing: 1,750, or 583 with `fast` and 3,500 with `wan`. Only the default grows with the
+   * shutdown's time limit while a program has yet to fail over.
    */
   readonly drainMs?: Millis
   /**

@@ -115,8 +115,7 @@ export class SessionManager {
     this.#sessions.open({ session, program, isEmbedded }, now)
     engine.handle({ kind: 'session-opened', session, label }, now)
     const leaseMs = limits.sessionLeaseMs
-    const opened = { kind: 'opened', session: `${self}/${session}`, leaseMs, node: self } as const
-    outbox.notify(session, opened)
+    outbox.notify(session, { kind: 'opened', session: `${self}/${session}`, leaseMs, node: self })
     const forMs = this.#leavesIn(now)
     if (forMs === undefined) return
     if (this.#context.awaitsSessions()) this.notices.begin([session], now)
@@ -126,6 +125,10 @@ export class SessionManager {
   /** Tells all sessions that the node leaves. */
   leave(now: Instant): void {
     this.notices.begin(this.#sessions.numbers(), now)
+  }
+
+  isRemote(session: SessionNumber): boolean {
+    return this.#sessions.get(session)?.isEmbedded === false
   }
 
   /** True while an operator has drained this node. */

@@ -12,7 +12,7 @@ import type { Membership } from '@holdfast/membership'
 import type { Instant, Millis, NodeName } from '@holdfast/primitives'
 import type { LockLayer } from '../locks/lock-layer.ts'
 import { isAlone, othersStay } from '../model/engine-view.ts'
-import type { NodeInput } from '../model/inputs.ts'
+import type { NodeInput, SessionNumber } from '../model/inputs.ts'
 import type { AdminHandler } from '../operators/admin-handler.ts'
 import type { Outbox } from '../peers/outbox.ts'
 import type { Saving } from '../restart/saving.ts'
@@ -36,6 +36,8 @@ export interface ShutdownContext {
 export class GracefulShutdown {
   readonly times: ShutdownDeadlines
   readonly #node: ShutdownContext
+  /** The session that was last waited for. It saves a search at each input. */
+  #awaited: SessionNumber | undefined
 
   constructor(node: ShutdownContext, drainMs: Millis | undefined) {
     this.#node = node
@@ -55,7 +57,7 @@ export class GracefulShutdown {
   begin(input: Extract<NodeInput, { readonly kind: 'leave' }>, now: Instant): void {
     const { membership, locks, sessionManager, operators, saving } = this.#node
     saving.onLeave(input, now)
-    if (this.times.start(locks.engine.lockCount, now)) {
+    if (this.times.start(locks.engine.lockCount, now, input.withinMs)) {
       sessionManager.leave(now)
       operators.announcePrograms(now)
     }
@@ -97,10 +99,29 @@ export class GracefulShutdown {
     ) {
       outbox.observe({ kind: 'handing-over', locks: locks.engine.lockCount })
     }
+    times.waitForPrograms(() => this.#expectsFailover(now), now)
     if (times.endsDrainTime(now)) this.#endSessions(now)
     if (!times.mayGo(times.isHandedOver && this.#isQuiet, now)) return
     sessionManager.lifetimes.closeAll('node-stopped', now)
     membership.handle({ kind: 'handed-over' }, now)
+  }
+
+  /** True while another member takes sessions, and a session with locks or requests could go there. */
+  #expectsFailover(now: Instant): boolean {
+    const { self, membership, locks, sessionManager, routes } = this.#node
+    const others = membership.view?.members.filter(({ node }) => node !== self) ?? []
+    if (others.every(({ leaving, drained }) => leaving || drained)) return false
+    // Early in the drain period, an idle session may still get a lock.
+    const isEarly = this.times.leavesIn(now) !== 0
+    const isAwaited = (session: SessionNumber): boolean =>
+      sessionManager.isRemote(session) &&
+      (isEarly || locks.engine.holds(session) || locks.engine.countsOf(session).waiting > 0)
+    if (this.#awaited !== undefined && isAwaited(this.#awaited)) return true
+    for (const { session } of routes.table.all()) {
+      this.#awaited = session
+      if (isAwaited(session)) return true
+    }
+    return false
   }
 
   #endSessions(now: Instant): void {

@@ -9,12 +9,12 @@
  * phases:
  *
  * 1. The drain period, in which sessions finish or migrate. It restarts while locks are still migrating, for
- *    up to a minute.
+ *    up to a minute. While a program may yet fail over, it lasts as long as the shutdown's time limit allows.
  * 2. At most the longest session lease, or the drain period if that is longer. The leases on the remaining
  *    locks expire meanwhile.
  *
  * After a crash, the other nodes wait for `nodeLeaseMs` (the timing's `promiseMs`), less the age of the last
- * heartbeat. A graceful shutdown must pass a lock on sooner, even if its client cannot migrate. So the
+ * heartbeat. A graceful shutdown passes a lock on sooner if its session has nowhere to go. So the
  * default drain period is a fraction of `nodeLeaseMs`, and session leases extend only slightly beyond it.
  */
 
@@ -35,6 +35,10 @@ const DRAIN_MS_MAX: Millis = 3_500
 const LEASE_DRAIN_FACTOR = 4 / 3
 /** The drain period stops restarting after this much total extension. */
 const MOVE_MS_MAX: Millis = 60_000
+/** The wait for programs ends at least this long before the time limit, for the last leases and the leave message. */
+const RESERVE_MS: Millis = 2_000
+/** Even without a time limit, a program that never fails over must not keep the node for ever. */
+const WITHIN_MS_MAX: Millis = 600_000
 
 /**
  * A slow migration of at least this many locks justifies longer leases. With fewer, slowness only indicates a
@@ -64,6 +68,9 @@ export class ShutdownDeadlines {
   #startedAt: Instant | undefined
   #prolongedMs: Millis = 0
   #movedAt: Instant = Number.NEGATIVE_INFINITY
+  /** The latest end of the wait for programs that the time limit allows. */
+  #mayWaitUntil: Instant = Number.NEGATIVE_INFINITY
+  #waitsUntil: Instant = Number.NEGATIVE_INFINITY
   #isDrainTimeOver = false
   #hasManyLocks = false
   /** True once the node has sent its leave message. */
@@ -91,16 +98,27 @@ export class ShutdownDeadlines {
   }
 
   /** Starts the shutdown of a node with `locks` locks. Returns false if it has already started. */
-  start(locks: number, now: Instant): boolean {
+  start(locks: number, now: Instant, withinMs: Millis = 0): boolean {
     if (this.underWay) return false
     this.#hasManyLocks = locks >= MANY_LOCKS
     this.#drainMs =
       this.#givenDrainMs ?? Math.min(DRAIN_MS_MAX, Math.round(DRAIN_FRACTION * this.#nodeLeaseMs()))
     this.#startedAt = now
+    const waitMs = Math.min(withinMs, WITHIN_MS_MAX) - Math.max(RESERVE_MS, this.#drainMs)
+    if (this.#givenDrainMs === undefined && waitMs > 0) this.#mayWaitUntil = now + waitMs
     return true
   }
 
-  /** The remaining drain period, in ms. `undefined` unless shutting down. */
+  /**
+   * Extends the drain period while `isNeeded`. The wait never ends in the past, so the second phase covers
+   * each lease that was granted during it.
+   */
+  waitForPrograms(isNeeded: () => boolean, now: Instant): void {
+    if (this.#isDrainTimeOver || now >= this.#mayWaitUntil) return
+    this.#waitsUntil = isNeeded() ? this.#mayWaitUntil : Math.min(this.#waitsUntil, now)
+  }
+
+  /** What remains of the drain period at least, in ms. `undefined` unless shutting down. */
   leavesIn(now: Instant): Millis | undefined {
     if (this.#startedAt === undefined) return undefined
     return Math.max(0, this.#startedAt + this.#drainMs - now)
@@ -126,7 +144,7 @@ export class ShutdownDeadlines {
     const isLongMove = willSave || isSlow || this.#prolongedMs > 0
     const lengthMs =
       isLongMove || this.#isDrainTimeOver ? this.#stayMsMax : LEASE_DRAIN_FACTOR * this.#drainMs
-    return Math.max(0, this.#startedAt + lengthMs - now)
+    return Math.max(0, this.#countsFrom + lengthMs - now)
   }
 
   /**
@@ -144,7 +162,7 @@ export class ShutdownDeadlines {
 
   /** Returns true exactly once, when the drain period ends. */
   endsDrainTime(now: Instant): boolean {
-    if (this.#isDrainTimeOver || this.leavesIn(now) !== 0) return false
+    if (this.#isDrainTimeOver || this.leavesIn(now) !== 0 || now < this.#waitsUntil) return false
     this.#isDrainTimeOver = true
     return true
   }
@@ -152,13 +170,19 @@ export class ShutdownDeadlines {
   /** True once: when the node may leave. `isDone`: the node masters nothing, and its sessions have no locks. */
   mayGo(isDone: boolean, now: Instant): boolean {
     if (this.#startedAt === undefined || this.isGone) return false
-    this.isGone = isDone || now >= this.#startedAt + this.#stayMsMax
+    this.isGone = isDone || now >= this.#countsFrom + this.#stayMsMax
     return this.isGone
   }
 
   deadline(): Instant | undefined {
     if (this.#startedAt === undefined || this.isGone) return undefined
-    return this.#startedAt + (this.#isDrainTimeOver ? this.#stayMsMax : this.#drainMs)
+    if (this.#isDrainTimeOver) return this.#countsFrom + this.#stayMsMax
+    return Math.max(this.#startedAt + this.#drainMs, this.#waitsUntil)
+  }
+
+  /** The start of the drain period, postponed by the wait for programs. */
+  get #countsFrom(): Instant {
+    return Math.max(this.#startedAt ?? 0, this.#waitsUntil - this.#drainMs)
   }
 
   /** The combined length of both phases. */

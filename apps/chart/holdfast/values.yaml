@@ -12,6 +12,8 @@ replicas: 3
 membership: kubernetes
 
 store:
+  # For kubernetes: let the first node create NAME-record, so that Argo CD does not track each write.
+  omitSecret: false
   # For postgres and etcd: your Secret with the store's URL in the key HOLDFAST_STORE.
   urlSecret: ''
   # Your Secret with files that the URL names, such as a CA. They appear in /etc/holdfast/store.

@@ -46,6 +46,14 @@ test('OpenShift may choose all ids', async () => {
   expect(text).not.toMatch(/runAsUser|runAsGroup|fsGroup/)
 })
 
+test('the nodes may create their record, so the chart can omit it', async () => {
+  const { Role, Secret } = await render()
+  expect(Role.rules).toMatchObject([
+    { resourceNames: [Secret.metadata.name], verbs: ['get', 'patch', 'create'] },
+  ])
+  expect(await render({ store: { omitSecret: true } })).not.toHaveProperty('Secret')
+})
+
 test('an empty list of the network policy admits only the nodes', async () => {
   const { NetworkPolicy } = await render({ networkPolicy: { clientsFrom: [], metricsFrom: null } })
   const from = [{ podSelector: { matchLabels: { app: 'locks-holdfast' } } }]

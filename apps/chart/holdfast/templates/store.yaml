@@ -1,7 +1,7 @@
 {{- if eq .Values.membership "kubernetes" }}
 {{- $name := include "holdfast.name" . }}
 {{- /* With a server it is a hook, as in secrets.yaml, so that not even a forced upgrade erases the record. */}}
-{{- if not (lookup "v1" "Secret" .Release.Namespace (print $name "-record")) }}
+{{- if not (or .Values.store.omitSecret (lookup "v1" "Secret" .Release.Namespace (print $name "-record"))) }}
 # The nodes write the data. It outlives the release, so that new pods wait for old ones that may still run.
 apiVersion: v1
 kind: Secret
@@ -25,7 +25,8 @@ rules:
   - apiGroups: ['']
     resources: [secrets]
     resourceNames: [{{ $name }}-record]
-    verbs: [get, patch]
+    # With create, the nodes restore a deleted record.
+    verbs: [get, patch, create]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

@@ -65,6 +65,8 @@ podMonitor:
   labels: {}
 prometheusRule:
   enabled: false
+  # Where you host the manual, to which the alerts link. Default: where `pnpm manual` serves it.
+  manualUrl: ''
   labels: {}
 # A ConfigMap for Grafana's dashboard sidecar.
 dashboard:

@@ -94,3 +94,10 @@ test("the packaged chart has the release's version, and the manual's rules and d
   expect(all.PodMonitor.metadata).toMatchObject({ name: 'locks-holdfast', labels: on.labels })
   expect(all.Certificate.spec.dnsNames).toContain('*.locks-holdfast.shop.svc')
 })
+
+test('the alerts link to the manual where it is hosted', async () => {
+  const prometheusRule = { enabled: true, manualUrl: 'https://example.org/manual/' }
+  const text = JSON.stringify((await render({ prometheusRule })).PrometheusRule)
+  expect(text).toContain('"https://example.org/manual/#/apps/docs/operations/monitoring?id=')
+  expect(text).not.toContain('127.0.0.1')
+})

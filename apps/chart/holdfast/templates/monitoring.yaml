@@ -17,7 +17,9 @@ apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 {{ include "holdfast.metadata" (list . "") }}
     {{- with .Values.prometheusRule.labels }}{{ toYaml . | nindent 4 }}{{ end }}
-spec: {{- .Files.Get "files/alerts.yaml" | nindent 2 }}
+{{- $local := "http://127.0.0.1:7700" }}
+{{- $manual := .Values.prometheusRule.manualUrl | default $local | trimSuffix "/" }}
+spec: {{- .Files.Get "files/alerts.yaml" | replace $local $manual | nindent 2 }}
 {{- end }}
 {{- if .Values.dashboard.enabled }}
 ---

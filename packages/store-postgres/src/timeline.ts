@@ -26,7 +26,8 @@ const FAILOVER_AGE_MS = `SELECT to_json(greatest(0, floor(1000 * extract(epoch F
   (SELECT max(backend_start) FROM pg_stat_activity WHERE backend_type = 'walwriter'))))))`
 
 const UNREADABLE =
-  'the server does not show its timeline, so a failover that loses writes would go unnoticed: allow pg_control_system, pg_current_wal_lsn and pg_walfile_name, or fail over only to a synchronous standby'
+  'the server does not show its timeline, so a failover that loses writes would go unnoticed: fail over only to a synchronous standby, or within one Aurora cluster'
+const FORBIDDEN = `${UNREADABLE}, or allow pg_control_system, pg_current_wal_lsn and pg_walfile_name`
 /** Each refused statement costs a connection, and a line in the server's log. */
 const RETRY_S = 60
 
@@ -39,7 +40,7 @@ interface Row {
 
 export class Timelines {
   readonly #connections: Connections
-  readonly #retryAtS = new Map<Statement, number>()
+  readonly #refusals = new Map<Statement, { readonly code: string; readonly retryAtS: number }>()
   readonly #hasWorked = new Set<Statement>()
 
   constructor(connections: Connections) {
@@ -52,7 +53,8 @@ export class Timelines {
       FROM pg_class AS c WHERE oid = to_regclass(${literal(place.name)})`
     const rows = await this.#tryRun<Row>(place, statement, signal)
     // A partial id would not work: roles with different privileges would disagree on it.
-    if (rows === undefined) return { warning: UNREADABLE }
+    if (rows === undefined)
+      return { warning: this.#refusals.get(statement)?.code === '42501' ? FORBIDDEN : UNREADABLE }
     const row =
       rows[0] ?? refuse(`the table ${place.name} is missing: start a node, which makes it`)
     // With a warning, a standby would pass for a store without timelines.
@@ -73,7 +75,7 @@ export class Timelines {
     signal: AbortSignal,
   ): Promise<Result[] | undefined> {
     signal.throwIfAborted()
-    if (process.uptime() < (this.#retryAtS.get(statement) ?? 0)) return undefined
+    if (process.uptime() < (this.#refusals.get(statement)?.retryAtS ?? 0)) return undefined
     try {
       const rows = await this.#connections.run<Result>('read', [...opening, statement], signal)
       this.#hasWorked.add(statement)
@@ -83,7 +85,7 @@ export class Timelines {
       // privilege or a missing function does.
       const isTransient = this.#hasWorked.has(statement) && !/42501|42883/.test(codeOf(error))
       if (isTransient || !isUnsupported(error)) throw error
-      this.#retryAtS.set(statement, process.uptime() + RETRY_S)
+      this.#refusals.set(statement, { code: codeOf(error), retryAtS: process.uptime() + RETRY_S })
       return undefined
     }
   }

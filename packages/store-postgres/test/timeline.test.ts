@@ -104,6 +104,7 @@ describe.skipIf(!hasPostgres)('the timeline (skipped where PostgreSQL is not ins
     await server.sql(harm)
     expect(await insert(store, harm, id)).toBe(false)
     expect(await timelineOf(store)).toEqual({ warning: expect.stringContaining('synchronous') })
+    expect((await timelineOf(store)).warning.includes('allow pg_')).toBe(remedy.startsWith('GRANT'))
     expect(await insert(await checked(server.urlOf('app')), harm)).toBe(true)
     await server.sql(remedy)
     pass(61)

@@ -1,6 +1,7 @@
 /** The adapter on a mock. `pnpm stores` runs it on a real API server. */
 import { spawnSync } from 'node:child_process'
 import { networkInterfaces } from 'node:os'
+import tls from 'node:tls'
 import { kubernetes } from '@holdfast/store-kubernetes'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { recordOf } from '../examples/alone.ts'
@@ -142,6 +143,14 @@ describe('the settings', () => {
     await store.check('c', signal)
     renew(other)
     await expect(store.check('c', signal)).rejects.toThrow('does not match')
+  })
+
+  test('may have an IPv6 address that Node.js fails to match', async ({ skip }) => {
+    skip(!hasIpv6, 'this machine has no IPv6')
+    const { options, port } = await startMock('::1')
+    using _ = vi.spyOn(tls, 'checkServerIdentity').mockReturnValue(new Error('no DNS name'))
+    const store = kubernetes({ ...options, server: `https://[::1]:${port}` })
+    expect(await failureOf(store.check('c', signal))).toBe('no failure')
   })
 
   test('name the Secret', async () => {

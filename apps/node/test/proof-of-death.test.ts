@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { sqlite } from '@holdfast/store-sqlite'
-import { expect, onTestFinished, test, vi } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
 import { embed } from '../src/index.ts'
 import { folderOfTest } from './folder.ts'
 
@@ -19,12 +19,12 @@ const lacksNamespaces = spawnSync('env', [...POD, 'true']).status !== 0
 
 const newFile = async () => join(await folderOfTest(), 'holdfast.db')
 
-/** Each replica has its own temporary directory, so no marker file proves its death. */
-async function startReplica(prefix: readonly string[], options: object) {
+/** By default each replica has its own temporary directory, so no marker file proves its death. */
+async function startReplica(prefix: readonly string[], options: object, tmp?: string) {
   const script = join(import.meta.dirname, 'mortal-replica.ts')
   const node = [process.execPath, '--conditions=@holdfast/source', script]
   const args = [...prefix, ...node, JSON.stringify({ ...OPTIONS, ...options })]
-  const child = spawn('env', [`TMPDIR=${await folderOfTest()}`, ...args])
+  const child = spawn('env', [`TMPDIR=${tmp ?? (await folderOfTest())}`, ...args])
   onTestFinished(() => void child.kill('SIGKILL'))
   const closed = once(child, 'close')
   let said = ''
@@ -53,7 +53,6 @@ async function startHere(file: string) {
 }
 
 test.for([
-  ['a container that is killed', CONTAINER, 'kill', { code: null, wasLost: false }],
   ['a pod that exits', POD, 'exit', { code: 3, wasLost: true }],
   ['a pod that throws', POD, 'throw', { code: 1, wasLost: true }],
 ] as const)('nobody waits for %s', PATIENT, async ([, prefix, how, outcome], { skip }) => {
@@ -62,6 +61,15 @@ test.for([
   const end = await startReplica(prefix, { file })
   expect(await end(how)).toEqual(outcome)
   await (await startHere(file)).acquire('order')
+})
+
+test('nobody waits for a container that is killed, however often', async ({ skip }) => {
+  skip(lacksNamespaces, NO_NAMESPACES)
+  const [file, tmp] = [await newFile(), await folderOfTest()]
+  for (let start = 0; start < 3; start += 1) {
+    const end = await startReplica(CONTAINER, { file }, tmp)
+    expect(await end('kill')).toEqual({ code: null, wasLost: false })
+  }
 })
 
 test('a process exits although its store does not answer', PATIENT, async () => {
@@ -74,9 +82,6 @@ test('a process exits although its store does not answer', PATIENT, async () => 
 
 test('a node without a thread, and one on a custom store, tell their peer', PATIENT, async () => {
   const file = await newFile()
-  // The socket markers would prove these deaths, too.
-  const spy = vi.spyOn(process, 'platform', 'get').mockReturnValue('freebsd')
-  onTestFinished(() => spy.mockRestore())
   const shop = await startHere(file)
   await shop.acquire('first')
   const kinds = [{ thread: false }, { isCustom: true }]

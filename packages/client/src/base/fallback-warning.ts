@@ -18,13 +18,13 @@ type Fallback =
 const WARNINGS: Readonly<Record<Fallback, string>> = {
   ticket: `a ticket is not replicated.
 It is void when its node dies.
-${UPGRADE}` as string,
+${UPGRADE}`,
   marker: `a runOnce marker is not replicated.
 The job may be repeated when its node dies.
-${UPGRADE}` as string,
+${UPGRADE}`,
   redeem: `redeem may outlast its timeout.
 It cannot check first that all members and the store answer.
-${UPGRADE}` as string,
+${UPGRADE}`,
   noMarker: `runOnce could not store a marker.
 The job may run again within atLeastMs if this program or its node ends.
 Keep the job idempotent, and remove this cause:`,

@@ -51,7 +51,7 @@ export const formerMemberPlants: readonly Bug[] = [
   },
   {
     name: 'any-cluster-continues',
-    seed: 1,
+    seed: 3,
     file: `${folder}/register/former-membership.ts`,
     find: 'one.clusterId === known.clusterId && ',
     replace: '',
@@ -60,7 +60,7 @@ export const formerMemberPlants: readonly Bug[] = [
   },
   {
     name: 'any-version-continues',
-    seed: 1,
+    seed: 3,
     file: `${folder}/register/former-membership.ts`,
     find: ' && !precedes(one, known)',
     replace: '',

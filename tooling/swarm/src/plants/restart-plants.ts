@@ -8,6 +8,14 @@ const schedule = 'restarts-alone'
 /** Bugs in how a single-node cluster saves sessions across a restart. */
 export const restartPlants: readonly Bug[] = [
   {
+    name: 'leaves-during-late-leases',
+    file: 'apps/node/src/machine/shutdown/shutdown-deadlines.ts',
+    find: 'now >= this.#countsFrom + this.#stayMsMax',
+    replace: 'now >= this.#startedAt + this.#stayMsMax',
+    note: 'a node leaves while the leases that it granted during its wait for programs still run',
+    schedule: 'patient-shutdown',
+  },
+  {
     name: 'listed-sessions-awaited-briefly',
     file: restart,
     find: '#keptMs // K2',

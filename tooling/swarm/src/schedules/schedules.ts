@@ -54,6 +54,7 @@ import {
 import { namesComeAndGo } from './names-come-and-go.ts'
 import { namesakeBehindACut } from './namesake-behind-a-cut.ts'
 import { operatorRevokes, orphansRevoked } from './operator-revokes.ts'
+import { patientShutdown } from './patient-shutdown.ts'
 import { promiseShortened } from './promise-shortened.ts'
 import { quietConversions, quietRanges, quietRings } from './quiet.ts'
 import { quietCrowd } from './quiet-crowd.ts'
@@ -196,6 +197,7 @@ export const schedules: readonly Schedule[] = [
   busyRecovery,
   ...loneMoves,
   sideRenewals,
+  patientShutdown,
 ]
 
 /** With the scripts that need programs, and one that takes minutes. */

@@ -270,3 +270,28 @@ describe('deaths that the machine proves', () => {
     expect(stopped(world, 'c')).toEqual([])
   })
 })
+
+it.each([7_000, 90_000])(
+  'an evicted majority finds the record deleted, while the minority lacks the store for %d ms',
+  (ms) => {
+    const world = settled('abc', { store: { aloneMs: 60_000 } })
+    world.isCut = (from, to) => (from === 'a') !== (to === 'a')
+    world.isAway = (node) => node !== 'a'
+    world.run(30_000)
+    const backAt = world.now + ms
+    Object.assign(world, {
+      record: undefined,
+      isAway: (node) => node === 'a' && world.now < backAt,
+    })
+    const [a, b] = [world.at('a').machine, world.at('b').machine]
+    const displaces = (one, other) =>
+      one.mayTakeOver(world.now) &&
+      one.view.members.length < 3 &&
+      other.leaseRemaining(world.now) > 0
+    for (let step = 0; step < 900; step += 1) {
+      world.run(100)
+      expect([displaces(a, b), displaces(b, a)]).toEqual([false, false])
+    }
+    expect([world.secondsUntil('b', 'c'), world.at('b').hasStopped]).toEqual([0, false])
+  },
+)

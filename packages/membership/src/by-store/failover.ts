@@ -42,7 +42,7 @@ import { finalLeavers } from '../rules/proposal-batching.ts'
 import { leaseWaitMs } from './dead-processes.ts'
 import { outageOf, outwaitMs } from './outage.ts'
 import { withStoreParameters } from './plan.ts'
-import { leapOverRecord, mayOverwrite } from './rival-record.ts'
+import { lastEpochOf, leapOverRecord, mayOverwrite, viewToPutBack } from './rival-record.ts'
 import { unchangedSince } from './shared-waits.ts'
 import {
   type FoundRecord,
@@ -143,13 +143,33 @@ function unconfirmed({ timeline }: StoreState, view: View): readonly ViewMember[
 
 /** The first view of the new timeline. */
 export function failoverView(state: StoreState, base: View): View {
+  const view = viewAfterLoss(state, base, unconfirmed(state, base), 'the store failed over')
+  return onTimeline(view, state.timeline.seen)
+}
+
+/**
+ * The view that a member writes over a lost, stale or rival record. A member that it cannot hear may have
+ * evicted the others in a lost view, so it counts as unconfirmed.
+ */
+export function repairView(state: StoreState, base: View): View {
+  const silent = base.members.filter(({ node }) => state.members.isSuspect(node))
+  if (silent.length === 0 || !hasLease(state)) return viewToPutBack(state, base)
+  return viewAfterLoss(state, base, silent, 'the store lost writes')
+}
+
+function viewAfterLoss(
+  state: StoreState,
+  base: View,
+  missing: readonly ViewMember[],
+  reason: string,
+): View {
   const { writtenAt } = state.outage
   invariant(writtenAt !== undefined, 'a member whose outage time runs knows of a write')
   // Each lost view came after that write, and a cluster makes at most one view in `ERA_MS` of its own clocks.
-  const epoch = base.epoch + 2 + Math.ceil(waitOutMs(base, state.now - writtenAt) / ERA_MS)
+  const epoch =
+    lastEpochOf(state, base) + 2 + Math.ceil(waitOutMs(base, state.now - writtenAt) / ERA_MS)
   const next = leapOverRecord(state, base, epoch)
-  const missing = unconfirmed(state, base)
-  invariant(2 * missing.length < base.members.length, 'a majority has confirmed the timeline')
+  invariant(2 * missing.length < base.members.length, 'a majority has confirmed the loss')
   const departed = finalLeavers(state, base)
   const evicted = missing.filter(({ node }) => !departed.includes(node))
   // The waits for earlier ghosts begin anew: a ghost may have written on a timeline that lost its eviction.
@@ -157,11 +177,10 @@ export function failoverView(state: StoreState, base: View): View {
   const ghosts = [...earlier, ...evicted].map(
     ({ node, incarnation }): Ghost => ({ node, incarnation, epoch, isUnconfirmed: true }),
   )
-  const view = withStoreParameters(state, base, {
+  return withStoreParameters(state, base, {
     ...next,
     members: base.members.filter((member) => !missing.includes(member)),
     ghosts: ghosts.sort(byNode),
-    reason: 'the store failed over',
+    reason,
   })
-  return onTimeline(view, state.timeline.seen)
 }

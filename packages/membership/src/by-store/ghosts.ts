@@ -112,14 +112,14 @@ function stopsAt(state: StoreState, view: View, ghost: Ghost): Instant {
 }
 
 /**
- * Extends a wait until a write that began after the ghost's end is acknowledged. Otherwise a failover may have lost
- * the eviction meanwhile, letting the ghost continue on the new primary (`failover.ts`).
+ * Extends a wait until a write that began after the ghost's end is acknowledged. Otherwise the store may have lost
+ * the eviction meanwhile, letting the ghost continue (`failover.ts`).
  */
 function untilWritten(state: StoreState, view: View, outwaited: Instant): Instant {
   const { ghosts, outage } = state
-  const { timeline, longestMs } = storeParametersOf(view)
+  const { longestMs } = storeParametersOf(view)
   const isWritten = (outage.writtenAt ?? Number.NEGATIVE_INFINITY) >= outwaited
-  if (timeline === undefined || longestMs === 0 || isWritten) return outwaited
+  if (longestMs === 0 || isWritten) return outwaited
   ghosts.writeDueAt = Math.min(ghosts.writeDueAt ?? outwaited, outwaited)
   return Number.POSITIVE_INFINITY
 }

@@ -15,11 +15,10 @@ import { isSelfMember } from '../rules/state.ts'
 import { mustWriteAttachment, nextAttachment } from './attachment.ts'
 import { entryAt, entryView } from './bootstrap.ts'
 import { isOutdated } from './dead-processes.ts'
-import { failoverView, fitsConfirmation, mayFailOver } from './failover.ts'
+import { failoverView, fitsConfirmation, mayFailOver, repairView } from './failover.ts'
 import { isInSlowWait } from './ghosts.ts'
 import { areMostBehind, keepaliveAt } from './leader-choice.ts'
 import { outageOf } from './outage.ts'
-import { viewToPutBack } from './rival-record.ts'
 import { entriesToShare } from './shared-waits.ts'
 import { type KnownWrite, type StoreState, storeTiming } from './store-state.ts'
 import { isFailingOver, isOffTimeline } from './timeline.ts'
@@ -89,7 +88,7 @@ function stepWhileMember(state: StoreState, known: KnownWrite, read: Step): Step
     return areMostBehind(state) ? read : steadyStateStep(state, known)
   // If the read was merely stale, the compare-and-swap fails.
   return mayPutBack(state, known.view)
-    ? { at: now, view: () => viewToPutBack(state, known.view) }
+    ? { at: now, view: () => repairView(state, known.view) }
     : read
 }
 

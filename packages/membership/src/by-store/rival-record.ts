@@ -55,11 +55,14 @@ export function leapOverRecord(state: StoreState, own: View, epoch: Epoch): View
   return { ...next, founded: Math.max(next.founded, above) }
 }
 
-/** The view that a member writes back over a lost, stale or rival record. */
+/** A copy's journal may date evictions of these members, so none of a rival's epochs may come again. */
+export function lastEpochOf({ register: { found } }: StoreState, own: View): Epoch {
+  return Math.max(own.epoch, (isRival(found?.record, own) && found?.record?.view.epoch) || 0)
+}
+
+/** The view that a member writes back if it hears all others. */
 export function viewToPutBack(state: StoreState, own: View): View {
   if (!isRival(state.register.found?.record, own)) return own
-  // The copy's journal may date evictions of these members, so none of its epochs may come again.
-  const epoch = Math.max(own.epoch, state.register.found?.record?.view.epoch ?? 0)
-  const next = leapOverRecord(state, own, epoch + 1)
+  const next = leapOverRecord(state, own, lastEpochOf(state, own) + 1)
   return withStoreParameters(state, own, { ...next, reason: 'the store was replaced by a copy' })
 }

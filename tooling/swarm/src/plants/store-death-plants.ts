@@ -138,7 +138,7 @@ export const storeDeathPlants: readonly Bug[] = [
   {
     name: 'eviction-on-copy',
     file: `${folder}/by-store/rival-record.ts`,
-    find: 'own, epoch + 1)',
+    find: 'own, lastEpochOf(state, own) + 1)',
     replace: 'own, own.epoch + 1)',
     note: 'an eviction on a copy counts for a later one with the same epoch',
     schedule: 'evicted-on-copy',

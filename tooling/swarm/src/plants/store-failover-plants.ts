@@ -81,6 +81,14 @@ export const storeFailoverPlants: readonly Bug[] = [
     schedule: 'tried-copy-swapped-in',
   },
   {
+    name: 'put-back-ignores-the-silent',
+    file: `${folder}/failover.ts`,
+    find: 'silent.length === 0 ||',
+    replace: 'true ||',
+    note: 'members write a deleted record back, and do not wait for the one that had evicted them',
+    schedule: 'eviction-deleted',
+  },
+  {
     name: 'put-back-without-a-lease',
     file: `${folder}/write-visibility.ts`,
     find: 'return hasLease(state) || !isOlder(register.found?.record, view)',

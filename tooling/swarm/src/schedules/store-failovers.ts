@@ -204,6 +204,25 @@ const unacknowledgedView = once(
   },
 )
 
+/** One member evicts the two others. The record is deleted, and the store now answers only those two. */
+const evictionDeleted = once(
+  'eviction-deleted',
+  2 * OUTAGE + 2,
+  (options) => stagedOnStore(options, 3, 0, { aloneMs: OUTAGE * options.timing.promiseMs }),
+  (stage, leader) => {
+    const { world, random, promiseMs } = stage
+    const heal = cutFromStore(stage, stage.others(leader))
+    partition(stage, [leader])
+    stage.after(2.5 * promiseMs, () => {
+      world.store.put(undefined)
+      // As after a failover, the lost view is of another history.
+      world.store.hasFailedOver = true
+      heal()
+      stage.after(random.pick([1, 2 * OUTAGE]) * promiseMs, cutFromStore(stage, [leader]))
+    })
+  },
+)
+
 export const storeFailovers: readonly Schedule[] = [
   standbyLags,
   standbyMissesCluster,
@@ -211,4 +230,5 @@ export const storeFailovers: readonly Schedule[] = [
   triedCopy,
   replacedMembersReturn,
   unacknowledgedView,
+  evictionDeleted,
 ]

@@ -79,7 +79,7 @@ export function createWatch(setup: WatchSetup): Watch {
     if (!decided.has(epoch) && view.ghosts.length > 0) counts.evictions += 1
     decided.add(epoch)
     const members: readonly MemberFact[] = view.members
-    const timeline = view.store?.timeline
+    const timeline = view.store?.timeline ?? (setup.hasFailedOver() ? 'after the loss' : undefined)
     tell.onInstalled({ at: now(), process, epoch, members, content: viewText(view), timeline })
   }
   return {

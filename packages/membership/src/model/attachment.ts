@@ -74,6 +74,7 @@ const isAttachment = hasShape<Attachment>(
   { at: isUint() },
 )
 
+/** The stored form of these items, with their checksum. */
 export function attachmentOf(
   { era, serial }: AttachmentVersion,
   at: number | undefined,

@@ -37,6 +37,7 @@ export interface Host {
   digest(text: string): string
 }
 
+/** A `StoredRecord` of `@holdfast/store`. */
 export interface StoredText {
   readonly stamp: string
   readonly text: string
@@ -61,6 +62,7 @@ export interface Calls {
   within(ms: Millis, steps: Steps<readonly JournalEntry[]>): readonly JournalEntry[] | undefined
 }
 
+/** One of the `Calls`, with its arguments. */
 export interface Call {
   readonly name: keyof Calls
   readonly args: readonly unknown[]

@@ -22,6 +22,7 @@ const ENDED_MAX = 8
 
 type Found = Omit<Extract<RegisterAnswer, { readonly outcome: 'found' }>, 'kind' | 'request'>
 
+/** The decisions behind `openRegister` of `@holdfast/store`, whose `HostRegister` documents the methods. */
 export class RegisterCore {
   readonly #cluster: string
   readonly #host: Host

@@ -12,6 +12,7 @@ import { parseObject, toAsciiJson } from './json.ts'
 /** Each round has a winner, so this many processes can write at once. */
 const ATTEMPTS_MAX = 16
 
+/** Reads and extends the journal of one cluster. */
 export class StoredJournal {
   readonly #cluster: string
   readonly #newStamp: () => string

@@ -58,6 +58,11 @@ export const EXEMPTIONS = {
     ({ detail, reopenings }) =>
       detail.includes('open with other attributes') && reopenings.isAbandonedAndRefused,
   ),
+  'moved-through-lost-view': when<{ detail: string; awaitsLostView?(): boolean }>(
+    'still lists a lock that was unlocked on the other side',
+    ({ detail, awaitsLostView }) =>
+      detail.startsWith('no master has') && awaitsLostView?.() === true,
+  ),
   'hand-over-unanswered': when<{
     isSessionLost: boolean
     message: string
@@ -168,6 +173,8 @@ export type IsExempt = <Name extends ExemptionName>(
 
 interface WorldFacts extends Faults {
   readonly reopenings: Reopenings
+  /** True while the newest view lists a member that may have gone on in a view that the store has lost. */
+  awaitsLostView?(): boolean
 }
 
 export function createExemptions(

@@ -1,6 +1,7 @@
 import type { Instant } from '@holdfast/primitives'
 import type { SessionCall, SessionEvent } from '@holdfast/session'
 import { Violation } from './checker.ts'
+import type { IsExempt } from './exemptions.ts'
 
 const NAME = 'moves'
 const NEVER: Instant = Number.NEGATIVE_INFINITY
@@ -52,8 +53,9 @@ export class MoveChecker {
   }
 
   /** Call this when the client receives the end of its session while its lease is still valid. */
-  assertKept(detail = ''): void {
+  assertKept(isExempt: IsExempt, detail = ''): void {
     if (!/^(no master has|lock \d+ of the ledger|the ledger has)|out of turn/.test(detail)) return
+    if (isExempt('moved-through-lost-view', { detail })) return
     throw new Violation(NAME, `${this.#client} lost its session in a move: ${detail}`)
   }
 }

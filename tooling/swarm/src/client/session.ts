@@ -221,7 +221,7 @@ export class VirtualSession {
     }
     const isOfRoute = !('connection' in input) || this.transport.isRoute(input.connection)
     if (input.kind === 'event' && input.event.kind === 'closed' && isOfRoute && this.isTrusted)
-      this.transport.moves.assertKept(input.event.detail)
+      this.transport.moves.assertKept(this.#setup.isExempt, input.event.detail)
     this.#machine.handle(input, now)
     if (this.#mustEnd && !this.hasEnded && input.kind !== 'call') {
       throw new Violation('client-session', `${name} slept, and went on to trust its locks`)

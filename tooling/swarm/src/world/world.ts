@@ -95,6 +95,7 @@ export class World {
     this.isExempt = createExemptions(this.counts.exemptions, {
       mayLose: options.mayLose,
       reopenings,
+      awaitsLostView: () => this.newestView()?.ghosts.some((one) => one.isUnconfirmed) === true,
     })
     this.#watch = createWatch({
       checkers: (locks) => [...createCheckers(options, locks, this.isExempt), reopenings],

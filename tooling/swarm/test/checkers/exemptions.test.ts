@@ -7,6 +7,7 @@ import {
   EXEMPTIONS,
   Reopenings,
 } from '../../src/checkers/exemptions.ts'
+import { MoveChecker } from '../../src/checkers/moves.ts'
 import { reportLines } from '../../src/cli/report.ts'
 import { addCounts, createCounts } from '../../src/world/counts.ts'
 
@@ -57,4 +58,14 @@ test('a client that must keep its locks dials each node before it dials one agai
   const nodes = ['n1', 'n2', 'n3']
   for (let round = 0; round < 20; round += 1)
     expect(nodes.map(() => pick(nodes)).sort()).toEqual(nodes)
+})
+
+test('a master may lack a reclaimed lock only beside a lost view', () => {
+  const refuse = (isLost: boolean) => () =>
+    new MoveChecker('c').assertKept(
+      createExemptions({}, { awaitsLostView: () => isLost }),
+      'no master has lock 1',
+    )
+  expect(refuse(true)).not.toThrow()
+  expect(refuse(false)).toThrow('lost its session')
 })

@@ -28,7 +28,7 @@ async function start(changes, options = {}) {
   const receive = (to) => port.receive({ ...to, onEvents: (all) => to.onEvents(all.map(change)) })
   const clock = { now: () => 0, jumps: () => 0 }
   const openPort = async () => ({ ...port, receive })
-  const cluster = await createCluster({ ...options, clock, openPort })
+  const cluster = await createCluster({ clock, ...options, openPort })
   onTestFinished(() => cluster.close())
   return cluster.lockspace('s')
 }
@@ -46,7 +46,7 @@ test.each([
   ['a node on a store offers none', { report: { status: { members: one, store: {} } } }, true],
   ['a voter is away', { report: { status: { members: one, missing: [{}] } } }, true],
   ['an older node has just joined', { report: { reserves: true }, refused: unsupported }, true],
-  ['a single node promises none', {}, false],
+  ['a cluster for tests needs none', {}, false],
 ])('tickets and markers without a reservation: %s', async (_, changes, warns) => {
   const space = await start(changes)
   for (const name of ['a', 'b']) {
@@ -54,6 +54,14 @@ test.each([
     expect(await runOnce(space, `job-${name}`, NIGHTLY, String)).toBe(true)
   }
   expectWarnings(...(warns ? ['a ticket', 'a runOnce marker'] : []))
+})
+
+test.each([
+  ['ticket', async (space) => handOver(await space.acquire('a'))],
+  ['marker', (space) => runOnce(space, 'job', NIGHTLY, String)],
+])('a %s on a single node without a store', async (_, leave) => {
+  await leave(await start({ report: { status: { members: one } } }))
+  expectWarnings('Give the node a store')
 })
 
 test('a redeem that cannot probe the store', async () => {
@@ -87,11 +95,29 @@ test('backUpFirst without a backup', async () => {
   expectWarnings('backUpFirst')
 })
 
-test.each([4, 6])('detectDeadlocks at a node of protocol version %d', async (version) => {
-  const space = await start({ pong: { version } }, { detectDeadlocks: true })
+test.each([
+  ['at a node of 0.2.0', { pong: { version: 4 } }, true],
+  ['beside a member of 0.2.0', { pong: { version: 6 }, report: { status: { members } } }, true],
+  ['in an upgraded cluster', { report: { status: { members }, reserves: true } }, false],
+  ['at a single node', { pong: { version: 6 } }, false],
+])('detectDeadlocks %s', async (_, changes, warns) => {
+  const space = await start(changes, { detectDeadlocks: true })
   const nest = (outer, inner) => space.request(outer, () => space.request(inner, String))
   await Promise.allSettled([nest('a', 'b'), nest('b', 'a')])
-  expectWarnings(...(version < 6 ? ['detectDeadlocks'] : []))
+  expectWarnings(...(warns ? ['detectDeadlocks'] : []))
+})
+
+test.each([
+  [4, 30_000, true],
+  [4, 1_000, false],
+  [6, 30_000, false],
+])('a loop of calls at protocol version %d for %d ms', async (version, forMs, warns) => {
+  let now = 0
+  const space = await start({ pong: { version } }, { clock: { now: () => now, jumps: () => 0 } })
+  const calls = []
+  for (; now < forMs; now += forMs / 2_000) calls.push(space.acquire(`${now}`))
+  await Promise.all(calls)
+  expectWarnings(...(warns ? ['a long loop'] : []))
 })
 
 test('a refused query for the other nodes', async () => {

@@ -7,12 +7,14 @@ Upgrade all nodes.`
 type Fallback =
   | 'ticket'
   | 'marker'
+  | 'single'
   | 'redeem'
   | 'noMarker'
   | 'backUp'
   | 'deadlocks'
   | 'discovery'
   | 'thread'
+  | 'loop'
 
 /** Node.js puts up to 40 characters before the first line. */
 const WARNINGS: Readonly<Record<Fallback, string>> = {
@@ -22,6 +24,9 @@ ${UPGRADE}`,
   marker: `a runOnce marker is not replicated.
 The job may be repeated when its node dies.
 ${UPGRADE}`,
+  single: `this cluster is a single node.
+If it crashes, tickets are void, and a runOnce job may be repeated.
+Give the node a store, or run three nodes.`,
   redeem: `redeem may outlast its timeout.
 It cannot check first that all members and the store answer.
 ${UPGRADE}`,
@@ -31,14 +36,17 @@ Keep the job idempotent, and remove this cause:`,
   backUp: `backUpFirst got no backup in time.
 A crash of the node may cost this program its locks. Give a single node a data
 directory, or the program a second address. lock.backUp() checks one lock.`,
-  deadlocks: `detectDeadlocks misses deadlocks.
-The node runs 0.2.0, which knows no tasks. Upgrade all nodes.`,
+  deadlocks: `detectDeadlocks may miss deadlocks.
+${UPGRADE}`,
   discovery: `this program knows no other node.
 Until a later query for them succeeds, it loses its locks when its node stops.
 Give it several addresses, or remove this cause:`,
   thread: `the client cannot start a thread.
 A long loop of lock calls may then cost this program its locks.
 Await the calls in batches, or remove this cause:`,
+  loop: `a long loop of calls may lose locks.
+The node runs 0.2.0, which renews no lease over a second connection.
+Await the calls in batches, or upgrade all nodes.`,
 }
 
 export const warned: Set<string> = new Set()

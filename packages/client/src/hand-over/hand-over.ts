@@ -24,19 +24,12 @@ import { partsOf } from '../lock/joint-lock.ts'
 import type { Lock } from '../lock/lock.ts'
 import { LockRecord } from '../lock/lock-record.ts'
 import type { AcquireOptions } from '../lock/request-options.ts'
-import {
-  askSupport,
-  cancel,
-  probeCommit,
-  reserve,
-  type Support,
-  unreserve,
-  withinLimits,
-} from '../lock/reservation.ts'
+import { cancel, probeCommit, reserve, unreserve, withinLimits } from '../lock/reservation.ts'
 import { acquire } from '../lockspace/acquire.ts'
 import { type Lockspace, NamedLockspace } from '../lockspace/lockspace.ts'
 import { repeatInAnySession } from '../session/query-any.ts'
 import type { Session } from '../session/session.ts'
+import { askSupport, type Support, warnOfOrphan } from '../session/support.ts'
 import { leaveOrphan } from './by-orphan.ts'
 import { textOfTicket, ticketOf } from './ticket.ts'
 
@@ -100,9 +93,9 @@ export async function handOver(lock: Lock, options: HandOverOptions = {}): Promi
   const reserved = await withinLimits(record, options, async (signal) => {
     const asking = abortable(ticketSupport(record.home, record.subject()), signal)
     // The end of the session shows as the loss of the lock.
-    const { reserves, isSingle } = await asking.finally(() => lock.assertHeld())
-    const id = reserves ? await leaveReservation(lock, record, forMs, signal) : undefined
-    if (id === undefined && !isSingle && lock.held) warnOfFallback('ticket')
+    const support = await asking.finally(() => lock.assertHeld())
+    const id = support.reserves ? await leaveReservation(lock, record, forMs, signal) : undefined
+    if (id === undefined && lock.held) warnOfOrphan('ticket', support)
     return id
   })
   const terms = { ...record.resource, mode: record.lastMode, forMs }

@@ -16,25 +16,6 @@ import type { LockRecord } from './lock-record.ts'
 
 type Answer = Extract<SessionEvent, { readonly kind: 'reserved' }>
 
-/** What a cluster offers for tickets and markers. */
-export interface Support {
-  readonly hasTickets: boolean
-  readonly reserves: boolean
-  /** A single node without a store promises only orphans. Anywhere else they are a fallback. */
-  readonly isSingle: boolean
-}
-
-export async function askSupport(session: Session): Promise<Support> {
-  const {
-    directory,
-    status,
-    reserves = false,
-  } = await session.ask({ kind: 'query', what: 'status' })
-  const { members = [], missing = [], witnesses = [], store } = status ?? {}
-  const isSingle = !reserves && !store && members.length + missing.length + witnesses.length <= 1
-  return { hasTickets: directory !== undefined, reserves, isSingle }
-}
-
 export function randomId(): string {
   return randomBytes(16).toString('base64url')
 }

@@ -15,9 +15,10 @@ import type { Name, RangeLike } from '../base/name.ts'
 import { backupWait } from '../lock/back-up.ts'
 import type { Lock } from '../lock/lock.ts'
 import { LockRecord } from '../lock/lock-record.ts'
-import { askSupport, cancel, reserve, withinLimits } from '../lock/reservation.ts'
+import { cancel, reserve, withinLimits } from '../lock/reservation.ts'
 import { INNER_TRY } from '../lock/traces.ts'
 import type { Lockspace } from '../lockspace/lockspace.ts'
+import { askSupport, warnOfOrphan } from '../session/support.ts'
 import { derivedName } from './derived-name.ts'
 
 export class RunMarker implements AsyncDisposable {
@@ -104,9 +105,11 @@ async function reserveWithin(
     return undefined
   }
   return await withinLimits(record, limits, async (signal) => {
-    const { reserves, isSingle } = await abortable(askSupport(record.home), signal)
-    const id = reserves ? await reserve(record, { forMs, isMarker: true }, signal) : undefined
-    if (id === undefined && !isSingle) warnOfFallback('marker')
+    const support = await abortable(askSupport(record.home), signal)
+    const id = support.reserves
+      ? await reserve(record, { forMs, isMarker: true }, signal)
+      : undefined
+    if (id === undefined) warnOfOrphan('marker', support)
     return id
   }).catch((error: unknown) => {
     lock.assertHeld()

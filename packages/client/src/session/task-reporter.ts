@@ -9,13 +9,14 @@ import type { Member } from '@holdfast/session/internal'
 import { clearTimeout, setTimeout } from '@holdfast/transport/timers'
 import { warnOfFallback } from '../base/fallback-warning.ts'
 import { asDependencyOf, type Resolve, type RunningTasks, type Task } from './running-tasks.ts'
+import { askSupport, isOldNode, type StatusSource } from './support.ts'
 
 /** Who waits for a call: the tasks that await this promise, or a task that holds the locks with these numbers. */
 export type Waiter = Resolve | readonly number[]
 
 interface Host {
   readonly tasks: RunningTasks
-  readonly sessions: readonly { readonly machine: Member }[]
+  readonly sessions: readonly (StatusSource & { readonly machine: Member })[]
   step(input: (now: Instant) => void): void
 }
 
@@ -45,14 +46,12 @@ interface SessionState extends Plan {
 
 const POLL_MS: Millis = 250
 const POLLS_PER_REPEAT = 3
+const POLLS_PER_RELEASE_CHECK = 40
 /** Besides the reported calls, a poll traces this many of a session's newest ones, and as many of the others in turn. */
 const TRACES_MAX = 256
 /** Beyond so many newer reports, a call is reported only if its task is known to block another call. */
 const HARMLESS_MAX = 512
 const NO_STATE: SessionState = { sentTotal: 0, round: [], chosen: [], reports: new Map() }
-
-/** An embedded node names no protocol version, which leaves it at 1. */
-const dropsTasks = ({ failover: { conn } }: Member): boolean => conn.version > 1 && conn.version < 6
 
 export class TaskReporter {
   readonly #host: Host
@@ -62,6 +61,7 @@ export class TaskReporter {
   readonly #locks = new Map<Task, readonly Held[]>()
   #timer: NodeJS.Timeout | undefined
   #polls = 0
+  #nextReleaseCheck = 0
 
   constructor(host: Host, detectDeadlocks = false) {
     this.#host = host
@@ -93,11 +93,21 @@ export class TaskReporter {
     const all = await Promise.all(this.#host.sessions.map(({ machine }) => this.#read(machine)))
     this.#locks.clear()
     if (all.every(({ news }) => news.length === 0)) return
-    if (this.#mayFail && all.some(({ session }) => dropsTasks(session))) warnOfFallback('deadlocks')
+    if (this.#mayFail && this.#polls >= this.#nextReleaseCheck) void this.#checkReleases()
     // The locks may be in any session, so each one tells its node.
     this.#host.step((now) => {
       for (const { session, news } of all) session.reportTasks(news, now)
     })
+  }
+
+  /** A member of 0.2.0 knows no tasks. Other nodes show it only by offering no reservations. */
+  async #checkReleases(): Promise<void> {
+    this.#nextReleaseCheck = this.#polls + POLLS_PER_RELEASE_CHECK
+    const [session] = this.#host.sessions
+    if (session === undefined) return
+    if (isOldNode(session.machine)) return warnOfFallback('deadlocks')
+    const support = await askSupport(session).catch(() => undefined)
+    if (support?.reserves === false && !support.isSingle) warnOfFallback('deadlocks')
   }
 
   async #read(session: Member): Promise<{ session: Member; news: readonly TaskWait[] }> {

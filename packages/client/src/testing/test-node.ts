@@ -17,6 +17,7 @@ import type {
 import { REVOKED_MAX, refusalOf } from '@holdfast/session/internal'
 import { performance, queueMicrotask, setImmediate } from '@holdfast/transport/timers'
 import { createAlarm } from '../base/alarm.ts'
+import { TEST_ADDRESS } from '../session/support.ts'
 import { RisingTokens } from './rising-tokens.ts'
 import { CallTimeouts } from './timeouts.ts'
 
@@ -34,7 +35,7 @@ const STATUS: NodeStatus = {
   state: 'member',
   epoch: 1,
   active: true,
-  members: [{ node: NODE, id: 1, joined: 1, address: 'this process', votes: 1, state: 'member' }],
+  members: [{ node: NODE, id: 1, joined: 1, address: TEST_ADDRESS, votes: 1, state: 'member' }],
 }
 
 interface Connection {

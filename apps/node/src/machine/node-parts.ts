@@ -148,6 +148,8 @@ export class NodeParts {
       threat: this.threat,
       saves,
       save: (id, onEnd, now) => this.restart.list.ask(id, onEnd, now),
+      extendOnDisk: (route, forMs, onSaved, now) =>
+        this.restart.list.extend(route, forMs, onSaved, now),
       reserve: (session, call, now) =>
         takeReservationCall(this.locks, this.#callerOf(session), call, now),
       idOf,

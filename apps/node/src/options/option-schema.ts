@@ -100,7 +100,13 @@ export const optionFields: Fields<NodeOptions> = {
   accessFile: text,
   tls: tlsSchema,
   timing: z
-    .union([timingName, each(TIMINGS.default, amount).extend({ graceMs: amount.optional() })])
+    .union([
+      timingName,
+      each(TIMINGS.default, amount).extend({
+        graceMs: amount.optional(),
+        sessionTimeoutMs: amount.optional(),
+      }),
+    ])
     .describe(
       `${Object.keys(TIMINGS).join(', ')}, or an object with the numbers ${Object.keys(TIMINGS.default).join(', ')}`,
     ),

@@ -9,7 +9,7 @@ type Unredacted =
   | ('opened' | 'pong' | 'leaving' | 'closed' | 'revoking' | 'recovery')
   | ('blocking' | 'queued' | 'lost' | 'inherited' | 'continued')
   | ('purged' | 'space' | 'refused' | 'revoked' | 'saved' | 'reserved' | 'ordered')
-  | ('attached' | 'replay' | 'resumed' | 'moving' | 'moved')
+  | ('attached' | 'registered' | 'replay' | 'resumed' | 'moving' | 'moved')
 
 export function visibleTo(
   viewer: Viewer,

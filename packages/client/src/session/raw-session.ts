@@ -51,6 +51,7 @@ export type RawEvent = Exclude<
       | 'attached'
       | 'replay'
       | 'resumed'
+      | 'registered'
       | 'moved'
   }
 >

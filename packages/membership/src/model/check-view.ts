@@ -127,14 +127,14 @@ const isTiming = refine(
       retryMs: isNumber,
       notesMs: isNumber,
     },
-    { graceMs: isNumber },
+    { graceMs: isNumber, sessionTimeoutMs: isNumber },
   ),
   (timing: MembershipTiming) => checkTiming(timing).length === 0,
 )
 
 const isFormer = hasShape<FormerTiming>(
   { epoch: isEpoch, promiseMs: isUpTo(DURATION_MAX), rho: isUpTo(RHO_MAX) },
-  { graceMs: isUpTo(DURATION_MAX) },
+  { graceMs: isUpTo(DURATION_MAX), sessionTimeoutMs: isUpTo(DURATION_MAX) },
 )
 
 /** A lone surrogate is refused, because codecs change such text. */

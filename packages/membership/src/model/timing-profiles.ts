@@ -1,6 +1,7 @@
 import {
   DURATION_FIELDS,
   type MembershipTiming,
+  OPTIONAL_FIELDS,
   RHO_DEFAULT,
   RHO_LEGACY,
   TIMING_DEFAULT,
@@ -16,7 +17,7 @@ export const TIMINGS: Readonly<Record<'default' | 'fast' | 'wan', MembershipTimi
   wan: TIMING_WAN,
 }
 
-const FIELDS: readonly string[] = [...DURATION_FIELDS, 'rho', 'graceMs']
+const FIELDS: readonly string[] = [...DURATION_FIELDS, 'rho', ...OPTIONAL_FIELDS]
 
 /** Formats a timing as the closest profile plus the fields that differ, as in `wan promiseMs=15000`. */
 export function nameTiming(timing: MembershipTiming): string {

@@ -46,6 +46,28 @@ export interface MembershipTiming {
    * stay blocked that much longer. Default 0.
    */
   readonly graceMs?: Millis
+  /**
+   * The session timeout: how long the cluster keeps the locks of a silent client, 0 to 10,000. Unlike the grace
+   * period, it delays a recovery only until each client has failed over. Up to `promiseMs` plus `graceMs` it has no
+   * effect. Default 0; a new cluster of daemons has 10,000.
+   */
+  readonly sessionTimeoutMs?: Millis
+}
+
+type SessionTiming = Pick<MembershipTiming, 'promiseMs' | 'graceMs' | 'sessionTimeoutMs'>
+
+/** What the session timeout adds to the base lease of a session, which is the node's lease plus the grace period. */
+export function extensionMs({
+  promiseMs,
+  graceMs = 0,
+  sessionTimeoutMs = 0,
+}: SessionTiming): Millis {
+  return Math.max(0, sessionTimeoutMs - promiseMs - graceMs)
+}
+
+/** How long a session lease may outlast the lease of its node. */
+export function outlastMs(timing: SessionTiming): Millis {
+  return (timing.graceMs ?? 0) + extensionMs(timing)
 }
 
 /**
@@ -151,8 +173,9 @@ export const DURATION_FIELDS = [
   'notesMs',
 ] as const
 
-/** Validation errors for a timing; empty when it is valid. */
-export function checkTiming(timing: MembershipTiming): string[] {
+export const OPTIONAL_FIELDS = ['graceMs', 'sessionTimeoutMs'] as const
+
+function rangeErrors(timing: MembershipTiming): string[] {
   const errors: string[] = []
   for (const field of DURATION_FIELDS) {
     const value = timing[field]
@@ -160,9 +183,17 @@ export function checkTiming(timing: MembershipTiming): string[] {
     if (!isFine) errors.push(`${field} must be above 0 and at most ${DURATION_MAX}, not ${value}`)
   }
   if (!(timing.rho >= 0 && timing.rho <= RHO_MAX)) errors.push(`rho must be 0 to ${RHO_MAX}`)
-  const { graceMs = 0 } = timing
-  if (!(graceMs >= 0 && graceMs <= ORDERED_PROMISE_MAX))
-    errors.push(`graceMs must be 0 to ${ORDERED_PROMISE_MAX}, not ${graceMs}`)
+  for (const field of OPTIONAL_FIELDS) {
+    const value = timing[field] ?? 0
+    if (!(value >= 0 && value <= ORDERED_PROMISE_MAX))
+      errors.push(`${field} must be 0 to ${ORDERED_PROMISE_MAX}, not ${value}`)
+  }
+  return errors
+}
+
+/** Validation errors for a timing; empty when it is valid. */
+export function checkTiming(timing: MembershipTiming): string[] {
+  const errors = rangeErrors(timing)
   if (errors.length > 0) return errors
   const { heartbeatMs, suspectMs, promiseMs } = timing
   if (suspectMs < 2 * heartbeatMs) errors.push('suspectMs must be at least 2 heartbeatMs')
@@ -180,8 +211,10 @@ export function leaseErrors(timing: MembershipTiming): readonly string[] {
 
 /** The canonical string form of a timing. Equal timings give equal strings. */
 export function timingText(timing: MembershipTiming): string {
-  const tokens = [...DURATION_FIELDS, 'rho' as const].map((field) => `${field}=${timing[field]}`)
-  return [...tokens, ...(timing.graceMs ? [`graceMs=${timing.graceMs}`] : [])].join(' ')
+  const given = OPTIONAL_FIELDS.filter((field) => timing[field])
+  return [...DURATION_FIELDS, 'rho' as const, ...given]
+    .map((field) => `${field}=${timing[field]}`)
+    .join(' ')
 }
 
 export function isSameTiming(a: MembershipTiming, b: MembershipTiming): boolean {

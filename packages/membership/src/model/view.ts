@@ -84,6 +84,7 @@ export interface FormerTiming {
   readonly promiseMs: Millis
   readonly rho: number
   readonly graceMs?: Millis
+  readonly sessionTimeoutMs?: Millis
 }
 
 /**

@@ -19,7 +19,13 @@
  *   bound after a restart.
  */
 import type { Instant, Millis } from '@holdfast/primitives'
-import { isSameTiming, type MembershipTiming, waitMs, withLegacyRho } from '../model/timing.ts'
+import {
+  isSameTiming,
+  type MembershipTiming,
+  outlastMs,
+  waitMs,
+  withLegacyRho,
+} from '../model/timing.ts'
 import { nameTiming } from '../model/timing-profiles.ts'
 import type { View } from '../model/view.ts'
 import { halt, type State } from './state.ts'
@@ -43,7 +49,7 @@ export function formerTimingOverAt(state: State, before: View | undefined, view:
   if (view.former === undefined) return state.now
   const isKnown = before?.former?.epoch === view.former.epoch
   if (isKnown) return state.waits.formerTimingUntil
-  return state.now + waitOutMs(view, view.former.promiseMs + (view.former.graceMs ?? 0))
+  return state.now + waitOutMs(view, view.former.promiseMs + outlastMs(view.former))
 }
 
 /** The timing of the view after `base`. It drops the former timing as soon as no lease can rest on it. */

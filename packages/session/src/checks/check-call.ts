@@ -190,6 +190,7 @@ const calls: Shapes<SessionCall> = {
     {
       version: isCount,
       isJoint: isFlag,
+      timeoutMs: isMillis,
       tokenDigest: isText(64),
       renews: isShape<{ session: string; secret: string }>(
         { session: isText(128), secret: isTicket },

@@ -275,6 +275,7 @@ const check = isUnion<SessionEvent>({
   ],
   saved: [{ call: isUint(), keptMs: isMillis }, { outlives: isFlag }],
   attached: [{ id: isName, saves: isFlag, hasOthers: isFlag }, {}],
+  registered: [{}, {}],
   replay: [{}, {}],
   resumed: [{}, {}],
   moving: [{}, { doubts: isListOf(isUint(), 1_024) }],
@@ -297,7 +298,13 @@ const check = isUnion<SessionEvent>({
   ],
   pong: [
     { call: isUint(), sent: isUint(), authorityMs: isMillis },
-    { version: isUint(), threat: isReason, wantsToken: isFlag },
+    {
+      version: isUint(),
+      threat: isReason,
+      wantsToken: isFlag,
+      extendedMs: isMillis,
+      offeredMs: isMillis,
+    },
   ],
   report: [
     { call: isUint() },

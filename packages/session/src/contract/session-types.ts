@@ -65,6 +65,8 @@ export type StandInNews =
   | { readonly kind: 'asked'; readonly at: Instant }
   /** `at`: when the ping was sent. */
   | { readonly kind: 'answered'; readonly at: Instant; readonly authorityMs: Millis }
+  /** The session timeout has extended the lease of the ping at `at` to `forMs`. */
+  | { readonly kind: 'extended'; readonly at: Instant; readonly forMs: Millis }
   /** The session has failed over. Only this lease counts from now on, even if an earlier one is longer. */
   | { readonly kind: 'moved'; readonly at: Instant; readonly authorityMs: Millis }
   /**

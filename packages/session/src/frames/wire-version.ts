@@ -6,7 +6,7 @@
 import type { SessionCall, SessionEvent } from '../model/messages.ts'
 import { offerIn } from '../model/ticket.ts'
 
-const VERSION = 6
+const VERSION = 7
 
 /** The version of the other end. The reader and the writer of one connection share this object. */
 export class PeerVersion {
@@ -14,7 +14,7 @@ export class PeerVersion {
   isNew = false
   /** True while the next pong, ping or query has to name the version of this end. */
   #owesVersion = false
-  /** The version that the other end has named, from 3 on. 4 adds access token rotation, 5 reservations, and 6 tasks, `renews` and `isLoss`. */
+  /** The version that the other end has named, from 3 on. 4 adds access token rotation, 5 reservations, 6 tasks, `renews` and `isLoss`, and 7 the session timeout. */
   #named = 0
 
   /** The highest version of the fixed forms that both ends are known to have. */
@@ -48,7 +48,8 @@ export class PeerVersion {
       return { ...call, version: VERSION }
     }
     // Without `renews`, the pong would pass for the lease of a session that the node has not renewed.
-    if (call.kind === 'ping' && this.#named < 3 && call.renews === undefined)
+    // `timeoutMs` comes so early only in a failover within a cluster whose nodes all know it.
+    if (call.kind === 'ping' && this.#named < 3 && (call.renews ?? call.timeoutMs) === undefined)
       return { kind: 'ping', call: call.call, sent: call.sent }
     if (this.isNew) return call
     if (call.kind === 'request' && call.label !== undefined) {

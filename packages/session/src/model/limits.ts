@@ -23,6 +23,8 @@ export interface ClientLimits {
    * ping for this many ms. Default 20.
    */
   readonly backUpAfterMs: Millis
+  /** Lowers the cluster's session timeout for this session, in ms. With 0 it has only its node's lease. */
+  readonly sessionTimeoutMs?: Millis
   /** @deprecated Limits nothing. */
   readonly backupsMax: number
 }
@@ -51,6 +53,7 @@ export const isClientLimits: Check<Partial<ClientLimits>> = isShape<Partial<Clie
     guardMs: option.millis,
     openMs: option.millis,
     backUpAfterMs: option.millis,
+    sessionTimeoutMs: option.millis,
     backupsMax: option.limit,
   },
 )

@@ -170,6 +170,8 @@ export type SessionCall =
        * Only for a node of version 6.
        */
       readonly renews?: Readonly<Record<'session' | 'secret', string>>
+      /** Asks to extend the lease to the session timeout, but at most to this. Only for a node of version 7. */
+      readonly timeoutMs?: Millis
       /** Answers `wantsToken`: the SHA-256 of the token that the program has now, in hexadecimal digits. */
       readonly tokenDigest?: string
     }
@@ -272,6 +274,10 @@ export type SessionEvent =
        * The lease duration: how long the node may still act, on its own clock, from when it read the ping.
        */
       readonly authorityMs: Millis
+      /** Answers `timeoutMs`: the duration of the lease with its extension. */
+      readonly extendedMs?: Millis
+      /** In place of `extendedMs` while the route is not registered. It counts from the event `registered` on. */
+      readonly offeredMs?: Millis
       /** A human-readable reason why the node's lease is about to expire. */
       readonly threat?: string
       /** The user has a newer token than this connection has shown. Only for a client of version 4. */

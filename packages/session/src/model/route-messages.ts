@@ -49,6 +49,8 @@ export type RouteEvent =
       readonly saves: boolean
       readonly hasOthers: boolean
     }
+  /** All members know of this route, so the client may rely on the `offeredMs` of earlier pongs. */
+  | { readonly kind: 'registered' }
   | { readonly kind: 'replay' }
   | { readonly kind: 'resumed' }
   /** For the session machine: its calls wait until `moved`. The calls in `doubts` will get no answer. It is present from the `confirm` at the next node. */

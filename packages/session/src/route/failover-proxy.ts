@@ -81,8 +81,10 @@ class FailoverProxy implements LastingSession {
     this.#failover.ledger.onEvent(event, now)
     if (event.kind === 'completion') this.#put({ kind: 'event', event: withoutNoted(event) })
     else if (event.kind !== 'pong') this.#put({ kind: 'event', event })
-    else if (event.call !== OWN_CALL)
-      this.#put({ kind: 'event', event: { ...event, authorityMs: 0 } })
+    else if (event.call !== OWN_CALL) {
+      const { extendedMs: _, offeredMs: __, ...pong } = event
+      this.#put({ kind: 'event', event: { ...pong, authorityMs: 0 } })
+    }
   }
 
   /**

@@ -26,11 +26,13 @@ import { type CallSink, Sender } from '../ledger/trees.ts'
 import type { SessionEnd } from '../model/end-reasons.ts'
 import type { SessionCall, SessionEvent } from '../model/messages.ts'
 import { ticketOf } from '../model/ticket.ts'
+import { EarlierConnections } from './earlier-connections.ts'
 import { type Goal, NextNode } from './next-node.ts'
 import { AHEAD_MAX, NodeConnection } from './node-connection.ts'
 import { NodeSearch } from './node-search.ts'
 import { replay, settle, weightOf } from './replay.ts'
 import { Saves } from './saves.ts'
+import { SessionTimeout } from './session-timeout.ts'
 import {
   type ConnectionInput,
   type FailoverOptions,
@@ -53,9 +55,9 @@ export class FailoverManager implements CallSink {
   readonly #options: FailoverOptions
   readonly #owner: FailoverOwner
   readonly #saves: Saves
+  readonly #timeout: SessionTimeout
   readonly next: NextNode
-  /** The earlier connections with `outliveMs` 0, each with the instant by which its node has ended the session there. */
-  readonly #earlier = new Map<NodeConnection, Instant>()
+  readonly #earlier = new EarlierConnections()
   #route = 0
   #phase: 'serving' | 'moving' | 'replaying' | 'over' = 'serving'
   #introduction: SessionCall | undefined
@@ -81,6 +83,7 @@ export class FailoverManager implements CallSink {
     })
     this.conn = new NodeConnection(first, limits.guardMs, owner.put)
     this.#saves = new Saves(owner)
+    this.#timeout = new SessionTimeout(options, this.ledger, owner)
     this.next = new NextNode({
       search: options.search ?? new NodeSearch(),
       limits,
@@ -108,7 +111,7 @@ export class FailoverManager implements CallSink {
     if (this.#phase === 'over' || attached === undefined) return undefined
     const due = end === undefined ? lease.stalledAt : lease.until
     const own = due !== undefined && due > this.#watchedAt ? due : undefined
-    return earliestOf(this.next.deadline(), own)
+    return earliestOf(this.next.deadline(), own, this.#timeout.deadline())
   }
 
   // --- calls ---------------------------------------------------------------------------------------
@@ -127,6 +130,7 @@ export class FailoverManager implements CallSink {
   }
 
   ping(call: number, now: Instant, isJoint = false, tasks?: readonly TaskWait[]): void {
+    this.#timeout.beforePing(this.conn, call, now)
     this.conn.ping(now, call, isJoint, tasks)
     this.next.onPing(now)
     this.#busySince = this.ledger.isEmpty ? undefined : (this.#busySince ?? now)
@@ -156,6 +160,7 @@ export class FailoverManager implements CallSink {
   }
 
   send(open: OpenCall, now: Instant): void {
+    if ('lock' in open.asked.call) this.#timeout.beforeLockCall(this.conn, now)
     this.ledger.markSent(open)
     this.conn.send(open.asked.call)
     this.conn.sent += 1
@@ -194,6 +199,8 @@ export class FailoverManager implements CallSink {
     else if (input.kind === 'not-dialed') this.next.onNotDialed(input.goesOn, now)
     else if (input.kind === 'clock-jumped')
       for (const conn of [this.conn, this.next.conn]) conn?.lease.age(input.lostMs ?? Infinity, now)
+    for (const event of this.#timeout.takeDue(now))
+      this.#onEvent(this.conn.params.connection, event, now)
     if (input.kind !== 'event' || input.event.kind !== 'completion') this.#watch(now)
   }
 
@@ -202,20 +209,16 @@ export class FailoverManager implements CallSink {
     if (connection === this.conn.params.connection) {
       if (this.conn.end === undefined) this.#onOwnEvent(event, now)
     } else if (connection !== next?.params.connection) {
-      if (event.kind === 'closed') this.#forget(connection) // C2
+      if (event.kind === 'closed') this.#earlier.onClosed(connection) // C2
     } else if (event.kind === 'closed' && event.reason === 'revoked') this.#onClosed(event, now)
     else if (this.next.onEvent(next, event, now)) this.#confirm(next, now)
   }
 
-  #forget(connection: number): void {
-    for (const conn of this.#earlier.keys())
-      if (conn.params.connection === connection && this.#earlier.delete(conn))
-        conn.hangUp({ close: false })
-  }
-
   #onOwnEvent(event: SessionEvent, now: Instant): void {
     const { kind } = event
+    if (this.#timeout.delays(event, now)) return
     if (kind === 'pong') this.#onPong(event, now)
+    else if (kind === 'registered') this.#timeout.onRegistered(this.conn)
     else if (kind === 'replay' || kind === 'resumed') this.#onStep(kind, now)
     else if (kind === 'closed') this.#onClosed(event, now)
     else if (kind === 'queued') this.ledger.onEvent(event, now)
@@ -243,6 +246,7 @@ export class FailoverManager implements CallSink {
     const at = this.conn.onPong(pong, now, this.#options.hasFixedWindow)
     if (at === undefined) return
     this.#owner.onNews?.({ kind: 'answered', at, authorityMs: pong.authorityMs })
+    this.#timeout.onPong(pong, this.conn, now)
     this.#owner.handleEvent(pong, now)
     // The calls since the last ping may fill a window that has just narrowed.
     if (this.conn.wantsPing) this.#owner.ping(now)
@@ -274,12 +278,11 @@ export class FailoverManager implements CallSink {
     { connection, reason, isOwn }: Extract<ConnectionInput, { kind: 'disconnected' }>,
     now: Instant,
   ): void {
-    const conns = [this.conn, this.next.conn, ...this.#earlier.keys()]
+    const conns = [this.conn, this.next.conn, ...this.#earlier.all()]
     const conn = conns.find((one) => one?.params.connection === connection)
     if (conn === undefined || conn.end !== undefined) return
     conn.end = reason
-    const isOld = now >= (this.#earlier.get(conn) ?? Number.POSITIVE_INFINITY)
-    this.#earlier.delete(conn)
+    const isOld = this.#earlier.onDisconnected(conn, now)
     // With `outliveMs` 0 a live node may have freed the locks. So they survive only if the disconnect proves
     // that the node has died.
     const mayBeFreed = conn.params.outliveMs === 0 && (isOwn || conn.params.mayBreak) && !isOld
@@ -310,9 +313,9 @@ export class FailoverManager implements CallSink {
     const { end, lease } = this.conn
     const isStalled = !this.isBlocked && now >= (lease.stalledAt ?? Number.POSITIVE_INFINITY)
     const mayMove = this.#mayMove(now)
-    // A saved session keeps trying even without locks, because a restarted single-node cluster would wait for
-    // it.
-    const isNeeded = now < lease.until && (!this.ledger.isEmpty || this.#saves.isWanted)
+    // A saved or registered session keeps trying even without locks, because the cluster would wait for it.
+    const isAwaited = this.#saves.isWanted || now < lease.extension.until
+    const isNeeded = now < lease.until && (!this.ledger.isEmpty || isAwaited)
     const isInVain = !isNeeded && this.next.isBackingOff && this.#options.isRelied?.() !== true
     if (end !== undefined && (!mayMove || isInVain)) this.#giveUp(end, now)
     else if (
@@ -348,6 +351,7 @@ export class FailoverManager implements CallSink {
       outliveMs: conn.params.outliveMs,
     })
     this.#saves.onAttach(conn, this.conn)
+    this.#timeout.beforeAttach(conn, this.conn, now)
     conn.ping(now)
   }
 
@@ -366,21 +370,13 @@ export class FailoverManager implements CallSink {
     this.#phase = 'moving'
     this.#replay = undefined
     this.#lastEvent = undefined
-    this.#leave(last, now)
+    this.#earlier.add(last, now)
     this.#saves.onMoved(now)
     for (const event of settle(this.ledger)) this.#owner.handleEvent(event, now)
+    this.#timeout.onMoved(next, last)
     this.#sentBefore = this.ledger.sentTotal
     const { isEmpty, grantedCount } = this.ledger
     next.send({ kind: 'confirm', call: OWN_CALL, ...(!isEmpty && { entries: grantedCount }) })
-  }
-
-  /**
-   * With `outliveMs` 0 a node before 0.2.0 frees the locks on disconnect. So the old connection stays open
-   * until `closed`.
-   */
-  #leave(conn: NodeConnection, now: Instant): void {
-    if (conn.params.outliveMs > 0) conn.hangUp({ close: false })
-    else if (conn.end === undefined) this.#earlier.set(conn, now + 2 * (conn.opened?.leaseMs ?? 0))
   }
 
   #onStep(step: 'replay' | 'resumed', now: Instant): void {
@@ -412,6 +408,6 @@ export class FailoverManager implements CallSink {
   /** `close`: the program has been notified of the end, so the nodes may free its locks (C3). */
   end(how: { readonly close: boolean; readonly isLoss: boolean }): void {
     this.#phase = 'over'
-    for (const conn of [this.conn, this.next.conn, ...this.#earlier.keys()]) conn?.hangUp(how)
+    for (const conn of [this.conn, this.next.conn, ...this.#earlier.all()]) conn?.hangUp(how)
   }
 }

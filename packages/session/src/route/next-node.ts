@@ -134,7 +134,8 @@ export class NextNode {
     else if (event.kind === 'attached') {
       conn.attached = event
       conn.lease.withdraw()
-    } else if (event.kind === 'leaving' || event.kind === 'closed') this.drop(now)
+    } else if (event.kind === 'registered') conn.lease.onRegistered()
+    else if (event.kind === 'leaving' || event.kind === 'closed') this.drop(now)
     if (event.kind !== 'pong') return false
 
     if (conn.onPong(event, now) === undefined) return false
@@ -156,7 +157,9 @@ export class NextNode {
     const mayWait = isEmpty && this.#search.of(this).failures < QUICK_TRIES
     if (mayWait && (next.lease.lastGrant?.authorityMs ?? 0) < fullMs / 2) return false
     const isGain = end !== undefined || isLeaving || next.lease.outlasts(lease)
-    return isGain && isFit(next, { lease: { leftMs: Math.min(lease.until - now, fullMs), now } })
+    return (
+      isGain && isFit(next, { lease: { leftMs: Math.min(lease.baseUntil - now, fullMs), now } })
+    )
   }
 
   /**

@@ -33,6 +33,8 @@ export class NodeConnection {
   version = 1
   /** True when the last pong has granted a lease. */
   canGrant = false
+  /** The session timeout that pings ask for, if any. */
+  timeoutMs: Millis | undefined
   /** Why the connection has ended. */
   end: string | undefined
   /** How many calls may be unread. It narrows while the node is slow. */
@@ -73,7 +75,15 @@ export class NodeConnection {
     const sent = Math.floor(now)
     this.#pinged = this.sent
     this.lease.asked({ call, at: sent, after: this.sent, unread: this.unread })
-    this.send({ kind: 'ping', call, sent, ...(isJoint && { isJoint }), ...(tasks && { tasks }) })
+    const { timeoutMs } = this
+    this.send({
+      kind: 'ping',
+      call,
+      sent,
+      ...(isJoint && { isJoint }),
+      ...(tasks && { tasks }),
+      ...(timeoutMs && { timeoutMs }),
+    })
   }
 
   /** Returns when the ping was sent, or `undefined` for a pong that answers none. */
@@ -99,8 +109,9 @@ export class NodeConnection {
     }
   }
 
+  /** Nodes are compared by their base leases (T1). */
   get trustedUntil(): Instant {
-    return this.lease.until
+    return this.lease.baseUntil
   }
 
   /** With `close` the node need not wait for the session lease to expire. */

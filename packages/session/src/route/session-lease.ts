@@ -5,6 +5,9 @@
  * when the ping was sent, and shortened for clock drift, detected clock jumps and `guardMs`. If it were
  * counted from the pong's arrival, a pong delayed in the network or by a stall would let the program use a
  * lock already granted to another.
+ *
+ * The *base lease* ends with the node's own, and so shows the node's health. The session timeout adds an
+ * *extension*, which only postpones the expiry (T1 in `moves.md`).
  */
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { Event, StandInNews } from '../contract/session-types.ts'
@@ -61,8 +64,21 @@ export function leaseExpiry(sent: Instant, authorityMs: Millis, leaseMs: Millis)
   return sent + (Math.min(authorityMs, leaseMs) * (1 - RHO)) / (1 + RHO)
 }
 
+/** An extended lease of `forMs`, for the ping at `at`. */
+interface Extension {
+  readonly at: Instant
+  readonly forMs: Millis
+  readonly until: Instant
+}
+
+const NONE: Extension = { at: 0, forMs: 0, until: NEVER }
+
 export class SessionLease {
-  until: Instant = NEVER
+  baseUntil: Instant = NEVER
+  /** The extension that the program relies on. */
+  extension: Extension = NONE
+  /** The longest extension that the node has recorded. It counts only once the route is registered (T2). */
+  offer: Extension = NONE
   /** The last lease grant that clearly extended all earlier ones, and when it was requested. */
   lastGrant: { readonly at: Instant; readonly authorityMs: Millis } | undefined
   /** When the ping was sent that the node has answered last. */
@@ -101,6 +117,10 @@ export class SessionLease {
     this.#pingSentAt = now
   }
 
+  get until(): Instant {
+    return Math.max(this.baseUntil, this.extension.until)
+  }
+
   /** When the session times out, even without locks, unless the node answers before. */
   get sessionTimeoutAt(): Instant {
     return this.#knownAt + this.#leaseMs
@@ -111,7 +131,7 @@ export class SessionLease {
     const usualMs = maxPingInterval(this.lastGrant?.authorityMs ?? Number.POSITIVE_INFINITY)
     // The survivor of two nodes on a store renews its own lease late, after it has evicted the other. At the
     // usual interval, the session could expire between that renewal and the next ping.
-    const halfLeftMs = (this.until - this.#pingSentAt) / 2
+    const halfLeftMs = (this.baseUntil - this.#pingSentAt) / 2
     const mayHurry = this.#pings.length === 0 && halfLeftMs >= PING_MS_MIN
     // A busy node renews late. At the usual interval only one more ping could show that before it is suspected.
     const lateUntil = Math.max(this.stalledAt ?? NEVER, this.#awaitedUntil)
@@ -136,7 +156,8 @@ export class SessionLease {
    * Applies a pong, and returns its ping. Uses the locally recorded send time, not the `sent` that the node
    * echoes.
    */
-  answered({ call, authorityMs, threat }: Event<'pong'>, now: Instant): Ping | undefined {
+  answered(pong: Event<'pong'>, now: Instant): Ping | undefined {
+    const { call, authorityMs, threat, extendedMs, offeredMs = extendedMs } = pong
     const index = this.#pings.findIndex((one) => one.call === call)
     const [ping] = index < 0 ? [] : this.#pings.splice(index, 1)
     if (ping === undefined) return undefined
@@ -145,7 +166,27 @@ export class SessionLease {
     this.ackedPingAt = ping.at
     this.roundTripMs = now - ping.at
     this.extend(ping.at, authorityMs, ping.lostMs ?? 0)
+    if (offeredMs !== undefined) this.#noteOffer(ping.at, offeredMs, ping.lostMs ?? 0)
+    if (extendedMs !== undefined) this.onRegistered()
     return ping
+  }
+
+  #noteOffer(at: Instant, forMs: Millis, lostMs: Millis): void {
+    const until = leaseExpiry(at - lostMs, forMs, this.#leaseMs) - this.#guardMs
+    if (until > this.offer.until) this.offer = { at, forMs, until }
+  }
+
+  onRegistered(): void {
+    this.extension = this.offer
+  }
+
+  /**
+   * Keeps the last route's extension through a failover (T5). Until this route is registered, some members wait for
+   * the one and some for the other, so only the earlier expiry counts.
+   */
+  inherit({ extension }: SessionLease): void {
+    const earlier = extension.until < this.offer.until ? extension : this.offer
+    if (earlier.until > this.extension.until) this.extension = earlier
   }
 
   /** Returns true when the lease was extended. */
@@ -155,8 +196,8 @@ export class SessionLease {
     lostMs: Millis = this.#jumps.lostSince(askedAt),
   ): boolean {
     const until = leaseExpiry(askedAt - lostMs, forMs, this.#leaseMs) - this.#guardMs
-    if (forMs === 0 || until <= this.until) return false
-    this.until = until
+    if (forMs === 0 || until <= this.baseUntil) return false
+    this.baseUntil = until
     this.#confirmed = { at: askedAt, pauseMs: 0 }
     return true
   }
@@ -164,7 +205,7 @@ export class SessionLease {
   /** Applies a pong's lease grant, and records it as a renewal if it clearly extends the lease. */
   extend(askedAt: Instant, authorityMs: Millis, lostMs?: Millis): void {
     if (!this.prolong(askedAt, authorityMs, lostMs)) return
-    const { until } = this
+    const until = this.baseUntil
     const creepMs = (askedAt - (this.lastGrant?.at ?? askedAt)) * CREEP_PART
     if (until <= this.#grownTo + Math.max(authorityMs * GROWTH_PART, creepMs)) return
     this.lastGrant = { at: askedAt, authorityMs }
@@ -177,7 +218,10 @@ export class SessionLease {
     if (update.kind === 'moved') this.withdraw()
     if (update.kind === 'ended') this.end ??= update.end
     else if (update.kind === 'asked') this.#noteAsked(update.at)
-    else {
+    else if (update.kind === 'extended') {
+      this.#noteOffer(update.at, update.forMs, this.#jumps.lostSince(update.at))
+      this.onRegistered()
+    } else {
       this.#knownAt = Math.max(this.#knownAt, update.at)
       this.extend(update.at, update.authorityMs)
     }
@@ -185,7 +229,9 @@ export class SessionLease {
 
   /** Discards all lease grants so far: they came from another node, or were made to a standby connection. */
   withdraw(): void {
-    this.until = NEVER
+    this.baseUntil = NEVER
+    this.extension = NONE
+    this.offer = NONE
     this.#grownTo = NEVER
     this.lastGrant = undefined
     this.end = undefined
@@ -198,15 +244,17 @@ export class SessionLease {
 
   /** Treats a clock jump as elapsed time: for the current lease, and for every grant in flight. */
   age(lostMs: Millis, now: Instant): void {
-    this.until -= lostMs
+    this.baseUntil -= lostMs
     this.#grownTo -= lostMs
+    this.extension = { ...this.extension, until: this.extension.until - lostMs }
+    this.offer = { ...this.offer, until: this.offer.until - lostMs }
     this.#jumps.add(lostMs, now)
     for (const ping of this.#pings) ping.lostMs = (ping.lostMs ?? 0) + lostMs
   }
 
   /** True when this lease clearly expires later than the other. */
   outlasts(other: SessionLease): boolean {
-    return this.until > other.until + (this.lastGrant?.authorityMs ?? 0) * GROWTH_PART
+    return this.baseUntil > other.baseUntil + (this.lastGrant?.authorityMs ?? 0) * GROWTH_PART
   }
 
   /**
@@ -224,7 +272,7 @@ export class SessionLease {
   /** Gives a suspected node up to `forMs` more to renew the lease. Returns the end of that time. */
   awaitRenewal(forMs: Millis): Instant {
     const reserveMs = (this.lastGrant?.authorityMs ?? 0) * RESERVE_PART
-    this.#awaitedUntil = Math.min((this.stalledAt ?? Infinity) + forMs, this.until - reserveMs)
+    this.#awaitedUntil = Math.min((this.stalledAt ?? Infinity) + forMs, this.baseUntil - reserveMs)
     return this.#awaitedUntil
   }
 

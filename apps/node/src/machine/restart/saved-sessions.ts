@@ -7,6 +7,7 @@
  * the write, the next incarnation would grant the client's locks again without waiting for it.
  */
 import { earliestOf, type Instant, type Millis } from '@holdfast/primitives'
+import type { Extension, Route } from '../routes/route-table.ts'
 import type { RestartParts, Restoring } from './restoring.ts'
 import { WRITE_THE_LIST } from './saved-record.ts'
 
@@ -21,6 +22,8 @@ interface Listed {
   /** When its last extended lease expires (K1). */
   until: Instant
   isWritten: boolean
+  /** True after `lock.backUp()`. Otherwise only extensions rest on this entry. */
+  isBackedUp?: boolean
 }
 
 export class SavedSessions {
@@ -62,17 +65,41 @@ export class SavedSessions {
       onEnd(false, now)
       return
     }
-    if (this.promiseMs(id, now) > 0) {
-      onEnd(true, now)
-      return
-    }
-    this.#renew(id, this.#listed.get(id) ?? { until: now, isWritten: false }, now)
+    const listed = this.#listed.get(id) ?? { until: now, isWritten: false }
+    listed.isBackedUp = true
+    if (this.#renewSaved(id, now) > 0) onEnd(true, now)
+    else this.#write(id, listed, onEnd, now)
+  }
+
+  /** The same for the session timeout, as the registry of a node that has always been alone. */
+  extend(
+    { id, phase }: Route,
+    wantedMs: Millis,
+    onSaved: () => void,
+    now: Instant,
+  ): Extension | undefined {
+    if (!this.#mayGrantLease(now) || this.#restoring.waitsFullLease) return undefined
+    const forMs = Math.min(wantedMs, this.#node.keptMs)
+    if (this.#renewSaved(id, now) > 0) return { forMs, isRegistered: true }
+    // With this offer the client would keep its earlier extension (T5), which the disk may no longer cover.
+    if (phase === 'attached' && !this.#restoring.awaited.has(id)) return undefined
+    const listed = this.#listed.get(id) ?? { until: now, isWritten: false }
+    this.#write(id, listed, (isSaved) => isSaved && onSaved(), now)
+    return { forMs, isRegistered: false }
+  }
+
+  #write(id: string, listed: Listed, onEnd: OnEnd, now: Instant): void {
+    this.#renew(id, listed, now)
     this.#saveRequests.push({ id, onEnd })
     this.#isChanged = true
   }
 
-  /** Returns the extended lease duration for this session, or 0, and records that lease as granted. */
+  /** Returns the base lease of a session with a backup, or 0, and records that lease as granted. */
   promiseMs(id: string, now: Instant): Millis {
+    return this.#listed.get(id)?.isBackedUp === true ? this.#renewSaved(id, now) : 0
+  }
+
+  #renewSaved(id: string, now: Instant): Millis {
     const listed = this.#listed.get(id)
     if (
       listed?.isWritten !== true ||
@@ -147,7 +174,7 @@ export class SavedSessions {
     const saveRequests = this.#saveRequests
     this.#saveRequests = []
     for (const ask of saveRequests) {
-      const isSaved = this.promiseMs(ask.id, now) > 0
+      const isSaved = this.#renewSaved(ask.id, now) > 0
       if (!isSaved && this.#isChanged && this.#listed.has(ask.id) && !this.#isFrozen)
         this.#saveRequests.push(ask)
       else ask.onEnd(isSaved, now)

@@ -1,7 +1,7 @@
 /**
  * Broadcast rounds for session failover. A round sends a request to every member, including this node, and
- * completes when all have responded. `route-messages.ts` describes the two kinds, `move` and the poll
- * (`roll-call`).
+ * completes when all have responded. `route-messages.ts` describes the three kinds: `register`, `move` and the
+ * poll (`roll-call`).
  *
  * Invariant: a round needs responses from all members of one view, so a view change restarts it. Only a poll
  * that a higher route's poll has covered ends early (`endPolls`).
@@ -10,8 +10,9 @@
  * n3. If the old view's responses sufficed, n1 would free locks that the client is still reclaiming under a
  * lease from n3. A quorum is not enough either: only n3 knows of the attach.
  */
+import { iterateBounded } from '@holdfast/lock-engine/internal'
 import type { NodeId } from '@holdfast/primitives'
-import type { RouteAsk, RouteMessage } from './route-messages.ts'
+import type { RegistryEntry, RouteAsk, RouteMessage } from './route-messages.ts'
 import type { Route } from './route-table.ts'
 
 interface Round {
@@ -19,16 +20,24 @@ interface Round {
   readonly route: Route
   readonly onEnd: () => void
   waitsFor: Set<NodeId>
+  /** True for a poll whose requests wait for `resumePolls`. */
+  isDeferred?: boolean
+}
+
+interface RoundsContext {
+  send(to: NodeId, message: RouteMessage): void
+  entryOf(route: Route): RegistryEntry | undefined
+  mayPoll(): boolean
 }
 
 export class BroadcastRounds {
-  readonly #send: (to: NodeId, message: RouteMessage) => void
+  readonly #node: RoundsContext
   readonly #byAsk = new Map<number, Round>()
   #members: readonly NodeId[] = []
   #lastAsk = 0
 
-  constructor(send: (to: NodeId, message: RouteMessage) => void) {
-    this.#send = send
+  constructor(node: RoundsContext) {
+    this.#node = node
   }
 
   begin(what: RouteAsk['what'], route: Route, onEnd: () => void): void {
@@ -41,8 +50,19 @@ export class BroadcastRounds {
   #ask(ask: number, round: Round): void {
     const { what, route } = round
     round.waitsFor = new Set(this.#members)
-    for (const to of this.#members)
-      this.#send(to, { kind: 'route-ask', ask, what, id: route.id, route: route.number })
+    // Only this node may know of the route that replaced this one. A member that answered now could accept the
+    // client afterwards, under that route's extension (T4).
+    round.isDeferred = what === 'roll-call' && !this.#node.mayPoll()
+    if (round.isDeferred) return
+    const entry = what === 'roll-call' ? undefined : this.#node.entryOf(route)
+    const request = { ask, what, id: route.id, route: route.number, ...(entry && { entry }) }
+    for (const to of this.#members) this.#node.send(to, { kind: 'route-ask', ...request })
+  }
+
+  /** Returns the steps that send the deferred polls. */
+  *resumePolls(): Iterator<void> {
+    for (const [ask, round] of iterateBounded(this.#byAsk, this.#byAsk.size))
+      yield round.isDeferred ? this.#ask(ask, round) : undefined
   }
 
   /** The local route that sent this request. */

@@ -2,7 +2,8 @@
  * The barrier that holds back recovery after a view change until the clients of lost nodes have reclaimed
  * their locks or lost their leases.
  *
- * A member's *grace has elapsed* once its view is active and the grace period for lost nodes is over. No
+ * A member's *grace has elapsed* once its view is active, the grace period for lost nodes is over, and its
+ * registry awaits no session of theirs (`session-registry.ts`). No
  * lease from a node outside the view is valid after that, so every lock that a client relies on belongs to a
  * route (a session's attachment to one node) at some member.
  *
@@ -19,8 +20,16 @@
  * crash-looping member would keep all trees closed.
  */
 import type { Membership, View } from '@holdfast/membership'
-import type { Epoch, Instant, Millis, NodeId } from '@holdfast/primitives'
+import { waitOutMs } from '@holdfast/membership/internal'
+import {
+  type Epoch,
+  earliestOf,
+  type Instant,
+  type Millis,
+  type NodeId,
+} from '@holdfast/primitives'
 import { isUnfinished, type Route, type RouteTable } from './route-table.ts'
+import type { SessionRegistry } from './session-registry.ts'
 
 export interface ReclaimBarrierContext {
   readonly membership: Membership
@@ -45,6 +54,7 @@ export class ReclaimBarrier {
    */
   isEstablished = false
   readonly #node: ReclaimBarrierContext
+  readonly #registry: SessionRegistry
   #view: View | undefined
   /**
    * Also cleared once this node must wait for clients itself, because that wait covers any earlier grace
@@ -58,24 +68,29 @@ export class ReclaimBarrier {
   /** The members that have sent `reclaims-done` in this view. */
   readonly #done = new Set<NodeId>()
 
-  constructor(node: ReclaimBarrierContext) {
+  constructor(node: ReclaimBarrierContext, registry: SessionRegistry) {
+    this.#registry = registry
     this.#node = node
   }
 
   install(view: View): void {
-    const { timing, former } = view
-    const rho = Math.max(timing.rho, former?.rho ?? 0)
-    const graceMs = Math.max(timing.graceMs ?? 0, former?.graceMs ?? 0)
-    if (needsGrace(view))
-      this.#pendingGraceMs = Math.max(this.#pendingGraceMs, (graceMs * (1 + rho)) / (1 - rho))
+    if (needsGrace(view)) this.#beginGrace(view)
     this.#view = view
     this.hasGraceElapsed = false
     this.#report = { stage: 'not-due' }
     this.#done.clear()
   }
 
+  #beginGrace(view: View): void {
+    const graceMs = Math.max(view.timing.graceMs ?? 0, view.former?.graceMs ?? 0)
+    this.#pendingGraceMs = Math.max(this.#pendingGraceMs, waitOutMs(view, graceMs))
+  }
+
   /** Returns true once in each view: when this node has to send `reclaims-done`. The caller runs `passes` in chunks. */
   watch(routes: RouteTable, passes: Iterator<void>[], now: Instant): boolean {
+    if (this.#view === undefined || !this.#registry.isInformed) return false // T6
+    // This node has to wait anyway, and the awaited clients may know no other.
+    if (this.#isJoining && !this.#registry.isSettled) this.#beginGrace(this.#view)
     if (this.#isJoining) this.#isJoining = !this.#coversEarlierGrace()
     this.hasGraceElapsed ||= this.#checkGraceElapsed(now)
     if (this.#report.stage === 'said' || !(this.hasGraceElapsed || this.#isJoining)) return false
@@ -99,6 +114,7 @@ export class ReclaimBarrier {
 
   #coversEarlierGrace(): boolean {
     const hasElapsedEverywhere = this.hasGraceElapsed && this.areAllDone(this.#view?.epoch ?? 0)
+    if (!this.#registry.isSettled) return true
     return hasElapsedEverywhere || this.#pendingGraceMs > 0 || this.#node.awaitsClients()
   }
 
@@ -119,12 +135,14 @@ export class ReclaimBarrier {
     )
       return false
     this.isEstablished = true
+    this.#registry.pending.run(waitOutMs(this.#view, 1), now)
     // A further view does not shorten the wait.
     if (this.#pendingGraceMs > 0)
       this.#graceUntil = Math.max(this.#graceUntil ?? now, now + this.#pendingGraceMs)
     this.#pendingGraceMs = 0
     if (now < (this.#graceUntil ?? now)) return false
     this.#graceUntil = undefined
+    if (!this.#registry.isSettled) return false // T4
     return !this.#node.awaitsClients()
   }
 
@@ -143,7 +161,8 @@ export class ReclaimBarrier {
   }
 
   deadline(now: Instant): Instant | undefined {
-    return this.#graceUntil !== undefined && this.#graceUntil > now ? this.#graceUntil : undefined
+    const graceUntil = (this.#graceUntil ?? now) > now ? this.#graceUntil : undefined
+    return earliestOf(graceUntil, this.#registry.pending.deadline(now))
   }
 }
 

@@ -1,8 +1,45 @@
 /**
- * Peer messages for session failover. All except `route-ban` and `route-progress` are valid only in the view in which they were
- * sent.
+ * Peer messages for session failover. All except `route-ban`, `route-progress` and `route-unregister` are valid only in
+ * the view in which they were sent. Those about the registry are sent only under a session timeout.
  */
-import { type Check, isOpenUnion, isText, isUint, isWord } from '@holdfast/primitives/internal'
+import { ORDERED_PROMISE_MAX } from '@holdfast/membership'
+import type { Millis, NodeName } from '@holdfast/primitives'
+import {
+  type Check,
+  hasShape,
+  isFlag,
+  isListOf,
+  isOpenUnion,
+  isText,
+  isUint,
+  isWord,
+} from '@holdfast/primitives/internal'
+import type { Program } from '@holdfast/session'
+import { isProgram } from '../peers/admin-rpc.ts'
+
+/** A route whose lease may outlast that of its node by `waitMs`. */
+export interface RegistryEntry {
+  readonly id: string
+  readonly route: number
+  readonly waitMs: Millis
+  /** These two only name the session to operators. */
+  readonly node: NodeName
+  readonly program?: Program
+}
+
+/** The most entries in each field of one `registry-list`. */
+export const LIST_ENTRIES_MAX = 32
+
+/** A part of the list that each member sends to all at the start of each view. */
+export interface RegistryList {
+  readonly kind: 'registry-list'
+  /** The sender's own routes. */
+  readonly own: readonly RegistryEntry[]
+  /** Those of former members, with what is left of their waits. */
+  readonly pending: readonly RegistryEntry[]
+  readonly isInformed: boolean
+  readonly isLast: boolean
+}
 
 /** A request to every member. `route` is the number of the requesting route. */
 export interface RouteAsk {
@@ -11,17 +48,22 @@ export interface RouteAsk {
   /**
    * When the member responds:
    *
+   * - `register`: at once.
    * - `move`: once it has dropped its lock records for the session's earlier routes.
    * - `roll-call`, the poll before locks are freed: once its grace has elapsed and it has no unfinished route
    *   with a higher number.
    */
-  readonly what: 'move' | 'roll-call'
+  readonly what: 'register' | 'move' | 'roll-call'
+  /** With `register` and `move`: the entry that the member adds to its registry. */
+  readonly entry?: RegistryEntry
   readonly id: string
   readonly route: number
 }
 
 export type RouteMessage =
   | RouteAsk
+  | RegistryList
+  | { readonly kind: 'route-unregister'; readonly id: string; readonly route: number }
   | { readonly kind: 'route-answer'; readonly ask: number }
   /** A route of the session has delivered so many entries of its ledger. */
   | { readonly kind: 'route-progress'; readonly id: string; readonly entries: number }
@@ -34,17 +76,24 @@ export type RouteMessage =
   | { readonly kind: 'reclaims-done' }
 
 const [number, id] = [isUint(), isText(64)]
+const isEntry = hasShape<RegistryEntry>(
+  { id, route: number, waitMs: isUint(2 * ORDERED_PROMISE_MAX), node: isText(255) },
+  { program: isProgram },
+)
+const entries = isListOf(isEntry, LIST_ENTRIES_MAX)
 
 const isMessage: Check<RouteMessage> = isOpenUnion<RouteMessage>({
   'route-ask': [
     {
       ask: number,
-      what: isWord<RouteAsk['what']>({ move: true, 'roll-call': true }),
+      what: isWord<RouteAsk['what']>({ register: true, move: true, 'roll-call': true }),
       id,
       route: number,
     },
-    {},
+    { entry: isEntry },
   ],
+  'registry-list': [{ own: entries, pending: entries, isInformed: isFlag, isLast: isFlag }, {}],
+  'route-unregister': [{ id, route: number }, {}],
   'route-answer': [{ ask: number }, {}],
   'route-progress': [{ id, entries: number }, {}],
   'route-ban': [{ id, detail: isText(2_048) }, {}],

@@ -3,7 +3,7 @@
  * number. It is tracked from `attach` until the engine has freed or forgotten its locks.
  */
 import { iterateBounded } from '@holdfast/lock-engine/internal'
-import type { Instant } from '@holdfast/primitives'
+import type { Instant, Millis } from '@holdfast/primitives'
 import type { SessionEvent } from '@holdfast/session'
 import type { SessionNumber } from '../model/inputs.ts'
 
@@ -43,8 +43,18 @@ export interface Route {
   /** True once the client has sent `close`, which makes polling the members unnecessary. */
   isGivenUp: boolean
   hasStartedPoll: boolean
+  /** When the last base lease expires, and the last extension. */
+  baseUntil: Instant
+  extendedUntil: Instant
   /** Why the node has ended the session here. */
   endedFor?: Extract<SessionEvent, { readonly kind: 'closed' }>['reason']
+}
+
+/** An extended lease of a route. */
+export interface Extension {
+  /** The duration of the whole lease. */
+  readonly forMs: Millis
+  readonly isRegistered: boolean
 }
 
 /**
@@ -94,6 +104,8 @@ export class RouteTable {
       hasRecords: true,
       isGivenUp: false,
       hasStartedPoll: false,
+      baseUntil: now,
+      extendedUntil: now,
     }
     this.#bySession.set(route.session, route)
     this.#byId.set(route.id, [...this.ofId(route.id), route])

@@ -25,8 +25,10 @@ import type { SessionNumber } from '../model/inputs.ts'
 import { BroadcastRounds } from './broadcast-rounds.ts'
 import { MOVE_MS_MAX, MoveTimeout } from './move-timeout.ts'
 import { ReclaimBarrier, type ReclaimBarrierContext } from './reclaim-barrier.ts'
+import { Registrations } from './registrations.ts'
 import type { RouteAsk, RouteMessage } from './route-messages.ts'
 import { type Route, RouteTable } from './route-table.ts'
+import { longestWaitMs, SessionRegistry } from './session-registry.ts'
 
 export interface RoutesContext extends ReclaimBarrierContext {
   readonly self: string
@@ -60,8 +62,14 @@ export class Routes {
   readonly table: RouteTable = new RouteTable()
   readonly barrier: ReclaimBarrier
   readonly limit: MoveTimeout = new MoveTimeout()
-  readonly rounds: BroadcastRounds = new BroadcastRounds((to, message) =>
-    this.#outgoing.push([to, message]),
+  readonly rounds: BroadcastRounds = new BroadcastRounds({
+    send: (to, message) => this.#outgoing.push([to, message]),
+    entryOf: (route) => this.registrations.of(route)?.entry,
+    mayPoll: () => this.registry.isSettled,
+  })
+  readonly registry: SessionRegistry = new SessionRegistry()
+  readonly registrations: Registrations = new Registrations(this.rounds, (message) =>
+    this.#broadcast(message),
   )
   readonly #node: RoutesContext
   /** Messages wait here until the lock layer may work. */
@@ -72,13 +80,15 @@ export class Routes {
   readonly #pendingRequests = new Map<string, readonly PendingRequest[]>()
   readonly #bans = new Map<string, { readonly detail: string; readonly until: Instant }>()
   #openPolls = 0
+  /** True when a message to this node itself may have settled the registry, after the barrier last looked. */
+  #hasUnwatchedChange = false
   #view:
     | { readonly epoch: Epoch; readonly self: NodeId; readonly members: readonly NodeId[] }
     | undefined
 
   constructor(node: RoutesContext) {
     this.#node = node
-    this.barrier = new ReclaimBarrier(node)
+    this.barrier = new ReclaimBarrier(node, this.registry)
   }
 
   // --- steps of a route ------------------------------------------------------------------------------
@@ -98,8 +108,7 @@ export class Routes {
   }
 
   #reportProgress({ id, progress: entries }: Route): void {
-    for (const to of this.#view?.members ?? [])
-      this.#outgoing.push([to, { kind: 'route-progress', id, entries }])
+    this.#broadcast({ kind: 'route-progress', id, entries })
   }
 
   #onProgress(id: string, entries: number): void {
@@ -149,6 +158,7 @@ export class Routes {
   onFreed(session: SessionNumber): void {
     const route = this.table.get(session)
     if (route === undefined) return
+    this.registrations.end(route) // T3
     this.table.delete(route)
     this.#onFinished(route)
   }
@@ -164,8 +174,7 @@ export class Routes {
    * Ends the session and its direct sessions (branches) on all members, and prevents it from attaching again.
    */
   ban(id: string, detail: string): void {
-    for (const to of this.#view?.members ?? [])
-      this.#outgoing.push([to, { kind: 'route-ban', id, detail }])
+    this.#broadcast({ kind: 'route-ban', id, detail })
   }
 
   /** The reason, if the session is banned. */
@@ -186,18 +195,25 @@ export class Routes {
 
   // --- messages --------------------------------------------------------------------------------------
 
+  #broadcast(message: RouteMessage): void {
+    for (const to of this.#view?.members ?? []) this.#outgoing.push([to, message])
+  }
+
   /** The lock layer has installed this view. */
   install(view: View, now: Instant): void {
-    const self = view.members.find(({ node }) => node === this.#node.self)?.id
+    const self = view.members.find(({ node }) => node === this.#node.self)
     if (self === undefined) return
     const members = view.members.map(({ id }) => id)
     const bans = this.#outgoing
       .slice(0, this.#outgoing.length)
       .filter(([to, { kind }]) => kind === 'route-ban' && to === this.#view?.self)
-    this.#view = { epoch: view.epoch, self, members }
+    this.#view = { epoch: view.epoch, self: self.id, members }
     this.#outgoing = new Fifo()
     this.#pendingRequests.clear()
     this.barrier.install(view)
+    this.registry.install(view, self)
+    if (longestWaitMs(view) === 0) this.registrations.clear()
+    for (const part of this.registry.list(this.registrations.entries(), now)) this.#broadcast(part) // T6
     this.limit.setGraceElapsed(false, now)
     this.#passes = [this.rounds.install(members), this.#reportAllProgress()]
     // Resend the bans, which a new member has not received.
@@ -219,7 +235,7 @@ export class Routes {
   }
 
   get hasWork(): boolean {
-    return this.#outgoing.length + this.#passes.length > 0
+    return this.#outgoing.length + this.#passes.length > 0 || this.#hasUnwatchedChange
   }
 
   /** Returns the number of steps taken. */
@@ -236,12 +252,12 @@ export class Routes {
     if (view === undefined) return 0
     const steps = this.#passes.length > 0 ? this.#runPasses() : 0
     const hadGraceElapsed = this.barrier.hasGraceElapsed
-    if (this.barrier.watch(this.table, this.#passes, now)) {
-      for (const to of view.members) this.#outgoing.push([to, { kind: 'reclaims-done' }])
-    }
+    if (this.barrier.watch(this.table, this.#passes, now))
+      this.#broadcast({ kind: 'reclaims-done' })
     if (this.barrier.hasGraceElapsed && !hadGraceElapsed) {
       this.limit.setGraceElapsed(true, now)
       this.#passes.push(this.#answerAllDue())
+      this.#passes.push(this.rounds.resumePolls())
     }
     const overdue = this.limit.takeOverdue(now)
     if (overdue !== undefined) this.ban(overdue.id, TOO_SLOW)
@@ -251,6 +267,7 @@ export class Routes {
       if (to === view.self) this.receive(to, view.epoch, message, now)
       else this.#send(to, message, now)
     }
+    this.#hasUnwatchedChange = sent > 0 && !this.barrier.hasGraceElapsed
     return steps + sent
   }
 
@@ -262,7 +279,10 @@ export class Routes {
   receive(from: NodeId, epoch: Epoch, message: RouteMessage, now: Instant): void {
     if (message.kind === 'route-ban') this.#onBan(message.id, message.detail, now)
     else if (message.kind === 'route-progress') this.#onProgress(message.id, message.entries)
+    else if (message.kind === 'route-unregister')
+      this.registry.onUnregister(from, message.id, message.route)
     else if (epoch !== this.#view?.epoch) return
+    else if (message.kind === 'registry-list') this.registry.onList(from, message)
     else if (message.kind === 'reclaims-done') this.barrier.onDone(from)
     else if (message.kind === 'route-answer') this.rounds.onAnswer(from, message.ask)
     else {
@@ -273,6 +293,7 @@ export class Routes {
 
   #onAsk(request: PendingRequest, now: Instant): void {
     const { what, id } = request.message
+    this.registry.onAsk(request.from, request.message)
     for (const route of what === 'move' ? this.#earlier(request) : []) {
       if (route.phase === 'replaced') continue
       if (route.phase === 'serving') this.limit.begin(route, now)
@@ -306,6 +327,7 @@ export class Routes {
 
   #mayAnswer(request: PendingRequest): boolean {
     const { what, id, route } = request.message
+    if (what === 'register') return true
     if (what === 'move')
       return this.#earlier(request).every(
         ({ phase, hasRecords }) => phase !== 'replaced' || !hasRecords,

@@ -12,15 +12,20 @@
 import type { Instant, Millis } from '@holdfast/primitives'
 import { earliestOf } from '@holdfast/primitives'
 import type { SessionNumber } from '../model/inputs.ts'
+import type { Extension } from '../routes/route-table.ts'
 import { shortenForDrift } from './client-clocks.ts'
 import { EndedSessions } from './ended-sessions.ts'
 import { FirstLeases } from './first-leases.ts'
+import { LeaseExtensions } from './lease-extensions.ts'
 import type { CloseReason, SessionManagerContext } from './manager-context.ts'
 import type { RouteCalls } from './route-calls.ts'
 import { SessionLeases } from './session-leases.ts'
 import type { Sessions } from './sessions.ts'
 
 export class Lifetimes {
+  readonly extensions: LeaseExtensions
+  /** When the last base lease of any session expires. */
+  baseUntil: Instant = -Infinity
   readonly #context: SessionManagerContext
   readonly #sessions: Sessions
   readonly #mayGrantLease: RouteCalls['mayGrantLease']
@@ -38,6 +43,7 @@ export class Lifetimes {
   ) {
     this.#context = context
     this.#sessions = sessions
+    this.extensions = new LeaseExtensions(context, sessions)
     this.#firstLeases = new FirstLeases(context.membership, context.self)
     this.#mayGrantLease = sessionManager.mayGrantLease
     this.#onReplaced = sessionManager.onReplaced
@@ -68,7 +74,7 @@ export class Lifetimes {
       this.#endIfHolding(session, now)
   }
 
-  /** Grants the session the longest possible lease, and returns its duration. */
+  /** Grants the session the longest possible base lease, and returns its duration. */
   grantLease(session: SessionNumber, now: Instant): Millis {
     const { limits, routes, authorityMs, availableLeaseMs } = this.#context
     const [open, route] = [this.#sessions.get(session), routes.table.get(session)]
@@ -81,7 +87,19 @@ export class Lifetimes {
       limits.sessionLeaseMs,
     )
     if (open !== undefined && grantedMs > 0) this.#leases.make(session, now + grantedMs)
+    this.baseUntil = Math.max(this.baseUntil, now + grantedMs)
+    if (route !== undefined) route.baseUntil = Math.max(route.baseUntil, now + grantedMs)
     return grantedMs
+  }
+
+  /** Extends the base lease that was just granted. An offer is recorded, too, because the client may rely on it later (T1). */
+  extend(session: SessionNumber, askedMs: Millis, now: Instant): Extension | undefined {
+    const [open, route] = [this.#sessions.get(session), this.#context.routes.table.get(session)]
+    const extension = open && route && this.extensions.offer(open, route, askedMs, now)
+    if (route === undefined || extension === undefined) return undefined
+    route.extendedUntil = Math.max(route.extendedUntil, now + extension.forMs)
+    this.#leases.make(session, route.extendedUntil)
+    return extension
   }
 
   /** The same for a ping on a side connection (C9). A session that has ended, or is failing over, gets no lease. */
@@ -224,6 +242,13 @@ export class Lifetimes {
 
   #freeAt(session: SessionNumber, at: Instant, outlives: boolean): void {
     this.#leases.forget(session)
-    this.#endedSessions.add(session, at, outlives)
+    this.#endedSessions.add(session, Math.min(at, this.#neededUntil(session)), outlives)
+  }
+
+  /** The extension of a session without locks protects nothing, and would only keep its entry in the registry. */
+  #neededUntil(session: SessionNumber): Instant {
+    const { routes, engine } = this.#context
+    const route = routes.table.get(session)
+    return route?.phase === 'serving' && engine.sizeOf(session) === 0 ? route.baseUntil : Infinity
   }
 }

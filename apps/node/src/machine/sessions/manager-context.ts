@@ -6,6 +6,7 @@ import type { SessionCall, SessionEvent } from '@holdfast/session'
 import type { SessionNumber } from '../model/inputs.ts'
 import type { NodeLimits } from '../model/options.ts'
 import type { Outbox } from '../peers/outbox.ts'
+import type { Extension, Route } from '../routes/route-table.ts'
 import type { Routes } from '../routes/routes.ts'
 
 export type SessionQuery = Extract<SessionCall, { readonly kind: 'query' }>
@@ -57,6 +58,13 @@ export interface SessionManagerContext {
   ): void
   /** Saves the session in a single-node cluster. `onEnd` gets true once it is durable. */
   save(id: string, onEnd: (isSaved: boolean, now: Instant) => void, now: Instant): void
+  /** Registers the session in the data directory of a node that has always been alone. */
+  extendOnDisk(
+    route: Route,
+    forMs: Millis,
+    onSaved: () => void,
+    now: Instant,
+  ): Extension | undefined
   /** True while the shutdown snapshot is being written. */
   isSaving(): boolean
   /** True after that write. The next incarnation would undo any later change to a lock. */

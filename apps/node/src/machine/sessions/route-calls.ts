@@ -135,7 +135,7 @@ export class RouteCalls {
     engine.handle({ kind: 'session-route', session, route: { id, number }, replays }, now)
     // The round may wait for a dead member's eviction. The ledger travels meanwhile, and takes no effect.
     if (replays) gate.close(session) // P3
-    routes.rounds.begin('move', route, () => gate.open(session))
+    routes.registrations.runRound('move', route, () => gate.open(session))
     notify(session, { kind: 'replay' })
     // The client has nothing that an earlier route could report, so it need not wait for a silent member.
     if (!replays) this.#serve(route)

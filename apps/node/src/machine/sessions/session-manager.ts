@@ -14,12 +14,12 @@ import { countsAfterEnd, isForEngine, isNewWork, queryError, withoutCycle } from
 import { LeavingNotices } from './leaving-notices.ts'
 import { Lifetimes } from './lifetimes.ts'
 import type { SessionManagerContext, SessionQuery } from './manager-context.ts'
+import { Pings } from './pings.ts'
 import { ReplayGate, type WaitingCall } from './replay-gate.ts'
 import { Revocations } from './revocations.ts'
 import { RouteCalls } from './route-calls.ts'
 import { type OpenSession, Sessions } from './sessions.ts'
 
-type Ping = Extract<SessionCall, { readonly kind: 'ping' }>
 type Introduction = Extract<SessionCall, { readonly kind: 'introduce' }>
 
 /** A drained node keeps the locks of its sessions for as long as their programs want them. */
@@ -34,6 +34,7 @@ export class SessionManager {
   readonly notices: LeavingNotices
   readonly #context: SessionManagerContext
   readonly #sessions: Sessions
+  readonly #pings: Pings
 
   /** Calls queued for the lock engine: round-robin across sessions, FIFO within each. */
   readonly #backlog: Inbox<WaitingCall> = new Inbox<WaitingCall>({
@@ -56,6 +57,7 @@ export class SessionManager {
       onReplaced: (session) =>
         this.#gate.put({ session, call: { kind: 'session-replaced', session } }),
     })
+    this.#pings = new Pings(context, this.lifetimes)
     this.revocations = new Revocations({
       ...context,
       isOpen: (session) => this.#sessions.has(session),
@@ -170,7 +172,7 @@ export class SessionManager {
     if (open === undefined) return
     switch (call.kind) {
       case 'ping':
-        this.#context.outbox.notify(session, this.#pong(session, call, now))
+        this.#context.outbox.notify(session, this.#pings.answer(open, call, now))
         break
       case 'close':
         break
@@ -222,26 +224,11 @@ export class SessionManager {
     const open = this.#sessions.heard(session, now)
     const phase = routes.table.get(session)?.phase ?? 'serving'
     if (open === undefined || phase !== 'serving' || this.#gate.isClosed(session)) return undefined
-    if (call.kind === 'ping' && !call.isJoint && !call.tasks && this.lifetimes.hasLease(session))
-      return this.#pong(session, call, now)
+    if (call.kind === 'ping' && this.#pings.isPlain(open, call, now))
+      return this.#pings.answer(open, call, now)
     if (call.kind !== 'request' && call.kind !== 'unlock') return undefined
     open.hasCalled = true
     return engine.completeNow(session, call, now)
-  }
-
-  #pong(session: SessionNumber, ping: Ping, now: Instant): SessionEvent {
-    const { call, sent, isJoint, tasks, renews } = ping
-    const { lifetimes } = this
-    const program = isJoint || tasks ? this.idOf(session) : undefined
-    if (program !== undefined && tasks)
-      this.#context.engine.handle({ kind: 'session-tasks', session, program, waits: tasks }, now)
-    if (program !== undefined && isJoint)
-      this.#context.engine.handle({ kind: 'session-joint', session, program }, now)
-    const grantedMs = renews ? lifetimes.renew(renews, now) : lifetimes.grantLease(session, now)
-    // The session lease expires before the node's lease does, so the client must learn the cause in advance.
-    const threat = this.#context.threat(now)
-    const authorityMs = lifetimes.forClients(grantedMs)
-    return { kind: 'pong', call, sent, authorityMs, ...(threat !== undefined && { threat }) }
   }
 
   /**

@@ -101,7 +101,10 @@ export class GracefulShutdown {
     }
     times.waitForPrograms(() => this.#expectsFailover(now), now)
     if (times.endsDrainTime(now)) this.#endSessions(now)
-    if (!times.mayGo(times.isHandedOver && this.#isQuiet, now)) return
+    // The members would wait for a session whose `route-unregister` was not sent.
+    if (routes.hasWork && locks.takesCalls && now < (times.deadline() ?? now)) return
+    if (!times.mayGo(times.isHandedOver && (this.#isQuiet || this.#hasOnlyExtensions(now)), now))
+      return
     sessionManager.lifetimes.closeAll('node-stopped', now)
     membership.handle({ kind: 'handed-over' }, now)
   }
@@ -128,6 +131,14 @@ export class GracefulShutdown {
     const { sessionManager, locks, saving } = this.#node
     if (this.willSave && locks.isRecovered) saving.begin(now)
     else sessionManager.lifetimes.closeAll('node-stopped', now)
+  }
+
+  /** True when only extensions keep the last sessions. The members wait for those, so this node need not (T4). */
+  #hasOnlyExtensions(now: Instant): boolean {
+    const { sessionManager, routes } = this.#node
+    if (!this.times.isDrainTimeOver || now < sessionManager.lifetimes.baseUntil) return false
+    if (!sessionManager.isBacklogEmpty(now) || !this.#doMastersKnowOrphans) return false
+    return routes.registrations.entries().length > 0
   }
 
   /** In a single-node cluster the node remains the master of its orphans, even after saving them. */

@@ -1,9 +1,9 @@
 /**
  * The deadlines of a graceful shutdown, and the cap on session leases granted during it.
  *
- * Invariant: no session lease granted during shutdown extends past the node's final deadline. The next view
- * does not wait for the leases of a node that left gracefully, so a longer lease would let its client keep
- * using a lock that a new master has granted again.
+ * Invariant: no base lease granted during shutdown extends past the node's final deadline. The next view
+ * does not wait for those leases of a node that left gracefully, so a longer lease would let its client keep
+ * using a lock that a new master has granted again. It does wait for extensions, which are in the registry.
  *
  * The node leaves once the new masters have opened its trees and its sessions have no locks. The wait has two
  * phases:
@@ -47,7 +47,7 @@ const WITHIN_MS_MAX: Millis = 600_000
 const MANY_LOCKS = 1_000
 
 /**
- * The longest that a closed session's lease may remain valid. It may have been granted under the previous
+ * The longest that a closed session's base lease may remain valid. It may have been granted under the previous
  * timing.
  */
 export function longestSessionLeaseMs({ timing, former }: Pick<View, 'timing' | 'former'>): Millis {
@@ -91,6 +91,10 @@ export class ShutdownDeadlines {
 
   get isHandedOver(): boolean {
     return this.handedOverIn !== undefined
+  }
+
+  get isDrainTimeOver(): boolean {
+    return this.#isDrainTimeOver
   }
 
   get underWay(): boolean {

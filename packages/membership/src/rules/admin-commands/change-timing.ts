@@ -23,11 +23,17 @@ export const changeTiming: CommandParser = (tokens) => {
     execute(view) {
       // Leases may still be running under the previous timing, and at most two timings may be in use.
       if (view.former !== undefined) return view
-      const { promiseMs, rho, graceMs } = view.timing
+      const { promiseMs, rho, graceMs, sessionTimeoutMs } = view.timing
       return {
         ...view,
         timing,
-        former: { epoch: view.epoch, promiseMs, rho, ...(graceMs && { graceMs }) },
+        former: {
+          epoch: view.epoch,
+          promiseMs,
+          rho,
+          ...(graceMs && { graceMs }),
+          ...(sessionTimeoutMs && { sessionTimeoutMs }),
+        },
       }
     },
   }

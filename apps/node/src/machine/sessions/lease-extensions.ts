@@ -1,0 +1,71 @@
+/**
+ * Extends a session's base lease to its timeout (T1 and T2 in `moves.md`). The extension outlasts this node's own
+ * lease, so whoever takes over must know of the session: each member, or the next incarnation of a single node.
+ *
+ * Invariant: until that is certain, the pong marks the extension as a mere offer. `registered` then confirms it.
+ */
+import { extensionMs, outlastMs } from '@holdfast/membership/internal'
+import type { Instant, Millis } from '@holdfast/primitives'
+import { hasAlwaysBeenAlone } from '../model/engine-view.ts'
+import type { Extension, Route } from '../routes/route-table.ts'
+import type { SessionManagerContext } from './manager-context.ts'
+import type { OpenSession, Sessions } from './sessions.ts'
+
+export class LeaseExtensions {
+  readonly #context: SessionManagerContext
+  readonly #sessions: Sessions
+
+  constructor(context: SessionManagerContext, sessions: Sessions) {
+    this.#context = context
+    this.#sessions = sessions
+  }
+
+  /** Call this with each ping that gets a base lease. `askedMs` is 0 if it asks for no extension. */
+  offer(open: OpenSession, route: Route, askedMs: Millis, now: Instant): Extension | undefined {
+    const { self, membership, routes, authorityMs, outbox } = this.#context
+    const { registrations } = routes
+    const waitMs = this.#waitMs(open, askedMs)
+    if (waitMs === 0) {
+      if (registrations.isExpired(route, now)) registrations.end(route) // T3
+      return undefined
+    }
+    // A node lease of the former timing may be longer than `promiseMs`.
+    const forMs = Math.min(authorityMs(now), membership.timing.promiseMs) + waitMs
+    const onEnd = (): void => {
+      if (this.#sessions.has(open.session)) outbox.notify(open.session, { kind: 'registered' })
+    }
+    if (hasAlwaysBeenAlone(membership.view))
+      return this.#context.extendOnDisk(route, forMs, onEnd, now)
+    if (!this.#hasEntry(route, waitMs)) {
+      const entry = { id: route.id, route: route.number, waitMs, node: self, program: open.program }
+      registrations.begin(route, entry, onEnd) // T2
+    }
+    return { forMs, isRegistered: registrations.of(route)?.isComplete === true }
+  }
+
+  /** True when `offer` would cause no message and no write. */
+  isSteady(open: OpenSession, askedMs: Millis, now: Instant): boolean {
+    const { table, registrations } = this.#context.routes
+    const [route, waitMs] = [table.get(open.session), this.#waitMs(open, askedMs)]
+    if (route === undefined) return true
+    return waitMs === 0 ? !registrations.isExpired(route, now) : this.#hasEntry(route, waitMs)
+  }
+
+  #hasEntry(route: Route, waitMs: Millis): boolean {
+    return waitMs <= (this.#context.routes.registrations.of(route)?.entry.waitMs ?? 0)
+  }
+
+  /** How long the extended lease outlasts the node's. 0 if the session gets no extension. */
+  #waitMs({ outliveMs }: OpenSession, askedMs: Millis): Millis {
+    const { membership, limits } = this.#context
+    const { promiseMs, graceMs = 0, sessionTimeoutMs: agreedMs = 0 } = membership.timing
+    const sessionTimeoutMs = Math.min(
+      askedMs,
+      agreedMs,
+      outliveMs || Infinity,
+      limits.sessionLeaseMs,
+    )
+    const timing = { promiseMs, graceMs, sessionTimeoutMs }
+    return extensionMs(timing) > 0 ? Math.floor(outlastMs(timing)) : 0
+  }
+}

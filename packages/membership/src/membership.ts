@@ -27,10 +27,11 @@ import { startByStore } from './by-store/by-store.ts'
 import { startByVoters } from './by-voters/start.ts'
 import type { AttachmentPort } from './model/attachment.ts'
 import { type DeprecatedMembership, withSettled } from './model/deprecated.ts'
+import { initialTiming } from './model/given-timing.ts'
 import type { MembershipInput } from './model/inputs.ts'
 import type { MembershipOptions } from './model/options.ts'
 import type { MembershipOutput } from './model/outputs.ts'
-import { type MembershipTiming, TIMING_DEFAULT } from './model/timing.ts'
+import type { MembershipTiming } from './model/timing.ts'
 import type { View } from './model/view.ts'
 import { onFenced, tryActivate } from './rules/activation.ts'
 import { forwardCommands, onAdminCommand } from './rules/admin-commands/forward-commands.ts'
@@ -128,7 +129,7 @@ class MembershipMachine implements Membership {
   }
 
   get timing(): MembershipTiming {
-    return this.#state?.timing ?? this.#options.timing ?? TIMING_DEFAULT
+    return this.#state?.timing ?? initialTiming(this.#options)
   }
 
   mayContinue(now: Instant): boolean {

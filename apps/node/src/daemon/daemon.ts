@@ -96,12 +96,15 @@ async function startNode(
   onMoreTime: () => void,
 ): Promise<DaemonNode | undefined> {
   try {
-    return await createDaemonNode({
+    const options: NodeOptions = {
       ...(await optionsOf(settings)),
       onEvent(event) {
         log.event(event)
         if (event.kind === 'handing-over') onMoreTime()
       },
+    }
+    return await createDaemonNode(options, {
+      defaultSessionTimeoutMs: options.timing === undefined ? SESSION_TIMEOUT_MS : 0,
     })
   } catch (error) {
     if (!NodeError.is(error)) throw error
@@ -156,6 +159,9 @@ function stopRequests(endWithStdin: boolean, onReload: (() => void) | undefined)
   }
 }
 
+/** For a new cluster. Whoever gives a timing or a grace period has chosen the times, and keeps them. */
+const SESSION_TIMEOUT_MS = 10_000
+
 async function optionsOf(settings: NodeSettings): Promise<NodeOptions> {
   const { name, cluster, host, port, peers, votes, weight, locksMax, timing, graceMs } = settings
   const { httpHost, httpPort, clientTokenFile, store, chosenByNode = [] } = settings
@@ -189,6 +195,7 @@ async function optionsOf(settings: NodeSettings): Promise<NodeOptions> {
       ...(locksMax === undefined ? {} : { locksMax }),
     },
     timing: graceMs === undefined ? timing : { ...TIMINGS[timing ?? 'default'], graceMs },
+    sessionTimeoutMs: settings.sessionTimeoutMs,
     tieBreaker: settings.tieBreaker,
     votersMax: settings.votersMax,
     socketPath: settings.socketPath && resolve(settings.socketPath),

@@ -35,6 +35,7 @@ interface EntrySettings {
   readonly votersMax?: number
   readonly timing?: 'default' | 'fast' | 'wan'
   readonly graceMs?: number
+  readonly sessionTimeoutMs?: number
 }
 
 /** Store-backed membership. */

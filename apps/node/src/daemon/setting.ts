@@ -200,6 +200,12 @@ export const settings: readonly Setting[] = [
     ...word(timingName),
   },
   {
+    key: 'sessionTimeoutMs',
+    about:
+      'for a new cluster: how long a silent program keeps its locks, ms; --timing and --grace-ms make the default 0 (default 10000)',
+    ...number(whole(0, 10_000)),
+  },
+  {
     key: 'graceMs',
     about:
       'for a new cluster: lets locks survive a crash of all nodes for so long, and delays each takeover as much, ms (default 0)',

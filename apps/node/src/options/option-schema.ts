@@ -110,6 +110,7 @@ export const optionFields: Fields<NodeOptions> = {
     .describe(
       `${Object.keys(TIMINGS).join(', ')}, or an object with the numbers ${Object.keys(TIMINGS.default).join(', ')}`,
     ),
+  sessionTimeoutMs: whole(0, 10_000),
   limits: z.strictObject(limitFields).partial(),
   clientLimits: each(CLIENT_LIMITS, amount).partial(),
   transport: callback,

@@ -60,6 +60,12 @@ export interface NodeEntryOptions {
    * nodes. A node stops if this differs from an existing cluster's timing. Default `default`.
    */
   readonly timing?: 'default' | 'fast' | 'wan' | MembershipTiming
+  /**
+   * How long a new cluster keeps the locks of a silent remote client, 0 to 10,000 ms. A node stops if this
+   * differs from an existing cluster's; change that with `holdfast timing`. Default 0: only for the lease
+   * duration, 3 s.
+   */
+  readonly sessionTimeoutMs?: number
 }
 
 /** The options of a cluster that agrees on its views through a store, and has no voters. */

@@ -2,6 +2,7 @@
  * Runs a complete node in this process: the state machine with a real clock, transport and disk. One `Node`
  * can span several incarnations, because it restarts automatically after an eviction.
  */
+
 import { type Cluster, type ClusterOptions, createCluster } from '@holdfast/client'
 import type { NodeName } from '@holdfast/primitives'
 import { checkNodeVersion, defined } from '@holdfast/primitives/internal'
@@ -20,6 +21,7 @@ import { messageOf, NodeError } from '../options/errors.ts'
 import type { NodeOptions, NodeTls, StoreNodeOptions } from '../options/options.ts'
 import type { Access } from '../rights/access.ts'
 import type { RunningIncarnation, StartEnd } from './incarnation.ts'
+import type { DaemonDefaults } from './membership-options.ts'
 import { startIncarnation } from './start-incarnation.ts'
 import { registerOf, withName } from './store-mode.ts'
 import { type IncarnationOptions, renewTls } from './transport-setup.ts'
@@ -80,7 +82,10 @@ export interface DaemonNode extends Node {
   exit(): ProofOfDeath | undefined
 }
 
-export async function createDaemonNode(given: NodeOptions | StoreNodeOptions): Promise<DaemonNode> {
+export async function createDaemonNode(
+  given: NodeOptions | StoreNodeOptions,
+  defaults: DaemonDefaults = {},
+): Promise<DaemonNode> {
   checkNodeVersion(process.versions.node)
   const options = withName(given)
   checkOptions(options)
@@ -98,7 +103,7 @@ export async function createDaemonNode(given: NodeOptions | StoreNodeOptions): P
     const { clientsMax } = admissionLimits()
     options.onEvent?.({ kind: 'limits', locksMax: limits.locksMax, clientsMax })
     const node = new RunningNode(
-      { ...withTally(options), limits, clientToken, access, register },
+      { ...withTally(options), ...defaults, limits, clientToken, access, register },
       store,
     )
     await node.openHttp()
@@ -290,8 +295,11 @@ class RunningNode implements DaemonNode {
       onEvent?.({ kind: 'restarting', reason: end.reason })
       // The next incarnation adopts the cluster's timing, because an admin command may have replaced the
       // configured one.
-      const { timing: _, ...options } = this.#options
-      this.#options = options
+      const { timing: _, sessionTimeoutMs, ...options } = this.#options
+      this.#options = {
+        ...options,
+        ...(sessionTimeoutMs !== undefined && { defaultSessionTimeoutMs: sessionTimeoutMs }),
+      }
       this.begin().catch((error: unknown) => this.#giveUp(error))
       return
     }

@@ -7,6 +7,9 @@ import { defined } from '@holdfast/primitives/internal'
 import { timingOf } from '../options/check-options.ts'
 import type { NodeOptions } from '../options/options.ts'
 
+/** What the daemon assumes where `createNode` does not. Unlike an option, it cannot conflict with a cluster. */
+export type DaemonDefaults = Pick<MembershipOptions, 'defaultSessionTimeoutMs'>
+
 /** The per-incarnation values that supplement the node's options. */
 interface IncarnationState {
   readonly incarnation: Incarnation
@@ -20,7 +23,7 @@ interface IncarnationState {
  * ignored.
  */
 export function membershipOptions(
-  options: NodeOptions,
+  options: NodeOptions & DaemonDefaults,
   start: IncarnationState,
 ): MembershipOptions {
   const { name, cluster = 'holdfast', votes = 1, weight = 1, peers = [], join = false } = options
@@ -31,6 +34,8 @@ export function membershipOptions(
     random: createRandom(randomBytes(16).toString('hex')),
     fencing: options.fence !== undefined,
     timing: timingOf(options),
+    sessionTimeoutMs: options.sessionTimeoutMs,
+    defaultSessionTimeoutMs: options.defaultSessionTimeoutMs,
   }
   if (options.store !== undefined) {
     const { outageMs = options.store.defaultOutageMs, aloneMs, exclusiveName, quickStart } = options

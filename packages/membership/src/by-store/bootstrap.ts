@@ -20,10 +20,11 @@
  */
 
 import type { Epoch, Instant, Millis, NodeId } from '@holdfast/primitives'
+import { givenTiming } from '../model/given-timing.ts'
 import { GHOSTS_MAX } from '../model/limits.ts'
 import type { SharedRecord } from '../model/shared-record.ts'
 import { keepaliveMs, requestMs } from '../model/store-timing.ts'
-import { waitMs } from '../model/timing.ts'
+import { outlastMs, waitMs } from '../model/timing.ts'
 import {
   byNode,
   type Ghost,
@@ -33,8 +34,9 @@ import {
   type View,
   type ViewMember,
 } from '../model/view.ts'
+import { withTiming } from '../rules/agreed-timing.ts'
 import { leapAfter } from '../rules/era.ts'
-import { protocolsOf } from '../rules/protocol.ts'
+import { hasSessionTimeout, protocolFor, protocolsOf } from '../rules/protocol.ts'
 import { weightOf } from '../rules/state.ts'
 import { allHarmlessAt, isOutdated, predecessorsOverAt } from './dead-processes.ts'
 import { lostWritesOverAt } from './failover.ts'
@@ -84,11 +86,11 @@ function watchMs({ given, options }: StoreState): Millis {
 }
 
 /**
- * The clients of a dead cluster whose record is lost stop within one lease duration plus the grace period.
+ * The clients of a dead cluster whose record is lost stop within one session lease.
  */
 function putBackMs(state: StoreState): Millis {
   const { timing, options } = state
-  const sessionLeaseMs = waitMs(timing, timing.promiseMs + (timing.graceMs ?? 0))
+  const sessionLeaseMs = waitMs(timing, timing.promiseMs + outlastMs(timing))
   return options.listenMs ?? Math.max(watchMs(state), sessionLeaseMs)
 }
 
@@ -155,6 +157,12 @@ function withNewClusterId({ random, self }: StoreState, view: View): View {
   }
 }
 
+/** Only extended session leases outlast a graceful shutdown, so only they need `former`. */
+function withGivenTiming({ options }: StoreState, view: View): View {
+  const timing = givenTiming(options, view.timing)
+  return hasSessionTimeout(view) ? withTiming(view, timing) : { ...view, timing }
+}
+
 function soleMemberView(state: StoreState, base: View, next: View): View {
   const { node } = state.self
   const known = base.names.find((name) => name.node === node)
@@ -166,11 +174,11 @@ function soleMemberView(state: StoreState, base: View, next: View): View {
     epoch: next.epoch,
   }))
   const carried = next.ghosts.filter((ghost) => !isMember(base, ghost))
+  const timed = isVacant(base) ? withGivenTiming(state, next) : next
   const view = withStoreParameters(state, base, {
-    ...next,
+    ...timed,
     members: [self],
-    protocol: self.speaks,
-    timing: (isVacant(base) ? state.options.timing : undefined) ?? base.timing,
+    protocol: protocolFor(timed, self.speaks),
     // The ghosts have stopped. They are listed for the external fence and for the layer above.
     ghosts: [...evicted, ...carried].slice(0, GHOSTS_MAX / 2).sort(byNode),
     names: known === undefined ? [...base.names, { node, id }].sort(byNode) : base.names,

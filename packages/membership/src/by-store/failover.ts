@@ -34,6 +34,7 @@
  */
 import type { Instant } from '@holdfast/primitives'
 import { invariant } from '@holdfast/primitives/internal'
+import { outlastMs } from '../model/timing.ts'
 import { byNode, type Ghost, isMember, type View, type ViewMember } from '../model/view.ts'
 import { waitOutMs } from '../rules/agreed-timing.ts'
 import { ERA_MS } from '../rules/era.ts'
@@ -61,7 +62,7 @@ export function lostWritesOverAt(state: StoreState, found: FoundRecord): Instant
   const ownMs = Math.max(given.outageMs, 2 * timing.promiseMs)
   const longestMs =
     view === undefined
-      ? ownMs + (timing.graceMs ?? 0)
+      ? ownMs + outlastMs(timing)
       : Math.max(
           ownMs,
           outageOf(view),

@@ -7,6 +7,7 @@
  */
 import type { NodeName } from '@holdfast/primitives'
 import { REPLACED_MAX } from '../model/limits.ts'
+import { withSessionTimeout } from '../model/timing.ts'
 import {
   byNode,
   isMember,
@@ -16,6 +17,7 @@ import {
   type ViewVoter,
 } from '../model/view.ts'
 import { eraNow } from '../rules/era.ts'
+import { protocolFor, SESSION_TIMEOUT_PROTOCOL } from '../rules/protocol.ts'
 import { newestAccepted } from './paxos/proposer.ts'
 import { successorOf } from './substitutes.ts'
 import type { Reply, VoterState } from './voter-state.ts'
@@ -101,6 +103,10 @@ function bootstrapView(state: VoterState, latest: ReadonlyMap<NodeName, Reply>):
     members.push({ ...member, leaving: false })
   }
   const { tieBreaker, votersMax } = state.options
+  // A witness counts here, because a first view that it cannot speak would halt it.
+  const oldest = Math.min(...[...latest.values()].map((one) => one.introduction?.speaks ?? 1))
+  const timing =
+    oldest < SESSION_TIMEOUT_PROTOCOL ? withSessionTimeout(state.timing, 0) : state.timing
   return {
     clusterId: newClusterId(state),
     epoch: 1,
@@ -110,8 +116,8 @@ function bootstrapView(state: VoterState, latest: ReadonlyMap<NodeName, Reply>):
     voters,
     ...(votersMax === undefined ? {} : { votersMax }),
     ...(tieBreaker === undefined ? {} : { tieBreaker }),
-    protocol: Math.min(...members.map(({ speaks }) => speaks)),
-    timing: state.timing,
+    protocol: protocolFor({ timing }, Math.min(...members.map(({ speaks }) => speaks))),
+    timing,
     ghosts: [],
     names,
     lastId: names.length,

@@ -77,6 +77,10 @@ export interface MembershipOptions {
    * is given a timing that differs from its existing cluster's.
    */
   readonly timing?: MembershipTiming
+  /** Overrides that field of `timing`. If neither gives it, a node accepts the session timeout of its cluster. */
+  readonly sessionTimeoutMs?: Millis
+  /** The session timeout of a new cluster if none is given. An existing cluster keeps its own. Default 0. */
+  readonly defaultSessionTimeoutMs?: Millis
   /** The versions of the protocol that this process speaks. Default: those of this release. */
   readonly protocols?: Protocols
   /**

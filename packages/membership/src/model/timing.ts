@@ -70,6 +70,12 @@ export function outlastMs(timing: SessionTiming): Millis {
   return (timing.graceMs ?? 0) + extensionMs(timing)
 }
 
+/** A timeout of 0 is left out, so that the timing equals that of a release without the field. */
+export function withSessionTimeout(timing: MembershipTiming, ms: Millis = 0): MembershipTiming {
+  const { sessionTimeoutMs: _, ...rest } = timing
+  return ms === 0 ? rest : { ...rest, sessionTimeoutMs: ms }
+}
+
 /**
  * chrony slews a clock by up to 1/12. Leases depend only on the ratio of two rates, and 1.05 / 0.95 covers one
  * machine at that limit while all others are up to 1 % off.

@@ -10,6 +10,7 @@
  * Violation: `a` and `b` cannot log in to the store, and the record is deleted. `c` cannot write it back alone,
  * so it steps down and restarts. It finds no record, and bootstraps a cluster beside `a` and `b`.
  */
+
 import type { Instant, Millis } from '@holdfast/primitives'
 import { hasShape, isListOf, isUint } from '@holdfast/primitives/internal'
 import { outageOf, outwaitMs } from '../by-store/outage.ts'
@@ -23,6 +24,7 @@ import {
   type SharedRecord,
   versionOf,
 } from '../model/shared-record.ts'
+import { outlastMs } from '../model/timing.ts'
 import type { View } from '../model/view.ts'
 import type { Directory, Host } from './io.ts'
 import { parseObject } from './json.ts'
@@ -141,7 +143,8 @@ function actorsOf(view: View): Pick<Membership, 'incarnations' | 'waitMs'> {
   const { outageMs, longestMs } = storeParametersOf(view)
   const all = [...view.members, ...(longestMs > 0 ? view.ghosts : [])]
   // A lost view may have had more members, so `aloneMs` does not count.
-  const actsMs = Math.max(outageOf(view), outageMs, longestMs) + (view.timing.graceMs ?? 0)
+  const clientsMs = Math.max(outlastMs(view.timing), outlastMs(view.former ?? view.timing))
+  const actsMs = Math.max(outageOf(view), outageMs, longestMs) + clientsMs
   const waitMs = Math.ceil(outwaitMs(view, actsMs))
   return { incarnations: all.map((one) => one.incarnation), waitMs }
 }

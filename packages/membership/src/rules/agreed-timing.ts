@@ -19,12 +19,15 @@
  *   bound after a restart.
  */
 import type { Instant, Millis } from '@holdfast/primitives'
+import { givenTiming } from '../model/given-timing.ts'
 import {
+  extensionMs,
   isSameTiming,
   type MembershipTiming,
   outlastMs,
   waitMs,
   withLegacyRho,
+  withSessionTimeout,
 } from '../model/timing.ts'
 import { nameTiming } from '../model/timing-profiles.ts'
 import type { View } from '../model/view.ts'
@@ -52,6 +55,23 @@ export function formerTimingOverAt(state: State, before: View | undefined, view:
   return state.now + waitOutMs(view, view.former.promiseMs + outlastMs(view.former))
 }
 
+/** The view with another timing. `former` covers the leases of each timing that the view had. */
+export function withTiming(view: View, timing: MembershipTiming): View {
+  if (isSameTiming(view.timing, timing)) return view
+  const { timing: last, former: earlier = last } = view
+  const promiseMs = longestLeaseMs(view)
+  const graceMs = Math.max(last.graceMs ?? 0, earlier.graceMs ?? 0)
+  const extendedMs = Math.max(extensionMs(last), extensionMs(earlier))
+  const former = {
+    epoch: view.epoch,
+    promiseMs,
+    rho: worstRho(view),
+    ...(graceMs > 0 && { graceMs }),
+    ...(extendedMs > 0 && { sessionTimeoutMs: promiseMs + graceMs + extendedMs }),
+  }
+  return { ...view, timing: withSessionTimeout(timing, timing.sessionTimeoutMs), former }
+}
+
 /** The timing of the view after `base`. It drops the former timing as soon as no lease can rest on it. */
 export function nextTiming(
   state: State,
@@ -73,13 +93,14 @@ export function compareGivenTiming(state: State): void {
 }
 
 export function haltOnTimingMismatch(state: State, timing: MembershipTiming): void {
-  const given = state.options.timing
+  const given = givenTiming(state.options, timing)
   // The same options must start a node before and after its cluster takes the new default of rho.
-  if (given === undefined || isSameTiming(withLegacyRho(given), withLegacyRho(timing))) return
+  if (isSameTiming(withLegacyRho(given), withLegacyRho(timing))) return
   const [mine, agreed] = [nameTiming(given), nameTiming(timing)]
+  const setting = given.sessionTimeoutMs === timing.sessionTimeoutMs ? 'timing' : 'session timeout'
   halt(
     state,
     `this node was given the timing ${mine}, but its cluster has agreed on ${agreed}: start the node ` +
-      `without a timing, or change that of the whole cluster with "holdfast timing ${mine}"`,
+      `without a ${setting}, or change that of the whole cluster with "holdfast timing ${mine}"`,
   )
 }

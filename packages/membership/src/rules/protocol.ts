@@ -17,7 +17,13 @@ import { halt, type State } from './state.ts'
  * New fields and new kinds of messages need no new version if older releases may ignore them. A new version
  * is needed where an older release would do harm by ignoring them.
  */
-const PROTOCOLS: Protocols = { oldest: 2, newest: 2 }
+const PROTOCOLS: Protocols = { oldest: 2, newest: 3 }
+
+/**
+ * This version adds only the session timeout, which an older member would not wait for. It is the exception: a
+ * view names it only while a lease may rest on a timeout, so that a cluster without one can roll back.
+ */
+export const SESSION_TIMEOUT_PROTOCOL = 3
 
 /**
  * The intermediate release for a rolling upgrade: it speaks the oldest of these versions and the one before.
@@ -28,20 +34,47 @@ export function protocolsOf(state: State): Protocols {
   return state.options.protocols ?? PROTOCOLS
 }
 
+export function hasSessionTimeout({ timing, former }: Pick<View, 'timing' | 'former'>): boolean {
+  return Boolean(timing.sessionTimeoutMs || former?.sessionTimeoutMs)
+}
+
+/** The version of a view whose members all speak `shared`. */
+export function protocolFor(view: Pick<View, 'timing' | 'former'>, shared: number): number {
+  return shared === SESSION_TIMEOUT_PROTOCOL && !hasSessionTimeout(view) ? shared - 1 : shared
+}
+
+/** These may come back with an earlier release. */
+function absentVoters({ members, voters, names }: View): readonly NodeName[] {
+  return voters
+    .map(({ node }) => node)
+    .filter((node) => names.some((known) => known.node === node))
+    .filter((node) => !members.some((member) => member.node === node))
+}
+
+function sharedProtocol(view: View): number {
+  if (view.members.length === 0 || absentVoters(view).length > 0) return view.protocol
+  return Math.max(view.protocol, Math.min(...view.members.map(({ speaks }) => speaks)))
+}
+
 /**
- * The view with the newest version that all its members speak. Adds a rise of the version to the reasons.
+ * The view with the version that its members should use. Adds a change to the reasons. This also reverts the
+ * rise that a leader of 0.3.0 writes when it leaves only newer members behind.
  */
 export function inSharedProtocol(view: View, reasons: string[]): View {
-  const { members, voters, names, protocol } = view
-  const isThere = (node: NodeName): boolean => members.some((member) => member.node === node)
-  // An absent voter may come back with its earlier release.
-  const isAbsent = (node: NodeName): boolean =>
-    !isThere(node) && names.some((known) => known.node === node)
-  if (members.length === 0 || voters.some(({ node }) => isAbsent(node))) return view
-  const shared = Math.min(...members.map(({ speaks }) => speaks))
-  if (shared <= protocol) return view
-  reasons.push(`protocol ${shared}`)
-  return { ...view, protocol: shared }
+  const protocol = protocolFor(view, sharedProtocol(view))
+  if (protocol === view.protocol) return view
+  reasons.push(`protocol ${protocol}`)
+  return { ...view, protocol }
+}
+
+/** Why the cluster cannot adopt a session timeout in this view; `undefined` if it can. */
+export function sessionTimeoutRefusal(view: View): string | undefined {
+  const old = view.members.find(({ speaks }) => speaks < SESSION_TIMEOUT_PROTOCOL)
+  if (old !== undefined)
+    return `${old.node} runs a release without sessionTimeoutMs: upgrade it first`
+  if (sharedProtocol(view) >= SESSION_TIMEOUT_PROTOCOL) return undefined
+  const [absent = 'every node'] = absentVoters(view)
+  return `${absent} is down, and may not know sessionTimeoutMs: start or remove it first`
 }
 
 /** Lets a fully stopped cluster restart on a release that no longer speaks its protocol version. */

@@ -1,6 +1,7 @@
 /** Startup: validates the options, and creates the state common to both agreement backends. */
 import { createTimerTable, type Instant } from '@holdfast/primitives'
 import type { DurableRecord } from '../model/durable-record.ts'
+import { initialTiming } from '../model/given-timing.ts'
 import { FOUNDED_MAX, VOTERS_DEFAULT, VOTERS_MAX, WEIGHT_MAX } from '../model/limits.ts'
 import type { MembershipOptions } from '../model/options.ts'
 import { checkTiming, type MembershipTiming } from '../model/timing.ts'
@@ -17,7 +18,7 @@ import { type DurableState, halt, type State, timingOf, weightOf } from './state
  */
 export function startUnlessInvalid(state: State, backendErrors: readonly string[]): boolean {
   const { options, self, timers, now } = state
-  const ofTiming = options.timing === undefined ? [] : checkTiming(options.timing)
+  const ofTiming = checkTiming(initialTiming(options))
   const errors = [...ofTiming, ...checkNumbers(options), ...backendErrors]
   if (errors.length > 0) {
     halt(state, `${processKey(self)}: ${errors.join('; ')}`)

@@ -4,6 +4,7 @@
  */
 import type { Epoch, Instant, NodeName, Random, TimerTable } from '@holdfast/primitives'
 import type { Ballot } from '../model/ballot.ts'
+import { initialTiming } from '../model/given-timing.ts'
 import { ADDRESSES_MAX } from '../model/limits.ts'
 import type {
   AcceptedView,
@@ -14,7 +15,7 @@ import type {
 } from '../model/messages.ts'
 import type { MembershipOptions } from '../model/options.ts'
 import type { Electorate } from '../model/quorum.ts'
-import { type MembershipTiming, TIMING_DEFAULT } from '../model/timing.ts'
+import type { MembershipTiming } from '../model/timing.ts'
 import { isMember, isVoterOf, memberOf, type ProcessId, type View } from '../model/view.ts'
 import type { Agreement, TimerName } from './agreement.ts'
 import type { FailureDetector } from './failure-detector.ts'
@@ -73,8 +74,8 @@ export function epochOf(state: State): Epoch {
 }
 
 /** The timing of the latest view. Before the first view, the configured timing. */
-export function timingOf({ timing }: MembershipOptions, { view }: DurableState): MembershipTiming {
-  return view?.timing ?? timing ?? TIMING_DEFAULT
+export function timingOf(options: MembershipOptions, { view }: DurableState): MembershipTiming {
+  return view?.timing ?? initialTiming(options)
 }
 
 export function weightOf({ self }: MembershipOptions): number {

@@ -7,6 +7,8 @@ import {
   TIMING_FAST,
 } from '../../model/timing.ts'
 import { parseTiming } from '../../model/timing-profiles.ts'
+import { withTiming } from '../agreed-timing.ts'
+import { sessionTimeoutRefusal } from '../protocol.ts'
 import type { CommandParser } from './command.ts'
 
 /** Changes the timing of the whole cluster. `agreed-timing.ts` says why that is safe. */
@@ -18,23 +20,12 @@ export const changeTiming: CommandParser = (tokens) => {
     errorOf(view) {
       const broken = checkTiming(timing)
       const errors = broken.length > 0 ? broken : risksOf(timing, view.timing)
-      return errors.length === 0 ? undefined : errors.join('; ')
+      if (errors.length > 0) return errors.join('; ')
+      return timing.sessionTimeoutMs ? sessionTimeoutRefusal(view) : undefined
     },
     execute(view) {
       // Leases may still be running under the previous timing, and at most two timings may be in use.
-      if (view.former !== undefined) return view
-      const { promiseMs, rho, graceMs, sessionTimeoutMs } = view.timing
-      return {
-        ...view,
-        timing,
-        former: {
-          epoch: view.epoch,
-          promiseMs,
-          rho,
-          ...(graceMs && { graceMs }),
-          ...(sessionTimeoutMs && { sessionTimeoutMs }),
-        },
-      }
+      return view.former === undefined ? withTiming(view, timing) : view
     },
   }
 }

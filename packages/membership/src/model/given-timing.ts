@@ -1,0 +1,14 @@
+/** What a process's options say about the timing. The session timeout is given, or left out, on its own. */
+import type { MembershipOptions } from './options.ts'
+import { type MembershipTiming, TIMING_DEFAULT, withSessionTimeout } from './timing.ts'
+
+/** The timing that the options ask for, with that of `base` for whatever they leave out. */
+export function givenTiming(options: MembershipOptions, base: MembershipTiming): MembershipTiming {
+  const { timing = base, sessionTimeoutMs = timing.sessionTimeoutMs } = options
+  return withSessionTimeout(timing, sessionTimeoutMs ?? base.sessionTimeoutMs)
+}
+
+/** The timing of a cluster that this process bootstraps. */
+export function initialTiming(options: MembershipOptions): MembershipTiming {
+  return givenTiming(options, withSessionTimeout(TIMING_DEFAULT, options.defaultSessionTimeoutMs))
+}

@@ -84,8 +84,9 @@ func tokenIn(variable string) (string, error) {
 }
 
 func (c Config) hello() *message {
+	mayBlockMs := c.grace().Milliseconds()
 	return &message{
 		Kind: "hello", Version: 1, Name: c.Name, PID: os.Getpid(),
-		Token: c.Token, MayBlockMs: c.grace().Milliseconds(),
+		Token: c.Token, MayBlockMs: &mayBlockMs,
 	}
 }

@@ -14,7 +14,7 @@ type message struct {
 	Name       string  `json:"name,omitempty"`
 	PID        int     `json:"pid,omitempty"`
 	Token      string  `json:"token,omitempty"`
-	MayBlockMs int64   `json:"mayBlockMs,omitempty"`
+	MayBlockMs *int64  `json:"mayBlockMs,omitempty"`
 	Recall     *int64  `json:"recall,omitempty"`
 	Call       int64   `json:"call,omitempty"`
 	Lock       int64   `json:"lock,omitempty"`

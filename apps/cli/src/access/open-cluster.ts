@@ -12,7 +12,7 @@ const FAIL_FAST = { patienceMs: 1_000 }
  */
 export function openCluster(
   access: Access,
-  options: Pick<ConnectOptions, 'name' | 'patienceMs' | 'signal'> = FAIL_FAST,
+  options: Pick<ConnectOptions, 'name' | 'patienceMs' | 'signal' | 'sessionTimeoutMs'> = FAIL_FAST,
 ): Promise<Cluster> {
   return connect(access.addresses, {
     name: userName(),

@@ -4,7 +4,7 @@ import { readPath } from '@holdfast/driver/internal'
 import type { Command } from 'commander'
 import { readAccess } from '../access/access.ts'
 import { type GlobalOptions, terminalFor, withAccess } from '../access/global-options.ts'
-import { parseDuration } from '../io/duration.ts'
+import { parseDuration, readSessionTimeout } from '../io/duration.ts'
 import { usageError } from '../io/exit-code.ts'
 
 interface AgentFlags extends GlobalOptions {
@@ -13,6 +13,7 @@ interface AgentFlags extends GlobalOptions {
   readonly requireToken?: boolean
   readonly grace?: string
   readonly mayBlockMax?: string
+  readonly sessionTimeout?: string
 }
 
 export function addAgent(program: Command, onExitCode: (code: number) => void): void {
@@ -29,6 +30,7 @@ export function addAgent(program: Command, onExitCode: (code: number) => void): 
       'after SIGTERM, serve on until no program is left, at most so long (default: 0)',
     )
     .option('--may-block-max <time>', 'cap the time that a silent program may ask for')
+    .option('--session-timeout <time>', "lower the cluster's session timeout")
     .action(async (flags: AgentFlags) => {
       const { socket: path, socketMode, grace, mayBlockMax, requireToken = false } = flags
       if (path?.trim() === '') throw usageError('--socket is empty: give a path, or leave it out')
@@ -37,11 +39,12 @@ export function addAgent(program: Command, onExitCode: (code: number) => void): 
       const graceMs = parseDuration('--grace', grace ?? '0')
       const mayBlockMsMax =
         mayBlockMax === undefined ? Infinity : parseDuration('--may-block-max', mayBlockMax)
+      const rules = { requireToken, mayBlockMsMax, ...readSessionTimeout(flags.sessionTimeout) }
       const mode = socketMode ?? '600'
       const socket = path === undefined ? undefined : { path: resolve(readPath(path)), mode }
       const access = await readAccess(flags, process.env)
       const { runAgent } = await import('./agent.ts')
       const terminal = terminalFor(flags)
-      onExitCode(await runAgent({ access, terminal, socket, graceMs, requireToken, mayBlockMsMax }))
+      onExitCode(await runAgent({ access, terminal, socket, graceMs, ...rules }))
     })
 }

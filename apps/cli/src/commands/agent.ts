@@ -16,6 +16,7 @@ export interface AgentSetup {
   readonly graceMs: number
   readonly requireToken: boolean
   readonly mayBlockMsMax: number
+  readonly sessionTimeoutMs?: number
 }
 
 export async function runAgent(setup: AgentSetup): Promise<number> {

@@ -8,3 +8,8 @@ export function parseDuration(flag: string, text: string): number {
   const sentence = `${flag} "${text}" is no length of time: write 2 or 2s, 500ms, 3m, 1h30m or 30d`
   throw usageError(sentence)
 }
+
+/** The option of `connect` for the flag `--session-timeout`. */
+export function readSessionTimeout(text: string | undefined): { sessionTimeoutMs?: number } {
+  return text === undefined ? {} : { sessionTimeoutMs: parseDuration('--session-timeout', text) }
+}

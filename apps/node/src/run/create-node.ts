@@ -68,7 +68,8 @@ export interface LocalConnectOptions
   extends Pick<ClusterOptions, 'name' | 'reconnect' | 'onCallbackError' | 'detectDeadlocks'> {
   /**
    * How long this program may block its event loop without losing its locks, in ms, as in `connect()`. Has an
-   * effect only where `embed` runs the node in a worker thread. Default 0: about 2 s.
+   * effect only where `embed` runs the node in a worker thread. Default 7,000. If the node is given a `timing`,
+   * the default is 0, and the node's lease decides.
    */
   readonly mayBlockMs?: number
 }

@@ -1,11 +1,24 @@
 /** The program's ends of its sessions. They carry batches of calls and events in the wire format. */
-import { MessageChannel } from 'node:worker_threads'
+import { MessageChannel, type MessagePort } from 'node:worker_threads'
 import { createChannelPort, readLeaseUpdates } from '@holdfast/client/internal'
 import type { SessionPort } from '@holdfast/session'
 import type { StandInLimits } from '@holdfast/session/internal'
 import type { Channel, ChannelEvents } from '@holdfast/transport'
 import { SHARED_FRAME_BYTES } from '@holdfast/transport/internal'
 import type { ToThread } from './protocol.ts'
+
+const READ_INTERVAL_MS = 5
+const NOTHING: readonly never[] = []
+
+/** A read for each lock call would be slow. Skipping one is safe: without failover, no update shortens the lease. */
+function throttledReader(updates: MessagePort): NonNullable<SessionPort['readNews']> {
+  let readAt = -Infinity
+  return (now) => {
+    if (now - readAt < READ_INTERVAL_MS) return NOTHING
+    readAt = now
+    return readLeaseUpdates(updates, now)
+  }
+}
 
 export class ProgramPorts {
   readonly #thread: ToThread
@@ -41,7 +54,7 @@ export class ProgramPorts {
     return {
       ...createChannelPort(channel, SHARED_FRAME_BYTES),
       isEmbedded: true,
-      ...(news && { readNews: (now) => readLeaseUpdates(news.port1, now) }),
+      ...(news && { readNews: throttledReader(news.port1) }),
     }
   }
 

@@ -22,6 +22,9 @@ import { Rpc } from './rpc.ts'
 import { startWorker } from './start-worker.ts'
 import { receiveEvents } from './thread-events.ts'
 
+/** An embedded session cannot fail over, so it has no session timeout. Keepalives tolerate as long a block. */
+const MAY_BLOCK_MS = 7_000
+
 /**
  * Starts a node in a worker thread. Resolves with the reason if no thread can serve; no node has run then.
  * Rejects as `createNode` does.
@@ -115,7 +118,9 @@ class ThreadedNode implements Node {
     }
   }
 
-  async connect({ mayBlockMs = 0, ...options }: LocalConnectOptions = {}): Promise<Cluster> {
+  async connect(given: LocalConnectOptions = {}): Promise<Cluster> {
+    const usualMs = this.#options.timing === undefined ? MAY_BLOCK_MS : 0
+    const { mayBlockMs = usualMs, ...options } = given
     if (!option.millis(mayBlockMs))
       throw new NodeError('mayBlockMs: the value must be a number of ms', { code: 'bad-options' })
     const { clientLimits: limits } = this.#options

@@ -34,8 +34,6 @@ import type { SpaceCounts } from './space-counts.ts'
 import { Sublease } from './sublease.ts'
 import type { AgentInput, AgentOutput, OpenCall, ProgramLock } from './types.ts'
 
-/** A program that holds a lock may stay silent for this long, or until its deadline if that is later. */
-const SILENCE_MS: Millis = 3_000
 const HELLO_MS: Millis = 60_000
 /** A session that ends for one of these reasons must not be replaced automatically. */
 const FINAL_ENDS: readonly string[] = ['revoked', 'refused']
@@ -47,15 +45,14 @@ export class AgentMachine<Port> implements Machine<AgentInput<Port>, AgentOutput
   readonly #gate = new Gate<Port>(this.#sublease, this.#put)
   readonly #calls = new Calls(this.#put)
   readonly #counts: SpaceCounts
-  /** The agent's cap, and after the hello what the program gets. */
-  #mayBlockMs: Millis
+  readonly #mayBlockMsMax: Millis
   #outputs: AgentOutput<Port>[] = []
   #phase: 'new' | 'connecting' | 'serving' | 'closed' | 'finished' = 'new'
   #lastLineAt: Instant
   #hello: Hello | undefined
 
   constructor(counts: SpaceCounts, now: Instant, mayBlockMsMax: Millis = Infinity) {
-    this.#mayBlockMs = mayBlockMsMax
+    this.#mayBlockMsMax = mayBlockMsMax
     this.#counts = counts
     this.#lastLineAt = now
   }
@@ -63,6 +60,7 @@ export class AgentMachine<Port> implements Machine<AgentInput<Port>, AgentOutput
   handle(input: AgentInput<Port>, now: Instant): void {
     if (input.kind === 'trust') {
       this.#sublease.trustedUntil = input.until
+      this.#sublease.baseUntil = input.baseUntil ?? input.until
       return
     }
     if (input.kind === 'program-gone') this.#onProgramGone()
@@ -96,7 +94,7 @@ export class AgentMachine<Port> implements Machine<AgentInput<Port>, AgentOutput
   get #silentAt(): Instant | undefined {
     if (this.#phase === 'new') return this.#lastLineAt + HELLO_MS
     if (!this.#holds) return undefined
-    return Math.max(this.#sublease.until, this.#lastLineAt + SILENCE_MS) + this.#mayBlockMs // A4
+    return this.#sublease.silentAt(this.#lastLineAt) // A4
   }
 
   #review(now: Instant): void {
@@ -159,7 +157,7 @@ export class AgentMachine<Port> implements Machine<AgentInput<Port>, AgentOutput
     if (line.kind === 'hello') {
       this.#phase = 'connecting'
       this.#hello = line
-      this.#mayBlockMs = Math.min(this.#mayBlockMs, line.mayBlockMs ?? 0)
+      this.#sublease.mayBlockMs = Math.min(this.#mayBlockMsMax, line.mayBlockMs ?? 0)
       this.#put({ kind: 'connect', hello: line })
       return
     }

@@ -15,11 +15,18 @@ import type { AgentLine } from '../lines/types.ts'
 const DRIFT_FACTOR = 0.99 / 1.01
 /** Unsolicited extensions are sent only within this time of a ping, so a frozen program gets no more time. */
 const AWAKE_MS: Millis = 1_000
+/** A program that holds a lock may stay silent for this long, or through its base lease, plus its `mayBlockMs`. */
+const SILENCE_MS: Millis = 3_000
+/** How far a deadline may lag behind a long lease. A program may stall right after its first grant. */
+const LAG_MS: Millis = 1_500
 const NEVER: Instant = Number.NEGATIVE_INFINITY
 
 export class Sublease {
   /** When the session lease expires. */
   trustedUntil: Instant = NEVER
+  /** When it would expire without the session timeout's extension. */
+  baseUntil: Instant = NEVER
+  mayBlockMs: Millis = 0
   /** The deadline of the last pong is no later than this, by the agent's clock. */
   until: Instant = NEVER
   /** Until when the program may rely on an earlier pong whose deadline was later than the last one's. */
@@ -32,6 +39,8 @@ export class Sublease {
    * than one from `at`.
    */
   #ping: { readonly sent: number; readonly at: Instant } | undefined
+  /** `baseUntil` at the last pong. */
+  #grantedBaseUntil: Instant = NEVER
   #recalls = 0
   /** The id of the recall sent after the last line that shortened the deadline or reported a loss. */
   #awaited: number | undefined
@@ -45,21 +54,35 @@ export class Sublease {
     this.#sendPong(holds)
   }
 
+  /** When a holder that sends no further line counts as hung. Never before its deadline. */
+  silentAt(lastLineAt: Instant): Instant {
+    return Math.max(this.#grantedBaseUntil, lastLineAt + SILENCE_MS) + this.mayBlockMs
+  }
+
+  /** The latest deadline for a pong. It includes the extension only as far as the program may stay silent. */
+  get #availableUntil(): Instant {
+    const allowedUntil = (this.#ping?.at ?? NEVER) + SILENCE_MS + this.mayBlockMs
+    return Math.min(this.trustedUntil, Math.max(this.baseUntil, allowedUntil))
+  }
+
   /** Shortens a deadline that the session lease no longer covers, and extends one that is running low. */
   review(holds: boolean, now: Instant): void {
     const isAwake = now - (this.#ping?.at ?? NEVER) <= AWAKE_MS
-    const isLow = this.trustedUntil > now && this.until - now < (this.trustedUntil - now) / 2
+    const availableMs = this.#availableUntil - now
+    const isLow =
+      availableMs > 0 && this.until - now < Math.max(availableMs / 2, availableMs - LAG_MS)
     if (this.until > this.trustedUntil || (isAwake && isLow)) this.#sendPong(holds)
   }
 
   #sendPong(holds: boolean): void {
     if (this.#ping === undefined) return
     const { sent, at } = this.#ping
-    if (holds && this.until > this.trustedUntil) {
+    if (holds && this.until > this.#availableUntil) {
       this.staleUntil = Math.max(this.staleUntil, this.until)
       this.#awaited = undefined
     }
-    this.until = this.trustedUntil
+    this.until = this.#availableUntil
+    this.#grantedBaseUntil = this.baseUntil
     const trustMs = Math.max(0, Math.floor((this.until - at) * DRIFT_FACTOR))
     this.#write({ kind: 'pong', sent, trustMs })
   }

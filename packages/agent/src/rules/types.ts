@@ -61,8 +61,8 @@ export type AgentInput<Port> =
   | { readonly kind: 'session-ready' }
   /** Precedes the session's `close`, and replaces the individual events for its locks and calls. */
   | { readonly kind: 'session-ended'; readonly why: EndCause }
-  /** The expiry of the session lease. When it has changed, this precedes any other input. */
-  | { readonly kind: 'trust'; readonly until: Instant }
+  /** The expiry of the session lease, and of its base lease if that is earlier. A change precedes any other input. */
+  | { readonly kind: 'trust'; readonly until: Instant; readonly baseUntil?: Instant }
   | { readonly kind: 'completed'; readonly open: OpenCall; readonly result: CallResult }
   | { readonly kind: 'blocking'; readonly lock: ProgramLock; readonly mode: LockMode }
   | ({ readonly kind: 'holder'; readonly call: number } & Holder)

@@ -21,7 +21,8 @@ import { RecipeCalls } from './recipe-calls.ts'
 import { makeCall } from './session-call.ts'
 
 /** How an agent reaches the nodes. */
-export interface AgentOptions extends Pick<ConnectOptions, 'cluster' | 'token' | 'tls' | 'clock'> {
+export interface AgentOptions
+  extends Pick<ConnectOptions, 'cluster' | 'token' | 'tls' | 'clock' | 'sessionTimeoutMs'> {
   /** As for `connect`. */
   readonly addresses: readonly string[]
   /** Refuses each program that has no token of its own. Default false. */
@@ -88,8 +89,10 @@ export class ServedProgram {
   #put(input: AgentInput<SessionPort>, from?: Session): void {
     const [machine, now] = [this.#machine, this.#now()]
     const { ended, trustedUntil = Number.NEGATIVE_INFINITY } = this.#session ?? {}
-    if (trustedUntil !== this.#leaseUntil)
-      machine.handle({ kind: 'trust', until: trustedUntil }, now)
+    if (trustedUntil !== this.#leaseUntil) {
+      const { baseUntil = trustedUntil } = this.#session?.machine.failover.conn.lease ?? {}
+      machine.handle({ kind: 'trust', until: trustedUntil, baseUntil }, now)
+    }
     this.#leaseUntil = trustedUntil
     if (ended !== undefined) {
       this.#session = undefined
@@ -127,12 +130,13 @@ export class ServedProgram {
 
   async #connect(hello: Hello): Promise<void> {
     const { addresses, requireToken, mayBlockMsMax: _, ...options } = this.#options
-    const { name = 'program', token } = hello
+    const { name = 'program', token, mayBlockMs = Infinity } = hello
     const { signal } = this.#closing
     try {
       if (requireToken === true && token === undefined)
         throw new TypeError('this agent serves only programs that give a token of their own')
-      const own = { ...options, name, signal, ...(token !== undefined && { token }) }
+      // `mayBlockMs` also has to bound a program that is frozen together with its agent.
+      const own = { ...options, name, signal, mayBlockMs, ...(token !== undefined && { token }) }
       this.#sessions = await connectOnBehalf(addresses, own, (port) => this.#gated(port, hello))
       if (signal.aborted) await this.#sessions.close()
       this.#put({ kind: 'connected' })

@@ -38,7 +38,7 @@ function textOfEnd({ reason, detail }: LockEnd | SessionEnd): string {
 function adviceOn({ reason, detail }: LockEnd): string {
   const isStall = reason === 'stalled' && !detail?.startsWith('this machine')
   return isStall || reason === 'session-expired'
-    ? '; if its event loop may block for so long, allow that with the option `mayBlockMs`'
+    ? "; the cluster's `sessionTimeoutMs` can cover 7 s; if the event loop may block for longer, allow that with the option `mayBlockMs`"
     : ''
 }
 

@@ -12,9 +12,15 @@ export interface ConnectOptions extends Omit<ClusterOptions, 'openPort' | 'other
   /** Aborts the attempt to connect. It does not end an open session. */
   readonly signal?: AbortSignal
   /**
+   * Lowers the cluster's session timeout for this program, in ms. Its locks survive a stall or a partition of about
+   * this time less 3 s, and others may wait this long if it hangs. With 0 it has only its node's lease, which covers
+   * about 2 s; so it is with `reconnect: false`. Default: the cluster's, but at most `mayBlockMs` plus 3,000.
+   */
+  readonly sessionTimeoutMs?: Millis
+  /**
    * How long this program may block its event loop without losing its locks, in ms. Above 0 the connection
    * runs in a keepalive thread, which renews the session lease meanwhile. A hung program loses its locks up
-   * to 3 s after this time. Default 0: the locks are lost when the program blocks for about 2 s.
+   * to 3 s after this time. Default: no thread, and the session timeout decides.
    *
    * The thread also performs session failover when the node fails or leaves. A blocked program cannot release
    * a lock that others want.
@@ -57,6 +63,7 @@ export const isConnectOptions: Check<ConnectOptions> = isShape<ConnectOptions>(
     signal: isSignal,
     follow: option.flag,
     direct: option.flag,
+    sessionTimeoutMs: option.millis,
     mayBlockMs: option.millis,
     name: option.text,
     portsMax: option.limit,

@@ -1,4 +1,4 @@
-import type { SessionPort } from '@holdfast/session'
+import type { ClientLimits, SessionPort } from '@holdfast/session'
 import { clientLimits } from '@holdfast/session/internal'
 import { withCallerStack } from '../base/caller-stack.ts'
 import { assertOptions } from '../base/check-options.ts'
@@ -143,13 +143,17 @@ export interface Sessions {
 /**
  * Connects on behalf of another process that relies on the locks. A broken connection therefore never frees
  * them early, and no direct sessions (branches) are opened. `wrap` gets each port before the session does.
- * Rejects like `connect`.
+ * `mayBlockMs` is that of the other process, so it starts no thread. Rejects like `connect`.
  */
 export async function connectOnBehalf(
   addresses: readonly string[],
-  options: Pick<ConnectOptions, 'cluster' | 'token' | 'tls' | 'clock' | 'name' | 'signal'>,
+  given: Pick<
+    ConnectOptions,
+    'cluster' | 'token' | 'tls' | 'clock' | 'name' | 'signal' | 'sessionTimeoutMs' | 'mayBlockMs'
+  >,
   wrap: (port: SessionPort) => SessionPort,
 ): Promise<Sessions> {
+  const { mayBlockMs: _, ...options } = { ...given, limits: limitsOf(given) }
   const plain = clusterOptionsOf(addresses, { ...options, outliveMs: OUTLIVE_MS })
   const openPort: ClusterOptions['openPort'] = (...how) => plain.openPort(...how).then(wrap)
   const manager = new SessionManager({ ...plain, openPort, detectDeadlocks: true })
@@ -163,22 +167,32 @@ export async function connectOnBehalf(
   }
 }
 
+/** A hung program keeps its locks for at most this long beyond `mayBlockMs`. */
+const BLOCK_MARGIN_MS = 3_000
+
+function limitsOf({
+  limits,
+  sessionTimeoutMs,
+  mayBlockMs = Infinity,
+}: ConnectOptions): ClientLimits {
+  return {
+    ...clientLimits(limits),
+    sessionTimeoutMs: Math.floor(
+      sessionTimeoutMs ?? limits?.sessionTimeoutMs ?? mayBlockMs + BLOCK_MARGIN_MS,
+    ),
+  }
+}
+
 function clusterOptionsOf(list: readonly string[], options: ConnectOptions): ClusterOptions {
-  const { cluster, token, order, tls, patienceMs, outliveMs, ...others } = options
+  const { cluster, token, order, tls, patienceMs, outliveMs, sessionTimeoutMs, ...others } = options
   const { signal, mayBlockMs = 0, follow = true, direct, ...clusterOptions } = others
+  const limits = limitsOf(options)
   const dial =
     mayBlockMs > 0
-      ? createThreadDial(
-          {
-            ...clientLimits(options.limits),
-            mayBlockMs,
-            lasts: options.reconnect ?? true,
-          },
-          token,
-        )
+      ? createThreadDial({ ...limits, mayBlockMs, lasts: options.reconnect ?? true }, token)
       : dialWithSide
   const openPort = createPortOpener(list, options, dial)
   const following =
     follow && list.length === 1 ? { others: createOtherNodes(list[0] ?? '', options) } : {}
-  return { portsMax: list.length, ...following, ...clusterOptions, openPort }
+  return { portsMax: list.length, ...following, ...clusterOptions, limits, openPort }
 }

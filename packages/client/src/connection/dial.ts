@@ -44,10 +44,10 @@ export interface DialOptions {
    */
   readonly patienceMs?: Millis
   /**
-   * Session timeout after a disconnect, in ms: how long this program's locks survive a broken connection, so
+   * How long this program's locks survive a broken connection, in ms, so
    * that the session can fail over. Default 10,000, and 0 on loopback without a tunnel or a proxy.
    *
-   * Locks never outlive the session lease, which is 3 s with the default timing. A node cannot distinguish a
+   * Locks never outlive the session timeout, which a value above 0 also lowers. A node cannot distinguish a
    * broken connection from a killed program, so a killed program blocks others for that long, too. With 0 the
    * node frees the locks when the connection closes, as soon as it knows that the session has not failed
    * over. After `lock.backUp()` on a single-node cluster the lease lasts up to 10 s, unless this is below

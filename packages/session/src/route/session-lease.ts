@@ -89,6 +89,8 @@ export class SessionLease {
   /** How many pings were sent since the last renewal. */
   pingsWithoutRenewal = 0
   readonly #guardMs: Millis
+  /** The last route's extension. */
+  #inherited: Extension = NONE
   #leaseMs: Millis = 0
   /** One ping may overtake another while the connection is full. */
   #pings: Ping[] = []
@@ -168,6 +170,8 @@ export class SessionLease {
     this.extend(ping.at, authorityMs, ping.lostMs ?? 0)
     if (offeredMs !== undefined) this.#noteOffer(ping.at, offeredMs, ping.lostMs ?? 0)
     if (extendedMs !== undefined) this.onRegistered()
+    // An agent delays its `confirm` until the lease is as long as before, so later offers must count, too.
+    else this.inherit({ extension: this.#inherited })
     return ping
   }
 
@@ -184,7 +188,8 @@ export class SessionLease {
    * Keeps the last route's extension through a failover (T5). Until this route is registered, some members wait for
    * the one and some for the other, so only the earlier expiry counts.
    */
-  inherit({ extension }: SessionLease): void {
+  inherit({ extension }: Pick<SessionLease, 'extension'>): void {
+    this.#inherited = extension
     const earlier = extension.until < this.offer.until ? extension : this.offer
     if (earlier.until > this.extension.until) this.extension = earlier
   }
@@ -232,6 +237,7 @@ export class SessionLease {
     this.baseUntil = NEVER
     this.extension = NONE
     this.offer = NONE
+    this.#inherited = NONE
     this.#grownTo = NEVER
     this.lastGrant = undefined
     this.end = undefined
@@ -248,6 +254,7 @@ export class SessionLease {
     this.#grownTo -= lostMs
     this.extension = { ...this.extension, until: this.extension.until - lostMs }
     this.offer = { ...this.offer, until: this.offer.until - lostMs }
+    this.#inherited = { ...this.#inherited, until: this.#inherited.until - lostMs }
     this.#jumps.add(lostMs, now)
     for (const ping of this.#pings) ping.lostMs = (ping.lostMs ?? 0) + lostMs
   }

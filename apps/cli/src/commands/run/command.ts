@@ -44,6 +44,7 @@ export function addRun(program: Command, onExitCode: (code: number) => void): vo
     .on('option:exclusive', () => command.setOptionValue('shared', false))
     .option('-E, --conflict-exit-code <code>', 'the exit code after -n and -w (default 75)')
     .option('--grace <time>', 'the time between SIGTERM and SIGKILL when the lock is lost', '2s')
+    .option('--session-timeout <time>', "lower the cluster's session timeout")
     .option(
       '-o, --leave-running',
       'unlock when the command ends, even if it left processes running',

@@ -87,14 +87,14 @@ function isOutage(error: unknown): boolean {
 }
 
 async function connectWithNotice(
-  { holder, access, terminal, signal }: LockRequest,
+  { holder, access, terminal, signal, options: { sessionTimeoutMs = Infinity } }: LockRequest,
   patienceMs: number,
 ): Promise<Cluster> {
   const cancelNotice = after(SILENCE_MS, () =>
     terminal.tell(`no node answers yet at ${access.addresses.join(', ')}`, { event: 'no-node' }),
   )
   try {
-    return await openCluster(access, { name: holder, patienceMs, signal })
+    return await openCluster(access, { name: holder, patienceMs, signal, sessionTimeoutMs })
   } finally {
     cancelNotice()
   }

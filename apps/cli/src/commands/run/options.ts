@@ -2,7 +2,7 @@
 
 import type { LockMode, RangeLike } from '@holdfast/client'
 import { Fault, rangeKind, readRange } from '@holdfast/lock-engine/internal/script'
-import { parseDuration } from '../../io/duration.ts'
+import { parseDuration, readSessionTimeout } from '../../io/duration.ts'
 import { EXIT, usageError } from '../../io/exit-code.ts'
 import { assertName, shortName } from '../../io/name-argument.ts'
 import { wholeNumber } from '../../io/whole-number.ts'
@@ -25,6 +25,7 @@ export interface RunFlags {
   readonly nonblock?: boolean
   readonly conflictExitCode?: string
   readonly grace: string
+  readonly sessionTimeout?: string
   readonly leaveRunning?: boolean
   readonly verbose?: boolean
 }
@@ -48,6 +49,7 @@ export interface RunOptions {
   /** The exit code when another program has the lock. */
   readonly busyCode: number
   readonly graceMs: number
+  readonly sessionTimeoutMs?: number
   readonly leavesRunning: boolean
   readonly isVerbose: boolean
 }
@@ -70,6 +72,7 @@ export function readRunFlags(given: string, flags: RunFlags): RunOptions {
         ? EXIT.busy
         : wholeNumber('--conflict-exit-code', busyCode.replace(/^\s*\+?/, ''), 0, 255),
     graceMs: parseDuration('--grace', flags.grace),
+    ...readSessionTimeout(flags.sessionTimeout),
     leavesRunning: flags.leaveRunning === true,
     isVerbose: flags.verbose === true,
   }

@@ -46,7 +46,7 @@ test('two ends of version 2 use labels, new filters and the forms with ranges', 
     [6, grant],
   ])
   expect([send({ ...request, label: 'why' })[1].label, tell(report)[1]]).toEqual(['why', report])
-  expect(send(asked)).toEqual([0, { ...asked, version: 6 }])
+  expect(send(asked)).toEqual([0, { ...asked, version: 7 }])
 })
 
 test.each([{ timeoutMs: 5_000 }, { label: 'für' }, { timeoutMs: 0.5, label: 'why' }])(
@@ -95,7 +95,7 @@ test('only a client that has named version 3 gets a threat, which an earlier one
   const ping = { kind: 'ping', call: 2, sent: 1 }
   const { send, tell } = connection({})
   expect(tell({ ...pong, threat: 'why' })[1]).toEqual(pong)
-  expect([send(ping)[1], send(ping)[1]]).toEqual([{ ...ping, version: 6 }, ping])
+  expect([send(ping)[1], send(ping)[1]]).toEqual([{ ...ping, version: 7 }, ping])
   expect(tell({ ...pong, threat: 'why' })[1].threat).toBe('why')
 })
 

@@ -56,6 +56,7 @@ export class NodeParts {
     this.threat = (now) => storeOutageReason(this.membership, storeName(), now)
     this.adminCommands = new AdminCommands(this.membership, this.outbox)
     this.routes = this.#createRoutes()
+    this.routes.registry.hasOutlivedPredecessors = options.quickStart === true && record.isClean
     this.locks = this.#createLockLayer(options)
     this.engine = this.locks.engine
     const keptMs = keptMsOf(options)
@@ -148,6 +149,7 @@ export class NodeParts {
       threat: this.threat,
       saves,
       save: (id, onEnd, now) => this.restart.list.ask(id, onEnd, now),
+      maxExtendedMs: (now) => (this.record.isClean ? 0 : this.shutdown.maxLeaseMs(now)), // T8
       extendOnDisk: (route, forMs, onSaved, now) =>
         this.restart.list.extend(route, forMs, onSaved, now),
       reserve: (session, call, now) =>

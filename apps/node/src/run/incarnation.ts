@@ -169,6 +169,7 @@ export class RunningIncarnation {
       storeName: options.store?.description,
       storePlace: () => options.store?.place?.(),
       markedAt: this.#parts.markedAt,
+      quickStart: options.quickStart,
       timeOfDay: timeOfDay(),
       release: releaseOfNode(),
       idOf: idOfSecret,

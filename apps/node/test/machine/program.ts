@@ -122,7 +122,7 @@ export class Program {
     for (const [connection, line] of [...this.#lines]) {
       const heard = line.start.events.get(connection) ?? []
       while (line.read < heard.length)
-        this.#put({ kind: 'event', connection, event: heard[line.read++] })
+        this.#put({ kind: 'event', connection, event: withVersion(heard[line.read++]) })
       if (isRunning(line.start) || !this.#lines.delete(connection)) continue
       this.#put({ kind: 'disconnected', connection, reason: 'the node is gone', isOwn: false })
     }
@@ -143,6 +143,8 @@ export class Program {
     else if (output.kind === 'dial') this.#cluster.later(1, () => this.#dial())
     else if (output.kind === 'ended') this.isEnded = true
     else if (output.kind === 'event') this.events.push(output.event)
+    else if (output.news.kind === 'extended')
+      this.trustedUntil = Math.max(this.trustedUntil, output.news.at + output.news.forMs)
     else if (output.news.kind !== 'ended') {
       const { kind, at, authorityMs } = output.news
       this.trustedUntil = Math.max(kind === 'moved' ? 0 : this.trustedUntil, at + authorityMs)
@@ -167,6 +169,11 @@ export class Program {
     const start = this.#lines.get(session)?.start
     if (isRunning(start)) this.#cluster.give(start.name, { kind, session, ...more })
   }
+}
+
+/** As the codec of a real connection does. */
+function withVersion(event) {
+  return event.kind === 'pong' ? { ...event, version: 7 } : event
 }
 
 function isRunning(start): boolean {

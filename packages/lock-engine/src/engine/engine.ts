@@ -335,8 +335,11 @@ class Engine implements LockEngine {
   }
 
   sizeOf(session: number): number {
-    const entry = this.#tables.holders.registry.sessions.get(session)
-    return entry === undefined ? 0 : entry.locks.size + entry.lone.size
+    return this.#tables.holders.registry.sizeOf(session)
+  }
+
+  hasPersistentLocks(session: number): boolean {
+    return this.#tables.holders.registry.hasPersistentLocks(session)
   }
 
   get #mastersNoLock(): boolean {
@@ -356,9 +359,7 @@ class Engine implements LockEngine {
   }
 
   get rowCount(): number {
-    const { holders, masters, lone, directory } = this.#tables
-    const names = masters.trees.size + lone.names.size + directory.entries.size
-    return holders.registry.locks.size + masters.copies.size + lone.holderHalves.size + names
+    return this.#tables.rowCount
   }
 
   get idle(): boolean {

@@ -252,6 +252,8 @@ export interface LockEngine extends Machine<EngineInput, EngineOutput> {
   takesBatches(member: NodeId): boolean
   /** How many locks a session has, in any state. Unlike `countsOf`, this reads none of them. */
   sizeOf(session: number): number
+  /** True when the end of the session may leave orphans. */
+  hasPersistentLocks?(session: number): boolean
   /** How long the locks that this node masters were waited for and held. */
   readonly times: LockTimes
   /** How many locks the sessions of this node have, in any state. */

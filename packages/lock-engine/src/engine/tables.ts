@@ -287,6 +287,12 @@ export class Tables implements MasterServices, LockTables {
     else if (isOf<RouteMessage>(message, 'reclaim')) this.reclaims.onMessage(self, epoch, message)
     else dispatch(this, { from: self, epoch, message })
   }
+
+  get rowCount(): number {
+    const { holders, masters, lone, directory } = this
+    const names = masters.trees.size + lone.names.size + directory.entries.size
+    return holders.registry.locks.size + masters.copies.size + lone.holderHalves.size + names
+  }
 }
 
 function isOf<Message extends EngineMessage>(

@@ -168,6 +168,17 @@ export class LockRegistry {
     return false
   }
 
+  sizeOf(session: number): number {
+    const entry = this.sessions.get(session)
+    return entry === undefined ? 0 : entry.locks.size + entry.lone.size
+  }
+
+  hasPersistentLocks(session: number): boolean {
+    for (const { traits } of this.locksOfSession(session))
+      if (has(traits, flag.persistent)) return true
+    return false
+  }
+
   sessionsWithLocks(): readonly number[] {
     const { sessions, leftBehind } = this
     const open = [...sessions].filter(([, { locks, lone }]) => locks.size + lone.size > 0)

@@ -47,6 +47,11 @@ export interface NodeMachineOptions {
   readonly markedAt?: number | undefined
   /** Wall-clock time, in ms since 1970. Used to compute the age of saved locks. */
   readonly timeOfDay?: number
+  /**
+   * With true the record notes a clean shutdown. If all nodes had one, their restart does not wait for the session
+   * timeout. Safe only if no record is replaced by an older copy within that time.
+   */
+  readonly quickStart?: boolean | undefined
   /** The release of this node, for its status. */
   readonly release?: string
   /** A description of the membership store, for the status. */

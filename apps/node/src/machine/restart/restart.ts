@@ -5,6 +5,7 @@
 import { earliestOf, type Instant } from '@holdfast/primitives'
 import type { NodeInput } from '../model/inputs.ts'
 import type { NodeMachineOptions } from '../model/options.ts'
+import { isUnfinished, type Route } from '../routes/route-table.ts'
 import { type RestartParts, Restoring } from './restoring.ts'
 import { WRITE_THE_LIST, WRITE_TO_SAVE } from './saved-record.ts'
 import { SavedSessions } from './saved-sessions.ts'
@@ -15,9 +16,11 @@ export class Restart {
   readonly list: SavedSessions
   readonly saving: Saving
   readonly #node: RestartParts
+  readonly #isQuick: boolean
 
   constructor(node: RestartParts, options: NodeMachineOptions) {
     this.#node = node
+    this.#isQuick = options.quickStart === true
     this.restoring = new Restoring(node, options)
     this.list = new SavedSessions(node, this.restoring)
     this.saving = new Saving(node, this.restoring, this.list)
@@ -27,8 +30,20 @@ export class Restart {
   onStored(input: Extract<NodeInput, { kind: 'stored' | 'store-failed' }>, now: Instant): void {
     const isStored = input.kind === 'stored'
     if (isStored) this.#node.record.noteTime(input.timeOfDay, now)
+    if (isStored) this.#node.record.isClean = false
     if (input.write === WRITE_THE_LIST) this.list.onStored(isStored, now)
     if (input.write === WRITE_TO_SAVE) this.saving.end(isStored, now)
+  }
+
+  /** Notes a clean shutdown, unless a client may rely on an extension of this or an earlier incarnation (T8). */
+  onLeft(now: Instant): void {
+    const { routes, engine, record } = this.#node
+    if (!this.#isQuick || !routes.registry.hasOutlivedPredecessors) return
+    const isRelied = (route: Route): boolean =>
+      route.extendedUntil > now &&
+      !route.isGivenUp &&
+      (isUnfinished(route) || engine.sizeOf(route.session) > 0)
+    if (![...routes.table.all()].some(isRelied)) record.noteCleanShutdown()
   }
 
   deadline(): Instant | undefined {

@@ -115,6 +115,9 @@ const isSaved = hasShape<Saved>(
  */
 export const UNKNOWN: Saved = { keptMs: ORDERED_PROMISE_MAX, sessions: [] }
 
+/** Notes a clean shutdown: no lease of this node outlives it (T8 in `moves.md`). Every other write drops it. */
+const CLEAN: Saved = { format: 2, keptMs: 0, sessions: [], ids: [] }
+
 /** The membership numbers its writes from 1. */
 export const WRITE_TO_SAVE = 0
 const WRITE_TO_FORGET = -1
@@ -122,6 +125,8 @@ export const WRITE_THE_LIST = -2
 
 /** The record of a node: that of the membership, and the saved locks. */
 export class SavedRecord {
+  /** True while the disk may still note the last incarnation's clean shutdown. */
+  isClean = false
   readonly #outbox: Outbox
   #membership: unknown
   /** The node adds this to each record that it writes. */
@@ -136,6 +141,8 @@ export class SavedRecord {
     const { saved, ...membership } = record
     this.#membership = membership
     if (saved !== undefined) this.#saved = isSaved(saved) ? (saved as Saved) : UNKNOWN
+    this.isClean = this.#saved?.keptMs === 0 && this.#saved.ids?.length === 0
+    if (this.isClean) this.#saved = undefined
   }
 
   get membership(): unknown {
@@ -178,6 +185,13 @@ export class SavedRecord {
   forget(): void {
     this.#saved = undefined
     this.store(WRITE_TO_FORGET)
+  }
+
+  /** The last write of an incarnation. */
+  noteCleanShutdown(): void {
+    if (this.#saved !== undefined || this.#membership === undefined) return
+    const record = { ...(this.#membership as object), saved: CLEAN }
+    this.#outbox.put({ kind: 'store', write: WRITE_TO_FORGET, record })
   }
 
   /** Writes the record, for the membership or for the saved locks. */

@@ -38,6 +38,8 @@ export interface RegistryList {
   /** Those of former members, with what is left of their waits. */
   readonly pending: readonly RegistryEntry[]
   readonly isInformed: boolean
+  /** True if no extension of the sender's earlier incarnations is valid. */
+  readonly isClean: boolean
   readonly isLast: boolean
 }
 
@@ -92,7 +94,10 @@ const isMessage: Check<RouteMessage> = isOpenUnion<RouteMessage>({
     },
     { entry: isEntry },
   ],
-  'registry-list': [{ own: entries, pending: entries, isInformed: isFlag, isLast: isFlag }, {}],
+  'registry-list': [
+    { own: entries, pending: entries, isInformed: isFlag, isClean: isFlag, isLast: isFlag },
+    {},
+  ],
   'route-unregister': [{ id, route: number }, {}],
   'route-answer': [{ ask: number }, {}],
   'route-progress': [{ id, entries: number }, {}],

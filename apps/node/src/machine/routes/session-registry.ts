@@ -43,11 +43,15 @@ export function longestWaitMs(view: View): Millis {
 export class SessionRegistry {
   readonly pending: PendingEntries = new PendingEntries()
   isInformed = false
+  /** True once no extension of this node's earlier incarnations can be valid. */
+  hasOutlivedPredecessors = false
   #members = new Map<NodeId, OfMember>()
   #clusterId: string | undefined
   #longestWaitMs: Millis = 0
   #listsDue = 0
   #hasInformedList = false
+  /** How many of all nodes that the cluster has ever had may have left an unknown session behind. */
+  #uncleanCount = 0
   /** The highest `move` of each session that has overtaken a list. */
   readonly #moved = new Map<string, number>()
 
@@ -57,19 +61,12 @@ export class SessionRegistry {
   }
 
   install(view: View, self: ViewMember): void {
-    const before = this.#members
+    this.hasOutlivedPredecessors ||= this.#longestWaitMs > 0 && this.isSettled
+    // A store may have lost the view that admitted a node.
+    this.#uncleanCount = view.store === undefined ? view.lastId : Infinity
     this.#longestWaitMs = longestWaitMs(view)
     const members = this.#longestWaitMs > 0 ? view.members : []
-    this.#members = new Map()
-    for (const { id, incarnation } of members) {
-      const known = before.get(id)?.incarnation === incarnation ? before.get(id) : undefined
-      if (known !== undefined) before.delete(id)
-      this.#members.set(id, {
-        incarnation,
-        entries: known?.entries ?? new Map(),
-        listed: new Map(),
-      })
-    }
+    const leftBehind = this.#setMembers(members)
     this.#listsDue = members.length
     this.#hasInformedList = false
     this.#moved.clear()
@@ -78,10 +75,22 @@ export class SessionRegistry {
     const isOtherCluster = view.clusterId !== (this.#clusterId ?? view.clusterId)
     this.#clusterId = view.clusterId
     if (members.length === 0) return
-    for (const { entries } of before.values())
-      for (const entry of [...entries.values()].flat()) this.pending.add(entry) // T4
+    for (const entry of leftBehind) this.pending.add(entry) // T4
     // Sessions may have registered in a view that the store has lost.
     if (isOtherCluster || view.ghosts.some((one) => one.isUnconfirmed)) this.#awaitUnknown()
+  }
+
+  /** Returns the entries of those that are no longer members. */
+  #setMembers(members: View['members']): readonly RegistryEntry[] {
+    const before = this.#members
+    this.#members = new Map()
+    for (const { id, incarnation } of members) {
+      const known = before.get(id)?.incarnation === incarnation ? before.get(id) : undefined
+      if (known !== undefined) before.delete(id)
+      const entries = known?.entries ?? new Map()
+      this.#members.set(id, { incarnation, entries, listed: new Map() })
+    }
+    return [...before.values()].flatMap(({ entries }) => [...entries.values()].flat())
   }
 
   #awaitUnknown(): void {
@@ -91,17 +100,17 @@ export class SessionRegistry {
   /** This member's list for the view that it has just installed. No later message may overtake it. */
   list(own: readonly RegistryEntry[], now: Instant): readonly RegistryList[] {
     if (this.#longestWaitMs === 0) return []
-    const { isInformed } = this
+    const { isInformed, hasOutlivedPredecessors: isClean } = this
     const pending = this.pending.list(now)
     const length = Math.ceil(Math.max(1, own.length, pending.length) / LIST_ENTRIES_MAX)
     return Array.from({ length }, (_, index) => {
       const [from, to] = [index * LIST_ENTRIES_MAX, (index + 1) * LIST_ENTRIES_MAX]
       const part = { own: own.slice(from, to), pending: pending.slice(from, to) }
-      return { kind: 'registry-list', ...part, isInformed, isLast: index === length - 1 }
+      return { kind: 'registry-list', ...part, isInformed, isClean, isLast: index === length - 1 }
     })
   }
 
-  onList(from: NodeId, { own, pending, isInformed, isLast }: RegistryList): void {
+  onList(from: NodeId, { own, pending, isInformed, isClean, isLast }: RegistryList): void {
     const member = this.#members.get(from)
     if (member?.listed === undefined) return
     const isCurrent = ({ id, route }: RegistryEntry): boolean => route >= (this.#moved.get(id) ?? 0)
@@ -111,9 +120,11 @@ export class SessionRegistry {
     member.entries = member.listed
     member.listed = undefined
     this.#hasInformedList ||= isInformed
+    if (isClean) this.#uncleanCount -= 1
     this.#listsDue -= 1
     if (this.#listsDue > 0) return
     if (!this.#hasInformedList) this.#awaitUnknown()
+    if (this.#uncleanCount === 0) this.pending.filter(UNKNOWN.id, () => false) // T8
     this.isInformed = true
     this.#moved.clear()
   }

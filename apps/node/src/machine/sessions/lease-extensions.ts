@@ -30,7 +30,9 @@ export class LeaseExtensions {
       return undefined
     }
     // A node lease of the former timing may be longer than `promiseMs`.
-    const forMs = Math.min(authorityMs(now), membership.timing.promiseMs) + waitMs
+    const leaseMs = Math.min(authorityMs(now), membership.timing.promiseMs)
+    const forMs = Math.min(leaseMs + waitMs, this.#context.maxExtendedMs(now))
+    if (forMs <= leaseMs) return undefined
     const onEnd = (): void => {
       if (this.#sessions.has(open.session)) outbox.notify(open.session, { kind: 'registered' })
     }

@@ -58,6 +58,8 @@ export interface SessionManagerContext {
   ): void
   /** Saves the session in a single-node cluster. `onEnd` gets true once it is durable. */
   save(id: string, onEnd: (isSaved: boolean, now: Instant) => void, now: Instant): void
+  /** The longest extended lease that may be offered now. */
+  maxExtendedMs(now: Instant): Millis
   /** Registers the session in the data directory of a node that has always been alone. */
   extendOnDisk(
     route: Route,

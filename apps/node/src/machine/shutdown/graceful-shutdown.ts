@@ -16,6 +16,7 @@ import type { NodeInput, SessionNumber } from '../model/inputs.ts'
 import type { AdminHandler } from '../operators/admin-handler.ts'
 import type { Outbox } from '../peers/outbox.ts'
 import type { Saving } from '../restart/saving.ts'
+import type { Route } from '../routes/route-table.ts'
 import type { Routes } from '../routes/routes.ts'
 import type { SessionManager } from '../sessions/session-manager.ts'
 import { longestSessionLeaseMs, ShutdownDeadlines } from './shutdown-deadlines.ts'
@@ -38,6 +39,7 @@ export class GracefulShutdown {
   readonly #node: ShutdownContext
   /** The session that was last waited for. It saves a search at each input. */
   #awaited: SessionNumber | undefined
+  #withPersistentLocks: readonly Route[] = []
 
   constructor(node: ShutdownContext, drainMs: Millis | undefined) {
     this.#node = node
@@ -101,6 +103,7 @@ export class GracefulShutdown {
     }
     times.waitForPrograms(() => this.#expectsFailover(now), now)
     if (times.endsDrainTime(now)) this.#endSessions(now)
+    if (this.#awaitsOrphans(now)) return
     // The members would wait for a session whose `route-unregister` was not sent.
     if (routes.hasWork && locks.takesCalls && now < (times.deadline() ?? now)) return
     if (!times.mayGo(times.isHandedOver && (this.#isQuiet || this.#hasOnlyExtensions(now)), now))
@@ -131,6 +134,23 @@ export class GracefulShutdown {
     const { sessionManager, locks, saving } = this.#node
     if (this.willSave && locks.isRecovered) saving.begin(now)
     else sessionManager.lifetimes.closeAll('node-stopped', now)
+    this.#withPersistentLocks = [...this.#node.routes.table.all()].filter(
+      ({ session, extendedUntil }) =>
+        extendedUntil > now && locks.engine.hasPersistentLocks?.(session),
+    )
+  }
+
+  /** Only its own node turns a session's persistent locks into orphans. So it stays for the extension, and the poll. */
+  #awaitsOrphans(now: Instant): boolean {
+    const { self, membership, locks, outbox } = this.#node
+    const { promiseMs } = membership.timing
+    if (!othersStay(membership.view, self) || this.#isQuiet) return false
+    const isAwaited = ({ phase, extendedUntil }: Route): boolean =>
+      phase !== 'replaced' && now < extendedUntil + promiseMs
+    if (!this.#withPersistentLocks.some(isAwaited)) return false
+    if (this.times.postpone(now))
+      outbox.observe({ kind: 'handing-over', locks: locks.engine.lockCount })
+    return true
   }
 
   /** True when only extensions keep the last sessions. The members wait for those, so this node need not (T4). */

@@ -71,6 +71,7 @@ export class ShutdownDeadlines {
   /** The latest end of the wait for programs that the time limit allows. */
   #mayWaitUntil: Instant = Number.NEGATIVE_INFINITY
   #waitsUntil: Instant = Number.NEGATIVE_INFINITY
+  #postponedTo: Instant = Number.NEGATIVE_INFINITY
   #isDrainTimeOver = false
   #hasManyLocks = false
   /** True once the node has sent its leave message. */
@@ -171,6 +172,13 @@ export class ShutdownDeadlines {
     return true
   }
 
+  /** The caller stays beyond the final deadline, which lengthens no lease. Returns true once a second. */
+  postpone(now: Instant): boolean {
+    if (now < this.#postponedTo) return false
+    this.#postponedTo = now + 1_000
+    return true
+  }
+
   /** True once: when the node may leave. `isDone`: the node masters nothing, and its sessions have no locks. */
   mayGo(isDone: boolean, now: Instant): boolean {
     if (this.#startedAt === undefined || this.isGone) return false
@@ -180,7 +188,8 @@ export class ShutdownDeadlines {
 
   deadline(): Instant | undefined {
     if (this.#startedAt === undefined || this.isGone) return undefined
-    if (this.#isDrainTimeOver) return this.#countsFrom + this.#stayMsMax
+    if (this.#isDrainTimeOver)
+      return Math.max(this.#countsFrom + this.#stayMsMax, this.#postponedTo)
     return Math.max(this.#startedAt + this.#drainMs, this.#waitsUntil)
   }
 

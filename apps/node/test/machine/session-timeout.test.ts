@@ -1,0 +1,156 @@
+import { TIMING_DEFAULT } from '@holdfast/membership'
+import { expect, test } from 'vitest'
+import { MachineCluster } from './cluster.ts'
+import { Program } from './program.ts'
+
+const ALL = ['n1', 'n2', 'n3']
+const timing = { ...TIMING_DEFAULT, sessionTimeoutMs: 10_000 }
+const start = (names = ALL) => new MachineCluster(names, {}, { timing }).ready()
+
+function remote(cluster, nodes) {
+  const program = new Program(cluster, nodes, 10_000)
+  cluster.run(50)
+  return program
+}
+
+/** The holder of `job` at the first of its nodes, and a waiter at the cluster's last node. */
+function contend(cluster, nodes = ALL, terms = {}) {
+  const holder = remote(cluster, nodes)
+  holder.take(1, 'job', terms)
+  const rival = remote(cluster, [...cluster.nodes.keys()].reverse())
+  const call = rival.request(1, 'job')
+  return { holder, isTaken: () => rival.answer(call)?.outcome === 'granted' }
+}
+
+function restart(cluster, names, options = {}) {
+  for (const name of names) cluster.start(name, { record: cluster.records.get(name), ...options })
+}
+
+function untilRecovered(cluster, name) {
+  const since = cluster.now
+  const isNew = ({ at, fact }) => at > since && fact.kind === 'recovered'
+  return cluster.runUntil(() => cluster.nodes.get(name).facts.some(isNew))
+}
+
+test.for([{ names: ALL }, { names: ['n1'] }])(
+  'the first grant comes with an extension, on $names',
+  ({ names }) => {
+    const cluster = start(names)
+    cluster.diskMs = 50
+    const holder = remote(cluster, names)
+    holder.take(1, 'job')
+    expect(holder.trustedUntil - cluster.now).toBeGreaterThan(8_000)
+  },
+)
+
+test('recovery does not wait for a session that has failed over', () => {
+  const cluster = start()
+  const { holder, isTaken } = contend(cluster)
+  cluster.crash('n1')
+  expect(untilRecovered(cluster, 'n2')).toBeLessThan(4_000)
+  cluster.run(15_000)
+  expect([holder.moves, holder.isEnded, isTaken()]).toEqual([1, false, false])
+})
+
+test('nor for one that has been idle for long', () => {
+  const cluster = start()
+  const idle = remote(cluster, ALL)
+  idle.take(1, 'job')
+  idle.await(idle.call({ kind: 'unlock', lock: 1 }))
+  cluster.run(13_000)
+  idle.isFrozen = true
+  cluster.crash('n1')
+  expect(untilRecovered(cluster, 'n2')).toBeLessThan(4_000)
+})
+
+const FAULTS = {
+  nothing: () => undefined,
+  'its node dies': (cluster) => cluster.crash('n1'),
+  'its node leaves': (cluster) => cluster.give('n1', { kind: 'leave' }),
+  'two nodes restart': (cluster) => {
+    for (const name of ['n1', 'n2']) cluster.crash(name)
+    restart(cluster, ['n1', 'n2'])
+  },
+}
+
+test.for(Object.keys(FAULTS))(
+  'a holder keeps its lock through a pause of 6 s in which %s',
+  (fault) => {
+    const cluster = start()
+    const { holder, isTaken } = contend(cluster)
+    holder.isFrozen = true
+    FAULTS[fault](cluster)
+    cluster.run(6_000)
+    holder.isFrozen = false
+    cluster.run(15_000)
+    expect([holder.trustedUntil > cluster.now, isTaken()]).toEqual([true, false])
+  },
+)
+
+test.for(Object.keys(FAULTS))(
+  'the lock of a silent holder goes on after its lease, when %s',
+  (fault) => {
+    const cluster = start()
+    const { holder, isTaken } = contend(cluster)
+    holder.isFrozen = true
+    FAULTS[fault](cluster)
+    cluster.runUntil(isTaken, 12_000)
+    expect(cluster.now).toBeGreaterThan(holder.trustedUntil)
+  },
+)
+
+test.for([{ names: ALL }, { names: ['n1'] }])(
+  'a holder keeps its lock when its only node restarts, on $names',
+  ({ names }) => {
+    const cluster = start(names)
+    const { holder, isTaken } = contend(cluster, ['n1'])
+    cluster.run(100)
+    cluster.crash('n1')
+    restart(cluster, ['n1'])
+    expect(untilRecovered(cluster, 'n1')).toBeLessThan(4_000)
+    cluster.run(15_000)
+    expect([holder.trustedUntil > cluster.now, isTaken()]).toEqual([true, false])
+  },
+)
+
+test('a stopping node does not wait for an extension', () => {
+  const cluster = start()
+  contend(cluster).holder.isFrozen = true
+  cluster.give('n1', { kind: 'leave' })
+  expect(cluster.untilStopped('n1')).toBeLessThan(3_500)
+})
+
+test('unless it has to make an orphan of a persistent lock', () => {
+  const cluster = start()
+  const { holder, isTaken } = contend(cluster, ALL, { persistent: true })
+  holder.isFrozen = true
+  cluster.give('n1', { kind: 'leave' })
+  expect(cluster.untilStopped('n1')).toBeLessThan(10_000)
+  cluster.run(15_000)
+  expect(isTaken()).toBe(false)
+})
+
+test.for([
+  { quickStart: true, end: 'stop', holds: false, waits: false },
+  { quickStart: true, end: 'stop', holds: true, waits: true },
+  { quickStart: true, end: 'stop, start and crash', holds: false, waits: true },
+  { quickStart: false, end: 'stop', holds: false, waits: true },
+])('a restart of all nodes waits for unknown sessions: %o', ({ quickStart, end, holds, waits }) => {
+  const cluster = start()
+  const startAll = () => {
+    for (const name of ALL) cluster.crash(name)
+    restart(cluster, ALL, { quickStart })
+    const tookMs = untilRecovered(cluster, 'n1')
+    cluster.run(2_000)
+    return tookMs
+  }
+  startAll()
+  const program = remote(cluster, ALL)
+  program.take(1, 'job')
+  if (!holds) program.await(program.call({ kind: 'unlock', lock: 1 }))
+  program.isFrozen = true
+  for (const name of ALL) cluster.give(name, { kind: 'leave' })
+  for (const name of ALL) cluster.untilStopped(name)
+  if (end !== 'stop') startAll()
+  expect(startAll() > 7_000).toBe(waits)
+})

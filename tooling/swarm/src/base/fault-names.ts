@@ -57,4 +57,7 @@ export const storeFaultNames = [
   'process-exits',
 ] as const
 
-export type FaultName = (typeof faultNames)[number] | (typeof storeFaultNames)[number]
+export type FaultName =
+  | 'change-timeout'
+  | (typeof faultNames)[number]
+  | (typeof storeFaultNames)[number]

@@ -1,10 +1,11 @@
 import type { Instant } from '@holdfast/primitives'
 import type { SessionCall, SessionEvent } from '@holdfast/session'
+import { DefaultMap } from '../base/default-map.ts'
 import { Violation } from './checker.ts'
 import type { IsExempt } from './exemptions.ts'
+import { GrantedLease } from './granted-lease.ts'
 
 const NAME = 'moves'
-const NEVER: Instant = Number.NEGATIVE_INFINITY
 
 /**
  * Checks one session's failovers from the traffic on its connections, on the client's clock. The client's
@@ -17,7 +18,9 @@ export class MoveChecker {
    * Lease expiry per connection. A node may have read a ping as soon as it was sent, so the lease may count
    * from then.
    */
-  readonly #leaseEnds = new Map<number, Instant>()
+  readonly #leases = new DefaultMap<number, GrantedLease>(
+    () => new GrantedLease((sent, forMs) => sent + 1 + forMs),
+  )
   #connection = 1
 
   constructor(client: string) {
@@ -25,16 +28,11 @@ export class MoveChecker {
   }
 
   get #leasedUntil(): Instant {
-    return this.#leaseEnds.get(this.#connection) ?? NEVER
+    return this.#leases.of(this.#connection).until
   }
 
   onEvent(connection: number, event: SessionEvent, now: Instant): void {
-    const until = Math.max(
-      this.#leaseEnds.get(connection) ?? NEVER,
-      event.kind === 'pong' ? event.sent + 1 + event.authorityMs : NEVER,
-      'keptMs' in event ? now + event.keptMs : NEVER,
-    )
-    this.#leaseEnds.set(connection, until)
+    this.#leases.of(connection).onEvent(event, now)
   }
 
   onConfirm(
@@ -44,6 +42,8 @@ export class MoveChecker {
   ): void {
     if (entries !== undefined && now >= this.#leasedUntil)
       throw new Violation(NAME, `${this.#client} reclaims its locks after a gap in the promises`)
+    if (entries !== undefined)
+      this.#leases.of(connection).inherit(this.#leases.of(this.#connection))
     this.#connection = connection
   }
 

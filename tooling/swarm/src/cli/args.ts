@@ -27,7 +27,8 @@ export interface Arguments {
 export function forcedBy(given: Arguments, plant?: Plant): ForcedOptions {
   const { long, schedule = plant?.schedule } = given
   const programs = given.programs || plant?.programs === true
-  return schedule === undefined ? { long, programs } : { long, programs, schedule }
+  const forced = { long, programs, keepsTiming: plant !== undefined }
+  return schedule === undefined ? forced : { ...forced, schedule }
 }
 
 /** The forced options as arguments, for the command that repeats a seed. */

@@ -37,11 +37,15 @@ const floorsOfCalls: Floors = {
   reclaimedAdopted: 0.01,
   directedReclaims: 0.5,
   settledReadings: 10,
+  registrations: 1,
+  extendedMoves: 0.3,
+  adoptedEntries: 0.05,
+  expiredEntries: 0.01,
 }
 /** In runs of at least this many seeds, each kind of fault must have happened. */
 const ALL_KINDS_FROM = 200
 /** The same for worlds with programs. */
-const floorsOfPrograms: Floors = { forbiddenCalls: 0.1, repeatedTickets: 0.1 }
+const floorsOfPrograms: Floors = { forbiddenCalls: 0.1, repeatedTickets: 0.1, registrations: 1 }
 /** In runs of at least this many seeds with programs, most worlds must have used branches. */
 const BRANCHES_FROM = 100
 
@@ -111,6 +115,8 @@ export function reportLines(
     `moves       ${counts.moves} with ${counts.reclaimedLocks} locks, ${counts.reclaimedPlaces} places and ${counts.movedSpaces} lockspaces; ${counts.lies} lies`,
     `            ${counts.reclaimedRanges} of ranges, ${counts.reclaimedChildren} below others, ${counts.reclaimedPersistent} persistent, ${counts.reclaimedAdopted} adopted`,
     `            ${counts.directedReclaims} sent on by a directory${programs ? '' : `; ${counts.blockedMoves} moves of blocked programs`}`,
+    `timeouts    ${counts.registrations} registrations, ${counts.extendedMoves} moves with an extension, ${counts.faults['change-timeout'] ?? 0} changes`,
+    `            ${counts.adoptedEntries} pending entries sent to new members, ${counts.expiredEntries} expired`,
     `views       ${counts.viewChanges} view changes, ${counts.recoveries} recoveries, ${counts.starts} starts`,
     `faults      ${totalFaults(counts)}: ${kinds.join(', ')}, rounds of scripts ${counts.rounds}`,
     ...exemptionLines(counts),

@@ -152,8 +152,6 @@ export class VirtualSession {
     if (this.hasEnded || this.#isOver) return
     const { process } = this.#setup
     const { conn } = this.#machine.failover
-    // Only the gateway names the node's version, and these connections have none.
-    conn.version = Number.POSITIVE_INFINITY
     if (this.#renewals?.conn !== conn)
       this.#renewals = new LoopRenewals(conn, {
         secret: this.transport.secret,

@@ -22,6 +22,8 @@ export interface ForcedOptions {
   readonly long?: boolean
   /** Lets programs with the real client library take the place of the virtual clients. Such a world has the timing of production. */
   readonly programs?: boolean
+  /** Draws no session timeout, whose longer waits would hide a planted bug in another rule. */
+  readonly keepsTiming?: boolean
 }
 
 export function drawOptions(seed: number, forced: ForcedOptions = {}): SwarmOptions {

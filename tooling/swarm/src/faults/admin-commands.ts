@@ -42,6 +42,15 @@ export const retime: Fault = (world, random) => {
   return () => changeTiming(world, random, timing)
 }
 
+/** The session timeout is switched off or lowered, and later switched on in full. */
+export const changeTimeout: Fault = (world, random) => {
+  const { timing, timeoutMs = 0 } = world.options
+  const set = (part: number): void =>
+    changeTiming(world, random, { ...timing, sessionTimeoutMs: Math.round(part * timeoutMs) })
+  set(random.pick([0, 0.5]))
+  return () => set(1)
+}
+
 /** Notes that the cluster will soon have fewer voters, or another tie breaker. */
 export function votersShrink(world: World): void {
   world.votersShrinkUntil = world.simulation.now + 4 * world.options.timing.promiseMs

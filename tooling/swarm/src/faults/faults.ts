@@ -1,5 +1,5 @@
 import type { FaultName } from '../base/fault-names.ts'
-import { changeTieBreaker, changeVoters, remove, retime } from './admin-commands.ts'
+import { changeTieBreaker, changeTimeout, changeVoters, remove, retime } from './admin-commands.ts'
 import {
   clientBlock,
   clientClockStep,
@@ -78,6 +78,7 @@ export const faults: Readonly<Record<FaultName, Fault>> = {
   replace,
   move,
   retime,
+  'change-timeout': changeTimeout,
   remove,
   'change-voters': changeVoters,
   'change-tie-breaker': changeTieBreaker,

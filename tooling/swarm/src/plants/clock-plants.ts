@@ -21,7 +21,7 @@ export const clockPlants: readonly Bug[] = [
   {
     name: 'short-suspend-not-counted',
     file: 'packages/session/src/route/session-lease.ts',
-    find: 'this.until -= lostMs',
+    find: 'this.baseUntil -= lostMs',
     replace: '',
     note: 'a client keeps its whole trust over a suspend that is shorter than that',
     schedule: 'sleepy-clients',

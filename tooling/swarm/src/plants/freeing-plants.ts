@@ -194,7 +194,7 @@ export const freeingPlants: readonly Bug[] = [
     name: 'node-leaves-with-routes',
     seed: 2,
     file: 'apps/node/src/machine/shutdown/graceful-shutdown.ts',
-    find: 'times.isHandedOver && this.#isQuiet',
+    find: 'times.isHandedOver && (this.#isQuiet || this.#hasOnlyExtensions(now))',
     replace: 'times.isHandedOver',
     note: 'a node leaves while clients still trust it, and no view waits for that',
     schedule: 'moves-in-recovery',

@@ -7,6 +7,7 @@ import { type Channel, type ChannelEvents, TransportError } from '@holdfast/tran
 import { SHARED_FRAME_BYTES } from '@holdfast/transport/internal'
 import type { WorldNode } from '../base/world-node.ts'
 import { Violation } from '../checkers/checker.ts'
+import { GrantedLease } from '../checkers/granted-lease.ts'
 import type { Connection } from '../client/connection.ts'
 import type { World } from '../world/world.ts'
 import { currentProcess, type Process } from './process.ts'
@@ -31,6 +32,8 @@ export class Sockets {
   readonly proxied = new Map<string, number>()
   /** The secrets of the sessions whose connections a middlebox closes at once. */
   readonly banned = new Set<string>()
+  /** The lease of each session's current route, by secret. */
+  readonly leases = new Map<string | undefined, GrantedLease>()
   readonly #world: World
   readonly #random: Random
   readonly #domain: string
@@ -94,7 +97,7 @@ export class Socket implements Channel {
   #framesLeft: number | undefined
   #sentBytes = 0
   #isCloseUndelivered = false
-  #leasedUntil = Number.NEGATIVE_INFINITY
+  readonly #lease = new GrantedLease(expiryOf)
 
   constructor(sockets: Sockets, { world, node, random }: SocketSetup) {
     this.#sockets = sockets
@@ -131,7 +134,6 @@ export class Socket implements Channel {
     const isBanned = this.#sockets.banned.has(this.secret ?? '')
     if (!this.isDirect && (isBanned || this.#sentBytes > bytesMax)) this.cut(0)
     for (const call of read.items) this.#connection.call(withoutProcess(call, this.process))
-    if (read.items.some(({ kind }) => kind === 'confirm')) this.#onConfirm()
     for (const call of read.items) this.#note(call)
     if (
       !this.isDirect &&
@@ -143,6 +145,7 @@ export class Socket implements Channel {
   }
 
   #note(call: SessionCall): void {
+    if (call.kind === 'confirm') this.#onConfirm(call.entries !== undefined)
     if (call.kind === 'attach') this.process.observed.moves += 1
     if (call.kind === 'request' && this.isOfBranch) this.#world.counts.branchWorlds = 1
     if (call.kind === 'ticket') this.#onTicket()
@@ -151,14 +154,18 @@ export class Socket implements Channel {
   }
 
   #onTicket(): void {
+    this.#sockets.leases.set(this.secret, this.#lease)
     if (this.isOfBranch) this.#world.counts.branches += 1
     else this.process.observed.isOpening = true
   }
 
-  #onConfirm(): void {
+  #onConfirm(hasLedger: boolean): void {
+    const last = this.#sockets.leases.get(this.secret)
+    if (hasLedger && last !== undefined) this.#lease.inherit(last)
+    this.#sockets.leases.set(this.secret, this.#lease)
     this.#noteMoving(true)
     this.process.observed.move.resolve()
-    this.process.observed.onConfirm?.(this.#leasedUntil)
+    this.process.observed.onConfirm?.(this.#lease.until)
   }
 
   #noteMoving(isMoving: boolean): void {
@@ -209,7 +216,7 @@ export class Socket implements Channel {
 
   /** Events that arrive within a short time share a frame. */
   #deliver(event: SessionEvent): void {
-    this.#leasedUntil = Math.max(this.#leasedUntil, leaseEndOf(event, this.#world.simulation.now))
+    this.#lease.onEvent(event, this.#world.simulation.now)
     if (this.#unread.push(this.#withAddresses(event)) > 1) return
     this.process.after(this.#random.pick([0, 0, 1]), () => this.#read())
   }
@@ -238,14 +245,9 @@ export class Socket implements Channel {
   }
 }
 
-/**
- * The latest lease expiry that a client may derive from this event. It must allow for drift and for
- * undetected clock jumps.
- */
-function leaseEndOf(event: SessionEvent, now: Instant): Instant {
-  if (event.kind === 'saved') return now + event.keptMs
-  if (event.kind !== 'pong') return Number.NEGATIVE_INFINITY
-  return event.sent + (event.authorityMs * 0.99) / 1.01 - CLIENT_LIMITS.guardMs
+/** A client must allow for drift and for undetected clock jumps. */
+function expiryOf(sent: Instant, forMs: Millis): Instant {
+  return sent + (forMs * 0.99) / 1.01 - CLIENT_LIMITS.guardMs
 }
 
 function secretIn(call: SessionCall): string | undefined {

@@ -1,6 +1,7 @@
 import { Violation } from '../checkers/checker.ts'
 import { drawOptions, type ForcedOptions } from '../draw/draw-options.ts'
 import { withSlew } from '../draw/draw-slew.ts'
+import { withDrawnTimeout } from '../draw/draw-timeout.ts'
 import { withPrograms } from '../programs/with-programs.ts'
 import { findSchedule } from '../schedules/schedules.ts'
 import type { WorkCounts } from '../world/counts.ts'
@@ -36,7 +37,8 @@ export interface RunOptions extends ForcedOptions {
 export async function runSeed(seed: number, given: RunOptions = {}): Promise<SeedResult> {
   const drawn = withSlew(prepare(drawOptions(seed, given)), given.programs === true)
   const populated = given.programs === true ? withPrograms(drawn) : drawn
-  const options = given.change === undefined ? populated : given.change(populated)
+  const timed = given.keepsTiming === true ? populated : withDrawnTimeout(populated)
+  const options = given.change === undefined ? timed : given.change(timed)
   const world = createWorld(options, { traceEntriesMax: given.traceEntriesMax ?? 0 })
   const failure = await findFailure(world, given.programs === true)
   const { counts, simulation } = world

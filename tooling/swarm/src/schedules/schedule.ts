@@ -1,3 +1,4 @@
+import { ORDERED_PROMISE_MAX } from '@holdfast/membership'
 import type { Millis, NodeName, Random } from '@holdfast/primitives'
 import type { NodeSetup, SwarmOptions } from '../world/options.ts'
 import type { World } from '../world/world.ts'
@@ -57,6 +58,19 @@ export function withGrace(options: SwarmOptions, graceMs: Millis): SwarmOptions 
     timing: { ...timing, graceMs },
     nodeLimits: { ...nodeLimits, sessionLeaseMs: nodeLimits.sessionLeaseMs + graceMs },
     boundMs: boundMs + 3 * graceMs,
+  }
+}
+
+/** The timeout is given in lease durations. As in production, `sessionLeaseMs` does not cap it. */
+export function withTimeout(options: SwarmOptions, inLeases: number = 10 / 3): SwarmOptions {
+  const { timing, nodeLimits, boundMs } = options
+  const timeoutMs = Math.min(ORDERED_PROMISE_MAX, Math.round(inLeases * timing.promiseMs))
+  return {
+    ...options,
+    timeoutMs,
+    timing: { ...timing, sessionTimeoutMs: timeoutMs },
+    nodeLimits: { ...nodeLimits, sessionLeaseMs: Math.max(nodeLimits.sessionLeaseMs, timeoutMs) },
+    boundMs: boundMs + 2 * timeoutMs,
   }
 }
 

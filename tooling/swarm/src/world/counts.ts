@@ -47,6 +47,10 @@ const numbers = [
   'directedReclaims',
   'settledReadings',
   'lies',
+  'registrations',
+  'extendedMoves',
+  'adoptedEntries',
+  'expiredEntries',
 ] as const
 
 /** The work that a world did. A run with too little work proves nothing. */

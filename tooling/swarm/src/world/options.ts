@@ -82,6 +82,8 @@ export interface SwarmOptions {
   /** Once the cluster exists, a node without a record is started with `join`. */
   readonly joinsLater?: true
   readonly timing: MembershipTiming
+  /** The longest session timeout that the cluster ever has. */
+  readonly timeoutMs?: Millis
   /** How long a node waits before it helps to bootstrap a cluster. Default: two heartbeats. */
   readonly listenMs?: Millis
   /**

@@ -23,6 +23,7 @@ import { WaitObserver } from '../observer/observer.ts'
 import { countMessages, RouteReader, type RouteReaderSetup } from '../observer/route-reader.ts'
 import { countShortTurns, createCounter, type WorkCounts } from './counts.ts'
 import { createMoveCounter } from './move-counts.ts'
+import { countAdopted, createTimeoutCounter } from './timeout-counts.ts'
 
 export interface Watch {
   readonly observer: Observer<NodeInput, NodeOutput, NodeMachine>
@@ -54,7 +55,7 @@ export interface WatchSetup extends Pick<RouteReaderSetup, 'afterTurn' | 'nodes'
 export function createWatch(setup: WatchSetup): Watch {
   const { counts, now } = setup
   const waitObserver: WaitObserver = new WaitObserver({ now, tell: (fact) => tell.onWaits(fact) })
-  const counters = [createCounter(counts), createMoveCounter(counts)]
+  const counters = [createCounter(counts), createMoveCounter(counts), createTimeoutCounter(counts)]
   const tell = combineCheckers([...counters, ...setup.checkers(waitObserver.locks)])
   const nodes = (): readonly WorldNode[] => setup.nodes().filter((node) => !setup.isLeftOut(node))
   const routes = new RouteReader({ ...setup, tell, nodes })
@@ -150,9 +151,10 @@ function observeSessions(
         const fact = { at: now(), process: processOf(node), session, event }
         for (const listener of [tell, waitObserver]) listener.onEvent(fact)
         setup.onSession(node, output)
-      } else if (output.kind === 'send')
+      } else if (output.kind === 'send') {
         counts.directedReclaims += countMessages(output.packet, 'reclaim-at')
-      else if (output.kind === 'fence') setup.onFence(node, output)
+        counts.adoptedEntries += countAdopted(node.machine?.view, output)
+      } else if (output.kind === 'fence') setup.onFence(node, output)
       else if (output.kind === 'store') setup.onWrite(node, output.record)
       else if (output.kind === 'register-request') setup.onRequest(node, output)
       else if (output.kind === 'observed') noteObserved({ tell, counts, at: now() }, output.fact)

@@ -23,6 +23,7 @@ import {
   type Intercept,
 } from '../client/connection.ts'
 import type { Client } from '../client/contract.ts'
+import { drawClientTimeout } from '../draw/draw-clients.ts'
 import { createCounts } from './counts.ts'
 import { createNodeProgram } from './node-program.ts'
 import { type ClientOptions, NO_CUTS_MS, type SwarmOptions } from './options.ts'
@@ -303,6 +304,10 @@ export class World {
         pingMsMax: this.options.pingMs,
         guardMs: this.options.timing.guardMs,
         backUpAfterMs: this.options.pingMs / 20,
+        sessionTimeoutMs: drawClientTimeout(
+          this.options,
+          this.simulation.random(`timeout of ${options.name}`),
+        ),
       },
       outliveMs: this.#drawOutliveMs(options.name),
       hasThread: this.simulation.random(`thread of ${options.name}`).chance(1, 2),

@@ -1,0 +1,36 @@
+import type { Instant, Millis } from '@holdfast/primitives'
+import type { SessionEvent } from '@holdfast/session'
+
+const NEVER: Instant = Number.NEGATIVE_INFINITY
+
+/** The latest expiry that a client may derive from the events of one connection. */
+export class GrantedLease {
+  readonly #expiryOf: (sent: Instant, forMs: Millis) => Instant
+  #base = NEVER
+  #offer = NEVER
+  #extension = NEVER
+
+  constructor(expiryOf: (sent: Instant, forMs: Millis) => Instant) {
+    this.#expiryOf = expiryOf
+  }
+
+  get until(): Instant {
+    return Math.max(this.#base, this.#extension)
+  }
+
+  /** An offer counts only once its route is registered (T2). */
+  onEvent(event: SessionEvent, now: Instant): void {
+    if ('keptMs' in event) this.#base = Math.max(this.#base, now + event.keptMs)
+    if (event.kind === 'registered') this.#extension = this.#offer
+    if (event.kind !== 'pong') return
+    const { sent, authorityMs, extendedMs, offeredMs = extendedMs ?? NEVER } = event
+    this.#base = Math.max(this.#base, this.#expiryOf(sent, authorityMs))
+    this.#offer = Math.max(this.#offer, this.#expiryOf(sent, offeredMs))
+    if (extendedMs !== undefined) this.#extension = this.#offer
+  }
+
+  /** A failover with a ledger keeps the earlier of the last extension and the new offer (T5). */
+  inherit(last: GrantedLease): void {
+    this.#extension = Math.max(this.#extension, Math.min(last.#extension, this.#offer))
+  }
+}

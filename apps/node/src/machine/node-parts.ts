@@ -56,7 +56,7 @@ export class NodeParts {
     this.threat = (now) => storeOutageReason(this.membership, storeName(), now)
     this.adminCommands = new AdminCommands(this.membership, this.outbox)
     this.routes = this.#createRoutes()
-    this.routes.registry.hasOutlivedPredecessors = options.quickStart === true && record.isClean
+    this.routes.registry.wasClean = options.quickStart === true && record.isClean
     this.locks = this.#createLockLayer(options)
     this.engine = this.locks.engine
     const keptMs = keptMsOf(options)

@@ -365,6 +365,10 @@ export class RunningIncarnation {
     this.#peers.close()
     await this.#parts.transport.close()
     await this.#parts.withdrawToken()
+    const isAsked = end.why === 'closed' || end.why === 'left'
+    const record = isAsked ? this.#machine?.lastRecord?.(this.#clock.now()) : undefined
+    // Without this write the next start is only slower.
+    if (record !== undefined) await this.#parts.store.write(record).catch(() => undefined)
     this.#over.resolve(end)
   }
 

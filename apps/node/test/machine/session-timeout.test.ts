@@ -149,8 +149,11 @@ test.for([
   program.take(1, 'job')
   if (!holds) program.await(program.call({ kind: 'unlock', lock: 1 }))
   program.isFrozen = true
-  for (const name of ALL) cluster.give(name, { kind: 'leave' })
-  for (const name of ALL) cluster.untilStopped(name)
+  for (const name of ALL)
+    cluster.records.set(
+      name,
+      cluster.machine(name).lastRecord(cluster.now) ?? cluster.records.get(name),
+    )
   if (end !== 'stop') startAll()
   expect(startAll() > 7_000).toBe(waits)
 })

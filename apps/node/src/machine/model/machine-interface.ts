@@ -19,6 +19,8 @@ export interface NodeMachine extends Machine<NodeInput, NodeOutput> {
   answerNow(session: number, call: SessionCall, now: Instant): SessionEvent | undefined
   /** The state of this node and of its cluster, as this node sees it. */
   status(now: Instant): NodeStatus
+  /** After the last input: a record to write, if one can speed up the next start. */
+  lastRecord?(now: Instant): unknown
   /** The installed view. */
   readonly view: View | undefined
   /** The node's components, for reports, checkers and tests. Read-only. */

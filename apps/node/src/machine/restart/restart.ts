@@ -36,14 +36,14 @@ export class Restart {
   }
 
   /** Notes a clean shutdown, unless a client may rely on an extension of this or an earlier incarnation (T8). */
-  onLeft(now: Instant): void {
+  lastRecord(now: Instant): unknown {
     const { routes, engine, record } = this.#node
-    if (!this.#isQuick || !routes.registry.hasOutlivedPredecessors) return
+    if (!this.#isQuick || !routes.registry.isClean) return undefined
     const isRelied = (route: Route): boolean =>
       route.extendedUntil > now &&
       !route.isGivenUp &&
       (isUnfinished(route) || engine.sizeOf(route.session) > 0)
-    if (![...routes.table.all()].some(isRelied)) record.noteCleanShutdown()
+    return [...routes.table.all()].some(isRelied) ? undefined : record.asClean
   }
 
   deadline(): Instant | undefined {

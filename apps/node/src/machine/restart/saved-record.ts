@@ -187,11 +187,10 @@ export class SavedRecord {
     this.store(WRITE_TO_FORGET)
   }
 
-  /** The last write of an incarnation. */
-  noteCleanShutdown(): void {
-    if (this.#saved !== undefined || this.#membership === undefined) return
-    const record = { ...(this.#membership as object), saved: CLEAN }
-    this.#outbox.put({ kind: 'store', write: WRITE_TO_FORGET, record })
+  /** The record with the note of a clean shutdown. */
+  get asClean(): unknown {
+    if (this.#saved !== undefined || this.#membership === undefined) return undefined
+    return { ...(this.#membership as object), saved: CLEAN }
   }
 
   /** Writes the record, for the membership or for the saved locks. */

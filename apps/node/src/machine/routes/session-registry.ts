@@ -43,8 +43,8 @@ export function longestWaitMs(view: View): Millis {
 export class SessionRegistry {
   readonly pending: PendingEntries = new PendingEntries()
   isInformed = false
-  /** True once no extension of this node's earlier incarnations can be valid. */
-  hasOutlivedPredecessors = false
+  /** `isClean` as of the last view, or of the last incarnation's shutdown. */
+  wasClean = false
   #members = new Map<NodeId, OfMember>()
   #clusterId: string | undefined
   #longestWaitMs: Millis = 0
@@ -60,8 +60,13 @@ export class SessionRegistry {
     return this.isInformed && this.pending.isEmpty
   }
 
+  /** True once no extension of this node's earlier incarnations can be valid. */
+  get isClean(): boolean {
+    return this.wasClean || (this.#longestWaitMs > 0 && this.isSettled)
+  }
+
   install(view: View, self: ViewMember): void {
-    this.hasOutlivedPredecessors ||= this.#longestWaitMs > 0 && this.isSettled
+    this.wasClean = this.isClean
     // A store may have lost the view that admitted a node.
     this.#uncleanCount = view.store === undefined ? view.lastId : Infinity
     this.#longestWaitMs = longestWaitMs(view)
@@ -100,7 +105,7 @@ export class SessionRegistry {
   /** This member's list for the view that it has just installed. No later message may overtake it. */
   list(own: readonly RegistryEntry[], now: Instant): readonly RegistryList[] {
     if (this.#longestWaitMs === 0) return []
-    const { isInformed, hasOutlivedPredecessors: isClean } = this
+    const { isInformed, isClean } = this
     const pending = this.pending.list(now)
     const length = Math.ceil(Math.max(1, own.length, pending.length) / LIST_ENTRIES_MAX)
     return Array.from({ length }, (_, index) => {

@@ -4,10 +4,11 @@ import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { connect } from '@holdfast/client'
 import { createNode } from '@holdfast/node'
-import { afterEach, expect, test, vi } from 'vitest'
+import { afterEach, expect, onTestFinished, test, vi } from 'vitest'
 import { readAccess } from '../src/access/access.ts'
 import { openCluster } from '../src/access/open-cluster.ts'
 import { folderOfTest } from './folder.ts'
+import { startCommand } from './running.ts'
 import { Tunnel } from './tunnel.ts'
 
 const token = 'a-token-for-the-clients'
@@ -21,12 +22,34 @@ function selfSigned(cwd: string, name: string) {
   return { cert, key }
 }
 
+/** A program of a child agent, in the shape of a cluster with one lock. */
+async function throughAgent() {
+  const { child, said, stdout, ended } = startCommand(['agent'])
+  onTestFinished(() => void child.kill('SIGKILL'))
+  const say = (line) => child.stdin.write(`${JSON.stringify(line)}\n`)
+  let call = 0
+  const ask = async (line) => {
+    call += 1
+    say({ ...line, call, lock: 1 })
+    await said(`"call":${call},`)
+    expect(stdout().match(/"granted"/g)).toHaveLength(call)
+    return { held: true, convert: (mode) => ask({ kind: 'convert', mode }) }
+  }
+  say({ kind: 'hello', version: 1, mayBlockMs: 600_000 })
+  await said('hello')
+  return {
+    lockspace: () => ({ acquire: (name) => ask({ kind: 'request', name }) }),
+    [Symbol.asyncDispose]: () => child.stdin.end() && ended,
+  }
+}
+
 test.for([
   ['a program', () => connect()],
   ['a program with an address', (address) => connect(address)],
   ['the connection thread', () => connect({ mayBlockMs: 60_000 })],
   ['the option caFile', (address, caFile) => connect(address, { token, tls: { caFile } })],
   ['the command', async () => openCluster(await readAccess({}, process.env))],
+  ['the agent', throughAgent],
 ])('%s follows a new CA, and keeps it while its file is broken', async ([, open], { skip }) => {
   skip(spawnSync('openssl', ['version']).status !== 0, 'needs openssl')
   const folder = await folderOfTest()

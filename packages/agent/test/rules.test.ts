@@ -211,3 +211,29 @@ test('the programs of an agent share the counts of lockspaces', () => {
   served({ token: 'of another team' }, counts).say({ kind: 'count', call: 1, change: 'up' })
   expect(programs[0].say({ kind: 'count', call: 1 })).toMatchObject([{ count: 0 }])
 })
+
+test.for([
+  [0, 2_000, 3_000, 3_000],
+  [2_000, 2_000, 5_000, 5_000],
+  [30_000, 2_000, 9_000, 33_000],
+  [1_000, 8_000, 8_000, 9_000],
+])('with mayBlockMs %i and a base lease of %i, an extended sublease lasts %i', (row) => {
+  const [mayBlockMs, baseUntil, deadline, silentAt] = row
+  const { machine, put, say } = holding({ mayBlockMs })
+  put({ kind: 'trust', until: 9_000, baseUntil })
+  expect(say({ kind: 'ping', sent: 1 })[0].trustMs).toBe(Math.floor((deadline * 0.99) / 1.01))
+  expect(machine.deadline()).toBe(silentAt)
+})
+
+test('a short sublease is renewed until the extension ends', () => {
+  const { put, say } = holding()
+  put({ kind: 'trust', until: 9_010, baseUntil: 2_000 })
+  const pongs = [2_000, 4_000, 6_000, 8_000].flatMap((at) => say({ kind: 'ping', sent: at }, at))
+  expect(pongs.map(({ trustMs }) => trustMs)).toEqual([2_940, 2_940, 2_940, 990])
+})
+
+test('the first grant comes with the extension', () => {
+  const { put, ask, grant } = served({ mayBlockMs: 30_000 })
+  put({ kind: 'trust', until: 5_050, baseUntil: 3_000 })
+  expect(grant(ask(1))).toMatchObject([{ trustMs: 4_950 }, { outcome: 'granted' }])
+})

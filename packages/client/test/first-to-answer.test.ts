@@ -26,3 +26,13 @@ test('an address is busy only while its backlog moves', async () => {
   await Promise.all(runs)
   expect(isBusy()).toBe(false)
 })
+
+test('dials that began in an outage do not prevent a new one', async () => {
+  const port = { close: never }
+  let lost = 5
+  const dial = async () => (lost-- > 0 ? never() : port)
+  expect(await firstToAnswer([{ dial, isBusy: () => false }], 1, undefined)).toEqual({
+    port,
+    at: 0,
+  })
+})

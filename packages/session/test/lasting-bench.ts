@@ -94,8 +94,8 @@ export class LastingBench {
   }
 
   /** Answers the last ping on that connection. */
-  pong(connection, authorityMs = AUTHORITY_MS) {
-    this.event(connection, { ...this.#pings.get(connection), kind: 'pong', authorityMs })
+  pong(connection, authorityMs = AUTHORITY_MS, more = {}) {
+    this.event(connection, { ...this.#pings.get(connection), kind: 'pong', authorityMs, ...more })
   }
 
   cut(connection, isOwn = false) {

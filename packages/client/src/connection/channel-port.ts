@@ -113,6 +113,8 @@ class CallQueue {
     else if (count === 1) setImmediate(this.#endTurn)
     // A long loop of calls runs no microtask.
     if (call.kind === 'ping') this.#flush()
+    // The process may exit next.
+    else if (call.kind === 'close') this.writeAll()
     if (count !== this.#batchSize) return
     this.#batchSize *= 2
     this.#flush()

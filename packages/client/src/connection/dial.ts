@@ -201,8 +201,8 @@ async function dialWithRetries<Result extends Dialed>(
   }
 }
 
-/** For this many ms the backoff stays short, because a long pause could outlast the session lease. */
-const HURRY_MS = 3_000
+/** For this many ms the backoff stays short, because a long pause could outlast the session timeout. */
+const HURRY_MS = 10_000
 
 /** After this time the client tries the next address, too, in ms. */
 const HEAD_START_MS = { first: 1_000, moving: 250 }

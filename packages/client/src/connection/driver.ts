@@ -42,6 +42,7 @@ export abstract class Driver<Input, Output extends { readonly kind: string }> {
   readonly #closing = new AbortController()
   readonly #alarm: Alarm
   #lastConnection = FIRST
+  #isStopping = false
   isExecuting = false
 
   constructor(
@@ -94,6 +95,7 @@ export abstract class Driver<Input, Output extends { readonly kind: string }> {
     this.isExecuting = false
     // Between two connections nothing else keeps the process alive.
     if (!keepsDeadline) this.#alarm.set(this.#machine.deadline(), this.#ports.size === 0)
+    if (this.#isStopping) this.stop()
     this.onExecuted?.()
   }
 
@@ -113,10 +115,16 @@ export abstract class Driver<Input, Output extends { readonly kind: string }> {
     this.#ports.delete(connection)
   }
 
-  /** Call this when the machine has ended. */
+  /** Call this when the machine has ended. While it still delivers its `close`, it has a deadline. */
   protected stop(): void {
+    this.#isStopping = this.#machine.deadline() !== undefined
+    if (this.#isStopping) return
     this.#closing.abort()
     for (const connection of [...this.#ports.keys()]) this.#hangUp(connection)
+  }
+
+  protected get isStopped(): boolean {
+    return this.#closing.signal.aborted
   }
 
   protected listen(connection: number = FIRST, more: Pick<SessionPortEvents, 'onNews'> = {}): void {

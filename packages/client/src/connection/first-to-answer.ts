@@ -11,8 +11,10 @@ interface Candidate {
   isBusy(): boolean
 }
 
-/** The maximum number of extra dials while a node is unresponsive. */
-const REDIALS_MAX = 4
+/** How many extra dials follow at the pace of the head start, while a node is unresponsive. */
+const QUICK_REDIALS = 4
+/** The pace of later ones. After an outage a session has under 2 s, and TCP may repeat a lost SYN later than that. */
+const REDIAL_MS = 600
 /** A given reason saves the stack of a new error. */
 const DECIDED = 'another node has answered first'
 
@@ -51,12 +53,14 @@ export async function firstToAnswer(
     }
     const beginNext = (): void => {
       const turn = begun
-      if (turn === dials.length + REDIALS_MAX || decided.signal.aborted) return
+      if (decided.signal.aborted) return
       begun += 1
       stopTimer?.()
       const candidate = dials[turn % dials.length]
+      const waitMs =
+        begun < dials.length + QUICK_REDIALS ? headStartMs : Math.max(headStartMs, REDIAL_MS)
       const wait = (): void => {
-        stopTimer = waitByTimer(headStartMs, () => (candidate?.isBusy() ? wait() : beginNext()))
+        stopTimer = waitByTimer(waitMs, () => (candidate?.isBusy() ? wait() : beginNext()))
       }
       wait()
       candidate?.dial(over).then((outcome) => take(outcome, turn), reject)

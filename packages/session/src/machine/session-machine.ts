@@ -154,7 +154,8 @@ export class RoutedSession extends DeprecatedMembers {
   }
 
   deadline(): Instant | undefined {
-    if (this.ended !== undefined || this.#openedAt === undefined) return undefined
+    if (this.ended !== undefined) return this.failover.deadline()
+    if (this.#openedAt === undefined) return undefined
     const { sessionTimeoutAt, until } = this.failover.conn.lease
     const next = Math.min(sessionTimeoutAt, this.#pingDueAt)
     return earliestOf(

@@ -26,6 +26,7 @@ import { type CallSink, Sender } from '../ledger/trees.ts'
 import type { SessionEnd } from '../model/end-reasons.ts'
 import type { SessionCall, SessionEvent } from '../model/messages.ts'
 import { ticketOf } from '../model/ticket.ts'
+import { Closing, mayBeAwaited } from './closing.ts'
 import { EarlierConnections } from './earlier-connections.ts'
 import { type Goal, NextNode } from './next-node.ts'
 import { AHEAD_MAX, NodeConnection } from './node-connection.ts'
@@ -70,6 +71,7 @@ export class FailoverManager implements CallSink {
   #lastEvent: Event<'closed'> | undefined
   #wantsStandby: boolean
   #watchedAt: Instant = 0
+  #closing: Closing | undefined
 
   constructor(options: FailoverOptions, owner: FailoverOwner) {
     const { limits, first } = options
@@ -108,7 +110,7 @@ export class FailoverManager implements CallSink {
 
   deadline(): Instant | undefined {
     const { attached, end, lease } = this.conn
-    if (this.#phase === 'over' || attached === undefined) return undefined
+    if (this.#phase === 'over' || attached === undefined) return this.#closing?.deadline()
     const due = end === undefined ? lease.stalledAt : lease.until
     const own = due !== undefined && due > this.#watchedAt ? due : undefined
     return earliestOf(this.next.deadline(), own, this.#timeout.deadline())
@@ -189,7 +191,8 @@ export class FailoverManager implements CallSink {
 
   take(input: ConnectionInput, now: Instant): void {
     if (this.#phase === 'over') {
-      if (input.kind === 'dialed')
+      if (this.#closing !== undefined) this.#closing.take(input, now)
+      else if (input.kind === 'dialed')
         this.#owner.put({ kind: 'hang-up', connection: input.connection })
       return
     }
@@ -340,6 +343,13 @@ export class FailoverManager implements CallSink {
   #attach(conn: NodeConnection, now: Instant): void {
     // A pause of one node can delay the renewals of all. Against a stale lease, any candidate would win then.
     if (this.conn.end === undefined && !this.conn.isLeaving) this.#owner.ping(now)
+    this.#sendAttach(conn, this.ledger.locks.size)
+    this.#saves.onAttach(conn, this.conn)
+    this.#timeout.beforeAttach(conn, this.conn, now)
+    conn.ping(now)
+  }
+
+  #sendAttach(conn: NodeConnection, locks: number): void {
     this.#route += 1
     if (this.#introduction !== undefined) conn.send(this.#introduction)
     conn.send({
@@ -347,12 +357,9 @@ export class FailoverManager implements CallSink {
       call: OWN_CALL,
       secret: this.#options.offer?.secret ?? '',
       route: this.#route,
-      locks: this.ledger.locks.size,
+      locks,
       outliveMs: conn.params.outliveMs,
     })
-    this.#saves.onAttach(conn, this.conn)
-    this.#timeout.beforeAttach(conn, this.conn, now)
-    conn.ping(now)
   }
 
   #confirm(next: NodeConnection, now: Instant): void {
@@ -408,6 +415,15 @@ export class FailoverManager implements CallSink {
   /** `close`: the program has been notified of the end, so the nodes may free its locks (C3). */
   end(how: { readonly close: boolean; readonly isLoss: boolean }): void {
     this.#phase = 'over'
-    for (const conn of [this.conn, this.next.conn, ...this.#earlier.all()]) conn?.hangUp(how)
+    const { conn, next } = this
+    const isAwaited = how.close && mayBeAwaited(conn, this.#watchedAt)
+    const standby = next.hasSpare ? next.conn : undefined
+    const kept = isAwaited ? [conn, standby] : []
+    for (const one of [conn, next.conn, ...this.#earlier.all()])
+      if (!kept.includes(one)) one?.hangUp(how)
+    if (!isAwaited) return
+    conn.sendClose(how.isLoss)
+    const attach = (other: NodeConnection): void => this.#sendAttach(other, 0)
+    this.#closing = new Closing({ put: this.#owner.put, attach }, conn, standby, this.#watchedAt)
   }
 }

@@ -114,9 +114,13 @@ export class NodeConnection {
     return this.lease.baseUntil
   }
 
+  sendClose(isLoss = false): void {
+    this.send({ kind: 'close', call: OWN_CALL, ...(isLoss && { isLoss }) })
+  }
+
   /** With `close` the node need not wait for the session lease to expire. */
   hangUp({ close, isLoss }: { readonly close: boolean; readonly isLoss?: boolean }): void {
-    if (close) this.send({ kind: 'close', call: OWN_CALL, ...(isLoss && { isLoss }) })
+    if (close) this.sendClose(isLoss)
     if (this.end === undefined) this.#put({ kind: 'hang-up', connection: this.params.connection })
     this.end ??= 'the client has closed the connection'
   }

@@ -110,6 +110,7 @@ class ThreadSession extends Driver<LastingInput, LastingOutput> {
   readonly #standIn: StandIn
   readonly #events: SessionEvent[] = []
   #timer: NodeJS.Timeout | undefined
+  #isClosed = false
 
   constructor(options: DriverOptions, others: Map<string, string>, request: DialRequest) {
     const { port, limits } = request
@@ -156,6 +157,12 @@ class ThreadSession extends Driver<LastingInput, LastingOutput> {
     this.stop()
     Atomics.store(this.#request.done, 0, 1)
     Atomics.notify(this.#request.done, 0)
+    this.#isClosed = true
+    this.onExecuted()
+  }
+
+  protected override onExecuted(): void {
+    if (this.#isClosed && this.isStopped) this.#request.port.close()
   }
 
   protected execute(output: LastingOutput): void {

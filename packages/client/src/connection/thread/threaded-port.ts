@@ -47,6 +47,7 @@ export class ThreadedPort implements SessionPort {
     const end = (reason: string): void => {
       if (this.#isClosed) return
       this.#end()
+      this.#ends.port.close()
       events.onClose(reason)
     }
     this.#ends.port.on('message', (message: FromThread) => {
@@ -68,7 +69,10 @@ export class ThreadedPort implements SessionPort {
     return readLeaseUpdates(this.#ends.leaseUpdates, now)
   }
 
-  /** Returns when the last calls are on their way: the program may end next, and the thread with it. */
+  /**
+   * Returns when the last calls are on their way: the program may end next, and the thread with it. The thread closes
+   * the port, which so keeps the process alive until a node has the `close`.
+   */
   close(): void {
     if (this.#isClosed) return
     this.#flush()
@@ -79,7 +83,6 @@ export class ThreadedPort implements SessionPort {
 
   #end(): void {
     this.#isClosed = true
-    this.#ends.port.close()
     this.#ends.leaseUpdates.close()
   }
 }

@@ -234,7 +234,7 @@ describe('settings', () => {
   })
 
   it.each([
-    [{ format: 2 }, {}, 'has format 2, and this release reads format 1'],
+    [{ format: 3 }, {}, 'has format 3, and this release reads format 1'],
     [{ view: 7 }, {}, 'is damaged'],
     [{}, { timing: TIMING_FAST }, 'its cluster has agreed on default'],
     [{}, { store: { aloneMs: 70_000 } }, 'aloneMs must be'],

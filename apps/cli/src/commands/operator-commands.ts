@@ -61,7 +61,7 @@ export function addClusterCommands(program: Command, onExitCode: OnExitCode): vo
   for (const order of adminCommands) addAdminCommand(program, order, change)
   withAccess(program.command('timing'))
     .description('show or change the timing of the whole cluster')
-    .argument('[words...]', 'default, fast or wan, or single values, as in graceMs=5000')
+    .argument('[words...]', 'default, fast or wan, or single values, as in sessionTimeoutMs=10000')
     .action(async (words: readonly string[], flags: GlobalOptions) => {
       const { timing } = await import('./timing.ts')
       const on = words.length === 0 ? view : change

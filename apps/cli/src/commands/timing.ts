@@ -1,6 +1,6 @@
 /** `holdfast timing`: shows or changes the timing of the whole cluster. */
-import type { Cluster } from '@holdfast/client'
-import { EXIT, ExitError } from '../io/exit-code.ts'
+import type { Cluster, NodeStatus } from '@holdfast/client'
+import { EXIT, ExitError, usageError } from '../io/exit-code.ts'
 import { type Terminal, toJson } from '../io/terminal.ts'
 import { awaitMembers } from '../io/trouble.ts'
 import { runAdminCommand } from './admin-command.ts'
@@ -21,10 +21,29 @@ export async function timing(
   const current = first.includes('=') ? await currentTiming(cluster) : []
   const text = [...current.filter((word) => !fields.includes(fieldOf(word))), ...words].join(' ')
   const order = `timing ${text}`
-  await runAdminCommand(cluster, order, terminal)
+  const before = await cluster.status()
+  await runAdminCommand(cluster, order, terminal).catch((error: unknown) => {
+    throw explainOldNode(error, before, text)
+  })
   const done = `all nodes use the timing ${text}; nodes that are started with another one stop`
-  terminal.tell(done, { order })
+  terminal.tell([done, ...noteOnTimeout(before, text)].join('\n'), { order })
   return EXIT.ok
+}
+
+/** A node of 0.3.0 takes the field for a syntax error. Its version alone does not tell, in a bundled program. */
+function explainOldNode(error: unknown, { node }: NodeStatus, text: string): unknown {
+  const isUnknown = error instanceof Error && error.message.endsWith('"timing default|fast|wan"')
+  if (!isUnknown || !text.includes('sessionTimeoutMs=')) return error
+  return usageError(`${node} runs a release without sessionTimeoutMs: upgrade it first`, {
+    cause: error,
+  })
+}
+
+/** A profile names a whole timing, and so turns the session timeout off. */
+function noteOnTimeout(before: NodeStatus, text: string): readonly string[] {
+  const had = before.timing?.split(' ').find((word) => fieldOf(word) === 'sessionTimeoutMs')
+  if (had === undefined || text.includes('sessionTimeoutMs=')) return []
+  return [`the session timeout is off; restore it: holdfast timing ${had}`]
 }
 
 function fieldOf(word: string): string | undefined {

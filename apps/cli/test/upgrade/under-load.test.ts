@@ -1,18 +1,18 @@
 /**
- * The manual's steps from 0.2.0, on real processes, while programs of both releases use the cluster.
+ * The manual's steps from 0.2.0 and 0.3.0, on real processes, while programs of both releases use the cluster.
  * Most trials have the default timing, so they need an otherwise idle machine.
  */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
 import getPort from 'get-port'
 import { afterAll, beforeAll, describe, expect, onTestFinished } from 'vitest'
 import { isOnDemand, SOURCE, watch } from '../running.ts'
 import { needs, newFolder, startEtcdCluster, startPostgres, urlAt } from '../stores/servers.ts'
 import { checkOut, hasCommit, REPOSITORY } from './checkout.ts'
 
-const RELEASE = '70b42f09'
 const token = 'a-token-for-the-clients'
 const peerToken = 'a-token-for-the-nodes'
 const addressOf = (port: number) => `ws://127.0.0.1:${port}`
@@ -26,9 +26,11 @@ function start(file: string, args: readonly string[], variables = {}, ipc = []) 
   return running
 }
 
+const run = (port: number, ...args: string[]) =>
+  start(join(REPOSITORY, 'apps/cli/src/main.ts'), [...args, '--address', addressOf(port)]).ended
+
 async function holdfast(port: number, ...args: string[]): Promise<string> {
-  const main = join(REPOSITORY, 'apps/cli/src/main.ts')
-  const { code, stdout, stderr } = await start(main, [...args, '--address', addressOf(port)]).ended
+  const { code, stdout, stderr } = await run(port, ...args)
   expect(code, stderr).toBe(0)
   return stdout
 }
@@ -48,7 +50,12 @@ async function startProgram(trial, settings) {
   await said('loaded')
   await call('start')
   await call('hold', locksOf(settings.name))
-  return { name: settings.name, call, stop: () => call('stop').then(() => child.disconnect()) }
+  return {
+    name: settings.name,
+    child,
+    call,
+    stop: () => call('stop').then(() => child.disconnect()),
+  }
 }
 
 const NODES = {
@@ -62,7 +69,8 @@ const NODES = {
     const main = join(checkout, 'apps/cli/src/main.ts')
     const variables = peers && { HOLDFAST_PEER_TOKEN: peerToken }
     const { child, said, ended } = start(main, ['node', '--skip-rehearsal', ...flags], variables)
-    await said('has recovered')
+    const halted = ended.then(({ stdout, stderr }) => Promise.reject(new Error(stdout + stderr)))
+    await Promise.race([said('has recovered'), halted])
     return { stop: async () => expect(child.kill() && (await ended)).toMatchObject({ code: 0 }) }
   },
   replicas(trial, checkout: string, { port, ...settings }) {
@@ -73,7 +81,50 @@ const NODES = {
   },
 }
 
-async function upgrade(trial, released: string, startNode, settings): Promise<void> {
+async function from020({ nodes, ports: [port], restart, work, trial }): Promise<void> {
+  for (const at of nodes.keys()) await restart(at)
+  await work()
+  // 0.2.0 invalidates a value if a writer's request is in flight when its master leaves. The bytes stay.
+  trial.validFrom = process.hrtime.bigint()
+  expect(await holdfast(port, 'timing')).toContain('rho=0.01')
+  await holdfast(port, 'timing', 'rho=0.05')
+  await restart(0)
+  expect(await holdfast(port, 'timing')).not.toContain('rho=0.01')
+}
+
+async function from030({ nodes, ports, restart, work, released, current }): Promise<void> {
+  const [port] = ports
+  const adopt = ['timing', 'sessionTimeoutMs=10000']
+  const last = nodes.length - 1
+  for (let at = 0; at < last; at += 1) await restart(at)
+  // The last old node is named whichever node is asked.
+  const { node } = JSON.parse(await holdfast(ports[last], 'members', '--json'))
+  for (const asked of [port, ports[last]]) {
+    const { code, stderr } = await run(asked, ...adopt)
+    expect([code, stderr]).toEqual([64, expect.stringContaining(`${node} runs`)])
+  }
+  await restart(last, released)
+  await restart(last)
+  await restart(0, released)
+  await restart(0)
+  const before = (await holdfast(port, 'timing')).trim()
+  expect(before).not.toContain('sessionTimeoutMs')
+
+  await holdfast(port, ...adopt)
+  await restart(0)
+  expect(await holdfast(port, 'timing')).toBe(`${before} sessionTimeoutMs=10000\n`)
+  await work()
+  current.child.kill('SIGSTOP')
+  await delay(6_000)
+  current.child.kill('SIGCONT')
+  await work()
+
+  await holdfast(port, 'timing', 'sessionTimeoutMs=0')
+  await delay(15_000)
+  await restart(last, released)
+}
+
+async function upgrade(trial, { released, steps }, startNode, settings): Promise<void> {
   const nodes = await Promise.all(settings.map((one) => startNode(trial, released, one)))
   const addresses = settings.map(({ port }) => addressOf(port))
   const client = (name: string, checkout: string) =>
@@ -88,7 +139,7 @@ async function upgrade(trial, released: string, startNode, settings): Promise<vo
     await expect.poll(() => Math.min(turns('old'), turns('new'))).toBeGreaterThan(40)
   }
   const tickets = []
-  const restart = async (at: number) => {
+  const restart = async (at: number, checkout = REPOSITORY) => {
     const replicas = nodes.filter((node) => node.call)
     for (const giver of [old, current, ...replicas]) {
       const resource = `ticket/${tickets.length}`
@@ -99,25 +150,21 @@ async function upgrade(trial, released: string, startNode, settings): Promise<vo
     await work()
     trial.note(`node ${at} stops`)
     await nodes[at].stop()
-    nodes[at] = await startNode(trial, REPOSITORY, settings[at])
+    nodes[at] = await startNode(trial, checkout, settings[at])
     trial.note(`node ${at} is back`)
   }
 
-  for (const at of nodes.keys()) await restart(at)
-  await work()
-  const upgradedAt = process.hrtime.bigint()
-  expect(await holdfast(settings[0].port, 'timing')).toContain('rho=0.01')
-  await holdfast(settings[0].port, 'timing', 'rho=0.05')
-  await restart(0)
-  expect(await holdfast(settings[0].port, 'timing')).not.toContain('rho=0.01')
+  const ports = settings.map(({ port }) => port)
+  await steps({ nodes, ports, restart, work, released, current, trial })
   await work()
 
   for (const [at, ticket] of tickets.entries())
     await (at % 3 ? current : old).call('redeem', ticket)
   const programs = [old, current, ...nodes.filter((node) => node.call)]
   await Promise.all(programs.map(({ call }) => call('finish')))
-  // 0.2.0 invalidates a value if a writer's request is in flight when its master leaves. The bytes stay.
-  expect(trial.holds.filter(({ isInvalid, from }) => isInvalid && from > upgradedAt)).toEqual([])
+  expect(trial.holds.filter(({ isInvalid, from }) => isInvalid && from > trial.validFrom)).toEqual(
+    [],
+  )
 }
 
 /** The holds of a name follow each other, with rising tokens, and each reads the value that the last one wrote. */
@@ -156,12 +203,17 @@ async function voters() {
   })
 }
 
-describe.runIf(isOnDemand && hasCommit(RELEASE))(
-  'skipped without the history, or the store',
-  () => {
+const RELEASES = [
+  { version: '0.2.0', commit: '70b42f09', steps: from020 },
+  { version: '0.3.0', commit: '1a3c78a2', steps: from030 },
+]
+
+describe.runIf(isOnDemand && RELEASES.every(({ commit }) => hasCommit(commit))).each(RELEASES)(
+  'from $version; skipped without the history, or the store',
+  ({ commit, steps }) => {
     let released: string
     beforeAll(() => {
-      released = checkOut(RELEASE)
+      released = checkOut(commit)
     })
     afterAll(() => rmSync(released, { recursive: true }))
 
@@ -172,8 +224,11 @@ describe.runIf(isOnDemand && hasCommit(RELEASE))(
         const notes = []
         const note = (text: string) => notes.push(`${new Date().toJSON().slice(11, 23)} ${text}`)
         onTestFailed(() => console.error(notes.slice(-60).join('\n')))
-        const trial = { holds: [], note, replicas: 0, fail: failure.reject }
-        await Promise.race([upgrade(trial, released, startNode, await settings()), failure.promise])
+        const trial = { holds: [], note, replicas: 0, validFrom: 0n, fail: failure.reject }
+        await Promise.race([
+          upgrade(trial, { released, steps }, startNode, await settings()),
+          failure.promise,
+        ])
         check(trial.holds)
         await annotate(`${trial.holds.length} holds`)
       }
@@ -191,5 +246,26 @@ describe.runIf(isOnDemand && hasCommit(RELEASE))(
       needs('etcd', 'openssl')(`${kind} on etcd`, trialOf(startNode, etcd))
     }
     needs()('a single daemon', trialOf(NODES.daemons, alone))
+
+    const startDaemon = (checkout: string, settings) => NODES.daemons(undefined, checkout, settings)
+    needs().each([0, 2])(
+      'a bootstrap with the old voter n%i has no session timeout',
+      async (old) => {
+        const settings = (await voters()).map(({ timing: _, ...one }) => one)
+        await Promise.all(
+          settings.map((one, at) => startDaemon(at === old ? released : REPOSITORY, one)),
+        )
+        expect(await holdfast(settings[1].port, 'timing')).not.toContain('sessionTimeoutMs')
+      },
+    )
+
+    needs()('an old node refuses a store with a session timeout, also a vacant one', async () => {
+      const [first, second] = await sqlite()
+      const node = await startDaemon(REPOSITORY, first)
+      expect(await holdfast(first.port, 'timing')).toBe('default sessionTimeoutMs=10000\n')
+      await expect(startDaemon(released, second)).rejects.toThrow('speaks version 3')
+      await node.stop()
+      await expect(startDaemon(released, second)).rejects.toThrow('has format 2')
+    })
   },
 )

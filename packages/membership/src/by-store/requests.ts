@@ -3,17 +3,13 @@
  */
 import type { Instant } from '@holdfast/primitives'
 import { isDeath, type JournalEntry } from '../model/journal.ts'
-import {
-  predecessorsOf,
-  SHARED_FORMAT,
-  type SharedRecord,
-  serialOf,
-} from '../model/shared-record.ts'
+import { predecessorsOf, type SharedRecord, serialOf } from '../model/shared-record.ts'
 import { keepaliveMs, requestMs } from '../model/store-timing.ts'
 import { isMember, type View } from '../model/view.ts'
+import { hasSessionTimeout } from '../rules/protocol.ts'
 import { isSelfMember } from '../rules/state.ts'
 import { mustWriteAttachment, nextAttachment } from './attachment.ts'
-import { entryAt, entryView } from './bootstrap.ts'
+import { entryAt, entryView, isVacant } from './bootstrap.ts'
 import { isOutdated } from './dead-processes.ts'
 import { failoverView, fitsConfirmation, mayFailOver, repairView } from './failover.ts'
 import { isInSlowWait } from './ghosts.ts'
@@ -181,7 +177,7 @@ function recordOf(state: StoreState, view: View): SharedRecord {
   const isPutBack = isSelfMember(state) && before?.view.clusterId !== view.clusterId
   const predecessors = isPutBack ? [] : predecessorsOf(view, before)
   return {
-    format: SHARED_FORMAT,
+    format: isVacant(view) && hasSessionTimeout(view) ? 2 : 1,
     stamp: random.hex16() + random.hex16() + serial,
     active,
     view,

@@ -3,12 +3,17 @@ import { hasShape, isListOf, isOneOf, isUint } from '@holdfast/primitives/intern
 import { type Attachment, attachmentRefusal } from './attachment.ts'
 import { isEpoch, isId, isView } from './check-view.ts'
 import type { View } from './view.ts'
-/** The format that this release writes. A new optional field keeps the number, and any other change takes the next. */
-export const SHARED_FORMAT = 1
+
+/**
+ * A new optional field keeps the number, and any other change takes the next. Format 2 has the same fields, and
+ * marks a vacant record with a session timeout. 0.3.0 ignores the protocol version of a vacant record, and would
+ * grant at once, while extended session leases still run.
+ */
+const FORMATS: readonly SharedRecord['format'][] = [1, 2]
 
 /** The one record that a cluster keeps in a store. It is plain JSON. */
 export interface SharedRecord {
-  readonly format: 1
+  readonly format: 1 | 2
   /**
    * The version that a compare-and-swap compares, new with each write: 32 random characters, then the write's
    * sequence number.
@@ -60,7 +65,7 @@ export function serialOf({ stamp }: SharedRecord): number | undefined {
 }
 
 const isShared = hasShape<Omit<SharedRecord, 'attachment'>>(
-  { format: isOneOf([SHARED_FORMAT]), stamp: isId, active: isEpoch, view: isView },
+  { format: isOneOf(FORMATS), stamp: isId, active: isEpoch, view: isView },
   {
     predecessors: isListOf(
       hasShape<RecordVersion>({ clusterId: isId, era: isUint(), serial: isUint() }, {}),
@@ -78,9 +83,9 @@ export function sharedRecordRefusal(value: unknown): string | undefined {
   if (isShared(value) && (value as SharedRecord).view.store !== undefined)
     return attachmentRefusal((value as SharedRecord).attachment)
   const { format } = Object(value) as { readonly format?: unknown }
-  if (typeof format === 'number' && format !== SHARED_FORMAT) {
+  if (typeof format === 'number' && !FORMATS.some((known) => known === format)) {
     return (
-      `the record in the store has format ${format}, and this release reads format ${SHARED_FORMAT}: ` +
+      `the record in the store has format ${format}, and this release reads format ${FORMATS.join(' or ')}: ` +
       'run the release that wrote it, or give this cluster another name'
     )
   }

@@ -12,7 +12,7 @@ interface CommandSyntax {
 }
 
 const forms: Readonly<Record<string, CommandSyntax>> = {
-  timing: { usage: 'timing default|fast|wan', read: changeTiming },
+  timing: { usage: 'timing default|fast|wan [FIELD=VALUE]...', read: changeTiming },
   remove: { usage: 'remove NODE', read: removeNode },
   voters: { usage: 'voters COUNT', read: changeVotersMax },
   drain: { usage: 'drain NODE', read: drainNode },

@@ -11,6 +11,10 @@ replicas: 3
 # How the nodes agree on their members: kubernetes, postgres, etcd or voters. An upgrade cannot change it.
 membership: kubernetes
 
+# How long a silent program keeps its locks, 0 to 10000. Default: 10000 for a new cluster; a running one keeps its own.
+# A pod stops if this differs from its cluster's, so first run: holdfast timing sessionTimeoutMs=...
+sessionTimeoutMs: null
+
 store:
   # For kubernetes: let the first node create NAME-record, so that Argo CD does not track each write.
   omitSecret: false

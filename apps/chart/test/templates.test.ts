@@ -20,6 +20,15 @@ test('without a server, each rendering is the same, and has no credential', asyn
   await helm('lint --strict CHART')
 })
 
+test.each([
+  [undefined, undefined],
+  [0, '0'],
+  [10_000, '10000'],
+])('sessionTimeoutMs %s is given to the nodes as %s', async (sessionTimeoutMs, value) => {
+  const { env } = (await render({ sessionTimeoutMs })).StatefulSet.spec.template.spec.containers[0]
+  expect(env.find(({ name }) => name === 'HOLDFAST_SESSION_TIMEOUT_MS')?.value).toBe(value)
+})
+
 test.each(Object.entries(VARIANTS))(
   '%s: scaling restarts no pod, and nothing waits for readiness',
   async (_, values) => {

@@ -121,7 +121,7 @@ it('refuses an order that the cluster does not allow, and says what to do', () =
     'x is a member of the cluster: stop it first',
     'the cluster knows no node zoe',
     '"remove a b" is not right: write "remove NODE"',
-    'this node knows no admin command "dissolve", only "timing default|fast|wan", "remove NODE", ' +
+    'this node knows no admin command "dissolve", only "timing default|fast|wan [FIELD=VALUE]...", "remove NODE", ' +
       '"voters COUNT", "drain NODE", "resume NODE", "tie-breaker NODE|none"',
     'the cluster knows no node constructor',
   ])

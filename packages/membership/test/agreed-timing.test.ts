@@ -125,8 +125,10 @@ describe('an order to change the timing', () => {
     ]
     orders.forEach((order, number) => void world.input('a', { kind: 'order', number, order }))
     const faults = world.process('a').ordered.map(({ fault }) => fault)
-    expect(faults[0]).toContain('write "timing default|fast|wan"')
-    expect(faults[1]).toBe('"timing quick" is not right: write "timing default|fast|wan"')
+    expect(faults[0]).toContain('write "timing default|fast|wan [FIELD=VALUE]..."')
+    expect(faults[1]).toBe(
+      '"timing quick" is not right: write "timing default|fast|wan [FIELD=VALUE]..."',
+    )
     expect(faults[2]).toBe(
       'suspectMs must be below promiseMs; promiseMs must be at least 4 heartbeatMs; ' +
         'the lease must exceed 2 heartbeatMs',

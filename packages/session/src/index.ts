@@ -45,6 +45,8 @@ export { createSessionMachine } from './machine/session-machine.ts'
 export type { EndReason, LockEnd, SessionEnd } from './model/end-reasons.ts'
 export { CLIENT_LIMITS, type ClientLimits } from './model/limits.ts'
 export {
+  type AwaitedSession,
+  type AwaitedSessions,
   type GrantTerms,
   type LockCall,
   type LockCounts,

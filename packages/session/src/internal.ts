@@ -11,6 +11,7 @@ export { isForStandIn, STAND_IN_CALL, StandIn, type StandInLimits } from './mach
 export { KeptUses } from './machine/kept-uses.ts'
 export type { RoutedInput, RoutedOptions, RoutedOutput } from './machine/machine-interface.ts'
 export { createRoutedSession, type RoutedSession } from './machine/session-machine.ts'
+export { describeAwaited } from './model/describe-awaited.ts'
 export { visible, wordsOfProgram } from './model/describe-program.ts'
 export { clientLimits, isClientLimits, REVOKED_MAX } from './model/limits.ts'
 export { refusalOf } from './model/messages.ts'

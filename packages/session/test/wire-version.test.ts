@@ -136,6 +136,13 @@ test.for([4, 5, 6])('an end of version %i hears of tasks only if it knows of the
   expect('isLoss' in node.callFor({ kind: 'close', call: 3, isLoss: true })).toBe(version > 5)
 })
 
+test.for([6, 7])('a client of version %i hears of awaited sessions only from 7 on', (version) => {
+  const client = new PeerVersion()
+  client.heardCall({ kind: 'ping', call: 1, sent: 1, version })
+  const { status } = client.eventFor({ kind: 'report', call: 2, status: { awaited: {} } })
+  expect('awaited' in status).toBe(version > 6)
+})
+
 test('a ping keeps `renews` whatever the version, so that no other lease passes for that one', () => {
   const ping = {
     kind: 'ping',

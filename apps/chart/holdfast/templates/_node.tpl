@@ -42,6 +42,10 @@
     - name: HOLDFAST_STORE
       valueFrom: { secretKeyRef: { name: {{ .Values.store.urlSecret }}, key: HOLDFAST_STORE } }
     {{- end }}
+    {{- if not (kindIs "invalid" .Values.sessionTimeoutMs) }}
+    - name: HOLDFAST_SESSION_TIMEOUT_MS
+      value: {{ int .Values.sessionTimeoutMs | squote }}
+    {{- end }}
     {{- with .Values.store.outageMs }}
     - name: HOLDFAST_OUTAGE_MS
       value: {{ int . | squote }}

@@ -15,8 +15,8 @@ import { idOf } from './locks-table.ts'
 /** How long a command waits for the locks, in ms. */
 export const REVOKE_TIMEOUT_MS = 30_000
 /**
- * How long a program has to acknowledge a revocation, in ms. By then a session that sends no pings has
- * normally expired.
+ * How long a program has to acknowledge a revocation, in ms. The locks of a silent one stay until its
+ * session times out, which takes at most 10 s.
  */
 export const ACK_TIMEOUT_MS = 4_000
 /** How many locks a message names. */

@@ -40,6 +40,7 @@ export async function status(cluster: Cluster, terminal: Terminal): Promise<numb
   const lines = [
     ...verdictOf(known, waits, terminal.paint),
     ...factsOf(known, use && { ...use, ...callersOf(waits) }),
+    ...hintOnTimeout(known, sessions),
     ...(waits === undefined ? [] : describeWaits(waits, terminal)),
   ]
   const contended = waits && summariesInJson(waits)
@@ -99,6 +100,17 @@ function factsOf(known: NodeStatus, use: Usage | undefined): readonly string[] {
   lines.push(`Programs: ${use.programs}; locks held: ${use.held}, waited for: ${use.waiting}.`)
   if (known.limitedUser) lines.push(`User ${known.limitedUser} sees only some locks and programs.`)
   return lines
+}
+
+/** Only for a cluster that nobody has tuned, and whose holders connect to their nodes: embedded ones gain nothing. */
+function hintOnTimeout(
+  { timing, members, release }: NodeStatus,
+  sessions: readonly SessionReport[] = [],
+): readonly string[] {
+  const isUpgraded = members.every((member) => member.release === release)
+  const wouldHelp = sessions.some(({ held, program }) => held > 0 && program.from !== undefined)
+  if (timing !== 'default' || !isUpgraded || !wouldHelp) return []
+  return ['To keep locks through pauses over 2 s: holdfast timing sessionTimeoutMs=10000']
 }
 
 /** Suggested commands are not wrapped, so that they can be copied. */

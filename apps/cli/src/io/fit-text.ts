@@ -28,7 +28,7 @@ function within(letters: readonly string[], width: number): readonly string[] {
 const BREAK = /(?<=\S)(?<!\(pid) (?!(?:ms|s|min|h)\b(?<=\d \w+))/
 
 /** Breaks a line between its words. Further lines are indented, and a word that fits no line stays whole. */
-export function wrap(line: string, { columns }: Screen): readonly string[] {
+export function wrap(line: string, { columns }: Pick<Screen, 'columns'>): readonly string[] {
   const indent = line.startsWith(' ') ? '    ' : '  '
   const lines: string[] = []
   for (const word of line.split(BREAK)) {

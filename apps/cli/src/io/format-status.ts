@@ -1,4 +1,6 @@
 import type { NodeStatus } from '@holdfast/client'
+import { describeAwaited } from '@holdfast/session/internal'
+import { wrap } from './fit-text.ts'
 import { adviceOnStore, storeLines } from './format-store.ts'
 import { formatMillis, formatTable } from './table.ts'
 import type { Paint } from './terminal.ts'
@@ -85,8 +87,18 @@ export function adviceOf(status: NodeStatus, paint: Paint): readonly string[] {
   return [
     ...(unfenced ? adviceOnFence(unfenced, paint) : adviceOnVotes(status, paint)),
     ...adviceOnStore(status, paint),
+    ...adviceOnSessions(status, paint),
     ...resume,
     ...adviceOnAccess(status, paint),
+  ]
+}
+
+function adviceOnSessions({ awaited }: NodeStatus, paint: Paint): readonly string[] {
+  if (awaited === undefined) return []
+  const lines = wrap(`A recovery ${describeAwaited(awaited)}.`, { columns: 80 })
+  return [
+    ...lines.map((line) => paint.yellow(line)),
+    'The names of lost nodes stay closed until each session fails over or times out.',
   ]
 }
 

@@ -44,6 +44,7 @@ function warningsOf(status: NodeStatus, members: readonly MemberRow[]): readonly
     store?.failure && `The store fails: ${store.failure}.`,
     store?.waitsFor?.length && `The cluster waits for ${store.waitsFor.join(', ')}.`,
     unfenced && `The cluster waits for the fence to stop ${unfenced.join(' and ')}.`,
+    status.awaited && 'A recovery waits for sessions of lost nodes. See: holdfast status',
     accessDiffers && `The access file of ${accessDiffers.join(' and ')} differs.`,
   ].filter((warning) => typeof warning === 'string')
 }

@@ -161,7 +161,7 @@ tests:
   - name: a slow takeover, an absent store and a full node
     interval: 1m
     input_series:
-      - { series: 'holdfast_longest_pause_seconds', values: 3 3 17 17 0x5 }
+      - { series: 'holdfast_longest_pause_seconds', values: 12 12 17 17 0x5 }
       - { series: 'holdfast_store_write_age_seconds', values: 2 3 12 1x6 }
       - { series: 'holdfast_lock_requests_total{result="refused"}', values: 0 1 50x7 }
     promql_expr_test:

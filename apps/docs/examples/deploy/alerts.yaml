@@ -31,14 +31,15 @@ groups:
           runbook_url: http://127.0.0.1:7700/#/apps/docs/operations/monitoring?id=holdfastnoquorum
 
       # Nodes remember these events, so an outage between two scrapes counts, too.
+      # A recovery that waits out the timeout of a dead session takes up to 12 s, and is no outage.
       - alert: HoldfastOutage
         expr: |
-          max by (cluster, namespace, job) (max_over_time(holdfast_longest_pause_seconds[3m])) > 10
+          max by (cluster, namespace, job) (max_over_time(holdfast_longest_pause_seconds[3m])) > 15
           or time() - max by (cluster, namespace, job) (max_over_time(holdfast_last_failure_timestamp_seconds{kind="all-members"}[5m])) < 300
           or time() - min by (cluster, namespace, job) (holdfast_last_failure_timestamp_seconds{kind="lease"}) < 300
         labels: { severity: critical }
         annotations:
-          summary: "Grants have paused for over 10 s, or all nodes have failed at once. See: holdfast status"
+          summary: "Grants have paused for over 15 s, or all nodes have failed at once. See: holdfast status"
           runbook_url: http://127.0.0.1:7700/#/apps/docs/operations/monitoring?id=holdfastoutage
 
       # Members write every 2 s.

@@ -1,4 +1,5 @@
 /** The log message and level of each event. */
+import { describeAwaited } from '@holdfast/session/internal'
 import type { NodeEvent } from '../options/events.ts'
 
 export const levels = ['debug', 'info', 'warn', 'error'] as const
@@ -68,6 +69,7 @@ const templates: TemplatesByKind = {
   ),
   installed: info(({ epoch, members }) => `installs view ${epoch}: ${members.join(', ')}`),
   activated: info(({ epoch }) => `sees that view ${epoch} is active`),
+  'awaiting-sessions': info(describeAwaited),
   recovered: info(({ epoch }) => `has recovered all locks in view ${epoch}`),
   'authority-lost': warn(
     () => 'may not act, as no quorum supports it; its programs must use another node',

@@ -28,6 +28,7 @@ function statusOf({
   limitedUser: __,
   store: ___,
   timing: ____,
+  awaited: _____,
   ...known
 }: NodeStatus): NodeStatus {
   return known

@@ -127,6 +127,7 @@ export class NodeParts {
       membership: this.membership,
       awaitsClients: () => !this.restart.restoring.isOver,
       send: (to, message, now) => this.locks.send(to, message, now),
+      observe: (fact) => this.outbox.observe(fact),
       takesProgress: (member) => this.locks.engine.takesBatches(member),
       replace: (session) => this.sessionManager.lifetimes.replace(session),
       free: (session) => this.sessionManager.free(session),

@@ -138,6 +138,13 @@ const status = fields<NodeStatus>({
   }),
   missing: each(fields({ node: show, address: show, votes: show, answer: show })),
   unfenced: each(show),
+  awaited: fields({
+    count: show,
+    waitMs: show,
+    sessions: each(fields({ id: show, node: show, program }), (one, viewer) =>
+      seesSession(one.program ?? { name: '' }, viewer),
+    ),
+  }),
   accessDiffers: each(show),
   store: fields({
     name: show,

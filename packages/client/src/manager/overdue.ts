@@ -6,7 +6,7 @@
 import type { NodeStatus } from '@holdfast/session'
 import { delay } from '@holdfast/transport/timers'
 import { repeatInAnySession } from '../session/query-any.ts'
-import { textOfStoreWait } from '../session/who-has.ts'
+import { textOfWait } from '../session/who-has.ts'
 import type { SessionManager } from './session-manager.ts'
 
 /**
@@ -28,7 +28,7 @@ async function findReason(manager: SessionManager): Promise<string> {
   const asking = repeatInAnySession(manager.any, (session) => session.status())
   const status = await Promise.race([asking.catch(() => over), over])
   if (status === undefined) return silenceOf(manager)
-  const trouble = textOfStoreWait(status) ?? troubleIn(status)
+  const trouble = textOfWait(status) ?? troubleIn(status)
   if (trouble !== undefined) return trouble
   // A healthy node may still complete the call itself, and it knows who holds the lock.
   await over

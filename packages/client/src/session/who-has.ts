@@ -3,7 +3,7 @@ import { isCompatible, overlaps } from '@holdfast/lock-engine/internal'
 import type { Millis } from '@holdfast/primitives'
 import { defined } from '@holdfast/primitives/internal'
 import type { LockFilter, LockReport, NodeStatus } from '@holdfast/session'
-import { visible, wordsOfProgram } from '@holdfast/session/internal'
+import { describeAwaited, visible, wordsOfProgram } from '@holdfast/session/internal'
 import { delay } from '@holdfast/transport/timers'
 import { busyReason, LockDeniedError, type LockSubject, LockTimeoutError } from '../base/errors.ts'
 import { type RangeLike, rangeOf } from '../base/name.ts'
@@ -141,7 +141,7 @@ function busyError(
 ): Error {
   const holder = textOfHolder(locks, blocked) ?? textOfWaiter(locks, blocked)
   if (outcome === 'denied') return new LockDeniedError(blocked, busyReason(holder))
-  const reasons = [holder, status && textOfStoreWait(status)].filter((one) => one !== undefined)
+  const reasons = [holder, status && textOfWait(status)].filter((one) => one !== undefined)
   return new LockTimeoutError(blocked, reasons.length === 0 ? undefined : reasons.join('; '))
 }
 
@@ -160,8 +160,14 @@ function shared<Result>(session: Session, key: string, ask: () => Promise<Result
   return open.get(key) as Promise<Result | undefined> | undefined
 }
 
-/** The nodes for which a cluster on a store waits, if any. */
-export function textOfStoreWait({ store, trouble }: NodeStatus): string | undefined {
+/** The nodes or sessions for which the cluster waits, if any. */
+export function textOfWait(status: NodeStatus): string | undefined {
+  const { awaited, trouble, unfenced } = status
+  const isCause = awaited !== undefined && (trouble ?? unfenced) === undefined
+  return textOfStoreWait(status) ?? (isCause ? `a recovery ${describeAwaited(awaited)}` : undefined)
+}
+
+function textOfStoreWait({ store, trouble }: NodeStatus): string | undefined {
   if (store?.waitsFor === undefined || store.waitMs === undefined) return undefined
   const left = `${Math.ceil(store.waitMs / 1_000)} s`
   if (trouble !== undefined) return `${trouble.why}; the wait ends in ${left}`

@@ -60,8 +60,10 @@ function entryByRecordAt(state: StoreState, found: FoundRecord): Instant {
   const { record } = found
   // The journal cannot shorten the watch, because a restore brings it back, too.
   const since = Math.min(found.since, state.deaths.watchedSince ?? found.since)
-  if (record === undefined) return since + putBackMs(state)
-  if (isVacant(record.view)) return isCurrent(state, record) ? since : since + putBackMs(state)
+  if (record === undefined) return since + putBackMs(state, outlastMs(state.timing))
+  // After a vacant record, the layer above waits for extended session leases itself.
+  if (isVacant(record.view))
+    return isCurrent(state, record) ? since : since + putBackMs(state, state.timing.graceMs ?? 0)
   const watchedAt = isCurrent(state, record) ? since : since + watchMs(state)
   const freeAt = Math.min(
     soleMemberAt(state, record, found),
@@ -86,11 +88,11 @@ function watchMs({ given, options }: StoreState): Millis {
 }
 
 /**
- * The clients of a dead cluster whose record is lost stop within one session lease.
+ * The clients of a dead cluster whose record is lost stop within one lease duration plus `clientsMs`.
  */
-function putBackMs(state: StoreState): Millis {
+function putBackMs(state: StoreState, clientsMs: Millis): Millis {
   const { timing, options } = state
-  const sessionLeaseMs = waitMs(timing, timing.promiseMs + outlastMs(timing))
+  const sessionLeaseMs = waitMs(timing, timing.promiseMs + clientsMs)
   return options.listenMs ?? Math.max(watchMs(state), sessionLeaseMs)
 }
 

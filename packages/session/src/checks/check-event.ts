@@ -13,6 +13,8 @@ import {
 } from '@holdfast/primitives/internal'
 import { REVOKED_MAX } from '../model/limits.ts'
 import type {
+  AwaitedSession,
+  AwaitedSessions,
   LockCounts,
   LockName,
   LockReport,
@@ -76,6 +78,20 @@ const voter = { node: isName, address: isName, votes: isUint() }
 const isWitness = isShape<WitnessReport>(voter, {})
 const isMissing = isShape<MissingReport>({ ...voter, answer: isReason }, {})
 
+const isProgram: Check<Program> = isShape<Program>(
+  { name: isProgramName },
+  { host: isHost, pid: isUint(), from: isName, user: isName, tokenId: isName },
+)
+
+const isAwaitedSession = isShape<AwaitedSession>(
+  { id: isName, node: isName },
+  { program: isProgram },
+)
+const isAwaited = isShape<AwaitedSessions>(
+  { count: isUint(), sessions: isListOf(isAwaitedSession, 1_024), waitMs: isUint() },
+  {},
+)
+
 const isStatus = isShape<NodeStatus>(
   {
     node: isName,
@@ -99,6 +115,7 @@ const isStatus = isShape<NodeStatus>(
     votes: isVoteCount,
     missing: isListOf(isMissing, 1_024),
     unfenced: isListOf(isName, 1_024),
+    awaited: isAwaited,
     accessDiffers: isListOf(isName, 1_024),
     limitedUser: isName,
     timing: isReason,
@@ -121,11 +138,6 @@ const isNoted = isShape<Noted>(
 )
 
 const isQueue = isWord<LockReport['queue']>({ granted: true, converting: true, waiting: true })
-
-const isProgram: Check<Program> = isShape<Program>(
-  { name: isProgramName },
-  { host: isHost, pid: isUint(), from: isName, user: isName, tokenId: isName },
-)
 
 const isSession = isShape<SessionReport>(
   {

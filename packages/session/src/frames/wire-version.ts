@@ -63,7 +63,8 @@ export class PeerVersion {
 
   /** The event as the node sends it. */
   eventFor(given: SessionEvent): SessionEvent {
-    const listed = this.#named >= 6 ? given : withoutParties(given)
+    const told = this.#named >= 7 ? given : withoutAwaited(given)
+    const listed = this.#named >= 6 ? told : withoutParties(told)
     const event = this.#named >= 4 ? listed : withoutTokenRotation(listed)
     if (event.kind === 'report' && event.reserves !== undefined && this.#named < 5) {
       const { reserves: _, ...known } = event
@@ -92,6 +93,12 @@ function inVersion5(call: SessionCall): SessionCall {
   if (call.kind !== 'ping' || call.tasks === undefined) return call
   const { tasks: _, ...known } = call
   return known
+}
+
+function withoutAwaited(event: SessionEvent): SessionEvent {
+  if (event.kind !== 'report' || event.status?.awaited === undefined) return event
+  const { awaited: _, ...status } = event.status
+  return { ...event, status }
 }
 
 function withoutParties(event: SessionEvent): SessionEvent {

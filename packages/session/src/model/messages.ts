@@ -36,6 +36,8 @@ export {
   type ValueBlock,
 } from '@holdfast/lock-engine/messages'
 export type {
+  AwaitedSession,
+  AwaitedSessions,
   MemberCounts,
   MemberReport,
   MissingReport,

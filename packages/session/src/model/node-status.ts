@@ -2,6 +2,7 @@
 
 import type { Epoch, Millis, NodeName } from '@holdfast/primitives'
 import type { DeprecatedState } from './deprecated-types.ts'
+import type { Program } from './session-report.ts'
 
 /** What a node knows of itself and of the cluster. */
 export interface NodeStatus {
@@ -30,6 +31,8 @@ export interface NodeStatus {
    * none, and without a fence.
    */
   readonly unfenced?: readonly NodeName[]
+  /** Present while a recovery waits for sessions of lost nodes. Older nodes do not send this. */
+  readonly awaited?: AwaitedSessions
   /** The members whose access files differ from that of this node. Absent when there is none. */
   readonly accessDiffers?: readonly NodeName[]
   /**
@@ -43,6 +46,24 @@ export interface NodeStatus {
   readonly store?: StoreReport
   /** Why this node grants nothing. Absent while it grants. */
   readonly trouble?: Trouble
+}
+
+/** The sessions that must fail over or time out before the names of their lost nodes are granted again. */
+export interface AwaitedSessions {
+  /** 0 when the cluster waits only for sessions that no member knows of, as after a restart of all nodes. */
+  readonly count: number
+  /** At most 16 of them, and only those that the user may see. */
+  readonly sessions: readonly AwaitedSession[]
+  /** Roughly how long until the last one times out. It counts down once the view is active. */
+  readonly waitMs: Millis
+}
+
+/** A session that has not failed over yet. */
+export interface AwaitedSession {
+  readonly id: string
+  /** The lost node that it has used. */
+  readonly node: NodeName
+  readonly program?: Program
 }
 
 /** The store of a cluster, as the node sees it. */

@@ -1,7 +1,7 @@
 import type { EngineOutput } from '@holdfast/lock-engine'
 import type { MembershipFact, RegisterRequest } from '@holdfast/membership'
 import type { Epoch, Incarnation, Millis, NodeName } from '@holdfast/primitives'
-import type { SessionEvent } from '@holdfast/session'
+import type { AwaitedSessions, SessionEvent } from '@holdfast/session'
 import type { Packet, SessionNumber } from './inputs.ts'
 
 /** An effect that the state machine's host must perform, or an event that it may report. */
@@ -69,6 +69,8 @@ export type NodeFact =
       readonly why: string
       readonly help: string
     }
+  /** A recovery has waited for a second for sessions of lost nodes. */
+  | ({ readonly kind: 'awaiting-sessions' } & AwaitedSessions)
   /** Two processes, at these addresses, use the name of one node. */
   | {
       readonly kind: 'duplicate-name'

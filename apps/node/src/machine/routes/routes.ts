@@ -22,6 +22,8 @@ import type { View } from '@holdfast/membership'
 import type { Epoch, Instant, Millis, NodeId } from '@holdfast/primitives'
 import { Fifo } from '@holdfast/primitives/internal'
 import type { SessionNumber } from '../model/inputs.ts'
+import type { NodeFact } from '../model/outputs.ts'
+import { SessionWaitWatch } from '../status/awaited-sessions.ts'
 import { BroadcastRounds } from './broadcast-rounds.ts'
 import { MOVE_MS_MAX, MoveTimeout } from './move-timeout.ts'
 import { ReclaimBarrier, type ReclaimBarrierContext } from './reclaim-barrier.ts'
@@ -33,6 +35,7 @@ import { longestWaitMs, SessionRegistry } from './session-registry.ts'
 export interface RoutesContext extends ReclaimBarrierContext {
   readonly self: string
   send(to: NodeId, message: RouteMessage, now: Instant): void
+  observe(fact: NodeFact): void
   /** False for a member of 0.2.0, which would reject `route-progress`. */
   takesProgress(member: NodeId): boolean
   /** Ends the session here, and has the engine forget its locks. */
@@ -79,6 +82,7 @@ export class Routes {
   /** Requests that this node has not answered yet, by session id. */
   readonly #pendingRequests = new Map<string, readonly PendingRequest[]>()
   readonly #bans = new Map<string, { readonly detail: string; readonly until: Instant }>()
+  readonly #waitWatch = new SessionWaitWatch()
   #openPolls = 0
   /** True when a message to this node itself may have settled the registry, after the barrier last looked. */
   #hasUnwatchedChange = false
@@ -259,6 +263,8 @@ export class Routes {
       this.#passes.push(this.#answerAllDue())
       this.#passes.push(this.rounds.resumePolls())
     }
+    const wait = this.#waitWatch.check(this.registry.pending, now)
+    if (wait !== undefined) this.#node.observe(wait)
     const overdue = this.limit.takeOverdue(now)
     if (overdue !== undefined) this.ban(overdue.id, TOO_SLOW)
     let sent = 0

@@ -23,6 +23,8 @@ import type {
 import { nameOf } from '../model/engine-view.ts'
 import type { NodeMachineOptions } from '../model/options.ts'
 import type { NodeFact } from '../model/outputs.ts'
+import type { PendingEntries } from '../routes/pending-entries.ts'
+import { awaitedSessions } from './awaited-sessions.ts'
 import type { DialResults } from './dial-results.ts'
 import type { Releases } from './releases.ts'
 import { troubleOf } from './trouble.ts'
@@ -47,6 +49,7 @@ interface StatusSource extends Role {
   readonly dialResults: DialResults
   readonly unreachable: UnreachablePeers
   readonly releases: Releases
+  readonly pending: PendingEntries
   readonly acting: boolean
   readonly departing: boolean
 }
@@ -82,7 +85,8 @@ export function nodeStatus(source: StatusSource, now: Instant): NodeStatus {
   const timing = view && nameTiming(view.timing)
   return {
     node: self,
-    ...defined<Pick<NodeStatus, 'release' | 'timing' | 'leader'>>({
+    ...defined<Pick<NodeStatus, 'release' | 'timing' | 'leader' | 'awaited'>>({
+      awaited: awaitedSessions(source.pending, now),
       release,
       timing,
       leader: status.leader,

@@ -3,11 +3,12 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { defaultsOf, type Model, type Search, searchesOf } from './model.ts'
+import { sessionTimeout } from './session-timeout.ts'
 import { storeMembership } from './store-membership.ts'
 import { verdictOf } from './verdict.ts'
 import { build, missingPrograms, replay, search } from './verifier.ts'
 
-const MODELS: readonly Model[] = [storeMembership]
+const MODELS: readonly Model[] = [storeMembership, sessionTimeout]
 const names = process.argv.slice(2)
 
 function passes(directory: string, { kind, name, parameters, mustFind }: Search): boolean {

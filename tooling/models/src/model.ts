@@ -12,6 +12,8 @@ export interface Scenario {
   readonly rules?: readonly string[]
   /** Like rules, but they restrict the environment. */
   readonly assumptions?: readonly string[]
+  /** Like rules, but the mutation must fail the model's assertion on `needlessWait`. */
+  readonly progressRules?: readonly string[]
   /** For each, the condition of the model's `reach(goal, condition)` must come true. */
   readonly goals?: readonly string[]
 }
@@ -32,8 +34,12 @@ export interface Search {
   readonly mustFind?: string
 }
 
-function switchesOf({ rules = [], assumptions = [] }: Scenario): readonly string[] {
-  return [...rules, ...assumptions]
+function switchesOf({
+  rules = [],
+  assumptions = [],
+  progressRules = [],
+}: Scenario): readonly string[] {
+  return [...rules, ...assumptions, ...progressRules]
 }
 
 export function defaultsOf({ scenarios }: Model): Parameters {
@@ -49,7 +55,7 @@ export function searchesOf(model: Model): readonly Search[] {
       kind: 'without',
       name,
       parameters: { ...parameters, [name]: 0 },
-      mustFind: model.violation,
+      mustFind: scenario.progressRules?.includes(name) ? 'needlessWait' : model.violation,
     })
     const reach = (name: string): Search => ({
       kind: 'reach',

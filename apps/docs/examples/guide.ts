@@ -31,6 +31,12 @@ export interface Work {
   report(phase: string, lost: readonly number[]): void
 }
 
+export async function impatient(work: () => void): Promise<void> {
+  const cluster = await connect({ sessionTimeoutMs: 5_000 })
+  await cluster.lockspace('reports').request('daily', () => work())
+  await cluster.close()
+}
+
 export async function computing(compute: () => void): Promise<void> {
   const cluster = await connect({ mayBlockMs: 60_000 })
   await cluster.lockspace('reports').request('monthly', () => compute())

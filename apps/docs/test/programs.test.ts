@@ -18,7 +18,7 @@ import { type Cluster, connect } from '@holdfast/client'
 import getPort from 'get-port'
 import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest'
 import { Database } from '../examples/database.ts'
-import { computing } from '../examples/guide.ts'
+import { computing, impatient } from '../examples/guide.ts'
 import { type Program, startProgram } from './program.ts'
 
 const pathOf = (name: string): string => fileURLToPath(new URL(`../${name}`, import.meta.url))
@@ -155,9 +155,16 @@ test.for(['guides/locks.md', '../../packages/client/README.md'])(
   },
 )
 
+test('guide.ts: a program with its own session timeout gets a lock', async () => {
+  vi.stubEnv('HOLDFAST_ADDRESS', addresses.join())
+  const work = vi.fn()
+  await impatient(work).finally(() => vi.unstubAllEnvs())
+  expect(work).toHaveBeenCalledOnce()
+})
+
 test('guide.ts: with mayBlockMs, a lock outlasts long work without a pause', async () => {
   vi.stubEnv('HOLDFAST_ADDRESS', addresses.join())
-  const compute = vi.fn(() => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 3_500))
+  const compute = vi.fn(() => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 11_000))
   await computing(compute).finally(() => vi.unstubAllEnvs())
   expect(compute).toHaveBeenCalledOnce()
 })

@@ -58,5 +58,7 @@ export const sessionTimeout: Model = {
       bounds: { founders: 3, nodes: 4, routes: 2, maxChanges: 2 },
       progressRules: ['filterLists'],
     },
+    { name: 'turnover', bounds: { founders: 2, nodes: 4, routes: 2, maxChanges: 3 } },
+    { name: 'failovers-and-join', bounds: { founders: 2, nodes: 3, routes: 3, maxChanges: 2 } },
   ],
 }

@@ -17,6 +17,7 @@ import { hasPostgres } from './failover/database.ts'
 import { tryFailovers } from './failover/trial.ts'
 import { allFaults } from './faults/all-faults.ts'
 import { readHistory } from './history/read-history.ts'
+import { tryOutages } from './outages/trial.ts'
 import { type Arguments, readArguments } from './run/args.ts'
 import { formatLeaderRound, type LeaderRound, leaderRounds } from './run/busy-leader.ts'
 import { findObstacle, runInNamespaces } from './run/enter-namespaces.ts'
@@ -40,6 +41,7 @@ const STORE_TRIALS = new Map<Arguments['trial'], typeof tryDeployment>([
   ['deployment', tryDeployment],
   ['ticket', tryTicket],
   ['lease', tryLease],
+  ['outages', tryOutages],
 ])
 
 async function main(argv: readonly string[]): Promise<number> {

@@ -26,12 +26,18 @@ export interface Site {
 
 const API_SERVER_PORT = 30
 
-/** The first program of Kubernetes that this run needs and the machine lacks. */
+/** The first program that this run needs and the machine lacks. */
 export function missingProgram({ trial, store }: Arguments): string | undefined {
-  if (trial !== 'lease' && store !== 'kubernetes') return undefined
-  return [...servers.KUBERNETES_PROGRAMS, ...(trial === 'lease' ? ['kube-scheduler'] : [])].find(
-    (program) => spawnSync('sh', ['-c', `command -v ${program}`]).status !== 0,
+  if (
+    trial === 'outages' &&
+    spawnSync('cc', ['-E', '-'], { input: '#include <libdlm.h>' }).status !== 0
   )
+    return 'cc or libdlm.h'
+  return [
+    ...(trial === 'lease' || store === 'kubernetes' ? servers.KUBERNETES_PROGRAMS : []),
+    ...(trial === 'lease' ? ['kube-scheduler'] : []),
+    ...(trial === 'outages' ? ['etcd', 'etcdctl', 'python3', 'go', 'make'] : []),
+  ].find((program) => spawnSync('sh', ['-c', `command -v ${program}`]).status !== 0)
 }
 
 export async function openSite(root: string, kind: Arguments['store']): Promise<Site> {

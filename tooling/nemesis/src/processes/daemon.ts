@@ -36,6 +36,8 @@ export async function startDaemon(options: DaemonOptions): Promise<Daemon> {
   const child = spawn(enter, [...enterArgs, ...runtime, ...options.flags], {
     env: options.environment,
     stdio: ['ignore', log, log, 'pipe'],
+    // Linux shares the CPUs among sessions. Without its own, a daemon would starve beside detached programs.
+    detached: true,
   })
   closeSync(log)
   await once(child, 'spawn')

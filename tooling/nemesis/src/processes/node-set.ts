@@ -20,6 +20,14 @@ export interface Member {
   daemon?: Daemon
 }
 
+interface Setup {
+  /** The hosts get the ports above this one. */
+  readonly base?: Port
+  /** The URL of a store, in place of voters. */
+  readonly store?: string | undefined
+  readonly flags?: readonly string[]
+}
+
 /** The size of a node's disk. The record of a node has a few kilobytes. */
 const DISK_SIZE = '2m'
 const NODE_PORT = 7_400
@@ -37,9 +45,12 @@ export class NodeSet {
   readonly #members = new Map<string, Member>()
   readonly #folder: string
   readonly #certificate: Certificate
-  #lastPort = 0
+  readonly #setup: Setup
+  #lastPort: Port
 
-  constructor(folder: string, certificate: Certificate) {
+  constructor(folder: string, certificate: Certificate, setup: Setup = {}) {
+    this.#setup = setup
+    this.#lastPort = setup.base ?? 0
     this.#folder = folder
     this.#accessFile = writeAccessFile(folder, this.userToken)
     this.#certificate = certificate
@@ -78,6 +89,8 @@ export class NodeSet {
       flags: this.#flagsOf(member),
       environment: {
         ...process.env,
+        // With a shared temporary directory, nodes could prove each other dead as if they were on one host.
+        ...(this.#setup.store && { TMPDIR: member.dataDir, XDG_RUNTIME_DIR: member.dataDir }),
         HOLDFAST_CLIENT_TOKEN: this.#adminToken,
         HOLDFAST_ACCESS_FILE: this.#accessFile,
         HOLDFAST_PEER_TOKEN: this.#peerToken,
@@ -116,11 +129,14 @@ export class NodeSet {
     const peers = others.map((other) => `${other.name}=${peerUrlOf(other)}`).join()
     // The node listens in both nets and on loopback. Its namespace has no other interface.
     const listen = ['--host', '0.0.0.0', '--port', String(NODE_PORT)]
-    const hostFlags = [...listen, '--advertise', peerUrlOf(member), '--data-dir', dataDir]
+    const hostFlags = [...listen, '--advertise', peerUrlOf(member)]
+    const { store, flags = [] } = this.#setup
+    const voter = ['--data-dir', dataDir, ...(peers ? ['--peers', peers] : [])]
+    const agreement = store === undefined ? voter : ['--store', store]
     const { cert, key } = this.#certificate
     const tls = ['--tls-cert', cert, '--tls-key', key, '--tls-ca', cert]
     const join = joins ? ['--join'] : []
-    return ['--name', name, '--peers', peers, ...hostFlags, ...tls, ...join, '--log', 'json']
+    return ['--name', name, ...agreement, ...hostFlags, ...tls, ...join, ...flags, '--log', 'json']
   }
 }
 
@@ -130,5 +146,5 @@ export const LOOPBACK_URL: string = `wss://${LOOPBACK}:${NODE_PORT}`
 export const hostOf = (port: Port): string => `host${port}`
 export const urlOf = ({ port }: Member): string =>
   `wss://${addressOf(port, 'clients')}:${NODE_PORT}`
-export const peerUrlOf = ({ port }: Member): string =>
+export const peerUrlOf = ({ port }: Pick<Member, 'port'>): string =>
   `wss://${addressOf(port, 'peers')}:${NODE_PORT}`

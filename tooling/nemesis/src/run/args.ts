@@ -1,5 +1,7 @@
 import { Command, InvalidArgumentError, Option } from 'commander'
 import { allFaults } from '../faults/all-faults.ts'
+import { OUTAGE_EVENTS } from '../outages/events.ts'
+import { CLUSTERS, type ClusterName } from '../outages/service.ts'
 
 const TRIALS = [
   'local-holder',
@@ -9,6 +11,7 @@ const TRIALS = [
   'ticket',
   'lease',
   'alerts',
+  'outages',
 ] as const
 
 export interface Arguments {
@@ -23,12 +26,18 @@ export interface Arguments {
   readonly trial: (typeof TRIALS)[number] | undefined
   /** The store of the trial `deployment`. `undefined`: PostgreSQL. */
   readonly store: 'postgres' | 'kubernetes' | undefined
-  /** The events of the trial `deployment`. `undefined`: all. */
+  /** The events of the trial `deployment` or `outages`. `undefined`: all. */
   readonly events: readonly string[] | undefined
   /** The scenarios of the trial `alerts`. `undefined`: all. */
   readonly scenarios: readonly string[] | undefined
   /** `undefined`: the default of the trial. */
   readonly rounds: number | undefined
+  /** The clusters of the trial `outages`. `undefined`: all. */
+  readonly clusters: readonly ClusterName[] | undefined
+  /** Lengthens its outages. */
+  readonly longerMs: number | undefined
+  /** For its daemons. `undefined`: their default. */
+  readonly sessionTimeoutMs: number | undefined
   readonly json: boolean
   readonly list: boolean
 }
@@ -36,7 +45,9 @@ export interface Arguments {
 const TRIAL_FLAGS: Readonly<Record<string, readonly string[]>> = {
   deployment: ['events', 'store'],
   alerts: ['scenarios'],
+  outages: ['events', 'rounds', 'clusters', 'longerMs', 'sessionTimeoutMs'],
 }
+const outages = OUTAGE_EVENTS.map(({ name }) => name)
 const unitsMs = { s: 1_000, m: 60_000, h: 3_600_000 } as const
 const known = allFaults.map(({ name }) => name)
 
@@ -53,15 +64,15 @@ export function readArguments(
     .conflicts(['for', 'faults', 'nodes', 'seed'])
   const rounds = new Option(
     '--rounds <n>',
-    'the rounds of the trial (default: 20 cuts, 10 failovers, 5 restarts, or 3 of lease)',
+    'the rounds of the trial (default: 20 cuts, 10 failovers, 5 restarts, 3 of lease, or 1 of outages)',
   )
     .argParser((text) => readNumber(text, 1))
     .implies({ trial: 'local-holder' })
   const scenarios = new Option('--scenarios <names...>', 'only these scenarios of the trial alerts')
     .choices(alertScenarios)
     .implies({ trial: 'alerts' })
-  const events = new Option('--events <names...>', 'only these events of the trial deployment')
-    .choices([...eventNames, ...kubernetesEvents])
+  const events = new Option('--events <names...>', 'only these events of deployment or outages')
+    .choices([...eventNames, ...kubernetesEvents, ...outages])
     .implies({ trial: 'deployment' })
   const store = new Option('--store <name>', 'the store of the trial deployment')
     .choices(['postgres', 'kubernetes'])
@@ -82,6 +93,9 @@ export function readArguments(
     .addOption(events)
     .addOption(store)
     .addOption(scenarios)
+    .addOption(ofOutages('--clusters <names...>', 'only these clusters').choices(CLUSTERS))
+    .addOption(ofOutages('--longer-ms <ms>', 'lengthen each outage').argParser(readMs))
+    .addOption(ofOutages('--session-timeout-ms <ms>', 'for the daemons').argParser(readMs))
     .option('--json', 'the outcome as one object', false)
     .option('--list', 'show all faults', false)
     .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : 64))
@@ -97,13 +111,22 @@ export function readArguments(
   return { ...given, forMs, faults }
 }
 
+function ofOutages(flags: string, about: string): Option {
+  return new Option(flags, `in the trial outages: ${about}`).implies({ trial: 'outages' })
+}
+
+const readMs = (text: string): number => readNumber(text, 0)
+
 function conflictIn(given: Arguments, kubernetesEvents: readonly string[]): string | undefined {
   const { plant, trial, events, store } = given
   const own = TRIAL_FLAGS[String(trial)] ?? ['rounds']
-  const unfit = ['rounds', 'events', 'store', 'scenarios'].find(
-    (key) => key in given && !own.includes(key),
-  )
-  if (unfit !== undefined) return `--trial ${trial} takes no --${unfit}`
+  const unfit = Object.values(TRIAL_FLAGS)
+    .flat()
+    .find((key) => key in given && !own.includes(key))
+  if (unfit !== undefined)
+    return `--trial ${trial} takes no --${unfit.replace(/[A-Z]/g, '-$&').toLowerCase()}`
+  const stray = events?.find((name) => outages.includes(name) !== (trial === 'outages'))
+  if (stray !== undefined) return `--trial ${trial} has no event ${stray}`
   const event = events?.find((name) => kubernetesEvents.includes(name))
   if (event !== undefined && store !== 'kubernetes') return `${event} needs --store kubernetes`
   const needed = plant === 'no-timeline' ? 'async-failover' : undefined

@@ -83,7 +83,7 @@ export function startByStore(options: MembershipOptions, now: Instant): StoreSta
     outage: { writtenAt: undefined, ceiling: now },
     succession: {
       withoutStore: new Set<NodeName>(),
-      outnumberedSince: undefined,
+      outnumbered: undefined,
       polledAt: undefined,
     },
     ghosts: {
@@ -143,7 +143,7 @@ const byStore: Agreement<StoreState> = {
     if (state.life.ended) return
     if (view !== undefined && successionOrder(state, view).length === 0) forgetCluster(state)
     else if (view !== undefined) {
-      if (reachesQuorum(state)) state.succession.outnumberedSince = undefined
+      if (reachesQuorum(state)) state.succession.outnumbered = undefined
       chooseLeader(state, view)
       awaitGhosts(state, view)
       review(state)
@@ -161,7 +161,7 @@ function adopt(state: StoreState, before: View | undefined, view: View): void {
   adoptTimeline(state, view)
   reportView(state, view)
   register.proposal = undefined
-  succession.outnumberedSince = undefined
+  succession.outnumbered = undefined
   succession.polledAt = undefined
   for (const names of [succession.withoutStore, state.visibility.lackedBy])
     for (const node of names.keys()) if (memberOf(view, node) === undefined) names.delete(node)

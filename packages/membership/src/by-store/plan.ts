@@ -19,7 +19,7 @@ export function plan(state: StoreState, base: View): View | undefined {
   if (!isLeader(state) || state.register.proposal !== undefined) return undefined
   if (isFailingOver(state)) return undefined
   const evict = new Map(membersToEvict(state, base))
-  for (const member of base.members) {
+  for (const member of state.now < state.evidence.evictFrom ? [] : base.members) {
     if (suspectsMajority(state, base, member)) evict.set(member.node, 'hears too few of the others')
   }
   const goodbye = new Set(removableLeavers(state, base, evict.size > 0))
@@ -117,14 +117,19 @@ export function propose(state: StoreState, base: View, next: View): void {
 /**
  * True while the minority side of a partition lets the majority write first. With a lease it waits only
  * briefly, to keep its locks. Without one it also gives the others time to notice that the store is back.
+ *
+ * The wait begins when the store has answered. If the whole network is down, TCP would deliver the write when it
+ * returns, and evict a healthy majority.
  */
 function mustYield(state: StoreState): boolean {
   const { succession, register, timing, now } = state
   if (register.failure !== undefined) return true
-  succession.outnumberedSince ??= now
+  if (succession.outnumbered === undefined) state.visibility.readAt = now
+  succession.outnumbered ??= {}
+  const { answeredAt = now } = succession.outnumbered
   const durations = storeTiming(state)
   const headStartMs = hasLease(state)
     ? 3 * timing.retryMs
     : requestMs(durations) + keepaliveMs(durations)
-  return now - succession.outnumberedSince < headStartMs
+  return now - answeredAt < headStartMs
 }

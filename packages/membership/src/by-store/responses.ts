@@ -72,7 +72,9 @@ export function timeOutRequest(state: StoreState): void {
   onResponse(state, { kind: 'register-answer', request: open.number, outcome: 'unknown', reason })
 }
 
-function onSuccess({ register, out, timers, now }: StoreState, open: OpenRequest): void {
+function onSuccess(state: StoreState, open: OpenRequest): void {
+  const { register, succession, out, timers, now } = state
+  if (succession.outnumbered !== undefined) succession.outnumbered.answeredAt ??= now
   // A replica answers reads, so only a write shows that writes work again.
   if (register.failure === undefined || (open.next === undefined && register.failure.isOfWrite))
     return
@@ -89,7 +91,7 @@ function onFailure(state: StoreState, open: OpenRequest, reason: string): void {
   register.notBefore = now + keepaliveMs(storeTiming(state)) / 2
   // The reasons for the view may be gone when the store is back.
   register.proposal = undefined
-  state.succession.outnumberedSince = undefined
+  state.succession.outnumbered = undefined
 }
 
 function onSwapped(state: StoreState, record: SharedRecord, open: OpenRequest): void {

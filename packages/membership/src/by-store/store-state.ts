@@ -172,8 +172,8 @@ interface Outage {
 interface Succession {
   /** The members that have reported that their requests fail. */
   readonly withoutStore: Set<NodeName>
-  /** Since when this leader would evict more than half of the members. */
-  outnumberedSince: Instant | undefined
+  /** Set while this leader would evict more than half of the members. Has the time of the store's next answer. */
+  outnumbered: { answeredAt?: Instant } | undefined
   /** When this leader saw the first final leave message in this view, and polled the members. */
   polledAt: Instant | undefined
 }

@@ -65,6 +65,8 @@ function sendJoin(state: State, node: NodeName): void {
  */
 export function onReached(state: State, node: NodeName): void {
   if (state.memory.view === undefined) sendJoin(state, node)
+  // Sessions may be about to time out, so the lease must not wait for the next heartbeat.
+  else if (state.members.isSuspect(node)) state.timers.set('heartbeat', state.now)
 }
 
 function joinTargets(state: State): readonly NodeName[] {

@@ -11,7 +11,7 @@ import { type BadLink, minimumVertexCover } from './vertex-cover.ts'
  */
 export function membersToEvict(state: State, view: View): ReadonlyMap<NodeName, string> {
   const evict = new Map<NodeName, string>()
-  if (state.now < state.evidence.judgeFrom) return evict
+  if (state.now < Math.max(state.evidence.judgeFrom, state.evidence.evictFrom)) return evict
   for (const { node } of lateMembers(state)) evict.set(node, 'did not install the view in time')
   for (const { node } of view.members) {
     if (isDead(state, view, node)) evict.set(node, 'silent')

@@ -5,6 +5,7 @@
 import type { Instant, Millis } from '@holdfast/primitives'
 import { LATENESS_MAX } from '../model/limits.ts'
 import { leaseMs } from '../model/timing.ts'
+import { reachesQuorum } from './proposal-batching.ts'
 import type { State } from './state.ts'
 import { isSelfMember } from './state.ts'
 
@@ -68,8 +69,12 @@ export function judgePeers(state: State): void {
     return
   }
   const isUrgent = isEvictionUrgent(state)
+  const hadQuorum = reachesQuorum(state)
   const members = state.members.judge(state.now, state.condition.lateness, isUrgent)
   const voters = state.voters.judge(state.now, state.condition.lateness)
+  // After an outage of the network, connections return one by one. The first ones must not evict the rest.
+  if (!hadQuorum && members.length > 0 && reachesQuorum(state))
+    state.evidence.evictFrom = state.now + state.timing.suspectMs
   for (const { node, isSuspect } of members) {
     const silentMs = state.members.silentMs(node, state.now)
     state.out.observe(isSuspect ? { kind: 'suspect', node, silentMs } : { kind: 'reachable', node })

@@ -101,6 +101,7 @@ export function commonState(
       reports: new Map(),
       badLinks: new Map(),
       judgeFrom: now,
+      evictFrom: now,
       isRoutine: false,
       stableUntil: now,
     },

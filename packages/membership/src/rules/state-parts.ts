@@ -68,6 +68,8 @@ export interface Evidence {
   readonly badLinks: Map<string, Instant>
   /** Before this instant no peer is suspected. */
   judgeFrom: Instant
+  /** Before this instant no member is evicted. */
+  evictFrom: Instant
   /** True while the current input is a heartbeat that reports no suspect. */
   isRoutine: boolean
   /** Until then such a heartbeat starts no review, because the last one found a stable cluster. */

@@ -15,9 +15,9 @@ const turns = (...missed: number[]): Event[] =>
       .flatMap((at) => use({ client: 'a', name: nameAt(name, at), token: at, held: [at, at + 5] })),
   )
 
-function verdictOf(history: Event[], played: Partial<Played> = {}, countsFromWaking = false) {
+function verdictOf(history: Event[], played: Partial<Played> = {}, scenario = {}) {
   const whole = { from: 0, until: 1_000, stoppedAt: new Map(), wokeAt: new Map(), ...played }
-  return judgeEvent({ name: 'exit-scale-down', boundMs: 500, countsFromWaking }, whole, history)
+  return judgeEvent({ name: 'exit-scale-down', boundMs: 500, ...scenario }, whole, history)
 }
 
 const withLoss = [
@@ -42,11 +42,17 @@ describe('the trial deployment', () => {
 
   test('counts from the waking only where the event says so', () => {
     expect(verdictOf(turns(200, 400), { wokeAt: at450 }).pauseMs).toBe(600)
-    expect(verdictOf(turns(200, 400), { wokeAt: at450 }, true).pauseMs).toBe(200)
+    expect(verdictOf(turns(200, 400), { wokeAt: at450 }, { countsFromWaking: true }).pauseMs).toBe(
+      200,
+    )
   })
 
-  test('counts the loss of a stalled replica, but not of a stopping one', () => {
-    expect(verdictOf(withLoss, { wokeAt: at450 })).toMatchObject({ lostLocks: 1, failures: [] })
+  test('counts the loss of a frozen replica, but not of a stopping one', () => {
+    expect(verdictOf(withLoss, { wokeAt: at450 }).failures).toHaveLength(1)
+    expect(verdictOf(withLoss, { wokeAt: at450 }, { freezes: true })).toMatchObject({
+      lostLocks: 1,
+      failures: [],
+    })
     expect(verdictOf(withLoss, { stoppedAt: at450 })).toMatchObject({ lostLocks: 0, failures: [] })
   })
 
@@ -54,7 +60,7 @@ describe('the trial deployment', () => {
     ['one-holder', verdictOf(withRival(201, 202))],
     ['tokens-rise', verdictOf(withRival(1, 300))],
     ['100 ms over', verdictOf(turns(400, 600))],
-    ['never stalled', verdictOf(withLoss)],
+    ['was not frozen', verdictOf(withLoss)],
     ['repeated', verdictOf(turns(), { repeats: 1 })],
     ['has ended', verdictOf(turns(), { error: 'a replica has ended. '.repeat(9) })],
   ])('reports "%s" in 80 columns', (words, verdict) => {

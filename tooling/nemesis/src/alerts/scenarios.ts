@@ -1,5 +1,6 @@
 /** Faults with the alerts that they must raise, and routine events, which must raise none. The longest come first. */
 import { setTimeout as delay } from 'node:timers/promises'
+import { CLIENT_FAULT_MS } from '../faults/testbed.ts'
 import type { Service, Setup } from './service.ts'
 
 export interface Scenario extends Setup {
@@ -17,7 +18,7 @@ async function stopStore({ platform: { etcd } }: Service): Promise<void> {
 
 async function partition(service: Service): Promise<void> {
   const heal = await service.isolate()
-  await delay(10_000)
+  await delay(CLIENT_FAULT_MS)
   await heal()
 }
 

@@ -11,6 +11,8 @@ export interface Scenario {
   readonly boundMs: number
   /** Pauses count from when the last replica wakes. */
   readonly countsFromWaking?: boolean
+  /** Stalled replicas may lose their locks, because their nodes stall, too. */
+  readonly freezes?: boolean
   /** The replicas answer SIGTERM with `process.exit()`. */
   readonly exits?: boolean
   play(deployment: Deployment, site: Site): Promise<void>
@@ -18,8 +20,8 @@ export interface Scenario {
 
 const BOUNDS_MS = {
   none: 300 + INTERVAL_MS,
-  /** A blocked program has lost its session, and opens a new one. */
-  newSession: 1_000,
+  /** A blocked program catches up with its timers and its node's events. */
+  waking: 1_000,
   /** The figure `store-takeover` of the benchmark. */
   failover: 2_900 + INTERVAL_MS,
   rejoin: 5_000,
@@ -60,8 +62,11 @@ async function rollOut(deployment: Deployment): Promise<void> {
 export const SCENARIOS: readonly Scenario[] = [
   scenario('block-1-of-3', 3, 'none', (pods) => pods.block(1, 4_000)),
   scenario('block-2-of-3', 3, 'none', (pods) => pods.block(2, 4_000)),
-  fromWaking(scenario('block-3-of-3', 3, 'newSession', (pods) => pods.block(3, 4_000))),
-  fromWaking(scenario('freeze-2-of-3', 3, 'rejoin', (pods) => pods.freeze(2, 5_000))),
+  fromWaking(scenario('block-3-of-3', 3, 'waking', (pods) => pods.block(3, 4_000))),
+  {
+    ...fromWaking(scenario('freeze-2-of-3', 3, 'rejoin', (pods) => pods.freeze(2, 5_000))),
+    freezes: true,
+  },
   scenario('restart-1-of-3', 3, 'restart', (pods) => pods.restart(1)),
   scenario('restart-2-of-3', 3, 'restart', (pods) => pods.restart(2)),
   scenario('restart-3-of-3', 3, 'restart', (pods) => pods.restart(3)),

@@ -30,7 +30,7 @@ export interface Verdict {
 }
 
 export function judgeEvent(
-  { name, boundMs, countsFromWaking }: Pick<Scenario, 'name' | 'boundMs' | 'countsFromWaking'>,
+  { name, boundMs, countsFromWaking, freezes }: Omit<Scenario, 'replicas' | 'play'>,
   played: Played,
   history: readonly Event[],
 ): Verdict {
@@ -48,14 +48,14 @@ export function judgeEvent(
     .map((use) => (use.grantedAt ?? use.endedAt ?? endOf(use)) - Math.max(use.askedAt, from))
   const waitMs = Math.round(waits.reduce((most, ms) => Math.max(most, ms), 0))
   const lost = uses.filter((use) => use.toldLost !== undefined && use.toldLost.at < endOf(use))
-  const bystander = lost.find(({ client }) => !wokeAt.has(client))
+  const bystander = lost.find(({ client }) => !(freezes && wokeAt.has(client)))
 
   const failures = [oneHolder, tokensRise].flatMap((checker) => {
     const found = checker.check(history)
     return found[0] ? [`${checker.name}, ${found.length} times: ${found[0].what}`] : []
   })
   if (pauseMs > boundMs) failures.push(`the pause is ${pauseMs - boundMs} ms over its bound`)
-  if (bystander) failures.push(`${bystander.client} never stalled, but lost ${bystander.name}`)
+  if (bystander) failures.push(`${bystander.client} was not frozen, but lost ${bystander.name}`)
   if (repeats) failures.push('runOnce repeated a job')
   if (error !== undefined) failures.push(error)
   return {

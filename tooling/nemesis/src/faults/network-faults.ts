@@ -2,7 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import type { ActiveImpairment, Port } from '../network/switch.ts'
 import type { Member } from '../processes/node-set.ts'
 import type { Fault } from './fault.ts'
-import { FAULT_DURATION_MS, impairFor, prove, type Testbed } from './testbed.ts'
+import { CLIENT_FAULT_MS, FAULT_DURATION_MS, impairFor, prove, type Testbed } from './testbed.ts'
 
 /** Partitions nodes from each other. The clients on their hosts still reach all nodes. */
 const PEERS_LOST = { net: 'peers', lossPercent: 100 } as const
@@ -13,9 +13,10 @@ const isolate: Fault = {
   async play(testbed) {
     const { name, port } = testbed.random.pick(testbed.nodeSet.members)
     const isHit = (from: Port, to: Port): boolean => from === port || to === port
+    const ms = testbed.random.pick([FAULT_DURATION_MS, CLIENT_FAULT_MS])
     return proveLoss(
-      await impairFor(FAULT_DURATION_MS, testbed, { isHit, lossPercent: 100 }),
-      `of ${name}`,
+      await impairFor(ms, testbed, { isHit, lossPercent: 100 }),
+      `of ${name} in ${ms / 1_000} s`,
     )
   },
 }

@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { stateOf } from '../processes/daemon.ts'
 import type { Fault } from './fault.ts'
-import { FAULT_DURATION_MS, prove, running, type Testbed } from './testbed.ts'
+import { CLIENT_FAULT_MS, FAULT_DURATION_MS, prove, running, type Testbed } from './testbed.ts'
 
 const kill: Fault = {
   name: 'kill',
@@ -41,8 +41,8 @@ const stopClient: Fault = {
   about: 'one client stalls, and resumes with what it believes',
   async play({ clients, random }: Testbed) {
     const client = random.pick(clients.running)
-    await pauseProcess(client, client.name)
-    return `${client.name} in state T for ${FAULT_DURATION_MS / 1_000} s`
+    await pauseProcess(client, client.name, CLIENT_FAULT_MS)
+    return `${client.name} in state T for ${CLIENT_FAULT_MS / 1_000} s`
   },
 }
 
@@ -51,9 +51,13 @@ interface Stoppable {
   signal(signal: NodeJS.Signals): void
 }
 
-export async function pauseProcess(process: Stoppable, name: string): Promise<void> {
+export async function pauseProcess(
+  process: Stoppable,
+  name: string,
+  ms: number = FAULT_DURATION_MS,
+): Promise<void> {
   process.signal('SIGSTOP')
-  await delay(FAULT_DURATION_MS)
+  await delay(ms)
   const state = stateOf(process.pid)
   process.signal('SIGCONT')
   prove(state === 'T', `${name} was in state ${state}, not stopped`)

@@ -9,6 +9,8 @@ import type { Store } from '../store/store.ts'
 
 /** Longer than a cluster with the default timing needs to grant the locks of a lost node again, ms. */
 export const FAULT_DURATION_MS = 5_000
+/** Longer than the default session timeout, so that the locks of a silent client are granted again, ms. */
+export const CLIENT_FAULT_MS = 12_000
 /** Timeout for a cluster that never recovers, in ms. Ample even on a loaded host. */
 const RECOVERY_TIMEOUT_MS = 600_000
 

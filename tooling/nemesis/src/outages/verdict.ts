@@ -37,7 +37,8 @@ export function judgeOutage(event: OutageEvent, cluster: ClusterName, seen: Seen
 export function formatVerdict(verdict: Verdict): string {
   const { event, cluster, holders, lost, waitMs, failures } = verdict
   const kept = holders > 0 ? `${holders - lost} of ${holders} kept, ` : ''
-  const line = `${cluster.padEnd(9)} ${event.padEnd(15)} ${kept}grants after ${time(waitMs)}`
+  const result = Number.isNaN(waitMs) ? 'error' : `${kept}grants after ${time(waitMs)}`
+  const line = `${cluster.padEnd(9)} ${event.padEnd(15)} ${result}`
   return [line, ...failures].join('\n  ')
 }
 

@@ -70,12 +70,13 @@ export class Stage {
     const watchedMs = Date.now() - this.#from
     this.leader.signal('SIGCONT')
     await delay(500)
-    await Promise.all(this.#holders.values().map((holder) => holder.stop()))
-    const holders = await Array.fromAsync(this.#holders, async ([kind, holder]) => ({
+    await Promise.all([...this.#holders.values()].map((holder) => holder.stop()))
+    const granted = [...this.#holders].map(async ([kind, holder]) => ({
       kind,
       grantedMs: (await this.#rival.hear(`granted ${this.#nameOf(kind)}`)) - this.#from,
       heldMs: this.#heldMs(kind, holder),
     }))
+    const holders = await Promise.all(granted)
     await this.#rival.stop()
     return { servedMs, watchedMs, holders }
   }

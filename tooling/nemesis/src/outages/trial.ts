@@ -52,10 +52,9 @@ export async function tryOutages(root: string, options: Arguments): Promise<bool
     await service.stop()
   }
   // etcd needs little CPU time, so it runs beside the others.
-  await Promise.all([
-    playOn('etcd'),
-    Array.fromAsync(['voters', 'postgres', 'single'] as const, playOn),
-  ])
+  const etcd = playOn('etcd')
+  for (const cluster of CLUSTERS) if (cluster !== 'etcd') await playOn(cluster)
+  await etcd
 
   const failed = verdicts.filter(({ failures }) => failures.length > 0).length
   const isGreen = failed === 0 && verdicts.length > 0

@@ -70,5 +70,6 @@ process.once('SIGTERM', () => void cluster.close().finally(() => process.exit())
 const commands = { hold, block, busy: beBusy, wait, probe }
 for await (const line of createInterface(process.stdin)) {
   const [verb, ...words] = line.split(' ') as [keyof typeof commands, string, string]
-  Promise.try<unknown, typeof words>(commands[verb], ...words).catch(console.error)
+  const run: (...args: typeof words) => unknown = commands[verb]
+  Promise.resolve(run(...words)).catch(console.error)
 }

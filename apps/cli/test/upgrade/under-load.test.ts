@@ -59,7 +59,7 @@ async function startProgram(trial, settings) {
 }
 
 const NODES = {
-  async daemons(_trial, checkout: string, { port, peers, ...settings }) {
+  async daemons(trial, checkout: string, { port, peers, ...settings }) {
     const flags = Object.entries({
       ...settings,
       ...(peers && { peers: peers.map(({ node, address }) => `${node}=${address}`) }),
@@ -69,6 +69,7 @@ const NODES = {
     const main = join(checkout, 'apps/cli/src/main.ts')
     const variables = peers && { HOLDFAST_PEER_TOKEN: peerToken }
     const { child, said, ended } = start(main, ['node', '--skip-rehearsal', ...flags], variables)
+    child.stdout.on('data', (lines) => trial?.note(String(lines).trim()))
     const halted = ended.then(({ stdout, stderr }) => Promise.reject(new Error(stdout + stderr)))
     await Promise.race([said('has recovered'), halted])
     return { stop: async () => expect(child.kill() && (await ended)).toMatchObject({ code: 0 }) }
@@ -223,7 +224,7 @@ describe.runIf(isOnDemand && RELEASES.every(({ commit }) => hasCommit(commit))).
         const failure = Promise.withResolvers()
         const notes = []
         const note = (text: string) => notes.push(`${new Date().toJSON().slice(11, 23)} ${text}`)
-        onTestFailed(() => console.error(notes.slice(-60).join('\n')))
+        onTestFailed(() => console.error(notes.slice(-100).join('\n')))
         const trial = { holds: [], note, replicas: 0, validFrom: 0n, fail: failure.reject }
         await Promise.race([
           upgrade(trial, { released, steps }, startNode, await settings()),

@@ -89,7 +89,7 @@ export const formerMemberPlants: readonly Bug[] = [
     name: 'former-grace-ignored',
     seed: 4,
     file: `${folder}/register/former-membership.ts`,
-    find: ' + (view.timing.graceMs ?? 0)',
+    find: ' + clientsMs',
     replace: '',
     note: "nobody waits for the former cluster's clients",
     schedule: 'former-member',

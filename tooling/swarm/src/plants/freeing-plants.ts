@@ -228,7 +228,7 @@ export const freeingPlants: readonly Bug[] = [
   {
     name: 'founder-ignores-the-grace',
     file: 'packages/membership/src/by-store/bootstrap.ts',
-    find: ' + (timing.graceMs ?? 0)',
+    find: ' + clientsMs',
     replace: '',
     note: 'a node founds a cluster on an empty store while clients trust the last one for its grace',
     schedule: 'record-lost-in-grace',

@@ -1,6 +1,8 @@
 /** The searches of the model of membership on a store. The README explains each name. */
 import type { Model } from './model.ts'
 
+const CUT_OFF = { losses: 1, backups: 1, cutOff: 1 }
+
 export const storeMembership: Model = {
   name: 'store-membership',
   violation: 'twoHolders',
@@ -28,7 +30,6 @@ export const storeMembership: Model = {
       bounds: { nodes: 3, running: 3, maxViews: 4, restarts: 1 },
       rules: [
         'onlyWritesCount',
-        'shortenOutage',
         'carryLongest',
         'soleMemberAt',
         'unchangedSince',
@@ -39,6 +40,11 @@ export const storeMembership: Model = {
         'mayGhostsAct',
       ],
       goals: ['rejoin', 'takeoverByDeaths'],
+    },
+    {
+      name: 'newcomer',
+      bounds: { nodes: 3, running: 2, maxViews: 3, restarts: 1 },
+      rules: ['shortenOutage'],
     },
     {
       name: 'first-start',
@@ -84,8 +90,21 @@ export const storeMembership: Model = {
         backups: 1,
         lostAcks: 1,
       },
-      rules: ['continuesEra', 'continuesSerial', 'noteProposal', 'noteBeforeDeaths', 'ownWatch'],
-      assumptions: ['noEarlyLeaver'],
+      rules: ['continuesSerial', 'noteProposal', 'noteBeforeDeaths', 'ownWatch'],
+    },
+    {
+      name: 'early-leaver',
+      bounds: { nodes: 3, running: 2, maxViews: 4, restarts: 2, leaver: 1, ...CUT_OFF },
+      rules: ['continuesEra', 'continuedWatch', 'continuedOutage', 'onlyWriter', 'withholdDeaths'],
+    },
+    {
+      name: 'lost-admission',
+      bounds: { nodes: 2, running: 1, maxViews: 4, restarts: 1, lostAcks: 1, ...CUT_OFF },
+      rules: ['openAdmission'],
+    },
+    {
+      name: 'any-loss',
+      bounds: { nodes: 3, running: 3, maxViews: 3, restarts: 1, ...CUT_OFF },
     },
   ],
 }

@@ -30,6 +30,7 @@ inline write(n, number, isAcknowledged) {
   record.quietFor = (unchangedSince -> 0 : record.quietFor);
   unchangedFor = 0;
   lostWritesFor = 0;
+  lostCluster = NONE;
   if
   :: isAcknowledged ->
     if

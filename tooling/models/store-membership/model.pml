@@ -9,8 +9,12 @@
 
 /* Symmetry: of the nodes that begin alike, the first writes the first new view. */
 #define mayAddView(n) (lastView < maxViews && (lastView > (running > 0) || n == 0 || n == running))
-#define mayPlan(n) (mayAddView(n) && mayWrite(n))
-#define mayAdmit(n, m) (m < nodes && !isMember(m) && !has(own(n).members | own(n).ghosts, m))
+/* With `cutOff`, the loss may come at any time. The next write is then a non-member's, for which one view is left. */
+#define hasStore (!cutOff || !wasLost)
+#define mayPlan(n) (mayAddView(n) && mayWrite(n) && hasStore && lastView + cutOff < maxViews)
+#define mayStart(n) (!isMember(n) && mayAddView(n) && !has(stored.members, n) && (!cutOff || wasLost) && \
+  (!leaver || n == leaver))
+#define mayAdmit(n, m) (m < nodes && (!leaver || m != leaver) && !isMember(m) && !has(own(n).members | own(n).ghosts, m))
 #define without(n, m) (own(n).members & ~onHost(m))
 #define mayHear(n, number) (number <= lastView && views[number].installedBy != 0 && isNewTo(n, views[number]) && \
   (isMember(n) || views[number].cluster == stored.cluster))
@@ -18,8 +22,8 @@
 /* The running incarnation is in some view, but has not installed the stored one. */
 #define lags(n) (node[n].view != record.view && \
   has(views[1].members | views[2].members | views[3].members | views[4].members | views[5].members, n))
-#define mayLose (losses > wasLost && record.view != NONE && \
-  !(noLossInViewChange && (lags(0) || lags(1) || lags(2))))
+#define mayLose (losses > wasLost && record.view != NONE && (!leaver || backup.view != NONE) && \
+  !(noLossInViewChange && !cutOff && (lags(0) || lags(1) || lags(2))))
 
 /* The choices within one step. They are 0 between steps. */
 short choice;
@@ -33,6 +37,7 @@ inline copy(from, to) {
 }
 
 inline loseWrites() {
+  lostCluster = (backup.view != NONE -> stored.cluster : NONE);
   copy(backup, record);
   backup.quietFor = 0;
   backup.isActive = false;
@@ -81,7 +86,7 @@ inline nodeStep() {
     fi;
     d_step { restart(me, choice) }
   :: d_step {
-      mayWrite(me) || mayRewrite(me) || isNewTo(me, stored) ->
+      hasStore && (mayWrite(me) || mayRewrite(me) || isNewTo(me, stored)) ->
       reach(putBack, record.view == NONE);
       choice = (isNewTo(me, stored) -> record.view : node[me].view);
       printf("node %d writes view %d again\n", me, choice);
@@ -111,7 +116,8 @@ inline nodeStep() {
     d_step { printf("node %d receives view %d\n", me, choice); install(me, choice) }
   :: d_step { mayActivate(me) -> activate(me); skip }
   :: d_step {
-      !isMember(me) && mayAddView(me) && !has(stored.members, me) && recordAllows && !isAssumedAway(me) ->
+      mayStart(me) && recordAllows && !isAssumedAway(me) ->
+      findWithheld();
       findContinuation(me);
       if
       :: noteAllows(me) -> startCluster(me)
@@ -121,7 +127,8 @@ inline nodeStep() {
   fi
 }
 
-/* The first `running` nodes begin as the members of an active view. */
+/* The first `running` nodes begin as the members of an active view. The node `leaver` is killed at once, is not
+   admitted again, and is the only one that may start a cluster. */
 inline begin() {
   eachNode(i) { node[i].self = 1 << i }
   lastView = running > 0;
@@ -133,6 +140,10 @@ inline begin() {
     write(i - 1, 1, true);
     node[i - 1].worksIn = 1
   }
+  if
+  :: leaver -> restart(leaver, false)
+  :: else
+  fi;
   settle()
 }
 

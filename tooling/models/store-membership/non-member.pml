@@ -39,11 +39,20 @@ inline restart(n, isStepDown) {
   noteInFiles && (note[n].hadPeers || note[n].proposedPeers && noteProposal)))
 #define formerWait(n) (formerOutage || note[n].proposedPeers -> OUTAGE : larger(outageOf(noted(n)), noted(n).longest))
 #define isFormerOver(n) ((ownWatch -> unchangedFor : record.quietFor) >= formerWait(n))
-#define noteAllows(n) (!noteCounts(n) || continues || isFormerOver(n) || \
-  !noteBeforeDeaths && record.view != NONE && areAllHarmless)
+#define mayLackAdmission(n) (openAdmission && note[n].proposedPeers && note[n].view == record.view)
+
+/* A record that continues the note may still be a backup, unless only this host could have written the next view. */
+#define mayHaveGoneOn(n) (stored.cluster == noted(n).cluster && stored.members != 0 && \
+  !(note[n].view == record.view && (count(stored.members) == 1 || !onlyWriter)))
+#define isFullyWatched \
+  ((continuedWatch -> unchangedFor : record.quietFor) >= (continuedOutage -> OUTAGE : outageOf(stored)))
+#define isProvenOver (areAllHarmless && (stored.members & withheld) == 0)
+#define noteAllows(n) (!noteCounts(n) || \
+  (continues -> !mayHaveGoneOn(n) || isFullyWatched || isProvenOver : \
+  isFormerOver(n) || !noteBeforeDeaths && record.view != NONE && areAllHarmless))
 
 inline findContinuation(n) {
-  continues = covers(record.view, record.serial, n);
+  continues = covers(record.view, record.serial, n) && !mayLackAdmission(n);
   v = stored.cluster;
   do
   :: v != NONE ->
@@ -53,16 +62,29 @@ inline findContinuation(n) {
   od
 }
 
+/* register.ts: a host shares no proof of death beside a record that lacks what it knows. */
+inline findWithheld() {
+  withheld = 0;
+  eachNode(j) {
+    findContinuation(j);
+    if
+    :: withholdDeaths && (isMember(j) -> lacks(j) : noteCounts(j) && !continues) ->
+      withheld = withheld | onHost(j)
+    :: else
+    fi
+  }
+}
+
 /*
- * The assumptions: a node that cannot know of a loss does not start a cluster while others may act on lost writes.
- * These use no rule, so that a mutation cannot move them.
+ * The assumption: a node that cannot know of a loss does not start a cluster while others may act on lost writes.
+ * It uses no rule, so that a mutation cannot move it.
  */
 #define isNewNode(n) (!note[n].isOwn && !note[n].hadPeers && !note[n].proposedPeers)
 #define leftBeforeBackup(n) \
   (note[n].view < backup.view || note[n].view == backup.view && note[n].serial == 0)
 #define hasMembers (isMember(0) || isMember(1) || isMember(2))
-#define isAssumedAway(n) (lostWritesFor > 0 && \
-  (isNewNode(n) -> noNewNode : leftBeforeBackup(n) && noEarlyLeaver))
+#define isAssumedAway(n) (noNewNode && lostWritesFor > 0 && \
+  (isNewNode(n) || leftBeforeBackup(n) && noted(n).cluster != lostCluster))
 
 inline startCluster(n) {
   lastView++;

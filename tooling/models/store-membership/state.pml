@@ -63,7 +63,7 @@ typedef Note {
   bit serial;
   bit isOwn;                /* the process has stepped down, and still runs */
   bit hadPeers;             /* the view had a member or a ghost on another host */
-  bit proposedPeers         /* so had a view that it was about to write */
+  bit proposedPeers         /* a view that it was about to write admitted one */
 }
 
 View views[VIEWS_MAX + 1];
@@ -73,12 +73,14 @@ Record record, backup;
 byte lastView, restarted;
 byte unchangedFor;          /* the most that any host can have watched the record */
 byte lostWritesFor;         /* the rest of the outage time of the writes that the store has lost */
+byte lostCluster;           /* the cluster that made the last of them */
 bit wasLost;
 short dead;                 /* the incarnations that have a proof of death */
 short harmless;             /* those of them whose session leases have expired */
 
 /* Scratch variables, which live within one step. */
 hidden byte i, j, v, grantors, continues;
+hidden short withheld;
 
 #define own(n) views[node[n].view]
 #define stored views[record.view]
@@ -128,6 +130,7 @@ inline tick() {
   record.quietFor = smaller(record.quietFor + 1, OUTAGE);
   unchangedFor = smaller(unchangedFor + 1, OUTAGE);
   countDown(lostWritesFor);
+  lostCluster = (lostWritesFor > 0 -> lostCluster : NONE);
   eachNode(i) {
     node[i].isSupported = false;
     node[i].clientsIn = NONE;

@@ -12,7 +12,7 @@
  * empty record restored from a backup, it would grant locks alongside the running members. So it first
  * watches the record for two keepalive intervals, in which members would write theirs back. If the store
  * shows that it may have lost writes, the process always waits for the outage time (`failover.ts`). So does
- * a former member whose cluster the record does not continue (`../register/former-membership.ts`).
+ * a former member, unless it can show that its cluster is over (`../register/former-membership.ts`).
  *
  * The store may also be a copy whose members keep running on the original. So the view gets a new cluster id,
  * and with it a new secret. Only a process that sees the members' writes and takes a slot among them keeps
@@ -21,7 +21,7 @@
 
 import type { Epoch, Instant, Millis, NodeId } from '@holdfast/primitives'
 import { givenTiming } from '../model/given-timing.ts'
-import { GHOSTS_MAX } from '../model/limits.ts'
+import { GHOSTS_MAX, MEMBERS_MAX } from '../model/limits.ts'
 import type { SharedRecord } from '../model/shared-record.ts'
 import { keepaliveMs, requestMs } from '../model/store-timing.ts'
 import { outlastMs, waitMs } from '../model/timing.ts'
@@ -103,7 +103,21 @@ function soleMemberAt(state: StoreState, record: SharedRecord, found: FoundRecor
   const earlierMs = active >= view.epoch ? 0 : storeParametersOf(view).longestMs
   const outwaited =
     unchangedSince(state, found) + outwaitMs(view, Math.max(outageOf(view), earlierMs))
-  return Math.min(outwaited, allHarmlessAt(state, record, found))
+  const silentAt = Math.max(outwaited, lostViewsOverAt(state, view, found))
+  return Math.min(silentAt, allHarmlessAt(state, record, found))
+}
+
+/**
+ * For a former member: when its cluster has stopped even if the record is a backup. Later views may have had more
+ * members, so `aloneMs` does not count. Nor does the wait of other hosts, which a restore brings back.
+ */
+function lostViewsOverAt(state: StoreState, view: View, found: FoundRecord): Instant {
+  const { formerSince } = state.deaths
+  if (formerSince === undefined) return Number.NEGATIVE_INFINITY
+  const since = Math.max(unchangedSince(state, found), Math.min(found.since, formerSince))
+  const { answeredAt = since } = state.visibility
+  const fullMs = Math.max(outageOf(view), storeParametersOf(view).outageMs)
+  return Math.max(since, answeredAt) + outwaitMs(view, fullMs)
 }
 
 /**
@@ -140,8 +154,14 @@ export function entryView(state: StoreState, found: FoundRecord): View {
     (record !== undefined && state.now >= soleMemberAt(state, record, found))
   )
     return withNewClusterId(state, soleMemberView(state, base, next))
-  const withSlot = slotTakeoverView(state, base, next, slot)
+  const withSlot = withLostViews(state, slotTakeoverView(state, base, next, slot))
   return state.visibility.isProven ? withSlot : withNewClusterId(state, withSlot)
+}
+
+/** Lost views may have had any size, so a former member does not use the quick wait of `ghosts.ts`. */
+function withLostViews({ deaths, visibility }: StoreState, view: View): View {
+  if (visibility.isProven || deaths.formerSince === undefined) return view
+  return { ...view, store: { ...storeParametersOf(view), widest: MEMBERS_MAX } }
 }
 
 /**

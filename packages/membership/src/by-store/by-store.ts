@@ -70,6 +70,7 @@ export function startByStore(options: MembershipOptions, now: Instant): StoreSta
       era: 0,
       lacksWrites: false,
       formerCluster: undefined,
+      formerSince: undefined,
       writtenAt: undefined,
     },
     timeline: {

@@ -107,7 +107,8 @@ export function probeFirst(state: StoreState, node: NodeName): boolean {
 /** One reply is enough, except for a former member: it must start no cluster while the others write. */
 function isProbeDue({ visibility: { answeredAt }, deaths, given, now }: StoreState): boolean {
   if (answeredAt === undefined) return true
-  return deaths.formerCluster !== undefined && now >= answeredAt + keepaliveMs(given)
+  const isFormerMember = (deaths.formerCluster ?? deaths.formerSince) !== undefined
+  return isFormerMember && now >= answeredAt + keepaliveMs(given)
 }
 
 /**

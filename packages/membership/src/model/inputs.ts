@@ -23,6 +23,11 @@ export interface Nearby {
    * stopped once the record has stayed unchanged for `waitMs`, of which `waitedMs` have passed.
    */
   readonly formerCluster?: { readonly waitMs: Millis; readonly waitedMs: Millis }
+  /**
+   * Present when the record continues such a cluster, but may be a backup of it: for how long this machine has
+   * known the record.
+   */
+  readonly formerWatchMs?: Millis
   /** @deprecated Use `lacksWrites`. */
   readonly hasOtherCluster?: boolean
   /** For how long non-members on this machine have found the record in this answer, without a break. */

@@ -2,10 +2,12 @@
  * Remembers the last membership of this process, its pod and its machine, which a restart makes the state
  * machine forget.
  *
- * Invariant: a former member starts no cluster while its old one may still grant. A record that *continues* the
- * membership has all writes that the member knew of, so the usual rules hold (`../by-store/bootstrap.ts`). Any
- * other record says nothing about the members, whether it is missing, restored or another cluster's. But they stop
- * within their outage time after their last write, so the process waits until the record has not changed for so long.
+ * Invariant: a former member starts no cluster while its old one may still grant. The members stop within their
+ * outage time after their last write, so the process waits until its host has seen no write for so long.
+ *
+ * Only a record that *continues* the membership, with all writes that the member knew of, can end the wait sooner:
+ * if it shows that the cluster is over, or all its members are provably dead. It may still be a backup. But then
+ * one of those members has admitted the others in a lost write, and its host keeps the proof of death to itself.
  *
  * Violation: `a` and `b` cannot log in to the store, and the record is deleted. `c` cannot write it back alone,
  * so it steps down and restarts. It finds no record, and bootstraps a cluster beside `a` and `b`.
@@ -25,7 +27,7 @@ import {
   versionOf,
 } from '../model/shared-record.ts'
 import { outlastMs } from '../model/timing.ts'
-import type { View } from '../model/view.ts'
+import { isMember, type View } from '../model/view.ts'
 import type { Directory, Host } from './io.ts'
 import { parseObject } from './json.ts'
 
@@ -34,6 +36,8 @@ interface Membership extends RecordVersion {
   readonly incarnations: readonly string[]
   /** How long they and their clients may act after a write. */
   readonly waitMs: Millis
+  /** The sequence number of the last write with which it tried to admit a node. It may never learn the outcome. */
+  readonly admission: number
 }
 
 const isMembership = hasShape<Membership>(
@@ -43,6 +47,7 @@ const isMembership = hasShape<Membership>(
     serial: isUint(),
     incarnations: isListOf(isId, 65_536),
     waitMs: isUint(),
+    admission: isUint(),
   },
   {},
 )
@@ -60,9 +65,12 @@ export class FormerMembership {
     this.#directories = [host.tmp, host.pod]
   }
 
-  /** `proposed`: a view that this member is about to write. It may die before it learns the outcome. */
-  note({ view, serial }: NonNullable<RegisterRequest['known']>, proposed: View = view): void {
-    const version = { clusterId: view.clusterId, era: view.founded + view.epoch, serial }
+  /** `written`: a record that this member is about to write. It may die before it learns the outcome. */
+  note({ view, serial }: NonNullable<RegisterRequest['known']>, written?: SharedRecord): void {
+    const proposed = written?.view ?? view
+    const admits = proposed.members.some((one) => !isMember(view, one))
+    const admission = admits ? versionOf(written).serial : 0
+    const version = { clusterId: view.clusterId, era: view.founded + view.epoch, serial, admission }
     const next = merge({ ...version, ...actorsOf(view) }, { ...version, ...actorsOf(proposed) })
     const hasJoined = this.#own?.clusterId !== next.clusterId
     const over = (last: Membership | undefined): Membership =>
@@ -84,24 +92,35 @@ export class FormerMembership {
     return this.#ofHost().flatMap((one) => one.incarnations)
   }
 
+  /** False if members of this record that died here may have successors. */
+  isContinuedBy(record: SharedRecord): boolean {
+    return [...this.#ofHost(), ...(this.#own ? [this.#own] : [])].every((one) =>
+      continues(record, one),
+    )
+  }
+
+  /** The death of this process says nothing about a record with a lower sequence number. */
+  lastAdmission(): number {
+    return this.#own?.admission ?? 0
+  }
+
   /** Call this with each record that a non-member finds. */
   judge(
     record: SharedRecord | undefined,
     timeline: string | undefined,
     hasEnded: (incarnation: string) => boolean,
-  ): Pick<Nearby, 'formerCluster' | 'lacksWrites'> {
+  ): Pick<Nearby, 'formerCluster' | 'formerWatchMs' | 'lacksWrites'> {
     // Only a member writes the next view. So a cluster is over if all its members have ended on this host.
-    const awaited = this.#ofHost()
+    const notes = this.#ofHost()
       .filter(({ incarnations }) => !incarnations.every(hasEnded))
       .concat(this.#own ?? [])
-      .filter((one) => !continues(record, one))
-    if (awaited.length === 0) {
-      for (const directory of this.#directories) directory.remove(WAIT)
-      return {}
-    }
-    const waitMs = Math.max(...awaited.map((one) => one.waitMs))
-    const serial = Math.max(...awaited.map((one) => one.serial))
+    if (notes.length === 0) return {}
+    const serial = Math.max(...notes.map((one) => one.serial))
     const waitedMs = this.#waitedMs([record?.stamp, timeline, serial, this.#host.clockId].join())
+    const awaited = notes.filter((one) => !continues(record, one))
+    if (record !== undefined && awaited.length === 0)
+      return notes.some((one) => mayHaveGoneOn(record, one)) ? { formerWatchMs: waitedMs } : {}
+    const waitMs = Math.max(...awaited.map((one) => one.waitMs))
     const lacksWrites = awaited.some((one) => lacksWritesOf(record, one))
     return { formerCluster: { waitMs, waitedMs }, ...(lacksWrites && { lacksWrites }) }
   }
@@ -109,7 +128,8 @@ export class FormerMembership {
   /** Leaves no file behind for a cluster that all have left. */
   close(): void {
     for (const directory of this.#directories)
-      if (this.#read(directory)?.incarnations.length === 0) directory.remove(this.#name())
+      if (this.#read(directory)?.incarnations.length === 0)
+        for (const name of [this.#name(), WAIT]) directory.remove(name)
   }
 
   /** For how long this host has known the state that `key` names. */
@@ -152,12 +172,22 @@ function actorsOf(view: View): Pick<Membership, 'incarnations' | 'waitMs'> {
 /** Several members of a host share a file, and one may lag. */
 function merge(a: Membership, b: Membership): Membership {
   const newer = precedes(a, b) ? b : a
-  if (a.era !== b.era) return newer
+  if (a.clusterId !== b.clusterId) return newer
+  const admission = Math.max(a.admission, b.admission)
+  if (a.era !== b.era) return { ...newer, admission }
   const incarnations = [...new Set([...a.incarnations, ...b.incarnations])]
-  return { ...newer, incarnations, waitMs: Math.max(a.waitMs, b.waitMs) }
+  return { ...newer, admission, incarnations, waitMs: Math.max(a.waitMs, b.waitMs) }
 }
 
-function continues(record: SharedRecord | undefined, known: RecordVersion): boolean {
+/** False if the cluster is over, or only the noted member could have written its next view. */
+function mayHaveGoneOn(record: SharedRecord, known: Membership): boolean {
+  const { clusterId, era } = versionOf(record)
+  const ownMembers = era === known.era ? 1 : 0
+  return clusterId === known.clusterId && record.view.members.length > ownMembers
+}
+
+function continues(record: SharedRecord | undefined, known: Membership): boolean {
+  if (versionOf(record).serial < known.admission) return false
   return [versionOf(record), ...(record?.predecessors ?? [])].some(
     (one) => one.clusterId === known.clusterId && !precedes(one, known),
   )

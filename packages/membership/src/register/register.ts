@@ -3,7 +3,7 @@
  * about its members' deaths. One register serves all incarnations of a process. It does no I/O itself (`io.ts`).
  */
 import type { Nearby, RegisterAnswer } from '../model/inputs.ts'
-import { isJournal, type JournalScope } from '../model/journal.ts'
+import { isDeath, isJournal, type JournalEntry, type JournalScope } from '../model/journal.ts'
 import type { RegisterRequest } from '../model/outputs.ts'
 import { type SharedRecord, sharedRecordRefusal, versionOf } from '../model/shared-record.ts'
 import type { ProcessId } from '../model/view.ts'
@@ -71,7 +71,8 @@ export class RegisterCore {
   }
 
   deaths(): JournalScope & { readonly dead: readonly ProcessId[] } {
-    return { place: this.#host.place(), serial: this.#serial, dead: this.#ended }
+    const serial = Math.max(this.#serial, this.#former.lastAdmission())
+    return { place: this.#host.place(), serial, dead: this.#ended }
   }
 
   /** Notes the request at once, even if the store is unavailable. The steps answer it. */
@@ -79,7 +80,7 @@ export class RegisterCore {
     const { by, seat, known, swap } = request
     this.#isMember = seat !== undefined
     if (seat !== undefined) this.#secrets.choose(seat.clusterId)
-    if (known !== undefined) this.#former.note(known, swap?.next.view)
+    if (known !== undefined) this.#former.note(known, swap?.next)
     if (by !== undefined) {
       this.#markers.note(by, seat?.era ?? 0)
       this.#pod.hold(by.incarnation)
@@ -123,10 +124,19 @@ export class RegisterCore {
     const journalMs = (usualMs - 1_000 * (this.#host.uptime() - began)) / 3
     const entries =
       record && journal && journalMs > 0
-        ? yield* call('within', journalMs, this.#journal.exchange(journal, this.deaths()))
+        ? yield* call('within', journalMs, this.#exchange(journal, record))
         : undefined
     const nearby = yield* this.#nearby(request, record, found)
     return { ...answer, ...(entries && { journal: entries }), nearby }
+  }
+
+  #exchange(
+    entries: readonly JournalEntry[],
+    record: SharedRecord,
+  ): Steps<readonly JournalEntry[]> {
+    const sharesDeaths = this.#former.isContinuedBy(record)
+    const shared = entries.filter(({ event }) => sharesDeaths || !isDeath(event))
+    return this.#journal.exchange(shared, { place: this.#host.place(), serial: this.#serial })
   }
 
   /** Returns the record if the store has acknowledged it. */

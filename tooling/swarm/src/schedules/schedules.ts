@@ -80,6 +80,7 @@ import { sleepyClients } from './sleepy-clients.ts'
 import { someForgetful } from './some-forgetful.ts'
 import { storeCopies } from './store-copies.ts'
 import { storeDeaths } from './store-deaths.ts'
+import { earlyLeavers } from './store-early-leavers.ts'
 import { storeFailovers } from './store-failovers.ts'
 import { formerMembers } from './store-former-members.ts'
 import { storeRaces } from './store-races.ts'
@@ -188,6 +189,7 @@ export const schedules: readonly Schedule[] = [
   ...storeCopies,
   ...storeFailovers,
   ...formerMembers,
+  earlyLeavers,
   ...registerFaults,
   longSteps,
   longStepsInFaults,

@@ -54,7 +54,8 @@ function otherRecord({ world, random }: Stage, isBackup = random.chance(1, 2)): 
   const { founded, epoch } = record.view
   const view = { ...record.view, members: [], ghosts: [] }
   const attachment = attachmentOf({ era: founded + epoch, serial: 1 }, undefined, [REDEEMED])
-  const backup = { ...record, view, attachment, stamp: `${random.hex16()}${random.hex16()}0` }
+  const stamp = random.hex16() + random.hex16() + versionOf(record).serial
+  const backup = { ...record, view, attachment, stamp }
   const early = { ...versionOf(backup), era: founded }
   if (isBackup)
     return {

@@ -77,7 +77,7 @@ test.for([
   wait(bench)
   expect(bench.machine.deadline()).toBeUndefined()
   bench.dialed(2)
-  expect(bench.take()).toEqual(['1 hang-up', 'dial', '2 close', '2 hang-up'])
+  expect(bench.take()).toEqual(['1 hang-up', 'dial', '2 hang-up'])
 })
 
 test('C3: a proxy that gives up closes nothing, because its program may not know yet', () => {

@@ -11,10 +11,10 @@ import type { Rival } from './rival.ts'
 import type { Trial, TrialRun } from './trial-run.ts'
 
 /**
- * Longer than a lease and than the agent's timeout for silent clients. A lock still valid after this long has
+ * Longer than the shared agent's sublease and its timeout for silent clients. A lock still valid after this long has
  * had its lease renewed.
  */
-export const BEYOND_DEADLINE_MS = 4_000
+export const BEYOND_DEADLINE_MS = 5_500
 /**
  * The agent frees a silent program's lock after 3 s, so a grant within this time must be due to the
  * connection closing.

@@ -7,6 +7,7 @@
  * The program has been notified of the end before (C3).
  */
 import type { Instant, Millis } from '@holdfast/primitives'
+import type { NextNode } from './next-node.ts'
 import { NodeConnection } from './node-connection.ts'
 import { QUICK_TRIES } from './node-search.ts'
 import { type ConnectionInput, OWN_CALL, type Put } from './types.ts'
@@ -26,7 +27,7 @@ interface ClosingContext {
 const UNREGISTER_MS: Millis = 3_000
 
 /** True if other members may have an entry for the session. If its lease has run out, that is about to expire. */
-export function mayBeAwaited({ attached, lease }: NodeConnection, now: Instant): boolean {
+function mayBeAwaited({ attached, lease }: NodeConnection, now: Instant): boolean {
   return (
     attached?.hasOthers === true && now < Math.min(lease.until, lease.offer.until + UNREGISTER_MS)
   )
@@ -38,21 +39,27 @@ export class Closing {
   /** The connection that has been sent `close`. Absent during a dial. */
   #conn: NodeConnection | undefined
   #standby: NodeConnection | undefined
-  #answerAt: Instant
+  #answerAt: Instant = Infinity
   #tries = 0
   #isOver = false
 
-  /** `conn` has been sent `close`, unless it has ended. `past` asks for a tick at once, which starts the timers. */
-  constructor(
-    context: ClosingContext,
-    conn: NodeConnection,
-    standby: NodeConnection | undefined,
-    past: Instant,
-  ) {
+  constructor(context: ClosingContext) {
     this.#context = context
+  }
+
+  /** A session ends without a reading of the clock. So a tick is due at `recently`, and starts the timers. */
+  begin(
+    { conn, next }: { readonly conn: NodeConnection; readonly next: NextNode },
+    how: { readonly close: boolean; readonly isLoss: boolean },
+    recently: Instant,
+  ): void {
+    this.#isOver = !how.close || !mayBeAwaited(conn, recently)
     this.#conn = conn
-    this.#standby = standby
-    this.#answerAt = past
+    this.#answerAt = recently
+    if (this.#isOver) conn.hangUp(how)
+    else conn.sendClose(how.isLoss)
+    if (this.#isOver || !next.hasSpare) next.conn?.hangUp(how)
+    else this.#standby = next.conn
   }
 
   /** `undefined` once all connections are closed. */
@@ -63,7 +70,7 @@ export class Closing {
   take(input: ConnectionInput, now: Instant): void {
     if (this.#endsAt === Infinity) this.#start(now)
     if (input.kind === 'dialed') {
-      this.#standby?.hangUp({ close: true })
+      this.#standby?.hangUp({ close: false })
       this.#standby = new NodeConnection(input, 0, this.#context.put)
       if (this.#conn === undefined) this.#answerAt = now
     } else if (input.kind === 'not-dialed') this.#isOver ||= this.#conn === undefined
@@ -104,6 +111,6 @@ export class Closing {
   #end(): void {
     this.#isOver = true
     this.#conn?.hangUp({ close: false })
-    this.#standby?.hangUp({ close: true })
+    this.#standby?.hangUp({ close: false })
   }
 }

@@ -26,7 +26,7 @@ import { type CallSink, Sender } from '../ledger/trees.ts'
 import type { SessionEnd } from '../model/end-reasons.ts'
 import type { SessionCall, SessionEvent } from '../model/messages.ts'
 import { ticketOf } from '../model/ticket.ts'
-import { Closing, mayBeAwaited } from './closing.ts'
+import { Closing } from './closing.ts'
 import { EarlierConnections } from './earlier-connections.ts'
 import { type Goal, NextNode } from './next-node.ts'
 import { AHEAD_MAX, NodeConnection } from './node-connection.ts'
@@ -190,12 +190,8 @@ export class FailoverManager implements CallSink {
   // --- events --------------------------------------------------------------------------------------
 
   take(input: ConnectionInput, now: Instant): void {
-    if (this.#phase === 'over') {
-      if (this.#closing !== undefined) this.#closing.take(input, now)
-      else if (input.kind === 'dialed')
-        this.#owner.put({ kind: 'hang-up', connection: input.connection })
-      return
-    }
+    this.#closing?.take(input, now)
+    if (this.#phase === 'over') return
     if (input.kind === 'event') this.#onEvent(input.connection, input.event, now)
     else if (input.kind === 'disconnected') this.#onDisconnected(input, now)
     else if (input.kind === 'dialed') this.next.onDialed(input)
@@ -352,14 +348,9 @@ export class FailoverManager implements CallSink {
   #sendAttach(conn: NodeConnection, locks: number): void {
     this.#route += 1
     if (this.#introduction !== undefined) conn.send(this.#introduction)
-    conn.send({
-      kind: 'attach',
-      call: OWN_CALL,
-      secret: this.#options.offer?.secret ?? '',
-      route: this.#route,
-      locks,
-      outliveMs: conn.params.outliveMs,
-    })
+    const secret = this.#options.offer?.secret ?? ''
+    const { outliveMs } = conn.params
+    conn.send({ kind: 'attach', call: OWN_CALL, secret, route: this.#route, locks, outliveMs })
   }
 
   #confirm(next: NodeConnection, now: Instant): void {
@@ -415,15 +406,9 @@ export class FailoverManager implements CallSink {
   /** `close`: the program has been notified of the end, so the nodes may free its locks (C3). */
   end(how: { readonly close: boolean; readonly isLoss: boolean }): void {
     this.#phase = 'over'
-    const { conn, next } = this
-    const isAwaited = how.close && mayBeAwaited(conn, this.#watchedAt)
-    const standby = next.hasSpare ? next.conn : undefined
-    const kept = isAwaited ? [conn, standby] : []
-    for (const one of [conn, next.conn, ...this.#earlier.all()])
-      if (!kept.includes(one)) one?.hangUp(how)
-    if (!isAwaited) return
-    conn.sendClose(how.isLoss)
     const attach = (other: NodeConnection): void => this.#sendAttach(other, 0)
-    this.#closing = new Closing({ put: this.#owner.put, attach }, conn, standby, this.#watchedAt)
+    this.#closing = new Closing({ put: this.#owner.put, attach })
+    this.#closing.begin(this, how, this.#watchedAt)
+    for (const conn of this.#earlier.all()) conn.hangUp(how)
   }
 }

@@ -357,7 +357,7 @@ class VirtualClient implements Client {
     if (session === undefined) return
     this.#endLocks()
     this.#session = undefined
-    session.cut(notifyAfterMs)
+    session.end(notifyAfterMs)
     this.#isOpen = false
     this.retired = false
     this.#process.whenRunning(() => this.#setup.behaviour.onEnded(this))

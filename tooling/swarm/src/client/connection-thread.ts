@@ -57,6 +57,10 @@ export class ConnectionThread {
     this.put({ kind: 'call', call })
   }
 
+  deadline(): Instant | undefined {
+    return this.#machine.deadline()
+  }
+
   readUpdates(): readonly StandInNews[] {
     return this.#updates.splice(0)
   }

@@ -38,6 +38,8 @@ export class SessionTransport {
   connection: Connection | undefined
   /** True during a failover, from the `confirm` until the session resumes. */
   isMoving = false
+  /** True once the session has ended, and only delivers its `close`. The client may have its next session. */
+  isClosing = false
   /** True behind a proxy that lets no failover complete. */
   breaksMoves = false
   /** Once true, the transport neither receives nor dials; it only sends the program's last calls. */
@@ -63,7 +65,7 @@ export class SessionTransport {
   }
 
   isRoute(connection: number): boolean {
-    return connection === this.#route
+    return connection === this.#route && !this.isClosing
   }
 
   #takeRoute(number: number): void {
@@ -176,7 +178,7 @@ export class SessionTransport {
     const write = (): void => this.#connections.get(connection)?.call(call)
     if (this.delaysPings && call.kind === 'ping') process.whenRunning(write)
     else write()
-    if (call.kind !== 'confirm') return
+    if (call.kind !== 'confirm' || this.isClosing) return
     this.moves.onConfirm(connection, call, process.now())
     // A client before 0.2.0 may close its previous connection, whether or not that node knows of the
     // failover. One with an extension relies on that connection (T5).

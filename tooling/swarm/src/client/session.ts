@@ -209,7 +209,7 @@ export class VirtualSession {
   }
 
   put(input: RoutedInput): void {
-    if (this.#isOver) return
+    if (this.#isOver && !this.transport.isClosing) return
     this.#assertNotifiedInTime()
     const { name, process } = this.#setup
     const now = process.now()
@@ -237,6 +237,15 @@ export class VirtualSession {
     }
     this.#executing = false
     this.#setAlarm(this.#machine.deadline())
+  }
+
+  /** Like `cut`, but a session that still delivers its `close` may finish, unless its process exits first. */
+  end(notifyAfterMs: number | undefined): void {
+    const isClosing = this.hasEnded && (this.#thread ?? this.#machine).deadline() !== undefined
+    if (isClosing && notifyAfterMs !== undefined && !this.transport.isFrozen) {
+      this.#isOver = true
+      this.transport.isClosing = true
+    } else this.cut(notifyAfterMs)
   }
 
   /** Closes the connections. The nodes notice after this time, or never. */

@@ -12,6 +12,8 @@ export interface OutageEvent {
   readonly forMs?: number
   /** How long new names, or the locks of dead holders, may be unavailable. */
   readonly boundMs?: number
+  /** Asks for no new names, whose cost would hide a wait of milliseconds. */
+  readonly skipsProbe?: boolean
   play(stage: Stage, forMs: number): unknown
 }
 
@@ -92,6 +94,7 @@ export const OUTAGE_EVENTS: readonly OutageEvent[] = [
     clusters: CLUSTERS,
     holders: ['local'],
     boundMs: 250,
+    skipsProbe: true,
     play: (stage) => stage.signalHolders('SIGKILL'),
   },
   {

@@ -57,15 +57,14 @@ export class Stage {
     this.#rival = new Contender(service.base + HOSTS.rival, rival, this.#logOf('rival'))
   }
 
-  async watch(fault: () => unknown, holdersDie: boolean): Promise<Seen> {
+  async watch(fault: () => unknown, holdersDie: boolean, skipsProbe = false): Promise<Seen> {
     await Promise.all(this.#setting.kinds.map((kind) => this.#addHolder(kind)))
     // Each round meets another phase of the heartbeats and pings.
     await delay(300 + Math.random() * 500)
     this.#from = Date.now()
     appendFileSync(this.#logOf('fault'), `${new Date().toISOString()} at ${this.leader.port}\n`)
     await fault()
-    this.#rival.send('probe new')
-    const servedMs = (await this.#rival.hear('granted new')) - this.#from
+    const servedMs = skipsProbe ? 0 : await this.#probe()
     if (!holdersDie) await delay(Math.max(0, this.#from + WATCH_MS - Date.now()))
     const watchedMs = Date.now() - this.#from
     this.leader.signal('SIGCONT')
@@ -79,6 +78,11 @@ export class Stage {
     const holders = await Promise.all(granted)
     await this.#rival.stop()
     return { servedMs, watchedMs, holders }
+  }
+
+  async #probe(): Promise<number> {
+    this.#rival.send('probe new')
+    return (await this.#rival.hear('granted new')) - this.#from
   }
 
   /** Also starts a holder of this kind whose first callback blocks at once. */

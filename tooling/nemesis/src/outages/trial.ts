@@ -85,7 +85,8 @@ async function play(
   const cluster = site.service.name
   const stage = new Stage({ ...site, kinds, servers: await site.service.heal() })
   try {
-    const seen = await stage.watch(() => event.play(stage, forMs ?? 0), forMs === undefined)
+    const fault = (): unknown => event.play(stage, forMs ?? 0)
+    const seen = await stage.watch(fault, forMs === undefined, event.skipsProbe)
     return judgeOutage(event, cluster, seen)
   } catch (error) {
     stage.clear()

@@ -18,6 +18,7 @@
  */
 import type { Instant } from '@holdfast/primitives'
 import { deathOf } from '../model/journal.ts'
+import { MEMBERS_MAX } from '../model/limits.ts'
 import type { Outstanding } from '../model/messages.ts'
 import {
   type Ghost,
@@ -127,5 +128,8 @@ function untilWritten(state: StoreState, view: View, outwaited: Instant): Instan
 /** True when the view retains at least half of the member slots of each earlier view. */
 export function keepsHalf(view: View): boolean {
   const old = view.members.filter(({ since, joined }) => (since ?? joined) <= view.lastActive)
+  // After a restart of all, the maximum stands for lost views of any size (`bootstrap.ts`).
+  const areAllNew = old.every(({ joined }) => joined > view.lastActive)
+  if (areAllNew && storeParametersOf(view).widest === MEMBERS_MAX) return false
   return 2 * old.length >= storeParametersOf(view).widest
 }

@@ -26,6 +26,7 @@ export function plan(state: StoreState, base: View): View | undefined {
   const change = { evict, goodbye, reason: reasonOfStore(state, base) }
   const next = viewAfter(state, base, change)
   // A node that joined during the slow wait would start another by its death, in a crash loop for ever.
+  // On a backup, it could also end the wait with the death of an incarnation that has successors.
   const isSlow = next !== undefined && next.ghosts.length > 0 && !keepsHalf(next)
   return isSlow ? viewAfter(state, base, { ...change, defersJoins: true }) : next
 }

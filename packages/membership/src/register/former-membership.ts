@@ -187,9 +187,9 @@ function mayHaveGoneOn(record: SharedRecord, known: Membership): boolean {
 }
 
 function continues(record: SharedRecord | undefined, known: Membership): boolean {
-  if (versionOf(record).serial < known.admission) return false
   return [versionOf(record), ...(record?.predecessors ?? [])].some(
-    (one) => one.clusterId === known.clusterId && !precedes(one, known),
+    (one) =>
+      one.clusterId === known.clusterId && !precedes(one, known) && one.serial >= known.admission,
   )
 }
 

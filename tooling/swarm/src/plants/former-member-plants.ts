@@ -195,7 +195,7 @@ export const formerMemberPlants: readonly Bug[] = [
   },
   {
     name: 'backup-of-one-member-trusted',
-    seed: 9,
+    seed: 10,
     file: `${folder}/by-store/bootstrap.ts`,
     find: 'outwaitMs(view, fullMs)',
     replace: 'outwaitMs(view, outageOf(view))',
@@ -233,8 +233,8 @@ export const formerMemberPlants: readonly Bug[] = [
     name: 'open-admission-forgotten',
     seed: 4,
     file: `${folder}/register/former-membership.ts`,
-    find: 'versionOf(record).serial < known.admission',
-    replace: 'false',
+    find: 'one.serial >= known.admission',
+    replace: 'true',
     note: 'an unanswered admission counts as failed',
     schedule: 'former-member-backups',
   },
@@ -249,7 +249,7 @@ export const formerMemberPlants: readonly Bug[] = [
   },
   {
     name: 'any-sole-member-is-own',
-    seed: 9,
+    seed: 10,
     file: `${folder}/register/former-membership.ts`,
     find: 'era === known.era ? 1 : 0',
     replace: '1',

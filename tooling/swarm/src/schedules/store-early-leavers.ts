@@ -77,6 +77,12 @@ function allGoOn(stage: Stage, lose: Loss, heirs: readonly WorldNode[]): void {
   lose([stage.node('n1'), ...heirs])
 }
 
+/** Both members of the backup restart. Only `n1` knows of the heirs. */
+function bothRestart(stage: Stage, lose: Loss, heirs: readonly WorldNode[]): void {
+  lose(heirs)
+  restart(stage, stage.node('n1'))
+}
+
 /** The backup was taken in an outage, so its journal has most of the wait. */
 function journalHasTheWait(stage: Stage, lose: Loss, heirs: readonly WorldNode[]): void {
   const { store } = stage.world
@@ -163,4 +169,5 @@ export const earlyLeavers: Schedule = inVariants('former-member-backups', 2 * OU
   { play: allRestart, store: { ...WITHOUT_PROOFS, exclusiveName: true } },
   { play: afterGrowth('one', provesItsDeath), nodes: [2, 2] },
   { play: restartsOnACopy },
+  { play: afterGrowth('both', bothRestart), nodes: [2, 2], store: { exclusiveName: true } },
 ])

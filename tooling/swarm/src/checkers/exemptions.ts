@@ -40,10 +40,14 @@ export const EXEMPTIONS = {
   ),
 
   // --- a lock is lost ---
-  'lock-lost-in-faults': when<Faults & { isBackedUp: boolean }>(
+  'lock-lost-in-faults': when<Faults & { isBackedUp: boolean; exceedsTolerance: boolean }>(
     'It stays, if the client reaches a node within',
-    ({ mayLose, isBackedUp }) =>
-      mayLose === undefined || (mayLose === 'unsaved locks' && !isBackedUp),
+    ({ mayLose, isBackedUp, exceedsTolerance }) =>
+      exceedsTolerance && (mayLose === undefined || (mayLose === 'unsaved locks' && !isBackedUp)),
+  ),
+  'granted-unregistered': when<{ wasInOutage: boolean }>(
+    'before its session is registered',
+    ({ wasInOutage }) => wasInOutage,
   ),
   'held-too-long': when<{ message: string }>(
     'That long after the grant, the lock is',

@@ -18,11 +18,16 @@ export class GrantedLease {
     return Math.max(this.#base, this.#extension)
   }
 
+  /** False while an offer is unconfirmed, and after a pong without one. */
+  isRegistered = false
+
   /** An offer counts only once its route is registered (T2). */
   onEvent(event: SessionEvent, now: Instant): void {
     if ('keptMs' in event) this.#base = Math.max(this.#base, now + event.keptMs)
     if (event.kind === 'registered') this.#extension = this.#offer
+    this.isRegistered ||= event.kind === 'registered'
     if (event.kind !== 'pong') return
+    this.isRegistered = event.extendedMs !== undefined
     const { sent, authorityMs, extendedMs, offeredMs = extendedMs ?? NEVER } = event
     this.#base = Math.max(this.#base, this.#expiryOf(sent, authorityMs))
     this.#offer = Math.max(this.#offer, this.#expiryOf(sent, offeredMs))

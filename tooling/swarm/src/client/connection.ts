@@ -51,6 +51,8 @@ export interface ConnectionSetup {
   readonly label: string
   readonly latency: Latency
   readonly random: Random
+  /** Until then the network drops all packets. They are retransmitted afterwards. */
+  readonly cutUntil: () => Instant
   readonly now: () => Instant
   readonly at: (time: Instant, action: () => void) => void
 }
@@ -64,18 +66,19 @@ export function createConnection(setup: ConnectionSetup, events: ConnectionEvent
   let isJammed = false
   let isAbandoned = false
 
+  const arrival = (): Instant => Math.max(now(), setup.cutUntil()) + drawLatency(setup.latency, random)
   const deliver = (event: SessionEvent): void => {
     if (isJammed) return
     if (open && event.kind === 'closed' && event.reason === 'session-expired') events.onExpired()
     if (open && event.kind === 'closed' && event.reason === 'node-stopped') events.onStopped?.()
-    toClient = Math.max(toClient, now() + drawLatency(setup.latency, random))
+    toClient = Math.max(toClient, arrival())
     at(toClient, () => {
       if (open) events.onEvent(event)
     })
   }
   const end = setup.intercept?.(node, session, deliver) ?? { give: node.give.bind(node), deliver }
   const give = (input: Parameters<WorldNode['give']>[0], otherwise?: () => void): void => {
-    toNode = Math.max(toNode, now() + drawLatency(setup.latency, random))
+    toNode = Math.max(toNode, arrival())
     at(toNode, () => {
       if (isAbandoned) return
       if (node.incarnation === incarnation) end.give(input)

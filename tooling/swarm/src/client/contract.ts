@@ -72,6 +72,8 @@ export interface ClientSetup {
   readonly outliveMs?: Millis | undefined
   /** True when a separate thread owns the connections, so that the program may block. */
   readonly hasThread: boolean
+  /** False for a client that never asks a single node to back its locks up. */
+  readonly backsUp?: boolean
   /** The mean lifetime of a connection that is broken at random, ms. Default 4,000. */
   readonly connectionMs?: Millis | undefined
   /** True when a session that can fail over must keep its locks through all faults of the world. */

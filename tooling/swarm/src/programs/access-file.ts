@@ -72,6 +72,11 @@ export class AccessFile {
     return this.mayHaveDenied(user, space, this.#time.now - NOTICED_MS)
   }
 
+  /** The same for the removal of the whole user. */
+  wasJustRemoved(user: string): boolean {
+    return this.hasJustDenied(user, '')
+  }
+
   #denialsOf(user: string, space: string | undefined): readonly Denial[] {
     return this.#denials.filter((one) => one.user === user && (one.space ?? space) === space)
   }

@@ -15,7 +15,7 @@ export function sessionClockOf(program: string): SessionClock {
 }
 
 /** Plans the steps, in half of the worlds. */
-export function stepClocks({ simulation, options, counts }: World): void {
+export function stepClocks({ simulation, options, counts, faultLog }: World): void {
   const random = simulation.random('clock steps')
   const { mayLose, timing, faultMs } = options
   if (random.chance(1, 2)) return
@@ -29,6 +29,9 @@ export function stepClocks({ simulation, options, counts }: World): void {
     if (mayLose === 'no lock' && byMs > 0) return
     if (mayLose !== undefined && clocks.steppedMs !== 0) return
     clocks.steppedMs += byMs
+    // A program counts a forward step as a suspend.
+    if (byMs > 0 && mayLose === undefined)
+      faultLog.add({ kind: byMs > timing.promiseMs / 6 ? 'severe' : 'outage', program }, 0)
     counts.faults['client-clock-step'] = (counts.faults['client-clock-step'] ?? 0) + 1
     simulation.trace.add(simulation.now, program, 'clock-step', { byMs })
   }

@@ -29,6 +29,8 @@ interface ObservedTraffic {
   isMoving: boolean
   /** True from the `ticket` of a first session until the next `pong`. */
   isOpening?: boolean
+  /** When a grant last came to a session that had no full extension. */
+  unregisteredGrantAt: Instant
   /** For the names that a job watches, the secrets of the sessions that have requested them. */
   readonly requesters: Map<string, Set<string | undefined>>
   /** Called at each `confirm`, with the expiry of the lease that the node has granted on that connection. */
@@ -46,6 +48,7 @@ export class Process {
   observed: ObservedTraffic = {
     move: Promise.withResolvers(),
     moves: 0,
+    unregisteredGrantAt: -Infinity,
     isMoving: false,
     requesters: new Map(),
   }
@@ -53,6 +56,8 @@ export class Process {
   pid = 1
   /** True for the connection thread, which keeps running while its program blocks. */
   isThread = false
+  /** The longest session timeout that the program's options allow. */
+  timeoutMs: Millis
   /** True when the program has called `close`. */
   isClosed = false
   readonly #clock: Clock
@@ -69,6 +74,7 @@ export class Process {
     this.program = program
     this.neighbours = neighbours
     this.host = host
+    this.timeoutMs = host === undefined ? Infinity : 0
     this.#clock = clock
     this.#start = host?.incarnation
   }
@@ -94,7 +100,11 @@ export class Process {
    * stall.
    */
   get totalStalledMs(): Millis {
-    return this.#stalledMs - Math.max(0, this.#stalledUntil - this.#clock.now())
+    return this.#stalledMs - this.stallLeftMs
+  }
+
+  get stallLeftMs(): Millis {
+    return Math.max(0, this.#stalledUntil - this.#clock.now())
   }
 
   get isKilled(): boolean {

@@ -18,9 +18,13 @@ import { type Lock, type LockHandle, LockLostError, SessionClosedError } from '@
 import { Violation } from '../checkers/checker.ts'
 import { type Claim, conflict } from '../checkers/conflict.ts'
 import type { IsExempt } from '../checkers/exemptions.ts'
+import { grantedTimeoutMs } from '../faults/tolerances.ts'
 import type { World } from '../world/world.ts'
 import { AccessFile } from './access-file.ts'
 import type { Process } from './process.ts'
+
+/** A grant waits this long for the registration of its session. */
+const REGISTER_MS = 250
 
 /** What the checker reads of a lock. */
 export type Held = Pick<LockHandle, 'mode' | 'token' | 'held' | 'signal'> &
@@ -60,6 +64,7 @@ export class ProgramChecker {
   /** The names of persistent locks that no program unlocks, adopts or purges, each with its process. */
   readonly expectedOrphans = new Map<string, Process>()
   readonly isExempt: IsExempt
+  readonly faults: World['faultLog']
   readonly access: AccessFile
   readonly counts: World['counts']
   readonly #world: World
@@ -76,6 +81,7 @@ export class ProgramChecker {
     this.#world = world
     this.isExempt = world.isExempt
     this.access = new AccessFile(world.simulation)
+    this.faults = world.faultLog
     this.counts = world.counts
   }
 
@@ -129,14 +135,20 @@ export class ProgramChecker {
     else lock.signal.addEventListener('abort', onEnd)
   }
 
-  #assertMayLose({ process, key, isBackedUp = false }: Entry, error: LockLostError): void {
-    this.note(process.program, `lost ${key}`, String(error))
-    if (this.isExempt('lock-lost-in-faults', { isBackedUp })) return
-    if (this.#isLostWithRight(process.program, error)) return
-    throw new Violation(
-      'programs',
-      `${process.program} lost ${key} although it could move: ${error}`,
-    )
+  #assertMayLose(entry: Entry, error: LockLostError): void {
+    const { process, key, isBackedUp = false } = entry
+    const { program, observed } = process
+    this.note(program, `lost ${key}`, String(error))
+    if (this.#isLostWithRight(program, error)) return
+    const timeoutMs = Math.min(process.timeoutMs, grantedTimeoutMs(this.#world))
+    const exceedsTolerance = this.faults.exceeds(program, timeoutMs) || this.access.wasJustRemoved(program)
+    if (this.isExempt('lock-lost-in-faults', { isBackedUp, exceedsTolerance })) return
+    // The loss of one session ends all locks of its program.
+    const at = observed.unregisteredGrantAt
+    const wasInOutage = !isBackedUp && this.faults.wasInOutage(program, at + REGISTER_MS)
+    if (this.isExempt('granted-unregistered', { wasInOutage })) return
+    const faults = this.faults.describe(program)
+    throw new Violation('programs', `${program} lost ${key} after ${faults}: ${error}`)
   }
 
   #isLostWithRight(program: string, error: unknown): boolean {

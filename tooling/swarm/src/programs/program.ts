@@ -116,6 +116,7 @@ export class Program {
       if (this.#isEnding || process.isClosed) return
       const forMs = random.below(random.pick([300, 3_000, 6_000]))
       checker.note(process.program, 'stands still', forMs)
+      checker.faults.add({ kind: 'outage', program: process.program }, forMs)
       process.stall(forMs, random.chance(1, 2))
     }
   }

@@ -7,6 +7,7 @@ import { setImmediate as settle } from 'node:timers/promises'
 import type { Cluster } from '@holdfast/client'
 import type { Instant, Random } from '@holdfast/primitives'
 import { Violation } from '../checkers/checker.ts'
+import { drawClientTimeout } from '../draw/draw-clients.ts'
 import { runFaults } from '../schedules/run-faults.ts'
 import { leftInTables, missingRecovery, missingView } from '../world/conditions.ts'
 import type { World } from '../world/world.ts'
@@ -63,6 +64,11 @@ export async function runWithPrograms(world: World): Promise<void> {
   const running = new Set(programs)
   for (const program of programs) void program.run().then(() => running.delete(program))
 
+  world.pausePrograms = (forMs) => {
+    // The lease of a thin client is shorter than the session timeout.
+    for (const { process } of sockets.open)
+      if (!process.isStalled && process.observed.onConfirm === undefined) process.stall(forMs, options.seed % 2 === 0)
+  }
   const endFaults = runFaults(world)
   stepClocks(world)
   cutConnections(world, sockets, simulation.now + options.faultMs)
@@ -139,7 +145,7 @@ function createPrograms(
     const addresses = random.chance(1, 4) ? [random.pick(all)] : all
     const isNear = crashesAlone === 'near' || sessions === 'near' || random.chance(1, 4)
     const neighbours = isNear ? random.pick([[random.pick(members)], members]) : []
-    const setup: ProgramSetup = {
+    const usual: ProgramSetup = {
       name,
       jobs: menu,
       detectDeadlocks: detects(name),
@@ -155,6 +161,7 @@ function createPrograms(
       mayCut,
       ...asLeader,
     }
+    const setup = withOwnTimeout(usual, world)
     // Neither a thread nor an embedded node opens branches.
     if (habit === 'none' || at === 1 || habits.chance(1, 3)) return new Program(setup)
     if (habit === 'threads') return new Program(withThread(setup, world, habits))
@@ -187,12 +194,29 @@ function drawJobs({ simulation, options }: World, random: Random): readonly Job[
 function withThread(setup: ProgramSetup, { options }: World, random: Random): ProgramSetup {
   // A program that blocks for longer than it has announced loses its locks.
   const mayBlockMs = random.pick([options.mayLose === undefined ? 4_000 : 60_000, 60_000])
-  const blocks = random.chance(2, 3)
+  // A stall would add to the script's outage.
+  const blocks = random.chance(2, 3) && options.needsFullTimeout !== true
   return {
     ...setup,
     fate: blocks ? 'stands-still' : setup.fate,
+    start: () => withTimeoutOf(setup.start(), mayBlockMs),
     connect: (given) => setup.connect({ ...given, mayBlockMs }),
   }
+}
+
+function withOwnTimeout(setup: ProgramSetup, { options, simulation }: World): ProgramSetup {
+  const sessionTimeoutMs = drawClientTimeout(options, simulation.random(`timeout of ${setup.name}`))
+  if (sessionTimeoutMs === (options.timeoutMs ?? 0)) return setup
+  return {
+    ...setup,
+    start: () => withTimeoutOf(setup.start(), sessionTimeoutMs),
+    connect: (given) => setup.connect({ ...given, limits: { sessionTimeoutMs } }),
+  }
+}
+
+function withTimeoutOf(process: Process, timeoutMs: number): Process {
+  process.timeoutMs = Math.min(process.timeoutMs, timeoutMs)
+  return process
 }
 
 function leftOfPrograms(world: World): string | undefined {

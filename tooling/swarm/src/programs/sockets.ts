@@ -57,7 +57,8 @@ export class Sockets {
   async dial(address: string, signal: AbortSignal | undefined): Promise<Channel> {
     const node = this.#world.nodes.find(({ name }) => this.addressOf(name) === address)
     const wait = (ms: Millis): Promise<void> => delay(ms, undefined, signal && { signal })
-    await wait(3 * this.#world.options.clientLatencyMs)
+    const { options, simulation, clientsCutUntil } = this.#world
+    await wait(3 * options.clientLatencyMs + Math.max(0, clientsCutUntil - simulation.now))
     if (node?.state === 'running') {
       return new Socket(this, { world: this.#world, node, random: this.#random })
     }
@@ -186,6 +187,7 @@ export class Socket implements Channel {
    * program notices only after `silentMs`.
    */
   cut(notifyAfterMs: Millis | undefined, silentMs?: Millis): void {
+    this.#logCut(silentMs ?? 0)
     this.#connection.cut(notifyAfterMs)
     if (silentMs === undefined) this.#end()
     else this.process.after(silentMs, () => this.#end())
@@ -196,8 +198,14 @@ export class Socket implements Channel {
    * before any promise settles.
    */
   cutWith(others: readonly Socket[], notifyAfterMs: Millis | undefined): void {
+    this.#logCut(0)
     for (const socket of [this, ...others]) socket.#connection.cut(notifyAfterMs)
     this.#end(others)
+  }
+
+  #logCut(forMs: Millis): void {
+    if (this.#sockets.open.has(this) && this.#world.options.mayLose === undefined)
+      this.#world.faultLog.add({ kind: 'outage', program: this.process.program }, forMs)
   }
 
   #end(others: readonly Socket[] = []): void {
@@ -216,7 +224,10 @@ export class Socket implements Channel {
 
   /** Events that arrive within a short time share a frame. */
   #deliver(event: SessionEvent): void {
-    this.#lease.onEvent(event, this.#world.simulation.now)
+    const { now } = this.#world.simulation
+    this.#lease.onEvent(event, now)
+    if (event.kind === 'completion' && event.outcome === 'granted' && !this.#lease.isRegistered)
+      this.process.observed.unregisteredGrantAt = now
     if (this.#unread.push(this.#withAddresses(event)) > 1) return
     this.process.after(this.#random.pick([0, 0, 1]), () => this.#read())
   }

@@ -77,7 +77,7 @@ export function createThinPrograms(environment: Environment): readonly Runner[] 
     return new ThinProgram(setup, { checker, random, turns, faults: mayLose ? PAIR_FAULTS : [] })
   })
   return mayLose
-    ? [...programs, new Revoker(new Process('revoker', [], clock), all, shared, turns)]
+    ? [...programs, new Revoker(environment, all, shared, turns)]
     : programs
 }
 
@@ -142,7 +142,10 @@ class ThinProgram implements Runner {
     if (lock === undefined || entry === undefined) return
     if (lock.held && faults.length > 0 && random.chance(1, 4)) {
       this.#setup.note('has a mishap')
+      // A thin client's own lease is short, whatever the session timeout.
+      const fault = { kind: 'severe', program: process.program } as const
       random.pick(faults)(pair, random)
+      checker.faults.add(fault, Math.max(process.stallLeftMs, pair.agent.stallLeftMs))
       await delay(random.below(1_000))
     }
     checker.leave(entry)
@@ -153,13 +156,15 @@ class ThinProgram implements Runner {
 class Revoker implements Runner {
   readonly doing = 'the revoker'
   readonly #process: Process
+  readonly #checker: ProgramChecker
   readonly #addresses: readonly string[]
   readonly #random: Random
   readonly #turns: Turns
   #isEnding = false
 
-  constructor(process: Process, addresses: readonly string[], random: Random, turns: Turns) {
-    this.#process = process
+  constructor({ clock, checker }: Environment, addresses: readonly string[], random: Random, turns: Turns) {
+    this.#process = new Process('revoker', [], clock)
+    this.#checker = checker
     this.#addresses = addresses
     this.#random = random
     this.#turns = turns
@@ -183,9 +188,11 @@ class Revoker implements Runner {
 
   async #revokeOne(cluster: Cluster): Promise<void> {
     const filter = { resource: { space: THIN_SPACE, name: this.#turns.drawRevoked(this.#random) } }
-    for await (const { sessionId, lock, granted } of cluster.locks({ filter })) {
+    for await (const { sessionId, lock, granted, program } of cluster.locks({ filter })) {
       if (granted === undefined || sessionId === undefined) continue
-      return await cluster.revoke(this.#random.chance(2, 3) ? `${sessionId}#${lock}` : sessionId)
+      const end = this.#checker.faults.add({ kind: 'severe', program: program?.name })
+      const target = this.#random.chance(2, 3) ? `${sessionId}#${lock}` : sessionId
+      return await cluster.revoke(target).finally(end)
     }
   }
 }

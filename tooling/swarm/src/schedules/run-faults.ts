@@ -1,5 +1,6 @@
 import { wakeUp } from '../faults/clock-faults.ts'
 import { faults } from '../faults/faults.ts'
+import { kindOfFault } from '../faults/tolerances.ts'
 import type { FaultWindow } from '../world/options.ts'
 import type { World } from '../world/world.ts'
 import { findSchedule } from './schedules.ts'
@@ -9,8 +10,14 @@ export function runFaults(world: World): () => void {
   const running = new Set<() => void>()
   const begin = (window: FaultWindow): void => {
     const random = world.simulation.random(window.label)
-    const end = faults[window.name](world, random)
-    if (end === undefined) return
+    const kind = kindOfFault(world, window.name)
+    const heal = faults[window.name](world, random)
+    if (heal === undefined) return
+    const endEntry = world.faultLog.add({ kind })
+    const end = (): void => {
+      heal()
+      endEntry()
+    }
     world.counts.faults[window.name] = (world.counts.faults[window.name] ?? 0) + 1
     world.simulation.trace.add(world.simulation.now, 'fault', window.name, { for: window.lengthMs })
     running.add(end)

@@ -95,6 +95,8 @@ import {
 import { supportComesLate } from './support-comes-late.ts'
 import { supportGoesAstray } from './support-goes-astray.ts'
 import { tieBreakerMoves } from './tie-breaker-moves.ts'
+import { timeoutBounds } from './timeout-bounds.ts'
+import { timeoutRaces } from './timeout-races.ts'
 import { triedAlone } from './tried-alone.ts'
 import { clientsCloseInMoves, moveNeverEnds, nodeLeftBehind } from './troubled-moves.ts'
 import { votePassesOn } from './vote-passes-on.ts'
@@ -200,6 +202,8 @@ export const schedules: readonly Schedule[] = [
   ...loneMoves,
   sideRenewals,
   patientShutdown,
+  ...timeoutBounds,
+  ...timeoutRaces,
 ]
 
 /** With the scripts that need programs, and one that takes minutes. */

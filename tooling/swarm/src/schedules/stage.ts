@@ -101,6 +101,9 @@ function playRounds(
     const stage = createStage({ world, random, cleanUps, isOver: roundCheck() })
     world.counts.rounds += 1
     simulation.trace.add(simulation.now, 'script', 'round', undefined)
+    // A script that may cost locks is written to go beyond the tolerances.
+    if ([undefined, 'unsaved locks'].includes(world.options.mayLose))
+      cleanUps.push(world.faultLog.add({ kind: 'severe' }))
     play(stage, leader)
     simulation.after(lengthMs, () => {
       cleanUp()

@@ -84,6 +84,8 @@ export interface SwarmOptions {
   readonly timing: MembershipTiming
   /** The longest session timeout that the cluster ever has. */
   readonly timeoutMs?: Millis
+  /** The script's outages are as long as the timeout tolerates, so no client asks for less. */
+  readonly needsFullTimeout?: true
   /** How long a node waits before it helps to bootstrap a cluster. Default: two heartbeats. */
   readonly listenMs?: Millis
   /**

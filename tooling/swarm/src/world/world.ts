@@ -13,6 +13,7 @@ import {
   type IsExempt,
   Reopenings,
 } from '../checkers/exemptions.ts'
+import { FaultLog } from '../checkers/fault-log.ts'
 import { createWorkload } from '../client/behaviours/create-workload.ts'
 import type { Workload } from '../client/behaviours/workload.ts'
 import { createClient } from '../client/client.ts'
@@ -22,7 +23,7 @@ import {
   createConnection,
   type Intercept,
 } from '../client/connection.ts'
-import type { Client } from '../client/contract.ts'
+import type { Client, ClientBehaviour, ClientSetup } from '../client/contract.ts'
 import { drawClientTimeout } from '../draw/draw-clients.ts'
 import { createCounts } from './counts.ts'
 import { createNodeProgram } from './node-program.ts'
@@ -78,7 +79,11 @@ export class World {
   rightfulCluster: string | undefined
   /** Until then the cluster may agree on fewer voters. */
   votersShrinkUntil: Instant = 0
+  /** Until then no packet passes between a client and a node. */
+  clientsCutUntil: Instant = 0
+  pausePrograms: ((forMs: Millis) => void) | undefined
   intercept: Intercept | undefined
+  readonly faultLog: FaultLog
   readonly #watch: Watch
   readonly #connections = new Map<
     string,
@@ -92,6 +97,9 @@ export class World {
 
   constructor(options: SwarmOptions, traceEntriesMax: number) {
     this.options = options
+    const { promiseMs, graceMs = 0 } = options.timing
+    const reachMs = Math.max(promiseMs + graceMs, options.timeoutMs ?? 0, options.store?.outageMs ?? 0)
+    this.faultLog = new FaultLog({ now: () => this.simulation.now, promiseMs, reachMs })
     const reopenings = new Reopenings()
     this.isExempt = createExemptions(this.counts.exemptions, {
       mayLose: options.mayLose,
@@ -170,7 +178,7 @@ export class World {
   /** Creates an extra client at one node, for the final checks. */
   visit(node: WorldNode, name: string, workload: Workload): Client {
     const pick = (): WorldNode | undefined => (node.state === 'down' ? undefined : node)
-    const client = this.#createClient({ name, clockRate: 1, clockOffsetMs: 0 }, workload, pick)
+    const client = this.createClient({ name, clockRate: 1, clockOffsetMs: 0 }, workload, pick)
     this.redial(client)
     return client
   }
@@ -184,7 +192,7 @@ export class World {
     this.counts.sessions += 1
     this.registers.acceptClient(node)
     const session = this.#sessions
-    const time = { now: () => simulation.now, at: simulation.at }
+    const time = { now: () => simulation.now, at: simulation.at, cutUntil: () => this.clientsCutUntil }
     const setup = { node, session, label, latency, random, intercept: this.intercept, ...time }
     const connection = createConnection(setup, events)
     this.#connections.set(`${node.incarnation}/${session}`, connection)
@@ -284,20 +292,20 @@ export class World {
       nextValue: () => this.nextValue(),
     })
     const pick = createNodePicker<WorldNode>(random, this.isExempt, this.#keepsLocks)
-    const client = this.#createClient(options, workload, () => this.#pickNode(pick))
+    const client = this.createClient(options, workload, () => this.#pickNode(pick))
     return { client, workload }
   }
 
-  #createClient(
-    options: Omit<ClientOptions, 'kind' | 'place'>,
-    behaviour: Workload,
+  /** What `options` leaves open is drawn. */
+  createClient(
+    options: Omit<ClientOptions, 'kind' | 'place'> & Partial<ClientSetup>,
+    behaviour: ClientBehaviour,
     pick: () => WorldNode | undefined,
   ): Client {
     const random = this.simulation.random(`connection ${options.name}`)
     const now = (): Instant => this.simulation.now
     const at = (time: Instant, action: () => void): void => this.simulation.at(time, action)
     return createClient({
-      ...options,
       random,
       limits: {
         ...CLIENT_LIMITS,
@@ -325,6 +333,7 @@ export class World {
         const node = only ? this.nodes.find((one) => one.name === only && one.machine) : pick()
         return node && this.connect(node, label, random, events)
       },
+      ...options,
     })
   }
 

@@ -75,7 +75,10 @@ export class FaultLog {
 
   describe(program: string): string {
     const faults = this.#recent(program).flatMap((outage) => outage.faults)
-    const texts = faults.map((one) => `${one.kind} of ${one.program ?? 'all'} ${Math.round(one.from)}-${Math.round(one.until)}`)
+    const texts = faults.map(
+      (one) =>
+        `${one.kind} of ${one.program ?? 'all'} ${Math.round(one.from)}-${Math.round(one.until)}`,
+    )
     return texts.join(', ') || 'no fault'
   }
 

@@ -9,13 +9,18 @@ export class GrantedLease {
   #base = NEVER
   #offer = NEVER
   #extension = NEVER
+  #inherited = NEVER
 
   constructor(expiryOf: (sent: Instant, forMs: Millis) => Instant) {
     this.#expiryOf = expiryOf
   }
 
   get until(): Instant {
-    return Math.max(this.#base, this.#extension)
+    return Math.max(this.#base, this.#extendedUntil)
+  }
+
+  get #extendedUntil(): Instant {
+    return Math.max(this.#extension, Math.min(this.#inherited, this.#offer))
   }
 
   /** False while an offer is unconfirmed, and after a pong without one. */
@@ -36,6 +41,6 @@ export class GrantedLease {
 
   /** A failover with a ledger keeps the earlier of the last extension and the new offer (T5). */
   inherit(last: GrantedLease): void {
-    this.#extension = Math.max(this.#extension, Math.min(last.#extension, this.#offer))
+    this.#inherited = last.#extendedUntil
   }
 }

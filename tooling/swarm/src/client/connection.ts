@@ -66,7 +66,8 @@ export function createConnection(setup: ConnectionSetup, events: ConnectionEvent
   let isJammed = false
   let isAbandoned = false
 
-  const arrival = (): Instant => Math.max(now(), setup.cutUntil()) + drawLatency(setup.latency, random)
+  const arrival = (): Instant =>
+    Math.max(now(), setup.cutUntil()) + drawLatency(setup.latency, random)
   const deliver = (event: SessionEvent): void => {
     if (isJammed) return
     if (open && event.kind === 'closed' && event.reason === 'session-expired') events.onExpired()

@@ -119,6 +119,9 @@ function drawWorkload(random: Random): WorkloadOptions {
 }
 
 /** Most clients take the cluster's timeout. Some ask for less, or for none, as those of 0.3.0. */
-export function drawClientTimeout({ timeoutMs = 0, needsFullTimeout }: SwarmOptions, random: Random): Millis {
+export function drawClientTimeout(
+  { timeoutMs = 0, needsFullTimeout }: SwarmOptions,
+  random: Random,
+): Millis {
   return needsFullTimeout ? timeoutMs : Math.round(timeoutMs * random.pick([1, 1, 1, 1, 0.6, 0]))
 }

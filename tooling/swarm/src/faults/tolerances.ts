@@ -6,9 +6,33 @@ import type { World } from '../world/world.ts'
 import { holdsQuorum } from './lose-disk.ts'
 
 /** These change the timeout itself, may stop all nodes, or go on working after their end. */
-const SEVERE: readonly FaultName[] = ['retime', 'change-timeout', 'crash-all', 'move', 'process-exits', 'slow-link', 'slow-disk', 'store-late', 'store-fails-over', 'store-standby-lags']
+const SEVERE: readonly FaultName[] = [
+  'retime',
+  'change-timeout',
+  'crash-all',
+  'move',
+  'process-exits',
+  'slow-link',
+  'slow-disk',
+  'store-late',
+  'store-fails-over',
+  'store-standby-lags',
+]
 /** After these the node is away for longer than the fault lasts. */
-const ENDS_NODE: readonly FaultName[] = ['crash', 'crash-mid-turn', 'crash-loop', 'restart-at-once', 'leave', 'retire', 'replace', 'remove', 'lost-disk', 'hung-disk', 'failing-disk', 'clock-step']
+const ENDS_NODE: readonly FaultName[] = [
+  'crash',
+  'crash-mid-turn',
+  'crash-loop',
+  'restart-at-once',
+  'leave',
+  'retire',
+  'replace',
+  'remove',
+  'lost-disk',
+  'hung-disk',
+  'failing-disk',
+  'clock-step',
+]
 const SILENCES_NODE: readonly FaultName[] = ['pause', 'suspend', 'isolate']
 
 /** Call this before the fault begins. */

@@ -23,6 +23,7 @@ import { storeDeathPlants } from './store-death-plants.ts'
 import { storeFailoverPlants } from './store-failover-plants.ts'
 import { storePlants } from './store-plants.ts'
 import { ticketPlants } from './ticket-plants.ts'
+import { timeoutPlants } from './timeout-plants.ts'
 
 const groups: Readonly<Record<string, readonly Bug[]>> = {
   membership: membershipPlants,
@@ -35,6 +36,7 @@ const groups: Readonly<Record<string, readonly Bug[]>> = {
   client: [...clientPlants, ...restartPlants],
   clocks: clockPlants,
   moves: [...movePlants, ...freeingPlants, ...loneMovePlants],
+  timeout: timeoutPlants,
   library: libraryPlants,
   branches: branchPlants,
   tickets: [...ticketPlants, ...reservationPlants],

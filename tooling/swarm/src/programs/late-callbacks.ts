@@ -15,8 +15,9 @@ export const lateCallbacks: Job = (context) => {
     // Virtual time stands still within a callback, but the client counts a forward step as elapsed time.
     const clocks = machines.get(process.program)
     if (clocks && random.chance(1, 20)) {
- clocks.steppedMs += 2 * checker.promiseMs
- checker.faults.add({ kind: 'severe', program: process.program }, 0) }
+      clocks.steppedMs += 2 * checker.promiseMs
+      checker.faults.add({ kind: 'severe', program: process.program }, 0)
+    }
     return working
   }
   const call = random.pick<(name: string) => Promise<void>>([

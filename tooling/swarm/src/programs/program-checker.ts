@@ -141,7 +141,8 @@ export class ProgramChecker {
     this.note(program, `lost ${key}`, String(error))
     if (this.#isLostWithRight(program, error)) return
     const timeoutMs = Math.min(process.timeoutMs, grantedTimeoutMs(this.#world))
-    const exceedsTolerance = this.faults.exceeds(program, timeoutMs) || this.access.wasJustRemoved(program)
+    const exceedsTolerance =
+      this.faults.exceeds(program, timeoutMs) || this.access.wasJustRemoved(program)
     if (this.isExempt('lock-lost-in-faults', { isBackedUp, exceedsTolerance })) return
     // The loss of one session ends all locks of its program.
     const at = observed.unregisteredGrantAt

@@ -67,7 +67,8 @@ export async function runWithPrograms(world: World): Promise<void> {
   world.pausePrograms = (forMs) => {
     // The lease of a thin client is shorter than the session timeout.
     for (const { process } of sockets.open)
-      if (!process.isStalled && process.observed.onConfirm === undefined) process.stall(forMs, options.seed % 2 === 0)
+      if (!process.isStalled && process.observed.onConfirm === undefined)
+        process.stall(forMs, options.seed % 2 === 0)
   }
   const endFaults = runFaults(world)
   stepClocks(world)

@@ -76,9 +76,7 @@ export function createThinPrograms(environment: Environment): readonly Runner[] 
     }
     return new ThinProgram(setup, { checker, random, turns, faults: mayLose ? PAIR_FAULTS : [] })
   })
-  return mayLose
-    ? [...programs, new Revoker(environment, all, shared, turns)]
-    : programs
+  return mayLose ? [...programs, new Revoker(environment, all, shared, turns)] : programs
 }
 
 interface ThinWorkload {
@@ -162,7 +160,12 @@ class Revoker implements Runner {
   readonly #turns: Turns
   #isEnding = false
 
-  constructor({ clock, checker }: Environment, addresses: readonly string[], random: Random, turns: Turns) {
+  constructor(
+    { clock, checker }: Environment,
+    addresses: readonly string[],
+    random: Random,
+    turns: Turns,
+  ) {
     this.#process = new Process('revoker', [], clock)
     this.#checker = checker
     this.#addresses = addresses

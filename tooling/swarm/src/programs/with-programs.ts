@@ -35,12 +35,24 @@ const WITH_TICKETS = [
   'tickets-in-rollbacks',
 ]
 
+/** So do these. */
+const WITH_OUTAGES = [
+  'all-crash-in-grace',
+  'holder-paused',
+  'holder-cut-off',
+  'network-down',
+  'node-dies-in-pause',
+  'restarts-in-pause',
+]
+
 /** These share the turns of random faults. */
 const WITH_TASKS = [undefined, undefined, undefined, 'tasks-in-faults', 'tasks-in-restarts']
 
 export function scriptForPrograms(seed: number): string | undefined {
   const script = SCRIPTS[seed % SCRIPTS.length]
   if (script === undefined) return WITH_TASKS[Math.floor(seed / SCRIPTS.length) % WITH_TASKS.length]
+  if (script === WITH_OUTAGES[0])
+    return WITH_OUTAGES[Math.floor(seed / SCRIPTS.length) % WITH_OUTAGES.length]
   if (script !== WITH_TICKETS[0]) return script
   return WITH_TICKETS[Math.floor(seed / SCRIPTS.length) % WITH_TICKETS.length]
 }

@@ -16,7 +16,12 @@ export class Holder {
   #dials = 0
 
   /** `stem`: the names that it locks as soon as its session is open, if any. */
-  constructor(stage: Stage, node: WorldNode, stem: string | undefined, setup: Partial<ClientSetup> = {}) {
+  constructor(
+    stage: Stage,
+    node: WorldNode,
+    stem: string | undefined,
+    setup: Partial<ClientSetup> = {},
+  ) {
     const { world, promiseMs } = stage
     const { timing, clients } = world.options
     const ignore = (): void => undefined
@@ -33,7 +38,13 @@ export class Holder {
         backsUp: false,
         ...setup,
       },
-      { onOpened: () => stem && this.lock(stem), onGranted: ignore, onBlocking: ignore, onDenied: ignore, onEnded: ignore },
+      {
+        onOpened: () => stem && this.lock(stem),
+        onGranted: ignore,
+        onBlocking: ignore,
+        onDenied: ignore,
+        onEnded: ignore,
+      },
       () => {
         const open = this.nodes.filter(({ state }) => state !== 'down')
         this.#dials += 1
@@ -58,6 +69,7 @@ export class Holder {
   assertHolds(when: string): void {
     const { name, trusted, locks } = this.client
     const count = trusted ? [...locks.values()].filter(({ granted }) => granted).length : 0
-    if (count < NAMES) throw new Violation('session-timeout', `${name} has ${count} of ${NAMES} locks ${when}`)
+    if (count < NAMES)
+      throw new Violation('session-timeout', `${name} has ${count} of ${NAMES} locks ${when}`)
   }
 }

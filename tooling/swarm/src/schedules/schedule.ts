@@ -71,6 +71,8 @@ export function withTimeout(options: SwarmOptions, inLeases: number = 10 / 3): S
     timing: { ...timing, sessionTimeoutMs: timeoutMs },
     nodeLimits: { ...nodeLimits, sessionLeaseMs: Math.max(nodeLimits.sessionLeaseMs, timeoutMs) },
     boundMs: boundMs + 2 * timeoutMs,
+    // A bootstrap on a store waits for the sessions of any earlier cluster.
+    warmUpMs: options.warmUpMs + (options.store ? timeoutMs - timing.promiseMs : 0),
   }
 }
 

@@ -21,11 +21,14 @@ const ALL: readonly Cluster[] = [
   ...SEVERAL,
   (options) => staged(options, voters(5)),
   (options) => stagedOnStore(options, 1, 0, { outageMs: OUTAGE_MS }),
-  (options) => ({ ...staged(options, voters(1)), nodeLimits: { ...options.nodeLimits, restartMs: 10_000 } }),
+  (options) => ({
+    ...staged(options, voters(1)),
+    nodeLimits: { ...options.nodeLimits, restartMs: 10_000 },
+  }),
 ]
 
 function withDefaults(options: SwarmOptions): SwarmOptions {
-  return withTimeout({
+  return {
     ...options,
     timing: TIMING_DEFAULT,
     nodeLimits: { sessionLeaseMs: 10_000, drainMs: 1_000, restartMs: 0 },
@@ -39,7 +42,7 @@ function withDefaults(options: SwarmOptions): SwarmOptions {
     boundMs: 35_000,
     mayLose: 'no lock',
     needsFullTimeout: true,
-  })
+  }
 }
 
 interface Scene {
@@ -49,8 +52,13 @@ interface Scene {
 }
 
 /** Each node has a holder. After the fault, all but the one that `fail` returns must still have their locks. */
-function bounded(name: string, clusters: readonly Cluster[], fail: (stage: Stage, scene: Scene) => unknown): Schedule {
-  const prepare: Cluster = (options) => createRandom(`${options.seed}/cluster`).pick(clusters)(options)
+function bounded(
+  name: string,
+  clusters: readonly Cluster[],
+  fail: (stage: Stage, scene: Scene) => unknown,
+): Schedule {
+  const prepare: Cluster = (options) =>
+    withTimeout(createRandom(`${options.seed}/cluster`).pick(clusters)(options))
   const script = once(name, 6, prepare, (stage) => {
     const { world, random } = stage
     const scenes = world.nodes.map((node) => ({ node, holder: new Holder(stage, node, node.name) }))
@@ -58,7 +66,8 @@ function bounded(name: string, clusters: readonly Cluster[], fail: (stage: Stage
     stage.after(2_000 + random.below(1_000), () => {
       const killed = fail(stage, random.pick(scenes))
       stage.after(14_000, () => {
-        for (const { holder } of scenes) if (holder !== killed) holder.assertHolds('after the fault')
+        for (const { holder } of scenes)
+          if (holder !== killed) holder.assertHolds('after the fault')
       })
     })
   })
@@ -89,7 +98,9 @@ function expectGrants(stage: Stage, { node }: Scene, stem: string, withinMs: Mil
   rival.nodes = stage.world.nodes
   // A program may be killed or close at any time, and delay the recovery.
   if (stage.world.pausePrograms !== undefined) return
-  stage.after(withinMs / Math.min(...ratesOf(stage)), () => rival.assertHolds(`after ${withinMs} ms`))
+  stage.after(withinMs / Math.min(...ratesOf(stage)), () =>
+    rival.assertHolds(`after ${withinMs} ms`),
+  )
 }
 
 function killOrFreeze(stage: Stage, { node }: Scene): void {

@@ -31,7 +31,9 @@ interface Race extends Stage {
 
 function threeNodes(options: SwarmOptions): SwarmOptions {
   const isOnStore = createRandom(`${options.seed}/cluster`).chance(1, 3)
-  return isOnStore ? stagedOnStore(options, 3, 0, { exclusiveName: true }) : staged(options, voters(3))
+  return isOnStore
+    ? stagedOnStore(options, 3, 0, { exclusiveName: true })
+    : staged(options, voters(3))
 }
 
 function race(name: string, play: (race: Race) => void, cluster = threeNodes): Schedule {
@@ -42,10 +44,13 @@ function race(name: string, play: (race: Race) => void, cluster = threeNodes): S
   return once(name, TIMEOUT + 5, prepare, (stage) => {
     const { world, random, promiseMs } = stage
     const first = random.below(3)
-    const node = (at: number): WorldNode => world.nodes[(first + at) % world.nodes.length] as WorldNode
+    const node = (at: number): WorldNode =>
+      world.nodes[(first + at) % world.nodes.length] as WorldNode
     play({
       ...stage,
-      a: node(0), b: node(1), c: node(2),
+      a: node(0),
+      b: node(1),
+      c: node(2),
       at: (leases, action) => stage.after(leases * promiseMs, action),
       silence({ client }, ...restarted) {
         client.hang(TIMEOUT * promiseMs * random.pick([0.7, 1.1]))
@@ -63,7 +68,11 @@ function registered(name: string, play: (race: Race, holder: Holder) => void): S
   })
 }
 
-function loseLinkFor({ world, promiseMs, loseLink }: Stage, path: PathFilter, leases: number): void {
+function loseLinkFor(
+  { world, promiseMs, loseLink }: Stage,
+  path: PathFilter,
+  leases: number,
+): void {
   const healsAt = world.simulation.now + leases * promiseMs
   loseLink({ ...path, until: () => world.simulation.now > healsAt })
 }
@@ -90,6 +99,11 @@ export const timeoutRaces: readonly Schedule[] = [
   registered('all-leave-in-silence', (stage, holder) => {
     stage.silence(holder)
     restartInTurn(stage, [stage.a, stage.b, stage.c])
+  }),
+  // Nodes that stop together spare the next start its wait only if no extension is left (T8).
+  registered('all-stop-in-silence', ({ world, random, at, silence }, holder) => {
+    silence(holder)
+    for (const node of world.nodes) at(random.pick([0, 0, 0.2]), () => node.give({ kind: 'leave' }))
   }),
   registered('timeout-lowered', ({ a, world, random, at, restart, silence }, holder) => {
     const { timing, timeoutMs = 0 } = world.options
@@ -121,10 +135,11 @@ export const timeoutRaces: readonly Schedule[] = [
     at(0.4, () => b.crash())
     when(
       () => isActiveWithout(c, b),
-      () => at(0.3, () => {
-        loseLink({ from: c, to: a })
-        holder.moveTo(c)
-      }),
+      () =>
+        at(0.3, () => {
+          loseLink({ from: c, to: a })
+          holder.moveTo(c)
+        }),
     )
   }),
   // The member that stays has missed the round.
@@ -145,34 +160,49 @@ export const timeoutRaces: readonly Schedule[] = [
     at(1, () => holder.client.block(2 * TIMEOUT * promiseMs))
     at(1.8, () => silence(holder, a))
     stage.after(promiseMs + (world.options.timeoutMs ?? 0), () => {
-      if (holder.client.trusted) throw new Violation('session-timeout', 'a blocked program outlasts its timeout')
+      if (holder.client.trusted)
+        throw new Violation('session-timeout', 'a blocked program outlasts its timeout')
     })
   }),
   // The session registers in a view that the store then loses.
-  race('registered-in-lost-view', (stage) => {
-    const { a, b, c, at, when, world, silence } = stage
-    const { record } = world.store
-    const reachStandby = cutFromStore(stage, [b, c])
-    partition(stage, [a])
-    when(() => isActiveWithout(a, b) && isActiveWithout(a, c), () => {
-      const holder = new Holder(stage, a, 'x')
-      at(0.5, () => {
-        silence(holder)
-        a.crash()
-        world.store.promote(record)
-        reachStandby()
-      })
-    })
-  }, (options) => stagedOnStore({ ...options, clients: [] }, 3, 0, { hasTimeline: true })),
+  race(
+    'registered-in-lost-view',
+    (stage) => {
+      const { a, b, c, at, when, world, silence } = stage
+      const { record } = world.store
+      const reachStandby = cutFromStore(stage, [b, c])
+      partition(stage, [a])
+      when(
+        () => isActiveWithout(a, b) && isActiveWithout(a, c),
+        () => {
+          const holder = new Holder(stage, a, 'x')
+          at(0.5, () => {
+            silence(holder)
+            a.crash()
+            world.store.promote(record)
+            reachStandby()
+          })
+        },
+      )
+    },
+    (options) => stagedOnStore({ ...options, clients: [] }, 3, 0, { hasTimeline: true }),
+  ),
   // The only voter crashes before or after its disk has the session.
-  race('registered-on-a-slow-disk', (stage) => {
-    const { a, at, world, random, promiseMs, silence } = stage
-    const latency = { kind: 'constant', ms: promiseMs * random.pick([0.1, 2]) } as const
-    a.disk.setBehaviour({ latency, failurePerMille: random.pick([0, 1_000]) })
-    const holder = new Holder(stage, a, 'x')
-    at(0.8, () => {
-      a.disk.setBehaviour(world.options.disk)
-      silence(holder, a)
-    })
-  }, (options) => ({ ...staged(options, voters(1)), nodeLimits: { ...options.nodeLimits, restartMs: 10_000 } })),
+  race(
+    'registered-on-a-slow-disk',
+    (stage) => {
+      const { a, at, world, random, promiseMs, silence } = stage
+      const latency = { kind: 'constant', ms: promiseMs * random.pick([0.1, 2]) } as const
+      a.disk.setBehaviour({ latency, failurePerMille: random.pick([0, 1_000]) })
+      const holder = new Holder(stage, a, 'x')
+      at(0.8, () => {
+        a.disk.setBehaviour(world.options.disk)
+        silence(holder, a)
+      })
+    },
+    (options) => ({
+      ...staged(options, voters(1)),
+      nodeLimits: { ...options.nodeLimits, restartMs: 10_000 },
+    }),
+  ),
 ]

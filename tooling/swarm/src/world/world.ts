@@ -98,7 +98,11 @@ export class World {
   constructor(options: SwarmOptions, traceEntriesMax: number) {
     this.options = options
     const { promiseMs, graceMs = 0 } = options.timing
-    const reachMs = Math.max(promiseMs + graceMs, options.timeoutMs ?? 0, options.store?.outageMs ?? 0)
+    const reachMs = Math.max(
+      promiseMs + graceMs,
+      options.timeoutMs ?? 0,
+      options.store?.outageMs ?? 0,
+    )
     this.faultLog = new FaultLog({ now: () => this.simulation.now, promiseMs, reachMs })
     const reopenings = new Reopenings()
     this.isExempt = createExemptions(this.counts.exemptions, {
@@ -192,7 +196,11 @@ export class World {
     this.counts.sessions += 1
     this.registers.acceptClient(node)
     const session = this.#sessions
-    const time = { now: () => simulation.now, at: simulation.at, cutUntil: () => this.clientsCutUntil }
+    const time = {
+      now: () => simulation.now,
+      at: simulation.at,
+      cutUntil: () => this.clientsCutUntil,
+    }
     const setup = { node, session, label, latency, random, intercept: this.intercept, ...time }
     const connection = createConnection(setup, events)
     this.#connections.set(`${node.incarnation}/${session}`, connection)

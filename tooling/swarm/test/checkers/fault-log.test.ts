@@ -1,0 +1,30 @@
+import { expect, test } from 'vitest'
+import { FaultLog, type LoggedFault } from '../../src/checkers/fault-log.ts'
+
+const network = { kind: 'outage' } as const
+const pause = { kind: 'outage', program: 'p' } as const
+const crash = { kind: 'one-node' } as const
+
+/** Each fault has its start and its length. The lock is lost at 30 s. */
+test.each<[string, boolean, ...[LoggedFault, number, number][]]>([
+  ['no fault', false],
+  ['a pause of 6 s', false, [pause, 20_000, 6_000]],
+  ['a longer pause', true, [pause, 20_000, 6_100]],
+  ['a pause of another program', false, [{ ...pause, program: 'q' }, 20_000, 9_000]],
+  ['an outage of 5 s', false, [network, 20_000, 5_000]],
+  ['a longer outage', true, [network, 20_000, 5_100]],
+  ['an outage long ago', false, [network, 0, 9_000]],
+  ['two close outages', true, [network, 20_000, 3_000], [network, 24_000, 3_000]],
+  ['two distant outages', false, [network, 14_000, 3_000], [network, 24_000, 3_000]],
+  ['one dead node', false, [crash, 0, Infinity]],
+  ['two dead nodes', true, [crash, 0, Infinity], [crash, 20_000, Infinity]],
+])('%s excuses a loss: %s', (_, isExcused, ...faults) => {
+  let now = 0
+  const log = new FaultLog({ now: () => now, promiseMs: 3_000, reachMs: 10_000 })
+  for (const [fault, from, lengthMs] of faults) {
+    now = from
+    log.add(fault, lengthMs)
+  }
+  now = 30_000
+  expect(log.exceeds('p', 10_000)).toBe(isExcused)
+})

@@ -3,6 +3,7 @@
  * before the cluster has recovered count as one outage, with the gaps between them.
  */
 import type { Instant, Millis } from '@holdfast/primitives'
+import type { SwarmOptions } from '../world/options.ts'
 
 export interface LoggedFault {
   /**
@@ -40,6 +41,13 @@ interface Setup {
   readonly reachMs: Millis
 }
 
+export function createFaultLog(options: SwarmOptions, now: Setup['now']): FaultLog {
+  const { timing, timeoutMs = 0, store } = options
+  const { promiseMs, graceMs = 0 } = timing
+  const reachMs = Math.max(promiseMs + graceMs, timeoutMs, store?.outageMs ?? 0)
+  return new FaultLog({ now, promiseMs, reachMs })
+}
+
 export class FaultLog {
   readonly #setup: Setup
   readonly #entries: Entry[] = []
@@ -63,7 +71,10 @@ export class FaultLog {
     return this.#recent(program).some(({ from, until, faults }) => {
       const toleratedMs = timeoutMs - MARGIN[scopeOf(faults)] * this.#setup.promiseMs
       if (toleratedMs <= 0 || faults.some(({ kind }) => kind === 'severe')) return true
-      if (faults.length === 1 && faults[0]?.kind === 'one-node') return false
+      const lacksNode = faults.some(({ kind }) => kind === 'one-node')
+      if (lacksNode && faults.length === 1) return false
+      // The cluster may then need that node's next incarnation, which waits out the last one.
+      if (lacksNode && faults.filter((one) => one.program === undefined).length > 1) return true
       return until - from > toleratedMs + ROUNDING_MS
     })
   }

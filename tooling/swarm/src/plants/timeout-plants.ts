@@ -97,7 +97,7 @@ export const timeoutPlants: readonly Bug[] = [
     find: 'this.#passes.push(this.rounds.resumePolls())',
     replace: '',
     note: 'a poll that had to wait is never sent',
-    schedule: 'move-reaches-one',
+    schedule: 'move-dies-with-client',
   },
   {
     name: 'leavers-entries-dropped',

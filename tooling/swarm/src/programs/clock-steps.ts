@@ -19,6 +19,11 @@ export function stepClocks({ simulation, options, counts, faultLog }: World): vo
   const random = simulation.random('clock steps')
   const { mayLose, timing, faultMs } = options
   if (random.chance(1, 2)) return
+  // A program counts a forward step as a suspend.
+  const logStep = (program: string, byMs: number): void => {
+    const kind = byMs > timing.promiseMs / 6 ? 'severe' : 'outage'
+    if (mayLose === undefined) faultLog.add({ kind, program }, 0)
+  }
   const step = (): void => {
     if (machines.size === 0) return
     const [program, clocks] = random.pick([...machines])
@@ -29,9 +34,7 @@ export function stepClocks({ simulation, options, counts, faultLog }: World): vo
     if (mayLose === 'no lock' && byMs > 0) return
     if (mayLose !== undefined && clocks.steppedMs !== 0) return
     clocks.steppedMs += byMs
-    // A program counts a forward step as a suspend.
-    if (byMs > 0 && mayLose === undefined)
-      faultLog.add({ kind: byMs > timing.promiseMs / 6 ? 'severe' : 'outage', program }, 0)
+    if (byMs > 0) logStep(program, byMs)
     counts.faults['client-clock-step'] = (counts.faults['client-clock-step'] ?? 0) + 1
     simulation.trace.add(simulation.now, program, 'clock-step', { byMs })
   }

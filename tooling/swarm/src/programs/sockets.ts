@@ -15,6 +15,7 @@ import { delay } from './virtual-system.ts'
 
 /** The handshake timeout, as in the transport. */
 const HANDSHAKE_MS = 5_000
+const POLL_MS = 50
 /** As in the gateway. */
 const CLOSING_MS = 1_000
 
@@ -59,13 +60,17 @@ export class Sockets {
     const wait = (ms: Millis): Promise<void> => delay(ms, undefined, signal && { signal })
     const { options, simulation, clientsCutUntil } = this.#world
     await wait(3 * options.clientLatencyMs + Math.max(0, clientsCutUntil - simulation.now))
+    // A frozen node completes the handshake when it resumes. Only a session timeout lasts that long.
+    let leftMs = HANDSHAKE_MS
+    const isFrozen = (): boolean => node?.state === 'paused' || node?.state === 'suspended'
+    for (; options.timeoutMs && isFrozen() && leftMs > 0; leftMs -= POLL_MS) await wait(POLL_MS)
     if (node?.state === 'running') {
       return new Socket(this, { world: this.#world, node, random: this.#random })
     }
     const mayBeSilent = this.#world.options.mayLose !== 'nothing'
     const isSilent = node?.state !== 'down' || (mayBeSilent && this.#random.chance(1, 3))
     if (!isSilent) throw new TransportError('unreachable', address, 'refused')
-    await wait(HANDSHAKE_MS)
+    await wait(leftMs)
     throw new TransportError('handshake-timeout', address, 'no answer')
   }
 }

@@ -1,8 +1,8 @@
 /** What the session timeout promises with the default timing, on voters, on a store and on a single voter. */
 import { TIMING_DEFAULT } from '@holdfast/membership'
-import { missingView } from '../world/conditions.ts'
 import { createRandom, type Millis } from '@holdfast/primitives'
 import type { WorldNode } from '../base/world-node.ts'
+import { missingView } from '../world/conditions.ts'
 import type { SwarmOptions } from '../world/options.ts'
 import { Holder } from './holder.ts'
 import { type Schedule, staged, voters, withTimeout } from './schedule.ts'

@@ -12,7 +12,7 @@ import { revokeOne } from './operator-revokes.ts'
 import { type Schedule, staged, voters, withTimeout } from './schedule.ts'
 import { isActiveWithout, type PathFilter, type Stage } from './stage.ts'
 import { cutFromStore, once, partition } from './store-failovers.ts'
-import { stagedOnStore } from './store-worlds.ts'
+import { OUTAGE, stagedOnStore } from './store-worlds.ts'
 import { restartInTurn } from './timeout-bounds.ts'
 
 /** In lease durations. Longer than the default, so that several views fit into one wait. */
@@ -100,7 +100,6 @@ export const timeoutRaces: readonly Schedule[] = [
     stage.silence(holder)
     restartInTurn(stage, [stage.a, stage.b, stage.c])
   }),
-  // Nodes that stop together spare the next start its wait only if no extension is left (T8).
   registered('all-stop-in-silence', ({ world, random, at, silence }, holder) => {
     silence(holder)
     for (const node of world.nodes) at(random.pick([0, 0, 0.2]), () => node.give({ kind: 'leave' }))
@@ -142,6 +141,16 @@ export const timeoutRaces: readonly Schedule[] = [
         }),
     )
   }),
+  // The same, but the client dies, too. No later view restarts the poll of `a`.
+  registered('move-dies-with-client', ({ b, c, at, restart, loseLink }, holder) => {
+    const { starts } = b
+    loseLink({ from: b, to: c, until: () => b.starts > starts })
+    holder.moveTo(b)
+    at(0.4, () => {
+      holder.client.crash(undefined)
+      restart(b)
+    })
+  }),
   // The member that stays has missed the round.
   race('registration-unheard', (stage) => {
     const { a, b, c, at, silence } = stage
@@ -172,8 +181,10 @@ export const timeoutRaces: readonly Schedule[] = [
       const { record } = world.store
       const reachStandby = cutFromStore(stage, [b, c])
       partition(stage, [a])
+      // Before its view is active, `a` goes on granting its own names, and the others still have their leases.
+      const isEarly = stage.random.chance(2, 3)
       when(
-        () => isActiveWithout(a, b) && isActiveWithout(a, c),
+        () => a.machine?.view?.members.length === 1 && (isEarly || isActiveWithout(a, b)),
         () => {
           const holder = new Holder(stage, a, 'x')
           at(0.5, () => {
@@ -185,7 +196,11 @@ export const timeoutRaces: readonly Schedule[] = [
         },
       )
     },
-    (options) => stagedOnStore({ ...options, clients: [] }, 3, 0, { hasTimeline: true }),
+    (options) =>
+      stagedOnStore({ ...options, clients: [] }, 3, 0, {
+        hasTimeline: true,
+        aloneMs: OUTAGE * options.timing.promiseMs,
+      }),
   ),
   // The only voter crashes before or after its disk has the session.
   race(

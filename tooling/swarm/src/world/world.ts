@@ -5,6 +5,7 @@ import type { Incarnation, Instant, Millis, NodeName, Random } from '@holdfast/p
 import { CLIENT_LIMITS, type LockCall } from '@holdfast/session'
 import { createSimulation, drawExponential, type Simulation } from '@holdfast/simulator'
 import { Addresses } from '../base/addresses.ts'
+import { isNewer } from '../base/newer-view.ts'
 import type { WorldNode } from '../base/world-node.ts'
 import { createCheckers } from '../checkers/all.ts'
 import {
@@ -13,7 +14,7 @@ import {
   type IsExempt,
   Reopenings,
 } from '../checkers/exemptions.ts'
-import { FaultLog } from '../checkers/fault-log.ts'
+import { createFaultLog, type FaultLog } from '../checkers/fault-log.ts'
 import { createWorkload } from '../client/behaviours/create-workload.ts'
 import type { Workload } from '../client/behaviours/workload.ts'
 import { createClient } from '../client/client.ts'
@@ -97,13 +98,7 @@ export class World {
 
   constructor(options: SwarmOptions, traceEntriesMax: number) {
     this.options = options
-    const { promiseMs, graceMs = 0 } = options.timing
-    const reachMs = Math.max(
-      promiseMs + graceMs,
-      options.timeoutMs ?? 0,
-      options.store?.outageMs ?? 0,
-    )
-    this.faultLog = new FaultLog({ now: () => this.simulation.now, promiseMs, reachMs })
+    this.faultLog = createFaultLog(options, () => this.simulation.now)
     const reopenings = new Reopenings()
     this.isExempt = createExemptions(this.counts.exemptions, {
       mayLose: options.mayLose,
@@ -403,12 +398,4 @@ export class World {
     this.#values += 1
     return Uint8Array.of(1, this.#values >>> 16, (this.#values >>> 8) & 255, this.#values & 255)
   }
-}
-
-/** A takeover on a store may reuse the epochs of lost views. Only the era orders two timelines or clusters. */
-function isNewer(view: View, other: View): boolean {
-  const isOneHistory =
-    view.clusterId === other.clusterId && view.store?.timeline === other.store?.timeline
-  if (view.store === undefined || isOneHistory) return view.epoch > other.epoch
-  return view.founded + view.epoch > other.founded + other.epoch
 }

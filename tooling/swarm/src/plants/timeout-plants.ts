@@ -20,6 +20,15 @@ const pollsAlways: Edit = {
 /** Bugs in the session timeout. */
 export const timeoutPlants: readonly Bug[] = [
   {
+    name: 'extension-ignored',
+    file: lease,
+    find: 'Math.max(this.baseUntil, this.extension.until)',
+    replace: 'this.baseUntil',
+    note: 'a program loses its locks in an outage that the timeout tolerates',
+    schedule: 'network-down',
+    programs: true,
+  },
+  {
     name: 'extension-before-the-round',
     file: extensions,
     find: 'registrations.of(route)?.isComplete === true',

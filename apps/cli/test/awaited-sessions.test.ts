@@ -1,5 +1,7 @@
-/** What operators and programs are told under a session timeout, on real processes. */
+/** What operators and programs are told under a session timeout, on real processes. It needs a quiet machine. */
+import { setTimeout as delay } from 'node:timers/promises'
 import { expect } from 'vitest'
+import { holdfast } from './in-process.ts'
 import { launchPlayCluster } from './play-cluster.ts'
 import { onDemand } from './running.ts'
 
@@ -7,20 +9,22 @@ const HOLDER = new URL('./holder.ts', import.meta.url)
 
 onDemand('status, a timeout and the log name the session that a recovery waits for', async () => {
   await using cluster = await launchPlayCluster({ nodes: 3, flags: ['--session-timeout-ms=10000'] })
+  Object.assign(process.env, cluster.variables)
   const holder = cluster.script(HOLDER, [], { HOLDFAST_ADDRESS: cluster.addressOf('n3') })
   await holder.said('held')
   await using other = await cluster.connect()
+  // On a busy machine the grant may overtake the registration of its session.
+  await delay(3_000)
   const { pid } = holder.child
   holder.child.kill('SIGSTOP')
   await cluster.endNode('n3', 'SIGKILL')
   holder.child.kill('SIGKILL')
   await expect.poll(async () => (await other.status()).awaited?.count).toBe(1)
   const [text, json, error] = await Promise.all([
-    cluster.holdfast(['status']).ended,
-    cluster.holdfast(['status', '--json']).ended,
+    holdfast('status'),
+    holdfast('status', '--json'),
     other.lockspace('test').acquire('held', { timeoutMs: 500 }).catch(String),
   ])
-  console.log(text, error)
   const named = new RegExp(`waits about \\d+ s more for session \\w{8} of .*${pid}.*n3`, 's')
   expect(text.stdout).toMatch(named)
   expect(error).toMatch(named)
@@ -33,8 +37,9 @@ onDemand('status, a timeout and the log name the session that a recovery waits f
 
 onDemand('an operator adopts the timeout, takes a hung lock, and turns it off', async () => {
   await using cluster = await launchPlayCluster({ nodes: 3 })
+  Object.assign(process.env, cluster.variables)
   const said = async (...args: string[]) => {
-    const { code, stdout, stderr } = await cluster.holdfast(args).ended
+    const { code, stdout, stderr } = await holdfast(...args)
     expect(code, stderr).toBe(0)
     return stdout + stderr
   }
@@ -44,8 +49,9 @@ onDemand('an operator adopts the timeout, takes a hung lock, and turns it off', 
   expect(await said('status')).toContain(hint)
   await said('timing', 'sessionTimeoutMs=10000')
   expect(await said('status')).not.toContain(hint)
+  await delay(3_000)
   holder.child.kill('SIGSTOP')
-  expect(await said('release', '--lockspace=test', 'held', '--force', '--yes')).toContain('done:')
+  expect(await said('release', '--space=test', 'held', '--force', '--yes')).toContain('done:')
   holder.child.kill('SIGKILL')
   expect(await said('timing', 'graceMs=5000')).toContain('sessionTimeoutMs=10000')
   expect(await said('timing', 'wan')).toContain(`is off; restore it: ${hint}`)

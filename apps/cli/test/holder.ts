@@ -5,7 +5,8 @@ const [name = 'held', mode = 'EX', mayBlockMs = '0'] = process.argv.slice(2)
 const cluster = await connect((process.env['HOLDFAST_ADDRESS'] ?? '').split(','), {
   cluster: 'play',
   token: process.env['HOLDFAST_CLIENT_TOKEN'] ?? '',
-  mayBlockMs: Number(mayBlockMs),
+  // An explicit 0 would also cap the session timeout.
+  ...(mayBlockMs !== '0' && { mayBlockMs: Number(mayBlockMs) }),
 })
 const lock = await cluster.lockspace('test').acquire(name, { mode: mode === 'PR' ? 'PR' : 'EX' })
 lock.signal.addEventListener('abort', () => {

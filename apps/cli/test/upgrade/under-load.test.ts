@@ -70,8 +70,9 @@ const NODES = {
     const variables = peers && { HOLDFAST_PEER_TOKEN: peerToken }
     const { child, said, ended } = start(main, ['node', '--skip-rehearsal', ...flags], variables)
     child.stdout.on('data', (lines) => trial?.note(String(lines).trim()))
-    const halted = ended.then(({ stdout, stderr }) => Promise.reject(new Error(stdout + stderr)))
-    await Promise.race([said('has recovered'), halted])
+    await said('has recovered').catch(async (cause) => {
+      throw new Error((await ended).stdout, { cause })
+    })
     return { stop: async () => expect(child.kill() && (await ended)).toMatchObject({ code: 0 }) }
   },
   replicas(trial, checkout: string, { port, ...settings }) {

@@ -155,7 +155,8 @@ export class GracefulShutdown {
 
   /** True when only extensions keep the last sessions. The members wait for those, so this node need not (T4). */
   #hasOnlyExtensions(now: Instant): boolean {
-    const { self, membership, sessionManager, routes } = this.#node
+    const { self, membership, sessionManager, routes, saving } = this.#node
+    if (saving.phase === 'writing') return false
     if (!this.times.isDrainTimeOver || now < sessionManager.lifetimes.baseUntil) return false
     if (!sessionManager.isBacklogEmpty(now) || !this.#doMastersKnowOrphans) return false
     // The last members would keep the locks of those who left before. Their successors wait instead (T7).

@@ -235,4 +235,28 @@ export const timeoutPlants: readonly Bug[] = [
     note: 'a single voter extends a lease before its disk has the session',
     schedule: 'registered-on-a-slow-disk',
   },
+  {
+    name: 'clean-despite-a-holder',
+    file: 'apps/node/src/machine/restart/restart.ts',
+    find: '.some(isRelied)',
+    replace: '.some(() => false)',
+    note: 'a node notes a clean shutdown while a client relies on it',
+    schedule: 'clean-shutdown',
+  },
+  {
+    name: 'absent-node-counts-as-clean',
+    file: 'apps/node/src/machine/routes/session-registry.ts',
+    find: '? view.lastId :',
+    replace: '? view.members.length :',
+    note: 'the clean shutdowns of the members suffice',
+    schedule: 'clean-shutdown',
+  },
+  {
+    name: 'clean-shutdown-ignored',
+    file: 'apps/node/src/machine/routes/session-registry.ts',
+    find: 'this.#uncleanCount === 0',
+    replace: 'false',
+    note: 'a restart after a clean shutdown waits for unknown sessions',
+    schedule: 'clean-shutdown',
+  },
 ]

@@ -77,6 +77,15 @@ function loseLinkFor(
   loseLink({ ...path, until: () => world.simulation.now > healsAt })
 }
 
+/** As `close()` of a real node. */
+function close(node: WorldNode): WorldNode {
+  if (node.state === 'down') return node
+  const record = node.machine?.lastRecord?.(node.localNow())
+  node.crash()
+  node.disk.record = record ?? node.disk.record
+  return node
+}
+
 export const timeoutRaces: readonly Schedule[] = [
   registered('silent-holder', ({ a, random, isolate, silence }, holder) => {
     silence(holder)
@@ -201,6 +210,23 @@ export const timeoutRaces: readonly Schedule[] = [
         hasTimeline: true,
         aloneMs: OUTAGE * options.timing.promiseMs,
       }),
+  ),
+  // All nodes close, twice. The second time, a holder relies on `a`, which may crash instead, or stay down.
+  race(
+    'clean-shutdown',
+    (stage) => {
+      const { a, b, c, at, random, restart, silence } = stage
+      for (const node of [a, b, c]) restart(close(node))
+      at(3, () => {
+        const holder = new Holder(stage, a, 'x')
+        at(1, () => {
+          holder.assertHolds('soon after a clean shutdown')
+          if (random.chance(1, 3)) a.crash()
+          silence(holder, ...[b, c, a].map(close).slice(0, random.pick([2, 3])))
+        })
+      })
+    },
+    (options) => staged({ ...options, clients: [] }, voters(3)),
   ),
   // The only voter crashes before or after its disk has the session.
   race(

@@ -50,6 +50,8 @@ export function createNodeProgram(
         }),
         timeOfDay: sinceBeginning(options, start),
         idOf,
+        // Has an effect only where a script writes the node's last record.
+        quickStart: true,
         limits: limitsOf(options, random),
         engineLimits: {
           portion: options.portion,

@@ -157,3 +157,15 @@ test.for([
   if (end !== 'stop') startAll()
   expect(startAll() > 7_000).toBe(waits)
 })
+
+test.for([
+  { nodes: ['n1'], lost: [{ why: 'authority-lost', count: 1 }] },
+  { nodes: ALL, lost: [] },
+])('a partitioned node counts the lock of a client of $nodes as lost: $lost', ({ nodes, lost }) => {
+  const cluster = start()
+  contend(cluster, nodes)
+  cluster.cut('n1')
+  cluster.run(12_000)
+  const facts = cluster.nodes.get('n1').facts.map(({ fact }) => fact)
+  expect(facts.filter(({ kind }) => kind === 'locks-lost')).toMatchObject(lost)
+})

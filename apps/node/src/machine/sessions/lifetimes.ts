@@ -234,6 +234,21 @@ export class Lifetimes {
     this.#freeAt(session, this.#leases.until(session) ?? now, outlives)
   }
 
+  /**
+   * A node without a lease frees nothing, and so would count no loss. But a client that still asks here in the last
+   * moments of its extension has found no other node.
+   */
+  onAttachRefused(id: string, now: Instant): void {
+    const { routes, membership } = this.#context
+    for (const route of routes.table.ofId(id)) {
+      const isLate = now >= route.extendedUntil - (2 / 3) * membership.timing.promiseMs
+      if (!isLate || route.extendedUntil <= route.baseUntil || route.endedFor !== 'authority-lost')
+        continue
+      this.countLost(route.session, route.endedFor)
+      delete route.endedFor
+    }
+  }
+
   countLost(session: SessionNumber, why: CloseReason | undefined): void {
     if (why === undefined) return
     const { held: count } = this.#context.engine.countsOf(session)

@@ -33,6 +33,7 @@ export interface RouteCallsContext {
   /** The duration of the lease that a voter grants to a member. */
   promiseMs(): Millis
   onServing(route: Route): void
+  onAttachRefused(id: string, now: Instant): void
   notify(session: SessionNumber, event: SessionEvent): void
   end(session: SessionNumber, reason: 'refused' | 'revoked', detail: string, now: Instant): void
   /** Puts the input behind the calls that wait for the lock engine. */
@@ -109,8 +110,10 @@ export class RouteCalls {
       this.#sessionManager.end(session, 'revoked', ban, now)
       return undefined
     }
-    if (!takesSessions(now) || !routes.barrier.takesAttaches)
+    if (!takesSessions(now) || !routes.barrier.takesAttaches) {
+      this.#sessionManager.onAttachRefused(id, now)
       return `node ${self} takes no sessions now`
+    }
     const here = routes.table.ofId(id).reduce((sum, one) => sum + engine.sizeOf(one.session), 0)
     if (!engine.hasRoomFor(locks - here))
       return `node ${self} has no capacity for ${locks} more locks`

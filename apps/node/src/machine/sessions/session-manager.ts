@@ -96,6 +96,7 @@ export class SessionManager {
       takesSessions: (now) =>
         authorityMs(now) > 0 && (this.#leavesIn(now) === undefined || awaitsSessions()),
       promiseMs: () => membership.timing.promiseMs,
+      onAttachRefused: (id, now) => this.lifetimes.onAttachRefused(id, now),
       onServing: ({ id }) => onServing(id),
       notify: (session, event) => this.#sessions.has(session) && outbox.notify(session, event),
       end: (session, reason, detail, now) => this.lifetimes.endByNode(session, reason, now, detail),

@@ -102,6 +102,7 @@ export class Socket implements Channel {
   /** How many more frames the program gets before this connection breaks. */
   #framesLeft: number | undefined
   #sentBytes = 0
+  #hasSentClose = false
   #isCloseUndelivered = false
   readonly #lease = new GrantedLease(expiryOf)
 
@@ -151,6 +152,7 @@ export class Socket implements Channel {
   }
 
   #note(call: SessionCall): void {
+    this.#hasSentClose ||= call.kind === 'close'
     if (call.kind === 'confirm') this.#onConfirm(call.entries !== undefined)
     if (call.kind === 'attach') this.process.observed.moves += 1
     if (call.kind === 'request' && this.isOfBranch) this.#world.counts.branchWorlds = 1
@@ -175,6 +177,8 @@ export class Socket implements Channel {
   }
 
   #noteMoving(isMoving: boolean): void {
+    // The failover that delivers a `close` resumes without the session's locks.
+    if (this.#hasSentClose && !isMoving) return
     if (!this.isOfBranch) this.process.observed.isMoving = isMoving
   }
 

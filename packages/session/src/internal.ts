@@ -7,7 +7,7 @@ export { callFault } from './checks/check-call.ts'
 export type { AnswerKinds, AnswerTo } from './contract/session-types.ts'
 export { toEnd } from './ledger/completions.ts'
 export type { Lane, Noted, Pending } from './ledger/lanes.ts'
-export { isForStandIn, STAND_IN_CALL, StandIn, type StandInLimits } from './machine/keepalive.ts'
+export { isForStandIn, StandIn, type StandInLimits } from './machine/keepalive.ts'
 export { KeptUses } from './machine/kept-uses.ts'
 export type { RoutedInput, RoutedOptions, RoutedOutput } from './machine/machine-interface.ts'
 export { createRoutedSession, type RoutedSession } from './machine/session-machine.ts'
@@ -35,3 +35,4 @@ export type {
   LastingOutput,
   LastingSession,
 } from './route/types.ts'
+export { STAND_IN_CALL } from './route/types.ts'

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
-import { STAND_IN_CALL, StandIn } from '../src/machine/keepalive.ts'
+import { StandIn } from '../src/machine/keepalive.ts'
 import { SessionLease } from '../src/route/session-lease.ts'
+import { STAND_IN_CALL } from '../src/route/types.ts'
 
 // The survivor of two nodes on a store cannot renew its lease until it has evicted the other.
 test.each([1_700, 1_950, 2_100, 2_200])(

@@ -10,18 +10,13 @@ import type { Instant, Millis } from '@holdfast/primitives'
 import type { StandInNews } from '../contract/session-types.ts'
 import { type ClientLimits, maxPingInterval, pingInterval } from '../model/limits.ts'
 import type { SessionCall, SessionEvent } from '../model/messages.ts'
+import { STAND_IN_CALL } from '../route/types.ts'
 
 /** How often keepalive pings are sent, and for how long. */
 export interface StandInLimits extends Pick<ClientLimits, 'pingMsMax'> {
   /** How long the program may block its event loop, in ms. */
   readonly mayBlockMs: Millis
 }
-
-/**
- * The call id of keepalive pings, which shows the node that the program is stalled. A program numbers its
- * calls from 1.
- */
-export const STAND_IN_CALL = 0
 
 /** True for the answer to a keepalive ping. */
 export function isForStandIn(event: SessionEvent): boolean {

@@ -5,10 +5,9 @@
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { Event } from '../contract/session-types.ts'
 import type { Ledger } from '../ledger/ledger.ts'
-import { STAND_IN_CALL } from '../machine/keepalive.ts'
 import type { SessionEvent } from '../model/messages.ts'
 import type { NodeConnection } from './node-connection.ts'
-import type { FailoverOptions, FailoverOwner } from './types.ts'
+import { type FailoverOptions, type FailoverOwner, STAND_IN_CALL } from './types.ts'
 
 /** The first protocol version with `timeoutMs`. */
 const VERSION_MIN = 7

@@ -108,3 +108,9 @@ export interface FailoverOwner {
 /** Reserved ids for the failover manager's own calls, too high for a program's counter to reach. */
 export const OWN_CALL: number = Number.MAX_SAFE_INTEGER
 export const OWN_SAVE: number = OWN_CALL - 1
+
+/**
+ * The call id of keepalive pings, which shows the node that the program is stalled. A program numbers its
+ * calls from 1.
+ */
+export const STAND_IN_CALL = 0

@@ -3,7 +3,6 @@
  * before the cluster has recovered count as one outage, with the gaps between them.
  */
 import type { Instant, Millis } from '@holdfast/primitives'
-import type { SwarmOptions } from '../world/options.ts'
 
 export interface LoggedFault {
   /**
@@ -39,13 +38,6 @@ interface Setup {
   readonly promiseMs: Millis
   /** How long after its recovery an outage may still end a lease. */
   readonly reachMs: Millis
-}
-
-export function createFaultLog(options: SwarmOptions, now: Setup['now']): FaultLog {
-  const { timing, timeoutMs = 0, store } = options
-  const { promiseMs, graceMs = 0 } = timing
-  const reachMs = Math.max(promiseMs + graceMs, timeoutMs, store?.outageMs ?? 0)
-  return new FaultLog({ now, promiseMs, reachMs })
 }
 
 export class FaultLog {

@@ -1,5 +1,5 @@
 import type { MembershipTiming } from '@holdfast/membership'
-import type { Millis, Random } from '@holdfast/primitives'
+import type { Random } from '@holdfast/primitives'
 import type { LockMode } from '@holdfast/session'
 import {
   type Kind,
@@ -116,12 +116,4 @@ function drawWorkload(random: Random): WorkloadOptions {
       : undefined,
     leaveShare: random.pick([0, 0, 1]),
   }
-}
-
-/** Most clients take the cluster's timeout. Some ask for less, or for none, as those of 0.3.0. */
-export function drawClientTimeout(
-  { timeoutMs = 0, needsFullTimeout }: SwarmOptions,
-  random: Random,
-): Millis {
-  return needsFullTimeout ? timeoutMs : Math.round(timeoutMs * random.pick([1, 1, 1, 1, 0.6, 0]))
 }

@@ -14,7 +14,7 @@ import {
   type IsExempt,
   Reopenings,
 } from '../checkers/exemptions.ts'
-import { createFaultLog, type FaultLog } from '../checkers/fault-log.ts'
+import type { FaultLog } from '../checkers/fault-log.ts'
 import { createWorkload } from '../client/behaviours/create-workload.ts'
 import type { Workload } from '../client/behaviours/workload.ts'
 import { createClient } from '../client/client.ts'
@@ -25,7 +25,6 @@ import {
   type Intercept,
 } from '../client/connection.ts'
 import type { Client, ClientBehaviour, ClientSetup } from '../client/contract.ts'
-import { drawClientTimeout } from '../draw/draw-clients.ts'
 import { createCounts } from './counts.ts'
 import { createNodeProgram } from './node-program.ts'
 import { type ClientOptions, NO_CUTS_MS, type SwarmOptions } from './options.ts'
@@ -33,6 +32,7 @@ import type { Carried } from './packet-path.ts'
 import { pressSwitch } from './power-switch.ts'
 import { Registers } from './store/registers.ts'
 import { SimStore } from './store/sim-store.ts'
+import { createFaultLog, drawClientTimeout } from './timeouts.ts'
 import { createWatch, type Watch } from './watch.ts'
 
 /** A client together with its behaviour. */

@@ -24,7 +24,10 @@ function waitingClient() {
     tell: new Proxy(orphans, { get: (hooks, name) => hooks[name] ?? (() => undefined) }),
     connect(_, events) {
       tell = events.onEvent
-      return createConnection({ ...link, latency: { kind: 'constant', ms: 1 } }, events)
+      return createConnection(
+        { ...link, cutUntil: () => 0, latency: { kind: 'constant', ms: 1 } },
+        events,
+      )
     },
   })
   client.open()

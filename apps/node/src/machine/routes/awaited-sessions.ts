@@ -2,7 +2,7 @@
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { AwaitedSessions } from '@holdfast/session'
 import type { NodeFact } from '../model/outputs.ts'
-import type { PendingEntries } from '../routes/pending-entries.ts'
+import type { PendingEntries } from './pending-entries.ts'
 
 const LISTED_MAX = 16
 /** Running clients fail over sooner, so a routine restart logs nothing. */

@@ -17,6 +17,7 @@ import { hasPostgres } from './failover/database.ts'
 import { tryFailovers } from './failover/trial.ts'
 import { allFaults } from './faults/all-faults.ts'
 import { readHistory } from './history/read-history.ts'
+import { OUTAGE_EVENTS } from './outages/events.ts'
 import { tryOutages } from './outages/trial.ts'
 import { type Arguments, readArguments } from './run/args.ts'
 import { formatLeaderRound, type LeaderRound, leaderRounds } from './run/busy-leader.ts'
@@ -50,6 +51,7 @@ async function main(argv: readonly string[]): Promise<number> {
     SCENARIOS.map(({ name }) => name),
     KUBERNETES_SCENARIOS.map(({ name }) => name),
     ALERT_SCENARIOS.map(({ name }) => name),
+    OUTAGE_EVENTS.map(({ name }) => name),
   )
   if (options.list) {
     for (const { name, about } of allFaults) console.log(`${name.padEnd(16)} ${about}`)

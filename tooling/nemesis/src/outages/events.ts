@@ -1,6 +1,7 @@
 /** The outages, each with its holders and its bound. Holders connect to the leader, which the faults of nodes hit. */
+
+import { CLUSTERS, type ClusterName } from '../run/args.ts'
 import { LANGUAGES } from './languages.ts'
-import { CLUSTERS, type ClusterName } from './service.ts'
 import type { Stage } from './stage.ts'
 
 export interface OutageEvent {

@@ -8,8 +8,9 @@ import { addHost, addressOf, LOOPBACK } from '../network/hosts.ts'
 import type { Port } from '../network/switch.ts'
 import { makeCertificate } from '../processes/certificate.ts'
 import { LOOPBACK_URL, type Member, NodeSet, peerUrlOf } from '../processes/node-set.ts'
+import type { ClusterName } from '../run/args.ts'
 import { LANGUAGES, NODE } from './languages.ts'
-import type { ClusterName, Server, Service } from './service.ts'
+import type { Server, Service } from './service.ts'
 
 const CONTENDER = [...NODE, join(import.meta.dirname, 'programs/contender.ts')]
 

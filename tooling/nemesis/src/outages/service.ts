@@ -1,9 +1,6 @@
 import type { Port } from '../network/switch.ts'
 import type { Launch } from './contender.ts'
 
-export const CLUSTERS = ['voters', 'postgres', 'single', 'etcd'] as const
-export type ClusterName = (typeof CLUSTERS)[number]
-
 export interface Server {
   readonly port: Port
   signal(signal: NodeJS.Signals): void

@@ -1,6 +1,6 @@
 import { markdownTable } from 'markdown-table'
+import type { ClusterName } from '../run/args.ts'
 import type { OutageEvent } from './events.ts'
-import type { ClusterName } from './service.ts'
 import type { Seen } from './stage.ts'
 
 export interface Verdict {

@@ -1,7 +1,9 @@
 import { Command, InvalidArgumentError, Option } from 'commander'
 import { allFaults } from '../faults/all-faults.ts'
-import { OUTAGE_EVENTS } from '../outages/events.ts'
-import { CLUSTERS, type ClusterName } from '../outages/service.ts'
+
+/** Those of the trial `outages`. */
+export const CLUSTERS = ['voters', 'postgres', 'single', 'etcd'] as const
+export type ClusterName = (typeof CLUSTERS)[number]
 
 const TRIALS = [
   'local-holder',
@@ -47,7 +49,6 @@ const TRIAL_FLAGS: Readonly<Record<string, readonly string[]>> = {
   alerts: ['scenarios'],
   outages: ['events', 'rounds', 'clusters', 'longerMs', 'sessionTimeoutMs'],
 }
-const outages = OUTAGE_EVENTS.map(({ name }) => name)
 const unitsMs = { s: 1_000, m: 60_000, h: 3_600_000 } as const
 const known = allFaults.map(({ name }) => name)
 
@@ -57,6 +58,7 @@ export function readArguments(
   eventNames: readonly string[],
   kubernetesEvents: readonly string[] = [],
   alertScenarios: readonly string[] = [],
+  outages: readonly string[] = [],
 ): Arguments {
   const plant = new Option('--plant <name>', 'a planted fault: the run must be red')
   const trial = new Option('--trial <name>', 'a directed trial in place of the faults')
@@ -100,7 +102,7 @@ export function readArguments(
     .option('--list', 'show all faults', false)
     .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : 64))
     .action((options, program: Command) => {
-      const conflict = conflictIn(options, kubernetesEvents)
+      const conflict = conflictIn(options, kubernetesEvents, outages)
       if (conflict !== undefined) program.error(`error: ${conflict}`)
     })
     .parse(
@@ -117,7 +119,11 @@ function ofOutages(flags: string, about: string): Option {
 
 const readMs = (text: string): number => readNumber(text, 0)
 
-function conflictIn(given: Arguments, kubernetesEvents: readonly string[]): string | undefined {
+function conflictIn(
+  given: Arguments,
+  kubernetesEvents: readonly string[],
+  outages: readonly string[],
+): string | undefined {
   const { plant, trial, events, store } = given
   const own = TRIAL_FLAGS[String(trial)] ?? ['rounds']
   const unfit = Object.values(TRIAL_FLAGS)

@@ -46,13 +46,12 @@ const STORE_TRIALS = new Map<Arguments['trial'], typeof tryDeployment>([
 ])
 
 async function main(argv: readonly string[]): Promise<number> {
-  const options = readArguments(
-    argv,
-    SCENARIOS.map(({ name }) => name),
-    KUBERNETES_SCENARIOS.map(({ name }) => name),
-    ALERT_SCENARIOS.map(({ name }) => name),
-    OUTAGE_EVENTS.map(({ name }) => name),
-  )
+  const options = readArguments(argv, {
+    eventNames: SCENARIOS.map(({ name }) => name),
+    kubernetesEvents: KUBERNETES_SCENARIOS.map(({ name }) => name),
+    alertScenarios: ALERT_SCENARIOS.map(({ name }) => name),
+    outages: OUTAGE_EVENTS.map(({ name }) => name),
+  })
   if (options.list) {
     for (const { name, about } of allFaults) console.log(`${name.padEnd(16)} ${about}`)
     return EXIT.green

@@ -52,13 +52,15 @@ const TRIAL_FLAGS: Readonly<Record<string, readonly string[]>> = {
 const unitsMs = { s: 1_000, m: 60_000, h: 3_600_000 } as const
 const known = allFaults.map(({ name }) => name)
 
+type Choices = Record<
+  'eventNames' | 'kubernetesEvents' | 'alertScenarios' | 'outages',
+  readonly string[]
+>
+
 /** Exits after `--help`, and with 64 on a usage error. */
 export function readArguments(
   argv: readonly string[],
-  eventNames: readonly string[],
-  kubernetesEvents: readonly string[] = [],
-  alertScenarios: readonly string[] = [],
-  outages: readonly string[] = [],
+  { eventNames, kubernetesEvents, alertScenarios, outages }: Choices,
 ): Arguments {
   const plant = new Option('--plant <name>', 'a planted fault: the run must be red')
   const trial = new Option('--trial <name>', 'a directed trial in place of the faults')

@@ -1,4 +1,5 @@
 import type { Port } from '../network/switch.ts'
+import type { ClusterName } from '../run/args.ts'
 import type { Launch } from './contender.ts'
 
 export interface Server {

@@ -98,6 +98,11 @@ export const storeMembership: Model = {
       rules: ['continuesEra', 'continuedWatch', 'continuedOutage', 'onlyWriter', 'withholdDeaths'],
     },
     {
+      name: 'downtime',
+      bounds: { nodes: 3, running: 3, maxViews: 3, restarts: 1, downtime: 1, ...CUT_OFF },
+      rules: ['unbrokenWatch', 'unwatchedMs'],
+    },
+    {
       name: 'lost-admission',
       bounds: { nodes: 2, running: 1, maxViews: 4, restarts: 1, lostAcks: 1, ...CUT_OFF },
       rules: ['openAdmission'],

@@ -38,7 +38,8 @@ inline restart(n, isStepDown) {
 #define noteCounts(n) (note[n].view != NONE && formerMembership && (note[n].isOwn && ownNote || \
   noteInFiles && (note[n].hadPeers || note[n].proposedPeers && noteProposal)))
 #define formerWait(n) (formerOutage || note[n].proposedPeers -> OUTAGE : larger(outageOf(noted(n)), noted(n).longest))
-#define isFormerOver(n) ((ownWatch -> unchangedFor : record.quietFor) >= formerWait(n))
+/* With `downtime`, the host may have seen the record at any earlier time. */
+#define isFormerOver(n) (downtime && !unbrokenWatch || (ownWatch -> unchangedFor : record.quietFor) >= formerWait(n))
 #define mayLackAdmission(n) (openAdmission && note[n].proposedPeers && note[n].view == record.view)
 
 /* A record that continues the note may still be a backup, unless only this host could have written the next view. */
@@ -48,7 +49,7 @@ inline restart(n, isStepDown) {
   ((continuedWatch -> unchangedFor : record.quietFor) >= (continuedOutage -> OUTAGE : outageOf(stored)))
 #define isProvenOver (areAllHarmless && (stored.members & withheld) == 0)
 #define noteAllows(n) (!noteCounts(n) || \
-  (continues -> !mayHaveGoneOn(n) || isFullyWatched || isProvenOver : \
+  (continues -> !mayHaveGoneOn(n) || isFullyWatched || downtime || isProvenOver : \
   isFormerOver(n) || !noteBeforeDeaths && record.view != NONE && areAllHarmless))
 
 inline findContinuation(n) {
@@ -100,5 +101,13 @@ inline startCluster(n) {
   newest.members = node[n].self;
   newest.predecessor = record.view;
   newest.predecessorSerial = record.serial;
+  if
+  :: downtime && unwatchedMs && noteCounts(n) && continues && mayHaveGoneOn(n) && !isProvenOver ->
+    newest.ghosts = stored.members;
+    newest.widest = count(stored.members);
+    newest.longest = OUTAGE - unchangedFor;
+    eachNode(i) { newest.slowWait[i] = isOn(newest.ghosts, i) * newest.longest }
+  :: else
+  fi;
   write(n, lastView, true)
 }

@@ -114,10 +114,25 @@ function soleMemberAt(state: StoreState, record: SharedRecord, found: FoundRecor
 function lostViewsOverAt(state: StoreState, view: View, found: FoundRecord): Instant {
   const { formerSince } = state.deaths
   if (formerSince === undefined) return Number.NEGATIVE_INFINITY
-  const since = Math.max(unchangedSince(state, found), Math.min(found.since, formerSince))
+  const since = Math.max(unchangedSince(state, found), formerSince.known)
   const { answeredAt = since } = state.visibility
-  const fullMs = Math.max(outageOf(view), storeParametersOf(view).outageMs)
-  return Math.max(since, answeredAt) + outwaitMs(view, fullMs)
+  return Math.max(since, answeredAt) + outwaitMs(view, fullOutageMs(view))
+}
+
+function fullOutageMs(view: View): Millis {
+  return Math.max(outageOf(view), storeParametersOf(view).outageMs)
+}
+
+/**
+ * How long the members that a takeover evicts may still act. The waits of a crash loop must add up, but its gaps
+ * may hide a write and a restore. So a former member makes up for them after the eviction, which ends the writes.
+ */
+function unwatchedMs(state: StoreState, found: FoundRecord): Millis {
+  const [{ record }, { formerSince }] = [found, state.deaths]
+  if (record === undefined || formerSince === undefined) return 0
+  if (state.now >= allHarmlessAt(state, record, found)) return 0
+  const overAt = formerSince.watched + outwaitMs(record.view, fullOutageMs(record.view))
+  return Math.max(0, Math.ceil(overAt - state.now))
 }
 
 /**
@@ -153,7 +168,7 @@ export function entryView(state: StoreState, found: FoundRecord): View {
     slot === undefined ||
     (record !== undefined && state.now >= soleMemberAt(state, record, found))
   )
-    return withNewClusterId(state, soleMemberView(state, base, next))
+    return withNewClusterId(state, soleMemberView(state, base, next, unwatchedMs(state, found)))
   const withSlot = withLostViews(state, slotTakeoverView(state, base, next, slot))
   return state.visibility.isProven ? withSlot : withNewClusterId(state, withSlot)
 }
@@ -185,7 +200,7 @@ function withGivenTiming({ options }: StoreState, view: View): View {
   return hasSessionTimeout(view) ? withTiming(view, timing) : { ...view, timing }
 }
 
-function soleMemberView(state: StoreState, base: View, next: View): View {
+function soleMemberView(state: StoreState, base: View, next: View, longestMs: Millis): View {
   const { node } = state.self
   const known = base.names.find((name) => name.node === node)
   const id = known?.id ?? base.lastId + 1
@@ -201,7 +216,7 @@ function soleMemberView(state: StoreState, base: View, next: View): View {
     ...timed,
     members: [self],
     protocol: protocolFor(timed, self.speaks),
-    // The ghosts have stopped. They are listed for the external fence and for the layer above.
+    // Even ghosts that have stopped are listed, for the external fence and for the layer above.
     ghosts: [...evicted, ...carried].slice(0, GHOSTS_MAX / 2).sort(byNode),
     names: known === undefined ? [...base.names, { node, id }].sort(byNode) : base.names,
     lastId: Math.max(base.lastId, id),
@@ -209,7 +224,7 @@ function soleMemberView(state: StoreState, base: View, next: View): View {
     reason: isVacant(base) ? `${node} began` : `${node} took over: no member wrote to the store`,
   })
   return onTimeline(
-    { ...view, store: { ...storeParametersOf(view), ...state.given, longestMs: 0 } },
+    { ...view, store: { ...storeParametersOf(view), ...state.given, longestMs } },
     state.timeline.seen,
   )
 }

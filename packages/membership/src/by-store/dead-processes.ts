@@ -27,7 +27,7 @@ import {
 } from './store-state.ts'
 
 export function noteDeaths(state: StoreState, nearby: Nearby): void {
-  const { dead, era, ageMs, lacksWrites = false, formerCluster: former, formerWatchMs } = nearby
+  const { dead, era, ageMs, lacksWrites = false, formerCluster: former, formerWatch } = nearby
   state.deaths.writtenAt = ageMs === undefined ? undefined : state.now - waitMs(state.timing, ageMs)
   state.deaths.watchedSince = state.now - (nearby.watchedMs ?? 0)
   state.deaths.era = era
@@ -36,7 +36,10 @@ export function noteDeaths(state: StoreState, nearby: Nearby): void {
     waitMs: former.waitMs,
     since: state.now - former.waitedMs,
   }
-  state.deaths.formerSince = formerWatchMs === undefined ? undefined : state.now - formerWatchMs
+  state.deaths.formerSince = formerWatch && {
+    known: state.now - formerWatch.knownMs,
+    watched: state.now - formerWatch.watchedMs,
+  }
   state.deaths.withoutClients = new Set(dead.filter((one) => !one.hadClients).map(processKey))
   for (const process of dead) noteEvent(state, deathOf(process))
 }

@@ -70,13 +70,13 @@ export function lostWritesOverAt(state: StoreState, found: FoundRecord): Instant
           storeParametersOf(view).longestMs,
         )
   const overAt = lostBefore(state, found) + outwaitMs(view ?? { timing }, longestMs)
-  return Math.max(overAt, formerClusterOverAt(state, found))
+  return Math.max(overAt, formerClusterOverAt(state))
 }
 
 /** See `../register/former-membership.ts`. Members that answer a probe have just written, to whatever store. */
-function formerClusterOverAt({ deaths, visibility }: StoreState, found: FoundRecord): Instant {
+function formerClusterOverAt({ deaths, visibility }: StoreState): Instant {
   if (deaths.formerCluster === undefined) return Number.NEGATIVE_INFINITY
-  const since = Math.min(found.since, deaths.formerCluster.since)
+  const { since } = deaths.formerCluster
   return Math.max(since, visibility.answeredAt ?? since) + deaths.formerCluster.waitMs
 }
 

@@ -16,7 +16,7 @@ import { noteWallClock } from './attachment.ts'
 import { forgetCluster, isVacant } from './bootstrap.ts'
 import { noteDeaths } from './dead-processes.ts'
 import { nearbyIn } from './deprecated.ts'
-import { noteWrite, outageOf, outwaitMs } from './outage.ts'
+import { noteWrite, outageOf } from './outage.ts'
 import { isRival, mustYieldTo } from './rival-record.ts'
 import { noteEvent, pruneEvents } from './shared-waits.ts'
 import {
@@ -48,7 +48,7 @@ export function onResponse(state: StoreState, answer: RegisterAnswer): void {
     noteWallClock(state, answer.timeOfDay, open.sentAt)
   const knownEvents = state.events.size
   if (answer.nearby !== undefined || answer.outcome === 'found')
-    noteDeaths(state, nearbyIn(answer, outwaitMs(state, state.given.outageMs)))
+    noteDeaths(state, nearbyIn(state, answer))
   if (answer.outcome === 'unknown') {
     onFailure(state, open, answer.reason)
     return

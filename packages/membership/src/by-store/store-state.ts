@@ -146,8 +146,8 @@ interface Deaths {
   /** See `../register/former-membership.ts`. */
   lacksWrites: boolean
   formerCluster: { readonly since: Instant; readonly waitMs: Millis } | undefined
-  /** Since when this host has known a record that may be a backup of its former cluster. */
-  formerSince: Instant | undefined
+  /** Since when this host has known, and has watched, a record that may be a backup of its former cluster. */
+  formerSince: { readonly known: Instant; readonly watched: Instant } | undefined
   /** Since when this host has watched the record (`../register/sighting.ts`). */
   watchedSince?: Instant
   /** When a process of this machine began to write the record that was found last. */

@@ -25,9 +25,9 @@ export interface Nearby {
   readonly formerCluster?: { readonly waitMs: Millis; readonly waitedMs: Millis }
   /**
    * Present when the record continues such a cluster, but may be a backup of it: for how long this machine has
-   * known the record.
+   * known the record, and has watched it without interruption.
    */
-  readonly formerWatchMs?: Millis
+  readonly formerWatch?: { readonly knownMs: Millis; readonly watchedMs: Millis }
   /** @deprecated Use `lacksWrites`. */
   readonly hasOtherCluster?: boolean
   /** For how long non-members on this machine have found the record in this answer, without a break. */

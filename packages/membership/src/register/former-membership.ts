@@ -13,7 +13,7 @@
  * so it steps down and restarts. It finds no record, and bootstraps a cluster beside `a` and `b`.
  */
 
-import type { Instant, Millis } from '@holdfast/primitives'
+import type { Millis } from '@holdfast/primitives'
 import { hasShape, isListOf, isUint } from '@holdfast/primitives/internal'
 import { outageOf, outwaitMs } from '../by-store/outage.ts'
 import { storeParametersOf } from '../by-store/store-state.ts'
@@ -30,6 +30,7 @@ import { outlastMs } from '../model/timing.ts'
 import { isMember, type View } from '../model/view.ts'
 import type { Directory, Host } from './io.ts'
 import { parseObject } from './json.ts'
+import { RecordWatch, WATCH_FILE } from './record-watch.ts'
 
 /** The latest write that a member knew to be acknowledged, and who may act after it. */
 interface Membership extends RecordVersion {
@@ -52,17 +53,16 @@ const isMembership = hasShape<Membership>(
   {},
 )
 
-/** The file in which the processes of a host share their wait, so that a crash loop does not start it anew. */
-const WAIT = 'wait.1.json'
-
 export class FormerMembership {
   readonly #host: Host
   readonly #directories: readonly Directory[]
+  readonly #watch: RecordWatch
   #own: Membership | undefined
 
   constructor(host: Host) {
     this.#host = host
     this.#directories = [host.tmp, host.pod]
+    this.#watch = new RecordWatch(this.#directories)
   }
 
   /** `written`: a record that this member is about to write. It may die before it learns the outcome. */
@@ -83,7 +83,7 @@ export class FormerMembership {
       const last = this.#read(directory)
       const text = JSON.stringify(over(last))
       if (text !== JSON.stringify(last)) directory.write(this.#name(), text)
-      if (hasJoined) directory.remove(WAIT)
+      if (hasJoined) directory.remove(WATCH_FILE)
     }
   }
 
@@ -104,44 +104,37 @@ export class FormerMembership {
     return this.#own?.admission ?? 0
   }
 
-  /** Call this with each record that a non-member finds. */
+  /** Call this with each record that a non-member finds. `gapMs`: the longest time between two reads. */
   judge(
     record: SharedRecord | undefined,
     timeline: string | undefined,
     hasEnded: (incarnation: string) => boolean,
-  ): Pick<Nearby, 'formerCluster' | 'formerWatchMs' | 'lacksWrites'> {
+    gapMs: Millis,
+  ): Pick<Nearby, 'formerCluster' | 'formerWatch' | 'lacksWrites'> {
     // Only a member writes the next view. So a cluster is over if all its members have ended on this host.
     const notes = this.#ofHost()
       .filter(({ incarnations }) => !incarnations.every(hasEnded))
       .concat(this.#own ?? [])
     if (notes.length === 0) return {}
     const serial = Math.max(...notes.map((one) => one.serial))
-    const waitedMs = this.#waitedMs([record?.stamp, timeline, serial, this.#host.clockId].join())
+    const key = [record?.stamp, timeline, serial, this.#host.clockId].join()
+    const watch = this.#watch.see(key, this.#host.now(), gapMs)
     const awaited = notes.filter((one) => !continues(record, one))
     if (record !== undefined && awaited.length === 0)
-      return notes.some((one) => mayHaveGoneOn(record, one)) ? { formerWatchMs: waitedMs } : {}
+      return notes.some((one) => mayHaveGoneOn(record, one)) ? { formerWatch: watch } : {}
     const waitMs = Math.max(...awaited.map((one) => one.waitMs))
     const lacksWrites = awaited.some((one) => lacksWritesOf(record, one))
-    return { formerCluster: { waitMs, waitedMs }, ...(lacksWrites && { lacksWrites }) }
+    return {
+      formerCluster: { waitMs, waitedMs: watch.watchedMs },
+      ...(lacksWrites && { lacksWrites }),
+    }
   }
 
   /** Leaves no file behind for a cluster that all have left. */
   close(): void {
     for (const directory of this.#directories)
       if (this.#read(directory)?.incarnations.length === 0)
-        for (const name of [this.#name(), WAIT]) directory.remove(name)
-  }
-
-  /** For how long this host has known the state that `key` names. */
-  #waitedMs(key: string): Millis {
-    const now = this.#host.now()
-    const starts = this.#directories.map((directory) => {
-      const last: { key?: string; since?: Instant } = parseObject(directory.read(WAIT))
-      if (last.key === key && last.since !== undefined && last.since <= now) return last.since
-      directory.write(WAIT, JSON.stringify({ key, since: now }))
-      return now
-    })
-    return now - Math.min(...starts)
+        for (const name of [this.#name(), WATCH_FILE]) directory.remove(name)
   }
 
   #ofHost(): readonly Membership[] {

@@ -194,7 +194,7 @@ export class RegisterCore {
       .map(({ node, incarnation }) => ({ node, incarnation, hadClients: true }))
     return {
       ...nearby,
-      ...(isOutside && this.#former.judge(record, found.timeline, hasEnded)),
+      ...(isOutside && this.#former.judge(record, found.timeline, hasEnded, 2 * request.withinMs)),
       ...(isOutside && isRolledBack(seen, record) && { lacksWrites: true }),
       dead: [...nearby.dead, ...others],
       ...(watchedMs ? { watchedMs } : {}),

@@ -151,6 +151,27 @@ function diesWhileAdmitting(stage: Stage, node: WorldNode): void {
   for (const heir of heirs) restart(stage, heir)
 }
 
+/** The former member reads the record once, and stays down. Much later that very record is restored. */
+function restoredWhileDown(stage: Stage, node: WorldNode): void {
+  const [{ store }, heirs] = [stage.world, stage.others(node)]
+  const heal = store.cut(
+    heirs.map(({ name }) => name),
+    'loudly',
+  )
+  stage.isolate(node)
+  restart(stage, node)
+  stage.after(stage.promiseMs / 2, () => {
+    const { record } = store
+    node.crash()
+    heal()
+    stage.after((OUTAGE + 1) * stage.promiseMs, () => {
+      restore(stage, node, heirs, record)
+      const wait = { event: `write ${record?.stamp} `, ageMs: OUTAGE * stage.promiseMs }
+      store.exchange(store.addressOf(node.name), [wait], record)
+    })
+  })
+}
+
 /** Nothing is lost, and no host can prove a death. Nobody waits for the full outage time. */
 function allRestart(stage: Stage): void {
   for (const node of stage.world.nodes) restart(stage, node)
@@ -159,7 +180,7 @@ function allRestart(stage: Stage): void {
 
 const WITHOUT_PROOFS = { keepsPods: false, tmp: 'kept' } as const
 
-export const earlyLeavers: Schedule = inVariants('former-member-backups', 2 * OUTAGE + 6, [
+export const earlyLeavers: Schedule = inVariants('former-member-backups', 2 * OUTAGE + 7, [
   { play: afterGrowth('one', allGoOn), nodes: [2, 2] },
   { play: afterGrowth('both', journalHasTheWait), nodes: [2, 2] },
   { play: afterGrowth('both', allGoOn), nodes: [2, 2], store: { exclusiveName: true } },
@@ -170,4 +191,5 @@ export const earlyLeavers: Schedule = inVariants('former-member-backups', 2 * OU
   { play: afterGrowth('one', provesItsDeath), nodes: [2, 2] },
   { play: restartsOnACopy },
   { play: afterGrowth('both', bothRestart), nodes: [2, 2], store: { exclusiveName: true } },
+  { play: restoredWhileDown },
 ])

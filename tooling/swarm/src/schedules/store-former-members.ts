@@ -171,7 +171,7 @@ function twoShareAVolume(stage: Stage): void {
 }
 
 /** The members write their record back while the former one waits or is down. Later they lose it for good. */
-function losesRecordTwice(isDown: boolean): Variant['play'] {
+function losesRecordTwice(isDown: boolean, isSameLoss = !isDown): Variant['play'] {
   return (stage, node) => {
     const { world, promiseMs } = stage
     const heal = world.store.cut(
@@ -188,7 +188,7 @@ function losesRecordTwice(isDown: boolean): Variant['play'] {
       heal()
     })
     stage.after((OUTAGE - 1) * promiseMs, () => {
-      loseRecord(stage, [node], isDown ? otherRecord(stage) : undefined)
+      loseRecord(stage, [node], isSameLoss ? undefined : otherRecord(stage))
       restart(stage, node)
     })
   }
@@ -316,5 +316,6 @@ export const formerMembers: readonly Schedule[] = [
     { play: missesASuccessor, nodes: [2, 0] },
     { play: allDiedBeforeRestore, store: { sharesMachine: true } },
     { play: seesASuccessor, nodes: [1, 1] },
+    { play: losesRecordTwice(true, true) },
   ]),
 ]

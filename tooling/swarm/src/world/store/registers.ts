@@ -94,13 +94,15 @@ export class Registers {
     const isNear = sharesMachine === true && !otherStores.has(name) && !farNodes.has(name)
     this.#starts += 1
     const [fresh, index] = [String(this.#starts), nodes.indexOf(node) + 1]
+    // Pods that share a volume are the harder to tell apart, the closer their clocks are.
+    const stepMs = tmp === 'shared' ? options.timing.promiseMs : UPTIME_STEP_MS
     // As on Linux, a restarted container has the namespace number and the PID of the last one.
     const site = isNear
       ? { tmp: 'machine', pod: 'machine', id: 'machine', pid: this.#starts, offsetMs: 0 }
       : {
           tmp: { new: fresh, kept: name, shared: 'volume' }[tmp],
           pod: keepsPods ? name : fresh,
-          ...{ id: name, pid: index, offsetMs: index * UPTIME_STEP_MS },
+          ...{ id: name, pid: index, offsetMs: index * stepMs },
         }
     const setup = {
       tmp: this.#directory(`tmp of ${site.tmp}`),

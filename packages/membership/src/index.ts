@@ -21,6 +21,7 @@ export { createMembership, type Membership } from './membership.ts'
 export type {
   AttachedItem,
   Attachment,
+  AttachmentChange,
   AttachmentPort,
   AttachmentSource,
   AttachmentVersion,
@@ -36,6 +37,7 @@ export type { MembershipOptions, StoreOptions } from './model/options.ts'
 export type { MembershipOutput, RegisterRequest } from './model/outputs.ts'
 export type { RecordVersion, SharedRecord } from './model/shared-record.ts'
 export type { StoreTiming } from './model/store-timing.ts'
+export type { TableOperation, TableRow, TableSupport, WriteLimit } from './model/table.ts'
 export {
   checkTiming,
   leaseMs,

@@ -4,7 +4,12 @@
  */
 
 export { evictionOf } from './by-store/shared-waits.ts'
-export { attachmentOf, isAttachedItem } from './model/attachment.ts'
+export {
+  attachmentOf,
+  isAttachedItem,
+  RECORD_ITEM_BYTES_MAX,
+  sizeOfItem,
+} from './model/attachment.ts'
 export { deathOf, isJournal } from './model/journal.ts'
 export { type Electorate, isQuorum } from './model/quorum.ts'
 export { formatRefusal } from './model/record-formats.ts'
@@ -16,3 +21,4 @@ export type { Call, Calls, Directory, Host, Steps, StoredText } from './register
 export { RegisterCore } from './register/register.ts'
 export { StoredJournal } from './register/stored-journal.ts'
 export { waitOutMs } from './rules/agreed-timing.ts'
+export { hasMemberBeforeTables } from './rules/protocol.ts'

@@ -3,8 +3,8 @@ export interface StoredRecord {
   /** The record's version: 1 to 64 letters and digits, new with each write. */
   readonly stamp: string
   /**
-   * JSON in ASCII: about 1 KB, 200 bytes for each member, and up to 256 KiB for hand-over tickets and `runOnce`
-   * markers, or three times that if their names are not ASCII. It holds the secret of the nodes, so never log it.
+   * JSON in ASCII: about 1 KB, and 200 bytes for each member. A record with hand-over tickets and `runOnce`
+   * markers has up to 256 KiB more, or three times that if their names are not ASCII. It holds the secret of the nodes, so never log it.
    */
   readonly text: string
   /**
@@ -12,6 +12,14 @@ export interface StoredRecord {
    * same atomic step, and else resolves with false. `read` need not return it.
    */
   readonly timeline?: string | undefined
+}
+
+/** A numbered text that belongs to a record, such as one hand-over ticket. */
+export interface StoredRow {
+  /** From 0 to 2,097,151. */
+  readonly slot: number
+  /** ASCII, usually about 200 bytes. An empty text frees the slot: a store may keep such a row, or delete it. */
+  readonly text: string
 }
 
 /** What a store knows about failovers, copies and restores, each of which may lose acknowledged writes. */
@@ -72,6 +80,27 @@ export interface Store {
     next: StoredRecord,
     signal: AbortSignal,
   ): Promise<boolean>
+  /**
+   * The record, and its rows from the slot `from` up to but without `to`, in one snapshot that may be stale.
+   * With this and `swapRows`, a store keeps all tickets and markers. Without them it keeps 256 KiB.
+   */
+  readRows?(
+    name: string,
+    slots: { readonly from: number; readonly to: number },
+    signal: AbortSignal,
+  ): Promise<{ readonly record: StoredRecord | undefined; readonly rows: readonly StoredRow[] }>
+  /**
+   * Like `swap`, and writes up to 100 rows with distinct slots in the same atomic step. Neither this call nor
+   * `readRows` may hold up a `read` or `swap` of another name, on which leases depend.
+   */
+  swapRows?(
+    name: string,
+    expected: string | undefined,
+    next: StoredRecord & { readonly rows: readonly StoredRow[] },
+    signal: AbortSignal,
+  ): Promise<boolean>
+  /** A token bucket for the writes of tickets and markers, for a store that keeps old versions. Calls wait for it. */
+  readonly writeLimit?: { readonly bytesPerSecond: number; readonly burstBytes: number } | undefined
   /** Closes idle connections. A later call opens a new one. */
   close(): Promise<void>
 }

@@ -117,6 +117,9 @@ const templates: TemplatesByKind = {
   'store-unsafe': warn(
     ({ reason }) => `cannot rely on its store to keep locks exclusive: ${reason}`,
   ),
+  'attachment-failed': warn(
+    ({ reason }) => `cannot read or write the table of tickets and markers in its store: ${reason}`,
+  ),
   'record-put-back': warn(() => 'has put the record back, which the store had lost'),
   'store-found': info(({ store }) => `keeps its record in ${store}`),
   awaits: warn(({ nodes, remainingMs, isCopy, mayLackWrites }) => {

@@ -123,6 +123,7 @@ const TROUBLES: readonly string[] = [
   'peer-unreachable',
   'record-put-back',
   'store-unsafe',
+  'attachment-failed',
   'refused',
   'restarting',
   'store-away',

@@ -8,7 +8,9 @@ export type StoreCalls = Omit<Store, 'description' | 'host' | 'defaultOutageMs'>
 /** A call fails after the program has been silent for this time, so that another member becomes the leader. */
 const BLOCKED_MS = 500
 
-export function createProxyStore(program: ToProgram): Required<StoreCalls> {
+export function createProxyStore(
+  program: ToProgram,
+): Required<Omit<StoreCalls, 'readRows' | 'swapRows' | 'writeLimit'>> {
   let lastId = 0
   let place: string | undefined
   /** Settles when the program has received the last abort. Calls wait for it, so none pile up during a block. */

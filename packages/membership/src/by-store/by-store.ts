@@ -13,7 +13,7 @@
  *     `timeline.ts`, `failover.ts`       what happens when the store has lost writes
  *     `rival-record.ts`                  what a member does with another cluster's record
  *     `ghosts.ts`, `dead-processes.ts`   when evicted members have stopped acting
- *     `attachment.ts`                    what the layer above keeps in the record
+ *     `attachment/`                      what the layer above keeps in the store
  *     `shared-waits.ts`                  how a new process continues the waits of others
  *     `bootstrap.ts`                     how a process becomes a member when no member responds
  */
@@ -26,7 +26,10 @@ import type { Agreement, HeartbeatPart } from '../rules/agreement.ts'
 import { reachesQuorum, review } from '../rules/proposal-batching.ts'
 import { commonState, startUnlessInvalid } from '../rules/start.ts'
 import { isSelfMember, isWitness } from '../rules/state.ts'
-import { attachmentPort } from './attachment.ts'
+import { attachmentPort } from './attachment/port.ts'
+import { initialAttachment } from './attachment/state.ts'
+import { sendDueTableRequest } from './attachment/table-requests.ts'
+import { onTableResponse, timeOutTableRequest } from './attachment/table-responses.ts'
 import { forgetCluster } from './bootstrap.ts'
 import { onExit, onPeerExited } from './dead-processes.ts'
 import { fitsConfirmation, watchFailover } from './failover.ts'
@@ -63,7 +66,7 @@ export function startByStore(options: MembershipOptions, now: Instant): StoreSta
       proposal: undefined,
     },
     visibility: initialVisibility(),
-    attachment: {},
+    attachment: initialAttachment(now),
     events: new Map(),
     deaths: {
       withoutClients: new Set<string>(),
@@ -131,12 +134,16 @@ const byStore: Agreement<StoreState> = {
   receive,
   take(state, input) {
     if (state.life.ended) return
-    if (input.kind === 'register-answer') onResponse(state, input)
+    if (input.kind === 'register-answer') {
+      onResponse(state, input)
+      onTableResponse(state, input)
+    }
     if (input.kind === 'exit') onExit(state)
     if (input.kind === 'clock-jumped') ageWrites(state, input.lostMs)
   },
   onTimer(state, timer) {
     if (timer === 'register') timeOutRequest(state)
+    if (timer === 'table') timeOutTableRequest(state)
   },
   watch(state) {
     const { view } = state.memory
@@ -150,6 +157,7 @@ const byStore: Agreement<StoreState> = {
       review(state)
     }
     sendDueRequest(state)
+    sendDueTableRequest(state)
     reportWait(state)
   },
 }

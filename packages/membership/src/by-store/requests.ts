@@ -8,7 +8,7 @@ import { keepaliveMs, requestMs } from '../model/store-timing.ts'
 import { isMember, type View } from '../model/view.ts'
 import { hasSessionTimeout } from '../rules/protocol.ts'
 import { isSelfMember } from '../rules/state.ts'
-import { mustWriteAttachment, nextAttachment } from './attachment.ts'
+import { attachmentDueAt, nextAttachment } from './attachment/in-record.ts'
 import { entryAt, entryView, isVacant } from './bootstrap.ts'
 import { isOutdated } from './dead-processes.ts'
 import { failoverView, fitsConfirmation, mayFailOver, repairView } from './failover.ts'
@@ -92,7 +92,7 @@ function steadyStateStep(state: StoreState, known: KnownWrite): Step {
   const { register, visibility, now } = state
   const { found, proposal } = register
   const isWanted = proposal !== undefined || visibility.probers.size > 0
-  const writeAt = isWanted || mustWriteAttachment(state) ? now : keepaliveAt(state, known.view)
+  const writeAt = isWanted ? now : Math.min(attachmentDueAt(state), keepaliveAt(state, known.view))
   // The member that makes the keepalive writes needs no reads.
   const readIntervalMs = Math.max(
     outageOf(known.view) / READS_PER_OUTAGE,
@@ -176,8 +176,9 @@ function recordOf(state: StoreState, view: View): SharedRecord {
   // A member that writes its view over another cluster's record has not waited for that cluster.
   const isPutBack = isSelfMember(state) && before?.view.clusterId !== view.clusterId
   const predecessors = isPutBack ? [] : predecessorsOf(view, before)
+  const hasTable = attachment?.table === 'required' && state.attachment.source?.isEmpty !== true
   return {
-    format: isVacant(view) && hasSessionTimeout(view) ? 2 : 1,
+    format: isVacant(view) && (hasSessionTimeout(view) || hasTable) ? 2 : 1,
     stamp: random.hex16() + random.hex16() + serial,
     active,
     view,

@@ -12,7 +12,7 @@ import { sendView } from '../rules/catch-up.ts'
 import { learnWithActive, loseMembership } from '../rules/installation.ts'
 import { compareProtocol } from '../rules/protocol.ts'
 import { epochOf, halt, isSelfMember, learnAddress, peersOf } from '../rules/state.ts'
-import { noteWallClock } from './attachment.ts'
+import { noteAnswer } from './attachment/state.ts'
 import { forgetCluster, isVacant } from './bootstrap.ts'
 import { noteDeaths } from './dead-processes.ts'
 import { nearbyIn } from './deprecated.ts'
@@ -44,8 +44,7 @@ export function onResponse(state: StoreState, answer: RegisterAnswer): void {
   if (open?.number !== answer.request) return
   register.open = undefined
   register.lastTookMs = state.now - register.askedAt
-  if (answer.timeOfDay !== undefined && open.sentAt !== undefined)
-    noteWallClock(state, answer.timeOfDay, open.sentAt)
+  noteAnswer(state.attachment, answer, open.sentAt, state.now)
   const knownEvents = state.events.size
   if (answer.nearby !== undefined || answer.outcome === 'found')
     noteDeaths(state, nearbyIn(state, answer))
@@ -102,7 +101,8 @@ function onSwapped(state: StoreState, record: SharedRecord, open: OpenRequest): 
   reportBootstrap(state, view)
   noteRecord(state, record)
   if (state.life.ended) return
-  state.attachment.stored = record.attachment
+  state.attachment.inRecord =
+    record.attachment?.table === 'required' ? undefined : record.attachment
   setBehind(state, undefined)
   state.visibility.isProven = true
   state.visibility.serial = Math.max(state.visibility.serial, serialOf(record) ?? 0)

@@ -1,11 +1,11 @@
 /** The state that only agreement by a store has. */
 import type { Epoch, Instant, Millis, NodeName } from '@holdfast/primitives'
 import { invariant } from '@holdfast/primitives/internal'
-import type { AttachmentSource, AttachmentVersion } from '../model/attachment.ts'
 import type { SharedRecord } from '../model/shared-record.ts'
 import type { StoreTiming } from '../model/store-timing.ts'
 import type { ProcessId, StoreTerms, View } from '../model/view.ts'
 import type { State } from '../rules/state.ts'
+import type { AttachmentState } from './attachment/state.ts'
 export interface StoreState extends State {
   /** The durations configured for this process. */
   readonly given: StoreTiming
@@ -17,13 +17,7 @@ export interface StoreState extends State {
   /** See `shared-waits.ts`. */
   readonly events: Map<string, Instant>
   readonly timeline: Timeline
-  /** See `attachment.ts`. */
-  readonly attachment: {
-    source?: AttachmentSource
-    stored?: AttachmentVersion | undefined
-    /** The bounds of the wall clock minus the monotonic clock. */
-    clockOffset?: { readonly min: number; readonly max: number }
-  }
+  readonly attachment: AttachmentState
   visibility: WriteVisibility
 }
 

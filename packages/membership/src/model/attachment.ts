@@ -1,4 +1,4 @@
-/** The *attachment*: expiring items that the layer above keeps in the store's record, beside the view. */
+/** The *attachment*: expiring items that the layer above keeps in the store, beside the view. */
 import type { Epoch, Instant, Millis } from '@holdfast/primitives'
 import {
   type Check,
@@ -39,9 +39,20 @@ export interface Attachment extends AttachmentVersion {
   /** FNV-1a of the items, whose text membership cannot validate. */
   readonly checksum: number
   readonly items: readonly AttachedItem[]
+  /**
+   * Present if a table beside the record has the items instead, provided that it has reached this version.
+   * With `optional`, this list counts if the table is older or unavailable.
+   */
+  readonly table?: 'optional' | 'required'
 }
 
-/** A member's own copy of the attachment, which membership reads for each write. */
+/** The new state of one item. Without `item` it is gone. */
+export interface AttachmentChange {
+  readonly id: string
+  readonly item?: AttachedItem | undefined
+}
+
+/** A member's own copy of the attachment. */
 export interface AttachmentSource extends AttachmentVersion {
   readonly isEmpty: boolean
   items(now: Instant): readonly AttachedItem[]
@@ -51,8 +62,12 @@ export interface AttachmentSource extends AttachmentVersion {
 export interface AttachmentPort {
   /** The version in the last acknowledged write of this process. */
   stored(): AttachmentVersion | undefined
-  /** Call this after each change of the source. The leader writes it at once. */
-  update(source: AttachmentSource, now: Instant): void
+  /** Call this after each change of the source. The leader writes it at once. Without `changes`, any item may differ. */
+  update(source: AttachmentSource, now: Instant, changes?: readonly AttachmentChange[]): void
+  /** How many bytes of items, as JSON, the store takes. Default: any number. */
+  capacity?(): number
+  /** How many items the last write of this process has left out for lack of room. */
+  omitted?(): number
   /** The items in a record of that view or a later one, with the TTL that is left now. `undefined` until such a record has been read. */
   load(epoch: Epoch, now: Instant): readonly AttachedItem[] | undefined
 }
@@ -71,7 +86,7 @@ const isAttachment = hasShape<Attachment>(
     serial: isUint(),
     items: isListOf(isAttachedItem, 65_536),
   },
-  { at: isUint() },
+  { at: isUint(), table: isOneOf(['optional', 'required']) },
 )
 
 /** The stored form of these items, with their checksum. */
@@ -91,17 +106,39 @@ export function attachmentOf(
 }
 
 function checksumOf(items: readonly AttachedItem[]): number {
-  const all = items.map(({ id, text, forMs, mayReappear }) => [id, text, forMs, mayReappear]).join()
+  return hashOf(
+    items.map(({ id, text, forMs, mayReappear }) => [id, text, forMs, mayReappear]).join(),
+  )
+}
+
+/** FNV-1a. */
+export function hashOf(all: string): number {
   let hash = 0x811c9dc5
   for (let at = 0; at < all.length; at += 1) hash = Math.imul(hash ^ all.charCodeAt(at), 0x01000193)
   return hash >>> 0
 }
 
+/** The room for items in one record. */
+export const RECORD_ITEM_BYTES_MAX: number = 256 * 1_024
+
+/** The bytes that the item takes in a record, in UTF-8. */
+export function sizeOfItem({ id, text, forMs, mayReappear }: AttachedItem): number {
+  const json = JSON.stringify({ id, text, forMs, mayReappear })
+  const more = (pattern: RegExp): number => json.match(pattern)?.length ?? 0
+  return json.length + 1 + more(/[\u0080-\uffff]/g) + more(/[\u0800-\ud7ff\ue000-\uffff]/g)
+}
+
 /** An error message for the operator if this release cannot use a stored attachment. */
 export function attachmentRefusal(value: unknown): string | undefined {
   if (value === undefined) return undefined
-  const { format, checksum, items } = Object(value) as Attachment
+  const { checksum, items } = Object(value) as Attachment
   if (isAttachment(value) && checksum === checksumOf(items)) return undefined
+  return unusableItems(value)
+}
+
+/** `value`: the attachment, or the head of its table. */
+export function unusableItems(value: unknown): string {
+  const { format } = Object(value) as { readonly format?: unknown }
   const subject = 'the tickets and runOnce markers in the store'
   if (typeof format === 'number' && format > ATTACHMENT_FORMAT)
     return `${subject} have format ${format}, and this release reads format ${ATTACHMENT_FORMAT}: run the release that wrote them`

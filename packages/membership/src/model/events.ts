@@ -22,6 +22,8 @@ export type MembershipFact =
   | { readonly kind: 'store-answers' }
   /** The store violates an assumption on which the safety of locks rests. */
   | { readonly kind: 'store-unsafe'; readonly reason: string }
+  /** The store takes the record, but not the table of the attachment. */
+  | { readonly kind: 'attachment-failed'; readonly reason: string }
   /** The store's record was lost or stale, and this process has written the current view back. */
   | { readonly kind: 'record-put-back' }
   /**

@@ -1,6 +1,7 @@
 /** The inputs of the membership state machine, including the store's responses. */
 import type { Incarnation, Millis, NodeName } from '@holdfast/primitives'
 import type { JournalEntry } from './journal.ts'
+import type { TableSupport } from './table.ts'
 import type { ProcessId } from './view.ts'
 
 /** What the caller knows for certain about other processes of the cluster on its own machine. */
@@ -39,6 +40,8 @@ export type RegisterAnswer = {
   readonly kind: 'register-answer'
   readonly request: number
   readonly nearby?: Nearby
+  /** Present if the driver executes requests with `table`. Without it, the record holds the attachment's items. */
+  readonly tableSupport?: TableSupport
   /** The wall clock, in ms since 1970. Without it, the attachment does not age while no member runs. */
   readonly timeOfDay?: number
   /** The entries of the journal, if the request has asked for them. */

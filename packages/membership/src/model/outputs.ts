@@ -5,6 +5,7 @@ import type { MembershipFact } from './events.ts'
 import type { JournalEntry } from './journal.ts'
 import type { MembershipMessage } from './messages.ts'
 import type { SharedRecord } from './shared-record.ts'
+import type { TableOperation } from './table.ts'
 import type { ProcessId, View } from './view.ts'
 
 /**
@@ -23,6 +24,8 @@ export interface RegisterRequest {
    * Without `swap`, only read.
    */
   readonly swap?: { readonly expected: string | undefined; readonly next: SharedRecord }
+  /** An operation on the attachment's table, in place of one on the record. A read finds what `Store.readRows` returns. */
+  readonly table?: TableOperation
   /** Write only if the store is still on this timeline, taken from its last response. */
   readonly timeline?: string | undefined
   /** Entries to add to the journal, which the response should then carry. Ignoring this only makes waits longer. */

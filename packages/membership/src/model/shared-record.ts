@@ -6,8 +6,8 @@ import type { View } from './view.ts'
 
 /**
  * A new optional field keeps the number, and any other change takes the next. Format 2 has the same fields, and
- * marks a vacant record with a session timeout. 0.3.0 ignores the protocol version of a vacant record, and would
- * grant at once, while extended session leases still run.
+ * marks a vacant record with a session timeout, or with items in a table. 0.3.0 ignores the protocol version of a vacant record, and would
+ * grant at once, while extended session leases or tickets still run.
  */
 const FORMATS: readonly SharedRecord['format'][] = [1, 2]
 

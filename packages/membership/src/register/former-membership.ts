@@ -19,6 +19,7 @@ import { outageOf, outwaitMs } from '../by-store/outage.ts'
 import { storeParametersOf } from '../by-store/store-state.ts'
 import { isId } from '../model/check-view.ts'
 import type { Nearby } from '../model/inputs.ts'
+import { parseObject } from '../model/json.ts'
 import type { RegisterRequest } from '../model/outputs.ts'
 import {
   precedes,
@@ -29,7 +30,6 @@ import {
 import { outlastMs } from '../model/timing.ts'
 import { isMember, type View } from '../model/view.ts'
 import type { Directory, Host } from './io.ts'
-import { parseObject } from './json.ts'
 import { RecordWatch, WATCH_FILE } from './record-watch.ts'
 
 /** The latest write that a member knew to be acknowledged, and who may act after it. */

@@ -1,6 +1,7 @@
 /** All I/O of the register. `@holdfast/store` implements it on a real machine, and the simulator on its own. */
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { JournalEntry } from '../model/journal.ts'
+import type { TablePage, TableRow, TableSupport } from '../model/table.ts'
 
 /** A private directory for the files of one cluster. No method throws; `write` and `remove` return their success. */
 export interface Directory {
@@ -31,6 +32,7 @@ export interface Host {
   listen(name: string): void
   /** The location of the record. */
   place(): string
+  readonly tableSupport: TableSupport
   newSecret(): string
   newStamp(): string
   /** A hash of 16 letters and digits. */
@@ -50,11 +52,17 @@ export interface Timeline {
   readonly warning?: string | undefined
 }
 
-/** The asynchronous I/O. The first four calls are those of a `Store`. */
+/** The asynchronous I/O. The first six calls are those of a `Store`. */
 export interface Calls {
   check(name: string): void
   read(name: string): StoredText | undefined
   swap(name: string, expected: string | undefined, next: StoredText): boolean
+  readRows(name: string, slots: { readonly from: number; readonly to: number }): TablePage
+  swapRows(
+    name: string,
+    expected: string | undefined,
+    next: StoredText & { readonly rows: readonly TableRow[] },
+  ): boolean
   timeline(): Timeline | undefined
   /** True when that socket in the pod's directory refuses a connection. */
   refuses(name: string): boolean

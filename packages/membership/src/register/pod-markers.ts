@@ -4,10 +4,11 @@
  *
  * Invariant: a live incarnation is never reported dead. Its socket has its name only while it listens.
  */
+
+import { parseObject } from '../model/json.ts'
 import type { RegisterRequest } from '../model/outputs.ts'
 import type { SharedRecord } from '../model/shared-record.ts'
 import { call, type Host, type Steps } from './io.ts'
-import { parseObject } from './json.ts'
 import { nextSighting, type Sighting } from './sighting.ts'
 
 /** The path of a Unix socket has at most 107 bytes. */

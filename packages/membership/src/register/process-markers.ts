@@ -10,9 +10,9 @@
  */
 import { hasShape, isFlag, isText, isUint } from '@holdfast/primitives/internal'
 import type { Nearby } from '../model/inputs.ts'
+import { parseObject } from '../model/json.ts'
 import type { ProcessId } from '../model/view.ts'
 import type { Host } from './io.ts'
-import { parseObject } from './json.ts'
 
 interface ProcessMarker extends ProcessId {
   /** The boot and PID namespace in which `pid` is valid. */

@@ -6,8 +6,8 @@
  * and a restore may have brought that very state back.
  */
 import type { Instant, Millis } from '@holdfast/primitives'
+import { parseObject } from '../model/json.ts'
 import type { Directory } from './io.ts'
-import { parseObject } from './json.ts'
 
 export const WATCH_FILE = 'wait.1.json'
 

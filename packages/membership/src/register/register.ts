@@ -4,17 +4,19 @@
  */
 import type { Nearby, RegisterAnswer } from '../model/inputs.ts'
 import { isDeath, isJournal, type JournalEntry, type JournalScope } from '../model/journal.ts'
+import { parseObject, toAsciiJson } from '../model/json.ts'
 import type { RegisterRequest } from '../model/outputs.ts'
 import { type SharedRecord, sharedRecordRefusal, versionOf } from '../model/shared-record.ts'
+import type { TableOperation } from '../model/table.ts'
 import type { ProcessId } from '../model/view.ts'
 import { FormerMembership } from './former-membership.ts'
 import { call, type Host, type Steps, type StoredText } from './io.ts'
-import { parseObject, toAsciiJson } from './json.ts'
 import { PodMarkers } from './pod-markers.ts'
 import { ProcessMarkers } from './process-markers.ts'
 import { Secrets } from './secrets.ts'
 import { isRolledBack } from './sighting.ts'
 import { StoredJournal } from './stored-journal.ts'
+import { StoredTable } from './stored-table.ts'
 import { TimelineGuard } from './timeline-guard.ts'
 
 /** How many of its ended incarnations a process remembers. */
@@ -31,6 +33,7 @@ export class RegisterCore {
   readonly #pod: PodMarkers
   readonly #former: FormerMembership
   readonly #journal: StoredJournal
+  readonly #table: StoredTable
   readonly #guard: TimelineGuard
   /** The sequence number of the record that was last found or written. */
   #serial = 0
@@ -49,6 +52,7 @@ export class RegisterCore {
     this.#pod = new PodMarkers(host)
     this.#former = new FormerMembership(host)
     this.#journal = new StoredJournal(cluster, host.newStamp)
+    this.#table = new StoredTable(cluster, host.tableSupport.hasRows)
     this.#guard = new TimelineGuard(host.digest)
   }
 
@@ -77,7 +81,8 @@ export class RegisterCore {
 
   /** Notes the request at once, even if the store is unavailable. The steps answer it. */
   answer(request: RegisterRequest): Steps<RegisterAnswer> {
-    const { by, seat, known, swap } = request
+    const { by, seat, known, swap, table } = request
+    if (table !== undefined) return this.#executeOnTable(request, table)
     this.#isMember = seat !== undefined
     if (seat !== undefined) this.#secrets.choose(seat.clusterId)
     if (known !== undefined) this.#former.note(known, swap?.next)
@@ -127,7 +132,26 @@ export class RegisterCore {
         ? yield* call('within', journalMs, this.#exchange(journal, record))
         : undefined
     const nearby = yield* this.#nearby(request, record, found)
-    return { ...answer, ...(entries && { journal: entries }), nearby }
+    return {
+      ...answer,
+      ...(entries && { journal: entries }),
+      nearby,
+      tableSupport: this.#host.tableSupport,
+    }
+  }
+
+  *#executeOnTable(
+    { request, timeline }: RegisterRequest,
+    operation: TableOperation,
+  ): Steps<RegisterAnswer> {
+    const head = { kind: 'register-answer', request } as const
+    if (operation.kind === 'read')
+      return { ...head, outcome: 'found', record: yield* this.#table.read(operation) }
+    const onTimeline = this.#guard.conditionFor(timeline)
+    const isWritten = onTimeline !== undefined && (yield* this.#table.swap(operation, onTimeline))
+    return isWritten
+      ? { ...head, outcome: 'swapped' }
+      : { ...head, outcome: 'found', record: undefined }
   }
 
   #exchange(

@@ -6,8 +6,8 @@ import {
   type JournalScope,
   withEntries,
 } from '../model/journal.ts'
+import { parseObject, toAsciiJson } from '../model/json.ts'
 import { call, type Steps } from './io.ts'
-import { parseObject, toAsciiJson } from './json.ts'
 
 /** Each round has a winner, so this many processes can write at once. */
 const ATTEMPTS_MAX = 16

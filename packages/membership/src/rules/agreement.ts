@@ -21,6 +21,7 @@ export type TimerName =
   | 'lease'
   | 'disk'
   | 'register'
+  | 'table'
 
 /** The store, as this process sees it. */
 export interface StoreStatus {

@@ -38,6 +38,11 @@ export function hasSessionTimeout({ timing, former }: Pick<View, 'timing' | 'for
   return Boolean(timing.sessionTimeoutMs || former?.sessionTimeoutMs)
 }
 
+/** True while a member runs a release that keeps the attachment's items in the record, and knows no table. */
+export function hasMemberBeforeTables({ members }: View): boolean {
+  return members.some(({ speaks }) => speaks < 3)
+}
+
 /** The version of a view whose members all speak `shared`. */
 export function protocolFor(view: Pick<View, 'timing' | 'former'>, shared: number): number {
   return shared === SESSION_TIMEOUT_PROTOCOL && !hasSessionTimeout(view) ? shared - 1 : shared

@@ -199,4 +199,5 @@ const TIMERS: readonly TimerName[] = [
   'disk',
   'fence',
   'register',
+  'table',
 ]

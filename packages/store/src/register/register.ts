@@ -104,7 +104,7 @@ class StoreRegister implements HostRegister {
       this.#closed.signal.throwIfAborted()
       return await this.#run(this.#core.answer(request), request)
     } catch (error) {
-      if (StoreSetupError.is(error)) this.#isChecked = false
+      if (StoreSetupError.is(error) && request.table === undefined) this.#isChecked = false
       const reason = reasonOf(error).slice(0, REASON_LENGTH_MAX)
       return { kind: 'register-answer', request: request.request, outcome: 'unknown', reason }
     }

@@ -21,6 +21,9 @@ export async function runSteps<Result>(
     check: async (name) => await store.check(name, signal),
     read: async (name) => await store.read(name, signal),
     swap: async (name, expected, next) => await store.swap(name, expected, next, signal),
+    readRows: async (name, slots) => await (store as Required<Store>).readRows(name, slots, signal),
+    swapRows: async (name, expected, next) =>
+      await (store as Required<Store>).swapRows(name, expected, next, signal),
     timeline: async () => await store.timeline?.(signal),
     refuses: async (name) => (await host?.refuses(name)) === true,
     within(ms, inner) {

@@ -21,6 +21,7 @@ export class SystemHost implements Host {
   readonly pidNamespace: string | undefined = pidNamespace()
   readonly clockId: string = `${ignoringErrors(bootId) ?? hostname()} ${namespaceOf('time')}`
   readonly place: () => string
+  readonly tableSupport: Host['tableSupport']
   readonly uptime: () => number = uptime
   readonly newStamp: () => string = newStamp
   readonly newSecret = (): string => randomBytes(32).toString('base64url')
@@ -39,6 +40,10 @@ export class SystemHost implements Host {
       ignoringErrors(() => statfsSync(SHARED_MEMORY).type) === TMPFS_MAGIC
     this.tmp = new PrivateDirectory(join(tmpdir(), top, `${hashOf(key)}.members`))
     this.pod = new PrivateDirectory(isInMemory ? join(SHARED_MEMORY, top, hashOf(pod)) : undefined)
+    this.tableSupport = {
+      hasRows: Boolean(store.readRows && store.swapRows),
+      writeLimit: store.writeLimit,
+    }
     this.place = (): string => store.place?.() ?? store.description
   }
 

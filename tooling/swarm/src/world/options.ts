@@ -66,6 +66,9 @@ export interface StoreSetup {
   readonly addressesDiffer: boolean
   /** True when each start of a node has an outage time of its own: half or all of `outageMs`. */
   readonly outagesDiffer: boolean
+  /** The nodes whose adapter has no rows. Default: all in every third world, and else none. */
+  readonly withoutRows?: readonly string[]
+  readonly writeLimit?: { readonly bytesPerSecond: number; readonly burstBytes: number }
 }
 
 export interface SwarmOptions {

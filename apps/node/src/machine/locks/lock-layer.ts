@@ -105,7 +105,7 @@ export class LockLayer {
     this.reservations = new Reservations({
       ...node,
       engine: this.engine,
-      send: (to, message, now) => this.send(to, message, now),
+      send: (to, message, now) => this.send(to, message, now, message.kind === 'reservation-rows'),
     })
   }
 

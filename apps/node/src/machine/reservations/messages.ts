@@ -1,12 +1,24 @@
 /** The messages that replicate reservations. Each counts only in the view in which it was sent. */
 import type { AttachedItem } from '@holdfast/membership'
 import { isAttachedItem } from '@holdfast/membership/internal'
-import { isOneOf, isOpenUnion, isText, isUint } from '@holdfast/primitives/internal'
+import {
+  hasShape,
+  isListOf,
+  isOneOf,
+  isOpenUnion,
+  isText,
+  isUint,
+} from '@holdfast/primitives/internal'
 
 /** The `nonce` of an end by expiry or purge. */
 export const ABANDONED = 'abandoned'
 
 export type Outcome = 'done' | 'gone' | 'retry' | 'full'
+
+export interface Reservation extends AttachedItem {
+  /** True if the store had no room for it. It then lives only in the members' memory. */
+  readonly isVolatile?: boolean
+}
 
 /** From a member to the primary. */
 export type Request =
@@ -20,14 +32,13 @@ export type Request =
 
 /** From the primary to all members. Links keep the order, so each member counts the serial itself. */
 export type Change =
-  | { readonly kind: 'reservation-put'; readonly item: AttachedItem }
+  | { readonly kind: 'reservation-put'; readonly item: Reservation }
   | { readonly kind: 'reservation-end'; readonly id: string; readonly nonce: string }
   | { readonly kind: 'reservation-drop'; readonly id: string }
 
 /** One row of the primary's snapshot. `nonce` is present while the reservation ends. */
 export interface Row {
-  readonly kind: 'reservation-row'
-  readonly item: AttachedItem
+  readonly item: Reservation
   readonly nonce?: string
 }
 
@@ -41,7 +52,9 @@ export interface Ack {
 export type ReservationMessage =
   | Request
   | Change
-  | Row
+  | { readonly kind: 'reservation-rows'; readonly rows: readonly Row[] }
+  /** 0.3.0 knows no batches. */
+  | ({ readonly kind: 'reservation-row' } & Row)
   | Ack
   | { readonly kind: 'reservation-answer'; readonly ask: number; readonly outcome: Outcome }
 
@@ -54,6 +67,7 @@ const isMessage = isOpenUnion<ReservationMessage>({
   'reservation-end': [{ id, nonce }, {}],
   'reservation-drop': [{ id }, {}],
   'reservation-row': [{ item }, { nonce }],
+  'reservation-rows': [{ rows: isListOf(hasShape<Row>({ item }, { nonce }), 1_024) }, {}],
   'reservation-ack': [{ applied: isUint(), stored: isUint() }, {}],
   'reservation-answer': [{ ask, outcome: isOneOf(['done', 'gone', 'retry', 'full']) }, {}],
 })

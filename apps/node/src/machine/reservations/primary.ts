@@ -1,16 +1,12 @@
 /** Orders the changes of reservations in one view, and expires them. The README has the rules V1 to V3. */
-import type { AttachedItem, View } from '@holdfast/membership'
+import type { AttachedItem, AttachmentPort, View } from '@holdfast/membership'
 import type { Instant, NodeId } from '@holdfast/primitives'
 import { Schedule } from '@holdfast/primitives/internal'
 import { ABANDONED, type Ack, type Change, type Outcome, type Request } from './messages.ts'
-import { type Entry, type Replica, sizeOf } from './replica.ts'
+import type { Entry, Replica } from './replica.ts'
 
-/** The room for reservations. A store gets all of them with each write, and a member with each view. */
-export function bytesMaxIn({ store }: View, isMarker: boolean): number {
-  // A backlog of tickets must not stop the scheduled jobs.
-  const share = isMarker ? 1 : 7 / 8
-  return share * (store === undefined ? 2_048 : 256) * 1_024
-}
+/** Expiry waits while so many changes are uncommitted, so that it bounds a turn and delays no client for long. */
+const UNCOMMITTED_MAX = 256
 
 type Then = (now: Instant) => void
 type Answer = (outcome: Outcome, now: Instant) => void
@@ -20,18 +16,25 @@ export class Primary {
   readonly #replica: Replica
   readonly #broadcast: (change: Change, now: Instant) => void
   readonly #applied: Map<NodeId, number>
+  readonly #store: AttachmentPort | undefined
   #stored: number
   #uncommitted: { readonly serial: number; readonly needsStore: boolean; readonly next: Then }[] =
     []
   readonly #expiries: Schedule<Entry>
 
   /** `broadcast` also applies the change to `replica`. */
-  constructor(view: View, replica: Replica, broadcast: (change: Change, now: Instant) => void) {
+  constructor(
+    view: View,
+    replica: Replica,
+    broadcast: (change: Change, now: Instant) => void,
+    store?: AttachmentPort,
+  ) {
+    this.#store = store
     this.#view = view
     this.#replica = replica
     this.#broadcast = broadcast
     this.#applied = new Map(view.members.map(({ id }) => [id, 0]))
-    this.#stored = view.store === undefined ? Number.POSITIVE_INFINITY : 0
+    this.#stored = (store ?? view.store) === undefined ? Number.POSITIVE_INFINITY : 0
     this.#expiries = new Schedule((entry) => replica.entries.get(entry.item.id) === entry)
     // An end that an earlier primary has begun is finished at once.
     for (const entry of replica.entries.values())
@@ -44,13 +47,14 @@ export class Primary {
   }
 
   #put(item: AttachedItem, answer: Answer, now: Instant): void {
-    const { entries, bytes } = this.#replica
+    const { entries, quota } = this.#replica
     const isNew = !entries.has(item.id)
+    const capacity = this.#store?.capacity?.() ?? Number.POSITIVE_INFINITY
+    const kept = isNew ? quota.admit(item, this.#view, capacity) : item
     // A repeated call must not revive a reservation that has expired since.
     if (this.#replica.nonceOf(item.id) !== undefined) answer('done', now)
-    else if (isNew && bytes + sizeOf(item) > bytesMaxIn(this.#view, item.mayReappear))
-      answer('full', now)
-    else this.#commit({ kind: 'reservation-put', item }, (at) => answer('done', at), now)
+    else if (kept === undefined) answer('full', now)
+    else this.#commit({ kind: 'reservation-put', item: kept }, (at) => answer('done', at), now)
     const entry = entries.get(item.id)
     if (isNew && entry !== undefined) this.#expiries.add(entry, entry.endsAt)
   }
@@ -66,7 +70,7 @@ export class Primary {
 
   #commit(change: Change, next: Then, now: Instant): void {
     this.#broadcast(change, now)
-    const needsStore = change.kind !== 'reservation-drop'
+    const needsStore = this.#replica.toStore(change, now).length > 0
     this.#uncommitted.push({ serial: this.#replica.serial, needsStore, next })
   }
 
@@ -86,11 +90,14 @@ export class Primary {
   }
 
   deadline(): Instant | undefined {
-    return this.#expiries.next()
+    return this.#uncommitted.length < UNCOMMITTED_MAX ? this.#expiries.next() : undefined
   }
 
   expire(now: Instant): void {
-    for (let due = this.#expiries.takeDue(now); due; due = this.#expiries.takeDue(now))
+    while (this.#uncommitted.length < UNCOMMITTED_MAX) {
+      const due = this.#expiries.takeDue(now)
+      if (due === undefined) return
       this.#end(due.item.id, ABANDONED, () => undefined, now)
+    }
   }
 }

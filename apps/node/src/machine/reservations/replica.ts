@@ -1,15 +1,15 @@
 /** One member's copy of the reservations. It feeds the lock engine, and is what the member writes to a store. */
 import type { LockEngine } from '@holdfast/lock-engine'
-import { utf8Of } from '@holdfast/lock-engine/internal'
-import type { AttachedItem, AttachmentSource } from '@holdfast/membership'
+import type { AttachedItem, AttachmentChange, AttachmentSource } from '@holdfast/membership'
 import type { Instant } from '@holdfast/primitives'
-import { ABANDONED, type Change, type Row } from './messages.ts'
+import { ABANDONED, type Change, type Reservation, type Row } from './messages.ts'
+import { Quota } from './quota.ts'
 
 /** How many dropped reservations keep their nonce, for a client whose answer was lost. */
 const TOMBSTONES_MAX = 16_384
 
 export interface Entry {
-  readonly item: AttachedItem
+  readonly item: Reservation
   readonly endsAt: Instant
   /** Set when the reservation begins to end. It blocks others until it is dropped. */
   nonce: string | undefined
@@ -18,10 +18,11 @@ export interface Entry {
 export class Replica implements AttachmentSource {
   era = 0
   serial = 0
-  /** The sum of `sizeOf` over all entries. */
-  bytes = 0
+  readonly quota: Quota = new Quota()
   readonly entries: Map<string, Entry> = new Map()
   readonly #tombstones = new Map<string, string>()
+  /** A new iterator would have to skip the deleted keys each time. */
+  readonly #oldest = this.#tombstones.keys()
   readonly #engine: LockEngine['reserved']
 
   constructor(engine: LockEngine['reserved']) {
@@ -37,24 +38,37 @@ export class Replica implements AttachmentSource {
     return this.entries.get(id)?.nonce ?? this.#tombstones.get(id)
   }
 
-  /** Rounds each TTL up, so that a copy never expires early. */
   rows(now: Instant): readonly Row[] {
-    return Array.from(this.entries.values(), ({ item, endsAt, nonce }) => ({
-      kind: 'reservation-row',
-      item: { ...item, forMs: Math.min(item.forMs, Math.max(0, Math.ceil(endsAt - now))) },
-      ...(nonce !== undefined && { nonce }),
-    }))
+    return Array.from(this.entries.values(), (entry) => {
+      const [item, { nonce }] = [copyOf(entry, now), entry]
+      return nonce === undefined ? { item } : { item, nonce }
+    })
   }
 
+  /** What belongs into the store. */
   items(now: Instant): readonly AttachedItem[] {
-    return this.rows(now).flatMap(({ item, nonce }) => (nonce === undefined ? item : []))
+    return [...this.entries.values()].filter(isStored).map((entry) => copyOf(entry, now))
+  }
+
+  /** What the store must learn of a change that has just been applied. */
+  toStore(change: Change, now: Instant): readonly AttachmentChange[] {
+    const id = change.kind === 'reservation-put' ? change.item.id : change.id
+    const entry = this.entries.get(id)
+    if (change.kind === 'reservation-drop' || entry?.item.isVolatile) return []
+    return [{ id, item: entry && isStored(entry) ? copyOf(entry, now) : undefined }]
+  }
+
+  /** Takes a part of a snapshot. */
+  add(rows: readonly Row[], now: Instant): void {
+    for (const { item, nonce } of rows) this.#put(item, now).nonce = nonce
   }
 
   /** Begins a view with the primary's snapshot. */
-  reset(era: number, rows: readonly Pick<Row, 'item' | 'nonce'>[], now: Instant): void {
+  reset(era: number, rows: readonly Row[], now: Instant): void {
     this.era = era
     this.serial = 0
-    for (const { item, nonce } of rows) this.#put(item, now).nonce = nonce
+    this.add(rows, now)
+    if (rows.length === this.entries.size) return
     const kept = new Set(rows.map(({ item }) => item.id))
     for (const id of this.entries.keys()) if (!kept.has(id)) this.#drop(id, now)
   }
@@ -69,12 +83,12 @@ export class Replica implements AttachmentSource {
     }
   }
 
-  #put(item: AttachedItem, now: Instant): Entry {
+  #put(item: Reservation, now: Instant): Entry {
     const known = this.entries.get(item.id)
     if (known !== undefined) return known
     const entry = { item, endsAt: now + item.forMs, nonce: undefined }
     this.entries.set(item.id, entry)
-    this.bytes += sizeOf(item)
+    this.quota.count(item, 1)
     this.#engine.add(item.id, item.text, now)
     return entry
   }
@@ -83,15 +97,19 @@ export class Replica implements AttachmentSource {
     const entry = this.entries.get(id)
     if (entry === undefined) return
     this.entries.delete(id)
-    this.bytes -= sizeOf(entry.item)
+    this.quota.count(entry.item, -1)
     this.#engine.remove(id, (entry.nonce ?? ABANDONED) === ABANDONED, now)
     if (entry.nonce !== undefined) this.#tombstones.set(id, entry.nonce)
-    const [oldest = ''] = this.#tombstones.keys()
-    if (this.#tombstones.size > TOMBSTONES_MAX) this.#tombstones.delete(oldest)
+    if (this.#tombstones.size > TOMBSTONES_MAX)
+      this.#tombstones.delete(this.#oldest.next().value ?? '')
   }
 }
 
-/** The bytes that the item takes in the store's record. */
-export function sizeOf(item: AttachedItem): number {
-  return utf8Of(JSON.stringify(item)).length + 1
+function isStored({ item, nonce }: Entry): boolean {
+  return nonce === undefined && !item.isVolatile
+}
+
+/** Rounds the TTL up, so that a copy never expires early. */
+function copyOf({ item, endsAt }: Entry, now: Instant): Reservation {
+  return { ...item, forMs: Math.min(item.forMs, Math.max(0, Math.ceil(endsAt - now))) }
 }

@@ -6,7 +6,7 @@ import type { Instant } from '@holdfast/primitives'
 import type { SessionCall, SessionEvent } from '@holdfast/session'
 import { refusalOf } from '@holdfast/session/internal'
 import type { Outcome } from './messages.ts'
-import { bytesMaxIn } from './primary.ts'
+import { fullReason } from './quota.ts'
 import type { Reservations } from './reservations.ts'
 
 /** Beyond this many unanswered requests of one node, its clients have to retry. */
@@ -41,12 +41,4 @@ export function takeReservationCall(
     if (text === undefined) answer('gone', now)
     else reservations.put({ id, text, forMs: call.forMs, mayReappear: call.isMarker }, answer, now)
   }
-}
-
-function fullReason(view: View): string {
-  return (
-    `the cluster keeps ${bytesMaxIn(view, true) / 1_024} KiB of tickets and runOnce markers at most, ` +
-    `and takes no ticket beyond ${bytesMaxIn(view, false) / 1_024} KiB: ` +
-    'redeem or purge some, or give them shorter times'
-  )
 }

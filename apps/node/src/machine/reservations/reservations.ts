@@ -18,6 +18,10 @@ import {
 } from './messages.ts'
 import { Primary } from './primary.ts'
 import { Replica } from './replica.ts'
+import { snapshotMessages } from './snapshot.ts'
+
+/** How many reservations of a purge a member asks to end at once. */
+const ENDING_MAX = 256
 
 interface Context {
   readonly self: NodeName
@@ -93,8 +97,9 @@ export class Reservations {
     this.#round = round
     if (self !== primaryId) return
     const stored = this.isSynced ? undefined : this.#store?.load(view.epoch, now)
-    this.#reset(round, stored?.map((item) => ({ item })) ?? this.#replica.rows(now), now)
-    for (const row of this.#replica.rows(now)) this.#sendToOthers(round, row, now) // V4
+    const rows = stored?.map((item) => ({ item })) ?? this.#replica.rows(now)
+    this.#reset(round, rows, now)
+    for (const part of snapshotMessages(view, rows)) this.#sendToOthers(round, part, now) // V4
   }
 
   /** The primary's `transfers-done` ends its snapshot. That of 0.2.0 lacks `reserves`. */
@@ -110,7 +115,7 @@ export class Reservations {
       this.#apply({ kind: 'reservation-drop', id }, now) // V6
   }
 
-  #reset(round: Round, rows: readonly Pick<Row, 'item' | 'nonce'>[], now: Instant): void {
+  #reset(round: Round, rows: readonly Row[], now: Instant): void {
     round.snapshot = undefined
     this.isSynced = true
     this.#replica.reset(round.view.founded + round.view.epoch, rows, now)
@@ -124,10 +129,15 @@ export class Reservations {
     this.isSupported = true
     round.isOpen = true
     if (round.self !== round.primaryId) return
-    round.primary = new Primary(round.view, this.#replica, (change, now) => {
-      this.#sendToOthers(round, change, now)
-      this.#apply(change, now)
-    })
+    round.primary = new Primary(
+      round.view,
+      this.#replica,
+      (change, now) => {
+        this.#sendToOthers(round, change, now)
+        this.#apply(change, now)
+      },
+      this.#store,
+    )
   }
 
   // --- requests ---------------------------------------------------------------------------------
@@ -138,6 +148,12 @@ export class Reservations {
 
   end(id: string, nonce: string, onOutcome: OnOutcome, now: Instant): void {
     this.#ask({ kind: 'reservation-ask-end', ask: ++this.#asks, id, nonce }, onOutcome, now)
+  }
+
+  /** How many reservations there are, and how many of them the store has no room for. */
+  counts(): { readonly all: number; readonly volatile: number } {
+    const { entries, quota } = this.#replica
+    return { all: entries.size, volatile: quota.volatile + (this.#store?.omitted?.() ?? 0) }
   }
 
   /** The number of this member's requests without an answer. */
@@ -175,6 +191,11 @@ export class Reservations {
       case 'reservation-row':
         round.snapshot?.push(message)
         break
+      case 'reservation-rows':
+        round.snapshot?.push(...message.rows)
+        // A joining node has all to learn, which would take too long for one turn.
+        if (!this.isSynced) this.#replica.add(message.rows, now)
+        break
       default:
         this.#apply(message, now)
     }
@@ -182,7 +203,7 @@ export class Reservations {
 
   #apply(change: Change, now: Instant): void {
     this.#replica.apply(change, now)
-    this.#store?.update(this.#replica, now)
+    this.#store?.update(this.#replica, now, this.#replica.toStore(change, now))
   }
 
   #send(round: Round, to: NodeId, message: ReservationMessage, now: Instant): void {
@@ -197,7 +218,10 @@ export class Reservations {
   // --- work -------------------------------------------------------------------------------------
 
   deadline(): Instant | undefined {
-    return this.#round?.primary?.deadline()
+    const round = this.#round
+    const hasUnwanted =
+      round?.isOpen && round.ending.size === 0 && this.#node.engine.reserved.unwanted.size > 0
+    return hasUnwanted ? 0 : round?.primary?.deadline()
   }
 
   /** Call this after each batch of inputs, while the engine takes messages. */
@@ -212,6 +236,7 @@ export class Reservations {
 
   #endUnwanted({ ending }: Round, now: Instant): void {
     for (const [id, why] of this.#node.engine.reserved.unwanted) {
+      if (ending.size >= ENDING_MAX) return
       if (ending.has(id)) continue
       ending.add(id)
       this.end(id, why === 'purged' ? ABANDONED : why, () => ending.delete(id), now)

@@ -25,7 +25,8 @@ export class SimDirectory implements Directory {
   }
 }
 
-interface Setup extends Pick<Host, 'pid' | 'pidNamespace' | 'clockId' | 'now' | 'place'> {
+interface Setup
+  extends Pick<Host, 'pid' | 'pidNamespace' | 'clockId' | 'now' | 'place' | 'tableSupport'> {
   readonly tmp: SimDirectory
   readonly pod: SimDirectory
 }

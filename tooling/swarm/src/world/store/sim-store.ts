@@ -19,8 +19,10 @@ import {
 import type { Instant, Millis, NodeName, Random } from '@holdfast/primitives'
 import { drawWithin } from '@holdfast/simulator'
 import { Violation } from '../../checkers/checker.ts'
+import { SimTable } from './sim-table.ts'
 
 export const CLUSTER = 'swarm'
+const TABLE = `${CLUSTER}.tickets`
 /** How long after the state machine the real driver gives up a request. */
 const OVERTIME_MS = 20
 
@@ -87,7 +89,8 @@ export class SimStore {
   #failoverAt: Instant | undefined
   /** A restore or failover keeps it, which is the worst case. */
   journal: StoredText | undefined
-  /** What the store does with the journal's name. */
+  readonly table: SimTable
+  /** What the store does with the names of the journal and the table. */
   secondName: 'works' | 'ignored' | 'hangs' | 'needs-check' = 'works'
   /** What a read returns in place of a missing record. */
   stranger: StoredText | undefined
@@ -107,6 +110,7 @@ export class SimStore {
 
   constructor(time: Time, latencyMs: Millis) {
     this.#time = time
+    this.table = new SimTable(time)
     this.#random = time.random('store')
     this.#latencyMs = latencyMs
   }
@@ -115,8 +119,11 @@ export class SimStore {
     return this.#history.at(-1)?.record
   }
 
-  /** Replaces the record, as an operator does who deletes it or restores a backup. */
+  /** Replaces the record, as an operator does who deletes it or restores a backup. A backup brings its table. */
   put(record: Value): void {
+    const written =
+      record && record !== this.record && this.#history.find((one) => one.record === record)
+    if (written) this.table.put(this.table.stateAt(written.at))
     this.#history.push({ at: this.#time.now, record })
   }
 
@@ -150,11 +157,20 @@ export class SimStore {
    */
   loseStandby(): ((isPromoted: boolean) => void) | undefined {
     if (this.#standby !== undefined) return undefined
-    const { record } = this
-    this.#standby = { record }
+    const failOver = this.lag()
+    this.#standby = { record: this.record }
     return (isPromoted) => {
       this.#standby = undefined
-      if (isPromoted) this.promote(record)
+      if (isPromoted) failOver()
+    }
+  }
+
+  /** Returns a function that promotes a standby with today's content. */
+  lag(): () => void {
+    const [{ record }, table] = [this, this.table.stateAt()]
+    return () => {
+      this.promote(record)
+      this.table.put(table)
     }
   }
 
@@ -164,6 +180,7 @@ export class SimStore {
     copy.addressOf = this.addressOf
     copy.timeline = this.#nextTimeline()
     copy.put(this.record)
+    copy.table.put(this.table.stateAt())
     copy.journal = this.journal
     return copy
   }
@@ -182,7 +199,7 @@ export class SimStore {
     const until = this.#time.now + request.withinMs + OVERTIME_MS
     const run: Run = { ...caller, faults, until, latencyMs: this.#latencyMs }
     this.#drive(steps, run, (answer) => {
-      if (answer.outcome === 'found' && run.ended?.includes(answer.timeline))
+      if (!request.table && answer.outcome === 'found' && run.ended?.includes(answer.timeline))
         throw new Violation('register', `${node} takes a record for one of an earlier timeline`)
       if (faults.isAbandoned !== true) caller.onAnswer(answer)
     })
@@ -236,14 +253,26 @@ export class SimStore {
 
   #execute({ name, args }: Call, { staleMs = 0, isRefused }: RequestFaults, run?: Run): unknown {
     const [key, expected, next] = args as Parameters<Calls['swap']>
-    const isRecord = key === CLUSTER || this.secondName === 'ignored'
+    const isRecord = key === CLUSTER || (this.secondName === 'ignored' && name !== 'swapRows')
     if (name === 'timeline') return this.#reportTimeline()
-    if (name === 'read') return isRecord ? this.#read(staleMs) : this.journal
+    if (name === 'readRows') return this.table.read(staleMs, args[1] as object)
+    if (name === 'read') return isRecord ? this.#read(staleMs) : this.#readBeside(key, staleMs)
     if (name === 'check' && this.secondName === 'needs-check') this.secondName = 'works'
-    if (name !== 'swap' || isRefused || this.isStandby) return false
+    if (name === 'check' || isRefused || this.isStandby) return false
     if (/\P{ASCII}/u.test(next.text))
       throw new Violation('register', 'a database may refuse a text that is not ASCII')
-    return isRecord ? this.#swap(expected, next, run) : this.#swapJournal(expected, next)
+    return isRecord ? this.#swap(expected, next, run) : this.#swapBeside(key, expected, next)
+  }
+
+  #readBeside(key: string, staleMs: Millis): StoredText | undefined {
+    return key === TABLE ? this.table.read(staleMs).record : this.journal
+  }
+
+  #swapBeside(key: string, expected: string | undefined, next: StoredText): boolean {
+    if (key !== TABLE) return this.#swapJournal(expected, next)
+    const isPrepared = 'rows' in next || this.secondName !== 'needs-check'
+    const { timeline = this.timeline } = next
+    return isPrepared && timeline === this.timeline && this.table.swap(expected, next)
   }
 
   #reportTimeline(): ReturnType<Calls['timeline']> {
@@ -262,11 +291,11 @@ export class SimStore {
     if (timeline !== this.timeline || expected !== (this.record ?? this.stranger)?.stamp)
       return false
     const content: object = JSON.parse(text)
-    if (isJournal(content))
-      throw new Violation('register', 'a journal is in the place of the record')
+    if (!('view' in content))
+      throw new Violation('register', 'a journal or a table is in the place of the record')
     if (run?.request.timeline !== timeline)
       throw new Violation('register', `${run?.node} writes on a timeline that it does not know`)
-    this.put({ ...(content as SharedRecord), stamp })
+    this.#history.push({ at: this.#time.now, record: { ...(content as SharedRecord), stamp } })
     return true
   }
 

@@ -1,0 +1,64 @@
+/** The attachment as the layer above sees it. */
+import type { Epoch, Instant } from '@holdfast/primitives'
+import {
+  type AttachedItem,
+  type AttachmentChange,
+  type AttachmentPort,
+  RECORD_ITEM_BYTES_MAX,
+} from '../../model/attachment.ts'
+import type { StoreState } from '../store-state.ts'
+import { foundAttachment, newest } from './in-record.ts'
+import { dated } from './state.ts'
+
+export function attachmentPort(state: StoreState): AttachmentPort {
+  const { attachment, register, timers } = state
+  return {
+    stored() {
+      const { inRecord, inTable } = attachment
+      const isRequired = register.found?.record?.attachment?.table === 'required' // I2
+      return isRequired ? inTable : inRecord
+    },
+    update(source, now, changes) {
+      attachment.source = source
+      attachment.loading = undefined
+      if (changes?.length !== 0) attachment.wanted = newest(source)
+      noteChanges(state, changes, now)
+      if (attachment.request === undefined && state.leader?.node === state.self.node)
+        timers.set('table', now)
+    },
+    load: (epoch, now) => load(state, epoch, now),
+    capacity: () =>
+      attachment.support?.hasRows ? Number.POSITIVE_INFINITY : RECORD_ITEM_BYTES_MAX,
+    omitted: () => attachment.omitted,
+  }
+}
+
+function noteChanges(
+  { attachment: { table, clock, support } }: StoreState,
+  changes: readonly AttachmentChange[] | undefined,
+  now: Instant,
+): void {
+  if (table === undefined) return
+  if (changes === undefined) table.isCompared = false
+  else if (table.isCompared && support?.hasRows)
+    for (const { id, item } of changes)
+      table.rows.set(id, item && dated([item], clock.dateOf(now))[0])
+}
+
+/** Omits no item that is still stored, even if it has expired. A later process with a slower clock would bring it back. */
+function load(state: StoreState, epoch: Epoch, now: Instant): readonly AttachedItem[] | undefined {
+  const { attachment, register, memory } = state
+  const [view, own] = [register.found?.record?.view, memory.view]
+  if (view === undefined || view.clusterId !== own?.clusterId || view.epoch < epoch) {
+    state.visibility.readAt ??= now + state.timing.retryMs
+    return undefined
+  }
+  const { at, items = [], table } = foundAttachment(state, own) ?? {}
+  const hasTable = table !== undefined && attachment.support !== undefined
+  if (hasTable && attachment.loading === undefined) {
+    attachment.loading = {}
+    state.timers.set('table', now)
+  }
+  const loaded = hasTable ? attachment.loading?.items : dated(items, at)
+  return loaded?.map((item) => attachment.clock.aged(item, now))
+}

@@ -1,23 +1,13 @@
 /** Keeps the record of a cluster in two keys of etcd. */
-import { type Store, type StoredRecord, StoreSetupError } from '@holdfast/store'
+import type { Store, StoredRecord } from '@holdfast/store'
 import { portable } from '@holdfast/store/internal'
 import { Gateway } from './gateway.ts'
+import { hasStamp, keysOf, put, rangesOf, recordIn, type TxnAnswer } from './keys.ts'
+import { rowCalls } from './rows.ts'
 import { readUrl } from './settings.ts'
 
-interface TxnAnswer {
-  readonly succeeded?: boolean
-  readonly responses?: readonly {
-    readonly response_range?: { readonly kvs?: readonly { readonly value?: string }[] }
-  }[]
-}
-
-const encode = (text: string): string => Buffer.from(text).toString('base64')
-const keysOf = (stem: string): readonly string[] => [
-  encode(`${stem}stamp`),
-  encode(`${stem}record`),
-]
-const rangesOf = (stem: string): readonly object[] =>
-  keysOf(stem).map((key) => ({ request_range: { key } }))
+/** Hourly compaction keeps up to two hours of writes. That is 964 MiB, of a default quota of 2 GiB. */
+const WRITE_LIMIT = { bytesPerSecond: 128 * 1_024, burstBytes: 64 * 1_024 * 1_024 }
 
 /**
  * A store at `etcd://user:password@host:port,host:port/prefix`; all but one host may be left out. With TLS the URL
@@ -26,6 +16,8 @@ const rangesOf = (stem: string): readonly object[] =>
 export function etcd(url: string): Store {
   const settings = readUrl(url)
   const gateway = new Gateway(settings)
+  // A gateway runs one call at a time, and no keepalive may wait for rows.
+  const rowGateway = new Gateway(settings)
   const txn = (body: object, signal: AbortSignal): Promise<TxnAnswer> =>
     gateway.call('/v3/kv/txn', body, signal)
   const stemOf = (cluster: string): string => `${settings.prefix}/${cluster}/`
@@ -36,13 +28,8 @@ export function etcd(url: string): Store {
 
   const swap: Store['swap'] = async (cluster, expected, next, signal) => {
     const [key, recordKey] = keysOf(stemOf(cluster))
-    // Compare stamps rather than revisions, which repeat after a snapshot restore.
-    const compare =
-      expected === undefined
-        ? [key, recordKey].map((one) => ({ key: one, target: 'CREATE', create_revision: 0 }))
-        : [{ key, target: 'VALUE', value: encode(expected) }]
-    const putStamp = { request_put: { key, value: encode(next.stamp) } }
-    const putText = { request_put: { key: recordKey, value: encode(next.text) } }
+    const compare = hasStamp(stemOf(cluster), expected)
+    const [putStamp, putText] = [put(key, next.stamp), put(recordKey, next.text)]
     const exists = { key: recordKey, target: 'VERSION', result: 'GREATER', version: 0 }
     const write = async (body: object): Promise<boolean> =>
       (await txn(body, signal)).succeeded === true
@@ -77,7 +64,12 @@ export function etcd(url: string): Store {
       return recordIn(await txn({ success: rangesOf(stem) }, signal), stem, lastWrites.get(cluster))
     },
     swap,
-    close: async () => gateway.close(),
+    ...rowCalls(rowGateway, stemOf, lastWrites),
+    writeLimit: WRITE_LIMIT,
+    async close() {
+      gateway.close()
+      rowGateway.close()
+    },
   }
   const obstacle =
     settings.hasPipe && 'a certificate comes from a pipe, which can be read only once'
@@ -86,23 +78,4 @@ export function etcd(url: string): Store {
     spec: async () => obstacle || spec,
     exitSpec: () => (obstacle ? undefined : spec),
   })
-}
-
-function recordIn(
-  { responses = [] }: TxnAnswer,
-  stem: string,
-  last: StoredRecord | undefined,
-): StoredRecord | undefined {
-  const [stamp, text] = responses
-    .map(({ response_range: range }) => range?.kvs?.[0])
-    .map((pair) => pair && Buffer.from(pair.value ?? '', 'base64').toString())
-  if (stamp === undefined && text === undefined) return undefined
-  // Stamps are unique, so the last writer knows a deleted text. Its next write restores the key.
-  if (text === undefined && last && last.stamp === stamp)
-    return { stamp: last.stamp, text: last.text }
-  if (stamp !== undefined && text !== undefined && /^[a-z\d]{1,64}$/i.test(stamp))
-    return { stamp, text }
-  throw new StoreSetupError(
-    `the keys stamp and record under ${stem} are not a pair of Holdfast: give another prefix in the URL, or delete them`,
-  )
 }

@@ -9,6 +9,8 @@ export type { KubernetesOptions } from './settings.ts'
 
 /** Each conflict means that another write has succeeded, so this many can write at once. */
 const ATTEMPTS_MAX = 32
+/** The API server has etcd keep up to ten minutes of writes. That is 301 MiB, of a default quota of 2 GiB. */
+const WRITE_LIMIT = { bytesPerSecond: 512 * 1_024, burstBytes: 1_024 * 1_024 }
 
 /**
  * A store in one Secret, by default `holdfast` in the pod's namespace. It takes options, or a URL such as
@@ -17,6 +19,20 @@ const ATTEMPTS_MAX = 32
 export function kubernetes(options: KubernetesOptions | string = {}): Store {
   const settings = settingsOf(options)
   const client = new SecretClient(settings)
+  const urgentWrites = new Set<Promise<boolean>>()
+  const swap: Store['swap'] = async (cluster, expected, next, signal) => {
+    for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt += 1) {
+      // No version is kept between calls, because versions repeat after a restore of etcd.
+      const secret = await client.getOrCreate(signal)
+      if (next.timeline !== undefined && next.timeline !== secret.metadata.uid) return false
+      const stamp = recordIn(secret, cluster)?.stamp
+      // If a proxy repeats a write, that write conflicts with itself.
+      if (stamp !== expected) return attempt > 0 && stamp === next.stamp
+      // A conflict may come from a label or another key, so only the stamp decides.
+      if (await client.patch(secret, dataOf(cluster, next), signal)) return true
+    }
+    throw new Error('others keep changing the Secret: give this cluster its own')
+  }
   const store: Store = {
     // Without the server: the pods of one cluster may know it by different addresses.
     description: `kubernetes:${settings.namespace}/${settings.secret}`,
@@ -35,18 +51,16 @@ export function kubernetes(options: KubernetesOptions | string = {}): Store {
     // A Secret that is recreated, perhaps from a backup, has a new UID.
     timeline: async (signal) => ({ id: (await client.getOrCreate(signal)).metadata.uid }),
     async swap(cluster, expected, next, signal) {
-      for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt += 1) {
-        // No version is kept between calls, because versions repeat after a restore of etcd.
-        const secret = await client.getOrCreate(signal)
-        if (next.timeline !== undefined && next.timeline !== secret.metadata.uid) return false
-        const stamp = recordIn(secret, cluster)?.stamp
-        // If a proxy repeats a write, that write conflicts with itself.
-        if (stamp !== expected) return attempt > 0 && stamp === next.stamp
-        // A conflict may come from a label or another key, so only the stamp decides.
-        if (await client.patch(secret, dataOf(cluster, next), signal)) return true
+      // All keys share the Secret's version, so a series of ticket writes could win against each attempt of a keepalive.
+      if (cluster.endsWith('.tickets')) {
+        await Promise.allSettled(urgentWrites)
+        return await swap(cluster, expected, next, signal)
       }
-      throw new Error('others keep changing the Secret: give this cluster its own')
+      const write = swap(cluster, expected, next, signal)
+      urgentWrites.add(write)
+      return await write.finally(() => urgentWrites.delete(write))
     },
+    writeLimit: WRITE_LIMIT,
     close: async () => client.close(),
   }
   const spec = { kind: 'kubernetes', settings } as const

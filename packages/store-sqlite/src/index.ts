@@ -1,17 +1,11 @@
 /** Keeps the record of a cluster in a SQLite file. All its nodes must run on one machine, with the file on a local disk. */
 import type { DatabaseSync } from 'node:sqlite'
-import { type Store, type StoredRecord, StoreSetupError } from '@holdfast/store'
+import { type Store, StoreSetupError } from '@holdfast/store'
 import { portable } from '@holdfast/store/internal'
 import { delay } from '@holdfast/transport/timers'
 import { claim } from './own-file.ts'
 import { fileAt } from './path.ts'
-
-const CREATE =
-  'CREATE TABLE IF NOT EXISTS holdfast (cluster TEXT PRIMARY KEY, stamp TEXT NOT NULL, record TEXT NOT NULL)'
-const READ = 'SELECT stamp, record AS text FROM holdfast WHERE cluster = ?'
-const INSERT =
-  'INSERT INTO holdfast (stamp, record, cluster) VALUES (?, ?, ?) ON CONFLICT DO NOTHING'
-const UPDATE = 'UPDATE holdfast SET stamp = ?, record = ? WHERE cluster = ? AND stamp = ?'
+import { CREATE, read, readRows, swap, writeRows } from './statements.ts'
 
 /** A node that has created the file initializes it within this many pauses. */
 const PAUSES_MAX = 20
@@ -38,19 +32,28 @@ export function sqlite(path: string): Store {
   const store: Store = {
     description: `sqlite:${file}`,
     async check(cluster, signal) {
-      await withFile(file, signal, (database) => database.prepare(UPDATE).run('', '', cluster, ''))
-    },
-    async read(cluster, signal) {
-      const row = await withFile(file, signal, (database) => database.prepare(READ).get(cluster))
-      return row && ({ ...row } as unknown as StoredRecord)
-    },
-    async swap(cluster, expected, { stamp, text }, signal) {
-      const { changes } = await withFile(file, signal, (database) =>
-        expected === undefined
-          ? database.prepare(INSERT).run(stamp, text, cluster)
-          : database.prepare(UPDATE).run(stamp, text, cluster, expected),
+      await withFile(file, signal, (database) =>
+        swap(database, cluster, '', { stamp: '', text: '' }),
       )
-      return changes === 1
+    },
+    read: (cluster, signal) => withFile(file, signal, (database) => read(database, cluster)),
+    swap: (cluster, expected, next, signal) =>
+      withFile(file, signal, (database) => swap(database, cluster, expected, next)),
+    readRows: (name, { from, to }, signal) =>
+      withFile(file, signal, (database) => {
+        database.exec('BEGIN')
+        return { record: read(database, name), rows: readRows(database, name, from, to) }
+      }),
+    async swapRows(name, expected, next, signal) {
+      // The write is synchronous, so a series of them would keep timers and sockets waiting.
+      await delay(0)
+      return await withFile(file, signal, (database) => {
+        database.exec('BEGIN IMMEDIATE')
+        if (!swap(database, name, expected, next)) return false
+        writeRows(database, name, next.rows)
+        database.exec('COMMIT')
+        return true
+      })
     },
     close: async () => undefined,
   }
@@ -58,7 +61,10 @@ export function sqlite(path: string): Store {
   return portable(store, { spec: async () => spec, exitSpec: () => spec })
 }
 
-/** Opens the file for each call, so that all processes use the same file even after somebody has replaced it. */
+/**
+ * Opens the file for each call, so that all processes use the same file even after somebody has replaced it.
+ * Closing it rolls back a transaction that the call has left open.
+ */
 async function withFile<Result>(
   file: string,
   signal: AbortSignal,

@@ -22,12 +22,17 @@ export function serveStore(thread: ToThread, store: Store): StoreOutline {
       }
     },
   })
-  const { description, host, defaultOutageMs, place, noteStart, timeline } = store
+  const { description, host, defaultOutageMs, place, noteStart, timeline, writeLimit } = store
+  const rows = !!(store.readRows && store.swapRows)
   return {
     description,
     defaultOutageMs,
     host,
-    has: { place: !!place, noteStart: !!noteStart, timeline: !!timeline },
+    writeLimit: writeLimit && {
+      bytesPerSecond: writeLimit.bytesPerSecond,
+      burstBytes: writeLimit.burstBytes,
+    },
+    has: { place: !!place, noteStart: !!noteStart, timeline: !!timeline, rows },
   }
 }
 
@@ -36,4 +41,9 @@ const RESULTS: Partial<Record<StoreMethod, (result: never) => unknown>> = {
   read: ({ stamp, text }: StoredRecord) => ({ stamp, text }),
   timeline: ({ id, failoverAgeMs, warning }: StoreTimeline) => ({ id, failoverAgeMs, warning }),
   swap: Boolean,
+  readRows: ({ record, rows }: Awaited<ReturnType<Required<Store>['readRows']>>) => ({
+    record: record && { stamp: record.stamp, text: record.text },
+    rows: rows.map(({ slot, text }) => ({ slot, text })),
+  }),
+  swapRows: Boolean,
 }

@@ -22,11 +22,19 @@ import type { StartEnd } from '../run/incarnation.ts'
 import type { CloneableError } from './cloneable.ts'
 import type { Rpc } from './rpc.ts'
 
-export type StoreMethod = 'check' | 'noteStart' | 'read' | 'timeline' | 'swap'
+export type StoreMethod =
+  | 'check'
+  | 'noteStart'
+  | 'read'
+  | 'timeline'
+  | 'swap'
+  | 'readRows'
+  | 'swapRows'
 
-export interface StoreOutline extends Pick<Store, 'description' | 'host' | 'defaultOutageMs'> {
+export interface StoreOutline
+  extends Pick<Store, 'description' | 'host' | 'defaultOutageMs' | 'writeLimit'> {
   /** The optional methods that the store has. */
-  readonly has: Readonly<Record<'place' | 'noteStart' | 'timeline', boolean>>
+  readonly has: Readonly<Record<'place' | 'noteStart' | 'timeline' | 'rows', boolean>>
 }
 
 export interface StartRequest {

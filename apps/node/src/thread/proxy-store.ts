@@ -3,14 +3,12 @@ import type { Store } from '@holdfast/store'
 import { clearTimeout, setTimeout } from '@holdfast/transport/timers'
 import type { StoreMethod, ToProgram } from './protocol.ts'
 
-export type StoreCalls = Omit<Store, 'description' | 'host' | 'defaultOutageMs'>
+export type StoreCalls = Omit<Store, 'description' | 'host' | 'defaultOutageMs' | 'writeLimit'>
 
 /** A call fails after the program has been silent for this time, so that another member becomes the leader. */
 const BLOCKED_MS = 500
 
-export function createProxyStore(
-  program: ToProgram,
-): Required<Omit<StoreCalls, 'readRows' | 'swapRows' | 'writeLimit'>> {
+export function createProxyStore(program: ToProgram): Required<StoreCalls> {
   let lastId = 0
   let place: string | undefined
   /** Settles when the program has received the last abort. Calls wait for it, so none pile up during a block. */
@@ -58,6 +56,8 @@ export function createProxyStore(
       failsFast ||= isSwapped
       return isSwapped
     },
+    readRows: (name, slots, signal) => call('readRows', signal, name, slots),
+    swapRows: (name, expected, next, signal) => call('swapRows', signal, name, expected, next),
     close: () => program.call('closeStore'),
   }
 }

@@ -15,7 +15,7 @@ interface ThreadStore extends Store {
 
 export async function createThreadStore(
   program: ToProgram,
-  { description, host, defaultOutageMs, has }: StoreOutline,
+  { description, host, defaultOutageMs, writeLimit, has }: StoreOutline,
 ): Promise<ThreadStore> {
   const proxy = createProxyStore(program)
   const copy = new StoreCopy(program)
@@ -56,6 +56,7 @@ export async function createThreadStore(
     description,
     defaultOutageMs,
     host,
+    writeLimit,
     needsProgram: () => own === undefined || copy.obstacle !== undefined,
     async check(cluster, signal) {
       const store = await current(cluster, signal)
@@ -65,6 +66,11 @@ export async function createThreadStore(
     swap: async (cluster, expected, next, signal) =>
       (await current(cluster, signal)).swap(cluster, expected, next, signal),
     close: async () => void (await Promise.all([own?.close(), proxy.close()])),
+    // The calls on the record keep the copy's settings current.
+    ...(has.rows && {
+      readRows: (...args) => (own?.readRows ?? proxy.readRows)(...args),
+      swapRows: (...args) => (own?.swapRows ?? proxy.swapRows)(...args),
+    }),
     ...(has.place && { place: () => (own ?? proxy).place?.() }),
     ...(has.timeline && { timeline: (signal) => (own?.timeline ?? proxy.timeline)(signal) }),
     ...(has.noteStart && { noteStart: (...args) => (own?.noteStart ?? proxy.noteStart)(...args) }),

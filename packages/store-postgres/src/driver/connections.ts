@@ -1,12 +1,12 @@
 /**
- * Limits a store to two server connections. A blocked backend does not notice a closed socket, so a
+ * Limits a queue of calls to two server connections. A blocked backend does not notice a closed socket, so a
  * connection whose call was aborted stays open, and counts toward the limit, until the server responds.
  */
 import { EventEmitter, once } from 'node:events'
 import { codeOf } from '../errors.ts'
 import type { Settings } from '../settings.ts'
 import { type Link, logIn, newLink, probeServer } from './login.ts'
-import { type Statement, transact } from './transaction.ts'
+import { type Statement, type Transaction, transact } from './transaction.ts'
 
 /**
  * The idle timeout. Only the writing member keeps a connection; the others would find theirs broken when they
@@ -29,6 +29,7 @@ interface Connection extends Link {
 }
 
 export class Connections {
+  onLoginFailure: ((error: unknown) => void) | undefined
   readonly #settings: Settings
   /** Oldest first. */
   readonly #open = new Set<Connection>()
@@ -49,6 +50,15 @@ export class Connections {
     signal: AbortSignal,
     secret?: string,
   ): Promise<Row[]> {
+    return this.use(task, (client) => transact(client, { task, statements, secret }), signal)
+  }
+
+  /** Like `run`, for a function that runs the transaction. */
+  use<Row>(
+    task: Transaction['task'],
+    execute: (client: Link['client']) => Promise<unknown[]>,
+    signal: AbortSignal,
+  ): Promise<Row[]> {
     const before = this.#queueTail
     const result = until(before, signal).then(async () => {
       signal.throwIfAborted()
@@ -57,8 +67,7 @@ export class Connections {
       signal.throwIfAborted()
       connection.task = task
       connection.askedMs = nowMs()
-      const work = transact(connection.client, statements, task === 'write', secret)
-      const rows = await this.#awaitWork(connection, work, signal)
+      const rows = await this.#awaitWork(connection, execute(connection.client), signal)
       const hasWritten = task === 'write' && rows.some((row) => Object(row).isWritten === true)
       for (const other of this.#open) {
         if (other !== connection && other !== this.#kept && !mayWait(other, hasWritten))
@@ -99,8 +108,14 @@ export class Connections {
 
   async #connect(signal: AbortSignal): Promise<Connection> {
     const connection = this.#add(await this.#prepare(signal), 'login')
-    await this.#awaitWork(connection, logIn(connection, this.#settings), signal)
+    await this.#awaitWork(connection, this.#logIn(connection), signal)
     return connection
+  }
+
+  #logIn(connection: Connection): Promise<void> {
+    const login = logIn(connection, this.#settings)
+    login.catch((error) => this.onLoginFailure?.(error))
+    return login
   }
 
   /** Logs in beside the old connection, which serves on: the server may have no slot for another, or refuse the password. */
@@ -110,7 +125,7 @@ export class Connections {
     if (!link || !isDue()) return
     const next = this.#add(link, 'renewal')
     this.#linger(next)
-    await logIn(next, this.#settings).then(
+    await this.#logIn(next).then(
       () => this.#keep(next),
       () => this.#drop(next),
     )

@@ -7,11 +7,19 @@ export type Statement = string
 /** In a statement, the `secret` of its transaction. */
 export const SECRET = "current_setting('holdfast.secret')"
 
+export interface Transaction {
+  readonly task: 'read' | 'write'
+  readonly statements: readonly Statement[]
+  readonly secret?: string | undefined
+  /** Replaces the default timeout of each statement. */
+  readonly timeoutMs?: number
+}
+
 /** Server-side timeouts bound every wait. They come first: even parsing blocks on a locked table. */
-function opening(isWrite: boolean): string {
+function opening({ task, timeoutMs }: Transaction): string {
   // A slow write must still succeed, because the members' leases depend on it.
-  const limit = isWrite ? '60s' : '5s'
-  return `BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL lock_timeout = '2s'; SET LOCAL statement_timeout = '${limit}';
+  const limit = task === 'write' ? '60s' : '5s'
+  return `BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL lock_timeout = '2s'; SET LOCAL statement_timeout = '${timeoutMs ?? limit}';
   SET LOCAL idle_in_transaction_session_timeout = '${limit}'; SET LOCAL client_min_messages = warning`
 }
 
@@ -36,17 +44,14 @@ export function literal(value: string | undefined): string {
  * Returns the rows of all statements. A write rejects on a warning: if cancelled while waiting for its
  * standby, the server reports success with a warning, although a failover would lose the write.
  */
-export async function transact(
-  client: Client,
-  statements: readonly Statement[],
-  isWrite: boolean,
-  secret: string | undefined,
-): Promise<unknown[]> {
+export async function transact(client: Client, transaction: Transaction): Promise<unknown[]> {
+  const { task, statements, secret } = transaction
+  const isWrite = task === 'write'
   const all = [...statements, ...(isWrite ? [DURABLE] : []), 'COMMIT']
-  if (secret === undefined) all.unshift(opening(isWrite))
+  if (secret === undefined) all.unshift(opening(transaction))
   else {
     // Traces and pg_stat_activity show the SQL, so the secret goes ahead as a parameter. That takes no lock.
-    await client.query(opening(isWrite))
+    await client.query(opening(transaction))
     await client.query("SELECT FROM set_config('holdfast.secret', $1, true)", [secret])
   }
   let warning: string | undefined

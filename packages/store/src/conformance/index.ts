@@ -1,7 +1,8 @@
 /** The conformance kit: the tests that every adapter must pass. The kit needs only the contract and vitest. */
-import { randomBytes } from 'node:crypto'
 import { afterEach, describe, expect, test } from 'vitest'
 import type { Store, StoredRecord } from '../store.ts'
+import { describeRows } from './rows.ts'
+import { fresh, longTimeout, RIVALS, recordOf } from './samples.ts'
 
 /** The adapter under test, and what the kit may do to its store. */
 export interface StoreFixture {
@@ -18,11 +19,6 @@ export interface StoreFixture {
 /** Makes a client that the kit closes after the test. */
 type Open = () => Store
 
-const RIVALS = 6
-const fresh = (): string => randomBytes(16).toString('hex')
-const recordOf = (text = '{}'): StoredRecord => ({ stamp: fresh(), text })
-const longTimeout = (): AbortSignal => AbortSignal.timeout(60_000)
-
 /** Declares the tests of an adapter. Call it at the top of a test file. */
 export function describeStore(name: string, fixture: StoreFixture): void {
   describe(name, () => {
@@ -37,6 +33,7 @@ export function describeStore(name: string, fixture: StoreFixture): void {
     describe('swaps', () => describeSwaps(open))
     describe('timeline', () => describeTimeline(open))
     describe('calls', () => describeCalls(open, fixture))
+    describe('rows', () => describeRows(open, fixture.crash))
     describe('faults', () => describeFaults(open, fixture))
   })
 }

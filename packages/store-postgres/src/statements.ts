@@ -1,0 +1,91 @@
+/** The SQL that reads and writes records and their rows. */
+import type { StoredRecord, StoredRow } from '@holdfast/store'
+import { OPEN_TO, TABLE_DEFECT } from './catalog.ts'
+import { literal, SECRET, type Statement, type Transaction } from './driver/transaction.ts'
+import { TIMELINE_ID } from './timeline.ts'
+
+export interface Answer {
+  readonly isFit: boolean
+  readonly openTo?: string | null
+  readonly records?: readonly StoredRecord[] | null
+  readonly rows?: readonly StoredRow[] | null
+  readonly isWritten?: boolean
+}
+
+export interface Swap extends StoredRecord {
+  readonly expected: string | undefined
+}
+
+const IS_WRITTEN = "'isWritten', (SELECT count(*) = 1 FROM done)"
+const ROLES = `'openTo', (SELECT ${OPEN_TO} FROM fit AS c)`
+
+export function readRecord(table: string, name: string): Transaction {
+  return { task: 'read', statements: [answerOf(table, [], [ROLES, recordsOf(table, name)])] }
+}
+
+export function swapRecord(table: string, name: string, swap: Swap): Transaction {
+  const statement = answerOf(table, [changeOf(table, name, swap, SECRET)], [ROLES, IS_WRITTEN])
+  return { task: 'write', statements: [statement], secret: swap.text }
+}
+
+/** Looks each slot up by its key, because a range of keys would depend on the collation. */
+export function readRows(table: string, name: string, from: number, to: number): Transaction {
+  const rows = `'rows', (SELECT json_agg(it) FROM (SELECT slot, text
+    FROM generate_series(${Number(from)}, ${to - 1}) AS slot,
+      LATERAL (SELECT record AS text FROM ${table} WHERE cluster = ${rowKey(name)} LIMIT 1) AS one
+    WHERE text <> '') AS it)`
+  return { task: 'read', statements: [answerOf(table, [], [recordsOf(table, name), rows])] }
+}
+
+/** A free slot keeps its row, because a node need not have the privilege DELETE. */
+export function swapRows(
+  table: string,
+  name: string,
+  swap: Swap,
+  rows: readonly StoredRow[],
+): Transaction {
+  const head = changeOf(table, name, swap, `${SECRET}::json ->> 0`)
+  const upsert = `upsert AS (INSERT INTO ${table} (cluster, stamp, record, written)
+    SELECT ${rowKey(name)}, '', text, now()
+    FROM done, json_to_recordset(${SECRET}::json -> 1) AS it (slot int, text text)
+    ON CONFLICT (cluster) DO UPDATE SET record = excluded.record, written = excluded.written)`
+  return {
+    task: 'write',
+    // A deferred trigger would escape the statement timeout.
+    statements: ['SET CONSTRAINTS ALL IMMEDIATE', answerOf(table, [head, upsert], [IS_WRITTEN])],
+    secret: JSON.stringify([swap.text, rows]),
+  }
+}
+
+/** No cluster's name has a space. */
+function rowKey(name: string): string {
+  return `${literal(`${name} `)} || slot`
+}
+
+function recordsOf(table: string, name: string): string {
+  return `'records', (SELECT json_agg(it) FROM (SELECT stamp, record AS text FROM ${table} WHERE cluster = ${literal(name)}) AS it)`
+}
+
+/** A second writer waits for the first, and then compares the stamp again. */
+function changeOf(table: string, name: string, swap: Swap, textSql: string): string {
+  const { expected, stamp, timeline } = swap
+  const isOnTimeline = timeline === undefined ? 'true' : `${TIMELINE_ID} = ${literal(timeline)}`
+  const mayWrite = `(SELECT yes AND ${isOnTimeline} FROM fit AS c)`
+  const change =
+    expected === undefined
+      ? `INSERT INTO ${table} (cluster, stamp, record, written)
+      SELECT ${literal(name)}, ${literal(stamp)}, ${textSql}, now() WHERE ${mayWrite} ON CONFLICT DO NOTHING`
+      : `UPDATE ${table} SET stamp = ${literal(stamp)}, record = ${textSql}, written = now()
+      WHERE cluster = ${literal(name)} AND stamp = ${literal(expected)} AND ${mayWrite}`
+  return `done AS (${change} RETURNING 1)`
+}
+
+/**
+ * Selects an `Answer`. One statement both validates and uses the table, so no restore can intervene. The cast
+ * from text resolves the table at execution time, when it is locked.
+ */
+function answerOf(table: string, changes: readonly string[], fields: readonly string[]): Statement {
+  const fit = `fit AS (SELECT oid, relacl, relowner, relnamespace, ${TABLE_DEFECT} IS NULL AS yes
+    FROM pg_class AS c WHERE oid = ${literal(table)}::text::regclass)`
+  return `WITH ${[fit, ...changes].join(', ')} SELECT json_build_object('isFit', (SELECT yes FROM fit), ${fields.join(', ')})`
+}

@@ -1,15 +1,8 @@
 // @module-tag slow
-/** Tickets and markers in a custom store that has only the required members. */
+/** Tickets and markers in a custom store that has only the required members, and one record for all names. */
 import { randomUUID } from 'node:crypto'
 import { readFileSync } from 'node:fs'
-import {
-  handOver,
-  json,
-  LockRefusedError,
-  LockTimeoutError,
-  OrphanNotFoundError,
-  redeem,
-} from '@holdfast/client'
+import { handOver, json, LockTimeoutError, OrphanNotFoundError, redeem } from '@holdfast/client'
 import { runOnce } from '@holdfast/client/recipes'
 import { expect, onTestFinished, test } from 'vitest'
 import { createNode, embed } from '../src/index.ts'
@@ -94,24 +87,6 @@ test('a stall between an answer of the store and its handling shortens no stored
   await handOver(lock, LONG)
   const { at, items } = JSON.parse(store.record.text).attachment
   expect(at + items[1].forMs - since).toBeGreaterThanOrEqual(LONG.withinMs)
-})
-
-test('a call beyond the limit is refused, and its program keeps the lock', async () => {
-  const store = plainStore()
-  const { cluster, space } = await start(store)
-  const locks = await Promise.all(
-    Array.from({ length: 800 }, (_, at) => space.acquire(String(at).padEnd(240))),
-  )
-  const ends = await Promise.allSettled(locks.map((lock) => handOver(lock, LONG)))
-  expect(ends.at(-1).reason.message).toContain('256 KiB of tickets and runOnce markers at most')
-  expect(locks.map(({ held }) => held)).toEqual(ends.map(({ status }) => status === 'rejected'))
-  expect(store.record.text.length).toBeLessThan(258 * 1_024)
-  expect(store.writes).toBeLessThan(50)
-  const run = (_, at) => runOnce(space, `job-${at}`.padEnd(240), () => undefined, NIGHTLY)
-  const runs = await Promise.allSettled(Array.from({ length: 100 }, run))
-  expect([runs[0].value, runs[99].reason]).toEqual([true, expect.any(LockRefusedError)])
-  await cluster.purge()
-  await handOver(locks.at(-1), LONG)
 })
 
 test('no job starts before the store has its marker, and a call that gives up leaves none', async () => {

@@ -155,6 +155,7 @@ class RunningNode implements DaemonNode {
   #http: HttpServer | undefined
   #isOver = false
   #isLeaving = false
+  #haltReason = ''
   #closing: Promise<void> | undefined
 
   constructor(options: IncarnationOptions, store: RecordStore) {
@@ -272,7 +273,7 @@ class RunningNode implements DaemonNode {
     for (;;) {
       const incarnation = this.#incarnation ?? (await this.#beginning)
       if (incarnation === undefined)
-        throw new NodeError(`${this.name} has stopped`, { code: 'stopped' })
+        throw new NodeError(`${this.name} has stopped${this.#haltReason}`, { code: 'stopped' })
       if (!incarnation.isOver) return incarnation
       // This incarnation is stopping. Whether another follows, as after an eviction, is known once it has
       // ended.
@@ -304,6 +305,7 @@ class RunningNode implements DaemonNode {
       this.begin().catch((error: unknown) => this.#giveUp(error))
       return
     }
+    if (end.why === 'halted') this.#haltReason = `: ${end.reason}`
     onEvent?.({ kind: 'stopped', ...end })
     this.#over.resolve(end)
   }

@@ -1,6 +1,7 @@
 /** The commit rules of the primary, with two members and a store. */
 import { expect, test } from 'vitest'
 import { Primary } from '../../src/machine/reservations/primary.ts'
+import { Quota } from '../../src/machine/reservations/quota.ts'
 import { Replica } from '../../src/machine/reservations/replica.ts'
 
 function setUp() {
@@ -45,4 +46,19 @@ test('only the first nonce wins, also when repeated, and a late put revives noth
   expect(answers).toEqual(['done', 'done', 'gone', 'done', 'gone'])
   put()
   expect(blocking.size).toBe(0)
+})
+
+test('a lockspace that has used its room leaves room for its markers, and for 25,000 of another', () => {
+  const [quota, view] = [new Quota(), { members: [{ speaks: 3 }], store: {} }]
+  const fill = (space, mayReappear, length) => {
+    const text = JSON.stringify({ space, name: 'n'.repeat(length), mode: 'EX' })
+    const item = { id: 'i'.repeat(24), text, forMs: 600_000, mayReappear }
+    let count = 0
+    for (; quota.admit(item, view, Number.POSITIVE_INFINITY); count += 1) quota.count(item, 1)
+    return count
+  }
+  expect(fill('a"', false, 255)).toBeGreaterThan(25_000)
+  expect(fill('a"', false, 255)).toBe(0)
+  expect(fill('a"b', false, 100)).toBeGreaterThan(25_000)
+  expect(fill('a"', true, 40)).toBeGreaterThan(20_000)
 })

@@ -1,5 +1,7 @@
 import type { Bug } from './plant.ts'
 
+const attachment = 'packages/membership/src/by-store/attachment'
+
 const bugs: readonly Bug[] = [
   {
     name: 'master-ignores-reservations',
@@ -55,8 +57,8 @@ const bugs: readonly Bug[] = [
   {
     name: 'no-snapshot-of-reservations',
     file: 'apps/node/src/machine/reservations/reservations.ts',
-    find: 'this.#sendToOthers(round, row, now)',
-    replace: 'void row',
+    find: 'this.#sendToOthers(round, part, now)',
+    replace: 'void part',
     schedule: 'tickets-in-failures',
     note: 'only the primary keeps reservations over a view change',
   },
@@ -70,9 +72,9 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'standby-revives-tickets',
-    file: 'packages/membership/src/by-store/attachment.ts',
-    find: 'if (!mayLackWrites) return',
-    replace: 'if (true) return',
+    file: `${attachment}/in-record.ts`,
+    find: '  if (found?.record === undefined) return true',
+    replace: 'return false',
     schedule: 'tickets-on-a-standby',
     note: 'a store that has lost writes brings a redeemed ticket back',
   },
@@ -111,12 +113,52 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'stored-version-falls',
-    seed: 20,
-    file: 'packages/membership/src/by-store/attachment.ts',
+    file: `${attachment}/in-record.ts`,
     find: '(found !== undefined && isBefore(source, found))',
     replace: 'false',
     schedule: 'tickets-and-a-laggard',
-    note: "a lagging member's keepalive write undoes a stored change",
+    note: 'a lagging member undoes a change in the record',
+  },
+  {
+    name: 'table-version-falls',
+    seed: 7,
+    file: `${attachment}/table-requests.ts`,
+    find: '!precedes(source, head.fence)',
+    replace: 'true',
+    schedule: 'tickets-and-a-laggard',
+    note: 'a lagging member undoes a change in the table',
+  },
+  {
+    name: 'stale-table-trusted',
+    file: `${attachment}/table-responses.ts`,
+    find: 'precedes(complete, inRecord)',
+    replace: 'false',
+    schedule: 'ticket-table-lags',
+    note: 'a table that lacks writes brings a redeemed ticket back',
+  },
+  {
+    name: 'table-not-repaired',
+    file: `${attachment}/table-responses.ts`,
+    find: 'isCompared: false',
+    replace: 'isCompared: true',
+    schedule: 'ticket-table-repaired',
+    note: 'the leader writes only later changes to a table that has lost some',
+  },
+  {
+    name: 'write-limit-ignored',
+    file: `${attachment}/table-requests.ts`,
+    find: 'at: writeAllowedAt(state)',
+    replace: 'at: now',
+    schedule: 'ticket-table-limited',
+    note: 'tickets fill the store',
+  },
+  {
+    name: 'ended-row-stays',
+    file: `${attachment}/table-rows.ts`,
+    find: 'else this.#dirty.set(id, item)',
+    replace: 'else if (item) this.#dirty.set(id, item)',
+    schedule: 'tickets-in-outages',
+    note: 'a redeemed ticket stays in the table',
   },
 ]
 

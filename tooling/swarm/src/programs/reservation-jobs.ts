@@ -72,6 +72,14 @@ const lateRedeemer: Job = async (context) => {
   if ((await tokenFor(context, ticket)) !== undefined) fail('worked twice')
 }
 
+/** Now and then, more tickets than one write of the table takes. */
+const backlog: Job = async (context) => {
+  const length = context.random.chance(1, 12) ? 110 : 1
+  const ends = await Promise.allSettled(Array.from({ length }, () => lateRedeemer(context)))
+  const errors: unknown[] = ends.flatMap((end) => (end.status === 'rejected' ? end.reason : []))
+  if (errors.length > 0) throw errors.find((one) => one instanceof Violation) ?? errors[0]
+}
+
 /** Two redeemers of a shared lock do not conflict, so after a change of its master only V3 separates them. */
 const rivalRedeemers: Job = async (context) => {
   const [space, name] = [context.cluster.lockspace(SPACE), context.random.hex16()]
@@ -99,9 +107,4 @@ const markedRun: Job = async (context) => {
   await runOnce(cluster.lockspace(SPACE), name, () => look().finally(() => done.abort()), options)
 }
 
-export const reservationJobs: readonly Job[] = [
-  lateRedeemer,
-  lateRedeemer,
-  rivalRedeemers,
-  markedRun,
-]
+export const reservationJobs: readonly Job[] = [lateRedeemer, backlog, rivalRedeemers, markedRun]

@@ -6,6 +6,7 @@ import { rollingRestarts, withMovingClients } from './moves.ts'
 import type { Schedule } from './schedule.ts'
 import { inRounds, type Stage } from './stage.ts'
 import { stagedOnStore } from './store-worlds.ts'
+import { forbidOlderVersions, withTables } from './ticket-tables.ts'
 
 /** One node after the other is killed, frozen or partitioned, on voters or on a store. */
 const inFailures = inRounds({
@@ -68,9 +69,9 @@ const onStandby = inRounds({
   round(stage) {
     const { world, promiseMs } = stage
     stage.after(2 * promiseMs, () => {
-      const { record } = world.store
+      const failOver = world.store.lag()
       stage.after(promiseMs, () => {
-        world.store.promote(record)
+        failOver()
         if (world.options.reservations !== 'kept') for (const node of stage.others()) node.crash()
       })
     })
@@ -119,6 +120,14 @@ const withLaggard = inRounds({
     const cut = (nodes: readonly WorldNode[]): void =>
       stage.atEnd(world.store.cut(nodes.map(({ name }) => name)))
     let hasCaughtUp = false
+    forbidOlderVersions(stage)
+    // The record then keeps the items.
+    if (world.options.seed % 5 < 2)
+      world.store.install((_, { table }) =>
+        table && world.store.record?.attachment?.table !== 'required'
+          ? { fails: 'loudly' }
+          : undefined,
+      )
     stage.after(promiseMs, () => stage.loseLink({ from: leader, until: () => hasCaughtUp }))
     stage.after(2 * promiseMs, () => cut([leader]))
     stage.after(4.5 * promiseMs, () => {
@@ -151,4 +160,5 @@ export const withReservations: readonly Schedule[] = [
   withJoiner,
   withLaggard,
   inRollbacks,
+  ...withTables,
 ]

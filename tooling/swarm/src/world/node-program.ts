@@ -40,6 +40,7 @@ export function createNodeProgram(
       return createNodeMachine({
         membership: defined<MembershipOptions>({
           ...identityOf({ ...start, record }, options, addresses),
+          protocols: releases.protocolsOf(node, random),
           genesis:
             options.joinsLater && isBootstrapped && viewIn(record) === undefined
               ? []

@@ -66,14 +66,14 @@ export interface StoreSetup {
   readonly addressesDiffer: boolean
   /** True when each start of a node has an outage time of its own: half or all of `outageMs`. */
   readonly outagesDiffer: boolean
-  /** The nodes whose adapter has no rows. Default: all in every third world, and else none. */
-  readonly withoutRows?: readonly string[]
   readonly writeLimit?: { readonly bytesPerSecond: number; readonly burstBytes: number }
 }
 
 export interface SwarmOptions {
   /** Present when a store decides the views. No node has a vote or a record then. */
   readonly store?: StoreSetup
+  /** The node that announces the protocol of 0.3.0 at half of its starts. */
+  readonly lacksTables?: string
   readonly seed: number
   readonly nodes: readonly NodeSetup[]
   readonly genesis: readonly { readonly node: NodeName; readonly votes: number }[]

@@ -22,6 +22,11 @@ export class Releases {
     if (!wasOlder && isBootstrapped && downgrades === node) this.#older.add(node)
   }
 
+  protocolsOf(node: NodeName, random: Random): { oldest: number; newest: number } | undefined {
+    const isOlder = this.#options.lacksTables === node && random.fork('tables').chance(1, 2)
+    return isOlder ? { oldest: 2, newest: 2 } : undefined
+  }
+
   translate(from: NodeName, to: NodeName, packet: Packet): Packet {
     if (this.#older.has(from) || this.#older.has(to)) return withoutReservations(packet)
     return this.#newer.has(from) ? asNextRelease(packet) : packet

@@ -14,7 +14,7 @@ import { TableRows } from './table-rows.ts'
 const NO_ROWS =
   'the tickets and runOnce markers in the store are in rows: give this node a store with readRows and swapRows, or start another node first'
 const NAME_TAKEN =
-  'the name CLUSTER.tickets has a record that this release does not know: delete it if it is damaged'
+  'the name CLUSTER.tickets has another record: the store must keep one for each name'
 
 export function onTableResponse(state: StoreState, answer: RegisterAnswer): void {
   const { attachment } = state

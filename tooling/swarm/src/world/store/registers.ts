@@ -110,7 +110,10 @@ export class Registers {
       ...{ pid: site.pid, pidNamespace: site.id, clockId: site.id },
       now: () => simulation.now + site.offsetMs,
       place: () => this.#storeOf(node).addressOf(name),
-      tableSupport: tableSupportOf(options, name),
+      tableSupport: {
+        hasRows: (options.seed % 103) % 3 !== 2,
+        writeLimit: options.store?.writeLimit,
+      },
     }
     const living = (): SimHost[] => Array.from(this.#processes.values(), (one) => one.host)
     const host = createHost(setup, this.#random, living)
@@ -155,11 +158,6 @@ export class Registers {
     }
     this.#secrets.set(clusterId, secret)
   }
-}
-
-function tableSupportOf({ store, seed }: SwarmOptions, node: NodeName): SimHost['tableSupport'] {
-  const lacksRows = store?.withoutRows?.includes(node) ?? (seed % 103) % 3 === 2
-  return { hasRows: !lacksRows, writeLimit: store?.writeLimit }
 }
 
 function fail(sentence: string): never {

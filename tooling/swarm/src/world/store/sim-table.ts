@@ -12,7 +12,6 @@ export interface TableState {
 export const NO_TABLE: TableState = { record: undefined, texts: [] }
 
 export class SimTable {
-  bytesWritten = 0
   readonly #time: { readonly now: Instant }
   readonly #history: { readonly at: Instant; readonly state: TableState }[] = []
 
@@ -51,7 +50,6 @@ export class SimTable {
       )
     if (expected !== record?.stamp) return false
     for (const row of rows) texts[row.slot] = row.text
-    this.bytesWritten += rows.reduce((sum, row) => sum + row.text.length, text.length)
     this.put({ record: { stamp, text }, texts })
     return true
   }

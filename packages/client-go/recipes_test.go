@@ -92,7 +92,6 @@ func TestOnlyAFailedJobIsTakenOver(t *testing.T) {
 	ran, err := a.RunOnce(background, t.Name(), options, func(context.Context, *Lock) error { return failure })
 	is(t, err, failure)
 	equal(t, ran, true)
-	a.Close()
 	for _, want := range []bool{true, false} {
 		ran, err = b.RunOnce(background, t.Name(), options, nothing)
 		must(t, err)

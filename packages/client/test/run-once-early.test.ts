@@ -44,10 +44,10 @@ describe.each([false, true])('with takeOver %s', (takeOver) => {
     expect(vi.getTimerCount()).toBe(0)
   })
 
-  test('a failed job rejects at once, and its lock stays', async () => {
+  test('a failed job rejects at once, and only `takeOver` frees its lock', async () => {
     job.mockRejectedValueOnce(new Error('disk full'))
     await expect(run(one)).rejects.toThrow('disk full')
-    expect(await other.lockspace('s').tryAcquire('job')).toBeUndefined()
+    expect(await run(other)).toBe(takeOver)
     await vi.advanceTimersByTimeAsync(atLeastMs)
     expect(await run(other)).toBe(true)
   })
@@ -60,3 +60,24 @@ describe.each([false, true])('with takeOver %s', (takeOver) => {
     expect(await cluster.locks()).toEqual([])
   })
 })
+
+test.each([
+  [false, false],
+  [false, true],
+  [true, false],
+  [true, true],
+])(
+  'a failed job is taken over at once: leaveMark %s, returnEarly %s',
+  async (leaveMark, returnEarly) => {
+    const options = { atLeastMs, takeOver: true, leaveMark, returnEarly }
+    job.mockRejectedValueOnce(new Error('disk full'))
+    const calls = [one, other, cluster].map((program) =>
+      runOnce(program.lockspace('s'), 'job', job, options).catch(String),
+    )
+    await vi.advanceTimersByTimeAsync(1)
+    expect(job).toHaveBeenCalledTimes(2)
+    expect(await calls[0]).toBe('Error: disk full')
+    await vi.advanceTimersByTimeAsync(atLeastMs)
+    expect(await Promise.all(calls.slice(1))).toEqual([true, false])
+  },
+)

@@ -39,14 +39,13 @@ export interface RunOnceOptions {
   readonly dueAt?: number
   /**
    * Makes the other programs wait until the job is done. When the job fails or its program dies, one of them
-   * starts the job again. So a job that was nearly done may run twice. Default false: the others do not wait,
+   * starts the job again at once. So a job that was nearly done may run twice. Default false: the others do not wait,
    * and a failed job is not repeated.
    */
   readonly takeOver?: boolean
   /**
    * Leaves a marker that excludes the others for `atLeastMs` even if this program dies earlier. It survives the
-   * failure of any one node of several, and on a store that of all. All machines must set this option. On a
-   * single node without a store, no lock is backed up (see `lock.backUp()`) during the call.
+   * failure of any one node of several, and on a store that of all. All machines must set this option.
    */
   readonly leaveMark?: boolean
   /**
@@ -158,6 +157,11 @@ async function runAndStay(
   signal?.throwIfAborted()
   const since = timeoutClock.now()
   const leftMs = (): number => atLeastMs - (timeoutClock.now() - since)
+  const stay = async (): Promise<void> => {
+    await keep(lock, leftMs, signal)
+    // The marker may outlive the lock.
+    if (!lock.held && marker.lock !== undefined) await keep(marker.lock, leftMs, signal)
+  }
   try {
     const endLimit = startHoldLimit(lock, maxHoldMs)
     await runInsideRecipe(lockspace, [lock], () => job(lock)).finally(endLimit)
@@ -165,13 +169,13 @@ async function runAndStay(
     if (takeOver) await markDone(call, lock, marker, end)
     if (leftMs() > 0) early?.resolve(true)
   } catch (error) {
+    // Another program repeats the job as soon as the lock is free.
+    if (takeOver) throw error
     if (leftMs() > 0) early?.reject(error)
+    await stay()
     throw error
-  } finally {
-    await keep(lock, leftMs, signal)
-    // The marker may outlive the lock.
-    if (!lock.held && marker.lock !== undefined) await keep(marker.lock, leftMs, signal)
   }
+  await stay()
   await marker.endReservation()
   if (takeOver && lock.held && lock.mode !== 'CR') await lock.unlock({ value: JOB_DONE })
   return true

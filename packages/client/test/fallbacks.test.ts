@@ -21,13 +21,16 @@ beforeEach(() => {
   return () => spy.mockRestore()
 })
 
-/** A real lock engine, which refuses `reserve`. `changes` has the fields to replace in each kind of its events. */
+/** A real lock engine. `changes` has the fields to replace in each kind of its events. */
 async function start(changes, options = {}) {
   const port = new TestNode().openPort()
   const change = (event) => ({ ...event, ...changes[event.kind] })
   const receive = (to) => port.receive({ ...to, onEvents: (all) => to.onEvents(all.map(change)) })
   const clock = { now: () => 0, jumps: () => 0 }
-  const openPort = async () => ({ ...port, receive })
+  // A `reserve` whose answer is replaced must have no effect.
+  const send = (call) =>
+    port.send(changes.reserved && call.kind === 'reserve' ? { ...call, held: 0 } : call)
+  const openPort = async () => ({ ...port, receive, send })
   const cluster = await createCluster({ clock, ...options, openPort })
   onTestFinished(() => cluster.close())
   return cluster.lockspace('s')
@@ -39,14 +42,22 @@ function expectWarnings(...parts: string[]): void {
 }
 
 const one = members.slice(0, 1)
-const unsupported = { kind: 'reserved', outcome: 'unsupported' }
 
 test.each([
-  ['several nodes offer none', { report: { status: { members } } }, true],
-  ['a node on a store offers none', { report: { status: { members: one, store: {} } } }, true],
-  ['a voter is away', { report: { status: { members: one, missing: [{}] } } }, true],
-  ['an older node has just joined', { report: { reserves: true }, refused: unsupported }, true],
-  ['a cluster for tests needs none', {}, false],
+  ['several nodes offer none', { report: { status: { members }, reserves: false } }, true],
+  [
+    'a node on a store offers none',
+    { report: { status: { members: one, store: {} }, reserves: false } },
+    true,
+  ],
+  [
+    'a voter is away',
+    { report: { status: { members: one, missing: [{}] }, reserves: false } },
+    true,
+  ],
+  ['an older node has just joined', { reserved: { outcome: 'unsupported' } }, true],
+  ['a single node of 0.3.0', { report: { reserves: false } }, true],
+  ['a cluster for tests has them', {}, false],
 ])('tickets and markers without a reservation: %s', async (_, changes, warns) => {
   const space = await start(changes)
   for (const name of ['a', 'b']) {
@@ -56,16 +67,8 @@ test.each([
   expectWarnings(...(warns ? ['a ticket', 'a runOnce marker'] : []))
 })
 
-test.each([
-  ['ticket', async (space) => handOver(await space.acquire('a'))],
-  ['marker', (space) => runOnce(space, 'job', NIGHTLY, String)],
-])('a %s on a single node without a store', async (_, leave) => {
-  await leave(await start({ report: { status: { members: one } } }))
-  expectWarnings('Give the node a store')
-})
-
 test('a redeem that cannot probe the store', async () => {
-  const space = await start({ report: { status: { members } } })
+  const space = await start({ report: { status: { members }, reserves: false } })
   const id = reservationPrefix + 'a'.repeat(22)
   const ticket = textOfTicket({ space: 's', name: 'a', mode: 'EX', forMs: 1, id })
   await expect(redeem(space, ticket, { timeoutMs: 60_000 })).rejects.toThrow('the ticket was')
@@ -73,7 +76,7 @@ test('a redeem that cannot probe the store', async () => {
 })
 
 test.each([
-  ['reservation', { report: { reserves: true } }],
+  ['reservation', { reserved: { kind: 'refused', reason: 'no room' } }],
   ['query', { report: { kind: 'refused', reason: 'too many' } }],
 ])('a refused %s fails the call, or warns if the job is done', async (_, changes) => {
   const space = await start(changes)
@@ -97,9 +100,13 @@ test('backUpFirst without a backup', async () => {
 
 test.each([
   ['at a node of 0.2.0', { pong: { version: 4 } }, true],
-  ['beside a member of 0.2.0', { pong: { version: 6 }, report: { status: { members } } }, true],
+  [
+    'beside a member of 0.2.0',
+    { pong: { version: 6 }, report: { status: { members }, reserves: false } },
+    true,
+  ],
   ['in an upgraded cluster', { report: { status: { members }, reserves: true } }, false],
-  ['at a single node', { pong: { version: 6 } }, false],
+  ['at a single node of 0.3.0', { pong: { version: 6 }, report: { reserves: false } }, false],
 ])('detectDeadlocks %s', async (_, changes, warns) => {
   const space = await start(changes, { detectDeadlocks: true })
   const nest = (outer, inner) => space.request(outer, () => space.request(inner, String))

@@ -115,7 +115,7 @@ async function leave(node: Node, withinMs: number): Promise<void> {
   await node.close()
 }
 
-/** The events that explain why a service gets no locks. */
+/** The events that explain why a service gets no locks, or may lose some. */
 const TROUBLES: readonly string[] = [
   'awaits',
   'duplicate-name',
@@ -124,6 +124,7 @@ const TROUBLES: readonly string[] = [
   'record-put-back',
   'store-unsafe',
   'attachment-failed',
+  'reservations-volatile',
   'refused',
   'restarting',
   'store-away',

@@ -185,6 +185,16 @@ const gauges: readonly Family[] = [
     read: ({ machine }) => [[machine.engine.lockCount]],
   },
   {
+    name: 'reservations',
+    help: 'Tickets and runOnce markers of the whole cluster',
+    read: ({ machine }) => [[machine.reservationCounts?.().all ?? 0]],
+  },
+  {
+    name: 'reservations_volatile',
+    help: 'Tickets and runOnce markers that the store has no room for; a stop of all nodes loses them',
+    read: ({ machine }) => [[machine.reservationCounts?.().volatile ?? 0]],
+  },
+  {
     name: 'recovery_seconds',
     help: 'From the last new view to its activation, and to the recovery of all its locks',
     labels: ['stage'],

@@ -63,6 +63,7 @@ export class NodeParts {
     this.sessionManager = this.#createSessionManager(limits, keptMs > 0, options.idOf)
     const parts = {
       engine: this.engine,
+      reservations: this.locks.reservations,
       record,
       sessionManager: this.sessionManager,
       routes: this.routes,
@@ -79,7 +80,7 @@ export class NodeParts {
       sessionManager: this.sessionManager,
       routes: this.routes.table,
       directory: () => this.#directory(options),
-      reserves: () => this.#reserves(),
+      reserves: () => this.locks.reservations.isSupported,
       outbox: this.outbox,
       adminCommands: this.adminCommands,
       view: () => this.membership.view,
@@ -102,13 +103,6 @@ export class NodeParts {
     const { view } = this.membership
     if (this.operators.releases.splitsPrograms(view)) return undefined
     return (isFit ? directoryOf(view, this.self.node) : undefined) ?? []
-  }
-
-  /** A single node without a store has nowhere to replicate to. It saves orphans on its disk instead. */
-  #reserves(): boolean {
-    const { view } = this.membership
-    const isSingle = view?.store === undefined && isAlone(view, this.self.node)
-    return this.locks.reservations.isSupported && !isSingle
   }
 
   #callerOf(session: number): Parameters<typeof takeReservationCall>[1] {

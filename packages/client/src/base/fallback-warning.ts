@@ -1,13 +1,12 @@
 /** Each case in which the client goes on with a weaker guarantee than it was asked for. */
 import { visible } from '@holdfast/session/internal'
 
-const UPGRADE = `A node runs 0.2.0, or runs 0.3.0 and this user is no administrator.
+const UPGRADE = `A node runs 0.2.0, or runs 0.3.0 alone or for a user who is no administrator.
 Upgrade all nodes.`
 
 type Fallback =
   | 'ticket'
   | 'marker'
-  | 'single'
   | 'redeem'
   | 'noMarker'
   | 'backUp'
@@ -24,9 +23,6 @@ ${UPGRADE}`,
   marker: `a runOnce marker is not replicated.
 The job may be repeated when its node dies.
 ${UPGRADE}`,
-  single: `this cluster is a single node.
-If it crashes, tickets are void, and a runOnce job may be repeated.
-Give the node a store, or run three nodes.`,
   redeem: `redeem may outlast its timeout.
 It cannot check first that all members and the store answer.
 ${UPGRADE}`,

@@ -1,5 +1,5 @@
 /**
- * The hand-over where there are no reservations: on a single node without a store, and while a member runs
+ * The hand-over where there are no reservations: on a single node of 0.3.0, and while a member runs
  * 0.2.0. The lock becomes an orphan of the program's node, which only its ticket adopts. Such a cluster gets no
  * routing to branches.
  */

@@ -29,7 +29,7 @@ import { acquire } from '../lockspace/acquire.ts'
 import { type Lockspace, NamedLockspace } from '../lockspace/lockspace.ts'
 import { repeatInAnySession } from '../session/query-any.ts'
 import type { Session } from '../session/session.ts'
-import { askSupport, type Support, warnOfOrphan } from '../session/support.ts'
+import { askSupport, type Support } from '../session/support.ts'
 import { leaveOrphan } from './by-orphan.ts'
 import { textOfTicket, ticketOf } from './ticket.ts'
 
@@ -95,7 +95,7 @@ export async function handOver(lock: Lock, options: HandOverOptions = {}): Promi
     // The end of the session shows as the loss of the lock.
     const support = await asking.finally(() => lock.assertHeld())
     const id = support.reserves ? await leaveReservation(lock, record, forMs, signal) : undefined
-    if (id === undefined && lock.held) warnOfOrphan('ticket', support)
+    if (id === undefined && lock.held) warnOfFallback('ticket')
     return id
   })
   const terms = { ...record.resource, mode: record.lastMode, forMs }

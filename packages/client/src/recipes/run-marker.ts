@@ -18,7 +18,7 @@ import { LockRecord } from '../lock/lock-record.ts'
 import { cancel, reserve, withinLimits } from '../lock/reservation.ts'
 import { INNER_TRY } from '../lock/traces.ts'
 import type { Lockspace } from '../lockspace/lockspace.ts'
-import { askSupport, warnOfOrphan } from '../session/support.ts'
+import { askSupport } from '../session/support.ts'
 import { derivedName } from './derived-name.ts'
 
 export class RunMarker implements AsyncDisposable {
@@ -109,7 +109,7 @@ async function reserveWithin(
     const id = support.reserves
       ? await reserve(record, { forMs, isMarker: true }, signal)
       : undefined
-    if (id === undefined) warnOfOrphan('marker', support)
+    if (id === undefined) warnOfFallback('marker')
     return id
   }).catch((error: unknown) => {
     lock.assertHeld()

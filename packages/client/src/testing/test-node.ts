@@ -4,6 +4,7 @@
  */
 
 import { createLockEngine, type EngineCall, type EngineInput } from '@holdfast/lock-engine'
+import { earliestOf, type Instant } from '@holdfast/primitives'
 import type {
   LockReport,
   NodeStatus,
@@ -17,8 +18,8 @@ import type {
 import { REVOKED_MAX, refusalOf } from '@holdfast/session/internal'
 import { performance, queueMicrotask, setImmediate } from '@holdfast/transport/timers'
 import { createAlarm } from '../base/alarm.ts'
-import { TEST_ADDRESS } from '../session/support.ts'
 import { RisingTokens } from './rising-tokens.ts'
+import { TestReservations } from './test-reservations.ts'
 import { CallTimeouts } from './timeouts.ts'
 
 const NODE = 'test'
@@ -35,7 +36,7 @@ const STATUS: NodeStatus = {
   state: 'member',
   epoch: 1,
   active: true,
-  members: [{ node: NODE, id: 1, joined: 1, address: TEST_ADDRESS, votes: 1, state: 'member' }],
+  members: [{ node: NODE, id: 1, joined: 1, address: 'this process', votes: 1, state: 'member' }],
 }
 
 interface Connection {
@@ -45,6 +46,7 @@ interface Connection {
 
 export class TestNode {
   readonly #engine = createLockEngine()
+  readonly #reservations = new TestReservations(this.#engine)
   readonly #tokens = new RisingTokens()
   readonly #connections = new Map<number, Connection>()
   /** The programs of all sessions so far, because orphans name theirs. */
@@ -98,9 +100,19 @@ export class TestNode {
     else if (call.kind === 'give-up')
       this.#put({ kind: 'locks-revoked', session, locks: call.locks })
     else if (call.kind === 'query' && call.what === 'status') {
-      this.#emit(session, { kind: 'report', call: call.call, status: STATUS, directory: [] })
+      this.#emit(session, {
+        kind: 'report',
+        call: call.call,
+        status: STATUS,
+        directory: [],
+        reserves: true,
+      })
     } else if (call.kind === 'query' && call.what === 'sessions') {
       this.#emit(session, { kind: 'report', call: call.call, sessions: this.#reports() })
+    } else if (call.kind === 'reserve' || call.kind === 'unreserve') {
+      const outcome = this.#reservations.answer(session, call, performance.now())
+      this.#emit(session, { kind: 'reserved', call: call.call, outcome })
+      this.#put({ kind: 'tick' })
     } else if (isForEngine(call)) this.#put({ kind: 'call', session, call })
     else if (call.kind !== 'ticket') {
       this.#emit(session, refusalOf(call, 'a cluster for tests has no operators: use `createNode`'))
@@ -127,17 +139,21 @@ export class TestNode {
 
   /** Runs the engine until it has nothing to do now. Its own deadlines, as for the deadlock search, are in real time. */
   #put(input: EngineInput): void {
-    const engine = this.#engine
     this.#turn(input)
-    while ((engine.deadline() ?? Infinity) <= performance.now()) this.#turn({ kind: 'tick' })
+    while ((this.#deadline() ?? Infinity) <= performance.now()) this.#turn({ kind: 'tick' })
     // Only a waiting call can be in a deadlock, and the test awaits its end.
     const isAwaited = [...this.#connections.values()].some(({ limits }) => limits.isWaiting)
     this.#alarm.set(undefined)
-    if (this.#connections.size > 0) this.#alarm.set(engine.deadline(), isAwaited)
+    if (this.#connections.size > 0) this.#alarm.set(this.#deadline(), isAwaited)
+  }
+
+  #deadline(): Instant | undefined {
+    return earliestOf(this.#engine.deadline(), this.#reservations.deadline())
   }
 
   /** The engine does one chunk of long-running work per `drain`. */
   #turn(input: EngineInput): void {
+    this.#reservations.sweep(performance.now())
     this.#engine.handle(input, performance.now())
     for (const output of this.#engine.drain()) {
       if (output.kind === 'event') this.#emit(output.session, output.event)

@@ -3,7 +3,7 @@ import type { Bug, Edit } from './plant.ts'
 /** Makes a cluster hand over by orphans, as it does while a member runs 0.2.0. */
 const BY_ORPHAN: Edit = {
   file: 'apps/node/src/machine/node-parts.ts',
-  find: 'this.locks.reservations.isSupported && !isSingle',
+  find: 'this.locks.reservations.isSupported',
   replace: 'false',
 }
 
@@ -45,10 +45,42 @@ const bugs: readonly Bug[] = [
   },
 ]
 
+const ofSingleNode: readonly Bug[] = [
+  {
+    name: 'reservations-not-saved',
+    file: 'apps/node/src/machine/restart/saving.ts',
+    find: 'this.#node.reservations.save(now)',
+    replace: '[]',
+    schedule: 'tickets-alone',
+    note: 'a node that restarts alone forgets its tickets',
+  },
+  {
+    name: 'saved-reservations-stay',
+    file: 'apps/node/src/machine/restart/saved-record.ts',
+    find: '{ format: formatOf(saved),',
+    replace: '{ reservations: this.#saved?.reservations, format: formatOf(saved),',
+    also: [
+      {
+        file: 'apps/node/src/machine/restart/saved-record.ts',
+        find: 'sessions: [], ids, at }',
+        replace: 'sessions: [], ids, at, reservations: this.#saved?.reservations }',
+      },
+    ],
+    schedule: 'tickets-killed-alone',
+    note: 'a crash after a restart brings a redeemed ticket back',
+  },
+  {
+    name: 'reservations-restored-twice',
+    file: 'apps/node/src/machine/reservations/reservations.ts',
+    find: 'this.#restored = []',
+    replace: '',
+    schedule: 'tickets-alone',
+    note: 'each view of a single node brings its saved tickets back',
+  },
+]
+
 /** The mutations of the rules by which a lock goes from one program to another. */
-export const ticketPlants: readonly Bug[] = bugs.map((bug) => ({
-  ...bug,
-  also: [BY_ORPHAN],
-  schedule: 'tickets-in-restarts',
-  programs: true,
-}))
+export const ticketPlants: readonly Bug[] = [
+  ...bugs.map((bug) => ({ ...bug, also: [BY_ORPHAN], schedule: 'tickets-in-restarts' })),
+  ...ofSingleNode,
+].map((bug) => ({ ...bug, programs: true }))

@@ -63,7 +63,7 @@ async function redeemed(context: JobContext, ticket: OpenTicket): Promise<Lock |
   }
 }
 
-/** True for the ticket of a single node without a store. */
+/** True for a ticket that was made beside an older release. */
 function isOrphan({ text }: OpenTicket): boolean {
   return !Buffer.from(text.slice('hf1_'.length), 'base64url').includes(`"${reservationPrefix}`)
 }

@@ -33,6 +33,9 @@ const WITH_TICKETS = [
   'tickets-and-a-joiner',
   'tickets-and-a-laggard',
   'tickets-in-rollbacks',
+  'tickets-alone',
+  'tickets-killed-alone',
+  'tickets-joined-alone',
 ]
 
 /** So do these. */

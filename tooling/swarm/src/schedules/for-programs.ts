@@ -1,7 +1,9 @@
 /** Scripts that need `--programs`. */
 import { rollingRestarts } from './moves.ts'
 import { withReservations } from './reservations.ts'
+import { joinedWhileAlone, restartsAlone, upgradedAlone } from './restarts-alone.ts'
 import { runWithoutFaults, type Schedule } from './schedule.ts'
+import { inRounds } from './stage.ts'
 
 /** An operator keeps changing the access file, while sessions move. A user who loses one lockspace must lose nothing in the others. */
 const inRestarts: Schedule = {
@@ -24,6 +26,29 @@ const tickets: Schedule = {
   name: 'tickets-in-restarts',
   prepare: (options) => ({ ...rollingRestarts.prepare(options), handsOver: true }),
 }
+
+/** A single node keeps its tickets through a graceful restart. A crash or a second node must revive none. */
+const ticketsAlone: readonly Schedule[] = [
+  {
+    ...upgradedAlone,
+    name: 'tickets-alone',
+    prepare: (options) => ({ ...upgradedAlone.prepare(options), reservations: 'kept' }),
+  },
+  inRounds({
+    name: 'tickets-killed-alone',
+    prepare: (options) => ({ ...restartsAlone.prepare(options), reservations: 'may be lost' }),
+    lengthInLeases: 3,
+    round(stage, node) {
+      if (stage.world.counts.rounds % 2 === 0) return stage.restart(node)
+      stage.after(stage.promiseMs, () => node.give({ kind: 'leave' }))
+    },
+  }),
+  {
+    ...joinedWhileAlone,
+    name: 'tickets-joined-alone',
+    prepare: (options) => ({ ...joinedWhileAlone.prepare(options), reservations: 'may be lost' }),
+  },
+]
 
 /** All programs nest their calls in any order. */
 const withTasks: readonly Schedule[] = [
@@ -56,6 +81,7 @@ export const forPrograms: readonly Schedule[] = [
   inRestarts,
   inFaults,
   tickets,
+  ...ticketsAlone,
   ...withReservations,
   ...withTasks,
   holdLimits,

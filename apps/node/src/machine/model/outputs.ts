@@ -46,6 +46,8 @@ export type NodeFact =
   /** A single-node cluster saved locks for its next incarnation, or that incarnation restored them. */
   | ({ readonly kind: 'locks-saved' } & SavedCounts)
   | ({ readonly kind: 'locks-restored' } & SavedCounts)
+  /** The store has no room for some tickets or `runOnce` markers. A stop of all nodes loses those. */
+  | { readonly kind: 'reservations-volatile'; readonly all: number; readonly volatile: number }
   | { readonly kind: 'authority-lost' }
   | { readonly kind: 'authority-regained' }
   | { readonly kind: 'membership'; readonly fact: MembershipFact }

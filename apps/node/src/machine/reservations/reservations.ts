@@ -8,6 +8,8 @@ import type {
   ViewMember,
 } from '@holdfast/membership'
 import type { Epoch, Instant, NodeId, NodeName } from '@holdfast/primitives'
+import { isAlone } from '../model/engine-view.ts'
+import type { Outbox } from '../peers/outbox.ts'
 import {
   ABANDONED,
   type Change,
@@ -19,6 +21,7 @@ import {
 import { Primary } from './primary.ts'
 import { Replica } from './replica.ts'
 import { snapshotMessages } from './snapshot.ts'
+import { VolatileWarning } from './volatile-warning.ts'
 
 /** How many reservations of a purge a member asks to end at once. */
 const ENDING_MAX = 256
@@ -27,6 +30,7 @@ interface Context {
   readonly self: NodeName
   readonly membership: Membership
   readonly engine: LockEngine
+  readonly outbox: Outbox
   send(to: NodeId, message: ReservationMessage, now: Instant): void
 }
 
@@ -61,10 +65,30 @@ export class Reservations {
   #store: AttachmentPort | undefined
   #round: Round | undefined
   #asks = 0
+  #restored: readonly AttachedItem[] = []
+  readonly #warning = new VolatileWarning()
 
   constructor(node: Context) {
     this.#node = node
     this.#replica = new Replica(node.engine.reserved)
+  }
+
+  // --- the restart of a single node (V9) --------------------------------------------------------
+
+  get needsSaving(): boolean {
+    return this.#store === undefined && !this.#replica.isEmpty
+  }
+
+  /** What the next incarnation needs. */
+  save(now: Instant): readonly AttachedItem[] {
+    if (!this.needsSaving) return []
+    const { unwanted } = this.#node.engine.reserved
+    return this.#replica.items(now).filter(({ id }) => !unwanted.has(id))
+  }
+
+  /** Call this before the first view. The TTLs count from that view. */
+  restore(items: readonly AttachedItem[]): void {
+    this.#restored = items
   }
 
   // --- views ------------------------------------------------------------------------------------
@@ -95,6 +119,10 @@ export class Reservations {
       ending: new Set(),
     }
     this.#round = round
+    // Another voter could have granted these locks since.
+    const restored = isAlone(view, this.#node.self) ? this.#restored.map((item) => ({ item })) : []
+    this.#restored = []
+    this.#replica.add(restored, now)
     if (self !== primaryId) return
     const stored = this.isSynced ? undefined : this.#store?.load(view.epoch, now)
     const rows = stored?.map((item) => ({ item })) ?? this.#replica.rows(now)
@@ -232,6 +260,9 @@ export class Reservations {
     if (round.primary !== undefined) this.#serve(round, round.primary, now)
     // The primary's own acknowledgement may commit a change, and cause the next one.
     while (this.#acknowledge(round, now));
+    const counts = this.counts()
+    if (this.#warning.isDue(counts.volatile, now))
+      this.#node.outbox.observe({ kind: 'reservations-volatile', ...counts })
   }
 
   #endUnwanted({ ending }: Round, now: Instant): void {

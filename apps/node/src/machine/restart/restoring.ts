@@ -11,10 +11,12 @@ import { asStale, type LockEngine, type SavedLock } from '@holdfast/lock-engine'
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { SessionNumber } from '../model/inputs.ts'
 import type { NodeMachineOptions } from '../model/options.ts'
+import type { Reservations } from '../reservations/reservations.ts'
 import type { Route } from '../routes/route-table.ts'
 import type { Routes } from '../routes/routes.ts'
 import type { SessionManager } from '../sessions/session-manager.ts'
 import { type Saved, type SavedProgram, type SavedRecord, UNKNOWN } from './saved-record.ts'
+import { withoutValue } from './saved-reservations.ts'
 
 /**
  * Session numbers for restored orphans start here, far above any that an incarnation assigns in its first
@@ -28,6 +30,7 @@ const MARKER_LAG_MS: Millis = 5_000
 /** The parts of the node that a restart uses. */
 export interface RestartParts {
   readonly engine: LockEngine
+  readonly reservations: Reservations
   readonly record: SavedRecord
   readonly sessionManager: SessionManager
   readonly routes: Routes
@@ -66,11 +69,12 @@ export class Restoring {
     this.waitsFullLease = saved !== undefined && saved.ids === undefined
     if (saved === undefined) return
     const ageMs = timeOfDay === undefined || saved.at === undefined ? 0 : timeOfDay - saved.at
-    const { orphans = [] } = saved
+    const { orphans = [], reservations = [] } = saved
     const isStale = Math.abs(ageMs) > saved.keptMs // K5
     const kept = isStale ? orphans.map(withStaleLocks) : orphans
     this.#sessionsWithPersistentLocks = kept.filter(({ bequests }) => bequests !== undefined)
     this.#steps.push(this.#restore(kept, isStale ? {} : saved))
+    node.reservations.restore(isStale ? reservations.map(withoutValue) : reservations)
     node.record.carryForward(saved)
   }
 
@@ -93,13 +97,14 @@ export class Restoring {
     orphans: readonly SavedProgram[],
     { values = [], hasAllValues }: Pick<Saved, 'values' | 'hasAllValues'>,
   ): Steps {
-    const { engine, record } = this.#node
+    const { engine, record, reservations } = this.#node
     if (hasAllValues === true) engine.expectAllValues()
     for (const value of values) {
       engine.restoreValue(value)
       yield
     }
-    record.observe('locks-restored', yield* this.#createOrphans(orphans))
+    const count = yield* this.#createOrphans(orphans)
+    record.observe('locks-restored', count + reservations.counts().all)
   }
 
   /** Returns the number of orphans. */

@@ -22,7 +22,7 @@
  * - K5: Value blocks from a save older than `keptMs` are invalid, because another incarnation may have
  *   granted locks since.
  * - K6: A purged or adopted orphan never reappears. So the node accepts no lock calls after saving, and only
- *   a graceful shutdown writes orphans.
+ *   a graceful shutdown writes orphans. The same holds for reservations.
  * - K7: A saved session's persistent locks become orphans only once `keptMs` has elapsed and no route can
  *   reclaim them.
  *
@@ -38,7 +38,8 @@ import {
   type SavedValue,
   savedLocksMax,
 } from '@holdfast/lock-engine'
-import { ORDERED_PROMISE_MAX } from '@holdfast/membership'
+import { type AttachedItem, ORDERED_PROMISE_MAX } from '@holdfast/membership'
+import { isAttachedItem } from '@holdfast/membership/internal'
 import type { Instant, Millis } from '@holdfast/primitives'
 import {
   type Check,
@@ -63,10 +64,10 @@ export interface SavedProgram extends SavedSession {
 /** The field `saved` of the node's record. */
 export interface Saved {
   /**
-   * Absent in format 1, which stores the held locks in `sessions`. Only format 3 has saved persistent locks
-   * (`bequests`) and hand-overs.
+   * Absent in format 1, which stores the held locks in `sessions`. Format 3 adds saved persistent locks
+   * (`bequests`) and hand-overs by orphans, and format 4 `reservations`.
    */
-  readonly format?: 2 | 3
+  readonly format?: 2 | 3 | 4
   readonly keptMs: Millis
   /** Empty from format 2 on, so that an older release waits for `keptMs`. */
   readonly sessions: readonly SavedProgram[]
@@ -75,6 +76,8 @@ export interface Saved {
    */
   readonly ids?: readonly string[]
   readonly orphans?: readonly SavedProgram[]
+  /** Tickets and markers, with the TTL that was left at the save. */
+  readonly reservations?: readonly AttachedItem[]
   readonly values?: readonly SavedValue[]
   /**
    * True if every resource missing from `values` had an empty value block, so that a million plain locks take
@@ -85,6 +88,12 @@ export interface Saved {
   readonly at?: number
   /** In format 1: the locks may have changed since the save. */
   readonly isStale?: boolean
+}
+
+/** The oldest format that fits, so that a rollback loses as little as possible. */
+function formatOf({ orphans, reservations }: Pick<Saved, 'orphans' | 'reservations'>): 2 | 3 | 4 {
+  if (reservations !== undefined) return 4
+  return orphans?.some(needsFormat3) ? 3 : 2
 }
 
 function needsFormat3({ bequests, locks }: SavedProgram): boolean {
@@ -100,7 +109,8 @@ const isSavedProgram: Check<SavedProgram> = (value) => isSavedSession(value) && 
 const isSaved = hasShape<Saved>(
   { keptMs: isUint(ORDERED_PROMISE_MAX), sessions: isListOf(isSavedProgram, savedLocksMax) },
   {
-    format: (value) => value === 2 || value === 3,
+    format: (value) => value === 2 || value === 3 || value === 4,
+    reservations: isListOf(isAttachedItem, savedLocksMax),
     ids: isListOf(isText(64), savedLocksMax),
     orphans: isListOf(isSavedProgram, savedLocksMax),
     values: isListOf(isSavedValue, savedLocksMax),
@@ -171,14 +181,13 @@ export class SavedRecord {
   }
 
   save(
-    saved: Pick<Saved, 'keptMs' | 'ids' | 'orphans' | 'values' | 'hasAllValues'>,
+    saved: Pick<Saved, 'keptMs' | 'ids' | 'orphans' | 'reservations' | 'values' | 'hasAllValues'>,
     write: number,
     now: Instant,
   ): void {
     const at =
       this.#wallClockOffset === undefined ? undefined : Math.round(this.#wallClockOffset + now)
-    const format = saved.orphans?.some(needsFormat3) ? 3 : 2
-    this.#saved = defined<Saved>({ format, sessions: [], ...saved, at })
+    this.#saved = defined<Saved>({ format: formatOf(saved), sessions: [], ...saved, at })
     this.store(write)
   }
 

@@ -1,5 +1,5 @@
 /**
- * Saves sessions, orphans and value blocks during the graceful shutdown of a single-node cluster. See
+ * Saves sessions, orphans, reservations and value blocks during the graceful shutdown of a single-node cluster. See
  * `saved-record.ts` for the design.
  *
  * Invariant (K1, K6): locks do not change once the snapshot is taken, and clients are granted `keptMs` only
@@ -11,6 +11,7 @@ import { defined } from '@holdfast/primitives/internal'
 import type { NodeInput, SessionNumber } from '../model/inputs.ts'
 import type { RestartParts, Restoring } from './restoring.ts'
 import { type SavedProgram, WRITE_TO_SAVE } from './saved-record.ts'
+import { thoseThatFit } from './saved-reservations.ts'
 import type { SavedSessions } from './saved-sessions.ts'
 
 export class Saving {
@@ -60,24 +61,24 @@ export class Saving {
         program: sessionManager.programOf(session),
       }),
     )
-    if (listed.length + orphans.length === 0) {
+    const reserved = this.#node.reservations.save(now)
+    if (listed.length + orphans.length + reserved.length === 0) {
       this.#list.clear()
       sessionManager.lifetimes.closeForRestart([], 0, now)
       return
     }
+    const ids = [...new Set([...listed.map(({ id }) => id), ...this.#restoring.awaited])]
+    const rest = { keptMs: this.#keptMs, ids, orphans, ...engine.saveValues(sessions) }
+    const reservations = thoseThatFit(reserved, rest)
     this.#sessions = sessions
     this.#locks = [
+      reservations.length,
       ...sessions.map((one) => engine.countsOf(one).held),
       ...orphans.map(({ locks }) => locks.length),
     ].reduce((a, b) => a + b)
     this.phase = 'writing'
     this.#list.freeze()
-    const ids = [...new Set([...listed.map(({ id }) => id), ...this.#restoring.awaited])]
-    record.save(
-      { keptMs: this.#keptMs, ids, orphans, ...engine.saveValues(sessions) },
-      WRITE_TO_SAVE,
-      now,
-    )
+    record.save(reservations.length > 0 ? { ...rest, reservations } : rest, WRITE_TO_SAVE, now)
   }
 
   /**

@@ -234,24 +234,31 @@ describe('with a lease that a test can wait out', () => {
   })
 })
 
-test('tickets and their times survive the restart of a node that is alone', async () => {
-  const dataDir = await mkdtemp(join(tmpdir(), 'hand-over-'))
-  onTestFinished(() => rm(dataDir, { recursive: true }))
-  const options = { name: 'n1', dataDir, listen: { port: 0 } }
-  const before = await createNode(options)
-  const web = await before.connect()
-  const ticket = await handOver(await web.lockspace('s').acquire('kept', { keep: true }), LONG)
-  await handOver(await web.lockspace('s').acquire('ending'), { withinMs: 2_000 })
-  await web.close()
-  await before.leave()
-  await before.close()
-  await using after = await createNode(options)
-  await using cluster = await after.connect()
-  const worker = cluster.lockspace('s')
-  await expect(worker.acquireOrphan('kept')).rejects.toThrow(OrphanNotFoundError)
-  expect((await redeem(worker, ticket)).held).toBe(true)
-  await worker.acquire('ending')
-})
+test.each(['reservations', 'the orphans of 0.3.0'])(
+  'tickets and their times survive the restart of a node that is alone, as %s',
+  async (kind) => {
+    const put = vi.spyOn(Reservations.prototype, 'put')
+    onTestFinished(() => put.mockRestore())
+    if (kind !== 'reservations')
+      put.mockImplementation((_, answer, now) => answer('unsupported', now))
+    const dataDir = await mkdtemp(join(tmpdir(), 'hand-over-'))
+    onTestFinished(() => rm(dataDir, { recursive: true }))
+    const options = { name: 'n1', dataDir, listen: { port: 0 } }
+    const before = await createNode(options)
+    const web = await before.connect()
+    const ticket = await handOver(await web.lockspace('s').acquire('kept', { keep: true }), LONG)
+    await handOver(await web.lockspace('s').acquire('ending'), { withinMs: 2_000 })
+    await web.close()
+    await before.leave()
+    await before.close()
+    await using after = await createNode(options)
+    await using cluster = await after.connect()
+    const worker = cluster.lockspace('s')
+    await expect(worker.acquireOrphan('kept')).rejects.toThrow(OrphanNotFoundError)
+    expect((await redeem(worker, ticket)).held).toBe(true)
+    await worker.acquire('ending')
+  },
+)
 
 test('a cluster for tests has tickets, and wrong input is named', async () => {
   await using cluster = await testCluster()

@@ -41,6 +41,13 @@ describe('a swap', () => {
     expect(await recordOf(`kubernetes:?${new URLSearchParams(options)}`, 'c')).toEqual(record)
   })
 
+  test('of tickets lets a running keepalive finish first', async () => {
+    const { store, steps, secret } = await startMock()
+    steps.push(fail(429))
+    await Promise.all(['c', 'c.tickets'].map((name) => store.swap(name, undefined, record, signal)))
+    expect(Object.keys(secret.data)).toEqual(['record.c', 'record.c.tickets'])
+  })
+
   test('wins when a proxy sends it twice', async () => {
     const { store, steps } = await startMock()
     steps.push(pass, (usual) => usual() && usual())

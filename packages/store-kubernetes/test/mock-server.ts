@@ -33,8 +33,11 @@ export async function startMock(host = '127.0.0.1') {
   write('namespace', 'shop')
   const metadata = { uid: 'one', resourceVersion: '1' }
   const secret = { kind: 'Secret', type: 'Opaque', metadata, data: {} }
+  /** The bytes of each version of the Secret. */
+  const sizes: number[] = []
   const change = (data = {}): Answer => {
     Object.assign(secret.data, data)
+    sizes.push(Object.values(secret.data).map(atob).join('').length)
     metadata.resourceVersion += '1'
     return [200, secret]
   }
@@ -67,6 +70,7 @@ export async function startMock(host = '127.0.0.1') {
     options,
     port,
     secret,
+    sizes,
     steps,
     requests,
     change,

@@ -2,6 +2,7 @@ import { execFileSync } from 'node:child_process'
 import { dirname, join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import pg from 'pg'
+import type { Pair } from '../measure/lanes.ts'
 import { asUser, findProgram, type Server, startServer } from './server.ts'
 
 const USER = 'postgres'
@@ -55,5 +56,21 @@ export async function openPostgresLocks(port: number): Promise<PostgresLocks> {
   return {
     lock: (key) => client.query({ ...lock, values: [key] }),
     unlock: (key) => client.query({ ...unlock, values: [key] }),
+  }
+}
+
+/** A job table with this backlog. The result inserts a job and deletes it, on one connection for each lane. */
+export async function openJobTable(port: number, lanes: number, backlog: number): Promise<Pair> {
+  const pool = await Promise.all(Array.from({ length: lanes }, () => connect(port)))
+  await pool[0]?.query(`create table jobs (name text primary key, expires timestamptz not null);
+    insert into jobs select 'waiting/' || n, now() from generate_series(1, ${backlog}) as n`)
+  const insert = { name: 'insert', text: "insert into jobs values ($1, now() + '1 hour')" }
+  const remove = { name: 'delete', text: 'delete from jobs where name = $1' }
+  let last = 0
+  return async (lane) => {
+    last += 1
+    const [client, values] = [pool[lane] as pg.Client, [`order/${last}`]]
+    await client.query({ ...insert, values })
+    await client.query({ ...remove, values })
   }
 }

@@ -22,6 +22,7 @@ import { scaleRows } from './scale.ts'
 import { semaphoreRows } from './semaphore.ts'
 import { storeRows } from './store.ts'
 import { stressRows } from './stress.ts'
+import { ticketRows } from './tickets.ts'
 
 /** The rows of `pnpm bench cluster`. Their nodes are daemons. */
 const clusterRows: readonly Row[] = [
@@ -41,6 +42,7 @@ export const groups: ReadonlyMap<string, readonly Row[]> = new Map([
   ['latency', latencyRows],
   ['semaphore', semaphoreRows],
   ['fleet', fleetRows],
+  ['tickets', ticketRows],
 ])
 
 /** All benchmarks, in table order. */
@@ -53,6 +55,7 @@ export const rows: readonly Row[] = [
   ...coldRows,
   ...remoteRows,
   ...storeRows,
+  ...ticketRows,
   ...replicaRows,
   ...clusterRows,
   ...agentRows,

@@ -1,15 +1,29 @@
-/** A replica that answers each line of its input: `give NAME`, `redeem TICKET`, `try NAME`, `run NAME`, `finish NAME` or `hang NAME`. */
+/** A replica that answers each line of its input, such as `give NAME`. Arguments: the store's URL, and options as JSON. */
 import { createInterface } from 'node:readline'
 import { handOver, redeem } from '@holdfast/client'
 import { runOnce } from '@holdfast/client/recipes'
 import { embed } from '@holdfast/node'
+import { etcd } from '@holdfast/store-etcd'
+import { kubernetes } from '@holdfast/store-kubernetes'
 import { postgres } from '@holdfast/store-postgres'
+import { sqlite } from '@holdfast/store-sqlite'
 
-const store = postgres(process.argv[2])
-const cluster = await embed({ store, listen: { port: 0 }, quickStart: true, closeOn: ['SIGTERM'] })
+const [url, given] = process.argv.slice(2)
+const store = ({ postgres, etcds: etcd, kubernetes }[url.split(':')[0]] ?? sqlite)(url)
+const cluster = await embed({
+  store,
+  listen: { port: 0 },
+  quickStart: true,
+  closeOn: ['SIGTERM'],
+  ...JSON.parse(given),
+})
 const space = cluster.lockspace('jobs')
 const atLeastMs = 600_000
+const held = new Map()
 const commands = {
+  hold: async (name) => held.set(name, await space.acquire(name)).has(name),
+  holds: async (name) => !held.get(name).signal.aborted,
+  pass: async (name) => (await redeem(space, await commands.give(name))).unlock().then(() => true),
   give: async (name) => handOver(await space.acquire(name), { withinMs: atLeastMs }),
   redeem: (ticket) => redeem(space, ticket).then(({ name }) => name),
   try: async (name) => (await space.tryAcquire(name)) !== undefined,
@@ -31,7 +45,14 @@ const commands = {
       void runOnce(space, name, job, { atLeastMs, leaveMark: true })
     }),
 }
+// A line with several arguments runs the command for each, and answers with as many words.
 for await (const line of createInterface({ input: process.stdin })) {
-  const [command, argument] = line.split(' ')
-  console.log(String(await commands[command](argument).catch(({ name }) => name)))
+  const [command, ...words] = line.split(' ')
+  const queue = words.entries()
+  const lane = async () => {
+    for (const [at, word] of queue)
+      words[at] = String(await commands[command](word).catch(({ name }) => name))
+  }
+  await Promise.all(Array.from({ length: 500 }, lane))
+  console.log(words.join(' '))
 }

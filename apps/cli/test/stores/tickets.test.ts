@@ -1,25 +1,7 @@
 /** Tickets and `runOnce` markers outlive real processes on a real PostgreSQL. */
-import { spawn } from 'node:child_process'
-import { once } from 'node:events'
-import { join } from 'node:path'
-import { createInterface } from 'node:readline'
-import { expect, onTestFinished } from 'vitest'
-import { SOURCE } from '../running.ts'
+import { expect } from 'vitest'
 import { needs, newFolder, startPostgres, urlAt } from './servers.ts'
-
-async function startReplica(url: string, folder: string) {
-  const args = [SOURCE, join(import.meta.dirname, 'job-replica.ts'), url]
-  const env = { ...process.env, TMPDIR: folder }
-  const child = spawn(process.execPath, args, { env, stdio: ['pipe', 'pipe', 'inherit'] })
-  onTestFinished(() => void child.kill('SIGKILL'))
-  const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]()
-  const ask = async (line: string) => {
-    child.stdin.write(`${line}\n`)
-    return (await lines.next()).value
-  }
-  await ask('try anything')
-  return { ask, stop: (signal) => child.kill(signal) && once(child, 'exit') }
-}
+import { startReplica } from './start-replica.ts'
 
 needs('initdb')(
   'they survive the death of one replica, and the stop and the crash of all',

@@ -8,8 +8,10 @@ import { handOver, json, OrphanNotFoundError, redeem } from '@holdfast/client'
 import { runOnce } from '@holdfast/client/recipes'
 import { testCluster } from '@holdfast/client/testing'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
+import { openRecordStore } from '../src/host/record-store.ts'
 import { createNode } from '../src/index.ts'
 import { VolatileWarning } from '../src/machine/reservations/volatile-warning.ts'
+import { thoseThatFit } from '../src/machine/restart/saved-reservations.ts'
 import { nodes, token, useNodes } from './busy-programs.ts'
 import { patient } from './memory-nodes.ts'
 
@@ -184,6 +186,18 @@ describe('a single node', () => {
     await handOver(await space.acquire('a'), { withinMs: 50 })
     await space.acquire('a')
   })
+
+  test.each([1, 255])(
+    'saves no more than its file takes, with names of %d bytes',
+    async (length) => {
+      const item = { id: randomUUID(), text: 'ü'.repeat(length), forMs: 1, mayReappear: false }
+      const rest = { values: Array(20_000).fill({ name: item.text, bytes: new Uint8Array(64) }) }
+      const reservations = thoseThatFit(Array(100_000).fill(item), rest)
+      expect(reservations.length).toBeGreaterThan(4_000)
+      const file = await openRecordStore((await onDisk()).dataDir)
+      await file.write({ ...rest, reservations }).finally(file.close)
+    },
+  )
 
   test('leaves with a ticket that it cannot save', async () => {
     const node = await start({ name: 'n1' })

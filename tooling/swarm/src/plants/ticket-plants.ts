@@ -48,6 +48,7 @@ const bugs: readonly Bug[] = [
 const ofSingleNode: readonly Bug[] = [
   {
     name: 'reservations-not-saved',
+    seed: 2,
     file: 'apps/node/src/machine/restart/saving.ts',
     find: 'this.#node.reservations.save(now)',
     replace: '[]',

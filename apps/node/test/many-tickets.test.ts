@@ -199,6 +199,21 @@ describe('a single node', () => {
     },
   )
 
+  test('does not save a restored ticket again once it is redeemed', async () => {
+    const options = await onDisk()
+    const inOneRun = async (step) => {
+      const node = await start(options)
+      const cluster = await node.connect()
+      return await step(cluster.lockspace('s')).finally(() =>
+        cluster.close().then(() => stop(node)),
+      )
+    }
+    const ticket = await inOneRun(async (space) => handOver(await space.acquire('a'), LONG))
+    const use = (space) => redeem(space, ticket)
+    await inOneRun(use)
+    await expect(inOneRun(use)).rejects.toThrow(OrphanNotFoundError)
+  })
+
   test('leaves with a ticket that it cannot save', async () => {
     const node = await start({ name: 'n1' })
     const cluster = await node.connect()

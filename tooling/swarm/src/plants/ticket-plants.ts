@@ -70,14 +70,6 @@ const ofSingleNode: readonly Bug[] = [
     schedule: 'tickets-killed-alone',
     note: 'a crash after a restart brings a redeemed ticket back',
   },
-  {
-    name: 'reservations-restored-twice',
-    file: 'apps/node/src/machine/reservations/reservations.ts',
-    find: 'this.#restored = []',
-    replace: '',
-    schedule: 'tickets-alone',
-    note: 'each view of a single node brings its saved tickets back',
-  },
 ]
 
 /** The mutations of the rules by which a lock goes from one program to another. */

@@ -107,4 +107,19 @@ const markedRun: Job = async (context) => {
   await runOnce(cluster.lockspace(SPACE), name, () => look().finally(() => done.abort()), options)
 }
 
+/** Each ticket of one world's backlog is tried again and again, so also several restarts after its use. */
+export function createBacklogJob(): Job {
+  const [backlog, used] = [[] as string[], new Set<string>()]
+  return async (context) => {
+    const { cluster, random } = context
+    const lock = await cluster.lockspace(SPACE).acquire(random.hex16())
+    backlog.push(await handOver(lock, { withinMs: LONG_MS }).finally(() => lock.release()))
+    for (const ticket of [random.pick(backlog), random.pick(backlog)]) {
+      if ((await tokenFor(context, ticket)) === undefined) continue
+      if (used.has(ticket)) throw new Violation('programs', 'a ticket of the backlog worked twice')
+      used.add(ticket)
+    }
+  }
+}
+
 export const reservationJobs: readonly Job[] = [lateRedeemer, backlog, rivalRedeemers, markedRun]

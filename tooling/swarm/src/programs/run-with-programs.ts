@@ -30,7 +30,7 @@ import { connectTo, type Fate, Program, type ProgramSetup } from './program.ts'
 import { ProgramChecker } from './program-checker.ts'
 import { orphanAdopter, rareJobs } from './rare-jobs.ts'
 import { loadConnectionThread } from './replace-system.ts'
-import { reservationJobs } from './reservation-jobs.ts'
+import { createBacklogJob, reservationJobs } from './reservation-jobs.ts'
 import { teamMember } from './rights-jobs.ts'
 import { Sockets } from './sockets.ts'
 import { detectsDeadlocks } from './task-cycles.ts'
@@ -184,6 +184,10 @@ function drawJobs({ simulation, options }: World, random: Random): readonly Job[
   const menu = random.chance(1, 3)
     ? [...usual.slice(0, 2), convertThenRelease, convertThenRelease, pruner]
     : usual
+  if (options.reservations && options.schedule?.endsWith('-alone')) {
+    const backlog = createBacklogJob()
+    return reservationJobs.flatMap((job) => [job, backlog, backlog])
+  }
   if (options.reservations) return [...reservationJobs, ...reservationJobs, ...ticketJobs]
   if (options.hasAccessFile) return jobs.flatMap((job) => [job, teamMember, teamMember])
   if (options.schedule === 'late-callbacks') return [lateCallbacks]

@@ -37,10 +37,13 @@ const ticketsAlone: readonly Schedule[] = [
   inRounds({
     name: 'tickets-killed-alone',
     prepare: (options) => ({ ...restartsAlone.prepare(options), reservations: 'may be lost' }),
-    lengthInLeases: 3,
+    lengthInLeases: 6,
     round(stage, node) {
-      if (stage.world.counts.rounds % 2 === 0) return stage.restart(node)
-      stage.after(stage.promiseMs, () => node.give({ kind: 'leave' }))
+      const crashes = stage.world.counts.rounds % 2 === 0
+      // The programs first redeem some of the restored tickets.
+      stage.after(4 * stage.promiseMs, () =>
+        crashes ? stage.restart(node) : node.give({ kind: 'leave' }),
+      )
     },
   }),
   {

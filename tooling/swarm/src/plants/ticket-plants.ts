@@ -57,10 +57,16 @@ const ofSingleNode: readonly Bug[] = [
   },
   {
     name: 'saved-reservations-stay',
+    seed: 2,
     file: 'apps/node/src/machine/restart/saved-record.ts',
     find: '{ format: formatOf(saved),',
     replace: '{ reservations: this.#saved?.reservations, format: formatOf(saved),',
     also: [
+      {
+        file: 'apps/node/src/machine/restart/saved-sessions.ts',
+        find: 'record.forget()',
+        replace: 'void record',
+      },
       {
         file: 'apps/node/src/machine/restart/saved-record.ts',
         find: 'sessions: [], ids, at }',

@@ -3,6 +3,7 @@ import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
+import { TIMING_DEFAULT } from '@holdfast/membership'
 import { sqlite } from '@holdfast/store-sqlite'
 import { expect, onTestFinished, test } from 'vitest'
 import { embed } from '../src/index.ts'
@@ -41,11 +42,12 @@ async function startReplica(prefix: readonly string[], options: object, tmp?: st
   }
 }
 
-async function startHere(file: string) {
+async function startHere(file: string, more = {}) {
   const cluster = await embed({
     ...OPTIONS,
     store: sqlite(file),
     thread: false,
+    ...more,
     onEvent: () => undefined,
   })
   onTestFinished(() => cluster.embedded.close())
@@ -90,6 +92,19 @@ test('a node without a thread, and one on a custom store, tell their peer', PATI
   expect(outcomes).toEqual(kinds.map(() => ({ code: 3, wasLost: true })))
   await shop.acquire('order')
 })
+
+test(
+  'nobody waits out the lease of a script without clients, even on another host',
+  PATIENT,
+  async () => {
+    const [file, timing] = [await newFile(), { ...TIMING_DEFAULT, promiseMs: 300_000 }]
+    const shop = await startHere(file, { timing })
+    await shop.acquire('first')
+    const end = await startReplica([], { file, timing })
+    await end('exit')
+    expect((await shop.acquire('order')).held).toBe(true)
+  },
+)
 
 test('replicas that all leave wait for no master of their orphans', PATIENT, async () => {
   const file = await newFile()

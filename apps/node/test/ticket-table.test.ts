@@ -2,9 +2,12 @@
 /** The table of tickets and markers, in custom stores with and without rows. */
 import { randomUUID } from 'node:crypto'
 import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { handOver, json, OrphanNotFoundError, redeem } from '@holdfast/client'
+import { sqlite } from '@holdfast/store-sqlite'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { createNode } from '../src/index.ts'
+import { folderOfTest } from './folder.ts'
 
 const LONG = { withinMs: 3_600_000 }
 
@@ -113,6 +116,18 @@ test('a store that gains rows keeps its tickets, over several writes and reads',
   await Promise.all(tickets.slice(1).map((one) => redeem(space, one)))
   await give('in a free slot')
   expect([data.texts.length, data.texts.filter(Boolean).length]).toEqual([1_100, 2])
+})
+
+test('a wrapper from before rows sees every write', async () => {
+  const [inner, texts] = [sqlite(join(await folderOfTest(), 'holdfast.db')), []]
+  const swap = (...args) => texts.push(args[2].text) && inner.swap(...args)
+  await using node = await createNode({
+    store: { ...inner, swap },
+    listen: { port: 0 },
+    quickStart: true,
+  })
+  await handOver(await (await node.connect()).lockspace('s').acquire('wrapped'), LONG)
+  expect(texts.join()).toContain('wrapped')
 })
 
 test.each([

@@ -6,7 +6,7 @@ import { X509Certificate } from 'node:crypto'
 import { closeSync, openSync, readSync, statSync } from 'node:fs'
 import { StoreSetupError } from './store.ts'
 
-export { type Portable, portable, portableOf, type StoreSpec } from './portable.ts'
+export { hasRows, type Portable, portable, portableOf, type StoreSpec } from './portable.ts'
 
 const FILE_BYTES_MAX = 2 ** 20
 

@@ -40,10 +40,13 @@ interface Mark extends Portable {
 /** A program may have two copies of this package. */
 const MARK = Symbol.for('holdfast.store.portable.1')
 
+const OWNER = Symbol.for('holdfast.store.owner.1')
+
 /** Marks a built-in store as one that a thread may copy. */
 export function portable(store: Store, how: Portable): Store {
   let noted: string | undefined
   const original = { ...store, ...(store.place && { place: () => store.place?.() ?? noted }) }
+  if (store.swapRows) Reflect.set(store.swapRows, OWNER, store)
   const notePlace = (place: string): void => {
     noted = place
   }
@@ -56,4 +59,11 @@ export function portableOf(store: Store): Mark | undefined {
   const mark: Mark | undefined = Reflect.get(store, MARK)
   const isSame = ([key, value]: [string, unknown]): boolean => Reflect.get(store, key) === value
   return mark?.original && Object.entries(mark.original).every(isSame) ? mark : undefined
+}
+
+/** False for a wrapper that replaces `read` or `swap`, and inherits the calls on rows: those would bypass it. */
+export function hasRows(store: Store): boolean {
+  if (!store.readRows || !store.swapRows) return false
+  const owner: Store | undefined = Reflect.get(store.swapRows, OWNER)
+  return owner === undefined || (owner.read === store.read && owner.swap === store.swap)
 }

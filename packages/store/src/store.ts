@@ -133,6 +133,13 @@ export class StoreSetupError extends Error {
   }
 }
 
+Object.defineProperty(StoreSetupError, Symbol.hasInstance, {
+  value(this: unknown, value: unknown): boolean {
+    const isOwn = Function.prototype[Symbol.hasInstance].call(this, value)
+    return isOwn || (this === StoreSetupError && StoreSetupError.is(value))
+  },
+})
+
 /**
  * Throws `StoreSetupError` for a URL whose password has a bare `/`, `?` or `#`. A parser would take a part of that
  * password for a host or a path, which messages then show. The same holds for a missing `?`.

@@ -239,7 +239,8 @@ export class RunningIncarnation {
   exit(): void {
     this.#stopActing()
     this.dispatcher.closeEmbedded()
-    this.#machine?.handle({ kind: 'exit' }, this.#clock.now())
+    const hadClients = this.#parts.options.register?.hadClients?.()
+    this.#machine?.handle({ kind: 'exit', hadClients }, this.#clock.now())
     for (const output of this.#machine?.drain() ?? []) {
       if (output.kind === 'send')
         this.#peers.send(output.to, { datagrams: output.packet.datagrams })

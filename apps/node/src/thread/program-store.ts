@@ -1,6 +1,6 @@
 /** Serves the program's store to the node's thread: its settings, or else its calls. */
 import type { Store, StoredRecord, StoreTimeline } from '@holdfast/store'
-import { portableOf } from '@holdfast/store/internal'
+import { hasRows, portableOf } from '@holdfast/store/internal'
 import type { StoreMethod, StoreOutline, ToThread } from './protocol.ts'
 
 export function serveStore(thread: ToThread, store: Store): StoreOutline {
@@ -23,7 +23,7 @@ export function serveStore(thread: ToThread, store: Store): StoreOutline {
     },
   })
   const { description, host, defaultOutageMs, place, noteStart, timeline, writeLimit } = store
-  const rows = !!(store.readRows && store.swapRows)
+  const rows = hasRows(store)
   return {
     description,
     defaultOutageMs,

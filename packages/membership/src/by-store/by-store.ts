@@ -138,7 +138,7 @@ const byStore: Agreement<StoreState> = {
       onResponse(state, input)
       onTableResponse(state, input)
     }
-    if (input.kind === 'exit') onExit(state)
+    if (input.kind === 'exit') onExit(state, input.hadClients ?? true)
     if (input.kind === 'clock-jumped') ageWrites(state, input.lostMs)
   },
   onTimer(state, timer) {
@@ -197,7 +197,7 @@ function heartbeatPart(state: StoreState, view: View): HeartbeatPart {
 
 function receive(state: StoreState, from: ProcessId, message: MembershipMessage): void {
   if (message.kind === 'support') learnWriteAge(state, from, message)
-  if (message.kind === 'exited') onPeerExited(state, from)
+  if (message.kind === 'exited') onPeerExited(state, from, message.hadClients ?? true)
   if (message.kind !== 'heartbeat') return
   supportWithAge(state, from, message)
   const { view } = state.memory

@@ -13,7 +13,7 @@ import type { Nearby } from '../model/inputs.ts'
 import { deathOf } from '../model/journal.ts'
 import type { SharedRecord } from '../model/shared-record.ts'
 import { waitMs } from '../model/timing.ts'
-import { type Ghost, isMember, type ProcessId, processKey, type View } from '../model/view.ts'
+import { type Ghost, isMember, type ProcessId, type View } from '../model/view.ts'
 import { longestLeaseMs, waitOutMs } from '../rules/agreed-timing.ts'
 import { judgePeers } from '../rules/local-health.ts'
 import { halt, peersOf, send } from '../rules/state.ts'
@@ -40,21 +40,26 @@ export function noteDeaths(state: StoreState, nearby: Nearby): void {
     known: state.now - formerWatch.knownMs,
     watched: state.now - formerWatch.watchedMs,
   }
-  state.deaths.withoutClients = new Set(dead.filter((one) => !one.hadClients).map(processKey))
+  const told = [...state.deaths.withoutClients].filter((death) => state.events.has(death))
+  state.deaths.withoutClients = new Set([
+    ...told,
+    ...dead.filter((one) => !one.hadClients).map(deathOf),
+  ])
   for (const process of dead) noteEvent(state, deathOf(process))
 }
 
 /** Stops this incarnation, in the same step in which it tells the members so. */
-export function onExit(state: StoreState): void {
+export function onExit(state: StoreState, hadClients: boolean): void {
   const { view } = state.memory
   for (const node of view ? peersOf(view, state.self.node) : [])
-    send(state, node, { kind: 'exited' })
+    send(state, node, { kind: 'exited', hadClients })
   halt(state, 'the process exits')
 }
 
-export function onPeerExited(state: StoreState, from: ProcessId): void {
+export function onPeerExited(state: StoreState, from: ProcessId, hadClients: boolean): void {
   const { view } = state.memory
   noteEvent(state, deathOf(from))
+  if (!hadClients) state.deaths.withoutClients.add(deathOf(from))
   if (view === undefined || !isMember(view, from)) return
   state.members.condemn(from.node)
   judgePeers(state)
@@ -68,7 +73,7 @@ export function leaseWaitMs(view: View): Millis {
 /** When the last client stops relying on that process. Infinity without proof of its death. */
 export function harmlessAt(state: StoreState, view: View, process: ProcessId): Instant {
   const diedAt = timeOf(state, deathOf(process))
-  return state.deaths.withoutClients.has(processKey(process)) ? diedAt : diedAt + leaseWaitMs(view)
+  return state.deaths.withoutClients.has(deathOf(process)) ? diedAt : diedAt + leaseWaitMs(view)
 }
 
 /**

@@ -133,8 +133,8 @@ export function initialVisibility(): WriteVisibility {
 
 /** See `dead-processes.ts`. */
 interface Deaths {
-  /** The dead processes of this machine on which no session lease rests. */
-  withoutClients: ReadonlySet<string>
+  /** The deaths of processes on which no session lease rests. */
+  withoutClients: Set<string>
   /** The highest era in which a process of this machine has been a member. */
   era: number
   /** See `../register/former-membership.ts`. */

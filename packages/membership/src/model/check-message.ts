@@ -108,7 +108,7 @@ const bodies: Shapes<MessageBody> = {
   knock: [{ wants: isId }, {}],
   written: [{ knocker: isIncarnation, serial: isSerial }, {}],
   heard: [{}, {}],
-  exited: [{}, {}],
+  exited: [{}, { hadClients: isFlag }],
   leave: [{ stage: isOneOf(['leaving', 'goodbye']), permanent: isFlag }, {}],
   notes: [{ number: isUint(), notes: areNotes }, {}],
   orders: [{ orders: isListOf(isText(ADMIN_COMMAND_LENGTH_MAX), ADMIN_COMMANDS_MAX) }, {}],

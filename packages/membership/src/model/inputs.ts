@@ -94,7 +94,11 @@ export type MembershipInput =
   /** All work is handed over. This process stops acting now, and then sends its final leave message. */
   | { readonly kind: 'handed-over' }
   /** With a store: the process is about to exit. It halts, and tells the members not to wait for it. */
-  | { readonly kind: 'exit' }
+  | {
+      readonly kind: 'exit'
+      /** False if nothing outside the process has relied on its lease, so that nobody waits for that. Default true. */
+      readonly hadClients?: boolean | undefined
+    }
   /**
    * Opaque strings from the layer above, for the next view. They replace earlier proposals that no view
    * includes yet. Ignored when this process is not a member, or when they exceed the limits.

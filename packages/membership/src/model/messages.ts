@@ -151,7 +151,7 @@ export type MessageBody =
   /** Acknowledges a heartbeat or probe from a process outside the view. */
   | { readonly kind: 'heard' }
   /** With a store: the sender has stopped for good, without a hand-over. Its clients' leases may still run. */
-  | { readonly kind: 'exited' }
+  | { readonly kind: 'exited'; readonly hadClients?: boolean }
   | { readonly kind: 'leave'; readonly stage: 'leaving' | 'goodbye'; readonly permanent: boolean }
   /**
    * The notes that the sender wants in the next view. A higher number replaces the sender's earlier notes.

@@ -62,6 +62,10 @@ export class ProcessMarkers {
     this.#write({ ...marker, era: Math.max(era, known), ...(wrote && { wrote }) })
   }
 
+  get hadClients(): boolean {
+    return this.#hadClients
+  }
+
   /** Returns false while the marker still claims that there were no clients. */
   noteClient(): boolean {
     this.#hadClients = true

@@ -64,6 +64,10 @@ export class RegisterCore {
     return this.#markers.noteClient()
   }
 
+  hadClients(): boolean {
+    return this.#markers.hadClients
+  }
+
   noteLoopback(): void {
     this.#isOnLoopback = true
   }

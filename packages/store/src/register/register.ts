@@ -23,6 +23,8 @@ export interface Register {
 export interface HostRegister extends Register {
   /** Call this before granting a session lease to an external client. Grant none if it returns false. */
   noteClient(): boolean
+  /** False while nothing outside this process has relied on its lease. */
+  hadClients?(): boolean
   /** Call this when peers reach this process only on loopback. Its cluster then has no other machine. */
   noteLoopback(): void
   /** Call this when an incarnation in this process will never act again. Nobody waits out its outage time then. */
@@ -88,6 +90,7 @@ class StoreRegister implements HostRegister {
 
   readonly secret = (): string => this.#core.secret()
   readonly noteClient = (): boolean => this.#core.noteClient()
+  readonly hadClients = (): boolean => this.#core.hadClients()
   readonly noteLoopback = (): void => this.#core.noteLoopback()
   readonly noteEnd = (ended: ProcessId): void => this.#core.noteEnd(ended)
 

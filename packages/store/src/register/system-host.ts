@@ -6,6 +6,7 @@ import { connect, createServer, type Server } from 'node:net'
 import { hostname, tmpdir, uptime } from 'node:os'
 import { join } from 'node:path'
 import type { Host } from '@holdfast/membership/internal'
+import { hasRows } from '../portable.ts'
 import type { Store } from '../store.ts'
 import { ignoringErrors, PrivateDirectory } from './private-directory.ts'
 
@@ -41,7 +42,7 @@ export class SystemHost implements Host {
     this.tmp = new PrivateDirectory(join(tmpdir(), top, `${hashOf(key)}.members`))
     this.pod = new PrivateDirectory(isInMemory ? join(SHARED_MEMORY, top, hashOf(pod)) : undefined)
     this.tableSupport = {
-      hasRows: Boolean(store.readRows && store.swapRows),
+      hasRows: hasRows(store),
       writeLimit: store.writeLimit,
     }
     this.place = (): string => store.place?.() ?? store.description

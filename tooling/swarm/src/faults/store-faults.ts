@@ -29,7 +29,8 @@ export function exitProcess(
 ): void {
   const { name, incarnation, machine } = node
   if (incarnation === undefined || machine === undefined) return
-  machine.handle({ kind: 'exit' }, node.localNow())
+  const hadClients = world.registers.of(node).register.hadClients()
+  machine.handle({ kind: 'exit', hadClients }, node.localNow())
   const from = { node: name, incarnation }
   for (const output of machine.drain()) {
     if (output.kind !== 'send' || tells === 'store') continue

@@ -257,4 +257,12 @@ export const registerPlants: readonly Bug[] = [
     note: 'a name that the database cannot encode blocks all writes',
     schedule: 'odd-stores',
   },
+  {
+    name: 'exit-hides-clients',
+    file: 'packages/membership/src/by-store/dead-processes.ts',
+    find: 'if (!hadClients) state',
+    replace: 'state',
+    note: 'nobody waits for the clients of a process that has exited',
+    schedule: 'most-exit',
+  },
 ]

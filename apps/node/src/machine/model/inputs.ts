@@ -43,7 +43,11 @@ export type NodeInput =
    */
   | { readonly kind: 'memory'; readonly isShort: boolean }
   /** With a store: the process is about to exit. The node stops, and tells its peers. */
-  | { readonly kind: 'exit' }
+  | {
+      readonly kind: 'exit'
+      /** False if nothing outside the process has relied on its lease, so that nobody waits for that. Default true. */
+      readonly hadClients?: boolean | undefined
+    }
   /** An operator asks the node to hand over its work and leave. With `permanent` it also gives up its vote. */
   | {
       readonly kind: 'leave'

@@ -270,7 +270,7 @@ export class SimStore {
 
   #swapBeside(key: string, expected: string | undefined, next: StoredText): boolean {
     if (key !== TABLE) return this.#swapJournal(expected, next)
-    const isPrepared = 'rows' in next || this.secondName !== 'needs-check'
+    const isPrepared = Object.hasOwn(next, 'rows') || this.secondName !== 'needs-check'
     const { timeline = this.timeline } = next
     return isPrepared && timeline === this.timeline && this.table.swap(expected, next)
   }

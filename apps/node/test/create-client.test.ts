@@ -6,12 +6,13 @@ import { promisify } from 'node:util'
 import { createClient } from '@holdfast/client'
 import { runOnce, semaphore } from '@holdfast/client/recipes'
 import { webLocks } from '@holdfast/client/web-locks'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { createNode } from '../src/index.ts'
 
 const token = 'a-token-for-the-clients'
 
 test.each([0, 60_000])('calls wait for the first node, with mayBlockMs %i', async (mayBlockMs) => {
+  using warn = vi.spyOn(process, 'emitWarning').mockReturnValue()
   const placeholder = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1')
   await once(placeholder, 'listening')
   const { port } = placeholder.address()
@@ -27,6 +28,7 @@ test.each([0, 60_000])('calls wait for the first node, with mayBlockMs %i', asyn
   ])
   await expect(cluster.status()).rejects.toMatchObject({ name: 'ConnectError' })
   await expect(space.acquire('f', { timeoutMs: 300 })).rejects.toThrow('no node has answered')
+  expect(warn.mock.calls).toEqual([[expect.stringContaining(`:${port}`), 'HoldfastConnectWarning']])
   await promisify(placeholder.close.bind(placeholder))()
   const node = await createNode({ name: 'n1', listen: { port }, clientToken: token, timing: 'wan' })
   onTestFinished(() => node.close())

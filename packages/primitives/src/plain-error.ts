@@ -30,6 +30,18 @@ Object.defineProperty(PlainError.prototype, 'toJSON', {
   configurable: true,
 })
 
+const BRAND = Symbol.for('holdfast.error')
+Object.defineProperty(PlainError.prototype, BRAND, { value: true })
+
+// A process may have two copies of a package. A class with its own `is` accepts the errors of both.
+Object.defineProperty(PlainError, Symbol.hasInstance, {
+  value(this: typeof PlainError & { is?(value: unknown): boolean }, value: unknown): boolean {
+    if (Function.prototype[Symbol.hasInstance].call(this, value)) return true
+    if (!(BRAND in Object(value))) return false
+    return this === PlainError || (Object.hasOwn(this, 'is') && this.is?.(value) === true)
+  },
+})
+
 /** The name, code, message, fields and cause, with a `bigint` as decimal text. Never the stack. */
 function toJSON(this: PlainError): Record<string, unknown> {
   return plainFields({ ...this, ...summaryOf(this) }, [this])

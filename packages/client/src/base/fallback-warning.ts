@@ -1,5 +1,6 @@
 /** Each case in which the client goes on with a weaker guarantee than it was asked for. */
 import { visible } from '@holdfast/session/internal'
+import { sharedValue } from './copies.ts'
 
 const UPGRADE = `A node runs 0.2.0, or runs 0.3.0 alone or for a user who is no administrator.
 Upgrade all nodes.`
@@ -45,7 +46,7 @@ The node runs 0.2.0, which renews no lease over a second connection.
 Await the calls in batches, or upgrade all nodes.`,
 }
 
-export const warned: Set<string> = new Set()
+export const warned: Set<string> = sharedValue('warned', new Set())
 
 /** Warns once in a process for each case. */
 export function warnOfFallback(which: Fallback, cause?: unknown): void {

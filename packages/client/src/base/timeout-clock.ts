@@ -7,6 +7,7 @@ import type { Instant } from '@holdfast/primitives'
 import type { Wait } from '@holdfast/transport'
 import { waitByTimer } from '@holdfast/transport/internal'
 import { performance } from '@holdfast/transport/timers'
+import { sharedValue } from './copies.ts'
 
 interface TimeoutClock {
   now(): Instant
@@ -15,7 +16,7 @@ interface TimeoutClock {
 
 const realClock: TimeoutClock = { now: () => performance.now(), wait: waitByTimer }
 /** The clocks of the open test clusters. The newest one is used. */
-const borrowed: TimeoutClock[] = []
+const borrowed: TimeoutClock[] = sharedValue('timeoutClocks', [])
 
 export const timeoutClock: TimeoutClock & { isReal(): boolean } = {
   isReal: () => borrowed.length === 0,

@@ -99,6 +99,11 @@ export function createCluster(options: ClusterOptions, signal?: AbortSignal): Pr
   return openCluster(options, signal, undefined)
 }
 
+/** Like `createCluster`, but only the first call opens a port. */
+export function createLazyCluster(options: ClusterOptions): Cluster {
+  return clusterOf(createManager(options))
+}
+
 /** With `dialBranch`, a busy program opens direct sessions (branches) to the masters of its resources. */
 export async function openCluster(
   options: ClusterOptions,

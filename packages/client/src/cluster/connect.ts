@@ -13,6 +13,7 @@ import type { Session } from '../session/session.ts'
 import { type Cluster, clusterOf, createManager, openCluster } from './cluster.ts'
 import { type ClientOptions, type ConnectOptions, isConnectOptions } from './connect-options.ts'
 import { withEnvironmentToken } from './environment-token.ts'
+import { withNoNodeWarning } from './no-node-warning.ts'
 import { warnOfSettings, withSettings } from './settings.ts'
 
 /**
@@ -74,7 +75,7 @@ export function createClient(
       manager.configure(settled, branchDialOf(list, options))
       return port
     })
-  const manager = createManager({ ...given, openPort })
+  const manager = createManager({ ...given, openPort: withNoNodeWarning(openPort, true) })
   manager.waitsForNodes = true
   return clusterOf(manager)
 }
@@ -191,7 +192,7 @@ function clusterOptionsOf(list: readonly string[], options: ConnectOptions): Clu
     mayBlockMs > 0
       ? createThreadDial({ ...limits, mayBlockMs, lasts: options.reconnect ?? true }, token)
       : dialWithSide
-  const openPort = createPortOpener(list, options, dial)
+  const openPort = withNoNodeWarning(createPortOpener(list, options, dial))
   const following =
     follow && list.length === 1 ? { others: createOtherNodes(list[0] ?? '', options) } : {}
   return { portsMax: list.length, ...following, ...clusterOptions, limits, openPort }

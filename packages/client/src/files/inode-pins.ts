@@ -7,6 +7,7 @@
  */
 import { close, fstat, open } from 'node:fs'
 import { promisify } from 'node:util'
+import { sharedValue } from '../base/copies.ts'
 import type { Name } from '../base/name.ts'
 
 /**
@@ -28,7 +29,7 @@ interface FileLocation {
 type Unpin = () => Promise<void>
 
 /** Where `fileIdentity` has found its latest names. The oldest comes first. */
-const locations = new Map<Name, FileLocation>()
+const locations = sharedValue('fileLocations', new Map<Name, FileLocation>())
 /** A program need not close a file that holds nothing. */
 const forgotten = new FinalizationRegistry<number>((descriptor) => void unpin(descriptor))
 let pins = 0

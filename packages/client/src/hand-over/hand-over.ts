@@ -25,11 +25,10 @@ import type { Lock } from '../lock/lock.ts'
 import { LockRecord } from '../lock/lock-record.ts'
 import type { AcquireOptions } from '../lock/request-options.ts'
 import { cancel, probeCommit, reserve, unreserve, withinLimits } from '../lock/reservation.ts'
-import { acquire } from '../lockspace/acquire.ts'
 import { type Lockspace, NamedLockspace } from '../lockspace/lockspace.ts'
 import { repeatInAnySession } from '../session/query-any.ts'
 import type { Session } from '../session/session.ts'
-import { askSupport, type Support } from '../session/support.ts'
+import { knownSupport, type Support } from '../session/support.ts'
 import { leaveOrphan } from './by-orphan.ts'
 import { textOfTicket, ticketOf } from './ticket.ts'
 
@@ -152,8 +151,9 @@ export async function redeem(
 ): Promise<Lock> {
   assertOptions(isRedeemOptions, options, '`redeem`')
   const { space: own, name, mode, ...params } = ticketOf(ticket)
-  const context = NamedLockspace.contextOf(space)
-  if (context === undefined) throw new TypeError('`redeem` needs a lockspace of a cluster')
+  const internals = NamedLockspace.internalsOf(space)
+  if (internals === undefined) throw new TypeError('`redeem` needs a lockspace of a cluster')
+  const { context, acquire } = internals
   if (context.space !== own)
     throw new TypeError(`the ticket is of the lockspace ${textOfName(own)}, not ${space.name}`)
   const subject = { resource: { space: own, name }, mode }
@@ -209,7 +209,7 @@ function assertAtRest(lock: Lock, record: LockRecord): void {
 
 /** Rejects if a node has no tickets at all, because it would end the session at such a call, or keep the orphan for ever. */
 async function ticketSupport(session: Session, subject: LockSubject): Promise<Support> {
-  const support = await askSupport(session)
+  const support = await knownSupport(session)
   if (support.hasTickets) return support
   throw new LockRefusedError(subject, 'a node is of a release without tickets: upgrade all nodes')
 }

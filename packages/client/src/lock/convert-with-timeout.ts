@@ -11,6 +11,7 @@ import { type Claim, givesUp } from '@holdfast/lock-engine/internal'
 import type { Instant } from '@holdfast/primitives'
 import type { LockMode, Outcome } from '@holdfast/session'
 import { LAG_MS } from '../base/call-watcher.ts'
+import { sharedValue } from '../base/copies.ts'
 import { LockInDoubtError } from '../base/errors.ts'
 import { rangeOf } from '../base/name.ts'
 import { timeoutClock } from '../base/timeout-clock.ts'
@@ -22,7 +23,7 @@ import type { LockRecord } from './lock-record.ts'
 const ANSWER_MS = 150
 
 /** For each lock, promises that settle when its abandoned conversions have completed. */
-const abandoned = new WeakMap<LockRecord, Set<Promise<boolean>>>()
+const abandoned = sharedValue('abandoned', new WeakMap<LockRecord, Set<Promise<boolean>>>())
 
 /** Resolves with `undefined` when the node has not answered in time, and the lock keeps its mode. */
 export function convertWithTimeout(

@@ -1,5 +1,6 @@
 /** Several locks that a caller holds and unlocks as one. */
 import { ContextAbortController } from '../base/callbacks.ts'
+import { shareClass } from '../base/copies.ts'
 import { abortWith } from '../base/on-abort.ts'
 import type { BackUpOptions } from './back-up.ts'
 import type { UnlockOptions } from './granted-lock-options.ts'
@@ -17,6 +18,10 @@ export function partsOf(lock: Lock): readonly Lock[] {
 }
 
 class JointLock extends GrantedLock {
+  static {
+    shareClass('JointLock', JointLock)
+  }
+
   readonly parts: readonly Lock[]
   readonly #lost = new ContextAbortController()
 

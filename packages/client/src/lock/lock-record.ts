@@ -19,6 +19,7 @@ import {
 import { queueMicrotask } from '@holdfast/transport/timers'
 import { ContextAbortController, inContext } from '../base/callbacks.ts'
 import { withCallerStack } from '../base/caller-stack.ts'
+import { shareClass } from '../base/copies.ts'
 import { LockLostError, type LockSubject, LockUnlockedError } from '../base/errors.ts'
 import { rangeOf } from '../base/name.ts'
 import type { Session, Settle } from '../session/session.ts'
@@ -399,3 +400,4 @@ export class LockRecord implements LockHandle, LockListener {
     runLockCallback(this, () => this.#extras?.onBlocking?.get(callback)?.(wanted))
   }
 }
+shareClass('LockRecord', LockRecord)

@@ -66,7 +66,7 @@ export function isTraced(): boolean {
  * Marks a recipe's internal attempt, whose failure does not fail the recipe. Its trace has an outcome, but no
  * error.
  */
-export const INNER_TRY: unique symbol = Symbol('inner try')
+export const INNER_TRY: unique symbol = Symbol.for('holdfast.innerTry')
 
 interface Wanted {
   readonly mode?: LockMode

@@ -26,7 +26,7 @@ import { firstCall, newLock, parentOf } from './first-call.ts'
 import type { LockspaceContext } from './lockspace-context.ts'
 
 /** Marks the options of a call that must stay in the primary session. */
-export const IN_FIRST_SESSION: unique symbol = Symbol('in the first session')
+export const IN_FIRST_SESSION: unique symbol = Symbol.for('holdfast.inFirstSession')
 
 /** The adoption of a hand-over. `prepare` runs first, subject to the call's timeout and signal. */
 export interface Redemption {

@@ -1,5 +1,6 @@
 import { textOfName } from '@holdfast/session'
 import { assertCallback, assertObject, rejecting } from '../base/check-options.ts'
+import { sharedSymbol } from '../base/copies.ts'
 import { LockDeniedError, LockLostError } from '../base/errors.ts'
 import { type Name, nameOf } from '../base/name.ts'
 import { errorOfBody } from '../lock/body-error.ts'
@@ -107,7 +108,23 @@ export interface PurgeOptions {
   readonly node?: number
 }
 
+const INTERNALS = sharedSymbol('lockspace')
+
+interface Internals {
+  readonly context: LockspaceContext
+  /** That of the lockspace's own copy of this package, so that all locks of a session are of one class. */
+  readonly acquire: typeof acquire
+}
+
 export class NamedLockspace implements Lockspace {
+  static {
+    Object.defineProperty(NamedLockspace.prototype, INTERNALS, {
+      get(this: object): Internals | undefined {
+        return #context in this ? { context: this.#context, acquire } : undefined
+      },
+    })
+  }
+
   readonly name: string
   readonly #context: LockspaceContext
 
@@ -118,8 +135,8 @@ export class NamedLockspace implements Lockspace {
 
   /** True when locks of one name conflict in both: they are one lockspace of one connection, without a common owner. */
   static canConflict(one: Lockspace, other: Lockspace): boolean {
-    if (!(#context in one && #context in other)) return one === other
-    const [a, b] = [one.#context, other.#context]
+    const [a, b] = [one, other].map(NamedLockspace.contextOf)
+    if (a === undefined || b === undefined) return one === other
     return (
       a.manager === b.manager &&
       a.space === b.space &&
@@ -127,11 +144,13 @@ export class NamedLockspace implements Lockspace {
     )
   }
 
-  /** `undefined` for an object that is not of this package. */
+  /** `undefined` for an object that is of no copy of this package. */
+  static internalsOf(space: Lockspace): Internals | undefined {
+    return Object(space)[INTERNALS]
+  }
+
   static contextOf(space: Lockspace): LockspaceContext | undefined {
-    return typeof space === 'object' && space !== null && #context in space
-      ? space.#context
-      : undefined
+    return NamedLockspace.internalsOf(space)?.context
   }
 
   acquire(name: Name, options: AcquireOptions = NO_OPTIONS): Promise<Lock> {

@@ -18,7 +18,7 @@ import { LockRecord } from '../lock/lock-record.ts'
 import { cancel, reserve, withinLimits } from '../lock/reservation.ts'
 import { INNER_TRY } from '../lock/traces.ts'
 import type { Lockspace } from '../lockspace/lockspace.ts'
-import { askSupport } from '../session/support.ts'
+import { knownSupport } from '../session/support.ts'
 import { derivedName } from './derived-name.ts'
 
 export class RunMarker implements AsyncDisposable {
@@ -101,11 +101,11 @@ async function reserveWithin(
 ): Promise<string | undefined> {
   const record = lock.handle
   if (!(record instanceof LockRecord)) {
-    warnOfFallback('noMarker', 'the lockspace is not from this copy of the client')
+    warnOfFallback('noMarker', 'the lockspace is not from this release of the client')
     return undefined
   }
   return await withinLimits(record, limits, async (signal) => {
-    const support = await abortable(askSupport(record.home), signal)
+    const support = await abortable(knownSupport(record.home), signal)
     const id = support.reserves
       ? await reserve(record, { forMs, isMarker: true }, signal)
       : undefined

@@ -25,6 +25,18 @@ export async function askSupport(session: StatusSource): Promise<Support> {
   return { hasTickets: directory !== undefined, reserves, isSingle }
 }
 
+const byConnection = new WeakMap<object, Support>()
+
+/** A status costs more than a hand-over. A node that has had reservations says so itself when it has none. */
+export async function knownSupport(
+  session: StatusSource & { readonly machine: Pick<Member, 'failover'> },
+): Promise<Support> {
+  const { conn } = session.machine.failover
+  const support = byConnection.get(conn) ?? (await askSupport(session))
+  if (support.reserves) byConnection.set(conn, support)
+  return support
+}
+
 /** True if the session's node runs 0.2.0. An embedded node names no protocol version, which leaves it at 1. */
 export function isOldNode({ failover: { conn } }: Pick<Member, 'failover'>): boolean {
   return conn.version > 1 && conn.version < 6

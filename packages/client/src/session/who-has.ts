@@ -101,7 +101,7 @@ function textOfRange(range: LockReport['range']): string {
 }
 
 /** Marks the options of a call whose caller does not read the error, so that the client need not ask for the holder. */
-export const WITHOUT_HOLDER: unique symbol = Symbol('without holder')
+export const WITHOUT_HOLDER: unique symbol = Symbol.for('holdfast.withoutHolder')
 
 /** Looks up why a call was denied or timed out. One answer may end a whole burst, so `onKnown` waits for its turn. */
 export function explainBusy(

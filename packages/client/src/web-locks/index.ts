@@ -9,6 +9,7 @@
  * lost. So a `Lock` has two more fields than in the specification: `signal` and `token`.
  */
 
+import { sharedValue } from '../base/copies.ts'
 import { type Name, nameOf } from '../base/name.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import { ClusterLocks } from './cluster-locks.ts'
@@ -23,7 +24,7 @@ export type {
 } from './web-locks-api.ts'
 
 /** One program always gets the same object, so that its requests are sent in one order. */
-const managers = new WeakMap<Cluster, Map<string, ClusterLocks>>()
+const managers = sharedValue('webLocks', new WeakMap<Cluster, Map<string, ClusterLocks>>())
 
 /** The web locks of one lockspace, shared by all programs that name it. Throws `TypeError` for a wrong name. */
 export function webLocks(cluster: Cluster, lockspace: Name = 'web-locks'): LockManager {

@@ -27,7 +27,7 @@ export function portableSettings(
     async spec() {
       if (await hasOwnDefaults()) return 'the program has changed pg.defaults'
       if (settings.hasHooks() || given.stream)
-        return 'the pool has a connect listener, onConnect, verify, Client or stream'
+        return 'the pool has a connect listener, as tracers add one, or onConnect, verify, Client or stream: if Holdfast needs none of them, give postgres() the URL instead'
       return specOf(table, given, given.password)
     },
     // Hooks run after the login. What matters of them is the table and the role that they have led to.

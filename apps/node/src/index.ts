@@ -2,7 +2,7 @@
  * A whole Holdfast node. `embed` and `createNode` run one in this process.
  */
 
-export type { EmbeddedCluster, EmbedOptions } from './embed/embed.ts'
+export type { EmbeddedCluster, EmbedOptions, LazyEmbedOptions } from './embed/embed.ts'
 export { embed } from './embed/embed.ts'
 export type { StopSignal } from './embed/signals.ts'
 export type { GatewayLimits } from './gateway/gateway.ts'

@@ -1,7 +1,7 @@
 /** Bundlers and test runners as they come, without a line of configuration, after each kind of install. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { copyFile, mkdir, rename, writeFile } from 'node:fs/promises'
+import { copyFile, mkdir, readdir, rename, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import getPort from 'get-port'
@@ -31,6 +31,14 @@ const TOOLS = {
 const ROUTE = `import { takeEachWay } from '../../each-way.mjs'
 import { blockEmbedded } from '../../embedded.mjs'
 export const POST = async () => new Response(await takeEachWay(process.env.ADDRESS).then(() => blockEmbedded(4000)))`
+/** Next.js gives `instrumentation.js` and the routes a copy of the package each. */
+const TWO_COPIES = {
+  'instrumentation.js': `export async function register() {
+    if (process.env.NEXT_RUNTIME === 'nodejs') await import('./nightly.mjs')
+  }`,
+  'app/nightly/route.js': `import { runNightly } from '../../nightly.mjs'
+  export const POST = async () => new Response(await runNightly())`,
+}
 const MAIN = `import { takeEachWay } from './each-way.mjs'
 import { blockEmbedded } from './embedded.mjs'
 takeEachWay(process.env.ADDRESS).then(() => blockEmbedded(4000)).then(console.log)`
@@ -105,6 +113,28 @@ function testEmbedUnderFlags() {
   })
 }
 
+function testNext(folder: string) {
+  test.each(['webpack', 'turbopack'])('Next.js with %s', async (bundler) => {
+    const next = 'node_modules/next/dist/bin/next'
+    await mkdir(join(consumer.folder, 'app/lock'), { recursive: true })
+    await writeFile(join(consumer.folder, 'app/lock/route.js'), ROUTE)
+    await mkdir(join(consumer.folder, 'app/nightly'), { recursive: true })
+    for (const [file, text] of Object.entries(TWO_COPIES))
+      await writeFile(join(consumer.folder, file), text)
+    // Next.js would check the types of this file, and fetch a compiler for it.
+    await consumer.shell('rm -rf .next strict.mts nightly.db')
+    const built = await run([next, 'build', `--${bundler}`])
+    expect(built).toContain('Compiled successfully')
+    expect(built).not.toMatch(/warning/i)
+    expect(await readdir(consumer.folder)).not.toContain('nightly.db')
+    await hidePackages(folder)
+    const words = (port: string) => [next, 'start', '--hostname', '127.0.0.1', '--port', port]
+    expect(await ask(words, /Ready/, 'lock')).toBe('done')
+    for (const hasRun of ['true', 'false'])
+      expect(await ask(words, /Ready/, 'nightly')).toBe(hasRun)
+  })
+}
+
 describe.each([
   { name: 'the package holdfast', install: installRoot, folder: 'holdfast', oldest: '20' },
   { name: 'single packages', install: installSingle, folder: '@holdfast', oldest: '22.12.0' },
@@ -158,19 +188,7 @@ describe.each([
 
   testEmbedUnderFlags()
 
-  test.each(['webpack', 'turbopack'])('Next.js with %s', async (bundler) => {
-    const next = 'node_modules/next/dist/bin/next'
-    await mkdir(join(consumer.folder, 'app/lock'), { recursive: true })
-    await writeFile(join(consumer.folder, 'app/lock/route.js'), ROUTE)
-    // Next.js would check the types of this file, and fetch a compiler for it.
-    await consumer.shell('rm -rf .next strict.mts')
-    const built = await run([next, 'build', `--${bundler}`])
-    expect(built).toContain('Compiled successfully')
-    expect(built).not.toMatch(/warning/i)
-    await hidePackages(folder)
-    const words = (port: string) => [next, 'start', '--hostname', '127.0.0.1', '--port', port]
-    expect(await ask(words, /Ready/, 'lock')).toBe('done')
-  })
+  testNext(folder)
 
   test.runIf(install === installRoot)('the service of the manual runs as it is', async () => {
     for (const file of ['http-service.ts', 'database.ts']) {

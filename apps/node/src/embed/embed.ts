@@ -1,11 +1,13 @@
 /** Embeds Holdfast in a service: an in-process node and a session on it, with a shared lifetime. */
 import type { Cluster } from '@holdfast/client'
+import type { Store } from '@holdfast/store'
 import { clearTimeout, setTimeout } from '@holdfast/transport/timers'
 import { createLog } from '../daemon/log.ts'
 import { NodeError } from '../options/errors.ts'
 import type { NodeEvent } from '../options/events.ts'
 import type { NodeOptions, StoreNodeOptions } from '../options/options.ts'
-import type { LocalConnectOptions, Node } from '../run/create-node.ts'
+import type { LocalConnectOptions, LocalNode, Node } from '../run/create-node.ts'
+import { deferredNode } from './deferred-node.ts'
 import { reuseOrStart } from './reuse.ts'
 import { closeAtSignals, isStopSignal, type StopSignal } from './signals.ts'
 import { startNode } from './start-node.ts'
@@ -36,6 +38,17 @@ export type EmbedOptions = (StoreNodeOptions | NodeOptions) & {
    * runs on the program's event loop, as it always does without a store. Default true.
    */
   readonly thread?: boolean
+  /**
+   * With true the node starts at the first call, so a build that only imports the module starts none. That call
+   * rejects if the node cannot start. Until then `embedded` has an empty name and address. Default false.
+   */
+  readonly lazy?: boolean
+}
+
+/** The options of a lazy `embed` that creates even its store at the first call, since a build may lack the URL. */
+export type LazyEmbedOptions = Omit<EmbedOptions & StoreNodeOptions, 'store'> & {
+  readonly lazy: true
+  readonly store: () => Store
 }
 
 /** A cluster whose node runs in this process. */
@@ -55,7 +68,7 @@ const TIMER_MS_MAX = 2 ** 31 - 1
  * `ready`, wait until the node has joined. Without `onEvent`, problems are logged to standard error. Rejects
  * with `NodeError`, as `createNode` does.
  */
-export async function embed(options: EmbedOptions): Promise<EmbeddedCluster> {
+export async function embed(options: EmbedOptions | LazyEmbedOptions): Promise<EmbeddedCluster> {
   const { reuse, ...rest } = options ?? {}
   if (reuse === undefined) return await start(rest, () => undefined)
   if (typeof reuse !== 'string' || reuse === '')
@@ -63,11 +76,14 @@ export async function embed(options: EmbedOptions): Promise<EmbeddedCluster> {
   return await reuseOrStart(reuse, (forget) => start(rest, forget))
 }
 
-async function start(options: EmbedOptions, onEnd: () => void): Promise<EmbeddedCluster> {
+async function start(
+  options: EmbedOptions | LazyEmbedOptions,
+  onEnd: () => void,
+): Promise<EmbeddedCluster> {
   const { connect, closeOn = [], leaveMs = LEAVE_MS, thread = true, ...rest } = options
   const { detectDeadlocks = false, ...ofNode } = rest
   checkOwnOptions(closeOn, leaveMs, thread, detectDeadlocks)
-  const node = await startNode({ ...ofNode, onEvent: ofNode.onEvent ?? troubleLog() }, thread)
+  const node = await nodeFor(ofNode, thread)
   const cluster = await node
     .connect({ detectDeadlocks, ...connect })
     .catch(async (error: unknown) => {
@@ -85,6 +101,20 @@ async function start(options: EmbedOptions, onEnd: () => void): Promise<Embedded
   void node.stopped.then(onEnd)
   const unwatch = closeAtSignals(closeOn, close)
   return Object.assign(cluster, { embedded: node, close })
+}
+
+async function nodeFor(
+  { lazy = false, ...given }: EmbedOptions | LazyEmbedOptions,
+  thread: boolean,
+): Promise<Node> {
+  if (typeof lazy !== 'boolean')
+    throw new NodeError('lazy: the value must be true or false', { code: 'bad-options' })
+  const begin = async (): Promise<LocalNode> => {
+    const made = lazy && typeof given.store === 'function' && { store: given.store() }
+    const options = { ...given, ...made, onEvent: given.onEvent ?? troubleLog() }
+    return await startNode(options as StoreNodeOptions | NodeOptions, thread)
+  }
+  return lazy ? deferredNode(begin, given.clientLimits) : await begin()
 }
 
 function checkOwnOptions(

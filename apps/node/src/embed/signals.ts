@@ -9,7 +9,16 @@ export type StopSignal = 'SIGTERM' | 'SIGINT' | 'SIGHUP' | 'SIGQUIT' | 'SIGUSR2'
 
 type Close = () => Promise<void>
 
-const watched = new Map<NodeJS.Signals, Set<Close>>()
+interface Registry {
+  readonly watched: Map<NodeJS.Signals, Set<Close>>
+  readonly handler: typeof onSignal
+}
+
+/** Two copies of this package share the handler, or each would take the other's for the program's. */
+const KEY = Symbol.for('holdfast.signals.1')
+const registry: Registry = Reflect.get(globalThis, KEY) ?? { watched: new Map(), handler: onSignal }
+Reflect.set(globalThis, KEY, registry)
+const { watched, handler } = registry
 
 export function isStopSignal(value: unknown): value is StopSignal {
   return typeof value === 'string' && /^SIG(TERM|INT|HUP|QUIT|USR2|BREAK)$/.test(value)
@@ -22,14 +31,14 @@ export function isStopSignal(value: unknown): value is StopSignal {
 export function closeAtSignals(signals: readonly StopSignal[], close: Close): () => void {
   for (const signal of signals) {
     // Prepend, so that the program's `once` listeners are still registered when this handler counts them.
-    if (!watched.has(signal)) process.prependListener(signal, onSignal)
+    if (!watched.has(signal)) process.prependListener(signal, handler)
     watched.set(signal, (watched.get(signal) ?? new Set<Close>()).add(close))
   }
   return () => {
     for (const [signal, closes] of watched) {
       if (!closes.delete(close) || closes.size > 0) continue
       watched.delete(signal)
-      process.off(signal, onSignal)
+      process.off(signal, handler)
     }
   }
 }

@@ -1,16 +1,16 @@
 import { checkNodeVersion } from '@holdfast/primitives/internal'
 import type { NodeOptions, StoreNodeOptions } from '../options/options.ts'
-import type { Node } from '../run/create-node.ts'
-import { createNode } from '../run/lazy-node.ts'
+import type { LocalNode } from '../run/create-node.ts'
 
 /** Starts a node in a worker thread where one can serve, and else on this event loop. */
 export async function startNode(
   options: NodeOptions | StoreNodeOptions,
   thread: boolean,
-): Promise<Node> {
+): Promise<LocalNode> {
   checkNodeVersion(process.versions.node)
   const { store } = options
-  if (store === undefined) return await createNode(options)
+  if (store === undefined)
+    return await (await import('../run/create-node.ts')).createDaemonNode(options)
   if (!thread) return await startOnThisLoop({ ...options, store })
   const { startThreadedNode } = await import('../thread/threaded-node.ts')
   const threaded = await startThreadedNode({ ...options, store })
@@ -20,7 +20,7 @@ export async function startNode(
   return node
 }
 
-async function startOnThisLoop(options: StoreNodeOptions): Promise<Node> {
+async function startOnThisLoop(options: StoreNodeOptions): Promise<LocalNode> {
   const { createDaemonNode } = await import('../run/create-node.ts')
   const { publishDeathAtExit } = await import('../thread/exit-thread.ts')
   const node = await createDaemonNode(options)

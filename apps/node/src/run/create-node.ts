@@ -74,11 +74,15 @@ export interface LocalConnectOptions
   readonly mayBlockMs?: number
 }
 
+/** A node that can open the sessions of a cluster which its own `connect` has not made. */
+export interface LocalNode extends Node {
+  openPort(options?: LocalConnectOptions): Promise<SessionPort>
+}
+
 /** A node with the extra methods that the daemon and the worker thread need. */
-export interface DaemonNode extends Node {
+export interface DaemonNode extends LocalNode {
   /** The size of the lock engine's tables. */
   rowCount(): number
-  openPort(): Promise<SessionPort>
   /** For a process that exits: stops, and tells the peers at once. Returns what the store should learn. Idempotent. */
   exit(): ProofOfDeath | undefined
 }

@@ -3,7 +3,7 @@ import { MessageChannel, type Worker } from 'node:worker_threads'
 import { type Cluster, createCluster } from '@holdfast/client'
 import type { NodeName } from '@holdfast/primitives'
 import { option } from '@holdfast/primitives/internal'
-import type { NodeStatus } from '@holdfast/session'
+import type { NodeStatus, SessionPort } from '@holdfast/session'
 import { clientLimits } from '@holdfast/session/internal'
 import { portableOf } from '@holdfast/store/internal'
 import { setImmediate } from '@holdfast/transport/timers'
@@ -11,7 +11,7 @@ import { atExit } from '../host/process-exit.ts'
 import { messageOf, NodeError } from '../options/errors.ts'
 import type { NodeEvent } from '../options/events.ts'
 import type { NodeTls, StoreNodeOptions } from '../options/options.ts'
-import type { LocalConnectOptions, Node } from '../run/create-node.ts'
+import type { LocalConnectOptions, LocalNode } from '../run/create-node.ts'
 import type { StartEnd } from '../run/incarnation.ts'
 import { fromCloneable } from './cloneable.ts'
 import { EXIT_MS } from './exit-thread.ts'
@@ -29,7 +29,7 @@ const MAY_BLOCK_MS = 7_000
  * Starts a node in a worker thread. Resolves with the reason if no thread can serve; no node has run then.
  * Rejects as `createNode` does.
  */
-export async function startThreadedNode(given: StoreNodeOptions): Promise<Node | string> {
+export async function startThreadedNode(given: StoreNodeOptions): Promise<LocalNode | string> {
   const { store, fence, onEvent, ...options } = given
   if (given.transport !== undefined) return 'it has a custom transport'
   const { check, read, swap, close } = Object(store)
@@ -68,7 +68,7 @@ function loadThread(): Promise<{ readonly worker: Worker; readonly thread: ToThr
   })
 }
 
-class ThreadedNode implements Node {
+class ThreadedNode implements LocalNode {
   name: NodeName = ''
   address = ''
   httpAddress: string | undefined
@@ -119,14 +119,17 @@ class ThreadedNode implements Node {
   }
 
   async connect(given: LocalConnectOptions = {}): Promise<Cluster> {
-    const usualMs = this.#options.timing === undefined ? MAY_BLOCK_MS : 0
-    const { mayBlockMs = usualMs, ...options } = given
+    const [{ mayBlockMs: _, ...options }, { clientLimits: limits }] = [given, this.#options]
+    const openPort = () => this.openPort(given)
+    return await createCluster({ ...options, openPort, ...(limits && { limits }) })
+  }
+
+  async openPort(given: LocalConnectOptions = {}): Promise<SessionPort> {
+    const { mayBlockMs = this.#options.timing === undefined ? MAY_BLOCK_MS : 0 } = given
     if (!option.millis(mayBlockMs))
       throw new NodeError('mayBlockMs: the value must be a number of ms', { code: 'bad-options' })
-    const { clientLimits: limits } = this.#options
-    const { pingMsMax } = clientLimits(limits)
-    const openPort = () => this.#ports.open({ mayBlockMs, pingMsMax })
-    return await createCluster({ ...options, openPort, ...(limits && { limits }) })
+    const { pingMsMax } = clientLimits(this.#options.clientLimits)
+    return await this.#ports.open({ mayBlockMs, pingMsMax })
   }
 
   status(): Promise<NodeStatus> {

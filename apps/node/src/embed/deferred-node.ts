@@ -1,0 +1,54 @@
+/** A node that starts at its first use. After a failed start, the next use tries again. */
+import type { Cluster } from '@holdfast/client'
+import { createLazyCluster } from '@holdfast/client/internal'
+import { NodeError } from '../options/errors.ts'
+import type { NodeOptions } from '../options/options.ts'
+import type { LocalConnectOptions, LocalNode, Node } from '../run/create-node.ts'
+
+export function deferredNode(
+  start: () => Promise<LocalNode>,
+  limits: NodeOptions['clientLimits'],
+): Node {
+  const over = Promise.withResolvers<Awaited<Node['stopped']>>()
+  let starting: Promise<LocalNode> | undefined
+  let node: LocalNode | undefined
+  let isClosed = false
+  const started = async (): Promise<LocalNode> => {
+    if (isClosed) throw new NodeError('the node has stopped', { code: 'stopped' })
+    starting ??= start().catch((error: unknown) => {
+      starting = undefined
+      throw error
+    })
+    node = await starting
+    over.resolve(node.stopped)
+    return node
+  }
+  const stop = async (how: (running: Node) => Promise<void>): Promise<void> => {
+    isClosed = true
+    await starting?.then(how, () => undefined)
+    over.resolve({ why: 'closed', reason: 'closed by this process' })
+  }
+  const close = (): Promise<void> => stop((running) => running.close())
+  return {
+    get name() {
+      return node?.name ?? ''
+    },
+    get address() {
+      return node?.address ?? ''
+    },
+    get httpAddress() {
+      return node?.httpAddress
+    },
+    stopped: over.promise,
+    async connect(options: LocalConnectOptions = {}): Promise<Cluster> {
+      const openPort = async () => await (await started()).openPort(options)
+      return createLazyCluster({ ...options, openPort, ...(limits && { limits }) })
+    },
+    status: async () => await (await started()).status(),
+    renewTls: async (tls) => await (await started()).renewTls(tls),
+    reloadAccess: async () => await node?.reloadAccess(),
+    leave: (options) => stop((running) => running.leave(options)),
+    close,
+    [Symbol.asyncDispose]: close,
+  }
+}

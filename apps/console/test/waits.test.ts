@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest'
 import { findCircles } from '../src/deprecated-waits.ts'
 import { findWaits, isSlow, Surveyor } from '../src/internal.ts'
+import { chainOf } from '../src/queries/chain.ts'
+import { rowKeyOf } from '../src/waits/semaphores.ts'
 
 /** `A holds x PR`, `B wants x EX 0-9 owner`, `A converts x PR>EX`. Calls are queued in their order. Each session is one party. */
 function locksOf(...lines: readonly string[]) {
@@ -192,4 +194,17 @@ test('a queue that is longer than a list may be hides no circle, and is counted 
     { resource: { name: 'hot' }, holder: { session: 'H' }, waiting: 5_001, isInCircle: true },
   ])
   expect(survey.waits.length).toBeLessThan(110)
+})
+
+test.each([
+  ['a deadlock', crossed, true],
+  ['independent tasks of two programs', crossed, false],
+  ['independent tasks of one program', ['A holds x EX', 'A wants x EX'], false],
+])('the drawing is a closed loop only for a wait cycle: %s', (_, lines, ofSession) => {
+  const locks = locksOf(...lines).map((lock) => ({ ...lock, ofSession }))
+  const waits = findWaits(locks)
+  const snapshot = { waits, sessions: [], circles: findCircles(waits, []), contended: [] }
+  const { boxes, arrows } = chainOf({ key: rowKeyOf(locks[0]), ...locks[0] }, locks, snapshot)
+  const ends = boxes.filter(({ id }) => arrows.every(({ from }) => from !== id))
+  expect([arrows.length, ends.length]).toEqual([lines.length, ofSession ? 0 : 1])
 })

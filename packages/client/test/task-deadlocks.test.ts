@@ -2,13 +2,18 @@
 /** Which nested calls form a deadlock. Each case has a cluster of its own, and mostly waits. */
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { setTimeout as delay } from 'node:timers/promises'
-import { expect, test, vi } from 'vitest'
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
+import { timeoutClock } from '../src/base/timeout-clock.ts'
 import { type Cluster, LockDeadlockError } from '../src/index.ts'
 import { leaderElection, readWriteLock, requestAll, semaphore } from '../src/recipes/index.ts'
 import { testCluster } from '../src/testing/index.ts'
 import { webLocks } from '../src/web-locks/index.ts'
 
 vi.setConfig({ maxConcurrency: 50 })
+
+/** An inferred wait counts after 300 ms. */
+const fastTime = () => performance.now() * 100
+timeoutClock.now = fastTime
 
 /** Holds the name around the body. */
 type Hold = (cluster: Cluster, name: string, body: () => unknown) => Promise<unknown>
@@ -39,7 +44,7 @@ const many = (name: string) => Array.from({ length: 100 }, (_, at) => `a${name}.
 const cycles: Record<string, [outer: Hold, inner?: Hold]> = {
   request: [plain],
   acquire: [plain, async (c, name) => (await s(c).acquire(name)).unlock()],
-  limits: [(c, name, body) => s(c).request(name, { timeoutMs: 60_000, maxHoldMs: 60_000 }, body)],
+  limits: [(c, name, body) => s(c).request(name, { timeoutMs: 6e7, maxHoldMs: 6e7 }, body)],
   lockspaces: [(c, name, body) => c.lockspace(name).request('x', body)],
   depth: [(c, name, body) => plain(c, name, () => plain(c, `${name}'`, body)), plain],
   'async context': [(c, name, body) => new AsyncLocalStorage().run(1, plain, c, name, body)],
@@ -60,7 +65,7 @@ const cycles: Record<string, [outer: Hold, inner?: Hold]> = {
   convert: [
     plain,
     (c, name) =>
-      s(c).request(name, { mode: 'NL' }, (lock) => lock.convert('EX', { timeoutMs: 60_000 })),
+      s(c).request(name, { mode: 'NL' }, (lock) => lock.convert('EX', { timeoutMs: 6e7 })),
   ],
   'owned held locks': [(c, name, body) => s(c).as(name).request(name, body), plain],
   'owned waits': [plain, (c, name, body) => s(c).as(name).request(name, body)],
@@ -75,42 +80,49 @@ const cycles: Record<string, [outer: Hold, inner?: Hold]> = {
   'web locks': [(c, name, body) => webLocks(c).request(name, body)],
 }
 
-test.concurrent.each(Object.keys(cycles))('a cycle has one victim: %s', async (kind) => {
-  await using one = await testCluster(ON)
-  const failures = await failuresOf(cross([one, await one.connect(ON)], ...cycles[kind]))
-  expect(failures).toEqual([expect.any(LockDeadlockError)])
-})
+describe('while no inferred wait counts', () => {
+  beforeAll(() => void Object.assign(timeoutClock, { now: () => 0 }))
+  afterAll(() => void Object.assign(timeoutClock, { now: fastTime }))
 
-test.concurrent.each([1, 3])('%i tasks of one program form a cycle', async (length) => {
-  await using one = await testCluster(ON)
-  const [error, ...others] = await failuresOf(cross(Array(length).fill(one), plain))
-  const steps = error.message.match(/task \S+ waits for EX on s\/n\d, which task \S+ holds in EX/g)
-  expect([steps.length, others]).toEqual([length, []])
-  expect(error.message).toContain('`noDeadlockWait`')
-})
-
-test.concurrent('a nested read behind a writer is the victim, and not the writer', async () => {
-  await using one = await testCluster(ON)
-  let writing: Promise<unknown> | undefined
-  const reading = s(one).request('a', { mode: 'PR' }, () => {
-    writing = plain(one, 'a', () => 'written')
-    return s(one).request('a', { mode: 'PR' }, nothing)
+  test.concurrent.each(Object.keys(cycles))('a cycle has one victim: %s', async (kind) => {
+    await using one = await testCluster(ON)
+    const failures = await failuresOf(cross([one, await one.connect(ON)], ...cycles[kind]))
+    expect(failures).toEqual([expect.any(LockDeadlockError)])
   })
-  await expect(reading).rejects.toThrow(LockDeadlockError)
-  expect(await writing).toBe('written')
-})
 
-test.concurrent('a set that is partly taken counts as held', async () => {
-  await using one = await testCluster(ON)
-  const nested = plain(one, 'b', () => delay(50).then(() => plain(one, 'a', nothing)))
-  expect(await failuresOf([nested, requestAll(s(one), ['a', 'b'], nothing)])).toHaveLength(1)
-})
+  test.concurrent.each([1, 3])('%i tasks of one program form a cycle', async (length) => {
+    await using one = await testCluster(ON)
+    const [error, ...others] = await failuresOf(cross(Array(length).fill(one), plain))
+    const steps = error.message.match(
+      /task \S+ waits for EX on s\/n\d, which task \S+ holds in EX/g,
+    )
+    expect([steps.length, others]).toEqual([length, []])
+    expect(error.message).toContain('`noDeadlockWait`')
+  })
 
-test.concurrent.each([0, 1])('only a program with the option is a victim: %i', async (at) => {
-  await using one = await testCluster({ detectDeadlocks: at === 0 })
-  const other = await one.connect({ detectDeadlocks: at === 1 })
-  const ends = await Promise.allSettled(cross([one, other], plain))
-  expect([ends[at].status, ends[1 - at].status]).toEqual(['rejected', 'fulfilled'])
+  test.concurrent('a nested read behind a writer is the victim, and not the writer', async () => {
+    await using one = await testCluster(ON)
+    let writing: Promise<unknown> | undefined
+    const reading = s(one).request('a', { mode: 'PR' }, () => {
+      writing = plain(one, 'a', () => 'written')
+      return s(one).request('a', { mode: 'PR' }, nothing)
+    })
+    await expect(reading).rejects.toThrow(LockDeadlockError)
+    expect(await writing).toBe('written')
+  })
+
+  test.concurrent('a set that is partly taken counts as held', async () => {
+    await using one = await testCluster(ON)
+    const nested = plain(one, 'b', () => delay(50).then(() => plain(one, 'a', nothing)))
+    expect(await failuresOf([nested, requestAll(s(one), ['a', 'b'], nothing)])).toHaveLength(1)
+  })
+
+  test.concurrent.each([0, 1])('only a program with the option is a victim: %i', async (at) => {
+    await using one = await testCluster({ detectDeadlocks: at === 0 })
+    const other = await one.connect({ detectDeadlocks: at === 1 })
+    const ends = await Promise.allSettled(cross([one, other], plain))
+    expect([ends[at].status, ends[1 - at].status]).toEqual(['rejected', 'fulfilled'])
+  })
 })
 
 test.concurrent('without the option a cycle stays, and lists show it', async () => {

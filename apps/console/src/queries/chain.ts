@@ -45,6 +45,12 @@ function wordsOfCall(call: LockReport): string {
   return isStandby(call) ? 'stands by' : `wants ${partOf(call) ? 'a slot' : call.wanted}`
 }
 
+function reachable(start: string, arrows: ReadonlySet<Arrow>): ReadonlySet<string> {
+  const boxes = new Set([start])
+  for (const box of boxes) for (const { from, to } of arrows) if (from === box) boxes.add(to)
+  return boxes
+}
+
 class Drawing {
   readonly #graph: WaitGraph
   readonly #rows: ReadonlyMap<string, Summary>
@@ -129,8 +135,22 @@ class Drawing {
       if (this.#boxes.size < BOXES_MAX) this.#addWait(wait)
       else this.#hasMore = true
     }
-    const [boxes, arrows] = [[...this.#boxes.values()], [...this.#arrows.values()]]
-    return { boxes, arrows, hasMore: this.#hasMore }
+    const arrows = this.#withoutFalseLoops([...this.#arrows.values()])
+    return { boxes: [...this.#boxes.values()], arrows, hasMore: this.#hasMore }
+  }
+
+  /** One box stands for all tasks of a program. An arrow that would only look like a deadlock gets a second box. */
+  #withoutFalseLoops(all: readonly Arrow[]): readonly Arrow[] {
+    const kept = new Set(all.filter(({ to, isInCircle }) => isInCircle || this.#boxes.get(to)?.key))
+    return all.map((arrow) => {
+      if (kept.has(arrow) || !reachable(arrow.to, kept).has(arrow.from)) {
+        kept.add(arrow)
+        return arrow
+      }
+      const [box, id] = [this.#boxes.get(arrow.to) as Box, `${arrow.to} again`]
+      this.#boxes.set(id, { ...box, id, title: `${box.title} (again)` })
+      return { ...arrow, to: id }
+    })
   }
 
   #followHolder(holder: LockReport, from: string): void {

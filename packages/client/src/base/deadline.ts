@@ -1,4 +1,4 @@
-import { type Check, isShape } from '@holdfast/primitives/internal'
+import { type Check, isShape, option } from '@holdfast/primitives/internal'
 import { withCallerStack } from './caller-stack.ts'
 import { isSignal, isTimeLeft } from './check-options.ts'
 import { eitherSignal } from './on-abort.ts'
@@ -10,25 +10,30 @@ export interface WaitOptions {
   readonly signal?: AbortSignal
   /** How long the call may wait, in ms. Then it rejects with `LockTimeoutError`. */
   readonly timeoutMs?: number
+  /** Hides the wait from deadlock detection, as for work that the enclosing callback does not await. */
+  readonly noDeadlockWait?: boolean
 }
 
 /** Refuses all other options of `acquire`: `mode`, `owner` or `range` would let in callers whom a recipe must keep out. */
 export const isWaitOptions: Check<WaitOptions> = isShape<WaitOptions>(
   {},
-  { signal: isSignal, timeoutMs: isTimeLeft },
+  { signal: isSignal, timeoutMs: isTimeLeft, noDeadlockWait: option.flag },
 )
 
 /** The `timeoutMs` of a step when the time is up. A free lock is still granted. */
 export const TIME_IS_UP = 1
 
 /** Returns a function that gives the options for the next step of a call, with the remaining time. */
-export function deadline({ signal, timeoutMs }: WaitOptions): () => WaitOptions {
+export function deadline({ signal, timeoutMs, noDeadlockWait }: WaitOptions): () => WaitOptions {
   const start = timeoutMs === undefined ? 0 : timeoutClock.now()
-  const signals = signal === undefined ? {} : { signal }
+  const fixed = {
+    ...(signal !== undefined && { signal }),
+    ...(noDeadlockWait && { noDeadlockWait }),
+  }
   return () => {
-    if (timeoutMs === undefined) return signals
-    if (timeoutMs <= 0) return { ...signals, timeoutMs }
-    return { ...signals, timeoutMs: Math.max(TIME_IS_UP, timeoutMs - (timeoutClock.now() - start)) }
+    if (timeoutMs === undefined) return fixed
+    if (timeoutMs <= 0) return { ...fixed, timeoutMs }
+    return { ...fixed, timeoutMs: Math.max(TIME_IS_UP, timeoutMs - (timeoutClock.now() - start)) }
   }
 }
 

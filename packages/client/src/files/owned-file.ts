@@ -6,7 +6,7 @@
  * blocks nobody.
  */
 import { randomBytes } from 'node:crypto'
-import { type Check, type Draft, isShape, isWord } from '@holdfast/primitives/internal'
+import { type Check, type Draft, isShape, isWord, option } from '@holdfast/primitives/internal'
 import { ContextAbortController } from '../base/callbacks.ts'
 import { assertOptions, isSignal, isTimeLeft } from '../base/check-options.ts'
 import { deadline, type WaitOptions } from '../base/deadline.ts'
@@ -43,7 +43,7 @@ const offsets = { start: offset, length: offset }
 const isRange = isShape<ByteRange>({}, offsets)
 const isLockOptions = isShape<FileLockOptions>(
   { mode: isWord<FileLockMode>({ read: true, write: true }) },
-  { ...offsets, signal: isSignal, timeoutMs: isTimeLeft },
+  { ...offsets, signal: isSignal, timeoutMs: isTimeLeft, noDeadlockWait: option.flag },
 )
 
 /** The file that an owner has opened. */
@@ -176,7 +176,11 @@ export class OwnedFile implements OpenFile {
     this.#end.signal.throwIfAborted()
   }
 
-  #request(span: Span, { signal, timeoutMs }: WaitOptions, noQueue: boolean): Promise<Lock> {
+  #request(
+    span: Span,
+    { signal, timeoutMs, noDeadlockWait }: WaitOptions,
+    noQueue: boolean,
+  ): Promise<Lock> {
     const { name, label } = this.#file
     const options: Draft<AcquireOptions> & { readonly [WITHOUT_HOLDER]: true } = {
       mode: engineModes[span.mode],
@@ -190,6 +194,7 @@ export class OwnedFile implements OpenFile {
     }
     if (label !== undefined) options.label = label
     if (timeoutMs !== undefined) options.timeoutMs = timeoutMs
+    if (noDeadlockWait) options.noDeadlockWait = true
     return this.#space.acquire(name, options)
   }
 

@@ -1,13 +1,22 @@
 /** The option `maxHoldMs`: takes a lock from a task that has held it for too long. */
 import { valueMove } from '@holdfast/lock-engine/internal'
 import type { Millis } from '@holdfast/primitives'
-import { type Check, worded } from '@holdfast/primitives/internal'
+import { type Check, visible, worded } from '@holdfast/primitives/internal'
+import { setTimeout } from '@holdfast/transport/timers'
+import { textOfResource } from '../base/errors.ts'
 import { timeoutClock } from '../base/timeout-clock.ts'
 import type { Lock } from './lock.ts'
 import type { LockRecord } from './lock-record.ts'
 
 /** The node may still refuse an unlock that is under way, so the limit is checked again. */
 const RECHECK_MS: Millis = 100
+/** The time for a callback to react to its signal. */
+const HUNG_MS: Millis = 1_000
+const HUNG = `a callback outlasts its maxHoldMs.
+Its lock is released, but its call stays pending until the callback ends.
+Pass the lock's signal to the work that the callback awaits.`
+/** The connections that have had the warning. */
+const warned = new WeakSet<object>()
 const INVALIDATE = { invalidate: true }
 const BELOW = { subtree: 'below' } as const
 const WHOLE = { subtree: 'with' } as const
@@ -53,4 +62,16 @@ function expire(lock: LockRecord, maxHoldMs: Millis): void {
   // As after any loss, the value block of a writer is not valid. The unlock of a subtree cannot say that.
   // None waits for an answer, because the program may unlock the parent next.
   for (const flags of wrote ? [BELOW, INVALIDATE, WHOLE] : [WHOLE]) void lock.unlock(flags)
+  setTimeout(() => warnIfHung(lock), HUNG_MS).unref()
+}
+
+/** The call cannot reject instead: its caller may count on the callback having ended by then. */
+function warnIfHung(lock: LockRecord): void {
+  const { tasks } = lock.home.host
+  if (warned.has(tasks) || !tasks.hasTaskOf(lock)) return
+  warned.add(tasks)
+  process.emitWarning(HUNG, {
+    type: 'HoldfastHoldLimitWarning',
+    detail: `Lock: ${visible(textOfResource(lock.resource))}`,
+  })
 }

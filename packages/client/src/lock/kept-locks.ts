@@ -171,6 +171,7 @@ const KEEP_OPTIONS: ReadonlySet<string> = new Set<keyof AcquireOptions>([
   'timeoutMs',
   'maxHoldMs',
   'noQueue',
+  'noDeadlockWait',
 ])
 
 /** Throws `TypeError` for options that a kept lock cannot have. */

@@ -51,7 +51,7 @@ export interface AcquireOptions extends CommonOptions {
    * costs no message, and each use has its own fencing token. Default false.
    *
    * A program keeps at most 1,000 locks. For a further one it gives back the one that it has kept longest. Goes
-   * with `mode` (not CW), `label`, `signal`, `timeoutMs`, `maxHoldMs` and `noQueue`.
+   * with `mode` (not CW), `label`, `signal`, `timeoutMs`, `maxHoldMs`, `noQueue` and `noDeadlockWait`.
    */
   readonly keep?: boolean
   /** Allows `onBlocking` callbacks. Without them a contended lock costs one message less. Default true. */

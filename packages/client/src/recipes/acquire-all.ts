@@ -78,12 +78,12 @@ function inTurn<Result>(
   assertOptions(isAllOptions, options, 'a set of locks')
   // The program may change its arguments while the call waits.
   const own = names.map((name) => (isUint8Array(name) ? Uint8Array.from(name) : name))
-  const { mode, signal, timeoutMs, maxHoldMs } = options
+  const { mode, signal, timeoutMs, maxHoldMs, noDeadlockWait } = options
   return runAsTask(lockspace, own[0] ?? '-', options, (left) =>
     takeAll(
       lockspace,
       own,
-      defined<AcquireAllOptions>({ mode, signal, timeoutMs, maxHoldMs, ...left }),
+      defined<AcquireAllOptions>({ mode, signal, timeoutMs, maxHoldMs, noDeadlockWait, ...left }),
     ).then(use),
   )
 }

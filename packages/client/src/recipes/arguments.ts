@@ -1,5 +1,5 @@
 /** The arguments that the recipes have in common. */
-import type { Check } from '@holdfast/primitives/internal'
+import { type Check, option } from '@holdfast/primitives/internal'
 import { isSignal, isTimeLeft } from '../base/check-options.ts'
 import type { WaitOptions } from '../base/deadline.ts'
 import { isHoldLimit } from '../lock/hold-limit.ts'
@@ -27,6 +27,7 @@ export const holdChecks: { [Key in keyof HoldOptions]-?: Check<Required<HoldOpti
   signal: isSignal,
   timeoutMs: isTimeLeft,
   maxHoldMs: isHoldLimit,
+  noDeadlockWait: option.flag,
 }
 
 type Body = (held: never) => unknown

@@ -49,7 +49,12 @@ export interface LeadOptions extends WaitOptions {
 
 const isLeadOptions = isShape<LeadOptions>(
   {},
-  { signal: isSignal, timeoutMs: isTimeLeft, stopOnAbort: option.flag },
+  {
+    signal: isSignal,
+    timeoutMs: isTimeLeft,
+    noDeadlockWait: option.flag,
+    stopOnAbort: option.flag,
+  },
 )
 
 /**
@@ -59,7 +64,7 @@ const isLeadOptions = isShape<LeadOptions>(
 const WATCH_MS = 500
 
 /** A signal that ends the wait. */
-export type FollowOptions = Pick<WaitOptions, 'signal'>
+export type FollowOptions = Pick<WaitOptions, 'signal' | 'noDeadlockWait'>
 
 /** An election among all programs that use the same lockspace and name. */
 export interface Election {

@@ -7,10 +7,10 @@
  * and understands a wait for any of several names.
  */
 
-import { AsyncLocalStorage } from 'node:async_hooks'
 import { isCompatible } from '@holdfast/lock-engine/internal'
 import type { LockMode } from '@holdfast/session'
 import { clearTimeout, delay, setTimeout } from '@holdfast/transport/timers'
+import { sharedValue } from '../base/copies.ts'
 import type { WaitOptions } from '../base/deadline.ts'
 import { LockDeadlockError } from '../base/errors.ts'
 import { type Name, nameOf } from '../base/name.ts'
@@ -23,15 +23,16 @@ import { type LockBody, type Lockspace, NamedLockspace, runUnder } from '../lock
 import {
   asDependencyOf,
   awaitingAmong,
+  type Blocked,
   beginTask,
+  enclosingTasks,
   runTask,
   type Task,
 } from '../session/running-tasks.ts'
 
 /** A function of the program that runs under locks. `locks` is empty once the function has ended. */
-interface RunningBody {
+interface RunningBody extends Task {
   readonly lockspace: Lockspace
-  readonly task: Task
   locks: readonly Lock[]
 }
 
@@ -43,17 +44,15 @@ interface Wanted {
   readonly mode: LockMode
 }
 
-/** The enclosing recipe bodies, innermost first. */
-const bodies = new AsyncLocalStorage<readonly RunningBody[]>()
-/** The functions that await a call, by that call, oldest first. */
-const awaiting = new Map<Wanted, readonly RunningBody[]>()
-/** The locks that were allowed to bypass the queue. */
-const passers = new WeakSet<Lock>()
+const { awaiting, passers } = sharedValue('nestedCalls', {
+  /** The tasks that await a call, by that call, oldest first. */
+  awaiting: new Map<Wanted, Blocked>(),
+  /** The locks that were allowed to bypass the queue. */
+  passers: new WeakSet<Lock>(),
+})
 /** The interval between checks of a waiting call, in ms. It doubles each time. */
 const FIRST_PAUSE_MS = 50
 const PAUSE_MS_MAX = 2_000
-/** From the check after this pause on, which is 1.55 s into the wait, the async context counts, too. */
-const PRESUMING_PAUSE_MS = 800
 
 /** Runs the function of the program, and notes its locks for the calls that it makes. */
 export async function runInsideRecipe<Result>(
@@ -61,15 +60,10 @@ export async function runInsideRecipe<Result>(
   locks: readonly Lock[],
   body: () => Result | PromiseLike<Result>,
 ): Promise<Result> {
-  const running = { lockspace, locks, task: beginTask(locks) }
   try {
-    return await bodies.run([running, ...runningBodies()], () =>
-      (runTask<Result>).call(running.task, () => startBody(locks, body)),
-    )
+    return await (runTask<Result>).call(beginTask(locks, lockspace), () => startBody(locks, body))
   } catch (error) {
     throw errorOfBody(error, locks)
-  } finally {
-    running.locks = []
   }
 }
 
@@ -83,7 +77,7 @@ export function acquireNested(
   options: AcquireOptions,
 ): Promise<Lock> {
   const wanted = { lockspace, names: [name], count: 1, mode: options.mode ?? 'EX' }
-  const own = locksFor(wanted, runningBodies())
+  const own = locksFor(wanted, enclosingTasks())
   if (own.length === 0) return lockspace.acquire(name, options)
   const ask = (more: AcquireOptions): Promise<Lock> =>
     lockspace.acquire(name, { ...options, ...more, keep: false })
@@ -101,7 +95,7 @@ async function share(
   ask: (more: AcquireOptions) => Promise<Lock>,
 ): Promise<Lock> {
   if (own.every((lock) => passers.has(lock))) {
-    const outer = runningBodies()
+    const outer = enclosingTasks()
     await delay(0)
     if (locksFor(wanted, awaitingAmong(outer)).length === 0) return await ask({})
   }
@@ -116,11 +110,12 @@ async function share(
  */
 export function waitUnlessSelfBlocked(
   wanted: Wanted,
-  { signal, timeoutMs = Number.POSITIVE_INFINITY }: WaitOptions,
+  { signal, timeoutMs = Number.POSITIVE_INFINITY, noDeadlockWait }: WaitOptions,
   wait: (limit: Pick<AcquireOptions, 'signal'>) => Promise<Lock>,
 ): Promise<Lock> {
-  const outer = runningBodies()
-  if (Number.isFinite(timeoutMs) || locksFor(wanted, outer).length === 0) return wait({})
+  const outer = enclosingTasks()
+  if (noDeadlockWait || Number.isFinite(timeoutMs) || locksFor(wanted, outer).length === 0)
+    return wait({})
   const deadlock = new AbortController()
   return watchWait(wanted, wait({ signal: eitherSignal(signal, deadlock.signal) }), deadlock)
 }
@@ -130,7 +125,7 @@ function watchWait(
   waiting: Promise<Lock>,
   deadlock: AbortController,
 ): Promise<Lock> {
-  const outer = runningBodies()
+  const outer = enclosingTasks()
   const { promise, resolve, reject } = Promise.withResolvers<Lock>()
   const tasks = NamedLockspace.contextOf(wanted.lockspace)?.manager.tasks
   tasks?.noteCaller(resolve)
@@ -140,13 +135,11 @@ function watchWait(
   }
   const check = (ms: number): void => {
     if (timer === undefined) return
-    const proven = awaitingAmong(outer)
-    const presumed = tasks?.usesContext && ms >= PRESUMING_PAUSE_MS ? tasks.blockedBy(resolve) : []
     awaiting.set(
       wanted,
-      outer.filter((body) => proven.includes(body) || presumed.includes(body.task)),
+      tasks?.blockedBy(resolve) ?? { proven: awaitingAmong(outer), inferred: [] },
     )
-    const error = selfDeadlockOf(wanted)
+    const error = selfDeadlockOf(wanted, 'proven') ?? selfDeadlockOf(wanted, 'inferred')
     if (error === undefined) checkIn(Math.min(2 * ms, PAUSE_MS_MAX))
     else {
       // The next call in the wait cycle must not fail, too.
@@ -164,41 +157,43 @@ function watchWait(
   return promise
 }
 
-function selfDeadlockOf(wanted: Wanted): Error | undefined {
+/** Inferred waits count only against a call whose own wait is inferred. */
+function selfDeadlockOf(wanted: Wanted, evidence: keyof Blocked): Error | undefined {
   const { names, count, mode } = wanted
-  const inTheWay = (some: readonly RunningBody[]): readonly Lock[] =>
+  const inTheWay = (some: readonly Task[]): readonly Lock[] =>
     locksFor(wanted, some).filter((lock) => !isCompatible(lock.mode, mode))
-  const [own] = inTheWay(awaiting.get(wanted) ?? [])
+  const [own] = inTheWay(awaiting.get(wanted)?.[evidence] ?? [])
   if (own === undefined) return undefined
   const place = [...awaiting.keys()].indexOf(wanted)
   // An earlier call that needs fewer names may get them, and then its function ends.
   const stuck = [...awaiting].flatMap(([other, some], at) =>
-    at < place && other.count < count ? [] : some,
+    at < place && other.count < count ? [] : [...some.proven, ...some[evidence]],
   )
   const blocked = new Set(inTheWay(stuck).map(({ name }) => name))
   if (names.length - blocked.size >= count) return undefined
   const cycle = `the call is awaited by the function that has this lock in ${own.mode}: call the recipe after that function, or pass the lock on`
-  return new LockDeadlockError({ resource: own.resource, mode }, cycle)
+  const advice = '. If the function does not await the call, give that `noDeadlockWait`'
+  return new LockDeadlockError(
+    { resource: own.resource, mode },
+    evidence === 'proven' ? cycle : cycle + advice,
+  )
 }
 
 /** The locks of the innermost recipe whose function runs the caller. */
 export function enclosingLocks(): readonly Lock[] {
-  return runningBodies()[0]?.locks ?? []
+  return enclosingTasks().find(isBody)?.locks ?? []
 }
 
-function runningBodies(): readonly RunningBody[] {
-  return bodies.getStore()?.filter(isRunning) ?? []
-}
-
-function isRunning({ locks }: RunningBody): boolean {
-  return locks.length > 0
+function isBody(task: Task): task is RunningBody {
+  return task.lockspace !== undefined
 }
 
 /** The locks of these functions on the wanted names. */
-function locksFor({ lockspace, names }: Wanted, some: readonly RunningBody[]): readonly Lock[] {
+function locksFor({ lockspace, names }: Wanted, some: readonly Task[]): readonly Lock[] {
   if (some.length === 0) return []
   const wanted = new Set(names.map(nameOf))
   return some
+    .filter(isBody)
     .filter((body) => NamedLockspace.canConflict(body.lockspace, lockspace))
     .flatMap(({ locks }) => locks.filter((lock) => wanted.has(lock.resource.name) && lock.held))
 }

@@ -65,6 +65,8 @@ export interface RunOnceOptions {
    * even within `atLeastMs`. A job that ends in time keeps its lock for all of `atLeastMs`. Default: no limit.
    */
   readonly maxHoldMs?: number
+  /** Hides the wait from deadlock detection, as for work that the enclosing callback does not await. */
+  readonly noDeadlockWait?: boolean
 }
 
 const isRunOnceOptions = isShape<RunOnceOptions>(

@@ -91,11 +91,11 @@ export function semaphore(
 }
 
 function acquire(slots: Slots, options: SlotOptions = {}): Promise<Lock> {
-  const { weight = 1, maxHoldMs, signal, timeoutMs } = checked(slots, options)
+  const { weight = 1, maxHoldMs, signal, timeoutMs, noDeadlockWait } = checked(slots, options)
   const { lockspace, names } = slots
   const wanted = { lockspace, names, count: weight, mode: 'EX' } as const
   return waitUnlessSelfBlocked(wanted, options, (limit) => {
-    const limits = { signal, timeoutMs, ...limit } as WaitOptions
+    const limits = { signal, timeoutMs, noDeadlockWait, ...limit } as WaitOptions
     return runAsTask(lockspace, slots.name || '-', limits, (left) =>
       take(slots, weight, maxHoldMs, { ...limits, ...left }),
     )

@@ -45,8 +45,8 @@ export interface ClusterOptions {
    * Ends deadlocks of nested calls: when callbacks of `request` or of a recipe await each other's locks, one of the
    * awaited calls rejects with `LockDeadlockError`. Default false: they wait until a timeout.
    *
-   * A call counts as awaited if it is made in the async context of a running callback, and its promise is used. So give
-   * `noDeadlockWait` to background work that needs a lock of the callback that starts it.
+   * That takes up to 2 s if async stack traces prove the waits. Any other call from a running callback whose promise
+   * is used counts after 30 s. Give `noDeadlockWait` to background work that may wait so long for that callback.
    */
   readonly detectDeadlocks?: boolean
   /** Gets the error of a callback, because no caller could catch it. Default: a process warning. */

@@ -5,7 +5,8 @@
  * until a call has waited. But it ends at a callback, and at a promise with several consumers, so it may miss a task.
  *
  * With `detectDeadlocks` a miss would be a hang, so the async context takes over where the trace ends. Background work
- * inherits that context, too. So it counts only up to a task that has ended, or a call whose promise nobody uses.
+ * inherits that context, too. So such an *inferred* wait counts only after `INFER_AFTER_MS`, and only up to a task
+ * that has ended, or a call whose promise nobody uses.
  *
  * A trace exposes no objects, but it has the type name of each frame's `this`. So a task is the `this` of the async
  * function that awaits its callback, and gets a unique `Symbol.toStringTag` when needed.
@@ -13,6 +14,8 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { Queue, type Queued } from '@holdfast/primitives/internal'
 import { rejecting } from '../base/check-options.ts'
+import { sharedValue } from '../base/copies.ts'
+import { timeoutClock } from '../base/timeout-clock.ts'
 import { WatchedPromise } from './watched-promise.ts'
 
 /** What a task needs of a `Lock`. A program's own implementation of that may have nothing of it. */
@@ -30,8 +33,18 @@ export interface Task extends Queued<Task> {
   locks: readonly TaskLock[]
   /** Absent once the task has ended. */
   list: RunningTasks | undefined
-  /** The async context in which the task began. Absent once it has ended. */
+  /** The async context in which the task began. Once it has ended, the next task around it that still ran. */
   outer: Scope | undefined
+  /** True while the task runs, if it has an async context. */
+  hasContext: boolean
+  /** Only the task of a recipe has this, and so always an async context. */
+  readonly lockspace: object | undefined
+}
+
+/** The tasks that cannot go on without a call, innermost first. */
+export interface Blocked<Item = Task> {
+  readonly proven: readonly Item[]
+  readonly inferred: readonly Item[]
 }
 
 interface NestedCall {
@@ -53,13 +66,17 @@ const LAST_TAG = Symbol.for('holdfast.lastTask')
 // biome-ignore lint/suspicious/noThenProperty: unlike a promise that stays pending, it keeps no callbacks
 const NEVER = { then: () => undefined } as unknown as PromiseLike<never>
 
-const current = new AsyncLocalStorage<Scope>()
+/** Healthy background work rarely waits so long for the callback that has started it. */
+const INFER_AFTER_MS = 30_000
+
+const context = sharedValue('taskContext', { current: new AsyncLocalStorage<Scope>(), tasks: 0 })
+const { current } = context
 
 /** The tasks of one connection. */
 export class RunningTasks {
   /** True if the async context counts where a trace ends. */
   usesContext = false
-  readonly #callers = new WeakMap<Resolve, Scope>()
+  readonly #callers = new WeakMap<Resolve, { readonly scope?: Scope; readonly since: number }>()
   readonly #untagged = new Queue<Task>()
   readonly #tagged = new Map<string, Task>()
 
@@ -76,23 +93,33 @@ export class RunningTasks {
     if (tag === UNTAGGED || !this.#tagged.delete(tag)) this.#untagged.remove(task)
   }
 
+  /** True while a task runs under this lock. */
+  hasTaskOf(handle: object): boolean {
+    const all = [...this.#tagged.values()]
+    for (let task = this.#untagged.first; task !== undefined; task = task.behind) all.push(task)
+    return all.some(({ locks }) => locks.some((lock) => lock.handle === handle))
+  }
+
   /** Call this in the async context of the program's call. */
   noteCaller(resolve: Resolve | undefined): void {
     const scope = this.usesContext ? current.getStore() : undefined
-    if (scope && resolve) this.#callers.set(resolve, scope)
+    if (scope && resolve) this.#callers.set(resolve, { scope, since: timeoutClock.now() })
   }
 
-  /** The tasks that cannot go on without the call, innermost first. Call this within `asDependencyOf`. */
-  blockedBy(resolve: Resolve): readonly Task[] {
+  /** Call this within `asDependencyOf`. */
+  blockedBy(resolve: Resolve): Blocked {
     const tags = this.#trace()
     const choice = tags.indexOf(ANY)
     const proven = tags
       .slice(0, choice < 0 ? undefined : choice)
       .flatMap((tag) => this.#tagged.get(tag) ?? [])
-    if (choice >= 0) return proven
+    if (choice >= 0 || !this.usesContext) return { proven, inferred: [] }
+    const caller = this.#callers.get(resolve) ?? { since: timeoutClock.now() }
+    this.#callers.set(resolve, caller)
+    if (timeoutClock.now() - caller.since < INFER_AFTER_MS) return { proven, inferred: [] }
     // The trace overrules the call's own context, which a job queue may have taken from another task.
     const outermost = proven.at(-1)
-    return proven.concat(this.#around(outermost ? outermost.outer : this.#callers.get(resolve)))
+    return { proven, inferred: this.#around(outermost ? outermost.outer : caller.scope) }
   }
 
   #trace(): readonly string[] {
@@ -108,23 +135,38 @@ export class RunningTasks {
   #around(innermost: Scope | undefined): readonly Task[] {
     const tasks: Task[] = []
     for (let scope = innermost; scope !== undefined; scope = scope.outer) {
-      if ('isAwaited' in scope && !scope.isAwaited) break
+      if (!('list' in scope ? scope.hasContext : scope.isAwaited)) break
       if ('list' in scope && scope.list === this) tasks.push(scope)
     }
     return tasks
   }
 }
 
+/** The running tasks in whose async context the caller is, innermost first. They need not await it. */
+export function enclosingTasks(): readonly Task[] {
+  const tasks: Task[] = []
+  for (let task = runningFrom(current.getStore()); task; task = runningFrom(task.outer))
+    tasks.push(task)
+  return tasks
+}
+
+function runningFrom(innermost: Scope | undefined): Task | undefined {
+  for (let scope = innermost; scope !== undefined; scope = scope.outer)
+    if ('list' in scope && scope.hasContext) return scope
+  return undefined
+}
+
 /** Makes a call of the program, and turns a throw into a rejection. In a task's context, notes whether it is awaited. */
 export function watchCall<Result>(start: () => Promise<Result>): Promise<Result> {
   const outer = current.getStore()
-  if (outer === undefined || !('list' in outer && outer.list)) return rejecting(start)
+  if (outer === undefined || !('list' in outer && outer.hasContext)) return rejecting(start)
+  if (!enclosingTasks().some(({ list }) => list?.usesContext)) return rejecting(start)
   const call: NestedCall = { outer, isAwaited: false }
   return new WatchedPromise(current.run(call, rejecting<Result>, start), call)
 }
 
 /** Make the result the `this` of the async function that awaits the callback, and then calls `endTask`. */
-export function beginTask(locks: readonly TaskLock[]): Task {
+export function beginTask(locks: readonly TaskLock[], lockspace?: object): Task {
   const list = locks[0]?.handle?.home?.host.tasks
   // V8 would name the instance of a class after that class.
   const task = {
@@ -133,6 +175,8 @@ export function beginTask(locks: readonly TaskLock[]): Task {
     locks,
     list,
     outer: undefined,
+    hasContext: false,
+    lockspace,
     [Symbol.toStringTag]: UNTAGGED,
   }
   list?.add(task)
@@ -142,9 +186,14 @@ export function beginTask(locks: readonly TaskLock[]): Task {
 export function endTask(task: Task): void {
   task.list?.remove(task)
   task.list = undefined
-  task.outer = undefined
   // After a burst V8 allocates tasks in the old generation, where each would keep its locks.
   task.locks = NO_LOCKS
+  if (!task.hasContext) return
+  task.hasContext = false
+  task.outer = runningFrom(task.outer)
+  context.tasks -= 1
+  // Before Node.js 24, an enabled storage slows each `await` of the process.
+  if (context.tasks === 0) current.disable()
 }
 
 /** Calls the callback of a task. An async context has a cost, so there is one only on demand. */
@@ -153,7 +202,9 @@ export function callIn<Given, Result>(
   body: (given: Given) => Result,
   given: Given,
 ): Result {
-  if (task.list?.usesContext !== true) return body(given)
+  if (task.list?.usesContext !== true && task.lockspace === undefined) return body(given)
+  task.hasContext = true
+  context.tasks += 1
   task.outer = current.getStore()
   return current.run(task, body, given)
 }
@@ -170,13 +221,11 @@ export async function runTask<Result>(
   }
 }
 
-/** Those whose task awaits the caller. Call this after an `await`, or within `asDependencyOf`. */
-export function awaitingAmong<Item extends { readonly task: Task }>(
-  items: readonly Item[],
-): readonly Item[] {
-  for (const { task } of items) tagOf(task)
+/** Those that await the caller. Call this after an `await`, or within `asDependencyOf`. */
+export function awaitingAmong<Item extends Task>(items: readonly Item[]): readonly Item[] {
+  for (const task of items) tagOf(task)
   const tags = awaitingTags()
-  return items.filter(({ task }) => tags.includes(tagOf(task)))
+  return items.filter((task) => tags.includes(tagOf(task)))
 }
 
 /** Runs `look` in a microtask whose async stack trace leads to all that await the promise. Leaves the promise as it is. */

@@ -8,7 +8,13 @@ import type { AskedOfLock } from '@holdfast/session'
 import type { Member } from '@holdfast/session/internal'
 import { clearTimeout, setTimeout } from '@holdfast/transport/timers'
 import { warnOfFallback } from '../base/fallback-warning.ts'
-import { asDependencyOf, type Resolve, type RunningTasks, type Task } from './running-tasks.ts'
+import {
+  asDependencyOf,
+  type Blocked,
+  type Resolve,
+  type RunningTasks,
+  type Task,
+} from './running-tasks.ts'
 import { askSupport, isOldNode, type StatusSource } from './support.ts'
 
 /** Who waits for a call: the tasks that await this promise, or a task that holds the locks with these numbers. */
@@ -127,7 +133,7 @@ export class TaskReporter {
       if (hasRoom && holds.length > 0) {
         reports.set(call, report)
         const isRepeated = this.#polls % POLLS_PER_REPEAT === 0
-        if (isRepeated || holds.join() !== known?.holds.join()) news.push(report)
+        if (isRepeated || !isSame(report, known)) news.push(report)
       } else if (known !== undefined) withdrawals.push({ ...report, holds: [] })
     }
     this.#states.set(session, { ...plan, reports })
@@ -137,26 +143,37 @@ export class TaskReporter {
 
   async #trace({ asked }: Wait): Promise<TaskWait & { readonly isBlocking: boolean }> {
     const [{ waiter }, { call, lock }] = [asked, asked.call]
-    const all: readonly Held[] =
+    const { proven, inferred }: Blocked<Held> =
       typeof waiter === 'function'
         ? await this.#heldAbove(waiter)
-        : waiter.map((number) => ({ number, isBlocking: true }))
-    const others = new Set(all.map(({ number }) => number).filter((one) => one !== lock))
-    const holds = [...others].slice(0, taskLimits.holdsMax)
+        : { proven: waiter.map((number) => ({ number, isBlocking: true })), inferred: [] }
+    const numbersOf = (some: readonly Held[]): readonly number[] =>
+      [...new Set(some.map(({ number }) => number))].filter((one) => one !== lock)
+    const all = proven.concat(inferred)
+    const holds = numbersOf(all).slice(0, taskLimits.holdsMax)
     const isBlocking = all.some((held) => held.isBlocking)
-    return { call, lock, holds, mayFail: this.#mayFail, isBlocking }
+    const report = { call, lock, holds, mayFail: this.#mayFail, isBlocking }
+    return inferred.length === 0 ? report : { ...report, proven: numbersOf(proven).length }
   }
 
-  async #heldAbove(resolve: Resolve): Promise<readonly Held[]> {
+  async #heldAbove(resolve: Resolve): Promise<Blocked<Held>> {
     const { tasks } = this.#host
-    const blocked =
-      tasks.size === 0 ? [] : await asDependencyOf(resolve, () => tasks.blockedBy(resolve))
-    return blocked.flatMap((task) => {
+    if (tasks.size === 0) return { proven: [], inferred: [] }
+    const { proven, inferred } = await asDependencyOf(resolve, () => tasks.blockedBy(resolve))
+    return { proven: this.#heldBy(proven), inferred: this.#heldBy(inferred) }
+  }
+
+  #heldBy(tasks: readonly Task[]): readonly Held[] {
+    return tasks.flatMap((task) => {
       const locks = this.#locks.get(task) ?? locksOf(task)
       this.#locks.set(task, locks)
       return locks
     })
   }
+}
+
+function isSame({ holds, proven }: TaskWait, known: TaskWait | undefined): boolean {
+  return holds.join() === known?.holds.join() && proven === known.proven
 }
 
 /** Lists the session's calls only once per round, so that a backlog does not make each poll longer. */

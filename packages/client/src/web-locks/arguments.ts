@@ -17,6 +17,8 @@ export interface LockOptions {
   readonly steal?: boolean
   /** Ends the wait: the promise rejects with the signal's reason. */
   readonly signal?: AbortSignal
+  /** Hides the wait from deadlock detection. Browsers ignore it. Default false. */
+  readonly noDeadlockWait?: boolean
 }
 
 export interface LockRequest extends Required<Omit<LockOptions, 'signal'>> {
@@ -51,6 +53,7 @@ function readOptions(given: unknown): Omit<LockRequest, 'name' | 'callback'> {
   // Web IDL reads the members in alphabetical order.
   const ifAvailable = Boolean(options.ifAvailable)
   const mode = readMode(options.mode)
+  const noDeadlockWait = Boolean(options.noDeadlockWait)
   const { signal } = options
   if (signal !== undefined && !isSignal(signal)) {
     throw new TypeError('the signal of request is no AbortSignal')
@@ -58,6 +61,7 @@ function readOptions(given: unknown): Omit<LockRequest, 'name' | 'callback'> {
   return {
     ifAvailable,
     mode,
+    noDeadlockWait,
     signal: signal as AbortSignal | undefined,
     steal: Boolean(options.steal),
   }

@@ -110,6 +110,7 @@ export class LockTree {
       parent,
       mode: mode === 'shared' ? 'PR' : 'PW',
       noQueue: ifAvailable,
+      ...(request.noDeadlockWait && { noDeadlockWait: true }),
       ...{ [WITHOUT_HOLDER]: true },
       ...(signal === undefined ? {} : { signal }),
     })

@@ -155,11 +155,16 @@ export class Batch {
     return { kind: 'deadlock-ask', ask, waits: [], parties: [], fresh: [], ...withTasks }
   }
 
-  *#check(): Generator<undefined, void> {
+  *#find(withInferred: boolean): Generator<undefined, readonly Deadlock[]> {
     const { waits: read, tasks } = this.#collected
-    const waits = tasks === undefined ? read : yield* tasks.addTo(read)
+    const waits = tasks === undefined ? read : yield* tasks.addTo(read, withInferred)
     const own = yield* findOwnWaits(waits)
-    this.#deadlocks = own.length > 0 ? own : yield* findCycles(waits)
+    const found = own.length > 0 ? own : yield* findCycles(waits)
+    return found.length > 0 || withInferred || !tasks?.hasInferred ? found : yield* this.#find(true)
+  }
+
+  *#check(): Generator<undefined, void> {
+    this.#deadlocks = yield* this.#find(false)
     if (this.#deadlocks.length === 0) {
       this.#phase = 'over'
       return

@@ -9,6 +9,7 @@ import type { ReadWait } from './cycles.ts'
 import { isTask, taskPrefix } from './graph.ts'
 
 export class TaskEdges {
+  hasInferred = false
   /** By `<node>/<session>`. */
   readonly #programs = new Map<string, string>()
   /** By `lockKey`. */
@@ -22,6 +23,7 @@ export class TaskEdges {
 
   addCall(holder: NodeId, call: TaskCall): void {
     this.#calls.set(lockKey({ holder, lock: call.lock }), call)
+    this.hasInferred ||= (call.proven ?? Infinity) < call.holds.length
   }
 
   /** The call or its report has changed. The next batch reads both again. */
@@ -35,8 +37,14 @@ export class TaskEdges {
     for (const lock of holds) this.#unwinding.add(`${program}/${lock}`)
   }
 
-  /** Adds the waits of the tasks. Only those that allow it can be victims. */
-  *addTo(reads: readonly ReadWait[]): Generator<undefined, readonly ReadWait[]> {
+  /**
+   * Adds the waits of the tasks. Only those that allow it can be victims. An inferred wait may not exist, so a graph
+   * with such waits spares all others.
+   */
+  *addTo(
+    reads: readonly ReadWait[],
+    withInferred: boolean,
+  ): Generator<undefined, readonly ReadWait[]> {
     const parties = yield* this.#blockingTasks(reads)
     const all: ReadWait[] = []
     for (const read of reads) {
@@ -44,10 +52,12 @@ export class TaskEdges {
       all.push({ ...read, isSpared: true })
       const call = this.#calls.get(lockKey(read.wait))
       if (call === undefined) continue
-      const report = { isSpared: !call.mayFail, reportVersion: call.version }
-      for (const lock of call.holds) {
+      const { holds, proven = holds.length, version: reportVersion } = call
+      for (const [at, lock] of (withInferred ? holds : holds.slice(0, proven)).entries()) {
         const party = parties.get(`${call.program}/${lock}`)
-        if (party !== undefined) all.push({ ...read, ...report, wait: { ...read.wait, party } })
+        const isSpared = !call.mayFail || (withInferred && at < proven)
+        if (party !== undefined)
+          all.push({ ...read, isSpared, reportVersion, wait: { ...read.wait, party } })
         yield undefined
       }
     }

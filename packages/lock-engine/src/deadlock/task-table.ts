@@ -61,8 +61,9 @@ export class TaskTable {
     }
   }
 
-  #versionOf({ call, holds }: TaskWait, known: Report | undefined): number {
-    if (known?.call === call && known.holds.join() === holds.join()) return known.version
+  #versionOf({ call, holds, proven }: TaskWait, known: Report | undefined): number {
+    if (known?.call === call && known.proven === proven && known.holds.join() === holds.join())
+      return known.version
     this.#versions += 1
     return this.#versions
   }
@@ -111,8 +112,10 @@ export class TaskTable {
       yield { session, program }
       for (const report of [...reports.values()]) {
         const { number: lock = 0, sentTo: master } = this.#waitingLock(session, report) ?? {}
-        const { version, holds, mayFail } = report
-        yield master === undefined ? undefined : { lock, master, program, version, holds, mayFail }
+        const { version, holds, proven = holds.length, mayFail } = report
+        yield master === undefined
+          ? undefined
+          : { lock, master, program, version, holds, proven, mayFail }
       }
     }
   }

@@ -5,6 +5,11 @@ export interface TaskWait {
   readonly lock: number
   /** The numbers of the task's locks, in any session of its program. An empty list withdraws the report. */
   readonly holds: readonly number[]
+  /**
+   * How many of `holds`, from the first, belong to tasks that are proven to await the call. Default: all. The other
+   * waits are inferred, and a cycle that needs one can fail only a call whose own wait is inferred.
+   */
+  readonly proven?: number
   /** True if the call may be the victim of a deadlock of tasks. */
   readonly mayFail: boolean
 }

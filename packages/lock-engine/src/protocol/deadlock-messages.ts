@@ -159,7 +159,7 @@ const isTaskSession = hasShape<TaskSession>({ session: number, program: party },
 const holds = isListOf(number, taskLimits.holdsMax)
 const isTaskCall = hasShape<TaskCall>(
   { lock: number, master: number, program: party, version: number, holds, mayFail: isFlag },
-  {},
+  { proven: number },
 )
 
 const isMessage = isOpenUnion<DeadlockMessage>({

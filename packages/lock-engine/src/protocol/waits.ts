@@ -69,5 +69,6 @@ export interface TaskCall extends QueuedCall {
   /** The version of the report at the call's holder. */
   readonly version: number
   readonly holds: readonly number[]
+  readonly proven?: number
   readonly mayFail: boolean
 }

@@ -120,7 +120,7 @@ const isEntry = isShape<LedgerEntry>(
 const isQueuePosition = isShape<LedgerPlace>({ ...numbers, place: isCount, waitedMs: isCount }, {})
 const isTaskWait = isShape<TaskWait>(
   { ...numbers, holds: isListOf(isCount, taskLimits.holdsMax), mayFail: isFlag },
-  {},
+  { proven: isCount },
 )
 
 const calls: Shapes<SessionCall> = {

@@ -14,7 +14,7 @@ export class PeerVersion {
   isNew = false
   /** True while the next pong, ping or query has to name the version of this end. */
   #owesVersion = false
-  /** The version that the other end has named, from 3 on. 4 adds access token rotation, 5 reservations, 6 tasks, `renews` and `isLoss`, and 7 the session timeout. */
+  /** The version that the other end has named, from 3 on. 4 adds access token rotation, 5 reservations, 6 tasks, `renews` and `isLoss`, and 7 the session timeout and `proven`. */
   #named = 0
 
   /** The highest version of the fixed forms that both ends are known to have. */
@@ -42,7 +42,8 @@ export class PeerVersion {
 
   /** The call as the node can read it. An older node lists more locks than the filter asks for. */
   callFor(given: SessionCall): SessionCall {
-    const call = this.#named >= 6 ? given : inVersion5(given)
+    const told = this.#named >= 7 ? given : inVersion6(given)
+    const call = this.#named >= 6 ? told : inVersion5(told)
     if (this.#owesVersion && namesVersion(call)) {
       this.#owesVersion = false
       return { ...call, version: VERSION }
@@ -87,6 +88,11 @@ function namesVersion(call: SessionCall): call is Extract<SessionCall, { kind: '
 }
 
 type Report = Extract<SessionEvent, { readonly kind: 'report' }>
+
+function inVersion6(call: SessionCall): SessionCall {
+  if (call.kind !== 'ping' || call.tasks === undefined) return call
+  return { ...call, tasks: call.tasks.map(({ proven: _, ...known }) => known) }
+}
 
 function inVersion5(call: SessionCall): SessionCall {
   if (call.kind === 'close') return { kind: 'close', call: call.call }

@@ -12,23 +12,31 @@ export function createNester(checker: ProgramChecker): Job {
   const cycles = new TaskCycles(checker)
 
   /** Returns the client's own promise, so that a forked call has nothing that awaits it. */
-  function nest(context: JobContext, holds: readonly string[], depth: number): Promise<void> {
+  function nest(
+    context: JobContext,
+    holds: readonly string[],
+    depth: number,
+    inferred: readonly string[] = [],
+  ): Promise<void> {
     const { cluster, process, random } = context
     const name = random.pick(
       random.chance(1, 8) ? NAMES : NAMES.filter((one) => !holds.includes(one)),
     )
     const detects = detectsDeadlocks(process.program)
     const limit = detects ? {} : { timeoutMs: 3_000 }
-    const endWait = cycles.begin({ process, name, holds })
+    const endWait = cycles.begin({ process, name, holds, inferred })
+    // A hidden cycle stops its names for 30 s, so many would leave no time for others.
+    const mayHide = detects && random.chance(1, 6)
     const body = async (): Promise<void> => {
       endWait()
       checker.note(process.program, 'has', { name, holds })
       checker.counts.grants += 1
       await delay(random.below(100))
-      const ways = ['works', 'awaits', detects ? 'hides' : 'awaits', 'forks']
+      const ways = ['works', 'awaits', mayHide ? 'hides' : 'awaits', 'forks']
       const way = depth === DEPTH_MAX ? 'works' : random.pick(ways)
-      if (way === 'awaits') return await nest(context, [...holds, name], depth + 1)
-      if (way === 'hides') return await hidden(nest(context, [...holds, name], depth + 1))
+      const all = [...holds, name]
+      if (way === 'awaits') return await nest(context, all, depth + 1, inferred)
+      if (way === 'hides') return await hidden(nest(context, all, depth + 1, all))
       if (way === 'forks') nest(context, [], DEPTH_MAX).catch(context.checkError)
       // A forked call may outlast its program's work.
       await delay(drawHoldMs(random), 0, { ref: false })

@@ -152,3 +152,14 @@ test('a ping keeps `renews` whatever the version, so that no other lease passes 
   }
   expect(new PeerVersion().callFor(ping)).toEqual(ping)
 })
+
+test.for([6, 7])(
+  'a node of version %i hears of proven waits only if it knows of them',
+  (version) => {
+    const node = new PeerVersion()
+    node.heardEvent({ kind: 'pong', call: 1, sent: 1, authorityMs: 1, version })
+    const wait = { call: 2, lock: 2, holds: [1], proven: 0, mayFail: true }
+    const { tasks } = node.callFor({ kind: 'ping', call: 3, sent: 1, tasks: [wait] })
+    expect('proven' in tasks[0]).toBe(version > 6)
+  },
+)

@@ -161,7 +161,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'task-without-context',
-    seed: 1,
+    seed: 2,
     file: 'packages/client/src/session/running-tasks.ts',
     find: 'tasks.push(scope)',
     replace: 'break',
@@ -170,7 +170,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'task-inferred-at-once',
-    seed: 1,
+    seed: 2,
     file: 'packages/client/src/session/running-tasks.ts',
     find: 'INFER_AFTER_MS = 30_000',
     replace: 'INFER_AFTER_MS = 0',
@@ -179,7 +179,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'task-victim-bystander',
-    seed: 1,
+    seed: 6,
     file: 'packages/lock-engine/src/deadlock/task-edges.ts',
     find: 'withInferred && at < proven',
     replace: 'false',
@@ -197,7 +197,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'task-victim-unasked',
-    seed: 68_000_001,
+    seed: 3,
     file: 'packages/lock-engine/src/deadlock/task-edges.ts',
     find: '!call.mayFail',
     replace: 'false',

@@ -57,7 +57,7 @@ export {
   ValueFormatError,
 } from './base/errors.ts'
 export type { Name, RangeLike, ResourceAddress } from './base/name.ts'
-export { type Cluster, createCluster } from './cluster/cluster.ts'
+export { type CloseOptions, type Cluster, createCluster } from './cluster/cluster.ts'
 export { connect, createClient } from './cluster/connect.ts'
 export type { ClientOptions, ConnectOptions } from './cluster/connect-options.ts'
 export type { LockQuery, LockQueryFilter } from './cluster/lock-list.ts'

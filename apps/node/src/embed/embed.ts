@@ -1,5 +1,6 @@
 /** Embeds Holdfast in a service: an in-process node and a session on it, with a shared lifetime. */
-import type { Cluster } from '@holdfast/client'
+
+import type { CloseOptions, Cluster } from '@holdfast/client'
 import type { Store } from '@holdfast/store'
 import { clearTimeout, setTimeout } from '@holdfast/transport/timers'
 import { createLog } from '../daemon/log.ts'
@@ -23,6 +24,8 @@ export type EmbedOptions = (StoreNodeOptions | NodeOptions) & {
    * program has a handler of its own for it. Default: none, and no handler is installed.
    */
   readonly closeOn?: readonly StopSignal[]
+  /** How long running work may go on under its locks after a signal of `closeOn`, in ms: see `close`. Default 0. */
+  readonly drainMs?: number
   /**
    * Timeout for the graceful shutdown in `close`, in ms. After it the node stops abruptly, as in a crash.
    * Default 10,000.
@@ -55,6 +58,8 @@ export type LazyEmbedOptions = Omit<EmbedOptions & StoreNodeOptions, 'store'> & 
 export interface EmbeddedCluster extends Cluster {
   /** The node of this process. */
   readonly embedded: Node
+  /** Lets running work end first, as `close` of any cluster does with `drainMs`. */
+  close(options: CloseOptions | undefined): Promise<void>
   /** Releases this program's locks and shuts the node down gracefully. Never rejects. Idempotent. */
   close(): Promise<void>
 }
@@ -81,8 +86,10 @@ async function start(
   onEnd: () => void,
 ): Promise<EmbeddedCluster> {
   const { connect, closeOn = [], leaveMs = LEAVE_MS, thread = true, ...rest } = options
-  const { detectDeadlocks = false, ...ofNode } = rest
+  const { detectDeadlocks = false, drainMs = 0, ...ofNode } = rest
   checkOwnOptions(closeOn, leaveMs, thread, detectDeadlocks)
+  if (!Number.isFinite(drainMs) || drainMs < 0)
+    throw new NodeError('drainMs: the value must be a number of ms', { code: 'bad-options' })
   const node = await nodeFor(ofNode, thread)
   const cluster = await node
     .connect({ detectDeadlocks, ...connect })
@@ -92,14 +99,15 @@ async function start(
     })
   const closeSession = cluster.close.bind(cluster)
   let closing: Promise<void> | undefined
-  const close = (): Promise<void> => {
+  const close = async (how?: CloseOptions): Promise<void> => {
     unwatch()
     onEnd()
-    closing ??= closeSession().then(() => leave(node, leaveMs))
-    return closing
+    await closeSession(how)
+    closing ??= leave(node, leaveMs)
+    await closing
   }
   void node.stopped.then(onEnd)
-  const unwatch = closeAtSignals(closeOn, close)
+  const unwatch = closeAtSignals(closeOn, () => close({ drainMs }))
   return Object.assign(cluster, { embedded: node, close })
 }
 

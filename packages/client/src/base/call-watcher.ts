@@ -9,8 +9,10 @@ export interface WatchedCall extends Queued<WatchedCall> {
   readonly deadline: Instant | undefined
   readonly signal: AbortSignal | undefined
   /** A function stops the call's own timer. */
-  watch?: 'timed' | 'polled' | (() => void) | undefined
+  watch?: 'timed' | 'polled' | 'untimed' | (() => void) | undefined
   onTimeout(): void
+  /** A graceful `close` has begun. */
+  onDrain?(): void
   /** The signal has aborted. */
   handleEvent(): void
 }
@@ -23,6 +25,8 @@ export const LAG_MS: Millis = 100
 
 export class CallWatcher {
   readonly #calls = new Queue<WatchedCall>()
+  /** The calls that need no sweep. */
+  readonly #others = new Queue<WatchedCall>()
   readonly #alarm = createAlarm(timeoutClock.now, () => this.#sweep())
 
   /** With `isPolled` the signal gets no listener, which would cost as much as a noted call. */
@@ -36,7 +40,11 @@ export class CallWatcher {
       this.#calls.addLast(call)
       // `NaN` would make the alarm forget its earlier time.
       this.#alarm.set((isPolled ? timeoutClock.now() : Number(deadline) || 0) + LAG_MS)
-    } else if (deadline !== undefined)
+      return
+    }
+    call.watch = 'untimed'
+    this.#others.addLast(call)
+    if (deadline !== undefined)
       call.watch = timeoutClock.wait(deadline + LAG_MS - timeoutClock.now(), () => call.onTimeout())
   }
 
@@ -45,7 +53,13 @@ export class CallWatcher {
     call.watch = undefined
     if (signal && watch !== 'polled') offAbort(signal, call)
     if (typeof watch === 'function') watch()
-    else if (watch !== undefined) this.#calls.remove(call)
+    if (watch === 'timed' || watch === 'polled') this.#calls.remove(call)
+    else if (watch !== undefined) this.#others.remove(call)
+  }
+
+  *all(): Generator<WatchedCall, void> {
+    for (const { first } of [this.#calls, this.#others])
+      for (let call = first; call; call = call.behind) yield call
   }
 
   #sweep(): void {

@@ -1,8 +1,9 @@
 import { inspect } from 'node:util'
 import type { NodeName } from '@holdfast/primitives'
-import { checkNodeVersion } from '@holdfast/primitives/internal'
+import { checkNodeVersion, isShape, option } from '@holdfast/primitives/internal'
 import type { LockReport, NodeStatus, SessionEnd, SessionReport } from '@holdfast/session'
 import { inContext } from '../base/callbacks.ts'
+import { assertOptions } from '../base/check-options.ts'
 import { CallRefusedError } from '../base/errors.ts'
 import { type Name, nameOf } from '../base/name.ts'
 import type { DialBranch } from '../connection/direct.ts'
@@ -17,6 +18,14 @@ import type { ClusterOptions, LeavingNode } from '../session/cluster-options.ts'
 import { pagesOf } from '../session/lists.ts'
 import { repeatInAnySession } from '../session/query-any.ts'
 import { type LockQuery, listLocks } from './lock-list.ts'
+
+/** How to close a cluster. */
+export interface CloseOptions {
+  /** How long running work may go on under its locks, in ms. Default 0. */
+  readonly drainMs?: number
+}
+
+const isCloseOptions = isShape<CloseOptions>({}, { drainMs: option.millis })
 
 /**
  * A program's handle to the cluster. It keeps a session on one node, and opens a new one when that is lost.
@@ -88,6 +97,12 @@ export interface Cluster extends AsyncDisposable {
    * does not trigger it. Returns a function that removes the callback.
    */
   onClosed(callback: (end: SessionEnd) => unknown): () => void
+  /**
+   * Shuts down gracefully. New and waiting calls reject with `SessionClosedError`, unless running work needs them, and
+   * the signals of leaders abort. The session ends when all callbacks have ended and all locks are released, or
+   * after `drainMs`.
+   */
+  close(options: CloseOptions | undefined): Promise<void>
   /** Ends the session and frees its locks. Later calls reject with `SessionClosedError`. Idempotent. */
   close(): Promise<void>
 }
@@ -203,8 +218,14 @@ class ConnectedCluster implements Cluster {
     return listen(this.#manager.closedCallbacks, callback)
   }
 
-  close(): Promise<void> {
-    return this.#manager.close()
+  async close(given?: CloseOptions): Promise<void> {
+    // As an event listener, `close` gets arguments such as a signal's name or an error.
+    const options = given?.constructor?.name === 'Object' ? given : {}
+    assertOptions(isCloseOptions, options, '`close`')
+    const { drain } = this.#manager
+    if (options.drainMs) await drain.wait(options.drainMs)
+    drain.isCancelled = true
+    await this.#manager.close()
   }
 
   [Symbol.asyncDispose](): Promise<void> {

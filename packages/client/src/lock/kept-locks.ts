@@ -113,6 +113,10 @@ export class KeptLock implements KeptLockLink {
     return this.#use
   }
 
+  get use(): LockRecord | undefined {
+    return this.#use
+  }
+
   endUse(): boolean {
     const stays = this.#uses?.endUse() === true
     if (stays) this.#use = undefined

@@ -64,6 +64,7 @@ function useKept(
   options: AcquireOptions,
 ): LockRecord | undefined {
   checkKeep(options, context.owner)
+  if (context.manager.drain.hasBegun) return undefined
   return context.manager.kept.findByGivenName(context.space, name)?.next(options.mode ?? 'EX')
 }
 
@@ -83,9 +84,10 @@ function grantByShortcut(
   name: Name,
   options: AcquireOptions,
 ): LockRecord | undefined {
-  const { present, machine } = context.manager
+  const { present, machine, drain } = context.manager
   if (present?.port.shortcut === undefined || context.owner !== undefined) return undefined
   if (machine.scheduler.lanes.size > 0) return undefined // U3
+  if (drain.hasBegun) return undefined
   for (const option in options) if (!SHORTCUT_OPTIONS.has(option)) return undefined
   if (!isPlainTimeout(options.timeoutMs)) return undefined
   const resource = { space: context.space, name: nameOf(name) }

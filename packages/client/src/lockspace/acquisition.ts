@@ -3,13 +3,14 @@ import {
   type HandOverParams,
   isPlainTimeout,
   orphanNotReady,
+  recipeLabels,
   reservationPrefix,
 } from '@holdfast/lock-engine/internal'
 import type { Instant } from '@holdfast/primitives'
 import type { CompletionEvent, ResourceName } from '@holdfast/session'
-import { setTimeout } from '@holdfast/transport/timers'
+import { setImmediate, setTimeout } from '@holdfast/transport/timers'
 import { rejectAtCaller } from '../base/caller-stack.ts'
-import { LockDeniedError, type LockSubject } from '../base/errors.ts'
+import { LockDeniedError, type LockSubject, SessionClosedError } from '../base/errors.ts'
 import { type Name, nameOf, rangeOf } from '../base/name.ts'
 import { outcomeError } from '../base/outcome-error.ts'
 import { backoffMs, isNoNodeUp } from '../base/retry.ts'
@@ -19,7 +20,10 @@ import { GrantedLock, type Lock } from '../lock/lock.ts'
 import type { LockRecord } from '../lock/lock-record.ts'
 import type { FirstCall } from '../lock/lock-record-parts.ts'
 import type { AcquireOptions } from '../lock/request-options.ts'
+import { INNER_TRY } from '../lock/traces.ts'
+import { DESPITE_DRAIN } from '../manager/drain.ts'
 import { WaitingCall } from '../manager/waiting-call.ts'
+import { asDependencyOf, enclosingTasks } from '../session/running-tasks.ts'
 import type { Session } from '../session/session.ts'
 import { explainBusy, WITHOUT_HOLDER } from '../session/who-has.ts'
 import { firstCall, newLock, parentOf } from './first-call.ts'
@@ -37,6 +41,12 @@ export interface Redemption {
 const DEFAULTS = {
   request: { kind: 'request', notify: true, alone: true },
   adopt: { kind: 'adopt', notify: true, alone: false },
+} as const
+
+const RECIPE_LABELS: readonly unknown[] = Object.values(recipeLabels)
+const DRAINING = {
+  reason: 'asked',
+  detail: 'this program has called `close`, and takes no new work',
 } as const
 
 export class Acquisition extends WaitingCall<Lock> {
@@ -68,9 +78,37 @@ export class Acquisition extends WaitingCall<Lock> {
   start(redemption?: Redemption): Promise<Lock> {
     const outcome = this.wait(!this.#options.parent && !redemption)
     this.manager.tasks.noteCaller(this.resolve)
+    const { drain, tasks } = this.manager
+    if (drain.hasBegun && !enclosingTasks().some(({ list }) => list === tasks))
+      this.onDrain(this.#send.bind(this, redemption, outcome))
+    else this.#send(redemption, outcome)
+    return outcome
+  }
+
+  #send(redemption: Redemption | undefined, outcome: Promise<Lock>): void {
     if (redemption === undefined) this.#submit()
     else this.#redeem(redemption, outcome)
-    return outcome
+  }
+
+  /** Fails the call, unless running work needs it. The delay lets the caller reach its `await`. */
+  onDrain(goOn?: () => void): void {
+    setImmediate(async () => {
+      if (await this.#isForRunningWork()) goOn?.()
+      else this.failAtCaller(() => new SessionClosedError(DRAINING))
+    })
+  }
+
+  async #isForRunningWork(): Promise<boolean> {
+    const [{ drain, tasks }, { resolve }] = [this.manager, this]
+    const { space, runsCallback } = this.#context
+    const { label, owner = this.#context.owner } = this.#options
+    if (resolve === undefined) return false
+    if (DESPITE_DRAIN in this.#options || (owner && drain.owners.has(owner))) return true
+    const isOfRecipe = INNER_TRY in this.#options || RECIPE_LABELS.includes(label)
+    if (!runsCallback && !isOfRecipe && drain.mayBeNested(this.#name, space)) return true
+    // Web locks share their root, which hides who awaits it.
+    if (!runsCallback && this.#options.mode === 'NL') return true
+    return await asDependencyOf(resolve, () => tasks.blockedBy(resolve).proven.length > 0)
   }
 
   #redeem({ params, prepare }: Redemption, outcome: Promise<Lock>): void {

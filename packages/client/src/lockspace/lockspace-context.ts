@@ -7,6 +7,8 @@ export interface LockspaceContext {
   readonly space: string
   /** The owner of all locks that name no other one. */
   readonly owner?: string
+  /** True for the calls of `request`. */
+  readonly runsCallback?: boolean
   /** Throws when this lockspace takes no more requests. */
   readonly assertOpen?: () => void
 }

@@ -127,6 +127,7 @@ export class NamedLockspace implements Lockspace {
 
   readonly name: string
   readonly #context: LockspaceContext
+  #forRequests: LockspaceContext | undefined
 
   constructor(context: LockspaceContext) {
     this.name = textOfName(context.space)
@@ -190,7 +191,9 @@ export class NamedLockspace implements Lockspace {
       const why = 'request needs a function to run under the lock, as its last argument'
       return Promise.reject(new TypeError(why))
     }
-    return watchCall(() => this.acquire(name, options).then((runUnder<Result>).bind(body)))
+    this.#forRequests ??= { ...this.#context, runsCallback: true }
+    const context = this.#forRequests
+    return watchCall(() => acquire(context, name, options).then((runUnder<Result>).bind(body)))
   }
 
   acquireOrphan(name: Name, options: AcquireOrphanOptions = NO_OPTIONS): Promise<Lock> {

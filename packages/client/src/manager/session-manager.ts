@@ -27,6 +27,7 @@ import { RunningTasks } from '../session/running-tasks.ts'
 import { Session, type SessionHost } from '../session/session.ts'
 import type { SessionClock } from '../session/session-driver.ts'
 import { TaskReporter } from '../session/task-reporter.ts'
+import { Drain } from './drain.ts'
 
 /** Maps each callback to a copy that is bound to its async context. */
 export type Callbacks<Event> = Map<unknown, (event: Event) => unknown>
@@ -57,6 +58,7 @@ export class SessionManager implements SessionHost {
   readonly kept: KeptLocks = new KeptLocks()
   readonly watcher: CallWatcher = new CallWatcher()
   readonly tasks: RunningTasks = new RunningTasks()
+  readonly drain: Drain = new Drain(this)
   readonly reporter: TaskReporter
   /** The calls that have timed out, and wait for the reason. */
   readonly overdue: ((reason: string) => void)[] = []
@@ -327,13 +329,12 @@ export class SessionManager implements SessionHost {
 
   #drive(port: SessionPort, target: BranchTarget | undefined): void {
     const { name, limits } = this.#options
-    const clock = this.#clock
     // An embedded node dies with the program, and a threaded port fails over by itself.
     const staysOnPort = port.isEmbedded || port.shortcut || port.readNews || port.lasts
     const dial = this.reconnect && !staysOnPort ? this.#dial : undefined
     const create = (options: RoutedOptions): Member => this.machine.onDialed(options, target)
     const session = new Session(
-      { port, dial, clock, name, limits: clientLimits(limits), create },
+      { port, dial, clock: this.#clock, name, limits: clientLimits(limits), create },
       this,
     )
     this.#drivers.set(session.machine, session)

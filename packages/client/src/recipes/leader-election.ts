@@ -17,7 +17,8 @@ import type { Name } from '../base/name.ts'
 import { abortWith, offAbort, onAbort, untilAbort } from '../base/on-abort.ts'
 import type { Lock } from '../lock/lock.ts'
 import { json } from '../lock/values.ts'
-import type { Lockspace } from '../lockspace/lockspace.ts'
+import { type Lockspace, NamedLockspace } from '../lockspace/lockspace.ts'
+import { DESPITE_DRAIN, type Drain } from '../manager/drain.ts'
 import { watchCall } from '../session/running-tasks.ts'
 import { bodyAndOptions } from './arguments.ts'
 import { acquireNested, runInsideRecipe } from './nested-calls.ts'
@@ -32,7 +33,7 @@ export interface Leader {
 
 /** The time during which this program leads. */
 export interface Term extends Leader {
-  /** Aborts when the term has ended, before another program can lead. With `stopOnAbort`, also with the caller's signal. */
+  /** Aborts when the term has ended, before another program can lead. Also at `close({ drainMs })`, and with `stopOnAbort` with the caller's signal. */
   readonly signal: AbortSignal
   /** Throws `LockLostError` unless this program leads at this moment. */
   assertLeading(): void
@@ -110,10 +111,12 @@ const termValue = json((value) => value as Record<keyof Leader, string>)
 class LockElection implements Election {
   readonly #lockspace: Lockspace
   readonly #name: Name
+  readonly #drain: Drain | undefined
 
   constructor(lockspace: Lockspace, name: Name) {
     this.#lockspace = lockspace
     this.#name = name
+    this.#drain = NamedLockspace.contextOf(lockspace)?.manager.drain
   }
 
   lead<Result>(
@@ -136,21 +139,21 @@ class LockElection implements Election {
     const asked = { ...limits, mode: 'PW', useValue: true, label } as const
     await using lock = await acquireNested(this.#lockspace, this.#name, asked)
     const token = lock.token as bigint
-    const shutdown = stopOnAbort ? options.signal : undefined
+    const shutdowns = [stopOnAbort ? options.signal : undefined, this.#drain?.signal]
     const end = abortWith(new AbortController(), lock.signal)
-    const stop = (): void => end.abort(shutdown?.reason)
-    const { signal } = shutdown === undefined ? lock : end
-    onAbort(shutdown, stop)
+    const stop = (): void => end.abort(shutdowns.find((one) => one?.aborted)?.reason)
+    const { signal } = end
+    for (const shutdown of shutdowns) onAbort(shutdown, stop)
     try {
       await announce(lock, termValue.of({ token: String(token), about }))
       lock.signal.throwIfAborted()
-      shutdown?.throwIfAborted()
+      for (const shutdown of shutdowns) shutdown?.throwIfAborted()
       const term = { token, about, signal, assertLeading: () => lock.assertHeld() }
       const result = await runInsideRecipe(this.#lockspace, [lock], () => body(term))
       lock.assertHeld()
       return result
     } finally {
-      offAbort(shutdown, stop)
+      for (const shutdown of shutdowns) offAbort(shutdown, stop)
       // The value stays while a program follows. It must not name a leader that has gone.
       await lock.unlock({ invalidate: true }).catch(() => undefined)
     }
@@ -189,10 +192,15 @@ class LockElection implements Election {
   }
 
   /** `anyOrder` bypasses the candidates in the queue. */
-  #lockAsFollower(options: FollowOptions): Promise<Lock> {
+  async #lockAsFollower(options: FollowOptions): Promise<Lock> {
     assertOptions(isWaitOptions, options, 'an election')
     const asked = { ...options, mode: 'CR', anyOrder: true, useValue: true, label } as const
-    return this.#lockspace.acquire(this.#name, asked)
+    const lock = await this.#lockspace.acquire(this.#name, {
+      ...asked,
+      ...{ [DESPITE_DRAIN]: true },
+    })
+    this.#drain?.ignored.add(lock.handle)
+    return lock
   }
 }
 

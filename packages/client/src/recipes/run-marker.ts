@@ -18,8 +18,12 @@ import { LockRecord } from '../lock/lock-record.ts'
 import { cancel, reserve, withinLimits } from '../lock/reservation.ts'
 import { INNER_TRY } from '../lock/traces.ts'
 import type { Lockspace } from '../lockspace/lockspace.ts'
+import { DESPITE_DRAIN } from '../manager/drain.ts'
 import { knownSupport } from '../session/support.ts'
 import { derivedName } from './derived-name.ts'
+
+/** The other programs skip a job once it has its lock, so it must go on. */
+const OF_JOB = { [DESPITE_DRAIN]: true }
 
 export class RunMarker implements AsyncDisposable {
   /** The marker, while it is a lock of this program. */
@@ -40,16 +44,26 @@ export class RunMarker implements AsyncDisposable {
     this.#range = forMs > 0 ? { start, end } : undefined
   }
 
+  /** True once this program has set the marker. */
+  get isLeft(): boolean {
+    return (this.#reservation ?? this.lock) !== undefined
+  }
+
   /** True if another program has marked this interval. Otherwise removes an earlier marker. */
   async isSet(limits: () => WaitOptions): Promise<boolean> {
     const range = this.#range
     if (range === undefined) return false
-    const look = await this.#lockspace.tryAcquire(this.#name, { ...limits(), mode: 'PR', range })
+    const look = await this.#lockspace.tryAcquire(this.#name, {
+      ...limits(),
+      ...OF_JOB,
+      mode: 'PR',
+      range,
+    })
     if (look === undefined) return true
     await look.unlock()
     // Usually no earlier run has left a marker. A failure is harmless, because an old marker blocks no other
     // interval.
-    const params = { ...limits(), persistent: false, [INNER_TRY]: true }
+    const params = { ...limits(), ...OF_JOB, persistent: false, [INNER_TRY]: true }
     await this.#lockspace
       .acquireOrphan(this.#name, params)
       .then((earlier) => earlier.unlock())
@@ -64,6 +78,7 @@ export class RunMarker implements AsyncDisposable {
     const [wait, timeLeft] = [backupWait(limits, false), deadline(limits)]
     const lock = await this.#lockspace.tryAcquire(this.#name, {
       ...limits,
+      ...OF_JOB,
       range,
       persistent: true,
     })

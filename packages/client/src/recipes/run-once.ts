@@ -22,7 +22,7 @@ import { startHoldLimit } from '../lock/hold-limit.ts'
 import type { Lock } from '../lock/lock.ts'
 import type { AcquireOptions } from '../lock/request-options.ts'
 import { bytes } from '../lock/values.ts'
-import type { LockBody, Lockspace } from '../lockspace/lockspace.ts'
+import { type LockBody, type Lockspace, NamedLockspace } from '../lockspace/lockspace.ts'
 import { watchCall } from '../session/running-tasks.ts'
 import { bodyAndOptions, holdChecks } from './arguments.ts'
 import { acquireNested, runInsideRecipe } from './nested-calls.ts'
@@ -160,6 +160,14 @@ async function runAndStay(
   const since = timeoutClock.now()
   const leftMs = (): number => atLeastMs - (timeoutClock.now() - since)
   const stay = async (): Promise<void> => {
+    const drain = NamedLockspace.contextOf(lockspace)?.manager.drain
+    // A marker outlasts `close`. Without one, only the lock keeps the others from repeating the job.
+    if (marker.isLeft) drain?.ignored.add(lock.handle).add((marker.lock ?? lock).handle)
+    if (takeOver && drain) {
+      await keep(lock, leftMs, eitherSignal(signal, drain.signal))
+      // `close` would invalidate the value of a writer, and a waiting program would take that for a crash.
+      if (drain.hasBegun) await lock.convert('CR', { value: JOB_DONE }).catch(() => undefined)
+    }
     await keep(lock, leftMs, signal)
     // The marker may outlive the lock.
     if (!lock.held && marker.lock !== undefined) await keep(marker.lock, leftMs, signal)

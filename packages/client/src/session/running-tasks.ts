@@ -84,6 +84,12 @@ export class RunningTasks {
     return this.#untagged.size + this.#tagged.size
   }
 
+  all(): readonly Task[] {
+    const tasks = [...this.#tagged.values()]
+    for (let task = this.#untagged.first; task; task = task.behind) tasks.push(task)
+    return tasks
+  }
+
   add(task: Task): void {
     this.#untagged.addLast(task)
   }
@@ -95,9 +101,7 @@ export class RunningTasks {
 
   /** True while a task runs under this lock. */
   hasTaskOf(handle: object): boolean {
-    const all = [...this.#tagged.values()]
-    for (let task = this.#untagged.first; task !== undefined; task = task.behind) all.push(task)
-    return all.some(({ locks }) => locks.some((lock) => lock.handle === handle))
+    return this.all().some(({ locks }) => locks.some((lock) => lock.handle === handle))
   }
 
   /** Call this in the async context of the program's call. */

@@ -2,7 +2,7 @@ import { setImmediate } from '@holdfast/transport/timers'
 import { textOfResource } from '../base/errors.ts'
 import { type Name, resourceOf } from '../base/name.ts'
 import { useTimeoutClock } from '../base/timeout-clock.ts'
-import { type Cluster, createCluster } from '../cluster/cluster.ts'
+import { type CloseOptions, type Cluster, createCluster } from '../cluster/cluster.ts'
 import type { Lock } from '../lock/lock.ts'
 import type { AcquireOptions } from '../lock/request-options.ts'
 import type { ClusterOptions } from '../session/cluster-options.ts'
@@ -35,6 +35,8 @@ export interface BusyOptions extends Pick<AcquireOptions, 'mode' | 'range' | 'la
 export interface TestProgramOptions
   extends Pick<ClusterOptions, 'name' | 'onCallbackError' | 'detectDeadlocks'> {}
 
+const RIVAL = { name: 'another program' }
+
 /**
  * Starts a lock manager in this process, without a port or a file. Until its `close`, each `timeoutMs` of this process follows the
  * global timers, so fake timers advance it. Its fencing tokens are above those of all earlier clusters for tests.
@@ -42,19 +44,16 @@ export interface TestProgramOptions
 export async function testCluster(options: TestProgramOptions = {}): Promise<TestCluster> {
   const node = new TestNode()
   const programs: Cluster[] = []
-  const closers: (() => unknown)[] = []
+  const closers: Cluster['close'][] = []
   const connect = async (given: TestProgramOptions = {}): Promise<Cluster> => {
     const clock = { now: () => 0, jumps: () => 0 }
     const program = await createCluster({ ...given, clock, openPort: async () => node.openPort() })
     programs.push(program)
-    closers.push(program.close.bind(program))
+    if (given !== RIVAL) closers.push(program.close.bind(program))
     return program
   }
-  const [cluster, rival] = await Promise.all([
-    connect(options),
-    connect({ name: 'another program' }),
-  ])
-  closers.push(useTimeoutClock({ now: () => globalThis.performance.now(), wait: waitAsProgram }))
+  const [cluster, rival] = await Promise.all([connect(options), connect(RIVAL)])
+  const clocks = [useTimeoutClock({ now: () => globalThis.performance.now(), wait: waitAsProgram })]
   return Object.assign(cluster, {
     connect,
     async makeBusy(space: Name, name: Name, wanted: BusyOptions = {}): Promise<Lock> {
@@ -66,8 +65,11 @@ export async function testCluster(options: TestProgramOptions = {}): Promise<Tes
       return await rival.lockspace(space).acquire(name, { ...wanted, noQueue: true })
     },
     makeLost: (space: Name, name: Name) => takeAway(node, rival, { space, name }),
-    async close(): Promise<void> {
-      await Promise.all(closers.splice(0).map((close) => close()))
+    async close(how?: CloseOptions): Promise<void> {
+      await Promise.all(closers.map((close) => close(how)))
+      // The locks of `makeBusy` are no work to wait for.
+      await rival.close()
+      clocks.pop()?.()
     },
   })
 }

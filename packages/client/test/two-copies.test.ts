@@ -43,6 +43,15 @@ test('a lock on several slots is known as such', async () => {
   await expect(one.handOver(lock)).rejects.toThrow('several slots')
 })
 
+test('a recipe that waits for itself fails', async () => {
+  const { cluster } = await setUp()
+  const [outer, inner] = [one, other].map((copy) =>
+    copy.semaphore(cluster.lockspace('s'), 'a', { slots: 1 }),
+  )
+  const nested = outer.request(async () => await inner.request(() => undefined))
+  await expect(nested).rejects.toThrow(one.LockDeadlockError)
+})
+
 test('`instanceof` knows the errors of both, and tells their classes apart', () => {
   const error = new one.LockTimeoutError({ resource: { space: 's', name: 'a' }, mode: 'EX' })
   const classes = [

@@ -49,6 +49,8 @@ export async function playSeeds(options: PoolOptions): Promise<void> {
         '--conditions=@holdfast/source',
         '--disable-warning=ExperimentalWarning',
         '--disable-warning=HoldfastFallbackWarning',
+        '--disable-warning=HoldfastConnectWarning',
+        '--disable-warning=HoldfastHoldLimitWarning',
       ],
       env: { NODE_COMPILE_CACHE: cache, ...process.env },
     }),

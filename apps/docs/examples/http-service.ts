@@ -10,7 +10,7 @@ import { Database } from './database.ts'
 const { HOLDFAST_ADDRESS = 'localhost', WORK_MS = '100' } = process.env
 const [file = 'shop.db', port = '8080'] = process.argv.slice(2)
 const database = new Database(file)
-const cluster = await connect(HOLDFAST_ADDRESS, { detectDeadlocks: true })
+const cluster = await connect(HOLDFAST_ADDRESS)
 const carts = cluster.lockspace('carts')
 
 const server = createServer(async ({ url = '' }, response) => {
@@ -28,7 +28,7 @@ const server = createServer(async ({ url = '' }, response) => {
   }
 })
 server.listen(Number(port), () => console.log('ready'))
-process.once('SIGTERM', () => server.close(() => cluster.close()))
+process.once('SIGTERM', () => server.close(() => cluster.close({ drainMs: 20_000 })))
 
 function addItem(cart: string, item: string, gone: AbortSignal): Promise<string> {
   return carts.request(cart, { timeoutMs: 2_000, signal: gone }, async (lock) => {

@@ -2,7 +2,7 @@
 //
 //     node leader.ts shop.db
 import { setTimeout as delay } from 'node:timers/promises'
-import { connect, LockLostError } from 'holdfast'
+import { connect, LockLostError, SessionClosedError } from 'holdfast'
 import { leaderElection, type Term } from 'holdfast/recipes'
 import { Database } from './database.ts'
 
@@ -11,9 +11,12 @@ const [file = 'shop.db'] = process.argv.slice(2)
 const database = new Database(file)
 const cluster = await connect(HOLDFAST_ADDRESS)
 const election = leaderElection(cluster.lockspace('jobs'), 'planner')
+process.once('SIGTERM', () => cluster.close({ drainMs: 20_000 }))
 
 // An error that no line below handles ends the process. Whatever started it starts it again.
-await Promise.all([follow(), lead()])
+await Promise.all([follow(), lead()]).catch((error) => {
+  if (!SessionClosedError.is(error) || error.reason !== 'asked') throw error
+})
 
 /** A follower takes no order of a leader with a lower token than it has seen. */
 async function follow(): Promise<void> {
@@ -39,6 +42,7 @@ async function plan(term: Term): Promise<never> {
     // Stands for the planning, which ends early when the term does.
     await delay(Number(WORK_MS), undefined, { signal: term.signal }).catch(() => undefined)
     term.assertLeading()
+    term.signal.throwIfAborted()
     database.write('plan', String(next), term.token)
   }
 }

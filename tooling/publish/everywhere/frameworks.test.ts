@@ -2,12 +2,20 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { cpSync, readFileSync, writeFileSync } from 'node:fs'
+import { request } from 'node:http'
 import { createRequire } from 'node:module'
+import { createConnection } from 'node:net'
 import { join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
 import getPort from 'get-port'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 // @boundaries-ignore no package exports the test servers, and this suite is never cached
-import { hasRedis, startRedis } from '../../../apps/docs/test/switching/servers.ts'
+import {
+  hasPostgres,
+  hasRedis,
+  startPostgres,
+  startRedis,
+} from '../../../apps/docs/test/switching/servers.ts'
 import { createEmptyFolder } from '../consumer.ts'
 
 const page = readFileSync(
@@ -35,7 +43,7 @@ beforeAll(async () => {
   for (const [, code = '', name = ''] of files) writeFileSync(join(reader.folder, name), code)
   await reader.shell(`node "$CHECKOUT"/tooling/publish/pack/tarballs.mjs "$PWD/vendor"
     export npm_config_audit=false npm_config_prefer_offline=true
-    npm init -y; npm install ./vendor/holdfast.tgz
+    npm init -y; npm install ./vendor/holdfast.tgz pg
     ${page.match(/^np[mx] .*/gm)?.join(' >&2\n')}`)
   for (const folder of [reader.folder, join(reader.folder, 'dist')]) {
     cpSync(join(folder, 'bill.mjs'), join(folder, 'work.mjs'))
@@ -190,4 +198,143 @@ describe.skipIf(!hasRedis)('BullMQ (skipped without redis-server)', () => {
     worker.child.send('finish')
     await worker.says(/^billed 42$/m)
   })
+})
+
+/** Copies a program of another page, and lets its work pass the gate before `line`. */
+function gated(path: string, line: string, lock: string): string {
+  const docs = new URL('../../../apps/docs/', import.meta.url)
+  const text = readFileSync(new URL(path, docs), 'utf8')
+  const code = /## A whole service.*?```js\n(.*?)```/s.exec(text)?.[1] ?? text
+  expect(code).toContain(line)
+  cpSync(new URL('examples/database.ts', docs), join(reader.folder, 'database.mts'))
+  const body = code.replace(line, `await bill('42', { token: ${lock} })\n${line}`)
+  const whole = `import { bill } from './bill.mjs'\n${body.replace('database.ts', 'database.mts')}`
+  writeFileSync(join(reader.folder, 'gated.mts'), whole)
+  return 'gated.mts'
+}
+
+async function replica(file: string, env: NodeJS.ProcessEnv) {
+  const PORT = `${await getPort()}`
+  const running = start([file, `${PORT}.db`, PORT], { ...env, PORT })
+  const listens = () =>
+    new Promise<boolean>((resolve) => {
+      const socket = createConnection(Number(PORT), '127.0.0.1', () => resolve(!!socket.destroy()))
+      socket.on('error', () => resolve(false))
+    })
+  await vi.waitUntil(listens, PATIENCE)
+  return { ...running, url: `http://127.0.0.1:${PORT}` }
+}
+
+async function runningCluster(): Promise<NodeJS.ProcessEnv> {
+  const { env, up } = await planCluster()
+  await up()
+  return env
+}
+
+describe('at SIGTERM, no two replicas overlap', () => {
+  /** Resolves with the answer to the last retry. */
+  async function deploy(file: string, env: NodeJS.ProcessEnv, ending: number | string = 0) {
+    const [old, next] = await Promise.all([replica(file, env), replica(file, env)])
+    const post = { method: 'POST' }
+    const call = () => request(`${old.url}/orders/42/bill`, post).on('error', vi.fn()).end()
+    const retry = () => fetch(`${next.url}/orders/42/bill`, post)
+    let caller = call()
+    await old.works()
+    const traffic = setInterval(() => {
+      caller.destroy()
+      caller = call()
+    }, 50)
+    onTestFinished(() => clearInterval(traffic))
+    await delay(200)
+    old.child.kill('SIGTERM')
+    const overlap = once(next.child, 'message').then(() => 'both replicas work')
+    expect(await Promise.race([overlap, retry().then(({ status }) => status)])).toBe(409)
+    old.child.on('message', () => old.child.send('finish')).send('finish')
+    await old.ends(ending)
+    const last = retry()
+    await next.works()
+    next.child.send('finish')
+    expect((await last).status).toBe(200)
+    return await (await last).text()
+  }
+
+  test.for(['express.mjs', 'fastify.mjs', 'dist/nest.mjs'])('%s', async (file) => {
+    await deploy(file, await runningCluster(), file.includes('nest') ? 'SIGTERM' : 0)
+  })
+
+  test('but they do with a plain close()', async () => {
+    const code = readFileSync(join(reader.folder, 'express.mjs'), 'utf8')
+    writeFileSync(join(reader.folder, 'plain.mjs'), code.replace('{ drainMs: 20_000 }', ''))
+    await expect(deploy('plain.mjs', await runningCluster())).rejects.toThrow('both replicas work')
+  })
+
+  test('http-service.ts', async () => {
+    const file = gated('examples/http-service.ts', 'await askPrice', 'lock.token')
+    await deploy(file, await runningCluster())
+  })
+
+  test.skipIf(!hasPostgres)('the whole service (skipped without PostgreSQL)', async () => {
+    const postgres = await startPostgres()
+    onTestFinished(() => postgres.stop())
+    const file = gated('operations/stores.md', 'const items =', 'token')
+    // The first replica has written its item, so its pool was still open.
+    const items = await deploy(file, { DATABASE_URL: postgres.urlOf(), HOME: reader.folder })
+    expect(Number(items)).toBeGreaterThan(1)
+  })
+})
+
+describe('at SIGTERM, another replica takes over', () => {
+  test.for([
+    ['leader.ts', () => gated('examples/leader.ts', 'await delay', 'term.token'), /leads, term/],
+    ['cron.mjs', () => 'cron.mjs', /^skipped/m],
+  ] as const)('%s', async ([, prepare, standsBy]) => {
+    const [file, env] = [prepare(), await runningCluster()]
+    const old = start([file], env)
+    await old.works()
+    old.child.kill('SIGTERM')
+    const next = start([file], env)
+    const overlap = once(next.child, 'message').then(() => 'both replicas work')
+    const waits = next.says(standsBy).then(() => delay(500, 'waits'))
+    expect(await Promise.race([overlap, waits])).toBe('waits')
+    old.child.send('finish')
+    await old.ends(0)
+    await next.works()
+  })
+
+  test.for([true, false])('tus.mjs resumes a stalled upload (signal first: %s)', async (stops) => {
+    const env = await runningCluster()
+    const [old, next] = await Promise.all([replica('tus.mjs', env), replica('tus.mjs', env)])
+    const tus = { 'tus-resumable': '1.0.0' }
+    const patch = (offset: string) => ({
+      method: 'PATCH',
+      headers: {
+        ...tus,
+        'upload-offset': offset,
+        'content-type': 'application/offset+octet-stream',
+      },
+    })
+    const create = { method: 'POST', headers: { ...tus, 'upload-length': '6' } }
+    const { headers } = await fetch(`${old.url}/files`, create)
+    const id = `${headers.get('location')?.split('/').at(-1)}`
+    const stored = () => readFileSync(join(reader.folder, 'uploads', id), 'utf8')
+    const onEnd = vi.fn()
+    request(`${old.url}/files/${id}`, patch('0'), onEnd).on('error', onEnd).write('abc')
+    await expect.poll(stored, PATIENCE).toBe('abc')
+    if (stops) old.child.kill('SIGTERM')
+    const { status } = await fetch(`${next.url}/files/${id}`, { ...patch('3'), body: 'def' })
+    expect([status, stored()]).toEqual([204, 'abcdef'])
+    await expect.poll(() => onEnd, PATIENCE).toHaveBeenCalled()
+    if (!stops) old.child.kill('SIGTERM')
+    await old.ends(0)
+  })
+})
+
+test('reentrant.mjs lets a nested call pass a waiter, and excludes other callers', async () => {
+  const program = `import { withOrder } from './reentrant.mjs'
+    await Promise.all(['a', 'b'].map((who) => withOrder('42', async () => {
+      console.log(who)
+      await withOrder('42', () => console.log(who))
+    })))`
+  const words = ['--input-type=module', '--eval', program]
+  await start(words, await runningCluster()).says(/^a\na\nb\nb$/m)
 })

@@ -42,6 +42,37 @@ test('a signal in closeOn lets the node leave in order, and then ends the proces
   expect(JSON.parse(record).view.members).toEqual([])
 })
 
+test.for([
+  { thread: true, next: 'SIGHUP', ends: true },
+  { thread: false, next: 'SIGHUP', ends: true },
+  { thread: true, next: 'SIGTERM', ends: false },
+] as const)('closeOn waits for work, until a second signal: %o', async ({ thread, next, ends }) => {
+  const { start } = programOf(`
+    import { once } from 'node:events'
+    import { embed } from 'holdfast/node'
+    import { leaderElection } from 'holdfast/recipes'
+    import { sqlite } from 'holdfast/store-sqlite'
+    const own = { closeOn: ['SIGTERM'], drainMs: 3_600_000, thread: ${thread}, timing: 'wan' }
+    const cluster = await embed({ store: sqlite('holdfast.db'), listen: { port: 0 }, quickStart: true, ...own })
+    const dev = cluster.lockspace('dev')
+    const go = once(process, 'SIGHUP')
+    await leaderElection(dev, 'it').lead('me', async ({ signal }) => {
+      console.log('leads')
+      await once(signal, 'abort')
+      console.log('stops')
+      await go
+      await dev.request('nested', () => undefined)
+    })
+    console.log('done')`)
+  const program = start({})
+  await program.said('leads')
+  program.child.kill('SIGTERM')
+  await program.said('stops')
+  program.child.kill(next)
+  expect(await program.ended).toMatchObject({ signal: 'SIGTERM' })
+  expect(program.stdout().includes('done')).toBe(ends)
+})
+
 const UNSHARE = ['--map-current-user', '--keep-caps', '--net', '--pid', '--kill-child']
 const withNamespaces = test.runIf(spawnSync('unshare', [...UNSHARE, 'ip', 'link']).status === 0)
 

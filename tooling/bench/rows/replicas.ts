@@ -15,8 +15,15 @@ export const replicaRows: readonly Row[] = [
     name: 'replicas',
     what: 'three replicas that embed their nodes, new names, 16 in flight each',
     against: 'PostgreSQL advisory locks',
-    atLeast: 2,
-    measure,
+    atLeast: 2.5,
+    measure: (options) => measure('holdfast', options),
+  },
+  {
+    name: 'replicas-no-thread',
+    what: 'the same with `thread: false`',
+    against: 'PostgreSQL advisory locks',
+    atLeast: 2.5,
+    measure: (options) => measure('no-thread', options),
   },
   {
     name: 'thread-memory',
@@ -27,7 +34,7 @@ export const replicaRows: readonly Row[] = [
   },
 ]
 
-async function measure({ forMs }: MeasureOptions): Promise<Finding> {
+async function measure(side: string, { forMs }: MeasureOptions): Promise<Finding> {
   await using server = await startPostgres()
   await using sides = new AsyncDisposableStack()
   const start = async (system: string): Promise<Round> => {
@@ -41,7 +48,7 @@ async function measure({ forMs }: MeasureOptions): Promise<Finding> {
       return (await receiveAll()).reduce((sum, rate) => sum + Number(rate), 0)
     }
   }
-  const [own, other] = [await start('holdfast'), await start('postgres')]
+  const [own, other] = [await start(side), await start('postgres')]
   const pairs = 3 * warmUpPairs(IN_FLIGHT)
   const first = compared(await warmFromCold(own, pairs), await warmFromCold(other, pairs))
   return warmAndFirst(await interleave(own, other, forMs), first, FIRST_MS)

@@ -15,7 +15,12 @@ const FIRST_NAME = replica * 200_000_000
 
 async function embedded(): Promise<Pair> {
   const store = postgres(`postgres://postgres@127.0.0.1:${port}/postgres`)
-  const cluster = await embed({ store, listen: { port: 0 }, quickStart: true })
+  const cluster = await embed({
+    store,
+    listen: { port: 0 },
+    quickStart: true,
+    thread: system !== 'no-thread',
+  })
   await cluster.ready()
   const space = cluster.lockspace('bench')
   return onNewNames(async (number) => {

@@ -5,6 +5,7 @@ import type { SessionPort } from '@holdfast/session'
 import type { StandInLimits } from '@holdfast/session/internal'
 import type { Channel, ChannelEvents } from '@holdfast/transport'
 import { SHARED_FRAME_BYTES } from '@holdfast/transport/internal'
+import { frameOfText, textOfFrame } from './frame-text.ts'
 import type { ToThread } from './protocol.ts'
 
 const READ_INTERVAL_MS = 5
@@ -29,7 +30,7 @@ export class ProgramPorts {
   constructor(thread: ToThread) {
     this.#thread = thread
     thread.serve({
-      events: (session, frame) => this.#receivers.get(session)?.onFrame(frame),
+      events: (session, frame) => this.#receivers.get(session)?.onFrame(frameOfText(frame)),
       sessionFailed: (session, reason) => this.#fail(session, reason),
     })
   }
@@ -41,8 +42,7 @@ export class ProgramPorts {
     await this.#thread.call('openSession', session, limits, news?.port2)
     const channel: Pick<Channel, 'send' | 'receive' | 'close'> = {
       send: (frame) => {
-        // A clone of a view would copy its whole buffer.
-        this.#thread.notify('calls', session, new Uint8Array(frame))
+        this.#thread.notify('calls', session, textOfFrame(frame))
         return 'sent'
       },
       receive: (receiver) => {

@@ -62,7 +62,7 @@ interface ThreadApi {
   openSession(session: number, limits: StandInLimits, news?: MessagePort): Promise<void>
   /** The program is ready for the session's events. */
   listen(session: number): void
-  calls(session: number, frame: Uint8Array): void
+  calls(session: number, frame: string): void
   closeSession(session: number): void
 }
 
@@ -74,7 +74,7 @@ interface ProgramApi {
   warning(warning: CloneableError): void
   stopped(end: StartEnd): void
   fence: NonNullable<NodeOptions['fence']>
-  events(session: number, frame: Uint8Array): void
+  events(session: number, frame: string): void
   sessionFailed(session: number, reason: string): void
   /** The current settings of the store, or why the thread cannot open it. */
   storeSpec(): Promise<StoreSpec | string>

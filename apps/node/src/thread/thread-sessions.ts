@@ -6,6 +6,7 @@ import { createCallReader, createEventWriter, PeerVersion } from '@holdfast/sess
 import { SHARED_FRAME_BYTES } from '@holdfast/transport/internal'
 import { clearTimeout, setImmediate, setTimeout, sharedNow } from '@holdfast/transport/timers'
 import { FlushScheduler } from '../gateway/flush-scheduler.ts'
+import { frameOfText, textOfFrame } from './frame-text.ts'
 import type { ToProgram } from './protocol.ts'
 
 export function serveSessions(program: ToProgram, openPort: () => Promise<SessionPort>): void {
@@ -13,9 +14,8 @@ export function serveSessions(program: ToProgram, openPort: () => Promise<Sessio
   program.serve({
     async openSession(session, limits, news) {
       const port = await openPort()
-      // A clone of a view would copy its whole buffer.
       const send = (frame: Uint8Array): void =>
-        program.notify('events', session, new Uint8Array(frame))
+        program.notify('events', session, textOfFrame(frame))
       sessions.set(
         session,
         new ThreadSession(port, send, news && new Keepalive(port, limits, news)),
@@ -23,7 +23,7 @@ export function serveSessions(program: ToProgram, openPort: () => Promise<Sessio
     },
     listen: (session) => sessions.get(session)?.listen(),
     calls(session, frame) {
-      const refusal = sessions.get(session)?.onFrame(frame)
+      const refusal = sessions.get(session)?.onFrame(frameOfText(frame))
       if (refusal !== undefined) program.notify('sessionFailed', session, refusal)
     },
     closeSession(session) {

@@ -66,3 +66,21 @@ test('web locks keep one order', async () => {
   const { cluster } = await setUp()
   expect(other.webLocks(cluster)).toBe(one.webLocks(cluster))
 })
+
+test('`close` waits for the callbacks of both, and lets their nested calls pass', async () => {
+  const { cluster, space } = await setUp()
+  const [begun, goOn] = [Promise.withResolvers(), Promise.withResolvers()]
+  const work = other.requestAll(space, ['a', 'b'], async () => {
+    begun.resolve()
+    await goOn.promise
+    return await space.request('c', ({ held }) => held)
+  })
+  await begun.promise
+  const closing = cluster.close({ drainMs: 600_000 })
+  await expect(other.readWriteLock(space, 'd').write(() => 1)).rejects.toThrow(
+    other.SessionClosedError,
+  )
+  goOn.resolve()
+  expect(await work).toBe(true)
+  await closing
+})

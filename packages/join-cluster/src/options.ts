@@ -17,7 +17,7 @@ import type { ClusterView } from './view.ts'
 
 /** How a process joins its cluster. Give `store` or `peers`. */
 export interface JoinOptions extends StoreOptions {
-  /** The store in which the members agree, such as `postgres(pool)`. Nothing else is needed then. */
+  /** The store in which the members agree, such as `postgres(url)`. Nothing else is needed then. */
   readonly store?: Store
   /** Without a store: the other initial voters. Each needs a `name`, a `listen.port` and the `peerToken`. */
   readonly peers?: readonly { readonly node: string; readonly address: string }[]
@@ -58,9 +58,7 @@ const length = option.whole(1_000, 3_600_000)
 const isOptions = isShape<JoinOptions>(
   { onView: callback },
   {
-    store: secret(
-      worded('a store such as postgres(pool)', (store) => callback(Object(store).swap)),
-    ),
+    store: secret(worded('a store such as postgres(url)', (store) => callback(Object(store).swap))),
     peers: worded(
       'a list of { node, address }',
       isListOf(hasFields({ node: name, address: text }), 100) as never,

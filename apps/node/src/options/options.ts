@@ -71,7 +71,7 @@ export interface NodeEntryOptions {
 /** The options of a cluster that agrees on its views through a store, and has no voters. */
 export interface NodeStoreOptions {
   /**
-   * The store, such as `postgres(pool)`. The node then needs no peers, name, data directory, tokens or
+   * The store, such as `postgres(url)`. The node then needs no peers, name, data directory, tokens or
    * certificates.
    */
   readonly store?: Store

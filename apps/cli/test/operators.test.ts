@@ -74,11 +74,11 @@ describe('a lock', () => {
     const { steps, isCircle } = JSON.parse((await holdfast('why', 'ledger', '--json')).stdout)
     expect([steps.length, isCircle]).toEqual([2, false])
     expect(steps[1].holder.program).toMatchObject({ name: 'sh', pid })
-    // This program has one address, so it has tried out the other nodes, and has given its name there, too.
+    // This program has one address, and opens no session at the other nodes.
     const opened = () => logged('session-opened').filter((line) => words.test(line))
     await expect
       .poll(() => new Set(opened().map((line) => /\b(n\d)\//.exec(line)?.[1])).size)
-      .toBe(3)
+      .toBe(1)
     const [watched, seen, status] = await Promise.all([
       holdfast('watch', '--once', '--wide'),
       inJson('watch', '--once'),

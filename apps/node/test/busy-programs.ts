@@ -8,9 +8,9 @@ import { patient } from './memory-nodes.ts'
 export const token = 'a-token-for-the-clients'
 export const nodes: Node[] = []
 
-export async function addNode(name: string, times = patient): Promise<void> {
+export async function addNode(name: string, times = patient, clientToken = token): Promise<void> {
   const peers = nodes.map(({ name: node, address }) => ({ node, address }))
-  const tokens = { clientToken: token, peerToken: 'a-token-for-the-nodes' }
+  const tokens = { clientToken, peerToken: 'a-token-for-the-nodes' }
   const joining = { peers, join: peers.length > 0, quickStart: true }
   const node = await createNode({ name, listen: { port: 0 }, ...times, ...tokens, ...joining })
   nodes.push(node)

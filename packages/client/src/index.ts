@@ -66,6 +66,7 @@ export {
   /** @deprecated Internal to Holdfast. */ readAddresses,
 } from './connection/addresses.ts'
 export { createPortOpener } from './connection/dial.ts'
+export type { Seeker } from './connection/dial-order.ts'
 export {
   type HandOverOptions,
   handOver,

@@ -102,8 +102,7 @@ test('the programs of a large cluster discover different members', async () => {
   const chosen = new Set<string>()
   for (let program = 0; program < 10; program += 1) {
     const others = createOtherNodes('ws://127.0.0.1:7400', { token: 'a-token-for-the-clients' })
-    // With an aborted signal no probe dials.
-    await others.learn({ node: 'n0', members }, AbortSignal.abort(), () => {
+    await others.learn({ node: 'n0', members }, new AbortController().signal, () => {
       for (const address of others.tokens.keys()) chosen.add(address)
     })
   }

@@ -15,6 +15,8 @@ const node = vi.hoisted(() => ({
 vi.mock('../src/connection/dial.ts', () => ({
   dialOnce: async () => ({ port: node, at: 0 }),
   createPortOpener: node.createPortOpener,
+  reportOf: vi.fn(),
+  withReports: vi.fn(),
 }))
 vi.mock('node:worker_threads', async () => ({
   workerData: new (await import('node:events')).EventEmitter(),

@@ -1,4 +1,5 @@
-import { expect, test } from 'vitest'
+import { setImmediate } from 'node:timers/promises'
+import { expect, test, vi } from 'vitest'
 import { TaskQueue } from '../src/base/task-queue.ts'
 import { firstToAnswer } from '../src/connection/first-to-answer.ts'
 
@@ -9,7 +10,7 @@ test('an address keeps its head start while it is busy with other dials', async 
   const port = { send: never, receive: never, close: never }
   const slow = { dial: never, isBusy: () => answers.shift() ?? false }
   const next = { dial: async () => port, isBusy: () => false }
-  expect(await firstToAnswer([slow, next], 1, undefined)).toEqual({ port, at: 1 })
+  expect(await firstToAnswer([slow, next], () => 1, undefined)).toEqual({ port, at: 1 })
   expect(answers).toEqual([])
 })
 
@@ -31,8 +32,28 @@ test('dials that began in an outage do not prevent a new one', async () => {
   const port = { close: never }
   let lost = 5
   const dial = async () => (lost-- > 0 ? never() : port)
-  expect(await firstToAnswer([{ dial, isBusy: () => false }], 1, undefined)).toEqual({
+  expect(await firstToAnswer([{ dial, isBusy: () => false }], () => 1, undefined)).toEqual({
     port,
     at: 0,
   })
+})
+
+test('a program with slow turns dials once', async () => {
+  const dial = vi.fn(async () => {
+    for (let turn = 0; turn < 5; turn += 1) {
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 30)
+      await setImmediate()
+    }
+    return { close: never }
+  })
+  await firstToAnswer([{ dial, isBusy: () => false }], () => 1, undefined)
+  expect(dial).toHaveBeenCalledOnce()
+})
+
+test('a dial that becomes urgent cuts its head start short', async () => {
+  let headStartMs = Infinity
+  const dials = [never, async () => ({})].map((dial) => ({ dial, isBusy: () => false }))
+  const dialing = firstToAnswer(dials, () => headStartMs, undefined)
+  headStartMs = 1
+  expect(await dialing).toMatchObject({ at: 1 })
 })

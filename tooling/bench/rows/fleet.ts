@@ -1,13 +1,17 @@
 /** What many clients and many members cost. */
+import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Cluster, Lock } from '@holdfast/client'
 import { median, ofCells, thousands } from '../measure/compare.ts'
 import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
 import { cpuTimeOf, memoryOf } from '../measure/system.ts'
 import { underCheckedLoad } from '../sides/checked-load.ts'
-import { startDaemons } from '../sides/daemons.ts'
+import { type Daemons, startDaemons } from '../sides/daemons.ts'
+import { startChild } from '../sides/start-child.ts'
 
 const MEMBERS = 30
+const DEPLOYED = 500
+const RECOVERY_MS_MAX = 25_000
 const WAVES = 10
 /** The CPU time that an idle client may cost the nodes, in ms per second. */
 const CLIENT_MS = 0.5
@@ -22,6 +26,13 @@ export const fleetRows: readonly Row[] = [
       measure: (options) => measureIdleClients(Math.ceil(count * options.scale), options),
     }),
   ),
+  {
+    name: `deploy-${DEPLOYED}`,
+    what: `${DEPLOYED} clients start at once, and a node is killed: a bystander's longest wait`,
+    against: 'a wait of 1 s',
+    atMost: 1,
+    measure: measureDeploy,
+  },
   {
     name: `members-${MEMBERS}`,
     what: `${MEMBERS} members idle, and then restart three at a time under a checked load`,
@@ -62,6 +73,58 @@ async function measureIdleClients(count: number, options: MeasureOptions): Promi
     'RSS of a node': `${(rss / 2 ** 20).toFixed(0)} MiB`,
     'CPU without clients': `${median(empty).toFixed(0)} ms/s`,
   })
+}
+
+async function measureDeploy(options: MeasureOptions): Promise<Finding> {
+  const names = Array.from({ length: Math.ceil(DEPLOYED * options.scale) }, (_, at) => `held/${at}`)
+  await using daemons = await startDaemons(options)
+  const rival = (await daemons.connectOnly(1)).lockspace('bench')
+  const locks: Lock[] = []
+  const start = async (name: string, at: number): Promise<void> => {
+    const client = await daemons.connect(at % daemons.pids.length)
+    locks.push(await client.lockspace('bench').acquire(name))
+  }
+  let [dials, startMs] = [0, 0]
+  const onDial = (): void => {
+    dials += 1
+  }
+  const atStart = await longestWaitDuring(daemons, async () => {
+    const since = performance.now()
+    subscribe('net.client.socket', onDial)
+    await Promise.all(names.map(start))
+    startMs = performance.now() - since
+    // The standby connections belong to the start.
+    await delay(options.forMs)
+    unsubscribe('net.client.socket', onDial)
+  })
+  const atKill = await longestWaitDuring(daemons, async () => {
+    process.kill(daemons.pids[0] as number, 'SIGKILL')
+    // The names of the dead node have an answer only after the recovery.
+    const signal = AbortSignal.timeout(RECOVERY_MS_MAX)
+    const taken = await Promise.all(names.map((name) => rival.tryAcquire(name, { signal })))
+    await delay(options.forMs)
+    const lost = locks.filter(({ held }) => !held).length
+    if (lost > 0) throw new Error(`${lost} of ${locks.length} locks were lost`)
+    if (taken.some(Boolean)) throw new Error('a lock has two holders')
+  })
+  return ofCells(Math.max(atStart, atKill) / 1_000, {
+    'all have a lock': `${(startMs / 1_000).toFixed(1)} s`,
+    'dials per client': (dials / names.length).toFixed(1),
+    'wait at the start': `${thousands(Math.round(atStart))} ms`,
+    'wait at the kill': `${thousands(Math.round(atKill))} ms`,
+  })
+}
+
+/** The longest wait of another process, whose names do not depend on the first node, in ms. */
+async function longestWaitDuring(
+  { addresses }: Daemons,
+  work: () => Promise<void>,
+): Promise<number> {
+  await using bystander = startChild('bystander', ...addresses.slice(1))
+  await bystander.receive()
+  await work()
+  bystander.send('tell')
+  return Math.max(...(JSON.parse(await bystander.receive()) as number[]))
 }
 
 async function measureMembers({ transport, scale, forMs }: MeasureOptions): Promise<Finding> {

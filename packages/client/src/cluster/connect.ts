@@ -3,7 +3,7 @@ import { clientLimits } from '@holdfast/session/internal'
 import { withCallerStack } from '../base/caller-stack.ts'
 import { assertOptions } from '../base/check-options.ts'
 import { isAddress, readAddresses } from '../connection/addresses.ts'
-import { createPortOpener, OUTLIVE_MS } from '../connection/dial.ts'
+import { createPortOpener, OUTLIVE_MS, withReports } from '../connection/dial.ts'
 import { createBranchDial, type DialBranch } from '../connection/direct.ts'
 import { createThreadDial, dialWithSide } from '../connection/thread/dial-in-thread.ts'
 import { SessionManager } from '../manager/session-manager.ts'
@@ -192,8 +192,9 @@ function clusterOptionsOf(list: readonly string[], options: ConnectOptions): Clu
     mayBlockMs > 0
       ? createThreadDial({ ...limits, mayBlockMs, lasts: options.reconnect ?? true }, token)
       : dialWithSide
-  const openPort = withNoNodeWarning(createPortOpener(list, options, dial))
-  const following =
-    follow && list.length === 1 ? { others: createOtherNodes(list[0] ?? '', options) } : {}
+  const discovery = follow && list.length === 1 && createOtherNodes(list[0] ?? '', options)
+  const reporting = discovery ? withReports(dial, discovery.onReport) : dial
+  const openPort = withNoNodeWarning(createPortOpener(list, options, reporting))
+  const following = discovery && { others: discovery }
   return { portsMax: list.length, ...following, ...clusterOptions, limits, openPort }
 }

@@ -16,6 +16,7 @@ import { backoffMs } from '../base/retry.ts'
 import { TaskQueue } from '../base/task-queue.ts'
 import { isAddress, isLocalAddress } from './addresses.ts'
 import { createChannelPort } from './channel-port.ts'
+import { DialOrder, type Seeker } from './dial-order.ts'
 import { firstToAnswer } from './first-to-answer.ts'
 import { withFreshCa } from './fresh-ca.ts'
 import { freshToken, type TokenSource } from './fresh-token.ts'
@@ -67,7 +68,7 @@ const OUTLIVE_MS_MIN = 100
 /**
  * Returns a function that opens a port on the first node that answers, and rejects with `ConnectError` or the
  * signal's reason. Its next call starts at another address, because the last node has failed or refused.
- * `others` maps discovered addresses to their access tokens.
+ * `others` maps discovered addresses to their access tokens. `seeker` is the session that needs another node.
  */
 export function createPortOpener(
   addresses: readonly string[],
@@ -78,6 +79,7 @@ export function createPortOpener(
   others?: ReadonlyMap<string, string>,
   onFailed?: (error: ConnectError) => void,
   isMoving?: boolean,
+  seeker?: Seeker,
 ) => Promise<SessionPort> {
   const { token: source, ...fixed } = options
   const dialing = {
@@ -85,24 +87,21 @@ export function createPortOpener(
     cluster: options.cluster ?? 'holdfast',
   }
   const { patienceMs = RETRY_BUDGET_MS } = options
-  let inOrder = options.order === 'random' ? shuffled(addresses) : addresses
+  const order = new DialOrder(options.order === 'random' ? shuffled(addresses) : addresses)
   let hasConnected = false
-  return async (signal, tokens = new Map(), onFailed = undefined, isMoving = false) => {
+  return async (signal, tokens = new Map(), ...[onFailed, isMoving = false, seeker]) => {
     const retryOptions = { patienceMs, isUrgent: hasConnected || isMoving, signal, onFailed }
     const { port, at, tried } = await dialWithRetries(async () => {
       const token = typeof source === 'function' ? await freshToken(source, signal) : source
       const mayChange = typeof source === 'function' && (hasConnected || isMoving)
       // More nodes may be discovered between retries.
-      const others = [...tokens.keys()]
-      const tried = [
-        ...others.filter((one) => !inOrder.includes(one)),
-        ...inOrder.filter((one) => addresses.includes(one) || tokens.has(one)),
-      ]
-      const dialed = await dial(tried, { ...dialing, token, mayChange, tokens, isMoving }, signal)
+      const tried = order.next([...tokens.keys()], seeker?.address)
+      const isUrgent = seeker?.isUrgent ?? (() => isMoving)
+      const dialed = await dial(tried, { ...dialing, token, mayChange, tokens, isUrgent }, signal)
       return { ...dialed, tried }
     }, retryOptions)
     hasConnected = true
-    inOrder = [...tried.slice(at + 1), ...tried.slice(0, at + 1)]
+    order.onAnswer(tried, at)
     return withTokenReporting(port, source)
   }
 }
@@ -126,9 +125,19 @@ export interface Dialing extends Omit<DialOptions, 'token'> {
   /** True when the next dial may have another token. */
   readonly mayChange?: boolean
   /** True during a failover, when the session has about a second to find another node. */
-  readonly isMoving?: boolean
+  readonly isUrgent?: () => boolean
   /** Discovered addresses and their access tokens, which are used if the program has given none. */
   readonly tokens: ReadonlyMap<string, string>
+  readonly onReport?: (report: DialReport) => void
+}
+
+/** What a successful dial has shown. */
+export interface DialReport {
+  readonly address: string
+  /** True for a local connection without a tunnel or a proxy. */
+  readonly isDirect: boolean
+  /** The addresses that had a head start, and have failed or stayed silent. */
+  readonly missed: readonly string[]
 }
 
 const START =
@@ -205,7 +214,7 @@ async function dialWithRetries<Result extends Dialed>(
 const HURRY_MS = 10_000
 
 /** After this time the client tries the next address, too, in ms. */
-const HEAD_START_MS = { first: 1_000, moving: 250 }
+const HEAD_START_MS = { usual: 1_000, urgent: 250 }
 
 export const dialOnce: Dial = async (addresses, dialing, signal) => {
   if (addresses.length === 0) throw new ConnectError([finalFailure('', 'no address was given')])
@@ -215,11 +224,22 @@ export const dialOnce: Dial = async (addresses, dialing, signal) => {
       dial: (over) => dialOne(address, fresh, over),
       isBusy: dialQueueOf(address).watchBacklog(),
     })),
-    dialing.isMoving === true ? HEAD_START_MS.moving : HEAD_START_MS.first,
+    () => (dialing.isUrgent?.() ? HEAD_START_MS.urgent : HEAD_START_MS.usual),
     signal,
   )
-  if ('port' in outcome) return outcome
-  throw new ConnectError(outcome)
+  if (!('port' in outcome)) throw new ConnectError(outcome)
+  dialing.onReport?.(reportOf(addresses, outcome))
+  return outcome
+}
+
+export function reportOf(addresses: readonly string[], { port, at }: Dialed): DialReport {
+  const isDirect = port.mayBreak === false
+  return { address: addresses[at] ?? '', isDirect, missed: addresses.slice(0, at) }
+}
+
+/** Makes the dial tell node discovery what it has found. */
+export function withReports(dial: Dial, onReport: (report: DialReport) => void): Dial {
+  return (addresses, dialing, signal) => dial(addresses, { ...dialing, onReport }, signal)
 }
 
 async function dialOne(
@@ -254,7 +274,7 @@ async function dialOne(
     // Infinity cannot be sent.
     const askedMs = Math.min(outliveMs ?? usualMs, Number.MAX_SAFE_INTEGER)
     const sentMs = askedMs < OUTLIVE_MS_MIN ? 0 : askedMs
-    return { ...createChannelPort(channel, SHARED_FRAME_BYTES, sentMs), mayBreak }
+    return { ...createChannelPort(channel, SHARED_FRAME_BYTES, sentMs), mayBreak, address }
   } catch (error) {
     await transport.close()
     if (signal?.aborted === true) throw signal.reason

@@ -8,9 +8,14 @@ import type { SessionEvent, SessionPort, SessionPortEvents } from '@holdfast/ses
 import type { Connection, ConnectionInput, ConnectionOutput } from '@holdfast/session/internal'
 import { type Alarm, createAlarm } from '../base/alarm.ts'
 import type { CountingClock } from '../base/deprecated.ts'
+import type { Seeker } from './dial-order.ts'
 
 /** Opens a port to the next node. If it retries internally, it calls `onFailed` after each failed round. */
-export type DialNext = (signal: AbortSignal, onFailed: () => void) => Promise<SessionPort>
+export type DialNext = (
+  signal: AbortSignal,
+  onFailed?: () => void,
+  seeker?: Seeker,
+) => Promise<SessionPort>
 
 export interface DriverOptions {
   /** The first connection. */
@@ -62,6 +67,9 @@ export abstract class Driver<Input, Output extends { readonly kind: string }> {
   }
 
   protected abstract execute(output: Output): void
+
+  /** See `Seeker`. Default true. */
+  protected isUrgent?(): boolean
 
   /** Runs after the last output. */
   protected onExecuted?(): void
@@ -148,7 +156,10 @@ export abstract class Driver<Input, Output extends { readonly kind: string }> {
 
   async #dialNext(): Promise<void> {
     const onFailed = (): void => this.put({ kind: 'not-dialed', goesOn: true })
-    const port = await this.#dial?.(this.#closing.signal, onFailed).catch(() => undefined)
+    // A session dials only while it has no candidate, so its newest port is its route.
+    const address = [...this.#ports.values()].at(-1)?.address
+    const seeker = { address, isUrgent: () => this.isUrgent?.() ?? true }
+    const port = await this.#dial?.(this.#closing.signal, onFailed, seeker).catch(() => undefined)
     if (port === undefined) {
       this.put({ kind: 'not-dialed', goesOn: false })
       return

@@ -1,6 +1,6 @@
 import type { Millis } from '@holdfast/primitives'
 import type { SessionPort } from '@holdfast/session'
-import { waitByTimer } from '@holdfast/transport/internal'
+import { clearInterval, performance, setInterval } from '@holdfast/transport/timers'
 import type { ConnectAttempt } from '../base/errors.ts'
 import { eitherSignal } from '../base/on-abort.ts'
 
@@ -15,6 +15,9 @@ interface Candidate {
 const QUICK_REDIALS = 4
 /** The pace of later ones. After an outage a session has under 2 s, and TCP may repeat a lost SYN later than that. */
 const REDIAL_MS = 600
+/** About how many turns of the event loop a handshake takes. */
+const TURNS_MIN = 8
+const POLL_MS = 25
 /** A given reason saves the stack of a new error. */
 const DECIDED = 'another node has answered first'
 
@@ -25,7 +28,7 @@ const DECIDED = 'another node has answered first'
  */
 export async function firstToAnswer(
   dials: readonly Candidate[],
-  headStartMs: Millis,
+  headStartMs: () => Millis,
   signal: AbortSignal | undefined,
 ): Promise<{ readonly port: SessionPort; readonly at: number } | readonly ConnectAttempt[]> {
   const decided = new AbortController()
@@ -57,10 +60,10 @@ export async function firstToAnswer(
       begun += 1
       stopTimer?.()
       const candidate = dials[turn % dials.length]
-      const waitMs =
-        begun < dials.length + QUICK_REDIALS ? headStartMs : Math.max(headStartMs, REDIAL_MS)
+      const leastMs = begun < dials.length + QUICK_REDIALS ? 0 : REDIAL_MS
+      const waitMs = (): Millis => Math.max(headStartMs(), leastMs)
       const wait = (): void => {
-        stopTimer = waitByTimer(waitMs, () => (candidate?.isBusy() ? wait() : beginNext()))
+        stopTimer = afterHeadStart(waitMs, () => (candidate?.isBusy() ? wait() : beginNext()))
       }
       wait()
       candidate?.dial(over).then((outcome) => take(outcome, turn), reject)
@@ -70,4 +73,17 @@ export async function firstToAnswer(
     stopTimer?.()
     decided.abort(DECIDED)
   })
+}
+
+/** Also counts turns of the event loop, so that an overloaded program does not blame the node for its own delay. */
+function afterHeadStart(waitMs: () => Millis, task: () => void): () => void {
+  const since = performance.now()
+  let turns = 0
+  const timer = setInterval(() => {
+    turns += 1
+    if (turns < TURNS_MIN || performance.now() - since < waitMs()) return
+    clearInterval(timer)
+    task()
+  }, POLL_MS)
+  return () => clearInterval(timer)
 }

@@ -20,6 +20,7 @@ import { type ConnectError, SessionClosedError } from '../base/errors.ts'
 import { systemClock } from '../base/guarded-clock.ts'
 import { isNoNodeUp } from '../base/retry.ts'
 import type { DialBranch } from '../connection/direct.ts'
+import type { DialNext } from '../connection/driver.ts'
 import { KeptLocks } from '../lock/kept-locks.ts'
 import type { ClusterOptions, LeavingNode } from '../session/cluster-options.ts'
 import { discover } from '../session/node-discovery.ts'
@@ -320,9 +321,8 @@ export class SessionManager implements SessionHost {
 
   async #open(target: BranchTarget | undefined): Promise<void> {
     const { signal } = this.#closing
-    const dialing =
-      (target && this.#dialBranch?.(target.node, target.status, signal)) ?? this.#dial(signal)
-    await dialing
+    const branch = target && this.#dialBranch?.(target.node, target.status, signal)
+    await (branch ?? this.#dial(signal))
       .then((port) => this.#drive(port, target))
       .catch((error: unknown) => this.step((now) => this.machine.onNotDialed(error, target, now)))
   }
@@ -349,13 +349,13 @@ export class SessionManager implements SessionHost {
       .catch(() => undefined)
   }
 
-  readonly #dial = async (signal: AbortSignal, onFailedMove?: () => void): Promise<SessionPort> => {
+  readonly #dial: DialNext = async (signal, onFailedMove, seeker) => {
     const { openPort, others } = this.#options
     const onFailed = (error: ConnectError): void => {
       this.failure = error
       onFailedMove?.()
     }
-    const port = await openPort(signal, others?.tokens, onFailed, onFailedMove !== undefined)
+    const port = await openPort(signal, others?.tokens, onFailed, seeker !== undefined, seeker)
     this.failure = undefined
     return port
   }

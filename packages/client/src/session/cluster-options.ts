@@ -2,6 +2,7 @@
 import type { Millis, NodeName } from '@holdfast/primitives'
 import type { ClientLimits, SessionPort } from '@holdfast/session'
 import type { ConnectError } from '../base/errors.ts'
+import type { Seeker } from '../connection/dial-order.ts'
 import type { OtherNodes } from './node-discovery.ts'
 import type { SessionClock } from './session-driver.ts'
 
@@ -11,13 +12,14 @@ export interface ClusterOptions {
    * Opens a port to a node: for a new session, a failover or a standby connection. The signal aborts the
    * attempt: it is that of `connect`, or aborts when the program closes the cluster. An implementation that
    * retries reports each failure to `onFailed`. `isMoving` marks a failover, in which a session's locks
-   * depend on a quick answer.
+   * depend on a quick answer. `seeker` describes that session.
    */
   readonly openPort: (
     signal: AbortSignal | undefined,
     others?: ReadonlyMap<string, string>,
     onFailed?: (error: ConnectError) => void,
     isMoving?: boolean,
+    seeker?: Seeker,
   ) => Promise<SessionPort>
   /**
    * Node discovery: learns further addresses from a node's status. `openPort` gets them with their access

@@ -6,9 +6,8 @@ import type { NodeStatus } from '@holdfast/session'
 import { readLoopbackToken } from '@holdfast/transport-ws/internal'
 import { CallRefusedError } from '../base/errors.ts'
 import { warnOfFallback } from '../base/fallback-warning.ts'
-import { introductionOf } from '../base/introduction.ts'
 import { isLocalAddress } from '../connection/addresses.ts'
-import { createPortOpener, type DialOptions, shuffled } from '../connection/dial.ts'
+import { type DialOptions, type DialReport, shuffled } from '../connection/dial.ts'
 import {
   addressFor,
   isSameEndpoint,
@@ -22,14 +21,14 @@ const OTHERS_MAX = 4
 /** Further addresses of the cluster. */
 export interface OtherNodes {
   /**
-   * The discovered addresses that have not refused this program, each with its access token. The token is
+   * The discovered addresses, each with its access token. The token is
    * pinned: a later process at that address may belong to another cluster, so its token must not be looked up
    * again.
    */
   readonly tokens: ReadonlyMap<string, string>
   /**
-   * Drops nodes that are no longer members, and probes new ones. Resolves when an address is known, or when
-   * all probes have failed. Calls `onChange` whenever `tokens` may have changed.
+   * Drops nodes that are no longer members, and adds new ones, without dialing them.
+   * Calls `onChange` whenever `tokens` may have changed.
    */
   learn(status: NodeStatus, signal: AbortSignal, onChange?: () => void): Promise<void>
 }
@@ -47,74 +46,67 @@ export async function discover(
   if (status) await others.learn(status, signal, onChange)
 }
 
-interface FollowOptions extends DialOptions {
-  /** The name of this program. */
-  readonly name?: string
+interface Discovery extends OtherNodes {
+  /** Discovery never dials. It learns from the dials for sessions and standby connections. */
+  onReport(report: DialReport): void
 }
 
-export function createOtherNodes(given: string, options: FollowOptions): OtherNodes {
+export function createOtherNodes(given: string, options: DialOptions): Discovery {
   const tokens = new Map<string, string>()
-  /**
-   * Records the address at once, because the current node may fail before the probe finishes. Returns its
-   * dial options.
-   */
-  const note = async (address: string): Promise<FollowOptions | undefined> => {
-    const token = options.token ?? (await readLoopbackToken(address).catch(() => undefined))
-    if (token === undefined) return undefined
-    tokens.set(address, typeof token === 'string' ? token : '')
-    return { ...options, token }
-  }
+  /** For each address that was dialed: whether it has ever answered. */
+  const hasAnswered = new Map<string, boolean>()
+  let isDirect = false
+  let lastStatus: NodeStatus | undefined
   let hasWarned = false
-  const byPort: OthersIn = async (status, known) => otherAddresses(given, status, known)
-  const othersIn = given.startsWith('unix:') ? behindSocket(given, options) : byPort
+  const byPort: OthersIn = (status, known) => otherAddresses(given, status, known)
+  const othersIn = given.startsWith('unix:') ? behindSocket(given, () => isDirect) : byPort
+  const usable = (): string[] => [...tokens.keys()].filter((one) => hasAnswered.get(one) !== false)
+  const note = async (address: string): Promise<void> => {
+    const token = options.token ?? (await readLoopbackToken(address).catch(() => undefined))
+    if (token !== undefined) tokens.set(address, typeof token === 'string' ? token : '')
+  }
+  const warnIfAlone = (): void => {
+    if (hasWarned || usable().length > 0 || !lastStatus || !isOneOfSeveral(given, lastStatus))
+      return
+    hasWarned = true
+    process.emitWarning(noFailoverWarning(lastStatus.node), 'HoldfastOneNodeWarning')
+  }
   return {
     tokens,
     async learn(status, signal, onChange) {
-      const others = await othersIn(status, [...tokens.keys()], signal)
-      for (const address of tokens.keys()) if (!others.includes(address)) tokens.delete(address)
-      const known = new Set(tokens.keys())
+      const others = othersIn(status, [...tokens.keys()])
+      const kept = usable().filter((one) => others.includes(one))
       // Otherwise all programs of a large cluster would keep their standby connections at its first member.
       const candidates = others.length > OTHERS_MAX ? shuffled(others) : others
-      const chosen = [...new Set([...known, ...candidates])].slice(0, OTHERS_MAX)
-      const dialings = await Promise.all(chosen.map(note))
+      const chosen = [...new Set([...kept, ...candidates])].slice(0, OTHERS_MAX)
+      for (const known of [tokens, hasAnswered])
+        for (const address of known.keys()) if (!chosen.includes(address)) known.delete(address)
+      await Promise.all(chosen.map(note))
       onChange?.()
-      const probes = chosen.map(async (address, at) => {
-        const dialing = dialings[at]
-        if (known.has(address)) return
-        if (dialing === undefined) throw new Error(`there is no token for ${address}`)
-        await probe(address, dialing, signal).catch((error: unknown) => {
-          tokens.delete(address)
-          onChange?.()
-          throw error
-        })
-      })
-      await Promise.any(probes).catch(() => undefined)
-      if (hasWarned || tokens.size > 0 || signal.aborted || !isOneOfSeveral(given, status)) return
-      hasWarned = true
-      process.emitWarning(noFailoverWarning(status.node), 'HoldfastOneNodeWarning')
+      lastStatus = status
+      if (!signal.aborted) warnIfAlone()
+    },
+    onReport(report) {
+      if (report.address === given) isDirect = report.isDirect
+      for (const one of report.missed) hasAnswered.set(one, hasAnswered.get(one) ?? false)
+      hasAnswered.set(report.address, true)
+      warnIfAlone()
     },
   }
 }
 
-type OthersIn = (
-  status: NodeStatus,
-  known: readonly string[],
-  signal: AbortSignal,
-) => Promise<readonly string[]>
+type OthersIn = (status: NodeStatus, known: readonly string[]) => readonly string[]
 
 /**
  * No member announces its socket. So the program learns the nodes that it would learn at the port of that node, if the socket
  * leads there directly. In another container or behind a relay, the same ports on loopback belong to other processes.
  */
-function behindSocket(given: string, options: FollowOptions): OthersIn {
+function behindSocket(given: string, isDirect: () => boolean): OthersIn {
   let home: string | undefined
-  let isDirect: boolean | undefined
-  return async (status, known, signal) => {
+  return (status, known) => {
     // While the program knows no other address, its session is at the socket's node.
-    if (known.length === 0 && status.members.length > 1) {
-      isDirect ??= await probe(given, options, signal).catch(() => undefined)
-      home = isDirect === true ? loopbackOfSocket(status) : undefined
-    }
+    if (known.length === 0 && status.members.length > 1)
+      home = isDirect() ? loopbackOfSocket(status) : undefined
     const near = home === undefined ? [] : otherAddresses(home, status, known)
     const far = otherAddresses(given, status, known).filter((one) => !isLocalAddress(one) || !home)
     return [...new Set([...near, ...far])]
@@ -157,21 +149,4 @@ export function otherAddresses(
   return all
     .filter((url) => !isOwn(url) && (isLocal || !isLocalAddress(url)))
     .map((url) => textOfAddress(url))
-}
-
-/**
- * Resolves when a node at that address accepts this program. Behind a load balancer the address may be
- * unreachable, and a session search that dialed it would use up the time of a graceful shutdown. The result
- * is true for a local connection without a tunnel or a proxy.
- */
-async function probe(
-  address: string,
-  options: FollowOptions,
-  signal: AbortSignal,
-): Promise<boolean> {
-  const port = await createPortOpener([address], { ...options, patienceMs: 0 })(signal)
-  // The probe appears as a session in that node's log, so give it a name.
-  port.send(introductionOf(options.name))
-  port.close('the address was only tried out')
-  return port.mayBreak === false
 }

@@ -59,6 +59,8 @@ export interface SessionPort {
    * locks are lost with the connection, because the node may be alive and have freed them. Default true.
    */
   readonly mayBreak?: boolean
+  /** The address that was dialed, if any. */
+  readonly address?: string
   /** True for a port that performs session failover itself, and so outlasts any one connection. */
   readonly lasts?: boolean
   /** For such a port in another thread: further addresses, with their tokens. */

@@ -65,8 +65,6 @@ export class FailoverManager implements CallSink {
   /** How many calls had been sent at the last `confirm`. */
   #sentBefore = 0
   #replay: ReturnType<typeof replay> | undefined
-  /** Since when the ledger has not been empty at any ping. */
-  #busySince: Instant | undefined
   /** The event with which the current node has closed the session. */
   #lastEvent: Event<'closed'> | undefined
   #wantsStandby: boolean
@@ -135,8 +133,7 @@ export class FailoverManager implements CallSink {
     this.#timeout.beforePing(this.conn, call, now)
     this.conn.ping(now, call, isJoint, tasks)
     this.next.onPing(now)
-    this.#busySince = this.ledger.isEmpty ? undefined : (this.#busySince ?? now)
-    const isBusy = now - (this.#busySince ?? now) >= this.#options.limits.backUpAfterMs
+    const isBusy = this.next.isWorthStandby(this.ledger.isEmpty, now)
     const isNeeded = isBusy || this.#options.isRelied?.() === true
     this.#wantsStandby ||= isNeeded && this.conn.attached?.hasOthers === true
   }
@@ -147,6 +144,11 @@ export class FailoverManager implements CallSink {
 
   get isOpen(): boolean {
     return this.isServing && this.conn.unread < this.conn.window
+  }
+
+  /** False while a dial is only for a standby connection that no call waits for. */
+  get awaitsNode(): boolean {
+    return this.#phase === 'over' || this.next.isMoving || this.#saves.wantsStandby
   }
 
   get canMove(): boolean {

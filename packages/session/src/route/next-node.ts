@@ -45,6 +45,8 @@ export class NextNode {
   /** Set while the session puts off the candidate's offer. */
   confirmAt: Instant | undefined
   #timeOuts = 0
+  /** Since when the ledger has not been empty at any ping. */
+  #busySince: Instant | undefined
 
   constructor(context: NextNodeContext) {
     this.#context = context
@@ -53,6 +55,10 @@ export class NextNode {
 
   get hasSpare(): boolean {
     return this.#state === 'spare' && this.conn?.lease.lastGrant !== undefined
+  }
+
+  get isMoving(): boolean {
+    return this.#goal === 'move'
   }
 
   /** True when the quick attempts are over. */
@@ -113,6 +119,15 @@ export class NextNode {
     if (conn === undefined || !this.hasSpare || this.#answerAt !== undefined) return
     if (now >= conn.lease.ackedPingAt + (conn.opened?.leaseMs ?? 0) / 3)
       this.#pingStandby(conn, now)
+  }
+
+  /** Call this with each ping, too. */
+  isWorthStandby(isEmpty: boolean, now: Instant): boolean {
+    this.#busySince = isEmpty ? undefined : (this.#busySince ?? now)
+    const since = this.#busySince ?? now
+    // Until its node answers, the program may know no other one, and a dial would only add to the load.
+    const isAnswered = this.#context.current().lease.ackedPingAt >= Math.floor(since)
+    return isAnswered && now - since >= this.#context.limits.backUpAfterMs
   }
 
   onDialed(connection: Connection): void {

@@ -28,7 +28,7 @@ import {
 } from '@holdfast/transport/timers'
 import { ConnectError } from '../../base/errors.ts'
 import { createGuardedClock } from '../../base/guarded-clock.ts'
-import { createPortOpener, type DialOptions, dialOnce } from '../dial.ts'
+import { createPortOpener, type DialOptions, dialOnce, reportOf, withReports } from '../dial.ts'
 import { connectionOf, type DialNext, Driver, type DriverOptions } from '../driver.ts'
 import { withTokenReporting } from '../token-reporting.ts'
 import { serveSide } from './serve-side.ts'
@@ -89,14 +89,18 @@ async function connect(request: DialRequest): Promise<void> {
   port.once('close', () => givenUp.abort())
   try {
     const { port: first, at } = await dialOnce(addresses, dialing, givenUp.signal)
-    post({ kind: 'dialed', at })
+    post({ kind: 'dialed', at, report: reportOf(addresses, { port: first, at }) })
     const given = [...addresses.slice(at + 1), ...addresses.slice(0, at + 1)].filter(
       (one) => !dialing.tokens.has(one),
     )
     const token = request.asksForToken ? createTokenSource(request) : dialing.token
-    const openPort = createPortOpener(given, defined<DialOptions>({ ...dialing, token }))
+    const redial = withReports(dialOnce, (report) =>
+      port.postMessage({ kind: 'redialed', report } satisfies FromThread),
+    )
+    const openPort = createPortOpener(given, defined<DialOptions>({ ...dialing, token }), redial)
     const others = new Map(dialing.tokens)
-    const dial: DialNext = (signal, onFailed) => openPort(signal, others, onFailed, true)
+    const dial: DialNext = (signal, onFailed, seeker) =>
+      openPort(signal, others, onFailed, true, seeker)
     const clock = createGuardedClock({ now: sharedNow, readings })
     new ThreadSession({ port: withTokenReporting(first, token), dial, clock }, others, request)
   } catch (error) {

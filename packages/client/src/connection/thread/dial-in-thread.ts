@@ -87,7 +87,8 @@ export function createThreadDial(limits: ThreadLimits, token?: TokenSource): Dia
       if (first.kind === 'not-dialed') throw new ConnectError(first.attempts)
       if (first.kind === 'failed') throw first.error
       const ends = { port, leaseUpdates: leaseUpdates.port1, done }
-      return { port: new ThreadedPort(ends, token), at: first.at }
+      dialing.onReport?.(first.report)
+      return { port: new ThreadedPort(ends, token, dialing.onReport), at: first.at }
     } catch (error) {
       port.close()
       leaseUpdates.port1.close()

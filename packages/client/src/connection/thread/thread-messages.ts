@@ -5,7 +5,7 @@ import type { Instant } from '@holdfast/primitives'
 import type { ClientLimits, SessionCall, SessionEvent } from '@holdfast/session'
 import type { SideTarget, StandInLimits } from '@holdfast/session/internal'
 import type { ConnectAttempt } from '../../base/errors.ts'
-import type { Dialing } from '../dial.ts'
+import type { Dialing, DialReport } from '../dial.ts'
 
 /**
  * How long the thread sends keepalives for its program, and whether it performs session failover (`lasts`).
@@ -39,7 +39,7 @@ export interface SideRequest {
 /** The result of a dial request: the thread's first message. */
 export type DialResult =
   /** `at`: the index of the address that answered. */
-  | { readonly kind: 'dialed'; readonly at: number }
+  | { readonly kind: 'dialed'; readonly at: number; readonly report: DialReport }
   | { readonly kind: 'not-dialed'; readonly attempts: readonly ConnectAttempt[] }
   | { readonly kind: 'failed'; readonly error: unknown }
 
@@ -59,5 +59,7 @@ export type FromThread =
   | { readonly kind: 'events'; readonly events: readonly SessionEvent[] }
   /** The thread is about to dial, and the program's token may have changed. */
   | { readonly kind: 'wants-token' }
+  /** The thread has dialed again. */
+  | { readonly kind: 'redialed'; readonly report: DialReport }
   /** No node can resume the session. */
   | { readonly kind: 'closed'; readonly reason: string }

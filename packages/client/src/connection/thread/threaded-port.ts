@@ -3,6 +3,7 @@ import { type MessagePort, receiveMessageOnPort } from 'node:worker_threads'
 import type { Instant } from '@holdfast/primitives'
 import type { SessionCall, SessionPort, SessionPortEvents, StandInNews } from '@holdfast/session'
 import { queueMicrotask, sharedNow } from '@holdfast/transport/timers'
+import type { Dialing } from '../dial.ts'
 import { freshToken, type TokenSource } from '../fresh-token.ts'
 import type { DialRequest, FromThread, ToThread } from './thread-messages.ts'
 
@@ -15,10 +16,12 @@ export class ThreadedPort implements SessionPort {
   readonly lasts = true
   readonly #ends: OwnEnds
   readonly #token: TokenSource | undefined
+  readonly #onReport: Dialing['onReport']
   #calls: SessionCall[] = []
   #isClosed = false
 
-  constructor(ends: OwnEnds, token: TokenSource | undefined) {
+  constructor(ends: OwnEnds, token: TokenSource | undefined, onReport?: Dialing['onReport']) {
+    this.#onReport = onReport
     this.#ends = ends
     this.#token = token
   }
@@ -53,6 +56,7 @@ export class ThreadedPort implements SessionPort {
     this.#ends.port.on('message', (message: FromThread) => {
       if (message.kind === 'closed') end(message.reason)
       if (message.kind === 'wants-token') void this.#postToken()
+      if (message.kind === 'redialed') this.#onReport?.(message.report)
       if (message.kind === 'events' && !this.#isClosed) events.onEvents(message.events)
     })
     this.#ends.port.once('close', () => end('the thread of the connection has ended'))

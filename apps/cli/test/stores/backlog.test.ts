@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { describe, expect } from 'vitest'
+// @boundaries-ignore no package exports the test servers, and this suite is never cached
 import { startMock } from '../../../../packages/store-kubernetes/test/mock-server.ts'
 import { needs, newFolder, startEtcdCluster, startPostgres, urlAt } from './servers.ts'
 import { startReplica } from './start-replica.ts'

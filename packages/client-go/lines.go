@@ -64,7 +64,7 @@ type reply struct {
 	End                               *uint64 `json:",string"`
 	Value                             *bytes
 	Valid                             *bool
-	Revision, CallsMax, PID           int
+	Revision, CallsMax, PID, Count    int
 	Code, About                       string
 	Name, Host, Session, Label        string
 	ForMs                             int64

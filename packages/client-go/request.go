@@ -40,6 +40,9 @@ func (c *Client) query(ctx context.Context, m message) (answer *reply, err error
 }
 
 func (c *connection) supports(kind string) error {
+	if kind == "in-use" && c.revision < 3 {
+		return fmt.Errorf("%w: this call needs an agent newer than 0.3.0", ErrRefused)
+	}
 	if kind == "request" || c.revision >= 2 {
 		return nil
 	}

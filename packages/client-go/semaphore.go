@@ -30,6 +30,18 @@ func (s *Semaphore) TryAcquire(ctx context.Context, weight int) (*Lock, error) {
 	return s.acquire(ctx, weight, true)
 }
 
+// InUse returns how many slots all programs hold. The answer may be out of
+// date when it arrives.
+func (s *Semaphore) InUse(ctx context.Context) (int, error) {
+	query := named("in-use", s.space, s.name)
+	query.Slots = &s.slots
+	answer, err := s.client.query(ctx, query)
+	if err != nil {
+		return 0, describe("slots of", s.name, err)
+	}
+	return answer.Count, nil
+}
+
 func (s *Semaphore) acquire(ctx context.Context, weight int, try bool) (*Lock, error) {
 	if !utf8.ValidString(s.name) {
 		return nil, describe("acquire", s.name, fmt.Errorf("%w: the name must be UTF-8", ErrRefused))

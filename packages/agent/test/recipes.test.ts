@@ -108,7 +108,7 @@ test.concurrent.for(
     await using own = newAgent()
     const [{ call, say, hears }, name] = [await programOf(own), `${kind}-${how}`]
     await call(kind, { lock: 1, name, ...fields })
-    const held = (await locksOf(name)).filter(({ label }) => label !== undefined)
+    const held = (await locksOf(name)).filter(({ label, range }) => label && !range)
     const rivals = held.map(({ resource }) => space.request(resource.name, () => performance.now()))
     say({ kind: 'ping', sent: Math.floor(performance.now()) })
     const { sent, trustMs } = await hears('pong')

@@ -93,3 +93,20 @@ def test_a_job_runs_once(holdfast_kit, again):
     with pytest.raises(TypeError, match="finish the work"):
         run_once("lazy", lambda _: (yield), **options)
     assert run_once("short", id, at_least=0.05)
+
+
+def test_a_semaphore_object_serves_many_blocks_and_counts_them():
+    two = holdfast.Semaphore("a", 2)
+    for _ in range(2):
+        with two, two:
+            assert (two.in_use(), two.acquire(False)) == (2, False)
+    assert two.in_use() == 0
+
+    async def use(pool):
+        async with pool:
+            return await pool.in_use()
+
+    assert asyncio.run(use(holdfast.AsyncSemaphore("a", 5, weight=3))) == 3
+    once = semaphore("a", 2)
+    with once, pytest.raises(RuntimeError, match="use `Semaphore`"), once:
+        pass

@@ -18,6 +18,10 @@ export interface EngineNode {
   isReachable: boolean
   /** While this is above 0, an attempt to connect fails as it does when no node is up, and counts it down. */
   refusals: number
+  /** The calls and events that the engine has had. */
+  messages: number
+  /** True: the engine sees no permit requests, like that of 0.3.0. */
+  isOld: boolean
   /** Locks of all programs, granted or not. */
   readonly lockCount: number
   /** Locks that are in somebody's way: in another mode than NL, and not kept for the next use. */
@@ -45,13 +49,22 @@ export function createEngineNode(seed = 1): EngineNode {
   engine.open(0)
 
   const take = (output: EngineOutput): void => {
-    if (output.kind === 'event') lines.get(output.session)?.events.push(output.event)
+    if (output.kind !== 'event') return
+    node.messages += 1
+    lines.get(output.session)?.events.push(output.event)
   }
   const carryOut = (session: number, call: SessionCall): void => {
     const line = lines.get(session)
     if (call.kind === 'ping') line?.events.push({ ...call, kind: 'pong', authorityMs: 60_000 })
     else if (call.kind === 'close') end(session)
-    else if (isForEngine(call)) engine.handle({ kind: 'call', session, call }, now())
+    else if (isForEngine(call)) {
+      node.messages += 1
+      const isHidden = node.isOld && call.kind === 'request' && call.range !== undefined
+      engine.handle(
+        { kind: 'call', session, call: isHidden ? { ...call, label: 'old' } : call },
+        now(),
+      )
+    }
   }
   const end = (session: number): void => {
     lines.delete(session)
@@ -113,6 +126,8 @@ export function createEngineNode(seed = 1): EngineNode {
   const node: EngineNode = {
     isReachable: true,
     refusals: 0,
+    messages: 0,
+    isOld: false,
     connect: () => createCluster({ openPort, clock: { now, jumps: () => 0 } }),
     cut() {
       for (const [session, { client }] of [...lines]) {

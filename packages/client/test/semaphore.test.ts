@@ -1,28 +1,11 @@
-import { describe, expect, onTestFinished, test } from 'vitest'
+import { setTimeout as delay } from 'node:timers/promises'
+import { expect, test } from 'vitest'
 import { handOver } from '../src/index.ts'
 import { semaphorePartOf } from '../src/internal.ts'
 import { semaphore } from '../src/recipes/index.ts'
 import { testCluster } from '../src/testing/index.ts'
-import { createEngineNode } from './engine-node.ts'
+import { OFTEN, programs, times, turns } from './semaphore-programs.ts'
 import { turn } from './setting.ts'
-
-const times = <Item>(length: number, make: (at: number) => Item) =>
-  Array.from({ length }, (_, at) => make(at))
-const OFTEN = { interval: 2 }
-
-async function programs(count: number, seed = 1) {
-  const node = createEngineNode(seed)
-  const clusters = await Promise.all(times(count, () => node.connect()))
-  onTestFinished(async () => void (await Promise.all(clusters.map((one) => one.close()))))
-  const space = (at: number) => clusters[at % count].lockspace('s')
-  const of = (at: number, slots: number) => semaphore(space(at), 'x', { slots })
-  const untilLocks = (locks: number) => expect.poll(() => node.lockCount, OFTEN).toBe(locks)
-  return { node, space, of, untilLocks }
-}
-
-async function turns(count: number): Promise<void> {
-  for (let left = count; left > 0; left -= 1) await turn()
-}
 
 test('fills its slots, and starves neither a late program nor a caller that needs all', async () => {
   const { of, untilLocks } = await programs(21)
@@ -51,24 +34,112 @@ test('fills its slots, and starves neither a late program nor a caller that need
   await untilLocks(0)
 })
 
-test.each([
-  [8, 8],
-  [30, 1],
-])('of %i keeps the order across programs when %i become free', async (slots, freed) => {
-  const { of, space, untilLocks } = await programs(3)
-  const held = await Promise.all(times(slots, (at) => space(0).acquire(`x/${at + 1}`)))
-  const [order, calls, listeners] = [[], [], new Set()]
+test.each([8, 30])('of %i keeps the order across programs and weights', async (slots) => {
+  const { of, untilLocks } = await programs(3)
+  const held = await Promise.all(times(slots, () => of(0, slots).acquire()))
+  const [order, calls] = [[], []]
   for (const [place, program] of [0, 0, 1, 2, 1, 1, 0, 2, 2, 0].entries()) {
-    calls.push(of(program, slots).request(() => order.push(place)))
-    if (slots > 8) listeners.add(program)
-    await untilLocks(2 * slots + place + 1 + listeners.size)
+    // No two neighbours fit together.
+    calls.push(of(program, slots).request({ weight: place % 2 ? 1 : 3 }, () => order.push(place)))
+    await untilLocks(2 * slots + place + 1)
   }
-  for (const lock of held.slice(0, freed)) lock.release()
+  await held[0].unlock()
+  expect(await of(1, slots).tryAcquire()).toBeUndefined()
+  for (const at of [2, 4]) await held[at].unlock()
   await Promise.all(calls)
   expect(order).toEqual(times(10, (at) => at))
 })
 
-test('ends the waits of a barging program by timeout and signal, and leaves no request', async () => {
+test.each([
+  [2, 8, 2],
+  [20, 40, 1],
+  [100, 200, 50],
+  [1_000, 1_100, 20],
+])(
+  'costs less than three contended locks: %i slots, %i callers, %i programs',
+  async (slots, callers, count) => {
+    const { node, of, space } = await programs(count)
+    const perJob = async (tasks: number, job) => {
+      node.messages = 0
+      await Promise.all(
+        times(tasks, (at) =>
+          job(at)
+            .then(() => job(at))
+            .then(() => job(at)),
+        ),
+      )
+      return node.messages / (3 * tasks)
+    }
+    const ofLock = await perJob(8, (at) => space(at).request('plain', turn))
+    const ofSlot = await perJob(callers, (at) => of(at, slots).request(() => delay(20)))
+    expect(ofSlot).toBeLessThanOrEqual(3 * ofLock)
+  },
+)
+
+test('says no with one request, and counts the slots of all holders', async () => {
+  const { node, of, space } = await programs(2)
+  const all = await of(0, 200).acquire({ weight: 200 })
+  node.messages = 0
+  expect([await of(1, 200).tryAcquire(), node.messages]).toEqual([undefined, 2])
+  expect(await of(1, 200).inUse()).toBe(200)
+  await all.unlock()
+  await space(0).acquire('x/1')
+  expect((await of(1, 200).tryAcquire())?.name).toBe('x/2')
+  expect(await of(1, 200).inUse()).toBe(2)
+})
+
+test.each([false, true])('finds the one slot that others leave (old master: %s)', async (isOld) => {
+  const { node, of, space, untilLocks } = await programs(2)
+  node.isOld = isOld
+  const held = await Promise.all(times(40, (at) => space(0).acquire(`x/${at + 1}`)))
+  expect(await of(1, 40).tryAcquire()).toBeUndefined()
+  const calls = times(6, (at) => of(at, 40).request(({ name }) => name))
+  await turns(300)
+  await held[33].unlock()
+  expect(await Promise.all(calls)).toEqual(times(6, () => 'x/34'))
+  await untilLocks(39)
+})
+
+test('goes on beside a lasting holder while its master changes releases', async () => {
+  const { node, of, untilLocks } = await programs(3)
+  await of(0, 6).acquire()
+  const caller = async (at: number) => {
+    for (let round = 0; round < 10; round += 1)
+      await of(at, 6).request({ weight: 1 + (at % 5) }, () => (node.isOld = !node.isOld))
+  }
+  await Promise.all(times(8, caller))
+  await untilLocks(2)
+})
+
+test.each([
+  ['unlock of its handle', (slot) => slot.handle.unlock()],
+  ['loss', (slot, cluster) => cluster.makeLost('s', slot.name)],
+  ['conversion', (slot) => slot.convert('NL')],
+  ['hand-over', (slot) => handOver(slot, { withinMs: 20 })],
+  ['maxHoldMs', () => undefined, 20],
+])('lets the next caller in after a slot ends by %s', async (_, end, maxHoldMs = 600_000) => {
+  await using cluster = await testCluster()
+  const two = semaphore(cluster.lockspace('s'), 'x', { slots: 2 })
+  await two.acquire()
+  const slot = await two.acquire({ maxHoldMs })
+  const next = two.acquire()
+  await end(slot, cluster)
+  expect((await next).name).toBe(slot.name)
+})
+
+test('tells holders that a caller waits', async () => {
+  const { of } = await programs(2)
+  const held = [await of(0, 2).acquire(), await of(0, 2).tryAcquire()]
+  for (const slot of held) slot.onBlocking(() => slot.release())
+  expect((await of(1, 2).acquire({ weight: 2 })).held).toBe(true)
+})
+
+test('does not keep an owner from its own slots', async () => {
+  const two = semaphore((await programs(1)).space(0).as('me'), 'x', { slots: 2 })
+  for (const _ of [1, 2, 3]) expect((await two.acquire()).held).toBe(true)
+})
+
+test('ends the waits by timeout and signal, and leaves no request', async () => {
   const { of, untilLocks } = await programs(1)
   await Promise.all(times(20, () => of(0, 20).acquire()))
   const limits = [{ timeoutMs: 30 }, { signal: AbortSignal.timeout(10) }, { timeoutMs: 0 }]
@@ -82,98 +153,20 @@ test('ends the waits of a barging program by timeout and signal, and leaves no r
     'TimeoutError',
     'LockTimeoutError',
   ])
-  await untilLocks(20)
+  await untilLocks(2 * 20)
 })
 
-test('lets a waiting program barge as soon as another one does', async () => {
-  const { of, space, untilLocks } = await programs(2)
-  await space(0).acquire('x/turn-of-20')
-  const waiting = of(0, 20).acquire()
-  await untilLocks(3)
-  await Promise.all(times(4, () => of(1, 21).request(turn)))
-  expect((await waiting).held).toBe(true)
-})
-
-test('gives free slots to all callers that do not wait', async () => {
-  const { of } = await programs(2)
-  const calls = times(6, (at) =>
-    at < 3 ? of(at, 6).tryAcquire() : of(at, 6).acquire({ timeoutMs: 0 }),
-  )
-  expect((await Promise.all(calls)).map((slot) => slot?.held)).toEqual(times(6, () => true))
-})
-
-describe('several slots', () => {
-  test.each([1, 2, 3])('never deadlock, even with different sizes (seed %i)', async (seed) => {
-    const { of, untilLocks } = await programs(4, seed)
-    let inside = 0
-    const use = (at: number, weight = 1 + ((5 * at) % 9)) =>
-      of(at, 9 + (at % 4)).request({ weight }, async () => {
-        inside += weight
-        expect(inside).toBeLessThanOrEqual(12)
-        await turns(at)
-        inside -= weight
-      })
-    await Promise.all(times(40, (at) => use(at)))
-    await untilLocks(0)
-  })
-
-  test('are taken all or none', async () => {
-    const { of, untilLocks } = await programs(1)
-    const three = of(0, 3)
-    await three.acquire()
-    expect(await three.tryAcquire({ weight: 3 })).toBeUndefined()
-    await expect(three.acquire({ weight: 3, timeoutMs: 30 })).rejects.toThrow('its timeout')
-    await expect(three.acquire({ weight: 4 })).rejects.toThrow('more than the 3 slots of x')
-    await untilLocks(1)
-  })
-
-  test.each(['x/1', 'x/2'])('are lost with %s', async (name) => {
-    await using cluster = await testCluster()
-    const two = semaphore(cluster.lockspace('s'), 'x', { slots: 2 })
-    const using = two.request({ weight: 2 }, async (lock) => {
-      await cluster.makeLost('s', name)
-      expect([lock.held, lock.signal.aborted]).toEqual([false, true])
-    })
-    await expect(using).rejects.toMatchObject({ code: 'lock-lost' })
-    expect(await cluster.locks()).toHaveLength(0)
-  })
-
-  test.each(['x/2', 'x/several'])(
-    'are collected anew when %s is lost in the wait',
-    async (name) => {
-      await using cluster = await testCluster()
-      const busy = await cluster.makeBusy('s', 'x/1')
-      const both = semaphore(cluster.lockspace('s'), 'x', { slots: 2 }).acquire({ weight: 2 })
-      await turn()
-      await cluster.makeLost('s', name)
-      await busy.unlock()
-      expect((await both).held).toBe(true)
-    },
-  )
-
-  test('cannot be handed over, since a ticket is for one lock', async () => {
-    await using cluster = await testCluster()
-    const both = await semaphore(cluster.lockspace('s'), 'x', { slots: 2 }).acquire({ weight: 2 })
-    await expect(handOver(both)).rejects.toThrow('several slots cannot be handed over')
-    expect(both.held).toBe(true)
-  })
-
-  test('fail a call that needs the slot of its own function, whichever that is', async () => {
-    const three = (await programs(1)).of(0, 3)
-    const first = await three.acquire()
-    const nested = three.request(async () => {
-      await first.unlock()
-      await three.acquire({ weight: 3 })
-    })
-    await expect(nested).rejects.toMatchObject({ code: 'lock-deadlock' })
-  })
-
-  test('fail a call that their own function awaits', async () => {
-    const three = (await programs(1)).of(0, 3)
-    const nested = three.request({ weight: 2 }, async () => await three.acquire({ weight: 2 }))
-    await expect(nested).rejects.toMatchObject({ code: 'lock-deadlock' })
-  })
-})
+test.each([false, true])(
+  'gives free slots to all who do not wait (old master: %s)',
+  async (isOld) => {
+    const { node, of } = await programs(2)
+    node.isOld = isOld
+    const calls = times(6, (at) =>
+      at < 3 ? of(at, 6).tryAcquire() : of(at, 6).acquire({ timeoutMs: 0 }),
+    )
+    expect((await Promise.all(calls)).map((slot) => slot?.held)).toEqual(times(6, () => true))
+  },
+)
 
 test('a list of locks shows its size, its use and its waiting callers', async () => {
   const { node, of, space } = await programs(2)

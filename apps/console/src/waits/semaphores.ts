@@ -1,4 +1,4 @@
-/** A semaphore consists of a lock for each slot and of a turnstile. Operators see them as one. */
+/** A semaphore consists of a lock for each slot and of a queue. Operators see them as one. */
 import type { LockQueryFilter, LockReport, ResourceName } from '@holdfast/client'
 import { type SemaphorePart, semaphorePartOf } from '@holdfast/client/internal'
 import { keyOf } from './keys.ts'
@@ -94,6 +94,7 @@ function namesOf({ name, sizes, seen }: Family): readonly string[] {
   const mayBeOne = sizes.size === 0 && seen.has(`${name}/1`) && seen.has(`${name}/${seen.size}`)
   return [
     ...[...(mayBeOne ? [seen.size] : sizes)].map((size) => `${name}/turn-of-${size}`),
+    ...[...sizes].map((size) => `${name}/queue-of-${size}`),
     ...Array.from({ length: Math.max(0, ...sizes) }, (_, at) => `${name}/${at + 1}`),
   ].filter(({ length }) => length <= 255)
 }

@@ -121,6 +121,7 @@ export const FORMS: ReadonlyMap<unknown, Form> = new Map(
       weight: count,
       noQueue: flag,
     }),
+    'in-use': form(['call', 'slots'], { ...recipe, nameHex: hex, slots: count }),
     lead: form(NUMBERS, { ...recipe, nameHex: hex, holds, about: text }),
     'run-once': form([...NUMBERS, 'atLeastMs', 'dueAt'], {
       ...recipe,

@@ -4,10 +4,10 @@ import type { LockCall, LockMode, Outcome, RefusalCode } from '@holdfast/session
 
 export const PROTOCOL_VERSION = 1
 /** Rises with each addition that a client must know of before it uses it. */
-export const PROTOCOL_REVISION = 2
+export const PROTOCOL_REVISION = 3
 
 /** The calls that the agent runs with the client's high-level API. */
-export type RecipeKind = 'slot' | 'lead' | 'run-once' | 'leader' | 'holders'
+export type RecipeKind = 'slot' | 'in-use' | 'lead' | 'run-once' | 'leader' | 'holders'
 
 export interface Hello {
   readonly kind: 'hello'

@@ -51,7 +51,7 @@ export class RecipeCalls {
     const [key, run] = [open.lock ?? open, new RecipeRun(this.#session, open, emit)]
     this.#runs.set(key, run)
     // The others have timeouts of their own, whose errors name the holder.
-    const timeoutMs = (kind === 'leader' || kind === 'holders') && params['timeoutMs']
+    const timeoutMs = ['leader', 'holders', 'in-use'].includes(kind) && params['timeoutMs']
     const giveUp = (): void => run.withdraw({ outcome: 'timed-out' })
     const stopTimer = typeof timeoutMs === 'number' ? waitByTimer(timeoutMs, giveUp) : undefined
     const result = await this.#asTask(open, run).catch(failureOf)

@@ -43,6 +43,11 @@ export const RECIPES: Readonly<Record<RecipeKind, Recipe>> = {
     return UNLOCKED
   },
 
+  async 'in-use'({ lockspace, name, params: { slots } }) {
+    const all = semaphore(lockspace, name.toString(), { slots: slots as number })
+    return { outcome: 'done', count: await all.inUse() }
+  },
+
   async lead({ lockspace, name, params: { about = '', ...options }, signal, lend }) {
     const election = leaderElection(lockspace, name)
     // The lock has a newer token than the term, which its followers know.

@@ -18,6 +18,8 @@ from ._queries import Holder, Leader, follow, holders, holders_async, leader, le
 from ._recipes import lead, run_once, run_once_async, semaphore
 from ._reusable import AsyncLock
 from ._reusable import Lock as Lock
+from ._semaphores import AsyncSemaphore
+from ._semaphores import Semaphore as Semaphore
 from ._terms import MODES
 
 #: A platform wheel carries the command.
@@ -27,12 +29,13 @@ COMMAND: list[str] = [
     _BUNDLED if os.path.isfile(_BUNDLED) else shutil.which("holdfast") or "holdfast"
 ]
 
-# `Lock` is left out: `import *` must not replace that of `threading`.
+# `Lock` and `Semaphore` are left out: `import *` must not replace those of `threading`.
 __all__ = [
     "COMMAND",
     "MODES",
     "AsyncHeld",
     "AsyncLock",
+    "AsyncSemaphore",
     "Held",
     "Holder",
     "Leader",

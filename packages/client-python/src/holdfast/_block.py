@@ -36,6 +36,8 @@ class Block:
 
     #: The revision of the protocol that the request needs.
     _revision = 2
+    #: The class that serves many blocks.
+    _reusable = ""
     _mode = "EX"
     _range: tuple[int, int] | None = None
     _resource = ""
@@ -118,8 +120,9 @@ class Block:
         try:
             self._unused.pop()  # Atomic, should two threads share this object.
         except IndexError:
-            advice = "make one for each block, or use `Lock`"
-            raise RuntimeError(f"this `lock` of {self._name!r} is used: {advice}") from None
+            what = f"this `{type(self).__name__}` of {self._name!r}"
+            other = f", or use `{self._reusable}`" if self._reusable else ""
+            raise RuntimeError(f"{what} is used: make one for each block{other}") from None
         while True:
             connection = ready_connection(self._revision) or (
                 yield from retry.connect(self._revision)

@@ -19,6 +19,7 @@ class lock(Block):
     """
 
     _revision = 1
+    _reusable = "Lock"
 
     def __init__(
         self,

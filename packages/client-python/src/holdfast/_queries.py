@@ -87,12 +87,17 @@ class follow:
         return present
 
 
+def count_slots(name: str, slots: int, space: str | bytes, timeout: float | None) -> Steps[int]:
+    call = yield from _ask("in-use", name, space, timeout, f',"slots":{slots:d}')
+    return int((call.fields or {})["count"])
+
+
 def _ask(
     kind: str, name: str | bytes, space: str | bytes, timeout: float | None, more: str = ""
 ) -> Steps[Call]:
     body, retry = f'"kind":"{kind}"{resource_json(name, space)}{more}', Retry(name, timeout, "read")
     while True:
-        connection = yield from retry.connect(2)
+        connection = yield from retry.connect(3 if kind == "in-use" else 2)
         number, call = connection.next_number(), None
         try:
             call = connection.call(f'{body},"lock":{number}')

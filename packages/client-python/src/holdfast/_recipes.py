@@ -24,6 +24,8 @@ LEAST_WAIT = 0.5
 class semaphore(Block):
     """Holds `weight` of the `slots` of a semaphore. Use it like `lock`."""
 
+    _reusable = "Semaphore"
+
     def __init__(
         self,
         name: str,

@@ -59,7 +59,8 @@ class Retry:
             elif connection.revision >= revision:
                 return connection
             else:
-                why = {"reason": "refused", "detail": "this call needs an agent newer than 0.2.0"}
+                detail = f"this call needs an agent newer than 0.{revision}.0"
+                why = {"reason": "refused", "detail": detail}
                 raise failure(self._name, why, self._verb)
 
     def pause(self, closed: Fields) -> Steps[None]:

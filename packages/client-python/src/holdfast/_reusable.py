@@ -13,7 +13,7 @@ from inspect import CO_ASYNC_GENERATOR, CO_GENERATOR
 from types import FrameType
 from typing import TYPE_CHECKING, Any, Generic, NamedTuple, cast
 
-from ._block import F, G
+from ._block import Block, F, G
 from ._errors import LockBusy, LockDeadlock
 from ._held import AsyncHeld, Grant, Held
 from ._lock import lock
@@ -24,7 +24,7 @@ from ._waiting import running_loop
 class _Entry(NamedTuple):
     """One acquisition. Its frame stays alive, so that no other frame gets its id."""
 
-    block: lock
+    block: Block
     held: Grant
     taker: object
     pid: int
@@ -47,7 +47,7 @@ class _Reusable(Generic[G]):
         on_blocking: Callable[[Any, str], object] | None = None,
     ) -> None:
         self.name = name
-        self._template = lock(
+        self._template: Block = lock(
             name,
             mode=mode,
             space=space,
@@ -61,7 +61,7 @@ class _Reusable(Generic[G]):
         self._entries: list[_Entry] = []
         #: See `_Exit`: by the id of a frame that is entering, and then by its block.
         self._exits: dict[int, weakref.ref[Any]] = {}
-        self._watches: dict[lock, weakref.ref[Any]] = {}
+        self._watches: dict[Block, weakref.ref[Any]] = {}
 
     def __call__(self, function: F) -> F:
         return self._template(function)
@@ -80,7 +80,7 @@ class _Reusable(Generic[G]):
         greenlet = sys.modules.get("greenlet")
         return greenlet.getcurrent() if greenlet else threading.current_thread()
 
-    def _block(self, blocking: bool, timeout: float | None) -> tuple[lock, bool]:
+    def _block(self, blocking: bool, timeout: float | None) -> tuple[Block, bool]:
         """A new block, and whether its caller has set a limit, and so looks at the result."""
         block, timeout = self._template._anew(), None if timeout == -1 else timeout
         if blocking and timeout is None:
@@ -90,7 +90,7 @@ class _Reusable(Generic[G]):
         block._timeout = timeout or 0
         return block, True
 
-    def _add(self, block: lock, held: G, frame: FrameType | None, is_call: bool = False) -> G:
+    def _add(self, block: Block, held: G, frame: FrameType | None, is_call: bool = False) -> G:
         place = id(frame)
         # A function that acquires and never releases hands the lock to somebody else.
         if is_call and frame and held._taker and "release" in frame.f_code.co_names:
@@ -104,7 +104,7 @@ class _Reusable(Generic[G]):
             self._watches[block] = weakref.ref(leave, lambda _: self._discard(block, entry.held))
         return held
 
-    def _discard(self, block: lock, held: Grant | None) -> None:
+    def _discard(self, block: Block, held: Grant | None) -> None:
         """Finishes whatever an interrupt has left of an acquisition. It never waits."""
         if held:
             held._claim.loss()

@@ -51,3 +51,11 @@ export function runAll<Event>(
   for (const callback of callbacks.values())
     runCallbackSafely(() => callback(event), onCallbackError)
 }
+
+export function inSequence(first: (() => void) | undefined, second: () => void): () => void {
+  if (first === undefined) return second
+  return () => {
+    first()
+    second()
+  }
+}

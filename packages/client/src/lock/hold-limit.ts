@@ -46,10 +46,12 @@ export function startHoldLimit(lock: Lock, maxHoldMs: Millis = Infinity): () => 
     stop = timeoutClock.wait(ms, () =>
       record.held ? expire(record, maxHoldMs) : checkIn(RECHECK_MS),
     )
-    record.onEnd(stop)
   }
-  if (maxHoldMs < Infinity) checkIn(maxHoldMs)
-  return () => stop?.()
+  const lift = (): void => stop?.()
+  if (maxHoldMs === Infinity) return lift
+  checkIn(maxHoldMs)
+  record.onEnd(lift)
+  return lift
 }
 
 /** Invariant: the signal aborts before the unlock is sent, so before anyone else can be granted. */

@@ -17,7 +17,7 @@ import {
   type ValueBlock,
 } from '@holdfast/session'
 import { queueMicrotask } from '@holdfast/transport/timers'
-import { ContextAbortController, inContext } from '../base/callbacks.ts'
+import { ContextAbortController, inContext, inSequence } from '../base/callbacks.ts'
 import { withCallerStack } from '../base/caller-stack.ts'
 import { shareClass } from '../base/copies.ts'
 import { LockLostError, type LockSubject, LockUnlockedError } from '../base/errors.ts'
@@ -111,10 +111,10 @@ export class LockRecord implements LockHandle, LockListener {
     return true
   }
 
-  /** Sets the one callback for the unlock or loss of a granted lock. */
+  /** Adds a callback for the unlock or loss of a granted lock. */
   onEnd(callback: () => void): void {
-    if (this.#phase === 'granted') this.#ensureExtras().onEnd = callback
-    else callback()
+    if (this.#phase !== 'granted') callback()
+    else this.#ensureExtras().onEnd = inSequence(this.#extras?.onEnd, callback)
   }
 
   #ensureExtras(): Extras {

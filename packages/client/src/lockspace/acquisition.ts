@@ -3,6 +3,7 @@ import {
   type HandOverParams,
   isPlainTimeout,
   orphanNotReady,
+  permitLabel,
   recipeLabels,
   reservationPrefix,
 } from '@holdfast/lock-engine/internal'
@@ -255,7 +256,9 @@ export class Acquisition extends WaitingCall<Lock> {
       outcome === 'timed-out' ||
       (outcome === 'denied' && !(WITHOUT_HOLDER in this.#options))
     ) {
-      const { range, anyOrder } = this.#options
+      const { label, anyOrder } = this.#options
+      // A permit request waits for the holders of all units.
+      const range = label === permitLabel ? undefined : this.#options.range
       const { resource, lastMode: mode, owner, home: session } = lock
       const { resolve } = this
       // Neither the timeout nor the signal may replace this outcome.

@@ -1,10 +1,8 @@
 /** The names and labels of a semaphore's locks. Clients of all releases must agree on the names. */
+import { permitLabel, permitsMax } from '@holdfast/lock-engine/internal'
 import type { LockReport } from '@holdfast/session'
 
-/** A call that finds all slots busy asks for each of them, so their number is limited. */
-export const SLOTS_MAX = 1_000
-
-/** Marks a lock as part of a semaphore. The turnstile needs no label, because its name says as much. */
+/** Marks a lock as part of a semaphore. */
 export function labelOf(slots: number): string {
   return `semaphore of ${slots}`
 }
@@ -26,14 +24,18 @@ export interface SemaphorePart {
  * any `order/1`: only its waiting callers are recognized.
  */
 export function semaphorePartOf(lock: LockReport): SemaphorePart | undefined {
-  const { resource, label, granted } = lock
+  const { resource, label, granted, range } = lock
   if (resource.path !== undefined) return undefined
-  const [, name, slot, turnOf] = NAME.exec(resource.name) ?? []
-  const slots = Number(label === undefined ? turnOf : LABEL.exec(label)?.[1])
-  if (name === undefined || !(slots <= SLOTS_MAX)) return undefined
-  // Each waiting caller has one lock on the turnstile, and any number of requests for slots.
-  return { name, slots, inUse: slot && granted ? 1 : 0, waiting: turnOf ? 1 : 0 }
+  const [, name, slot, queue, size] = NAME.exec(resource.name) ?? []
+  const slots = Number((label ?? permitLabel) === permitLabel ? size : LABEL.exec(label ?? '')?.[1])
+  if (name === undefined || !(slots <= permitsMax)) return undefined
+  const inUse = slot && granted ? 1 : 0
+  // A caller may have any number of requests for slots, so it is counted in the queue. A single slot is its own queue.
+  if (queue === undefined) return { name, slots, inUse, waiting: slots === 1 ? 1 - inUse : 0 }
+  const hasUnits = range !== undefined && range.end <= slots
+  return { name, slots, inUse, waiting: hasUnits ? 0 : 1 }
 }
 
-const NAME = /^(.*)\/(?:([1-9]\d*)|turn-of-([1-9]\d*)|several|barging)$/s
+/** `turn-of` and `barging` are locks of clients up to 0.3.0. */
+const NAME = /^(.*)\/(?:([1-9]\d*)|(queue|turn)-of-([1-9]\d*)|several|barging)$/s
 const LABEL = /^semaphore of ([1-9]\d*)$/

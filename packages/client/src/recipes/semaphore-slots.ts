@@ -1,9 +1,8 @@
-/** The ways to take slots of a semaphore. Each one ends with as many as the caller wants, or with none. */
+/** The single requests that a semaphore's callers make. */
 
-import { TIME_IS_UP, type WaitOptions } from '../base/deadline.ts'
-import { LockTimeoutError } from '../base/errors.ts'
-import { type Name, resourceOf } from '../base/name.ts'
-import { abortWith, eitherSignal, untilAbort } from '../base/on-abort.ts'
+import { permitLabel, permitRange } from '@holdfast/lock-engine/internal'
+import type { WaitOptions } from '../base/deadline.ts'
+import type { Name } from '../base/name.ts'
 import type { Lock } from '../lock/lock.ts'
 import type { AcquireOptions } from '../lock/request-options.ts'
 import { INNER_TRY } from '../lock/traces.ts'
@@ -11,147 +10,83 @@ import { type Lockspace, NamedLockspace } from '../lockspace/lockspace.ts'
 import { derivedName } from './derived-name.ts'
 import { labelOf } from './semaphore-names.ts'
 
-/** So many slots are tried one by one even when the time is up. */
-export const TRIES_MIN = 16
-/** Cancels a request. No caller sees it, and the default reason would cost a stack trace. */
-export const NOT_NEEDED: Error = new Error('the semaphore no longer needs this lock')
 /** A caller waits for any one of the holders, which deadlock detection cannot express. */
-const HIDDEN_WAIT = { noDeadlockWait: true, [INNER_TRY]: true } as AcquireOptions
-const WAIT_FOR_TURN = { [INNER_TRY]: true } as AcquireOptions
-/** Where a cycle leads through the turnstile, a failure of its holder would only pass the turn on. */
-const WAIT_IN_TURN = { ...WAIT_FOR_TURN, priority: 255 }
+const HIDDEN = { noDeadlockWait: true }
+/** How many queries `countInUse` has in flight. */
+const QUERIES_MAX = 64
 
 export class Slots {
   readonly lockspace: Lockspace
   readonly name: string
-  readonly names: readonly string[]
-  /** Each size has its own turnstile, so no caller waits behind one that knows fewer slots. */
-  readonly #turnstile: Name
-  /** True if deadlock detection follows the waits. A single slot has a definite holder. */
-  readonly isSearched: boolean
-  readonly #label: string
+  readonly size: number
+  #names: readonly string[] | undefined
 
   constructor(lockspace: Lockspace, name: string, size: number) {
     this.lockspace = lockspace
     this.name = name
-    this.names = Array.from({ length: size }, (_, slot) => `${name}/${slot + 1}`)
-    this.#turnstile = derivedName(name, `turn-of-${size}`)
-    this.#label = labelOf(size)
-    this.isSearched =
-      size === 1 && NamedLockspace.contextOf(lockspace)?.manager.tasks.usesContext === true
+    this.size = size
   }
 
-  waitForTurn(limits: WaitOptions): Promise<Lock> {
-    const how = this.isSearched ? WAIT_FOR_TURN : HIDDEN_WAIT
-    return this.lockspace.acquire(this.#turnstile, { ...limits, ...how })
+  get names(): readonly string[] {
+    this.#names ??= Array.from({ length: this.size }, (_, at) => this.nameOf(at + 1))
+    return this.#names
   }
 
-  wait(name: Name, options: AcquireOptions): Promise<Lock> {
-    const how = this.isSearched ? WAIT_IN_TURN : HIDDEN_WAIT
-    return this.lockspace.acquire(name, { ...options, ...how, label: this.#label })
+  nameOf(slot: number): string {
+    return `${this.name}/${slot}`
   }
 
-  /** Listens for `announceBarging`, until the result aborts. It does so by itself when its lock is lost. */
-  onBarging(callback: () => void): AbortController {
-    const stop = new AbortController()
-    const listen = async (): Promise<void> => {
-      await using lock = await this.wait(this.#barging, { mode: 'PR', signal: stop.signal })
-      await untilAbort([abortWith(stop, lock.signal).signal], () => lock.onBlocking(callback))
-    }
-    // Without the announcement, callers still get their turn.
-    listen().catch(() => undefined)
-    return stop
+  /** Each size has its own queue, so no caller waits behind one that knows fewer slots. */
+  get #queue(): Name {
+    return derivedName(this.name, `queue-of-${this.size}`)
   }
 
-  /** A denied request sends each listener a blocking notice. */
-  announceBarging(): void {
-    const params = { tellHolders: true, label: this.#label, [INNER_TRY]: true }
-    this.lockspace.tryAcquire(this.#barging, params).then(
-      (lock) => lock?.release(),
-      () => undefined,
+  waitForPermit(count: number, options: WaitOptions & { atHead?: boolean }): Promise<Lock> {
+    return this.lockspace.acquire(this.#queue, this.#forPermit(count, { ...options, ...HIDDEN }))
+  }
+
+  /** In NL it is denied while others wait. EX passes them, for a caller that has had its turn. */
+  tryPermit(count: number, mode: 'NL' | 'EX', limits: WaitOptions): Promise<Lock | undefined> {
+    const options = this.#forPermit(count, { ...limits, mode, anyOrder: true })
+    return this.lockspace.tryAcquire(this.#queue, options)
+  }
+
+  #forPermit(count: number, options: AcquireOptions): AcquireOptions {
+    const range = permitRange(this.size, count)
+    return Object.assign(options, { range, label: permitLabel, [INNER_TRY]: true })
+  }
+
+  wait(name: Name, limits: WaitOptions): Promise<Lock> {
+    // A single slot has a definite holder.
+    const isSearched =
+      this.size === 1 && NamedLockspace.contextOf(this.lockspace)?.manager.tasks.usesContext
+    return this.lockspace.acquire(
+      name,
+      this.#forSlot(isSearched ? limits : { ...limits, ...HIDDEN }),
     )
   }
 
-  get #barging(): Name {
-    return derivedName(this.name, 'barging')
+  try(name: Name, limits: WaitOptions): Promise<Lock | undefined> {
+    return this.lockspace.tryAcquire(name, this.#forSlot(limits))
   }
 
-  /** Takes those that are free, in one round trip. Rejects only if it has got none. */
-  async tryAll(names: readonly string[], limits: WaitOptions): Promise<Lock[]> {
-    const params = { ...limits, label: this.#label }
-    const tries = await Promise.allSettled(
-      names.map((name) => this.lockspace.tryAcquire(name, params)),
-    )
-    const locks = tries.flatMap((tried) => (tried.status === 'fulfilled' && tried.value) || [])
-    const failure = tries.find((tried) => tried.status === 'rejected')
-    if (locks.length === 0 && failure !== undefined) throw failure.reason
-    return locks
+  #forSlot(limits: WaitOptions): AcquireOptions {
+    return { ...limits, label: labelOf(this.size), [INNER_TRY]: true } as AcquireOptions
   }
 
-  /** Never takes a slot too many, which would turn another caller away. */
-  async tryEach(
-    names: readonly string[],
-    weight: number,
-    timeLeft: () => WaitOptions,
-  ): Promise<readonly Lock[] | undefined> {
-    const locks: Lock[] = []
-    const untried = [...names]
-    try {
-      for (let tries = 0; locks.length + untried.length >= weight; tries += 1) {
-        const limits = timeLeft()
-        if (tries >= TRIES_MIN && (limits.timeoutMs ?? Infinity) <= TIME_IS_UP) throw this.#late()
-        locks.push(...(await this.tryAll(untried.splice(0, weight - locks.length), limits)))
-        if (locks.length === weight) return locks.splice(0)
-      }
-      return undefined
-    } finally {
-      releaseAll(locks)
+  /** Asks about the slots themselves, because not every holder has a permit. */
+  async countInUse(): Promise<number> {
+    let count = 0
+    for (let from = 0; from < this.size; from += QUERIES_MAX) {
+      const some = this.names.slice(from, from + QUERIES_MAX)
+      const holders = await Promise.all(some.map((name) => this.lockspace.whoHas(name)))
+      count += holders.filter((holder) => holder !== undefined).length
     }
-  }
-
-  #late(): Error {
-    const resource = resourceOf({ space: this.lockspace.name, name: this.name })
-    return new LockTimeoutError({ resource, mode: 'EX' }, 'all slots that were tried are taken')
-  }
-
-  /**
-   * Queues at every slot. Invariant: only the holder of `exports/several` holds slots while it waits for more, so two
-   * such callers never deadlock, even if they give different sizes. After a loss it starts again.
-   */
-  async waitForAny(weight: number, timeLeft: () => WaitOptions): Promise<readonly Lock[]> {
-    if (weight === 1) return await this.#collect(1, timeLeft(), new AbortController())
-    for (;;) {
-      const guard = await this.wait(derivedName(this.name, 'several'), timeLeft())
-      const stop = abortWith(new AbortController(), guard.signal)
-      try {
-        return await this.#collect(weight, timeLeft(), stop)
-      } catch (error) {
-        if (!stop.signal.aborted) throw error
-      } finally {
-        guard.release()
-      }
-    }
-  }
-
-  /** Keeps the first grants, and gives back any further one. */
-  async #collect(weight: number, limits: WaitOptions, stop: AbortController): Promise<Lock[]> {
-    const params = { ...limits, signal: eitherSignal(limits.signal, stop.signal) }
-    const locks: Lock[] = []
-    const onGranted = (lock: Lock): void => {
-      if (stop.signal.aborted) lock.release()
-      else if (locks.push(lock) === weight) stop.abort(NOT_NEEDED)
-      else abortWith(stop, lock.signal)
-    }
-    const waits = await Promise.allSettled(
-      this.names.map((name) => this.wait(name, params).then(onGranted)),
-    )
-    if (locks.length === weight) return locks
-    releaseAll(locks)
-    throw waits.find((wait) => wait.status === 'rejected')?.reason
+    return count
   }
 }
 
 /** Awaiting the unlocks could exceed the timeout. */
-export function releaseAll(locks: readonly Lock[]): void {
+export function releaseAll(locks: Iterable<Lock>): void {
   for (const lock of locks) lock.release()
 }

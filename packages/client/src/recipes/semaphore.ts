@@ -5,23 +5,28 @@
  *     await exports.request((slot) => exportReport(slot.signal))
  *
  * Invariant: whoever is inside holds its slots, the locks `exports/1` to `exports/3`, in EX. The limit rests on
- * that alone, so it is shared with clients of any release. `semaphore-queue.ts` decides who gets a slot next.
+ * that alone, so it is shared with clients of any release. Who is next is decided by one queue, `exports/queue-of-3`,
+ * whose master grants *permits* that name free slots.
  */
 
+import { permitsMax } from '@holdfast/lock-engine/internal'
 import { isShape, option } from '@holdfast/primitives/internal'
-import { assertOptions } from '../base/check-options.ts'
+import { withCallerStack } from '../base/caller-stack.ts'
+import { assertOptions, rejecting } from '../base/check-options.ts'
 import { deadline, type WaitOptions } from '../base/deadline.ts'
-import { limitHold } from '../lock/hold-limit.ts'
-import { joinLocks, partsOf } from '../lock/joint-lock.ts'
+import { LockTimeoutError } from '../base/errors.ts'
+import { resourceOf } from '../base/name.ts'
+import { partsOf } from '../lock/joint-lock.ts'
 import type { Lock } from '../lock/lock.ts'
+import { traceFailure } from '../lock/traces.ts'
 import { type LockBody, type Lockspace, runUnder } from '../lockspace/lockspace.ts'
 import { runAsTask } from '../lockspace/task.ts'
 import { watchCall } from '../session/running-tasks.ts'
 import { bodyAndOptions, type HoldOptions, holdChecks, type OptionsFirst } from './arguments.ts'
 import { runInsideRecipe, waitUnlessSelfBlocked } from './nested-calls.ts'
-import { SLOTS_MAX } from './semaphore-names.ts'
-import { SemaphoreQueue } from './semaphore-queue.ts'
-import { releaseAll, Slots } from './semaphore-slots.ts'
+import { type Admission, Entry } from './semaphore-entry.ts'
+import { handOut } from './semaphore-hold.ts'
+import { Slots } from './semaphore-slots.ts'
 
 /** The size of a semaphore. */
 export interface SemaphoreOptions {
@@ -45,16 +50,22 @@ export interface SlotOptions extends HoldOptions {
 export interface Semaphore {
   /** Waits for a slot. Rejects like `acquire` of a lockspace. */
   acquire(options?: SlotOptions): Promise<Lock>
-  /** Takes a slot without waiting. `undefined` when all are taken. */
+  /** Takes a slot without waiting. `undefined` when too few are free, or earlier callers wait for them. */
   tryAcquire(options?: SlotOptions): Promise<Lock | undefined>
   /** Runs `body` in a slot, and resolves with its result, like `request` of a lockspace. */
   request<Result>(body: LockBody<Result>, options?: SlotOptions): Promise<Result>
 }
 
-const isSize = isShape<SemaphoreOptions>({ slots: option.whole(1, SLOTS_MAX) }, {})
+/** Tells how full a semaphore is. `Semaphore` leaves this out, so that a stub need not implement it. */
+export interface SemaphoreUsage {
+  /** How many slots all programs hold. It costs a query for each slot, and is no atomic snapshot. */
+  inUse(): Promise<number>
+}
+
+const isSize = isShape<SemaphoreOptions>({ slots: option.whole(1, permitsMax) }, {})
 const isSlotOptions = isShape<SlotOptions>(
   {},
-  { ...holdChecks, weight: option.whole(1, SLOTS_MAX) },
+  { ...holdChecks, weight: option.whole(1, permitsMax) },
 )
 
 /** Throws `TypeError` for a wrong number of slots, and for any other option. */
@@ -62,20 +73,18 @@ export function semaphore(
   lockspace: Lockspace,
   name: string,
   size: SemaphoreOptions,
-): OptionsFirst<'request', SlotOptions> & Semaphore {
+): OptionsFirst<'request', SlotOptions> & Semaphore & SemaphoreUsage {
   assertOptions(isSize, size, 'a semaphore')
   const slots = new Slots(lockspace, name, size.slots)
   return {
     acquire: (options) => watchCall(() => acquire(slots, options)),
     async tryAcquire(options = {}) {
       const { weight = 1, maxHoldMs, ...limits } = checked(slots, options)
-      const timeLeft = deadline(limits)
-      for (;;) {
-        const locks = await slots.tryEach(SemaphoreQueue.of(slots).likelyFree(), weight, timeLeft)
-        const slot = locks && handOut(slots, locks, maxHoldMs)
-        if (slot || !locks) return slot
-      }
+      return await tryToTake({ slots, weight, maxHoldMs, timeLeft: deadline(limits) }).catch(
+        (error: unknown) => fail(slots, limits, error),
+      )
     },
+    inUse: () => slots.countInUse(),
     request: <Result>(
       first: SlotOptions | LockBody<Result>,
       second?: SlotOptions | LockBody<Result>,
@@ -92,41 +101,80 @@ export function semaphore(
 
 function acquire(slots: Slots, options: SlotOptions = {}): Promise<Lock> {
   const { weight = 1, maxHoldMs, signal, timeoutMs, noDeadlockWait } = checked(slots, options)
-  const { lockspace, names } = slots
-  const wanted = { lockspace, names, count: weight, mode: 'EX' } as const
+  const { lockspace } = slots
+  const wanted = {
+    lockspace,
+    get names() {
+      return slots.names
+    },
+    count: weight,
+    mode: 'EX',
+  } as const
   return waitUnlessSelfBlocked(wanted, options, (limit) => {
     const limits = { signal, timeoutMs, noDeadlockWait, ...limit } as WaitOptions
-    return runAsTask(lockspace, slots.name || '-', limits, (left) =>
-      take(slots, weight, maxHoldMs, { ...limits, ...left }),
-    )
+    return runAsTask(lockspace, slots.name || '-', limits, (left) => {
+      const caller = { slots, weight, maxHoldMs, timeLeft: deadline({ ...limits, ...left }) }
+      return rejecting(() => take(caller)).catch((error: unknown) => fail(slots, limits, error))
+    })
   })
 }
 
-function take(
-  slots: Slots,
-  weight: number,
-  maxHoldMs: number | undefined,
-  limits: WaitOptions,
-): Promise<Lock> {
-  const timeLeft = deadline(limits)
-  return SemaphoreQueue.of(slots)
-    .take(slots, weight, limits)
-    .then((locks) => handOut(slots, locks, maxHoldMs) ?? take(slots, weight, maxHoldMs, timeLeft()))
+interface Caller {
+  readonly slots: Slots
+  readonly weight: number
+  readonly maxHoldMs: number | undefined
+  timeLeft(): WaitOptions
 }
 
-function checked({ name, names }: Slots, options: SlotOptions): SlotOptions {
+function take(caller: Caller): Promise<Lock> {
+  const { slots, weight, maxHoldMs, timeLeft } = caller
+  const limits = timeLeft()
+  if (slots.size > 1 && (limits.timeoutMs ?? Infinity) <= 0) return takeNow(caller)
+  const entering =
+    slots.size === 1
+      ? slots.wait(slots.nameOf(1), limits).then(withoutPermit)
+      : slots
+          .waitForPermit(weight, limits)
+          .then((permit) => new Entry(slots, weight, timeLeft).run(permit, true))
+  return entering.then(
+    (admission) => (admission && handOut(slots, admission, maxHoldMs)) ?? take(caller),
+  )
+}
+
+async function takeNow(caller: Caller): Promise<Lock> {
+  const lock = await tryToTake(caller)
+  if (lock !== undefined) return lock
+  const resource = resourceOf({
+    space: caller.slots.lockspace.name,
+    name: caller.slots.name || '-',
+  })
+  throw new LockTimeoutError({ resource, mode: 'EX' }, 'too few slots are free')
+}
+
+async function tryToTake(caller: Caller): Promise<Lock | undefined> {
+  const admission = await tryToEnter(caller)
+  return (
+    admission && (handOut(caller.slots, admission, caller.maxHoldMs) ?? (await tryToTake(caller)))
+  )
+}
+
+async function tryToEnter({ slots, weight, timeLeft }: Caller): Promise<Admission | undefined> {
+  if (slots.size === 1) return withoutPermit(await slots.try(slots.nameOf(1), timeLeft()))
+  const permit = await slots.tryPermit(weight, 'NL', timeLeft())
+  return permit && (await new Entry(slots, weight, timeLeft).run(permit, false))
+}
+
+/** A single slot is its own queue. */
+function withoutPermit(slot: Lock | undefined): Admission | undefined {
+  return slot && { locks: [slot], permits: [] }
+}
+
+function fail({ lockspace, name }: Slots, limits: WaitOptions, error: unknown): Promise<never> {
+  return traceFailure(lockspace.name, name, limits, withCallerStack(error, limits.signal))
+}
+
+function checked({ name, size }: Slots, options: SlotOptions): SlotOptions {
   assertOptions(isSlotOptions, options, 'a slot')
-  if ((options.weight ?? 1) <= names.length) return options
-  throw new TypeError(`weight: ${options.weight} is more than the ${names.length} slots of ${name}`)
-}
-
-/** Gives all back if one was lost while the call waited for its other requests. The caller then starts again. */
-function handOut(slots: Slots, locks: readonly Lock[], maxHoldMs?: number): Lock | undefined {
-  if (!locks.every(({ held }) => held)) {
-    releaseAll(locks)
-    return undefined
-  }
-  const queue = SemaphoreQueue.of(slots)
-  for (const lock of locks) queue.noteUse(limitHold(lock, maxHoldMs))
-  return joinLocks(locks)
+  if ((options.weight ?? 1) <= size) return options
+  throw new TypeError(`weight: ${options.weight} is more than the ${size} slots of ${name}`)
 }

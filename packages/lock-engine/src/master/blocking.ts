@@ -10,6 +10,7 @@ import {
   lockModes,
   rankOf,
 } from '../model/lock-mode.ts'
+import { permitsMax } from '../model/permits.ts'
 import { overlaps } from '../model/range.ts'
 import type { Job } from '../services/long-work.ts'
 import { haveSameOwner } from './claims.ts'
@@ -17,6 +18,7 @@ import type { Notified } from './copy-fields.ts'
 import { isBlocking } from './grant-rules.ts'
 import type { MasterServices } from './master-services.ts'
 import type { BulkNotice } from './notices.ts'
+import { isPermitRequest } from './permit-rules.ts'
 import type { MasterCopy, Resource, WantingCopy } from './resource.ts'
 import { isStranded } from './survival.ts'
 
@@ -76,6 +78,18 @@ function notifyByLock(master: MasterServices, resource: Resource): void {
         notify(master, copy, highestBlocked(copy))
   }
   for (const copy of granted) notifyGranted(master, copy, highestBlocked(copy))
+  const { first } = resource.waiting
+  if (first !== undefined && isPermitRequest(first)) notifyPermitHolders(master, resource)
+}
+
+/** A permit request waits for all holders, although it overlaps none. Those not yet notified are the newest. */
+function notifyPermitHolders(master: MasterServices, { parts, notices }: Resource): void {
+  const holders = [...(notices.granted ?? [])]
+  let copy = parts.last
+  for (; copy && !copy.notified?.ofDenied && holders.length <= permitsMax; copy = copy.before)
+    holders.push(copy)
+  for (const holder of holders)
+    if (holder.placed && has(holder.traits, flag.notify)) notifyOfDenied(master, holder, 'EX')
 }
 
 function notifyGranted(master: MasterServices, copy: MasterCopy, mode: LockMode | undefined): void {

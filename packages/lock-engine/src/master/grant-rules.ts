@@ -7,6 +7,7 @@ import { overlaps } from '../model/range.ts'
 import { showKey } from '../model/resource-key.ts'
 import { haveSameOwner } from './claims.ts'
 import { isWanting } from './copy-fields.ts'
+import { canGrantPermit, isPermitRequest } from './permit-rules.ts'
 import type { MasterCopy, Resource, WantingCopy } from './resource.ts'
 import { isStranded } from './survival.ts'
 
@@ -22,6 +23,7 @@ export function grantableMode(
   // A failed node's call keeps its queue position until its client reclaims it or is gone.
   if (!isWanting(copy) || isStranded(copy)) return undefined
   const { wanted } = copy
+  if (isPermitRequest(copy)) return canGrantPermit(copy) ? wanted.mode : undefined
   if (canBeGranted(resource, copy, wanted.mode, occasion)) return wanted.mode
   const alternate = alternateOf(wanted)
   if (alternate === undefined) return undefined

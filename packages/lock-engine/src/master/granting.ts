@@ -17,6 +17,7 @@ import { notifyHolders } from './blocking.ts'
 import { grantableMode } from './grant-rules.ts'
 import type { MasterServices } from './master-services.ts'
 import { correctionsOf, forgetPending, orderOf } from './pending-call.ts'
+import { choosePermit, isPermitRequest } from './permit-rules.ts'
 import type { Freed, MasterCopy, Resource } from './resource.ts'
 import { isOfSession } from './self-wait.ts'
 
@@ -40,7 +41,7 @@ export function grant(master: MasterServices, copy: MasterCopy, mode: LockMode):
   copy.grantedAttempt = copy.attempt
   copy.grantedCall = wanted.call ?? copy.grantedCall
   applyParams(copy, wanted)
-  placeGranted(master, copy, mode, wanted.range)
+  placeGranted(master, copy, mode, isPermitRequest(copy) ? choosePermit(copy) : wanted.range)
   const withValue = useValue && (move === 'read' || copy.pending?.inDoubt !== undefined)
   // A later call of the same session has so far waited only on queue order, which is not a deadlock.
   if (!isInTurn || isOfSession(copy)) watchHolder(master, copy)

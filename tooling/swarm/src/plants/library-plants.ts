@@ -204,6 +204,27 @@ const bugs: readonly Bug[] = [
     note: 'a program without `detectDeadlocks` loses a deadlock of tasks',
     schedule: 'tasks-in-restarts',
   },
+  {
+    name: 'permit-counts-as-slot',
+    file: 'packages/client/src/recipes/semaphore-entry.ts',
+    find: 'this.#weight - this.#held.size',
+    replace: 'this.#weight - this.#held.size - (this.#held.size && this.#busy.length)',
+    note: 'a weighted caller enters without a slot that its permit names and another caller holds',
+  },
+  {
+    name: 'permit-outlives-slot',
+    file: 'packages/client/src/recipes/semaphore-hold.ts',
+    find: 'returning === undefined',
+    replace: 'false',
+    note: 'a slot that ends without `unlock` keeps its permit, so the semaphore shrinks',
+  },
+  {
+    name: 'slots-collected-unguarded',
+    file: 'packages/client/src/recipes/semaphore-entry.ts',
+    find: 'this.#guard === undefined',
+    replace: 'false',
+    note: 'two weighted callers each hold some slots, and wait for those of the other',
+  },
 ]
 
 /** Bugs of the client library around the session machine. */

@@ -303,15 +303,16 @@ export async function inBody(
   for (const entry of entries) checker.leave(entry)
 }
 
-/** More callers than slots. The larger semaphore lets programs barge. */
+/** More callers than slots. Some give a smaller size, so that permits name busy slots. */
 async function crowdSemaphore(context: JobContext): Promise<void> {
   const { cluster, checker, process, random } = context
   const slots = random.pick([2, 9])
-  const pool = semaphore(cluster.lockspace('recipes'), `slots-${slots}`, { slots })
   const call = (): Promise<void> => {
-    const weight = random.chance(1, 6) ? 1 + random.below(slots) : 1
-    const { noQueue: _, ...limits } = drawLimit(random)
-    return pool.request({ ...limits, weight }, async (lock) => {
+    const size = random.chance(1, 8) ? slots - 1 : slots
+    const pool = semaphore(cluster.lockspace('recipes'), `slots-${slots}`, { slots: size })
+    const weight = random.chance(1, 3) ? 1 + random.below(size) : 1
+    const { noQueue, ...limits } = drawLimit(random)
+    return pool.request({ ...limits, ...(noQueue && { timeoutMs: 0 }), weight }, async (lock) => {
       const entry = { process, key: `recipes/${lock.name}`, lock, share: { weight, slots } }
       checker.enterCallback(entry)
       checker.assertNewest(entry)
@@ -320,6 +321,11 @@ async function crowdSemaphore(context: JobContext): Promise<void> {
       checker.leave(entry)
     })
   }
+  const unlockByHandle = async (): Promise<unknown> => {
+    const pool = semaphore(cluster.lockspace('recipes'), `slots-${slots}`, { slots })
+    return await (await pool.tryAcquire())?.handle.unlock()
+  }
+  await unlockByHandle()
   await Promise.all(Array.from({ length: slots + 2 }, () => call().catch(context.checkError)))
 }
 

@@ -1,0 +1,188 @@
+/**
+ * A caller's way from its permit to its slots.
+ *
+ * Unit i of the queue permits a request for slot i, which is then free as a rule. It is busy if its holder has no
+ * permit: an older client, a program with another size, or a ticket. The caller then keeps that unit and asks for
+ * another one, ahead of the queue. It never takes a slot whose unit another caller has, which would pass the
+ * mismatch on for ever. Only if the master names no units does it ask for all slots.
+ */
+
+import { randomInt } from 'node:crypto'
+import { endOf, isSameRange, permitTurn, startOf } from '@holdfast/lock-engine/internal'
+import type { WaitOptions } from '../base/deadline.ts'
+import { abortWith, eitherSignal } from '../base/on-abort.ts'
+import type { Lock } from '../lock/lock.ts'
+import { derivedName } from './derived-name.ts'
+import { releaseAll, type Slots } from './semaphore-slots.ts'
+
+/** Cancels a request. No caller sees it, and the default reason would cost a stack trace. */
+const NOT_NEEDED = new Error('the semaphore no longer needs this lock')
+/** A slot too many may turn another caller away. So the batches grow only after so many busy slots. */
+const EXACT_TRIES = 4
+const BATCH_GROWTH = 4
+
+/** What a caller holds inside the semaphore. */
+export interface Admission {
+  readonly locks: readonly Lock[]
+  readonly permits: readonly Lock[]
+}
+
+export class Entry {
+  readonly #slots: Slots
+  readonly #weight: number
+  readonly #timeLeft: () => WaitOptions
+  /** Each with the slots that it names. */
+  readonly #permits = new Map<Lock, readonly number[]>()
+  readonly #held = new Map<number, Lock>()
+  /** The slots that the caller may ask for. */
+  readonly #known = new Set<number>()
+  #untried: number[] = []
+  #busy: number[] = []
+  #guard: Lock | undefined
+
+  constructor(slots: Slots, weight: number, timeLeft: () => WaitOptions) {
+    this.#slots = slots
+    this.#weight = weight
+    this.#timeLeft = timeLeft
+  }
+
+  /** All slots or none. With `mayWait`, `undefined` means that a lock was lost meanwhile. */
+  async run(permit: Lock, mayWait: boolean): Promise<Admission | undefined> {
+    try {
+      if (isSameRange(permit.range, permitTurn))
+        await this.#tryPermits(this.#weight).finally(() => permit.release())
+      else this.#add(permit)
+      await this.#takeFree()
+      if (this.#missing > 0 && mayWait) await this.#waitForRest()
+      return this.#missing > 0 ? undefined : this.#admit()
+    } finally {
+      this.#guard?.release()
+      this.#giveBack()
+    }
+  }
+
+  get #missing(): number {
+    return this.#weight - this.#held.size
+  }
+
+  get #unknown(): number {
+    return this.#slots.size - this.#known.size
+  }
+
+  #add(permit: Lock): void {
+    const { size } = this.#slots
+    const [start, end] = [Number(startOf(permit.range)), Number(endOf(permit.range))]
+    const isTurnstile = end > size
+    const from = isTurnstile ? randomInt(size) : start - 1
+    const named = times(isTurnstile ? size : end - from, (at) => ((from + at) % size) + 1)
+    this.#permits.set(permit, isTurnstile ? [] : named)
+    for (const slot of named) {
+      if (!this.#known.has(slot)) this.#untried.push(slot)
+      this.#known.add(slot)
+    }
+  }
+
+  async #takeFree(): Promise<void> {
+    while (this.#missing > 0) {
+      const { length } = this.#busy
+      const batch = Math.max(this.#missing, length < EXACT_TRIES ? 0 : BATCH_GROWTH * length)
+      const permits = this.#permits.size
+      if (this.#untried.length === 0) await this.#tryPermits(Math.min(batch, this.#unknown))
+      // After the loss of a permit, a new one may name a slot that was tried.
+      if (this.#untried.length === 0 && this.#permits.size === permits) return
+      const limits = this.#timeLeft()
+      await settleAll(this.#untried.splice(0, batch).map((slot) => this.#trySlot(slot, limits)))
+    }
+  }
+
+  #tryPermits(count: number): Promise<void> {
+    const limits = this.#timeLeft()
+    const ask = () => this.#slots.tryPermit(1, 'EX', limits).then((got) => got && this.#add(got))
+    return settleAll(times(count, ask))
+  }
+
+  async #trySlot(slot: number, limits: WaitOptions): Promise<void> {
+    const lock = await this.#slots.try(this.#slots.nameOf(slot), limits)
+    if (lock === undefined) this.#busy.push(slot)
+    else this.#keep(slot, lock)
+  }
+
+  #keep(slot: number, lock: Lock): void {
+    if (this.#missing > 0) this.#held.set(slot, lock)
+    else lock.release()
+  }
+
+  /** Waits for the busy slots and for further permits, whichever come first. */
+  async #waitForRest(): Promise<void> {
+    const stop = new AbortController()
+    if (this.#weight > 1) abortWith(stop, (await this.#takeGuard()).signal)
+    for (const lock of this.#held.values()) abortWith(stop, lock.signal)
+    const signal = eitherSignal(this.#timeLeft().signal, stop.signal)
+    const limits = (): WaitOptions => ({ ...this.#timeLeft(), signal })
+    const onError = (error: unknown): void => {
+      if (stop.signal.aborted) return
+      stop.abort(NOT_NEEDED)
+      throw error
+    }
+    const onSlot = (slot: number, lock: Lock): void => {
+      this.#keep(slot, lock)
+      if (this.#missing === 0) stop.abort(NOT_NEEDED)
+      else abortWith(stop, lock.signal)
+    }
+    const waitFor = (slot: number): Promise<void> =>
+      this.#slots
+        .wait(this.#slots.nameOf(slot), limits())
+        .then((lock) => onSlot(slot, lock), onError)
+    const waitForOther = async (): Promise<void> => {
+      if (this.#unknown === 0) return
+      this.#add(await this.#slots.waitForPermit(1, { ...limits(), atHead: true }))
+      const named = this.#untried.splice(0)
+      const [slot] = named
+      const lock = slot && (await this.#slots.try(this.#slots.nameOf(slot), limits()))
+      if (lock) onSlot(named.shift() ?? 0, lock)
+      await settleAll([...named.map(waitFor), ...others(lock ? 0 : 1)])
+    }
+    const others = (count: number) => times(count, () => waitForOther().catch(onError))
+    await settleAll([...this.#busy.map(waitFor), ...others(this.#missing)])
+  }
+
+  /**
+   * Invariant: only the holder of `exports/several` holds slots or permits while it waits for more slots. So two such
+   * callers never deadlock, whatever their releases and sizes.
+   */
+  async #takeGuard(): Promise<Lock> {
+    const name = derivedName(this.#slots.name, 'several')
+    this.#guard = await this.#slots.try(name, this.#timeLeft())
+    if (this.#guard === undefined) this.#giveBack()
+    this.#guard ??= await this.#slots.wait(name, this.#timeLeft())
+    return this.#guard
+  }
+
+  /** A permit stays only with all its slots. Otherwise it would keep a free slot idle. */
+  #admit(): Admission {
+    const permits: Lock[] = []
+    for (const [permit, named] of this.#permits)
+      if (named.length > 0 && named.every((slot) => this.#held.has(slot))) permits.push(permit)
+    for (const permit of permits) this.#permits.delete(permit)
+    const locks = [...this.#held.values()]
+    this.#held.clear()
+    return { locks, permits }
+  }
+
+  #giveBack(): void {
+    releaseAll(this.#held.values())
+    releaseAll(this.#permits.keys())
+    for (const all of [this.#held, this.#permits, this.#known]) all.clear()
+    this.#untried = []
+    this.#busy = []
+  }
+}
+
+function times<Item>(length: number, make: (at: number) => Item): Item[] {
+  return Array.from({ length }, (_, at) => make(at))
+}
+
+/** Unlike `Promise.all`, leaves no request behind that could still be granted. */
+async function settleAll(steps: readonly Promise<void>[]): Promise<void> {
+  for (const end of await Promise.allSettled(steps)) if (end.status === 'rejected') throw end.reason
+}

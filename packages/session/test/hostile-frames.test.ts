@@ -15,7 +15,7 @@ type Row = readonly [refused: string, name: string, frame: readonly number[]]
 const calls: readonly Row[] = [
   ['cut-short', 'no bytes', []],
   ['empty', 'no call', [1]],
-  ['type-refused', 'an unknown head', [1, 8, 1, 2]],
+  ['type-refused', 'an unknown head', [1, 99, 1, 2]],
   ['type-refused', 'the last head', [1, 255, 1, 2]],
   ['cut-short', 'a head and nothing more', [1, 4]],
   ['cut-short', 'an unlock without its lock', [1, 4, 1]],
@@ -41,7 +41,7 @@ const calls: readonly Row[] = [
 ]
 
 const events: readonly Row[] = [
-  ['type-refused', 'an unknown head', [1, 8, 1, 2]],
+  ['type-refused', 'an unknown head', [1, 99, 1, 2]],
   ['number-refused', 'an unknown mode', [1, 2, 1, 2, 6, 0]],
   ['number-refused', 'an unknown flag', [1, 2, 1, 2, 5, 2, ...TOKEN]],
   ['cut-short', 'a token that is not there', [1, 2, 1, 2, 5, 1]],

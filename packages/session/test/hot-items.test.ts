@@ -118,13 +118,13 @@ describe('calls', () =>
   describeFixedForms({
     forms: hotCalls,
     isItem: isSessionCall,
-    draws: [request, convert, unlock, ping],
+    draws: [request, convert, unlock, ping, { ...ping, timeoutMs: millis }],
   }))
 describe('events', () =>
   describeFixedForms({
     forms: hotEvents,
     isItem: isSessionEvent,
-    draws: [completion, blocking, pong],
+    draws: [completion, blocking, pong, { ...pong, extendedMs: millis }],
   }))
 
 const place = mostly([0n, 4_096n, 2n ** 63n - 1n], [2n ** 63n])

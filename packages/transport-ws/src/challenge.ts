@@ -36,9 +36,8 @@ export function solveChallenge(
       if (answer !== undefined) response.resume().once('end', () => resolve({ answer, agent }))
       else void failureOfResponse(address, response).then(reject)
     }
-    get(url, { agent, signal, headers: { authorization: SCHEME } }, onResponse).on(
-      'error',
-      (cause) => reject(failureOfConnection(address, cause)),
+    get(url, { agent, headers: { authorization: SCHEME } }, onResponse).on('error', (cause) =>
+      reject(failureOfConnection(address, cause)),
     )
   })
 }

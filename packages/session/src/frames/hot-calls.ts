@@ -8,7 +8,8 @@ import {
 } from '@holdfast/transport/internal'
 import { lockModes, type SessionCall } from '../model/messages.ts'
 
-const HEAD = { request: 2, convert: 3, unlock: 4, ping: 5 } as const
+/** Only a node that knows the session timeout gets `timeoutMs`, so that form needs no version of its own. */
+const HEAD = { request: 2, convert: 3, unlock: 4, ping: 5, extendingPing: 8 } as const
 const NAME_LENGTH_MAX = 255
 const RESOURCE_FIELDS = ['space', 'name'] as const
 export const REQUEST_FIELDS: readonly (keyof Request)[] = [
@@ -25,7 +26,7 @@ const FIELDS = {
   request: [...REQUEST_FIELDS, 'alone'],
   convert: ['kind', 'call', 'lock', 'mode', 'noQueue', 'queueFair', 'useValue'],
   unlock: ['kind', 'call', 'lock'],
-  ping: ['kind', 'call', 'sent'],
+  ping: ['kind', 'call', 'sent', 'timeoutMs'],
 } as const
 
 export type Request = Extract<SessionCall, { readonly kind: 'request' }>
@@ -48,9 +49,10 @@ export const hotCalls: FixedForms<SessionCall> = {
         to.uint(call.lock)
         return ifOnly(call, FIELDS.unlock)
       case 'ping':
-        to.byte(HEAD.ping)
+        to.byte(call.timeoutMs === undefined ? HEAD.ping : HEAD.extendingPing)
         to.uint(call.call)
         to.uint(call.sent)
+        if (call.timeoutMs !== undefined) to.millis(call.timeoutMs)
         return ifOnly(call, FIELDS.ping)
       default:
         return 0
@@ -74,6 +76,8 @@ export const hotCalls: FixedForms<SessionCall> = {
         return { kind: 'unlock', call, lock: from.uint() }
       case HEAD.ping:
         return { kind: 'ping', call, sent: from.uint() }
+      case HEAD.extendingPing:
+        return { kind: 'ping', call, sent: from.uint(), timeoutMs: from.millis() }
       default:
         return undefined
     }

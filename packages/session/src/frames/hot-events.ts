@@ -8,12 +8,13 @@ import {
 } from '@holdfast/transport/internal'
 import { lockModes, type SessionEvent } from '../model/messages.ts'
 
-const HEAD = { granted: 2, unlocked: 3, blocking: 4, pong: 5, queued: 7 } as const
+/** Only a client that has asked gets `extendedMs`, so that form needs no version of its own. */
+const HEAD = { granted: 2, unlocked: 3, blocking: 4, pong: 5, queued: 7, extendedPong: 8 } as const
 const FIELDS = {
   granted: ['kind', 'call', 'lock', 'outcome', 'mode', 'token'],
   unlocked: ['kind', 'call', 'lock', 'outcome'],
   blocking: ['kind', 'lock', 'mode'],
-  pong: ['kind', 'call', 'sent', 'authorityMs'],
+  pong: ['kind', 'call', 'sent', 'authorityMs', 'extendedMs'],
   queued: ['kind', 'call', 'lock', 'place'],
 } as const
 
@@ -37,10 +38,11 @@ export const hotEvents: FixedForms<SessionEvent> = {
         to.uint(event.place)
         return ifOnly(event, FIELDS.queued)
       case 'pong':
-        to.byte(HEAD.pong)
+        to.byte(event.extendedMs === undefined ? HEAD.pong : HEAD.extendedPong)
         to.uint(event.call)
         to.uint(event.sent)
         to.millis(event.authorityMs)
+        if (event.extendedMs !== undefined) to.millis(event.extendedMs)
         return ifOnly(event, FIELDS.pong)
       default:
         return 0
@@ -58,6 +60,14 @@ export const hotEvents: FixedForms<SessionEvent> = {
         return { kind: 'queued', call: from.uint(), lock: from.uint(), place: from.uint() }
       case HEAD.pong:
         return { kind: 'pong', call: from.uint(), sent: from.uint(), authorityMs: from.millis() }
+      case HEAD.extendedPong:
+        return {
+          kind: 'pong',
+          call: from.uint(),
+          sent: from.uint(),
+          authorityMs: from.millis(),
+          extendedMs: from.millis(),
+        }
       default:
         return undefined
     }

@@ -45,14 +45,14 @@ export class Slots {
     return this.lockspace.acquire(this.#queue, this.#forPermit(count, { ...options, ...HIDDEN }))
   }
 
-  /** In NL it is denied while others wait. EX passes them, for a caller that has had its turn. */
-  tryPermit(count: number, mode: 'NL' | 'EX', limits: WaitOptions): Promise<Lock | undefined> {
+  /** In CR it is denied while others wait. EX passes them, for a caller that has had its turn. */
+  tryPermit(count: number, mode: 'CR' | 'EX', limits: WaitOptions): Promise<Lock | undefined> {
     const options = this.#forPermit(count, { ...limits, mode, anyOrder: true })
     return this.lockspace.tryAcquire(this.#queue, options)
   }
 
   #forPermit(count: number, options: AcquireOptions): AcquireOptions {
-    const range = permitRange(this.size, count)
+    const range = permitRange(this.size, count, options.mode === 'CR')
     return Object.assign(options, { range, label: permitLabel, [INNER_TRY]: true })
   }
 

@@ -160,7 +160,7 @@ async function tryToTake(caller: Caller): Promise<Lock | undefined> {
 
 async function tryToEnter({ slots, weight, timeLeft }: Caller): Promise<Admission | undefined> {
   if (slots.size === 1) return withoutPermit(await slots.try(slots.nameOf(1), timeLeft()))
-  const permit = await slots.tryPermit(weight, 'NL', timeLeft())
+  const permit = await slots.tryPermit(weight, 'CR', timeLeft())
   return permit && (await new Entry(slots, weight, timeLeft).run(permit, false))
 }
 

@@ -4,7 +4,6 @@ import type { NodeId } from '@holdfast/primitives'
 import { flag, has, traits } from '../model/flags.ts'
 import { priorityDefault } from '../model/limits.ts'
 import { canWrite, isCompatible } from '../model/lock-mode.ts'
-import { permitLabel } from '../model/permits.ts'
 import { valueMove } from '../model/value-block.ts'
 import { unknownCycle } from '../protocol/deadlock-messages.ts'
 import type { Held, MasterMessage } from '../protocol/lock-messages.ts'
@@ -200,8 +199,6 @@ export function onBlocking(engine: Services, lock: HeldLock, { mode }: Blocking)
     return
   // An orphan's session may still be open, but no longer holds the lock.
   if (lock.survival?.orphan !== undefined) return
-  // A permit takes its units in any mode.
-  const blocks = !isCompatible(lock.granted, mode) || lock.label === permitLabel
-  if (!blocks && lock.pending?.mode !== mode) return
+  if (isCompatible(lock.granted, mode) && lock.pending?.mode !== mode) return
   engine.event(lock.session, { kind: 'blocking', lock: lock.sessionLock, mode })
 }

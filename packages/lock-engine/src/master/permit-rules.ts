@@ -20,10 +20,10 @@ export function canGrantPermit(copy: WantingCopy): boolean {
   return range !== undefined && !resource.isBlocked(copy, wanted.mode, range)
 }
 
-/** A caller that only tries asks for NL with `anyOrder`, so that an older master always lets it try the slots. */
+/** The `anyOrder` of a caller that only tries, in CR, is meant for older masters. */
 function skipsQueue({ wanted }: MasterCopy): boolean {
   const { flags = 0, mode } = wanted ?? {}
-  return has(flags, flag.anyOrder) && has(flags, flag.noQueue) && mode !== 'NL'
+  return has(flags, flag.anyOrder) && has(flags, flag.noQueue) && mode !== 'CR'
 }
 
 /** The range to grant. `undefined` while the request does not fit. */

@@ -6,7 +6,7 @@
  *
  * - `count` adjacent units.
  * - `permitTurn`: enough units are free, but scattered. The queue pauses while the holder takes them with `anyOrder`.
- * - The requested range, from a master of 0.3.0 or older. It overlaps all other requests and no unit, so it works
+ * - The requested range, from a master of 0.3.0 or older. It overlaps all waiting requests and no unit, so it works
  *   as a turnstile, even while units of a newer master are held.
  */
 import type { LockRange } from './messages.ts'
@@ -20,9 +20,13 @@ export const permitsMax = 1_000
 /** The grant that lets its holder collect scattered units. */
 export const permitTurn: LockRange = { start: 0n, end: 0n }
 
+/** A caller that only tries asks for CR, this far from the turnstile. So an older master always lets it try the slots. */
+const tryOffset = 10_000
+
 /** The range of a permit request: as many units as it wants, right after the last real one. */
-export function permitRange(size: number, count: number): LockRange {
-  return { start: BigInt(size + 1), end: BigInt(size + count) }
+export function permitRange(size: number, count: number, isTry: boolean): LockRange {
+  const last = isTry ? tryOffset + size : size
+  return { start: BigInt(last + 1), end: BigInt(last + count) }
 }
 
 /** The inverse of `permitRange`. `undefined` for any other range. */
@@ -30,7 +34,8 @@ export function readPermitRange(
   range: LockRange | undefined,
 ): { readonly size: number; readonly count: number } | undefined {
   if (range === undefined) return undefined
-  const size = Number(range.start) - 1
-  const count = Number(range.end) - size
+  const last = Number(range.start) - 1
+  const size = last > tryOffset ? last - tryOffset : last
+  const count = Number(range.end) - last
   return count <= size && size <= permitsMax ? { size, count } : undefined
 }

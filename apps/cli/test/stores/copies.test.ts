@@ -16,9 +16,7 @@ async function startProduction(names: readonly object[] = [{}, {}, {}]) {
   for (const options of names) service.add(options)
   await service.goesOn()
   const recordIn = (place = url) =>
-    JSON.parse(
-      database.sql("SELECT record FROM holdfast WHERE cluster NOT LIKE '%.journal'", place),
-    )
+    JSON.parse(database.sql("SELECT record FROM holdfast WHERE cluster NOT LIKE '%.%'", place))
   return { ...database, url, service, recordIn }
 }
 
@@ -83,7 +81,7 @@ describe('skipped where PostgreSQL is not installed', () => {
         await delay(700)
       }
       expect([
-        sql("SELECT count(*) FROM holdfast WHERE cluster NOT LIKE '%.journal'"),
+        sql("SELECT count(*) FROM holdfast WHERE cluster NOT LIKE '%.%'"),
         recordIn().secret,
       ]).toEqual(['1', secret])
       service.expectNoHarm()

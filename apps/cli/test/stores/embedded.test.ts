@@ -187,6 +187,6 @@ test.runIf(find('initdb'))('the service of the manual (skipped without PostgreSQ
   for (const { ended } of replicas) expect(await ended).toMatchObject({ code: 0 })
   expect(new Set(reports()).size).toBe(reports().length)
   expect(
-    JSON.parse(sql("SELECT record FROM holdfast WHERE cluster NOT LIKE '%.journal'")).view.members,
+    JSON.parse(sql("SELECT record FROM holdfast WHERE cluster NOT LIKE '%.%'")).view.members,
   ).toEqual([])
 })

@@ -27,16 +27,15 @@ describe.each(['its address', 'pg_restore'])(
         await tryout.goesOn()
         await tester.stop('SIGTERM')
         expect(
-          JSON.parse(copy.sql("SELECT record FROM holdfast WHERE cluster NOT LIKE '%.journal'"))
-            .view.members,
+          JSON.parse(copy.sql("SELECT record FROM holdfast WHERE cluster NOT LIKE '%.%'")).view
+            .members,
         ).toEqual([])
         live.run('pg_dump', '-Fc', '-f', 'dump', urlAt(copy.port))
 
         // The process is loaded already, and the members have just written. So it sees the copy before they do.
         const newcomer = fresh === 'a' ? service.add({ leads: true, isHeldBack: true }) : undefined
         await expect.poll(() => newcomer?.all('loaded').length).not.toBe(0)
-        const stamp = () =>
-          live.sql("SELECT stamp FROM holdfast WHERE cluster NOT LIKE '%.journal'")
+        const stamp = () => live.sql("SELECT stamp FROM holdfast WHERE cluster NOT LIKE '%.%'")
         await expect.poll(stamp).not.toBe(stamp())
         if (way === 'pg_restore') live.run('pg_restore', '--clean', '-d', urlAt(live.port), 'dump')
         else proxy.leadTo(copy.port)

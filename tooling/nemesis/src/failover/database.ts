@@ -40,7 +40,7 @@ function float(server: Server, verb: 'add' | 'delete'): Promise<unknown> {
 export async function recordAt(server: Server): Promise<{ written: number; epoch: number }> {
   const hasTable = (await sql(server, "SELECT to_regclass('holdfast')")) !== ''
   const select =
-    "SELECT extract(epoch FROM written), record::json #> '{view,epoch}' FROM holdfast WHERE cluster NOT LIKE '%.journal'"
+    "SELECT extract(epoch FROM written), record::json #> '{view,epoch}' FROM holdfast WHERE cluster NOT LIKE '%.%'"
   const [written = 0, epoch = 0] = hasTable
     ? (await sql(server, select)).split('|').map(Number)
     : []

@@ -189,8 +189,10 @@ function isBody(task: Task): task is RunningBody {
 }
 
 /** The locks of these functions on the wanted names. */
-function locksFor({ lockspace, names }: Wanted, some: readonly Task[]): readonly Lock[] {
+function locksFor(call: Wanted, some: readonly Task[]): readonly Lock[] {
   if (some.length === 0) return []
+  // A semaphore builds its names only now.
+  const { lockspace, names } = call
   const wanted = new Set(names.map(nameOf))
   return some
     .filter(isBody)

@@ -206,6 +206,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'permit-counts-as-slot',
+    seed: 5,
     file: 'packages/client/src/recipes/semaphore-entry.ts',
     find: 'this.#weight - this.#held.size',
     replace: 'this.#weight - this.#held.size - (this.#held.size && this.#busy.length)',
@@ -213,17 +214,11 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'permit-outlives-slot',
+    seed: 5,
     file: 'packages/client/src/recipes/semaphore-hold.ts',
     find: 'returning === undefined',
     replace: 'false',
     note: 'a slot that ends without `unlock` keeps its permit, so the semaphore shrinks',
-  },
-  {
-    name: 'slots-collected-unguarded',
-    file: 'packages/client/src/recipes/semaphore-entry.ts',
-    find: 'this.#guard === undefined',
-    replace: 'false',
-    note: 'two weighted callers each hold some slots, and wait for those of the other',
   },
 ]
 

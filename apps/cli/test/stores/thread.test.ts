@@ -135,7 +135,7 @@ needs('initdb')('a pool with hooks leaves a proof of death at process.exit()', a
   let journal = ''
   for (let attempt = 0; attempt < 10 && journal === ''; attempt += 1) {
     expect(await start().ended).toMatchObject({ code: 7 })
-    journal = sql(`SELECT record FROM "Shop".holdfast WHERE cluster LIKE '%.%'`)
+    journal = sql(`SELECT record FROM "Shop".holdfast WHERE cluster LIKE '%.journal'`)
   }
   expect(journal).toContain('death last/')
 })

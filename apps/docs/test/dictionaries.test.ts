@@ -29,7 +29,7 @@ test('from-o2dlm.md numbers the statuses as o2dlm does', () => {
   expect(found.toSorted()).toEqual(expected.toSorted())
 })
 
-test.each(['guides/locks.md', ...Object.keys(foreignNames)])(
+test.each(['guides/locks.md', 'guides/advanced-locks.md', ...Object.keys(foreignNames)])(
   '%s names no call, field or outcome that does not exist',
   (page) => {
     expect(findUnknownWords(readPage(page), readVocabulary(types))).toEqual([])

@@ -9,7 +9,8 @@ const readFile = (name: string): string =>
 const example = withoutIndent(readFile('examples/guide.ts'))
 
 describe('the guide shows code that is run below', () => {
-  const blocks = [...readFile('guides/locks.md').matchAll(/^```ts\n(.*?)^```$/gms)]
+  const pages = readFile('guides/locks.md') + readFile('guides/advanced-locks.md')
+  const blocks = [...pages.matchAll(/^```ts\n(.*?)^```$/gms)]
   const pieces = blocks
     .flatMap(([, code = '']) => code.split('\n\n'))
     .filter((code) => !code.startsWith('import '))
@@ -38,8 +39,9 @@ test('the excerpts of programs.md stand in examples that are run', () => {
   for (const [, code = ''] of excerpts) expect(examples).toContain(withoutIndent(code))
 })
 
-test('the excerpt of stores.md stands in its whole service', () => {
-  const blocks = [...readFile('operations/stores.md').matchAll(/^```js\n(.*?)^```$/gms)]
+test('the excerpt of embedding.md stands in the whole service', () => {
+  const pages = readFile('guides/embedding.md') + readFile('operations/stores.md')
+  const blocks = [...pages.matchAll(/^```js\n(.*?)^```$/gms)]
   const [excerpt, service] = blocks.map(([, code]) => code)
   expect(service).toContain(excerpt)
 })

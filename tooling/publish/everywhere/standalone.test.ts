@@ -159,9 +159,10 @@ describe.skipIf(missingFor(STANDALONE).length > 0)(`with ${STANDALONE.needs.join
     expect(await shell(paths)).toBe('')
   })
 
-  test('the wheel needs the glibc that the README says, and adds only the command', async () => {
+  test('the wheel needs the glibc that the manual says, and adds only the command', async () => {
     const [, minor] = /manylinux_2_(\d+)_/.exec(await shell('ls python')) ?? []
-    expect(readFileSync(join(CHECKOUT, 'README.md'), 'utf8')).toContain(`glibc 2.${minor} `)
+    const page = readFileSync(join(CHECKOUT, 'apps/docs/start/install.md'), 'utf8')
+    expect(page).toContain(`glibc 2.${minor} `)
     const line = '. "$0/a venv/bin/activate"; holdfast --version; command -v node'
     expect((await start(['sh', '-c', line, folder]).ended).output).toBe(`${version}\n`)
   })

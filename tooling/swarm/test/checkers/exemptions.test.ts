@@ -11,7 +11,13 @@ import { MoveChecker } from '../../src/checkers/moves.ts'
 import { reportLines } from '../../src/cli/report.ts'
 import { addCounts, createCounts } from '../../src/world/counts.ts'
 
-const manual = ['reference/limits', 'guides/locks', 'operations/rights']
+const manual = [
+  'internals/rare-cases',
+  'reference/assumptions',
+  'reference/limits',
+  'guides/locks',
+  'operations/rights',
+]
   .map((page) => readFileSync(new URL(`../../../../apps/docs/${page}.md`, import.meta.url), 'utf8'))
   .join()
 

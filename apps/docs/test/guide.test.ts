@@ -26,7 +26,6 @@ describe('the guide shows code that is run below', () => {
 
 test('the excerpts of programs.md stand in examples that are run', () => {
   const examples = [
-    'examples/nightly-job.ts',
     '../../packages/client/examples/swap.ts',
     '../../packages/client/examples/few-exports.ts',
   ]
@@ -35,7 +34,7 @@ test('the excerpts of programs.md stand in examples that are run', () => {
   const excerpts = [
     ...readFile('guides/programs.md').matchAll(/^```ts\n(?!\/\/|import )(.*?)^```$/gms),
   ]
-  expect(excerpts).toHaveLength(3)
+  expect(excerpts).toHaveLength(2)
   for (const [, code = ''] of excerpts) expect(examples).toContain(withoutIndent(code))
 })
 

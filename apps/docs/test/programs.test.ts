@@ -1,7 +1,9 @@
 // @module-tag slow
 /** Each program of the page `programs.md` in several processes, one of which ends at the worst moment. */
+import { spawnSync } from 'node:child_process'
 import { randomInt } from 'node:crypto'
 import {
+  existsSync,
   mkdirSync,
   mkdtempSync,
   readdirSync,
@@ -142,18 +144,35 @@ test('http-service.ts: whoever hangs up, stalls or is killed leaves no half a ca
   expect(await quick?.ended).toBe(0)
 })
 
-test.for(['guides/locks.md', '../../packages/client/README.md'])(
-  'the first program of %s runs, and ends by itself',
-  async (page) => {
-    const [, code = ''] =
-      /^```\w+\n(\/\/ Save this as .*?)^```$/ms.exec(readFileSync(pathOf(page), 'utf8')) ?? []
-    const copy = join(folder, 'first.mjs')
-    writeFileSync(copy, code)
-    const program = run(copy, [])
-    await program.said(/token:? \d+/)
-    expect(await program.ended).toBe(0)
-  },
-)
+test.for([
+  'guides/locks.md',
+  'guides/programs.md',
+  'start/guarantees.md',
+  '../../packages/client/README.md',
+])('the first program of %s runs, and ends by itself', async (page) => {
+  const [, code = ''] =
+    /^```\w+\n(\/\/ Save this as .*?)^```$/ms.exec(readFileSync(pathOf(page), 'utf8')) ?? []
+  const copy = join(folder, 'first.mjs')
+  writeFileSync(copy, code)
+  const program = run(copy, [])
+  await program.said(/token:? \d+/)
+  expect(await program.ended).toBe(0)
+})
+
+test('the Python worker of agent.md gets its lock', async ({ skip }) => {
+  skip(spawnSync('python3', ['--version']).status !== 0, 'needs python3')
+  const page = readFileSync(pathOf('guides/agent.md'), 'utf8')
+  const [, code = ''] = /^```python\n(.*?)^```$/ms.exec(page) ?? []
+  const socket = join(folder, 'agent.sock')
+  run(pathOf('../cli/src/main.ts'), ['agent', '--socket', socket])
+  await vi.waitUntil(() => existsSync(socket), 120_000)
+  const PYTHONPATH = pathOf('../../packages/client-python/src')
+  const env = { ...process.env, HOLDFAST_AGENT: socket, PYTHONPATH }
+  // On a busy machine, the worker may time out and say so.
+  const work = () =>
+    spawnSync('python3', ['-B', '-c', code], { env, encoding: 'utf8' }).output.join()
+  await expect.poll(work, { timeout: 60_000 }).toMatch(/token \d+/)
+})
 
 test('guide.ts: a program with its own session timeout gets a lock', async () => {
   vi.stubEnv('HOLDFAST_ADDRESS', addresses.join())

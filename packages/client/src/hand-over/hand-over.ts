@@ -28,7 +28,7 @@ import { cancel, probeCommit, reserve, unreserve, withinLimits } from '../lock/r
 import { type Lockspace, NamedLockspace } from '../lockspace/lockspace.ts'
 import { repeatInAnySession } from '../session/query-any.ts'
 import type { Session } from '../session/session.ts'
-import { knownSupport, type Support } from '../session/support.ts'
+import { askSupport, type Support } from '../session/support.ts'
 import { leaveOrphan } from './by-orphan.ts'
 import { textOfTicket, ticketOf } from './ticket.ts'
 
@@ -209,7 +209,7 @@ function assertAtRest(lock: Lock, record: LockRecord): void {
 
 /** Rejects if a node has no tickets at all, because it would end the session at such a call, or keep the orphan for ever. */
 async function ticketSupport(session: Session, subject: LockSubject): Promise<Support> {
-  const support = await knownSupport(session)
+  const support = await askSupport(session)
   if (support.hasTickets) return support
   throw new LockRefusedError(subject, 'a node is of a release without tickets: upgrade all nodes')
 }

@@ -19,7 +19,7 @@ import { cancel, reserve, withinLimits } from '../lock/reservation.ts'
 import { INNER_TRY } from '../lock/traces.ts'
 import type { Lockspace } from '../lockspace/lockspace.ts'
 import { DESPITE_DRAIN } from '../manager/drain.ts'
-import { knownSupport } from '../session/support.ts'
+import { askSupport } from '../session/support.ts'
 import { derivedName } from './derived-name.ts'
 
 /** The other programs skip a job once it has its lock, so it must go on. */
@@ -120,7 +120,7 @@ async function reserveWithin(
     return undefined
   }
   return await withinLimits(record, limits, async (signal) => {
-    const support = await abortable(knownSupport(record.home), signal)
+    const support = await abortable(askSupport(record.home), signal)
     const id = support.reserves
       ? await reserve(record, { forMs, isMarker: true }, signal)
       : undefined

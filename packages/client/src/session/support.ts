@@ -14,7 +14,16 @@ export interface Support {
   readonly isSingle: boolean
 }
 
-export async function askSupport(session: StatusSource): Promise<Support> {
+const pending = new WeakMap<StatusSource, Promise<Support>>()
+
+/** Concurrent calls share one query, because a status costs more than a hand-over. */
+export function askSupport(session: StatusSource): Promise<Support> {
+  const asking = pending.get(session) ?? query(session).finally(() => pending.delete(session))
+  pending.set(session, asking)
+  return asking
+}
+
+async function query(session: StatusSource): Promise<Support> {
   const {
     directory,
     status,
@@ -23,18 +32,6 @@ export async function askSupport(session: StatusSource): Promise<Support> {
   const { members = [], missing = [], witnesses = [], store } = status ?? {}
   const isSingle = !reserves && !store && members.length + missing.length + witnesses.length <= 1
   return { hasTickets: directory !== undefined, reserves, isSingle }
-}
-
-const byConnection = new WeakMap<object, Support>()
-
-/** A status costs more than a hand-over. A node that has had reservations says so itself when it has none. */
-export async function knownSupport(
-  session: StatusSource & { readonly machine: Pick<Member, 'failover'> },
-): Promise<Support> {
-  const { conn } = session.machine.failover
-  const support = byConnection.get(conn) ?? (await askSupport(session))
-  if (support.reserves) byConnection.set(conn, support)
-  return support
 }
 
 /** True if the session's node runs 0.2.0. An embedded node names no protocol version, which leaves it at 1. */

@@ -36,6 +36,11 @@ const WITH_TICKETS = [
   'tickets-alone',
   'tickets-killed-alone',
   'tickets-joined-alone',
+  'ticket-table-fails',
+  'ticket-table-limited',
+  'ticket-table-lags',
+  'ticket-table-repaired',
+  'ticket-table-in-upgrades',
 ]
 
 /** So do these. */

@@ -12,7 +12,9 @@ import { addClusterCommands, addOperatorCommands, wideFlag } from './commands/op
 import { addRun } from './commands/run/command.ts'
 import { addUserCommands } from './commands/user-commands.ts'
 import { addCompletion } from './completion.ts'
+import { groupCommands, helpLayout } from './help.ts'
 import { EXIT, ExitError, exitCodeHelp } from './io/exit-code.ts'
+import { addOldNames } from './io/old-names.ts'
 import { safeOutput } from './io/terminal.ts'
 import { printExitError, warnOn } from './io/warning.ts'
 import { wholeNumber } from './io/whole-number.ts'
@@ -69,6 +71,7 @@ export function buildProgram({ command, onExitCode, json }: ProgramOptions): {
     .version(readVersion(), '-V, --version', 'show the version')
     .enablePositionalOptions()
     .exitOverride()
+    .configureHelp(helpLayout)
     .addHelpText('after', exitCodeHelp)
   // `runProgram` reports errors to programs as objects.
   program.configureOutput({
@@ -85,10 +88,12 @@ export function buildProgram({ command, onExitCode, json }: ProgramOptions): {
   const node = addNode(program, onExitCode)
   addAgent(program, onExitCode)
   addUserCommands(program)
-  addFoundAnew(program, onExitCode)
-  addStory(program, command, onExitCode)
+  addForceNewCluster(program, onExitCode)
+  addDemo(program, command, onExitCode)
   addCertify(program, onExitCode)
   addCompletion(program)
+  program.commands.forEach(addOldNames)
+  groupCommands(program)
   return { program, node }
 }
 
@@ -201,40 +206,40 @@ export function addFlags(
   command: Command,
   { settingFlags }: typeof import('@holdfast/node/internal/settings'),
 ): void {
-  for (const { key, flag, about, isSwitch } of settingFlags) {
-    command.addOption(new Option(isSwitch ? flag : `${flag} <${key}>`, about))
+  for (const { flag, about, isSwitch, isHidden = false } of settingFlags) {
+    command.addOption(new Option(isSwitch ? flag : `${flag} <value>`, about).hideHelp(isHidden))
   }
 }
 
-function addFoundAnew(program: Command, onExitCode: OnExitCode): void {
+function addForceNewCluster(program: Command, onExitCode: OnExitCode): void {
   program
-    .command('found-anew')
-    .description('after the loss of most disks: found the cluster anew from one stopped node')
+    .command('force-new-cluster')
+    .description('after the loss of most disks: bootstrap a new cluster from one stopped node')
     .requiredOption('--data-dir <folder>', 'the data folder of that node')
     .option('--yes', 'do not ask for a confirmation')
     .option('--json', 'for programs: JSON on both streams')
-    .action(async ({ dataDir, yes = false, json = false }: FoundAnewFlags) => {
-      const { foundAnew } = await import('./commands/found-anew.ts')
+    .action(async ({ dataDir, yes = false, json = false }: ForceNewClusterFlags) => {
+      const { forceNewCluster } = await import('./commands/force-new-cluster.ts')
       onExitCode(
-        await foundAnew({ dataDir: readPath(dataDir), yes, terminal: terminalFor({ json }) }),
+        await forceNewCluster({ dataDir: readPath(dataDir), yes, terminal: terminalFor({ json }) }),
       )
     })
 }
 
-interface FoundAnewFlags {
+interface ForceNewClusterFlags {
   readonly dataDir: string
   readonly yes?: boolean
   readonly json?: boolean
 }
 
-function addStory(program: Command, command: string, onExitCode: OnExitCode): void {
+function addDemo(program: Command, command: string, onExitCode: OnExitCode): void {
   program
-    .command('story')
+    .command('demo')
     .description('show how three nodes survive a kill -9')
     .option('--once', 'play it once; exit 0 only if every check passed')
     .option('--port <port>', 'the first port that is tried', '7400')
     .action(async ({ once = false, port }: { readonly once?: boolean; readonly port: string }) => {
-      assertNodesCanRun('story')
+      assertNodesCanRun('demo')
       const first = wholeNumber('--port', port, 1, 65_535)
       const { story } = await import('./story/story.ts')
       onExitCode(await story({ once, port: first, command }))

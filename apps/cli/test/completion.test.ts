@@ -18,6 +18,13 @@ test('commands and flags are completed', async () => {
   expect(await printed('complete', '--', 'run', '--sl')).toContain('--slots\t')
 })
 
+test('only standard names are completed', async () => {
+  const offered =
+    (await printed('complete', '--', '')) + (await printed('complete', '--', 'watch', '--'))
+  expect(offered).toMatch(/^force-new-cluster\t.*^--interval\t/ms)
+  expect(offered).not.toMatch(/found-anew|story|--every/)
+})
+
 test.each(['run x ./se', 'run -w 2 x ls --a', 'status --token-file my'])(
   'the shell offers files for: %s',
   async (line) => {

@@ -40,7 +40,7 @@ async function releaseBeside(
     },
   }
   setTimeout(() => locks.shift(), blockMs)
-  const flags = { names: ['payroll'], space: 'default', force: true, yes: true, why: 'it hangs' }
+  const flags = { names: ['payroll'], space: 'default', force: true, yes: true, reason: 'it hangs' }
   const terminal = { tell: note } as unknown as Terminal
   const code = release(cluster as unknown as Cluster, flags, terminal)
   await vi.advanceTimersByTimeAsync(31_000)

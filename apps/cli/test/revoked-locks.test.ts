@@ -144,7 +144,7 @@ test('release spares the next holder, also with the same program and lock number
 })
 
 test('watch refuses a pause that would keep the nodes busy', async () => {
-  const watching = said((terminal) => watch(operator, { every: '0', once: true }, terminal))
+  const watching = said((terminal) => watch(operator, { interval: '0', once: true }, terminal))
   await expect(watching).rejects.toMatchObject({ exitCode: 64 })
 })
 
@@ -175,6 +175,6 @@ test('end-session spares another program that has got the number of the session 
 })
 
 test('a reason that is too long is a wrong call', async () => {
-  const flags = { names: ['any'], space: 'default', why: 'x'.repeat(1_001) }
-  await expect(said((terminal) => release(operator, flags, terminal))).rejects.toThrow('--why')
+  const flags = { names: ['any'], space: 'default', reason: 'x'.repeat(1_001) }
+  await expect(said((terminal) => release(operator, flags, terminal))).rejects.toThrow('--reason')
 })

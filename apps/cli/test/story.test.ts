@@ -8,7 +8,7 @@ interface Playing extends Running {
 }
 
 function play(...flags: string[]): Playing {
-  const story = startCommand(['story', ...flags])
+  const story = startCommand(['demo', ...flags])
   const pids = () => [...story.stdout().matchAll(/process (\d+)/g)].map(([, pid]) => Number(pid))
   return { ...story, pids }
 }

@@ -7,8 +7,8 @@ type Variables = Readonly<Record<string, string | undefined>>
 /** The variables that are meant for the node, and so deserve no warning. The image always sets a data directory. */
 export async function nodeVariables(variables: Variables): Promise<readonly string[]> {
   if (!('HOLDFAST_DATA_DIR' in variables || 'HOLDFAST_TLS_CERT' in variables)) return []
-  const { settings, variableOf } = await import('@holdfast/node/internal/settings')
-  return settings.map(({ key }) => variableOf(key))
+  const { settingFlags, variableOf } = await import('@holdfast/node/internal/settings')
+  return settingFlags.map(({ key }) => variableOf(key))
 }
 
 /** A node with a certificate has no plain listener, and must be dialed by a name in that certificate. */

@@ -46,10 +46,10 @@ type Target = OfSession & Pick<LockReport, 'program'> & Pick<SessionReport, 'bra
 /** Resolves with the exit code when each lock of the session is free or an orphan. */
 export async function endSession(
   cluster: Cluster,
-  { session, why, yes }: RevokeFlags & { readonly session: string },
+  { session, reason, yes }: RevokeFlags & { readonly session: string },
   terminal: Terminal,
 ): Promise<number> {
-  assertReason(why)
+  assertReason(reason)
   readLocksFlags({ session })
   await assertSeesAllSessions(cluster)
   const filter = { session: await locateSession(cluster, session) }
@@ -66,12 +66,12 @@ export async function endSession(
     const question = `This ends session ${session} of ${whose(open)}, ${loses}.`
     terminal.tell([question, ...others.map(describeSibling)].join('\n'), { event: 'asked' })
     if (yes !== true) await confirm(terminal)
-    await revoke(cluster, open, why)
+    await revoke(cluster, open, reason)
   } else if (held.length > 0) {
     const sentence = `Session ${session} has no connection any more. Its program may still use ${namesOf(held)} for some seconds. This command waits.`
     terminal.tell(sentence, { event: 'waiting' })
     // Otherwise the program could reclaim these locks at another node.
-    if (yes === true && lastingIdOf(target) !== undefined) await revoke(cluster, target, why)
+    if (yes === true && lastingIdOf(target) !== undefined) await revoke(cluster, target, reason)
   }
   // The program may have acquired more locks during the confirmation prompt.
   const locks = [...taken.locks, ...(await findLocks(cluster, filter))]
@@ -89,14 +89,14 @@ export async function endSession(
 }
 
 /** The session may have ended by itself during the confirmation prompt. */
-async function revoke(cluster: Cluster, shown: Target, why: string | undefined): Promise<void> {
+async function revoke(cluster: Cluster, shown: Target, reason: string | undefined): Promise<void> {
   const session = keyOfSession(shown)
   const findOpen = async (): Promise<SessionReport | undefined> =>
     (await findSessions(cluster)).find((one) => keyOfSession(one) === session)
   if (isOtherProgram((await findOpen()) ?? {}, shown))
     throw usageError(`session ${session} belongs to another program now; see holdfast sessions`)
   try {
-    await cluster.revoke(session, why)
+    await cluster.revoke(session, reason)
   } catch (error) {
     if (!CallRefusedError.is(error) || (await findOpen()) !== undefined) throw error
   }

@@ -4,6 +4,7 @@ import type { Command } from 'commander'
 import { readAccess } from '../access/access.ts'
 import { type GlobalOptions, terminalFor, withAccess } from '../access/global-options.ts'
 import { EXIT, exitCodeHelp } from '../io/exit-code.ts'
+import { OLD_TIMING_FIELDS } from '../io/old-names.ts'
 import type { Terminal } from '../io/terminal.ts'
 import { wholeNumber } from '../io/whole-number.ts'
 import type { ReleaseFlags } from './release.ts'
@@ -31,7 +32,13 @@ const namesArgument = [
 ] as const
 export const wideFlag = ['--wide', 'all columns and rows, however large the screen'] as const
 const yesFlag = ['--yes', 'do not ask for a confirmation'] as const
-const whyFlag = ['--why <text>', 'the reason, for the program and for the log'] as const
+const reasonFlag = ['--reason <text>', 'the reason, for the program and for the log'] as const
+
+const timingHelp = `
+The fields are sessionTimeoutMs, graceMs, heartbeatMs, electionMs, batchMs,
+installMs, retryMs, and these, which nodes report under another name:
+
+${[...OLD_TIMING_FIELDS].map(([name, old]) => `- ${name} (reported as ${old})`).join('\n')}`
 
 function onCluster(onExitCode: OnExitCode, discovery: GlobalOptions['discovery']): On {
   return async (flags, run) => {
@@ -62,6 +69,7 @@ export function addClusterCommands(program: Command, onExitCode: OnExitCode): vo
   withAccess(program.command('timing'))
     .description('show or change the timing of the whole cluster')
     .argument('[words...]', 'default, fast or wan, or single values, as in sessionTimeoutMs=10000')
+    .addHelpText('after', timingHelp)
     .action(async (words: readonly string[], flags: GlobalOptions) => {
       const { timing } = await import('./timing.ts')
       const on = words.length === 0 ? view : change
@@ -108,7 +116,7 @@ function addViews(program: Command, on: On): void {
 
   withAccess(program.command('watch'))
     .description('show members, sessions and the longest waits, again and again')
-    .option('--every <time>', 'the pause between two looks, at least 100ms: 2 or 2s, 3m', '2s')
+    .option('--interval <time>', 'the pause between two updates, at least 100ms: 2 or 2s, 3m', '2s')
     .option('--once', 'show it once')
     .option(...wideFlag)
     .action(async (flags: GlobalOptions & WatchFlags) => {
@@ -188,7 +196,7 @@ function addActions(program: Command, on: On): void {
   withAccess(program.command('end-session'))
     .description('take all locks of a program that hangs, and notify it')
     .argument('<session>', 'as `holdfast sessions` names it: 3f9a61c2, or n1/3')
-    .option(...whyFlag)
+    .option(...reasonFlag)
     .option(...yesFlag)
     .addHelpText('after', exitCodeHelp)
     .action(async (session: string, flags: GlobalOptions & RevokeFlags) => {
@@ -201,7 +209,7 @@ function addActions(program: Command, on: On): void {
     .argument(...namesArgument)
     .option(...spaceFlag)
     .option('--force', 'required, because a program may still use the lock')
-    .option(...whyFlag)
+    .option(...reasonFlag)
     .option(...yesFlag)
     .addHelpText('after', exitCodeHelp)
     .action(async (names: readonly string[], flags: SpaceFlags & ReleaseFlags) => {

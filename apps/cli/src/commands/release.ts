@@ -30,10 +30,10 @@ export interface ReleaseFlags extends RevokeFlags {
 /** Resolves with the exit code when the lock is free. */
 export async function release(
   cluster: Cluster,
-  { why, yes, force, ...named }: ReleaseFlags & NamedLock,
+  { reason, yes, force, ...named }: ReleaseFlags & NamedLock,
   terminal: Terminal,
 ): Promise<number> {
-  assertReason(why)
+  assertReason(reason)
   const { resource, shown } = await resolveLock(cluster, named, terminal, { mayGuess: false })
   const find = (): Promise<readonly LockReport[]> => findLocks(cluster, { resource })
   const taken = await listTargets(find)
@@ -51,7 +51,7 @@ export async function release(
   const name = namesOf(taken.locks.slice(0, 1))
   terminal.tell(`This takes ${name} from\n${who.join('\n')}`, { event: 'asked' })
   if (yes !== true) await confirm(terminal)
-  const revoker = new Revoker(cluster, why, terminal)
+  const revoker = new Revoker(cluster, reason, terminal)
   for await (const { left, waitedMs } of whileHeld(taken, find)) {
     if (waitedMs >= REVOKE_TIMEOUT_MS)
       return reportStillHeld(terminal, `${name} is still held.`, left)
@@ -77,7 +77,7 @@ export async function release(
 /** Requests the revocation of each lock until a node accepts it. */
 class Revoker {
   readonly #cluster: Cluster
-  readonly #why: string | undefined
+  readonly #reason: string | undefined
   readonly #terminal: Terminal
   /** When a node agreed to revoke each lock, by `revocationKey`. */
   readonly #agreedAt = new Map<string, number>()
@@ -85,9 +85,9 @@ class Revoker {
   readonly #refusals = new Map<string, number>()
   readonly #silentSessions = new Set<string>()
 
-  constructor(cluster: Cluster, why: string | undefined, terminal: Terminal) {
+  constructor(cluster: Cluster, reason: string | undefined, terminal: Terminal) {
     this.#cluster = cluster
-    this.#why = why
+    this.#reason = reason
     this.#terminal = terminal
   }
 
@@ -95,7 +95,7 @@ class Revoker {
     const key = revocationKey(lock)
     if (this.#agreedAt.has(key)) return
     try {
-      await this.#cluster.revoke(idOf(lock), this.#why)
+      await this.#cluster.revoke(idOf(lock), this.#reason)
       this.#agreedAt.set(key, performance.now())
     } catch (error) {
       if (!CallRefusedError.is(error)) throw error
@@ -132,7 +132,7 @@ class Revoker {
       return
     }
     this.#terminal.tell(`${silence} has no other lock, so this command ends it.`, fields)
-    await this.#cluster.revoke(session, this.#why).catch((error: unknown) => {
+    await this.#cluster.revoke(session, this.#reason).catch((error: unknown) => {
       // The session may have ended by itself meanwhile.
       if (!CallRefusedError.is(error)) throw error
     })

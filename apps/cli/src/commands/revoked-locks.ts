@@ -23,7 +23,7 @@ export const ACK_TIMEOUT_MS = 4_000
 const NAMED_MAX = 10
 
 export interface RevokeFlags {
-  readonly why?: string
+  readonly reason?: string
   readonly yes?: boolean
 }
 
@@ -104,8 +104,8 @@ export async function findLookalikes(
   )
 }
 
-export function assertReason(why = ''): void {
-  if (why.length > 1_000) throw usageError('--why must have 1,000 characters at most')
+export function assertReason(reason = ''): void {
+  if (reason.length > 1_000) throw usageError('--reason must have 1,000 characters at most')
 }
 
 export function namesOf(locks: readonly LockReport[]): string {

@@ -1,6 +1,7 @@
 /** `holdfast timing`: shows or changes the timing of the whole cluster. */
 import type { Cluster, NodeStatus } from '@holdfast/client'
 import { EXIT, ExitError, usageError } from '../io/exit-code.ts'
+import { withOldFields, withTypedFields } from '../io/old-names.ts'
 import { type Terminal, toJson } from '../io/terminal.ts'
 import { awaitMembers } from '../io/trouble.ts'
 import { runAdminCommand } from './admin-command.ts'
@@ -8,9 +9,10 @@ import { runAdminCommand } from './admin-command.ts'
 /** Arguments without a profile name change only those values of the current timing. */
 export async function timing(
   cluster: Cluster,
-  words: readonly string[],
+  typed: readonly string[],
   terminal: Terminal,
 ): Promise<number> {
+  const words = withOldFields(typed)
   const [first] = words
   if (first === undefined) {
     const current = await currentTiming(cluster)
@@ -23,9 +25,10 @@ export async function timing(
   const order = `timing ${text}`
   const before = await cluster.status()
   await runAdminCommand(cluster, order, terminal).catch((error: unknown) => {
+    if (ExitError.is(error)) error.message = withTypedFields(error.message, typed)
     throw explainOldNode(error, before, text)
   })
-  const done = `all nodes use the timing ${text}; nodes that are started with another one stop`
+  const done = `all nodes use the timing ${withTypedFields(text, typed)}; nodes that are started with another one stop`
   terminal.tell([done, ...noteOnTimeout(before, text)].join('\n'), { order })
   return EXIT.ok
 }

@@ -25,7 +25,7 @@ import { membersOf, verdictOf } from './status.ts'
 import { moreLocks, SUMMARY_COLUMNS, summariesInJson } from './summary-table.ts'
 
 export interface WatchFlags {
-  readonly every: string
+  readonly interval: string
   readonly once?: boolean
 }
 
@@ -50,12 +50,12 @@ const CLEAR = '\u001b[H\u001b[2J\u001b[3J'
 /** Shows the cluster periodically until interrupted. */
 export async function watch(
   cluster: Cluster,
-  { every, once = false }: WatchFlags,
+  { interval, once = false }: WatchFlags,
   terminal: Terminal,
 ): Promise<number> {
-  const pauseMs = parseDuration('--every', every)
+  const pauseMs = parseDuration('--interval', interval)
   if (pauseMs < PAUSE_MS_MIN)
-    throw usageError(`--every ${every} must be at least ${PAUSE_MS_MIN}ms`)
+    throw usageError(`--interval ${interval} must be at least ${PAUSE_MS_MIN}ms`)
   const clear = process.stdout.isTTY && !terminal.json && !once ? CLEAR : ''
   const show = async (): Promise<number> => {
     // A wait cycle that is still too recent appears in the next refresh.

@@ -38,7 +38,7 @@ Exit codes:
   0         done
   1         you did not confirm, so nothing was changed
             node: could not start or go on; its log says why
-            story: a check has failed
+            demo: a check has failed
   64        a wrong call: nothing was changed
   65        shell: a script got another event than it expected
   66        run: the file of --file cannot be opened

@@ -15,7 +15,7 @@ export interface DemoProcessesOptions {
   readonly ledger: Ledger
 }
 
-/** The node and worker processes of the `holdfast story` demo. */
+/** The node and worker processes of `holdfast demo`. */
 export class DemoProcesses {
   /** The shared file. */
   readonly file: string

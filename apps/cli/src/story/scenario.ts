@@ -1,5 +1,5 @@
 /**
- * The scenario of the `holdfast story` demo: three nodes, workers on one shared file, two kills and a rejoin.
+ * The scenario of `holdfast demo`: three nodes, workers on one shared file, two kills and a rejoin.
  * `demo-processes.ts` starts the processes, and `verdict.ts` checks the file.
  */
 import { readFile, writeFile } from 'node:fs/promises'

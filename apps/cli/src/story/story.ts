@@ -21,7 +21,7 @@ export interface StoryOptions {
 
 const NODES = 3
 
-/** Runs the `holdfast story` failover demo. Resolves with the exit code. Leaves no process or file behind. */
+/** Runs `holdfast demo`. Resolves with the exit code. Leaves no process or file behind. */
 export async function story({ once, port, command }: StoryOptions): Promise<number> {
   const interruption = new AbortController()
   const interrupt = (): void => interruption.abort(new Error('interrupted'))

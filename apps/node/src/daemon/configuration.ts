@@ -7,7 +7,8 @@ import { missingOptions, storeOptionErrors } from '../options/check-options.ts'
 import { validationErrors } from '../options/validation-errors.ts'
 import { type Diagnostics, type Entry, normalizeKey, readEntries } from './config-file.ts'
 import type { NodeSettings } from './node-settings.ts'
-import { flagOf, type Setting, settings, variableOf } from './setting.ts'
+import { fieldOf, namesOf, withStandardNames } from './old-names.ts'
+import { flagOf, type Setting, settingFlags, settings, variableOf } from './setting.ts'
 
 /** The sources of settings, highest precedence first: flags, environment, file, defaults. */
 export interface ConfigurationSources {
@@ -36,8 +37,6 @@ const CLIENT_VARIABLES = [
 /** Variables that `holdfast run` sets for its child process, which may be a node. */
 const RUN_VARIABLES = ['HOLDFAST_LOCK', 'HOLDFAST_RUN', 'HOLDFAST_TOKEN']
 
-type Given = Omit<Entry, 'key'>
-
 /** Merges the sources by precedence, and validates the resulting settings. */
 export function readConfiguration({
   flags,
@@ -56,9 +55,10 @@ export function readConfiguration({
   const firstOfSettings = faults.length
   for (const setting of settings) {
     const given = find(setting, { flags, environment: variables }, entries)
-    const value = given === undefined ? setting.defaultValue : valueIn(given, setting, diagnostics)
-    if (value !== undefined) values[setting.key] = value
-    if (given === undefined) absent.add(setting.key)
+    const value =
+      given.length === 0 ? setting.defaultValue : agreedValue(given, setting, diagnostics)
+    if (value !== undefined) values[fieldOf(setting.key)] = value
+    if (given.length === 0) absent.add(setting.key)
   }
   if (absent.has('name') && (absent.has('store') || values['exclusiveName'] === true)) {
     faults.splice(
@@ -84,24 +84,53 @@ function defaultsOnStore(absent: ReadonlySet<string>): Partial<NodeSettings> {
   }
 }
 
+/** The entries of the first source that has the setting: one for each name under which it is given there. */
 function find(
-  { key, isSwitch }: Setting,
+  setting: Setting,
   { flags, environment }: ConfigurationSources,
   entries: readonly Entry[],
-): Given | undefined {
-  const flag = flags[key]
-  if (flag !== undefined) {
-    return { value: isSwitch && flag === '' ? true : flag, location: `the flag ${flagOf(key)}` }
+): readonly Entry[] {
+  const inFlags = (key: string): Entry => {
+    const value = setting.isSwitch && flags[key] === '' ? true : flags[key]
+    return { key, value, location: `the flag ${flagOf(key)}` }
   }
-  const variable = environment[variableOf(key)]
-  if (variable !== undefined)
-    return { value: variable, location: `the variable ${variableOf(key)}` }
-  return entries.findLast((entry) => normalizeKey(entry.key) === normalizeKey(key))
+  const inVariables = (key: string): Entry => {
+    const variable = variableOf(key)
+    return { key, value: environment[variable], location: `the variable ${variable}` }
+  }
+  const inFile = (key: string): Entry => {
+    const found = entries.findLast((entry) => normalizeKey(entry.key) === normalizeKey(key))
+    return { key, value: found?.value, location: found?.location ?? '' }
+  }
+  const bySource = [inFlags, inVariables, inFile].map((source) =>
+    namesOf(setting.key)
+      .map(source)
+      .filter(({ value }) => value !== undefined),
+  )
+  return bySource.find((given) => given.length > 0) ?? []
+}
+
+/** The error for two different values shows neither, because they may be secrets. */
+function agreedValue(given: readonly Entry[], setting: Setting, diagnostics: Diagnostics): unknown {
+  const values = given
+    .map((entry) => valueIn(entry, setting, diagnostics))
+    .filter((value) => value !== undefined)
+  if (new Set(values).size > 1) {
+    const where = given.map(({ location }) => location).join(' and ')
+    diagnostics.faults.push(
+      `${setting.key} and its old name ${fieldOf(setting.key)} differ in ${where}; give only one`,
+    )
+  }
+  return values[0]
 }
 
 /** Returns `undefined` after recording a validation error. */
-function valueIn({ value, location }: Given, setting: Setting, { faults }: Diagnostics): unknown {
-  const { key, schema, read, isSwitch } = setting
+function valueIn(
+  { key, value, location }: Entry,
+  setting: Setting,
+  { faults }: Diagnostics,
+): unknown {
+  const { schema, read, isSwitch } = setting
   const isListOfTexts = key === 'peers' && [value].flat().every((peer) => typeof peer === 'string')
   const isTyped =
     typeof value === 'string' || isListOfTexts || (isSwitch && typeof value === 'number')
@@ -122,16 +151,19 @@ function valueIn({ value, location }: Given, setting: Setting, { faults }: Diagn
 function unknownKeys(entries: readonly Entry[]): readonly string[] {
   const keys = settings.map(({ key }) => key)
   return entries
-    .filter((entry) => keys.every((key) => normalizeKey(key) !== normalizeKey(entry.key)))
+    .filter((entry) =>
+      settingFlags.every(({ key }) => normalizeKey(key) !== normalizeKey(entry.key)),
+    )
     .map(({ key, location }) => `${key}: unknown in ${location}${hint(key, keys)}`)
 }
 
 /** A misspelt name is an error, because the node would otherwise start without its data directory or CA. */
 function checkVariables(names: readonly string[], { faults, warnings }: Diagnostics): void {
   const known = [...settings.map(({ key }) => variableOf(key)), 'HOLDFAST_CONFIG']
+  const accepted = [...known, ...settingFlags.map(({ key }) => variableOf(key))]
   const isUnderRun = names.includes('HOLDFAST_LOCK')
   for (const name of names) {
-    if (known.includes(name) || (isUnderRun && RUN_VARIABLES.includes(name))) continue
+    if (accepted.includes(name) || (isUnderRun && RUN_VARIABLES.includes(name))) continue
     if (CLIENT_VARIABLES.includes(name) || RUN_VARIABLES.includes(name)) {
       warnings.push(`${name}: a node does not read this variable; see holdfast node --help`)
     } else {
@@ -152,7 +184,7 @@ function checkTogether(given: NodeSettings, { faults, warnings }: Diagnostics): 
   const tls = `${flagOf('tlsCert')} FILE and ${flagOf('tlsKey')} FILE`
   const hasStore = given.store !== undefined
   faults.push(
-    ...storeOptionErrors(given),
+    ...storeOptionErrors(given).map(withStandardNames),
     ...missingOptions(
       { ...given, hasTls: hasTls || hasStore, hasPeerToken: hasPeerToken || hasStore },
       { peerToken: variableOf('peerToken'), tls },

@@ -24,11 +24,11 @@ import {
   whole,
 } from '../options/option-schema.ts'
 import { levels } from './log-messages.ts'
-import type { NodeSettings } from './node-settings.ts'
+import { namesOf, type SettingKey } from './old-names.ts'
 
 /** A setting of the node. Its flag and its variable have the same name as its key. */
 export interface Setting {
-  readonly key: keyof NodeSettings
+  readonly key: SettingKey
   /** The description for `--help`. */
   readonly about: string
   /** The schema of the option of `createNode`, or a narrower one. Its description has the allowed values. */
@@ -91,7 +91,7 @@ export const settings: readonly Setting[] = [
     ...millis(optionFields.outageMs),
   },
   {
-    key: 'aloneMs',
+    key: 'singleNodeOutageMs',
     about:
       'how long a node that is the only member continues without the store, ms (default 10000)',
     ...millis(optionFields.aloneMs),
@@ -225,12 +225,12 @@ export const settings: readonly Setting[] = [
   { key: 'clientTokenFile', about: 'a file that has the client token', ...path('a file') },
   { key: 'peerTokenFile', about: 'a file that has the peer token', ...path('a file') },
   {
-    key: 'spareClientToken',
+    key: 'secondaryClientToken',
     about: 'a second client token, while you change the first',
     ...secret,
   },
   {
-    key: 'sparePeerToken',
+    key: 'secondaryPeerToken',
     about: 'a second peer token, while you change the first',
     ...secret,
   },
@@ -264,7 +264,7 @@ export const settings: readonly Setting[] = [
     defaultValue: 10_000,
   },
   {
-    key: 'leaveMs',
+    key: 'shutdownTimeoutMs',
     about: 'how long a graceful shutdown may take unless locks are still moving, ms (default 5000)',
     ...millis(whole(0, 600_000)),
     defaultValue: 5_000,
@@ -327,12 +327,17 @@ export interface SettingFlag {
   readonly flag: string
   readonly about: string
   readonly isSwitch: boolean
+  /** True for an old name, which the help leaves out. */
+  readonly isHidden?: boolean
 }
 
 /** The settings of a node as flags, for a command line of another program. */
-export const settingFlags: readonly SettingFlag[] = settings.map(({ key, about, isSwitch }) => ({
-  key,
-  about,
-  flag: flagOf(key),
-  isSwitch: isSwitch === true,
-}))
+export const settingFlags: readonly SettingFlag[] = settings.flatMap(({ key, about, isSwitch }) =>
+  namesOf(key).map((each) => ({
+    key: each,
+    about,
+    flag: flagOf(each),
+    isSwitch: isSwitch === true,
+    isHidden: each !== key,
+  })),
+)

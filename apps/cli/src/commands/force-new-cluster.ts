@@ -1,5 +1,5 @@
 /**
- * `holdfast found-anew`: disaster recovery after a permanent loss of quorum, like etcd's
+ * `holdfast force-new-cluster`: disaster recovery after a permanent loss of quorum, like etcd's
  * `--force-new-cluster`.
  */
 import { openStoppedNode, type StoppedNode } from '@holdfast/node/internal/daemon'
@@ -7,7 +7,7 @@ import { confirm } from '../io/confirm.ts'
 import { EXIT, ExitError } from '../io/exit-code.ts'
 import type { Terminal } from '../io/terminal.ts'
 
-export interface FoundAnewOptions {
+export interface ForceNewClusterOptions {
   readonly dataDir: string
   /** True when the operator has confirmed it with a flag. */
   readonly yes: boolean
@@ -18,7 +18,11 @@ export interface FoundAnewOptions {
  * Bootstraps a new cluster from one node after most voters have lost their disks. Resolves with the exit
  * code.
  */
-export async function foundAnew({ dataDir, yes, terminal }: FoundAnewOptions): Promise<number> {
+export async function forceNewCluster({
+  dataDir,
+  yes,
+  terminal,
+}: ForceNewClusterOptions): Promise<number> {
   await using node = await openNode(dataDir)
   const { cluster, name, epoch, voters } = node
   terminal.tell(risksOf(node), { cluster, node: name, epoch, voters })

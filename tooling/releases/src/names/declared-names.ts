@@ -63,7 +63,10 @@ function namesOf(command: Command, path: string): Names {
       ...positionals.filter(({ required }) => required).map(({ at }) => `#${at + 1}`),
     ],
   }
-  return Object.assign(own, ...below.map((one) => namesOf(one, `${path} ${one.name()}`)))
+  const ofSubcommands = below.flatMap((one) =>
+    [one.name(), ...one.aliases()].map((name) => namesOf(one, `${path} ${name}`)),
+  )
+  return Object.assign(own, ...ofSubcommands)
 }
 
 /** The matches of `pattern` in the built code, outside comments. */

@@ -8,7 +8,7 @@ import type { CallFact, EventFact } from '../base/facts.ts'
 import type { Checker } from './checker.ts'
 
 interface Exemption<Facts> {
-  /** A quote from `limits.md`, `locks.md` or `rights.md`. */
+  /** A quote from the manual. */
   readonly limit: string
   applies(facts: Facts): boolean
 }
@@ -138,6 +138,10 @@ export const EXEMPTIONS = {
     'The ticket may work a second time',
     ({ mayLose, evictionsSince, isOrphan }) =>
       isOrphan && mayLose !== 'nothing' && evictionsSince > 0,
+  ),
+  'ended-in-move': when<{ hasEndedInMove: boolean }>(
+    'There may be no orphan, or one in the mode from before the last conversion',
+    ({ hasEndedInMove }) => hasEndedInMove,
   ),
   'nameless-orphan': when<{ hasEndedInMove: boolean }>(
     'may show the orphan without the name of its program',

@@ -50,6 +50,7 @@ export async function playSeeds(options: PoolOptions): Promise<void> {
         '--disable-warning=ExperimentalWarning',
         '--disable-warning=HoldfastFallbackWarning',
         '--disable-warning=HoldfastConnectWarning',
+        '--disable-warning=HoldfastOneNodeWarning',
         '--disable-warning=HoldfastHoldLimitWarning',
       ],
       env: { NODE_COMPILE_CACHE: cache, ...process.env },

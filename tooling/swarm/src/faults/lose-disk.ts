@@ -40,7 +40,7 @@ function withoutLeavers({ nodes }: World, view: View): View {
 
 /**
  * True when the initial voters that have no view could bootstrap a second cluster once the others are
- * unreachable. `limits.md` rules that out.
+ * unreachable. `assumptions.md` rules that out.
  */
 export function couldBootstrapAgain({ nodes, options }: World, victim: WorldNode): boolean {
   const isBlank = (node: WorldNode): boolean =>

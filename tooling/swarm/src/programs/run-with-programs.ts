@@ -109,6 +109,10 @@ async function assertOrphans(
     if (name.endsWith(` of ${program?.name}`) || isExempt('nameless-orphan', { hasEndedInMove }))
       missing.delete(name)
   }
+  for (const name of missing) {
+    const hasEndedInMove = expectedOrphans.get(name)?.observed.isMoving === true
+    if (isExempt('ended-in-move', { hasEndedInMove })) missing.delete(name)
+  }
   if (missing.size === 0) return
   throw new Violation('programs', `the orphans ${[...missing]} or their programs are unknown`)
 }

@@ -38,6 +38,7 @@ export class AgentPair {
   readonly #served: ServedProgram
   #isOver = false
   #hasReportedLoss = false
+  #confirms = 0
 
   constructor(setup: PairSetup, pid: number) {
     const { name, addresses, neighbours, clock } = setup
@@ -123,12 +124,16 @@ export class AgentPair {
     })
   }
 
+  /** The gate may release the `confirm` of an abandoned failover together with the next. The last one counts. */
   #assertCovered(leasedUntil: Instant): void {
+    const confirm = ++this.#confirms
     const { holds, deadline } = this.client
     if (!holds || this.program.isKilled) return
     if (deadline <= Math.max(leasedUntil, performance.now())) return
     const message = `trusts until ${deadline}, and its next node has promised until ${leasedUntil}`
-    this.#setup.clock.after(0, () => fail(`${this.#setup.name} ${message}`))
+    this.#setup.clock.after(0, () => {
+      if (confirm === this.#confirms) fail(`${this.#setup.name} ${message}`)
+    })
   }
 }
 

@@ -29,6 +29,8 @@ interface ObservedTraffic {
   isMoving: boolean
   /** True from the `ticket` of a first session until the next `pong`. */
   isOpening?: boolean
+  /** The secret of its newest session. */
+  secret?: string | undefined
   /** When a grant last came to a session that had no full extension. */
   unregisteredGrantAt: Instant
   /** For the names that a job watches, the secrets of the sessions that have requested them. */

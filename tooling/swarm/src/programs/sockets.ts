@@ -162,6 +162,7 @@ export class Socket implements Channel {
   }
 
   #onTicket(): void {
+    this.process.observed.secret = this.secret
     this.#sockets.leases.set(this.secret, this.#lease)
     if (this.isOfBranch) this.#world.counts.branches += 1
     else this.process.observed.isOpening = true
@@ -173,7 +174,9 @@ export class Socket implements Channel {
     this.#sockets.leases.set(this.secret, this.#lease)
     this.#noteMoving(true)
     this.process.observed.move.resolve()
-    this.process.observed.onConfirm?.(this.#lease.until)
+    // An earlier session may still fail over to deliver its `close`.
+    if (hasLedger || this.secret === this.process.observed.secret)
+      this.process.observed.onConfirm?.(this.#lease.until)
   }
 
   #noteMoving(isMoving: boolean): void {

@@ -151,6 +151,8 @@ describe('skipped where the store is not installed', () => {
           service.add()
         await service.goesOn()
       }
+      // A starved newcomer may report a wait: its neighbours have noted a write since its read.
+      const awaitedAtStart = service.facts('awaits')
       while (service.running.length > 1) {
         const [killed, ...stopped] = service.running.slice(
           0,
@@ -164,7 +166,7 @@ describe('skipped where the store is not installed', () => {
       }
       service.expectNoHarm()
       // At least half of the replicas were left after each kill, so nobody had to wait for the outage time.
-      expect(service.facts('awaits')).toEqual([])
+      expect(service.facts('awaits')).toEqual(awaitedAtStart)
       await service.running[0].stop('SIGKILL')
       service.add()
       service.add()

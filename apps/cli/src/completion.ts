@@ -84,7 +84,7 @@ async function answer(
   if (last.startsWith('-')) return undefined
   if (name === 'shell' || (name === 'run' && operands === 1)) return [FILES]
   if (operands > 0 || !TAKES_LOCK.includes(name)) return undefined
-  const { lockNames } = await import('./commands/lock-names.ts')
+  const { lockNames } = await import('./commands/queries/lock-names.ts')
   return [...(await lockNames(last, values)), NO_FILES]
 }
 

@@ -5,12 +5,12 @@ import { Command, CommanderError, Option } from 'commander'
 import { readAccess } from './access/access.ts'
 import { type GlobalOptions, inAnyCase, terminalFor, withAccess } from './access/global-options.ts'
 import { ignoredVariables } from './access/ignored-variables.ts'
-import { addAgent } from './commands/agent-command.ts'
-import { addCertify } from './commands/certify-command.ts'
-import type { LocksFlags } from './commands/locks-flags.ts'
+import { addCertify } from './commands/certify/certify-command.ts'
 import { addClusterCommands, addOperatorCommands, wideFlag } from './commands/operator-commands.ts'
-import { addRun } from './commands/run/command.ts'
-import { addUserCommands } from './commands/user-commands.ts'
+import type { LocksFlags } from './commands/queries/locks-flags.ts'
+import { addAgent } from './commands/servers/agent-command.ts'
+import { addRun } from './commands/use/run/command.ts'
+import { addUserCommands } from './commands/users/user-commands.ts'
 import { addCompletion } from './completion.ts'
 import { groupCommands, helpLayout } from './help.ts'
 import { EXIT, ExitError, exitCodeHelp } from './io/exit-code.ts'
@@ -125,7 +125,7 @@ function addLocks(program: Command, onExitCode: OnExitCode): void {
     .option(...wideFlag)
     .action(async (flags: GlobalOptions & LocksFlags) => {
       const access = await readAccess({ ...flags, discovery: 'use' }, process.env)
-      const { locks } = await import('./commands/locks.ts')
+      const { locks } = await import('./commands/inspect/locks.ts')
       onExitCode(await locks({ access, terminal: terminalFor(flags), flags }))
     })
 }
@@ -136,7 +136,7 @@ function addShell(program: Command, onExitCode: OnExitCode): void {
     .argument('[file]', 'a script; without one, the shell reads standard input')
     .option('--space <name>', 'the lockspace of names that are given without one', 'default')
     .action(async (file: string | undefined, flags: GlobalOptions & { readonly space: string }) => {
-      const { isInteractive, shell } = await import('./commands/shell.ts')
+      const { isInteractive, shell } = await import('./commands/use/shell.ts')
       const { space, json = false } = flags
       const discovery = isInteractive({ file, json }) ? 'use' : undefined
       const access = await readAccess({ ...flags, discovery }, process.env)
@@ -169,7 +169,7 @@ function addUp(program: Command, command: string, onExitCode: OnExitCode): void 
       const ignored = ignoredVariables(process.env, [])
       if (ignored !== undefined) warnOn(json)(ignored)
       assertNodesCanRun('up')
-      const { up } = await import('./commands/up.ts')
+      const { up } = await import('./commands/use/up.ts')
       onExitCode(
         await up({
           nodes: wholeNumber('--nodes', nodes, 1, 9),
@@ -197,7 +197,7 @@ function addNode(program: Command, onExitCode: OnExitCode): Command {
     .option('--config <file>', 'a JSON file with the same settings (HOLDFAST_CONFIG)')
     .addOption(new Option('--end-with-stdin').hideHelp())
     .action(async (flags: Readonly<Record<string, string | boolean | undefined>>) => {
-      const { node } = await import('./commands/node.ts')
+      const { node } = await import('./commands/servers/node.ts')
       onExitCode(await node(flags))
     })
 }
@@ -219,7 +219,7 @@ function addForceNewCluster(program: Command, onExitCode: OnExitCode): void {
     .option('--yes', 'do not ask for a confirmation')
     .option('--json', 'for programs: JSON on both streams')
     .action(async ({ dataDir, yes = false, json = false }: ForceNewClusterFlags) => {
-      const { forceNewCluster } = await import('./commands/force-new-cluster.ts')
+      const { forceNewCluster } = await import('./commands/maintain/force-new-cluster.ts')
       onExitCode(
         await forceNewCluster({ dataDir: readPath(dataDir), yes, terminal: terminalFor({ json }) }),
       )

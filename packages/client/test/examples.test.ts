@@ -12,9 +12,9 @@ import { depositInCluster } from '../examples/web-locks.ts'
 import { whoWaits } from '../examples/who-waits.ts'
 import { cacheLock } from '../examples/whole-call.ts'
 import { type Cluster, createCluster } from '../src/cluster/cluster.ts'
-import { createEngineNode } from './engine-node.ts'
-import { createGenerousNode, type GenerousNode } from './generous-node.ts'
-import { turn } from './setting.ts'
+import { createEngineNode } from './support/engine-node.ts'
+import { createGenerousNode, type GenerousNode } from './support/generous-node.ts'
+import { turn } from './support/setting.ts'
 
 let node: GenerousNode
 let cluster: Cluster

@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import type { Cluster } from '../src/cluster/cluster.ts'
 import { type LockManager, webLocks } from '../src/web-locks/index.ts'
-import { createEngineNode, type EngineNode } from './engine-node.ts'
-import { SeveralNodes } from './several-nodes.ts'
+import { createEngineNode, type EngineNode } from './support/engine-node.ts'
+import { SeveralNodes } from './support/several-nodes.ts'
 
 let node: EngineNode
 let clusters: Cluster[]

@@ -1,6 +1,6 @@
 import { expect, test, vi } from 'vitest'
-import { revokeOne } from '../src/schedules/operator-revokes.ts'
-import type { Stage } from '../src/schedules/stage.ts'
+import type { Stage } from '../src/schedules/script/stage.ts'
+import { revokeOne } from '../src/schedules/sessions/operator-revokes.ts'
 
 /** A node with one lock, and an operator who picks that lock or its whole session. */
 function revoke(given: { isOrphan: boolean; takesLock: boolean }) {

@@ -7,9 +7,9 @@ import { EXIT, exitCodeHelp } from '../io/exit-code.ts'
 import { OLD_TIMING_FIELDS } from '../io/old-names.ts'
 import type { Terminal } from '../io/terminal.ts'
 import { wholeNumber } from '../io/whole-number.ts'
-import type { ReleaseFlags } from './release.ts'
-import type { RevokeFlags } from './revoked-locks.ts'
-import type { WatchFlags } from './watch.ts'
+import type { WatchFlags } from './inspect/watch.ts'
+import type { ReleaseFlags } from './revoke/release.ts'
+import type { RevokeFlags } from './revoke/revoked-locks.ts'
 
 type OnExitCode = (code: number) => void
 
@@ -62,7 +62,7 @@ export function addClusterCommands(program: Command, onExitCode: OnExitCode): vo
   withAccess(program.command('members'))
     .description('show the members of the cluster')
     .action(async (flags: GlobalOptions) => {
-      const { members } = await import('./members.ts')
+      const { members } = await import('./inspect/members.ts')
       await view(flags, members)
     })
   for (const order of adminCommands) addAdminCommand(program, order, change)
@@ -71,7 +71,7 @@ export function addClusterCommands(program: Command, onExitCode: OnExitCode): vo
     .argument('[words...]', 'default, fast or wan, or single values, as in sessionTimeoutMs=10000')
     .addHelpText('after', timingHelp)
     .action(async (words: readonly string[], flags: GlobalOptions) => {
-      const { timing } = await import('./timing.ts')
+      const { timing } = await import('./maintain/timing.ts')
       const on = words.length === 0 ? view : change
       await on(flags, (cluster, terminal) => timing(cluster, words, terminal))
     })
@@ -84,7 +84,7 @@ function addViews(program: Command, on: On): void {
     )
     .option('--store <url>', 'ask a member of the cluster on this store')
     .action(async (flags: GlobalOptions) => {
-      const { status } = await import('./status.ts')
+      const { status } = await import('./inspect/status.ts')
       await on(flags, status)
     })
 
@@ -92,7 +92,7 @@ function addViews(program: Command, on: On): void {
     .description('show the connected programs, their nodes and the number of their locks')
     .option(...wideFlag)
     .action(async (flags: GlobalOptions) => {
-      const { sessions } = await import('./sessions.ts')
+      const { sessions } = await import('./inspect/sessions.ts')
       await on(flags, sessions)
     })
 
@@ -101,7 +101,7 @@ function addViews(program: Command, on: On): void {
     .argument(...namesArgument)
     .option(...spaceFlag)
     .action(async (names: readonly string[], flags: SpaceFlags) => {
-      const { show } = await import('./show.ts')
+      const { show } = await import('./inspect/show.ts')
       await on(flags, (cluster, terminal) => show(cluster, { names, ...flags }, terminal))
     })
 
@@ -110,7 +110,7 @@ function addViews(program: Command, on: On): void {
     .argument(...namesArgument)
     .option(...spaceFlag)
     .action(async (names: readonly string[], flags: SpaceFlags) => {
-      const { why } = await import('./why.ts')
+      const { why } = await import('./inspect/why.ts')
       await on(flags, (cluster, terminal) => why(cluster, { names, ...flags }, terminal))
     })
 
@@ -120,7 +120,7 @@ function addViews(program: Command, on: On): void {
     .option('--once', 'show it once')
     .option(...wideFlag)
     .action(async (flags: GlobalOptions & WatchFlags) => {
-      const { watch } = await import('./watch.ts')
+      const { watch } = await import('./inspect/watch.ts')
       await on(flags, (cluster, terminal) => watch(cluster, flags, terminal))
     })
 }
@@ -132,7 +132,7 @@ function addConsole(program: Command, on: On): void {
     .action(async (flags: GlobalOptions & { readonly port?: string }) => {
       const port =
         flags.port === undefined ? undefined : wholeNumber('--port', flags.port, 0, 65_535)
-      const { serveConsole } = await import('./console.ts')
+      const { serveConsole } = await import('./inspect/console.ts')
       await on(flags, (cluster, terminal) => serveConsole(cluster, port, terminal))
     })
 }
@@ -183,7 +183,7 @@ function addAdminCommand(
     .argument(...words)
     .action(async (text: string, flags: GlobalOptions) => {
       const order = `${name} ${text}`
-      const { runAdminCommand } = await import('./admin-command.ts')
+      const { runAdminCommand } = await import('./maintain/admin-command.ts')
       await on(flags, async (cluster, terminal) => {
         await runAdminCommand(cluster, order, terminal)
         terminal.tell(done(text), { order })
@@ -200,7 +200,7 @@ function addActions(program: Command, on: On): void {
     .option(...yesFlag)
     .addHelpText('after', exitCodeHelp)
     .action(async (session: string, flags: GlobalOptions & RevokeFlags) => {
-      const { endSession } = await import('./end-session.ts')
+      const { endSession } = await import('./revoke/end-session.ts')
       await on(flags, (cluster, terminal) => endSession(cluster, { ...flags, session }, terminal))
     })
 
@@ -213,7 +213,7 @@ function addActions(program: Command, on: On): void {
     .option(...yesFlag)
     .addHelpText('after', exitCodeHelp)
     .action(async (names: readonly string[], flags: SpaceFlags & ReleaseFlags) => {
-      const { release } = await import('./release.ts')
+      const { release } = await import('./revoke/release.ts')
       await on(flags, (cluster, terminal) => release(cluster, { ...flags, names }, terminal))
     })
 
@@ -221,7 +221,7 @@ function addActions(program: Command, on: On): void {
     .description('before a planned restart: keep new locks from a node, and wait until it has none')
     .argument('<node>', 'its name, as `members` shows it')
     .action(async (node: string, flags: GlobalOptions) => {
-      const { drain } = await import('./drain.ts')
+      const { drain } = await import('./maintain/drain.ts')
       await on(flags, (cluster, terminal) => drain(cluster, node, terminal))
     })
 }

@@ -4,8 +4,8 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import getPort from 'get-port'
 import { expect, onTestFinished, test } from 'vitest'
-import { folderOfTest } from '../folder.ts'
-import { command, isOnDemand, SOURCE, startCommand, watch } from '../running.ts'
+import { folderOfTest } from '../support/folder.ts'
+import { command, isOnDemand, SOURCE, startCommand, watch } from '../support/running.ts'
 import { find } from './servers.ts'
 
 async function startNode(store: string, cwd: string) {

@@ -5,7 +5,7 @@ import { chownSync, readFileSync, utimesSync } from 'node:fs'
 import { DatabaseSync } from 'node:sqlite'
 import getPort from 'get-port'
 import { expect, onTestFinished, test } from 'vitest'
-import { SOURCE, watch } from '../running.ts'
+import { SOURCE, watch } from '../support/running.ts'
 import { programOf, sourceOf } from './programs.ts'
 import { find, newFolder, startPostgres, urlAt } from './servers.ts'
 
@@ -107,7 +107,7 @@ withNamespaces(
     import { createServer } from 'node:net'
     import { embed } from 'holdfast/node'
     import { sqlite } from 'holdfast/store-sqlite'
-    import { holdfast } from '${sourceOf('apps/cli/test/in-process.ts')}'
+    import { holdfast } from '${sourceOf('apps/cli/test/support/in-process.ts')}'
     async function start(name, more) {
       const options = { name, listen: { port: 0 }, timing: 'wan', quickStart: true, ...more }
       const cluster = await embed({ store: sqlite(name + '.db'), ...options })

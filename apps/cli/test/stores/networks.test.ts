@@ -4,8 +4,8 @@ import { spawn, spawnSync } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { folderOfTest } from '../folder.ts'
-import { command, SOURCE, watch } from '../running.ts'
+import { folderOfTest } from '../support/folder.ts'
+import { command, SOURCE, watch } from '../support/running.ts'
 import { find } from './servers.ts'
 
 const sourceOf = (path: string) => new URL(`../../../../${path}/src/index.ts`, import.meta.url)

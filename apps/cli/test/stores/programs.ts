@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { onTestFinished } from 'vitest'
-import { type Running, SOURCE, watch } from '../running.ts'
+import { type Running, SOURCE, watch } from '../support/running.ts'
 import { newFolder } from './servers.ts'
 
 export const sourceOf = (path: string) => new URL(`../../../../${path}`, import.meta.url).href

@@ -18,7 +18,7 @@ import { delimiter, dirname, join } from 'node:path'
 import { json } from 'node:stream/consumers'
 import getPort from 'get-port'
 import { expect, onTestFinished, test } from 'vitest'
-import { isOnDemand } from '../running.ts'
+import { isOnDemand } from '../support/running.ts'
 
 const folders = [
   ...String(process.env['PATH']).split(delimiter),

@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { onTestFinished } from 'vitest'
-import { SOURCE } from '../running.ts'
+import { SOURCE } from '../support/running.ts'
 
 export async function startReplica(url: string, folder: string, options = {}) {
   const args = [SOURCE, join(import.meta.dirname, 'job-replica.ts'), url, JSON.stringify(options)]

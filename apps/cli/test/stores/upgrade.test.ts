@@ -7,7 +7,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { connect } from '@holdfast/client'
 import getPort from 'get-port'
 import { afterAll, beforeAll, describe, expect, onTestFinished } from 'vitest'
-import { command, isOnDemand, SOURCE, watch } from '../running.ts'
+import { command, isOnDemand, SOURCE, watch } from '../support/running.ts'
 import { checkOut, hasCommit } from '../upgrade/checkout.ts'
 import { needs, newFolder, startEtcdCluster, startPostgres, urlAt } from './servers.ts'
 

@@ -1,7 +1,7 @@
 import { LockDeadlockError } from '@holdfast/client'
 import { fileLocks } from '@holdfast/client/files'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { MemoryNodes, patient } from '../memory-nodes.ts'
+import { MemoryNodes, patient } from '../support/memory-nodes.ts'
 
 const nodes = new MemoryNodes()
 let clusters = []

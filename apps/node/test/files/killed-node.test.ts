@@ -8,9 +8,9 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { connect } from '@holdfast/client'
 import getPort from 'get-port'
 import { expect, onTestFinished, test } from 'vitest'
-import { folderOfTest } from '../folder.ts'
-import { startNodeProcess } from '../node-process.ts'
-import { isSweep } from '../sweep.ts'
+import { folderOfTest } from '../support/folder.ts'
+import { startNodeProcess } from '../support/node-process.ts'
+import { isSweep } from '../support/sweep.ts'
 
 const [clientToken, peerToken] = ['a-token-for-the-clients', 'a-token-for-the-nodes']
 

@@ -5,8 +5,8 @@ import { join } from 'node:path'
 import { fileLocks } from '@holdfast/client/files'
 import { createRandom } from '@holdfast/primitives'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { MemoryNodes, patient } from '../memory-nodes.ts'
-import { isSweep } from '../sweep.ts'
+import { MemoryNodes, patient } from '../support/memory-nodes.ts'
+import { isSweep } from '../support/sweep.ts'
 
 const hasKernel = spawnSync('python3', ['-c', 'from fcntl import F_OFD_SETLK']).status === 0
 const OWNERS = 4

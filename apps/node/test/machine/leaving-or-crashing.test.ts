@@ -3,7 +3,7 @@
 import type { MembershipTiming } from '@holdfast/membership'
 import { TIMINGS } from '@holdfast/membership/internal'
 import { describe, expect, test } from 'vitest'
-import { isSweep } from '../sweep.ts'
+import { isSweep } from '../support/sweep.ts'
 import { MachineCluster } from './cluster.ts'
 
 const names = ['n1', 'n2', 'n3']

@@ -1,7 +1,7 @@
 /** A rolling restart invalidates no value block, whatever calls are in flight. */
 import { createRandom } from '@holdfast/primitives'
 import { expect, test } from 'vitest'
-import { isSweep } from '../sweep.ts'
+import { isSweep } from '../support/sweep.ts'
 import { MachineCluster } from './cluster.ts'
 import { Program } from './program.ts'
 

@@ -5,7 +5,7 @@ import { expect, test } from 'vitest'
 import { readUsers } from '../../src/rights/access-file.ts'
 import { accessFileAt } from '../../src/rights/edit-file.ts'
 import { tokenIdOf } from '../../src/rights/users.ts'
-import { folderOfTest } from '../folder.ts'
+import { folderOfTest } from '../support/folder.ts'
 
 const secret = 'a-secret-of-many-letters'
 const fileWith = (second: string): string =>

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto'
 import { expect, test } from 'vitest'
 import { tokenIdOf } from '../../src/rights/users.ts'
-import { connectRaw } from '../raw-client.ts'
+import { connectRaw } from '../support/raw-client.ts'
 import { billing, ops, startTeams, startThree, tokenOf } from './teams.ts'
 
 const single = { ...billing, quota: { sessions: 1 } }

@@ -6,7 +6,7 @@ import { expect, test } from 'vitest'
 import { authorize } from '../../src/rights/authorize.ts'
 import { visibleTo } from '../../src/rights/redact.ts'
 import { User } from '../../src/rights/user.ts'
-import { attachRaw } from '../raw-client.ts'
+import { attachRaw } from '../support/raw-client.ts'
 import { billing, dashboard, ops, payroll, startTeams, tokenOf, user } from './teams.ts'
 
 const salary = new TextEncoder().encode('salary')

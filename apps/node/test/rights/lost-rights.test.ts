@@ -5,7 +5,7 @@ import { webLocks } from '@holdfast/client/web-locks'
 import { expect, test } from 'vitest'
 import { LostRights } from '../../src/rights/lost-rights.ts'
 import { User } from '../../src/rights/user.ts'
-import { attachRaw, connectRaw } from '../raw-client.ts'
+import { attachRaw, connectRaw } from '../support/raw-client.ts'
 import { dashboard, ops, startTeams, startThree, tokenOf, user } from './teams.ts'
 
 const before = user('team', { lock: ['own', 'lost', 'files', 'web-locks'] })

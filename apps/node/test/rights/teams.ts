@@ -4,7 +4,7 @@ import { connect } from '@holdfast/client'
 import { TIMING_DEFAULT } from '@holdfast/membership'
 import { onTestFinished } from 'vitest'
 import { createNode, type NodeEvent, type NodeOptions } from '../../src/index.ts'
-import { folderOfTest } from '../folder.ts'
+import { folderOfTest } from '../support/folder.ts'
 
 export const tokenOf = (name: string): string => `the-secret-token-of-${name}`
 export const user = (name: string, rights = {}) => ({ name, tokens: [tokenOf(name)], ...rights })

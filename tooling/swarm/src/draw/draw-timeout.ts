@@ -1,6 +1,6 @@
 import { createRandom } from '@holdfast/primitives'
-import { withTimeout } from '../schedules/schedule.ts'
 import { findSchedule } from '../schedules/schedules.ts'
+import { withTimeout } from '../schedules/script/schedule.ts'
 import type { SwarmOptions } from '../world/options.ts'
 
 /** Gives half of the worlds a session timeout. In a third of those with random faults, an operator changes it. */

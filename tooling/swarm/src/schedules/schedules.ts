@@ -1,32 +1,16 @@
-import { acceptorRestarts } from './acceptor-restarts.ts'
-import { branchNodeFails } from './branch-node-fails.ts'
-import { busyOperator } from './busy-operator.ts'
-import { busyRecovery } from './busy-recovery.ts'
-import { commitToWitnessLost } from './commit-to-witness-lost.ts'
-import { deafToViews } from './deaf-to-views.ts'
 import {
   allDisksForget,
   founderForgetsFirst,
   majorityLost,
   survivorMissedOrder,
-} from './disasters.ts'
-import { eagerClient } from './eager-client.ts'
-import { electorateMoves } from './electorate-moves.ts'
-import { firstNodeLost } from './first-node-lost.ts'
-import { forPrograms } from './for-programs.ts'
-import { forgetfulInTurn } from './forgetful-in-turn.ts'
-import { allCrashInGrace, allCrashOnStore, recordLostInGrace, viewInGrace } from './grace.ts'
-import { greedyClient } from './greedy-client.ts'
-import { joinDuringIsolation } from './join-during-isolation.ts'
-import { lateJoin } from './late-join.ts'
-import { leaderDiesAtCommit } from './leader-dies-at-commit.ts'
-import { linkLags } from './link-lags.ts'
-import { loneMoves } from './lone-moves.ts'
-import { longLoops, sideRenewals } from './long-loops.ts'
-import { longSteps, longStepsInFaults } from './long-steps.ts'
-import { loopersWithDisks } from './loopers-with-disks.ts'
-import { lyingClient } from './lying-client.ts'
-import { manyMembers } from './many-members.ts'
+} from './bootstrap/disasters.ts'
+import { firstNodeLost } from './bootstrap/first-node-lost.ts'
+import { namesakeBehindACut } from './bootstrap/namesake-behind-a-cut.ts'
+import { triedAlone } from './bootstrap/tried-alone.ts'
+import { branchNodeFails } from './failover/branch-node-fails.ts'
+import { loneMoves } from './failover/lone-moves.ts'
+import { lyingClient } from './failover/lying-client.ts'
+import { manyMembers } from './failover/many-members.ts'
 import {
   answersDieWithNode,
   clientsDieInMoves,
@@ -37,7 +21,7 @@ import {
   newcomerUnknown,
   nextNodeLost,
   recordsComeLate,
-} from './move-races.ts'
+} from './failover/move-races.ts'
 import {
   brokenMoves,
   estatesComeLate,
@@ -50,16 +34,42 @@ import {
   oneNodeFails,
   rollingRestarts,
   slowMoves,
-} from './moves.ts'
-import { namesComeAndGo } from './names-come-and-go.ts'
-import { namesakeBehindACut } from './namesake-behind-a-cut.ts'
-import { operatorRevokes, orphansRevoked } from './operator-revokes.ts'
-import { patientShutdown } from './patient-shutdown.ts'
-import { promiseShortened } from './promise-shortened.ts'
-import { quietConversions, quietRanges, quietRings } from './quiet.ts'
-import { quietCrowd } from './quiet-crowd.ts'
-import { rangesLoseMasters } from './ranges-lose-masters.ts'
-import { restartUnnoticed } from './restart-unnoticed.ts'
+} from './failover/moves.ts'
+import { patientShutdown } from './failover/patient-shutdown.ts'
+import { clientsCloseInMoves, moveNeverEnds, nodeLeftBehind } from './failover/troubled-moves.ts'
+import { commitToWitnessLost } from './leases/commit-to-witness-lost.ts'
+import { deafToViews } from './leases/deaf-to-views.ts'
+import { electorateMoves } from './leases/electorate-moves.ts'
+import { joinDuringIsolation } from './leases/join-during-isolation.ts'
+import { lateJoin } from './leases/late-join.ts'
+import { promiseShortened } from './leases/promise-shortened.ts'
+import { retimedByRestarts } from './leases/retimed-by-restarts.ts'
+import { supportComesLate } from './leases/support-comes-late.ts'
+import { supportGoesAstray } from './leases/support-goes-astray.ts'
+import { tieBreakerMoves } from './leases/tie-breaker-moves.ts'
+import { witnessRestarts } from './leases/witness-restarts.ts'
+import { eagerClient } from './load/eager-client.ts'
+import { greedyClient } from './load/greedy-client.ts'
+import { namesComeAndGo } from './load/names-come-and-go.ts'
+import { quietConversions, quietRanges, quietRings } from './load/quiet.ts'
+import { quietCrowd } from './load/quiet-crowd.ts'
+import { forPrograms } from './programs/for-programs.ts'
+import { busyRecovery } from './recovery/busy-recovery.ts'
+import { linkLags } from './recovery/link-lags.ts'
+import { longSteps, longStepsInFaults } from './recovery/long-steps.ts'
+import { rangesLoseMasters } from './recovery/ranges-lose-masters.ts'
+import { restartUnnoticed } from './recovery/restart-unnoticed.ts'
+import { shortMemory } from './recovery/short-memory.ts'
+import { skippedView } from './recovery/skipped-view.ts'
+import type { Schedule } from './script/schedule.ts'
+import {
+  allCrashInGrace,
+  allCrashOnStore,
+  recordLostInGrace,
+  viewInGrace,
+} from './sessions/grace.ts'
+import { longLoops, sideRenewals } from './sessions/long-loops.ts'
+import { operatorRevokes, orphansRevoked } from './sessions/operator-revokes.ts'
 import {
   crashesAlone,
   crashesTwiceAlone,
@@ -70,37 +80,32 @@ import {
   restoredAlone,
   upgradedAlone,
   writesWhileSaving,
-} from './restarts-alone.ts'
-import { retimedByRestarts } from './retimed-by-restarts.ts'
-import type { Schedule } from './schedule.ts'
-import { shortMemory } from './short-memory.ts'
-import { shrinksQuickly } from './shrinks-quickly.ts'
-import { skippedView } from './skipped-view.ts'
-import { sleepyClients } from './sleepy-clients.ts'
-import { someForgetful } from './some-forgetful.ts'
-import { storeCopies } from './store-copies.ts'
-import { storeDeaths } from './store-deaths.ts'
-import { earlyLeavers } from './store-early-leavers.ts'
-import { storeFailovers } from './store-failovers.ts'
-import { formerMembers } from './store-former-members.ts'
-import { storeRaces } from './store-races.ts'
-import { registerFaults } from './store-register.ts'
+} from './sessions/restarts-alone.ts'
+import { sleepyClients } from './sessions/sleepy-clients.ts'
+import { timeoutBounds } from './sessions/timeout-bounds.ts'
+import { timeoutRaces } from './sessions/timeout-races.ts'
+import { storeCopies } from './store/store-copies.ts'
+import { storeDeaths } from './store/store-deaths.ts'
+import { earlyLeavers } from './store/store-early-leavers.ts'
+import { storeFailovers } from './store/store-failovers.ts'
+import { formerMembers } from './store/store-former-members.ts'
+import { storeRaces } from './store/store-races.ts'
+import { registerFaults } from './store/store-register.ts'
 import {
   recordGoesBack,
   storeAway,
   storeFaultsDrawn,
   storeForgets,
   storeSlow,
-} from './store-worlds.ts'
-import { supportComesLate } from './support-comes-late.ts'
-import { supportGoesAstray } from './support-goes-astray.ts'
-import { tieBreakerMoves } from './tie-breaker-moves.ts'
-import { timeoutBounds } from './timeout-bounds.ts'
-import { timeoutRaces } from './timeout-races.ts'
-import { triedAlone } from './tried-alone.ts'
-import { clientsCloseInMoves, moveNeverEnds, nodeLeftBehind } from './troubled-moves.ts'
-import { votePassesOn } from './vote-passes-on.ts'
-import { witnessRestarts } from './witness-restarts.ts'
+} from './store/store-worlds.ts'
+import { acceptorRestarts } from './voters/acceptor-restarts.ts'
+import { busyOperator } from './voters/busy-operator.ts'
+import { forgetfulInTurn } from './voters/forgetful-in-turn.ts'
+import { leaderDiesAtCommit } from './voters/leader-dies-at-commit.ts'
+import { loopersWithDisks } from './voters/loopers-with-disks.ts'
+import { shrinksQuickly } from './voters/shrinks-quickly.ts'
+import { someForgetful } from './voters/some-forgetful.ts'
+import { votePassesOn } from './voters/vote-passes-on.ts'
 
 /** The hand-written scripts. A part of all seeds plays one of them. */
 export const schedules: readonly Schedule[] = [

@@ -61,6 +61,19 @@ export const layouts: Readonly<Record<string, Layers>> = {
   ],
   'apps/console/src': [['model', 'waits'], ['queries', 'page'], ['server']],
   'apps/cli/src': [['io'], ['access', 'processes'], ['shell', 'story', 'certify'], ['commands']],
+  'apps/cli/src/commands': [
+    ['queries'],
+    ['inspect'],
+    ['use', 'revoke', 'servers', 'maintain', 'users', 'certify'],
+  ],
+  'tooling/swarm/src/schedules': [
+    ['script'],
+    ['voters', 'bootstrap', 'leases', 'load'],
+    ['store', 'recovery'],
+    ['failover'],
+    ['sessions'],
+    ['programs'],
+  ],
   'tooling/swarm/src': [
     ['base'],
     ['checkers'],

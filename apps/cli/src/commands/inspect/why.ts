@@ -1,0 +1,134 @@
+/** `holdfast why`: explains why a lock is blocked by following its wait-for chain. */
+import type { Cluster, LockReport, SessionReport } from '@holdfast/client'
+import {
+  HOLDERS_MAX,
+  isAuxiliary,
+  type Path,
+  pathFrom,
+  readSemaphore,
+  rowKeyOf,
+  type Survey,
+  semaphoreOf,
+  sessionOf,
+  summaryOf,
+  WaitGraph,
+} from '@holdfast/console/internal'
+import { EXIT } from '../../io/exit-code.ts'
+import { wrap } from '../../io/fit-text.ts'
+import { type Terminal, toJson } from '../../io/terminal.ts'
+import { findLocks, untilKnown } from '../queries/find-locks.ts'
+import { connectionsOf, findSessions } from '../queries/find-sessions.ts'
+import { waitsIfKnown } from '../queries/find-waits.ts'
+import { addressOf, type NamedLock, resolveLock } from '../queries/named-lock.ts'
+import { explain, explainSemaphore, type Step } from './why-text.ts'
+
+/** How many steps are shown. */
+const STEPS_MAX = 32
+
+/**
+ * Explains why a lock cannot be granted by following the wait-for chain: who holds it, what that program
+ * waits for, and so on.
+ */
+export async function why(cluster: Cluster, named: NamedLock, terminal: Terminal): Promise<number> {
+  const { resource, shown, semaphore } = await resolveLock(cluster, named, terminal, {
+    withRecipes: true,
+  })
+  const [sessions, { limitedUser }] = await Promise.all([findSessions(cluster), cluster.status()])
+  const survey = await untilKnown(cluster, () => waitsIfKnown(cluster, sessions))
+  const locks = semaphore
+    ? await readSemaphore(semaphore, (filter) => findLocks(cluster, filter))
+    : (await findLocks(cluster, { resource })).map((lock) => survey.semaphores.mark(lock))
+  const path = follow(locks, survey, new WaitGraph(survey.waits, sessions))
+  const steps = path.steps.map((step) => ({
+    ...step,
+    ...stateOf(step.holder, sessions, limitedUser),
+  }))
+  const { isCircle } = path
+  if (terminal.json) {
+    const detailed = await Promise.all(steps.map((step) => withDetails(cluster, step)))
+    terminal.print(toJson({ steps: detailed, isCircle, semaphore: semaphore && summaryOf(locks) }))
+    return EXIT.ok
+  }
+  const { sentences, advice } =
+    (semaphore && !isCircle && explainSemaphore(locks)) ||
+    explain(steps, path, { shown, locks }, survey)
+  // The advice is a command, which stays in one line so that it can be copied.
+  const lines = sentences.flatMap((line) => wrap(line, terminal.screen))
+  terminal.print([...lines, ...(advice === undefined ? [] : [advice])].join('\n'))
+  return EXIT.ok
+}
+
+type Blocker = Omit<Step, 'isConnected' | 'isHidden'>
+
+/** Begins with the calls that wait for these locks. Without any, it begins with the oldest lock above NL. */
+function follow(
+  locks: readonly LockReport[],
+  survey: Survey,
+  graph: WaitGraph,
+): Omit<Path, 'steps'> & { readonly steps: readonly Blocker[] } {
+  const { waits, circles } = survey
+  const key = locks[0] && rowKeyOf(locks[0])
+  const starts = waits.filter(({ call }) => rowKeyOf(call) === key)
+  const ofWaiters = pathFrom(starts, graph, circles)
+  const holders = locks.filter((lock) => (lock.granted ?? 'NL') !== 'NL' && !isAuxiliary(lock))
+  const [holder] = holders.toSorted((a, b) => b.forMs - a.forMs)
+  const others = holders.length - 1
+  if (holder && semaphoreOf(holder) && !ofWaiters.isCircle)
+    return { steps: [{ holder, others }], isCircle: false }
+  if (ofWaiters.steps.length > 0 || holder === undefined)
+    return { ...ofWaiters, steps: stepsOf(ofWaiters, graph, survey) }
+  // A deadlock of other tasks of its program does not block this holder.
+  const path = pathFrom(
+    graph.leadsOf(holder),
+    graph,
+    graph.waitsOf(holder).length > 0 ? circles : [],
+  )
+  const first = { holder, others, ...waitOf(holder, path.steps[0]?.call ?? path.back, graph) }
+  return { ...path, steps: [first, ...stepsOf(path, graph, survey)] }
+}
+
+function stepsOf({ steps, back }: Path, graph: WaitGraph, survey: Survey): readonly Blocker[] {
+  return steps.slice(0, STEPS_MAX).map(({ call, blocker: holder }, at) => {
+    const { behind, holders = [] } = graph.waitOf(call) ?? {}
+    // A wait names only some of many holders.
+    const key = rowKeyOf(call)
+    const summary = survey.contended.find((one) => one.key === key)
+    const count = holders.length < HOLDERS_MAX ? holders.length : (summary?.holders ?? 0)
+    const others = Math.max(0, count - 1)
+    const wait = waitOf(holder, steps[at + 1]?.call ?? back, graph)
+    return { holder, ...(behind && { isAhead: true }), others, ...wait }
+  })
+}
+
+function waitOf(
+  holder: LockReport,
+  waitsFor: LockReport | undefined,
+  graph: WaitGraph,
+): Pick<Step, 'waitsFor' | 'isSameTask'> {
+  if (waitsFor === undefined) return {}
+  const isSameTask =
+    holder === waitsFor || graph.waitsOf(holder).some(({ call }) => call === waitsFor)
+  return { waitsFor, isSameTask }
+}
+
+async function withDetails(cluster: Cluster, step: Step): Promise<Step> {
+  const detailed = async (lock: LockReport): Promise<LockReport> => {
+    const filter = { resource: addressOf(lock.resource), session: sessionOf(lock), lock: lock.lock }
+    return (await findLocks(cluster, { ...filter, details: true }))[0] ?? lock
+  }
+  const holder = await detailed(step.holder)
+  return { ...step, holder, ...(step.waitsFor && { waitsFor: await detailed(step.waitsFor) }) }
+}
+
+/** A user does not see the sessions of all others, so such a session counts as connected. */
+function stateOf(
+  holder: LockReport,
+  sessions: readonly SessionReport[],
+  limitedUser: string | undefined,
+): Pick<Step, 'isConnected' | 'isHidden'> {
+  if (holder.orphan === true) return { isConnected: false }
+  if (sessions.some((one) => connectionsOf(one).includes(sessionOf(holder))))
+    return { isConnected: true }
+  const isHidden = limitedUser !== undefined && holder.program?.user === undefined
+  return isHidden ? { isConnected: true, isHidden } : { isConnected: false }
+}

@@ -1,0 +1,154 @@
+/** `holdfast release`: revokes one lock from all its holders, and frees its orphans. */
+import { CallRefusedError, type Cluster, type LockReport } from '@holdfast/client'
+import { reservedFor } from '@holdfast/client/internal'
+import { nameOfSession, sessionOf } from '@holdfast/console/internal'
+import { writeResource } from '@holdfast/lock-engine/internal/script'
+import { confirm } from '../../io/confirm.ts'
+import { EXIT, usageError } from '../../io/exit-code.ts'
+import type { Terminal } from '../../io/terminal.ts'
+import { idOf } from '../inspect/locks-table.ts'
+import { whoHas, whose } from '../inspect/show.ts'
+import { findLocks } from '../queries/find-locks.ts'
+import { type NamedLock, resolveLock } from '../queries/named-lock.ts'
+import {
+  ACK_TIMEOUT_MS,
+  assertReason,
+  describeOrphans,
+  findLookalikes,
+  listTargets,
+  namesOf,
+  REVOKE_TIMEOUT_MS,
+  type RevokeFlags,
+  reportStillHeld,
+  whileHeld,
+} from './revoked-locks.ts'
+
+export interface ReleaseFlags extends RevokeFlags {
+  readonly force?: boolean
+}
+
+/** Resolves with the exit code when the lock is free. */
+export async function release(
+  cluster: Cluster,
+  { reason, yes, force, ...named }: ReleaseFlags & NamedLock,
+  terminal: Terminal,
+): Promise<number> {
+  assertReason(reason)
+  const { resource, shown } = await resolveLock(cluster, named, terminal, { mayGuess: false })
+  const find = (): Promise<readonly LockReport[]> => findLocks(cluster, { resource })
+  const taken = await listTargets(find)
+  if (taken.locks.length === 0) {
+    terminal.tell(`no program holds ${shown}`, { event: 'free' })
+    return EXIT.ok
+  }
+  const who = taken.locks.map((lock) => `  ${whoHas(lock)}`)
+  if (force !== true) {
+    const sentence = taken.locks.every(reservedFor)
+      ? 'the lock is reserved, and that ends by itself. Only --force takes it from'
+      : 'the lock is held, and its program may still use it: add --force to take it from'
+    throw usageError([sentence, ...who])
+  }
+  const name = namesOf(taken.locks.slice(0, 1))
+  terminal.tell(`This takes ${name} from\n${who.join('\n')}`, { event: 'asked' })
+  if (yes !== true) await confirm(terminal)
+  const revoker = new Revoker(cluster, reason, terminal)
+  for await (const { left, waitedMs } of whileHeld(taken, find)) {
+    if (waitedMs >= REVOKE_TIMEOUT_MS)
+      return reportStillHeld(terminal, `${name} is still held.`, left)
+    for (const lock of left) await revoker.revoke(lock)
+    for (const locks of Map.groupBy(left, sessionOf).values()) await revoker.endIfSilent(locks)
+  }
+  const lookalikes = await findLookalikes(taken, find)
+  if (lookalikes.length > 0) {
+    const sentence = `The same program holds ${name} in another session now. To take that lock, repeat this command.`
+    terminal.tell(sentence, { event: 'held', sessions: lookalikes.map(sessionOf) })
+    return EXIT.busy
+  }
+  // After an adoption, the orphans below this lock no longer depend on it, so they may remain.
+  const orphans = (await findLocks(cluster, { resource, below: true })).filter(
+    ({ orphan }) => orphan,
+  )
+  const rest = orphans.length === 0 ? '' : `, but some locks stay as ${describeOrphans(orphans)}`
+  const fields = { event: 'free', orphans: orphans.map((one) => one.resource) }
+  terminal.tell(`done: the holders have lost ${name}${rest}`, fields)
+  return EXIT.ok
+}
+
+/** Requests the revocation of each lock until a node accepts it. */
+class Revoker {
+  readonly #cluster: Cluster
+  readonly #reason: string | undefined
+  readonly #terminal: Terminal
+  /** When a node agreed to revoke each lock, by `revocationKey`. */
+  readonly #agreedAt = new Map<string, number>()
+  /** How often the nodes have refused each lock, by `revocationKey`. */
+  readonly #refusals = new Map<string, number>()
+  readonly #silentSessions = new Set<string>()
+
+  constructor(cluster: Cluster, reason: string | undefined, terminal: Terminal) {
+    this.#cluster = cluster
+    this.#reason = reason
+    this.#terminal = terminal
+  }
+
+  async revoke(lock: LockReport): Promise<void> {
+    const key = revocationKey(lock)
+    if (this.#agreedAt.has(key)) return
+    try {
+      await this.#cluster.revoke(idOf(lock), this.#reason)
+      this.#agreedAt.set(key, performance.now())
+    } catch (error) {
+      if (!CallRefusedError.is(error)) throw error
+      const refusals = (this.#refusals.get(key) ?? 0) + 1
+      this.#refusals.set(key, refusals)
+      // The first refusal may only mean that the lock has just gone.
+      if (refusals !== 2) return
+      this.#terminal.tell(`${error.message}. This command waits.`, { event: 'waiting' })
+    }
+  }
+
+  /**
+   * A program blocked under `mayBlockMs` cannot acknowledge, yet its session stays alive, so only ending the
+   * session frees the locks. The operator's confirmation covers that only if the program loses nothing else.
+   */
+  async endIfSilent(taken: readonly LockReport[]): Promise<void> {
+    const lock = taken.find((one) => this.#isOverdue(one))
+    if (lock === undefined || this.#silentSessions.has(sessionOf(lock))) return
+    const session = sessionOf(lock)
+    this.#silentSessions.add(session)
+    const all = await findLocks(this.#cluster, { session })
+    const rest = all.filter((one) => !taken.some((gone) => gone.lock === one.lock))
+    if (rest.length === all.length) return
+    // An NL lock on an ancestor only serves as a parent, like the root of web locks.
+    const isParent = (one: LockReport): boolean =>
+      one.granted === 'NL' && one.queue === 'granted' && isBelow(lock, one)
+    const others = rest.filter((one) => !isBelow(one, lock) && !isParent(one))
+    const name = nameOfSession(lock)
+    const silence = `${whose(lock)} does not answer. Its session ${name}`
+    const fields = { event: 'no-answer', sessions: [session] }
+    if (others.length > 0) {
+      const advice = `This command waits. To take all these locks now: holdfast end-session ${name}`
+      this.#terminal.tell(`${silence} also holds or wants ${namesOf(others)}.\n${advice}`, fields)
+      return
+    }
+    this.#terminal.tell(`${silence} has no other lock, so this command ends it.`, fields)
+    await this.#cluster.revoke(session, this.#reason).catch((error: unknown) => {
+      // The session may have ended by itself meanwhile.
+      if (!CallRefusedError.is(error)) throw error
+    })
+  }
+
+  #isOverdue(lock: LockReport): boolean {
+    const agreedAt = this.#agreedAt.get(revocationKey(lock)) ?? Number.POSITIVE_INFINITY
+    return lock.orphan !== true && performance.now() - agreedAt >= ACK_TIMEOUT_MS
+  }
+}
+
+/** A lock that has moved, or has become an orphan, needs another revocation. */
+function revocationKey(lock: LockReport): string {
+  return lock.orphan === true ? `orphan ${idOf(lock)}` : idOf(lock)
+}
+
+function isBelow(lock: LockReport, above: LockReport): boolean {
+  return writeResource(lock.resource).startsWith(`${writeResource(above.resource)} > `)
+}

@@ -1,0 +1,136 @@
+/**
+ * Tracks the locks that an operator revokes until they are free, even if their session fails over to another
+ * node meanwhile.
+ */
+import { setTimeout as delay } from 'node:timers/promises'
+import type { LockReport } from '@holdfast/client'
+import { reservedFor } from '@holdfast/client/internal'
+import { lastingIdOf, nameOfSession, sessionOf, shownName } from '@holdfast/console/internal'
+import { EXIT, usageError } from '../../io/exit-code.ts'
+import { releaseCommand } from '../../io/format-lock.ts'
+import type { Terminal } from '../../io/terminal.ts'
+import { idOf } from '../inspect/locks-table.ts'
+import { isOtherProgram, isSameProgram } from '../queries/find-sessions.ts'
+
+/** How long a command waits for the locks, in ms. */
+export const REVOKE_TIMEOUT_MS = 30_000
+/**
+ * How long a program has to acknowledge a revocation, in ms. The locks of a silent one stay until its
+ * session times out, which takes at most 10 s.
+ */
+export const ACK_TIMEOUT_MS = 4_000
+/** How many locks a message names. */
+const NAMED_MAX = 10
+
+export interface RevokeFlags {
+  readonly reason?: string
+  readonly yes?: boolean
+}
+
+type Find = () => Promise<readonly LockReport[]>
+
+/** The granted locks that the operator has seen. */
+export interface RevocationTargets {
+  readonly locks: readonly LockReport[]
+  /** The requests that waited at that time. */
+  readonly waiting: readonly LockReport[]
+  /** When the command asked for the list. */
+  readonly listedAt: number
+}
+
+export async function listTargets(find: Find): Promise<RevocationTargets> {
+  const listedAt = performance.now()
+  const all = await find()
+  return { locks: all.filter(isGranted), waiting: all.filter((one) => !isGranted(one)), listedAt }
+}
+
+/** Polls `find`, and yields the revoked locks that are still held until none is left. */
+export async function* whileHeld(
+  { locks, listedAt }: RevocationTargets,
+  find: Find,
+): AsyncIterable<{ readonly left: readonly LockReport[]; readonly waitedMs: number }> {
+  const byNumber = Map.groupBy(locks, ({ lock }) => lock)
+  const since = performance.now()
+  for (let pauseMs = 20; ; pauseMs = Math.min(500, pauseMs * 2)) {
+    const found = (await find()).filter(isGranted)
+    const now = performance.now()
+    const left = found.filter((lock) =>
+      byNumber.get(lock.lock)?.some((taken) => isSameLock(lock, taken, now - listedAt)),
+    )
+    if (left.length === 0) return
+    yield { left, waitedMs: now - since }
+    await delay(pauseMs)
+  }
+}
+
+function isGranted({ granted }: LockReport): boolean {
+  return granted !== undefined
+}
+
+/**
+ * Compares two locks with the same number. A lock keeps its number across failover, so the session id
+ * decides. Older clients have no such id, and a later grant on another connection may reuse the number; but
+ * that grant has a new fencing token, and is newer than the operator's list.
+ */
+function isSameLock(lock: LockReport, taken: LockReport, listAgeMs: number): boolean {
+  if (sessionOf(lock) === sessionOf(taken)) return !isOtherProgram(lock, taken)
+  if (haveIds(lock, taken)) return lock.sessionId === taken.sessionId
+  if (!isAlike(lock, taken)) return false
+  return lock.forMs > listAgeMs || (lock.token !== undefined && lock.token === taken.token)
+}
+
+function haveIds(...locks: readonly LockReport[]): boolean {
+  return locks.every((lock) => lastingIdOf(lock) !== undefined)
+}
+
+function isAlike(lock: LockReport, taken: LockReport): boolean {
+  return (
+    lock.lock === taken.lock && isSameProgram(lock, taken) && namesOf([lock]) === namesOf([taken])
+  )
+}
+
+/**
+ * Locks of older clients that match a revoked lock in program, name and number. Each is either a new grant or
+ * has failed over: the operator must decide.
+ */
+export async function findLookalikes(
+  { locks, waiting }: RevocationTargets,
+  find: Find,
+): Promise<readonly LockReport[]> {
+  const waited = new Set(waiting.map(idOf))
+  const granted = (await find()).filter((lock) => isGranted(lock) && !waited.has(idOf(lock)))
+  return granted.filter((lock) =>
+    locks.some((taken) => !haveIds(lock, taken) && isAlike(lock, taken)),
+  )
+}
+
+export function assertReason(reason = ''): void {
+  if (reason.length > 1_000) throw usageError('--reason must have 1,000 characters at most')
+}
+
+export function namesOf(locks: readonly LockReport[]): string {
+  const names = locks.slice(0, NAMED_MAX).map(shownName)
+  const more = locks.length - names.length
+  return more > 0 ? `${names.join(', ')} and ${more} more` : names.join(', ')
+}
+
+/** Names the orphans, and the command that frees the first one that is no ticket or marker. */
+export function describeOrphans(orphans: readonly LockReport[]): string {
+  const abandoned = orphans.find((lock) => reservedFor(lock) === undefined)
+  if (abandoned === undefined)
+    return `tickets or markers, which end by themselves: ${namesOf(orphans)}`
+  return `orphans: ${namesOf(orphans)}. To free one: ${releaseCommand(abandoned.resource)}`
+}
+
+/** Reports that the locks are still held, and which commands would revoke them. Returns the exit code. */
+export function reportStillHeld(
+  terminal: Terminal,
+  lead: string,
+  left: readonly LockReport[],
+): number {
+  const sessions = [...new Set(left.map(sessionOf))]
+  const names = [...new Set(left.map(nameOfSession))]
+  const commands = names.map((session) => `holdfast end-session ${session}`).join('; ')
+  terminal.tell(`${lead} To go on: ${commands}`, { event: 'held', sessions })
+  return EXIT.busy
+}

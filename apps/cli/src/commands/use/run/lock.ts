@@ -1,0 +1,291 @@
+/** Waits for the lock of `holdfast run`, also while nodes restart and while the cluster has no majority. */
+import {
+  type Cluster,
+  ConnectError,
+  type Lock,
+  LockDeniedError,
+  LockLostError,
+  type NodeStatus,
+  SessionClosedError,
+} from '@holdfast/client'
+import { semaphore } from '@holdfast/client/recipes'
+import type { Access } from '../../../access/access.ts'
+import { openCluster } from '../../../access/open-cluster.ts'
+import { EXIT, ExitError } from '../../../io/exit-code.ts'
+import type { Terminal } from '../../../io/terminal.ts'
+import { after, delay } from '../../../io/timer.ts'
+import { describeTrouble } from '../../../io/trouble.ts'
+import type { RunOptions } from './options.ts'
+
+/** How long the command looks for a node by default, in ms. */
+const CONNECT_TIMEOUT_MS = 5_000
+/** After this wait the user gets an explanation, unless another program has the lock, in ms. */
+const SILENCE_MS = 2_000
+/** How long the command waits for a node's reason why nothing is granted, in ms. */
+const ANSWER_MS = 1_000
+
+/** The longest label of a lock, in characters. */
+const LABEL_MAX = 64
+
+/** The client has no connection. */
+const NO_NODE = { why: 'no node answers', help: 'start a node, or check its address' }
+/** The client has a connection, but cannot learn who has the lock. */
+const NO_ANSWER = { why: 'the cluster does not answer', help: 'see `holdfast status`' }
+
+export interface LockRequest {
+  readonly name: string
+  /** The name of the holder in lists of locks. */
+  readonly holder: string
+  readonly options: RunOptions
+  readonly access: Access
+  readonly terminal: Terminal
+  /** Ends the wait. */
+  readonly signal: AbortSignal
+}
+
+export interface LockOfRun {
+  readonly cluster: Cluster
+  readonly lock: Lock
+  readonly hasBackup: boolean
+}
+
+/**
+ * Waits for the lock. Rejects with the errors of `connect` and `acquire`, and with `ExitError` on timeout.
+ * The wait survives a node restart: only the initial connect gives up after a few seconds.
+ */
+export async function waitForLock(request: LockRequest): Promise<LockOfRun> {
+  const { noWait, waitMs = noWait ? CONNECT_TIMEOUT_MS : undefined } = request.options
+  const startedAt = performance.now()
+  const endsAt = startedAt + (waitMs ?? Number.POSITIVE_INFINITY)
+  for (let patienceMs = waitMs ?? CONNECT_TIMEOUT_MS; ; patienceMs = endsAt - performance.now()) {
+    const cluster = await connectWithNotice(request, patienceMs)
+    try {
+      const lock = await acquire(cluster, request, endsAt)
+      assertInTime(request, performance.now() - startedAt)
+      // A single-node cluster must persist the session, or a crash of the node would terminate the command.
+      const hasBackup = await lock.backUp()
+      request.signal.throwIfAborted()
+      return { cluster, lock, hasBackup }
+    } catch (error) {
+      await cluster.close()
+      if (!isOutage(error) || performance.now() >= endsAt) throw error
+    }
+  }
+}
+
+/** With `-n`, a free lock means that the job has not run. That holds only while another machine would still keep the lock. */
+function assertInTime({ name, options: { noWait, atLeastMs } }: LockRequest, tookMs: number): void {
+  if (!noWait || atLeastMs === 0 || tookMs <= Math.max(atLeastMs / 2, ANSWER_MS)) return
+  const sentence = `${name} was granted too late for --at-least, so the job may have run elsewhere; it does not run here`
+  throw new ExitError(sentence, { exitCode: EXIT.unavailable })
+}
+
+/** True when a new session may succeed. An operator's revocation is final, so it is no outage. */
+function isOutage(error: unknown): boolean {
+  if (LockLostError.is(error)) return error.reason !== 'revoked'
+  return ConnectError.is(error) || SessionClosedError.is(error)
+}
+
+async function connectWithNotice(
+  { holder, access, terminal, signal, options: { sessionTimeoutMs = Infinity } }: LockRequest,
+  patienceMs: number,
+): Promise<Cluster> {
+  const cancelNotice = after(SILENCE_MS, () =>
+    terminal.tell(`no node answers yet at ${access.addresses.join(', ')}`, { event: 'no-node' }),
+  )
+  try {
+    return await openCluster(access, { name: holder, patienceMs, signal, sessionTimeoutMs })
+  } finally {
+    cancelNotice()
+  }
+}
+
+async function acquire(cluster: Cluster, request: LockRequest, endsAt: number): Promise<Lock> {
+  const waiting = new AbortController()
+  // A free lock is taken, however little time is left.
+  const leftMs = endsAt - performance.now()
+  const stopWaiting = after(Math.max(leftMs, ANSWER_MS), () => waiting.abort(new TimeOver()))
+  void reportTrouble(cluster, request, waiting.signal).catch(() => undefined)
+  try {
+    const signal = AbortSignal.any([request.signal, waiting.signal])
+    if (leftMs >= ANSWER_MS) return await requestLock(cluster, request, signal)
+    return await tryThenWait(cluster, request, signal, endsAt)
+  } catch (error) {
+    const isOver = error instanceof TimeOver
+    if (!isOver && !isBusy(error)) throw error
+    const trouble = isOver ? await troubleError(cluster, request) : undefined
+    throw (
+      trouble ??
+      new NotGranted(isOver, request.options, await whoHasIt(cluster, request), { cause: error })
+    )
+  } finally {
+    stopWaiting()
+    waiting.abort()
+  }
+}
+
+/** Tries without queueing first, so that a short timeout cannot beat the grant of a free lock. */
+async function tryThenWait(
+  cluster: Cluster,
+  request: LockRequest,
+  signal: AbortSignal,
+  endsAt: number,
+): Promise<Lock> {
+  try {
+    return await requestLock(
+      cluster,
+      { ...request, options: { ...request.options, noWait: true } },
+      signal,
+    )
+  } catch (error) {
+    if (!isBusy(error) || request.options.noWait) throw error
+  }
+  const over = new AbortController()
+  const stop = after(endsAt - performance.now(), () => over.abort(new TimeOver()))
+  return await requestLock(cluster, request, AbortSignal.any([signal, over.signal])).finally(stop)
+}
+
+function isBusy(error: unknown): boolean {
+  return LockDeniedError.is(error) || error instanceof NoFreeSlot
+}
+
+async function requestLock(
+  cluster: Cluster,
+  { name, options }: LockRequest,
+  signal: AbortSignal,
+): Promise<Lock> {
+  const { space, mode, range, slots, noWait, inodeOf } = options
+  const lockspace = cluster.lockspace(space)
+  if (slots === undefined) {
+    const part = range === undefined ? {} : { range }
+    // As in `fileLocks`, a waiter blocks nobody.
+    const file = inodeOf === undefined ? {} : { anyOrder: true, label: labelOf(inodeOf) }
+    return lockspace.acquire(name, { mode, noQueue: noWait, signal, ...part, ...file })
+  }
+  const pool = semaphore(lockspace, name, { slots })
+  if (!noWait) return pool.acquire({ signal })
+  const free = await Promise.race([pool.tryAcquire(), delay(Number.POSITIVE_INFINITY, signal)])
+  if (free) return free
+  throw new NoFreeSlot()
+}
+
+/** The end of the path, so that operators see which file the inode is. */
+function labelOf(path: string): string {
+  return path.replaceAll('\ufeff', '').slice(-LABEL_MAX).toWellFormed() || 'a file'
+}
+
+/** All slots are taken. */
+class NoFreeSlot extends Error {
+  override readonly name = 'NoFreeSlot'
+}
+
+/** Another program has the lock. */
+export class NotGranted extends Error {
+  override readonly name = 'NotGranted'
+
+  constructor(
+    isOver: boolean,
+    { mode, slots }: RunOptions,
+    holder: string | undefined,
+    options: ErrorOptions,
+  ) {
+    const asked = slots === undefined ? mode : `one of ${slots} slots`
+    const message = `${isOver ? 'was not granted in time' : 'is busy'}: you asked for ${asked}`
+    super(holder === undefined ? message : `${message}; ${holder}`, options)
+  }
+}
+
+/** Describes the holder; `undefined` when the cluster does not answer soon. */
+async function whoHasIt(
+  cluster: Cluster,
+  { name, options }: LockRequest,
+): Promise<string | undefined> {
+  const { space, slots, mode, range } = options
+  const wanted = range === undefined ? { mode } : { mode, range }
+  // The holder of the first slot stands for all of them.
+  const answer = cluster.lockspace(space).whoHas(slots === undefined ? name : `${name}/1`, wanted)
+  return await answerSoon(answer)
+}
+
+/** The answer, or `undefined` when it fails or is late. The timer ends with the answer, so that the command can exit. */
+function answerSoon<Answer>(asking: Promise<Answer>): Promise<Answer | undefined> {
+  const { promise: late, resolve } = Promise.withResolvers<undefined>()
+  const stop = after(ANSWER_MS, () => resolve(undefined))
+  return Promise.race([asking.catch(() => undefined), late]).finally(stop)
+}
+
+/** The wait has reached the limit that the user set. */
+class TimeOver extends Error {
+  override readonly name = 'TimeOver'
+}
+
+/** Tells the user why nothing is granted, and again when the reason changes. */
+async function reportTrouble(
+  cluster: Cluster,
+  { name, terminal }: LockRequest,
+  signal: AbortSignal,
+): Promise<void> {
+  for (let lastReported = ''; ; ) {
+    await delay(SILENCE_MS, signal)
+    const trouble = troubleIn(await cluster.status())
+    const why = trouble?.why ?? ''
+    if (trouble !== undefined && why !== lastReported && !signal.aborted) {
+      terminal.tell(`${name} cannot be granted at the moment: ${why}`, {
+        event: 'trouble',
+        ...trouble,
+      })
+    }
+    lastReported = why
+  }
+}
+
+/**
+ * After a lock is lost, reports what is wrong with the cluster. The error itself only says that the session
+ * ended.
+ */
+export async function reportWhyLost(
+  cluster: Cluster,
+  lock: Lock,
+  terminal: Terminal,
+): Promise<void> {
+  const { reason } = lock.signal
+  if (!LockLostError.is(reason) || !isOutage(reason)) return
+  const trouble = (await answerSoon(cluster.status()))?.trouble
+  if (trouble === undefined) return
+  terminal.tell(`no lock can be granted now: ${describeTrouble(trouble)}`, {
+    event: 'trouble',
+    ...trouble,
+  })
+}
+
+/** The error when no lock at all can be granted at the moment; `undefined` otherwise. */
+async function troubleError(
+  cluster: Cluster,
+  request: LockRequest,
+): Promise<ExitError | undefined> {
+  const trouble = await troubleOf(cluster, request)
+  if (trouble === undefined) return undefined
+  const sentence = `${request.name} was not granted, because no lock can be granted now: ${trouble.why}. To help: ${trouble.help}`
+  return new ExitError(sentence, { exitCode: EXIT.unavailable })
+}
+
+async function troubleOf(cluster: Cluster, request: LockRequest): Promise<NodeStatus['trouble']> {
+  const status = await answerSoon(cluster.status())
+  // Silence must not count as a busy lock: with `-E 0` a job that ran nowhere would count as done.
+  const mayBeSilent = status === undefined || request.options.noWait
+  const isSilent = mayBeSilent && (await whoHasIt(cluster, request)) === undefined
+  if (cluster.node === undefined) return NO_NODE
+  const reported = status && troubleIn(status)
+  if (reported !== undefined) return reported
+  return isSilent ? NO_ANSWER : undefined
+}
+
+/** Why this node grants nothing. Draining counts, because the client would have left for another node if it knew one. */
+function troubleIn({ trouble, node, members }: NodeStatus): NodeStatus['trouble'] {
+  const isDrained = members.some((member) => member.node === node && member.state === 'drained')
+  if (trouble !== undefined || !isDrained) return trouble
+  return {
+    why: `${node} is drained, and grants no new locks`,
+    help: `give the address of another node too, or end the draining: holdfast resume ${node}`,
+  }
+}

@@ -1,0 +1,197 @@
+/** `holdfast run`: takes a lock, runs the command, and unlocks. */
+
+import { constants } from 'node:os'
+import {
+  ConnectError,
+  type Lock,
+  LockDeadlockError,
+  LockLostError,
+  LockQuotaError,
+  LockRefusedError,
+  nameOfText,
+  SessionClosedError,
+} from '@holdfast/client'
+import { visible } from '@holdfast/session/internal'
+import type { Access } from '../../../access/access.ts'
+import { EXIT, ExitError } from '../../../io/exit-code.ts'
+import { typedName } from '../../../io/format-lock.ts'
+import type { Terminal } from '../../../io/terminal.ts'
+import { delay } from '../../../io/timer.ts'
+import { printExitError } from '../../../io/warning.ts'
+import { withExactBytes } from '../../../processes/exact-bytes.ts'
+import type { Launch } from '../../../processes/root.ts'
+import { runChild } from './child.ts'
+import { openToLock, pathWarning } from './file.ts'
+import { NotGranted, reportWhyLost, waitForLock } from './lock.ts'
+import { holderName } from './name.ts'
+import { type RunFlags, type RunOptions, readRunFlags } from './options.ts'
+
+export interface RunRequest {
+  readonly name: string
+  readonly command: readonly string[]
+  readonly flags: RunFlags
+  readonly access: Access
+  readonly terminal: Terminal
+}
+
+/** Resolves with the exit code. */
+export async function run(request: RunRequest): Promise<number> {
+  const { command, flags, access, terminal } = request
+  const launch = withExactBytes(command, (sentence) =>
+    terminal.tell(sentence, { event: 'warning' }),
+  )
+  const given = readRunFlags(request.name, flags)
+  using file = given.inodeOf === undefined ? undefined : await openToLock(given.inodeOf)
+  const options = file === undefined ? given : { ...given, name: file.name, wholeName: file.name }
+  const { name, isVerbose } = options
+  if (flags.file !== true && file === undefined) warnOfPath(request, isVerbose)
+  // Without a handler, SIGUSR1 would open the debugger of Node.js.
+  const interruption = interruptible('SIGUSR1')
+  const { signal } = interruption
+  try {
+    const wanted = { name, holder: holderName(command), options, access, terminal, signal }
+    const { cluster, lock, hasBackup } = await waitForLock(wanted)
+    interruption.end()
+    if (isVerbose) reportGranted(terminal, lock, hasBackup)
+    try {
+      return await runUnder(lock, { launch, options, terminal })
+    } finally {
+      await reportWhyLost(cluster, lock, terminal)
+      // Unlocking a lost lock fails; the exit code already reports the loss.
+      await lock.unlock().catch(() => undefined)
+      await cluster.close()
+    }
+  } catch (error) {
+    // With `-E 0` a busy lock is no error, and cron would send a mail for each line.
+    const isQuiet = options.busyCode === EXIT.ok && !isVerbose && !terminal.json
+    if (error instanceof NotGranted && isQuiet) return EXIT.ok
+    throw signal.aborted ? signal.reason : explain(error, name, options)
+  } finally {
+    interruption.end()
+  }
+}
+
+function warnOfPath({ name, terminal }: RunRequest, isVerbose: boolean): void {
+  const warning = pathWarning(name, isVerbose || terminal.isLive)
+  if (warning !== undefined) terminal.tell(warning, { event: 'path-as-name' })
+}
+
+interface Job {
+  readonly launch: Launch
+  readonly options: RunOptions
+  readonly terminal: Terminal
+}
+
+async function runUnder(lock: Lock, { launch, options, terminal }: Job): Promise<number> {
+  const { command } = launch
+  const { name, wholeName, atLeastMs, graceMs, leavesRunning, isVerbose } = options
+  const since = performance.now()
+  // The handlers start here, so that a signal during the command also ends the wait of `--at-least`.
+  const interruption = interruptible()
+  const code = await runChild({
+    command,
+    environment: childEnvironment(launch, wholeName, lock),
+    lock,
+    graceMs,
+    leavesRunning,
+    onNotStarted: (error, exitCode) =>
+      printExitError(notStarted(error, command), exitCode, terminal.json),
+    onLost: () => reportLost(terminal, name, lock),
+    onLeftBehind: (processes) =>
+      terminal.tell(leftBehind(name, processes, lock), { event: 'left-behind', processes }),
+  }).catch((error: unknown) => {
+    interruption.end()
+    throw error
+  })
+  const end = AbortSignal.any([interruption.signal, lock.signal])
+  // With `--at-least`, a short job that starts on all machines runs on one of them.
+  const restMs = atLeastMs - (performance.now() - since)
+  if (restMs > 0) await delay(restMs, end).catch(() => undefined)
+  interruption.end()
+  if (isVerbose) {
+    const heldMs = Math.round(performance.now() - since)
+    terminal.tell(`held for ${heldMs} ms`, { event: 'ended', code })
+  }
+  return code
+}
+
+function reportGranted(terminal: Terminal, { token, name }: Lock, hasBackup: boolean): void {
+  const shown = token === undefined ? '' : ` with token ${token}`
+  const backup = hasBackup ? '; it survives a crash of its node' : ''
+  terminal.tell(`lock ${name} granted${shown}${backup}`, { event: 'granted', token, hasBackup })
+}
+
+function reportLost(terminal: Terminal, name: string, { signal }: Lock): void {
+  const { message, reason } = signal.reason as LockLostError
+  terminal.tell(`${visible(message)}; ending the command`, { event: 'lost', name, reason })
+}
+
+function notStarted({ code, message }: NodeJS.ErrnoException, command: readonly string[]): string {
+  const [file = ''] = command
+  if (code !== 'ENOENT') return `the command cannot be started: ${message}`
+  const hint = /\s/.test(file) ? `; for a line of the shell, write: sh -c '${file}'` : ''
+  return `there is no command "${file}"${hint}`
+}
+
+function leftBehind(name: string, processes: readonly number[], { held }: Lock): string {
+  const which = processes.length === 0 ? 'a process of it' : `process ${processes.join(', ')}`
+  const lock = held
+    ? `${name} stays locked until then (-o gives it back at once)`
+    : 'the lock is lost, so holdfast tries to kill it after the time of --grace'
+  return `the command has ended, but ${which} still runs: ${lock}`
+}
+
+/** The command keeps the caller's own variables, also a client token, because it may take locks itself. */
+function childEnvironment(launch: Launch, name: string, lock: Lock): NodeJS.ProcessEnv {
+  const environment: NodeJS.ProcessEnv = { ...launch.environment, HOLDFAST_LOCK: name }
+  delete environment['HOLDFAST_TOKEN']
+  if (lock.token !== undefined) environment['HOLDFAST_TOKEN'] = String(lock.token)
+  return environment
+}
+
+/** Lets a signal end the wait for the lock, and the command with it. */
+function interruptible(...more: readonly NodeJS.Signals[]): {
+  readonly signal: AbortSignal
+  end(): void
+} {
+  const controller = new AbortController()
+  const handlers = (['SIGINT', 'SIGTERM', 'SIGHUP', ...more] as const).map((name) => {
+    const code = EXIT.signalled + constants.signals[name]
+    const handler = (): void =>
+      controller.abort(new ExitError(`ended by ${name}`, { exitCode: code }))
+    process.on(name, handler)
+    return { name, handler }
+  })
+  return {
+    signal: controller.signal,
+    end() {
+      for (const { name, handler } of handlers) process.off(name, handler)
+    },
+  }
+}
+
+/** Maps an error to a message and an exit code. */
+function explain(error: unknown, name: string, options: RunOptions): unknown {
+  const { space, busyCode, slots, inodeOf } = options
+  const whereToLook = lookAt(slots === undefined ? name : `${name}/1`, space)
+  const because = (sentence: string, exitCode: number): ExitError =>
+    new ExitError(sentence, { exitCode, cause: error })
+  if (error instanceof NotGranted) {
+    return because(`${inodeOf ?? name} ${error.message}; ${whereToLook}`, busyCode)
+  }
+  if (LockDeadlockError.is(error)) return because(error.message, EXIT.deadlock)
+  if (LockRefusedError.is(error)) return because(error.message, EXIT.usage)
+  // The code of a busy lock would be wrong: with `-E 0` a job that ran nowhere would count as done.
+  if (LockQuotaError.is(error) || LockLostError.is(error)) {
+    return because(`the command was not started: ${error.message}`, EXIT.unavailable)
+  }
+  if (ConnectError.is(error) || SessionClosedError.is(error)) {
+    return because(error.message, EXIT.unavailable)
+  }
+  return error
+}
+
+function lookAt(name: string, space: string): string {
+  const resource = { space: nameOfText(space), name: nameOfText(name) }
+  return `see \`holdfast why ${typedName(resource)}\``
+}

@@ -1,0 +1,35 @@
+// @module-tag slow
+import { expect, test, vi } from 'vitest'
+import { run } from '../../src/commands/use/run/run.ts'
+
+vi.mock('../../src/access/open-cluster.ts', () => {
+  const never = () => new Promise(() => undefined)
+  const acquire = (name, { signal }) =>
+    new Promise((resolve, reject) => {
+      signal.addEventListener('abort', () => reject(signal.reason))
+      if (name === 'late') setTimeout(resolve, 1_100, {})
+    })
+  const lockspace = () => ({ acquire, whoHas: never })
+  return { openCluster: async () => ({ node: 'n1', status: never, lockspace, close: vi.fn() }) }
+})
+
+test('a node that falls silent is no busy lock, which `-E 0` would report as done', async () => {
+  const flags = { space: 'default', grace: '2s', wait: '0', nonblock: true, conflictExitCode: '0' }
+  const request = { name: 'job', command: ['true'], flags, access: {}, terminal: { tell: vi.fn() } }
+  await expect(run(request)).rejects.toMatchObject({ exitCode: 69 })
+})
+
+test('a grant that comes too late for `--at-least` does not run the job', async () => {
+  const flags = { space: 'default', grace: '2s', wait: '600', nonblock: true, atLeast: '2s' }
+  const request = {
+    name: 'late',
+    command: ['true'],
+    flags,
+    access: {},
+    terminal: { tell: vi.fn() },
+  }
+  await expect(run(request)).rejects.toMatchObject({
+    exitCode: 69,
+    message: expect.stringContaining('may have run elsewhere'),
+  })
+})

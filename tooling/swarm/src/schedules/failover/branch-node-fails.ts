@@ -1,0 +1,22 @@
+import type { Schedule } from '../script/schedule.ts'
+import { inRounds } from '../script/stage.ts'
+import { stagedOnStore } from '../store/store-worlds.ts'
+import { withMovingClients } from './moves.ts'
+
+/** Busy programs have a branch at each node. One node is partitioned from its peers, frozen or killed. Each lock must stay. */
+export const branchNodeFails: Schedule = inRounds({
+  name: 'branch-node-fails',
+  prepare(options) {
+    const world = options.seed % 3 === 0 ? stagedOnStore(options, 3) : withMovingClients(options)
+    return { ...world, faultMs: 7 * options.timing.promiseMs, mayLose: 'no lock', hasLeaders: true }
+  },
+  lengthInLeases: 6,
+  round(stage) {
+    const { promiseMs, random } = stage
+    const node = random.pick(stage.others())
+    const partition = (): void => stage.isolate(node)
+    const fail = random.pick([partition, partition, () => node.pause(), () => node.crash()])
+    stage.after(3 * promiseMs + random.below(Math.floor(promiseMs)), fail)
+    stage.atEnd(() => node.resume({ tick: 'before' }))
+  },
+})

@@ -1,0 +1,83 @@
+/**
+ * The failover schedules again, with many plain locks that are mostly alone on their names. Those stay compact
+ * over a move, and travel in batches. Chunks are tiny, so faults and other clients fall between them.
+ */
+import { optionNames, type WorkloadOptions } from '../../client/behaviours/workload.ts'
+import type { Schedule } from '../script/schedule.ts'
+import { epochOf, inRounds } from '../script/stage.ts'
+import {
+  entriesComeLate,
+  movesInRecovery,
+  nextNodeLost,
+  recordsComeLate,
+  viewsOvertakeRecords,
+  withFrequentMoves,
+} from './move-races.ts'
+import { brokenMoves, movesInFaults, oneNodeFails, rollingRestarts } from './moves.ts'
+import { clientsCloseInMoves } from './troubled-moves.ts'
+
+const plain = {
+  terms: Object.fromEntries(optionNames.map((name) => [name, 0])) as WorkloadOptions['terms'],
+  modes: ['EX', 'EX', 'PR'],
+  rangeShare: 0,
+  ownerShare: 0,
+  useValueShare: 10,
+  convertShare: 10,
+  noQueueShare: 70,
+} as const
+
+function withLoneLocks(schedule: Schedule): Schedule {
+  return {
+    ...schedule,
+    name: `lone-${schedule.name}`,
+    prepare(options) {
+      const world = schedule.prepare(options)
+      const { promiseMs } = world.timing
+      const clients = world.clients
+        .slice(0, 4)
+        .map((one, place) => ({ ...one, kind: 'worker' as const, place }))
+      const names = { spaces: ['a'], hotNames: 24 * clients.length, hotShare: 100, locksMax: 12 }
+      const pace = { thinkMs: promiseMs / 6, holdMs: 3 * promiseMs, closeShare: 1 }
+      const workload = { ...world.workload, ...plain, ...names, ...pace }
+      return { ...world, clients, workload, portion: Math.min(world.portion, 16) }
+    },
+  }
+}
+
+/** After every other restart one node takes no batches, like one of 0.2.0. */
+const rollbacks: Schedule = {
+  ...rollingRestarts,
+  name: 'rollbacks',
+  prepare: (options) => ({ ...rollingRestarts.prepare(options), downgrades: 'n3' }),
+}
+
+/** A master leaves before it has heard of some unlocks. So it hands over locks that no holder reports. */
+const unlocksMissTheLeaver: Schedule = inRounds({
+  name: 'unlocks-miss-the-leaver',
+  prepare: withFrequentMoves,
+  lengthInLeases: 4,
+  round(stage) {
+    const { promiseMs, random } = stage
+    const leaver = random.pick(stage.others())
+    stage.after(2 * promiseMs, () => {
+      const epoch = epochOf(leaver)
+      stage.loseLink({ to: leaver, until: () => epochOf(leaver) !== epoch })
+    })
+    stage.after(2.6 * promiseMs, () => leaver.give({ kind: 'leave' }))
+  },
+})
+
+export const loneMoves: readonly Schedule[] = [
+  oneNodeFails,
+  brokenMoves,
+  movesInFaults,
+  movesInRecovery,
+  nextNodeLost,
+  entriesComeLate,
+  rollingRestarts,
+  clientsCloseInMoves,
+  recordsComeLate,
+  viewsOvertakeRecords,
+  rollbacks,
+  unlocksMissTheLeaver,
+].map(withLoneLocks)

@@ -1,0 +1,103 @@
+/** Session failovers (moves) that do not end normally. None may produce two holders, or block the cluster. */
+import { missingRecovery } from '../../world/conditions.ts'
+import { NO_CUTS_MS } from '../../world/options.ts'
+import type { Schedule } from '../script/schedule.ts'
+import { inRounds, type Stage } from '../script/stage.ts'
+import { withFrequentMoves } from './move-races.ts'
+import { delayLink } from './moves.ts'
+
+/** As `limits.md` states it. */
+const MOVE_MS_MAX = 60_000
+/** How often a script polls for clients in failover, ms. */
+const POLL_MS = 2
+
+/**
+ * All clients run on the machines of their nodes. One node is partitioned from its peers, and grants until
+ * its lease expires.
+ */
+export const nodeLeftBehind: Schedule = inRounds({
+  name: 'node-left-behind',
+  prepare(options) {
+    const world = withFrequentMoves(options)
+    const names = { spaces: ['a'], hotNames: 2, hotShare: 100, modes: ['EX'] as const }
+    return { ...world, sessions: 'near', workload: { ...world.workload, ...names } }
+  },
+  takesGrace: true,
+  lengthInLeases: 4,
+  round(stage) {
+    const { promiseMs, random } = stage
+    stage.after(promiseMs + random.below(promiseMs), () =>
+      stage.isolate(random.pick(stage.others())),
+    )
+  },
+})
+
+/** Clients close their sessions while their failovers wait for a member. A node dies before or after that. */
+export const clientsCloseInMoves: Schedule = inRounds({
+  name: 'clients-close-in-moves',
+  prepare: withFrequentMoves,
+  takesGrace: true,
+  lengthInLeases: 4,
+  round(stage) {
+    const { promiseMs, random } = stage
+    closeMovers(stage)
+    stage.after(random.below(2 * promiseMs), () => delayLink(stage))
+    stage.after(random.below(3 * promiseMs), () => random.pick(stage.others()).crash())
+  },
+})
+
+function closeMovers(stage: Stage): void {
+  const { world, random } = stage
+  for (const { client } of world.workingClients)
+    if (client.isMoving && random.chance(1, 20)) client.later(0, () => client.close())
+  stage.after(POLL_MS, () => closeMovers(stage))
+}
+
+/**
+ * A proxy breaks each connection of one client in mid-failover. Then a node dies, and its resources must
+ * become available again.
+ */
+export const moveNeverEnds: Schedule = {
+  name: 'move-never-ends',
+  prepare(options) {
+    const world = withFrequentMoves(options)
+    const { promiseMs } = world.timing
+    // The world is long, so its clients are few and slow.
+    const workload = { ...world.workload, thinkMs: promiseMs, holdMs: 8 * promiseMs }
+    const faultMs = MOVE_MS_MAX + 2 * world.boundMs
+    const clients = world.clients.slice(0, 3)
+    return {
+      ...world,
+      clients,
+      workload,
+      faultMs,
+      connectionMs: NO_CUTS_MS,
+      tokensPerView: 2 ** 27,
+    }
+  },
+  run: (world, random) =>
+    inRounds({
+      ...moveNeverEnds,
+      lengthInLeases: world.options.faultMs / world.options.timing.promiseMs,
+      round: holdUpRecovery,
+    }).run(world, random),
+}
+
+function holdUpRecovery(stage: Stage): void {
+  const { world, random, promiseMs } = stage
+  const findHolder = () =>
+    world.workingClients.find(({ client }) =>
+      [...client.locks.values()].some((lock) => lock.granted !== undefined && !lock.unlocking),
+    )?.client
+  stage.when(
+    () => findHolder() !== undefined,
+    () => {
+      const client = findHolder()
+      client?.breakMoves(true)
+      stage.atEnd(() => client?.breakMoves(false))
+      const dying = random.pick(stage.others())
+      stage.after(promiseMs, () => dying.crash())
+      stage.expect(MOVE_MS_MAX + world.options.boundMs, () => missingRecovery(stage.others(dying)))
+    },
+  )
+}

@@ -1,0 +1,92 @@
+/** Scripts that need `--programs`. */
+import { rollingRestarts } from '../failover/moves.ts'
+import { runWithoutFaults, type Schedule } from '../script/schedule.ts'
+import { inRounds } from '../script/stage.ts'
+import { joinedWhileAlone, restartsAlone, upgradedAlone } from '../sessions/restarts-alone.ts'
+import { withReservations } from './reservations.ts'
+
+/** An operator keeps changing the access file, while sessions move. A user who loses one lockspace must lose nothing in the others. */
+const inRestarts: Schedule = {
+  ...rollingRestarts,
+  name: 'rights-in-restarts',
+  prepare: (options) => ({ ...rollingRestarts.prepare(options), hasAccessFile: true }),
+}
+
+/** Here the operator also removes whole users. */
+const inFaults: Schedule = {
+  name: 'rights-in-faults',
+  hasDrawnFaults: true,
+  prepare: (options) => ({ ...options, hasAccessFile: true }),
+  run: runWithoutFaults,
+}
+
+/** All programs hand locks over. No node fails, so each ticket must work exactly once. */
+const tickets: Schedule = {
+  ...rollingRestarts,
+  name: 'tickets-in-restarts',
+  prepare: (options) => ({ ...rollingRestarts.prepare(options), handsOver: true }),
+}
+
+/** A single node keeps its tickets through a graceful restart. A crash or a second node must revive none. */
+const ticketsAlone: readonly Schedule[] = [
+  {
+    ...upgradedAlone,
+    name: 'tickets-alone',
+    prepare: (options) => ({ ...upgradedAlone.prepare(options), reservations: 'kept' }),
+  },
+  inRounds({
+    name: 'tickets-killed-alone',
+    prepare: (options) => ({ ...restartsAlone.prepare(options), reservations: 'may be lost' }),
+    lengthInLeases: 6,
+    round(stage, node) {
+      const crashes = stage.world.counts.rounds % 2 === 0
+      // The programs first redeem some of the restored tickets.
+      stage.after(4 * stage.promiseMs, () =>
+        crashes ? stage.restart(node) : node.give({ kind: 'leave' }),
+      )
+    },
+  }),
+  {
+    ...joinedWhileAlone,
+    name: 'tickets-joined-alone',
+    prepare: (options) => ({ ...joinedWhileAlone.prepare(options), reservations: 'may be lost' }),
+  },
+]
+
+/** All programs nest their calls in any order. */
+const withTasks: readonly Schedule[] = [
+  {
+    ...rollingRestarts,
+    name: 'tasks-in-restarts',
+    prepare: (options) => ({ ...rollingRestarts.prepare(options), nestsCalls: true }),
+  },
+  {
+    ...inFaults,
+    name: 'tasks-in-faults',
+    prepare: (options) => ({ ...options, nestsCalls: true }),
+  },
+]
+
+const holdLimits: Schedule = {
+  ...rollingRestarts,
+  name: 'hold-limits-in-restarts',
+  prepare: (options) => ({ ...rollingRestarts.prepare(options), limitsHolds: true }),
+}
+
+/** The programs run only the job of this name, in which a callback may use up the lease. */
+const lateCallbacks: Schedule = {
+  ...inFaults,
+  name: 'late-callbacks',
+  prepare: (options) => options,
+}
+
+export const forPrograms: readonly Schedule[] = [
+  inRestarts,
+  inFaults,
+  tickets,
+  ...ticketsAlone,
+  ...withReservations,
+  ...withTasks,
+  holdLimits,
+  lateCallbacks,
+]

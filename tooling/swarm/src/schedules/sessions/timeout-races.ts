@@ -1,0 +1,249 @@
+/**
+ * A holder is silent under its extension, while the members that know of it come and go. `trusted-locks` fires if
+ * a recovery or a poll ends too soon.
+ */
+import { createRandom } from '@holdfast/primitives'
+import type { WorldNode } from '../../base/world-node.ts'
+import { Violation } from '../../checkers/checker.ts'
+import { changeTiming } from '../../faults/admin-commands.ts'
+import type { SwarmOptions } from '../../world/options.ts'
+import { Holder } from '../script/holder.ts'
+import { type Schedule, staged, voters, withTimeout } from '../script/schedule.ts'
+import { isActiveWithout, type PathFilter, type Stage } from '../script/stage.ts'
+import { cutFromStore, once, partition } from '../store/store-failovers.ts'
+import { OUTAGE, stagedOnStore } from '../store/store-worlds.ts'
+import { revokeOne } from './operator-revokes.ts'
+import { restartInTurn } from './timeout-bounds.ts'
+
+/** In lease durations. Longer than the default, so that several views fit into one wait. */
+const TIMEOUT = 8
+
+interface Race extends Stage {
+  /** The nodes, in a random rotation. */
+  readonly a: WorldNode
+  readonly b: WorldNode
+  readonly c: WorldNode
+  /** Runs the action so many lease durations from now. */
+  at(leases: number, action: () => void): void
+  /** The holder hangs until shortly before or after the end of its lease. These nodes restart meanwhile. */
+  silence(holder: Holder, ...restarted: readonly WorldNode[]): void
+}
+
+function threeNodes(options: SwarmOptions): SwarmOptions {
+  const isOnStore = createRandom(`${options.seed}/cluster`).chance(1, 3)
+  return isOnStore
+    ? stagedOnStore(options, 3, 0, { exclusiveName: true })
+    : staged(options, voters(3))
+}
+
+function race(name: string, play: (race: Race) => void, cluster = threeNodes): Schedule {
+  const prepare = (options: SwarmOptions): SwarmOptions => {
+    const clients = options.clients.filter(({ kind }) => kind === 'worker').slice(0, 2)
+    return withTimeout(cluster({ ...options, clients, leasesDiffer: false }), TIMEOUT)
+  }
+  return once(name, TIMEOUT + 5, prepare, (stage) => {
+    const { world, random, promiseMs } = stage
+    const first = random.below(3)
+    const node = (at: number): WorldNode =>
+      world.nodes[(first + at) % world.nodes.length] as WorldNode
+    play({
+      ...stage,
+      a: node(0),
+      b: node(1),
+      c: node(2),
+      at: (leases, action) => stage.after(leases * promiseMs, action),
+      silence({ client }, ...restarted) {
+        client.hang(TIMEOUT * promiseMs * random.pick([0.7, 1.1]))
+        for (const one of restarted) stage.restart(one)
+      },
+    })
+  })
+}
+
+/** The race begins when a holder at `a` has its locks and its extension. */
+function registered(name: string, play: (race: Race, holder: Holder) => void): Schedule {
+  return race(name, (stage) => {
+    const holder = new Holder(stage, stage.a, 'x')
+    stage.at(1, () => play(stage, holder))
+  })
+}
+
+function loseLinkFor(
+  { world, promiseMs, loseLink }: Stage,
+  path: PathFilter,
+  leases: number,
+): void {
+  const healsAt = world.simulation.now + leases * promiseMs
+  loseLink({ ...path, until: () => world.simulation.now > healsAt })
+}
+
+/** As `close()` of a real node. */
+function close(node: WorldNode): WorldNode {
+  if (node.state === 'down') return node
+  const record = node.machine?.lastRecord?.(node.localNow())
+  node.crash()
+  node.disk.record = record ?? node.disk.record
+  return node
+}
+
+export const timeoutRaces: readonly Schedule[] = [
+  registered('silent-holder', ({ a, random, isolate, silence }, holder) => {
+    silence(holder)
+    if (random.chance(2, 3)) isolate(a)
+  }),
+  // In the end only the next incarnation of `a` has the entry, which it has adopted.
+  registered('survivors-restart', ({ a, b, c, at, restart, silence }, holder) => {
+    silence(holder, a)
+    at(2, () => [b, c].forEach(restart))
+  }),
+  // Only `b` stays, and it knows the entry only from a list.
+  registered('only-a-joiner-survives', ({ a, b, c, at, restart, silence }, holder) => {
+    restart(b)
+    at(3, () => silence(holder, a, c))
+  }),
+  registered('all-restart-in-silence', ({ a, b, c, at, restart, silence }, holder) => {
+    silence(holder, a, b, c)
+    at(3.5, () => restart(b))
+  }),
+  registered('all-leave-in-silence', (stage, holder) => {
+    stage.silence(holder)
+    restartInTurn(stage, [stage.a, stage.b, stage.c])
+  }),
+  registered('all-stop-in-silence', ({ world, random, at, silence }, holder) => {
+    silence(holder)
+    for (const node of world.nodes) at(random.pick([0, 0, 0.2]), () => node.give({ kind: 'leave' }))
+  }),
+  registered('timeout-lowered', ({ a, world, random, at, restart, silence }, holder) => {
+    const { timing, timeoutMs = 0 } = world.options
+    silence(holder)
+    changeTiming(world, random, { ...timing, sessionTimeoutMs: random.pick([0, timeoutMs / 4]) })
+    at(random.pick([1, 3]), () => random.pick([[a], world.nodes]).forEach(restart))
+  }),
+  registered('revoked-in-silence', (stage, holder) => {
+    stage.silence(holder)
+    for (let count = 0; count < 6; count += 1) revokeOne(stage, false)
+    stage.at(1, () => stage.restart(stage.random.pick(stage.others())))
+  }),
+  registered('silent-after-move', ({ b, at, silence }, holder) => {
+    holder.moveTo(b)
+    at(1, () => silence(holder, b))
+  }),
+  // The `move` of route 2 reaches `a` after that of route 3. Then only `a` stays.
+  registered('moves-overtake', (stage, holder) => {
+    const { a, b, c, at, silence } = stage
+    loseLinkFor(stage, { from: b, to: a }, 1)
+    holder.moveTo(b)
+    at(0.5, () => holder.moveTo(c))
+    at(2.5, () => silence(holder, b, c))
+  }),
+  // The `move` of `b` reaches only `a`, and `b` dies. `c` could answer a poll, and then accepts the client.
+  registered('move-reaches-one', ({ a, b, c, at, when, loseLink }, holder) => {
+    loseLink({ from: b, to: c })
+    holder.moveTo(b)
+    at(0.4, () => b.crash())
+    when(
+      () => isActiveWithout(c, b),
+      () =>
+        at(0.3, () => {
+          loseLink({ from: c, to: a })
+          holder.moveTo(c)
+        }),
+    )
+  }),
+  // The same, but the client dies, too. No later view restarts the poll of `a`.
+  registered('move-dies-with-client', ({ b, c, at, restart, loseLink }, holder) => {
+    const { starts } = b
+    loseLink({ from: b, to: c, until: () => b.starts > starts })
+    holder.moveTo(b)
+    at(0.4, () => {
+      holder.client.crash(undefined)
+      restart(b)
+    })
+  }),
+  // The member that stays has missed the round.
+  race('registration-unheard', (stage) => {
+    const { a, b, c, at, silence } = stage
+    const holder = new Holder(stage, a, undefined)
+    const other = new Holder(stage, a, 'opens the lockspace', { outliveMs: undefined })
+    at(1, () => {
+      loseLinkFor(stage, { from: a, to: b }, 1)
+      if (other.client.trusted && holder.client.trusted) holder.lock('x')
+    })
+    at(1.9, () => silence(holder, a, c))
+  }),
+  // Keepalive pings neither renew the extension nor end it.
+  race('blocked-then-silent', (stage) => {
+    const { a, at, silence, promiseMs, world } = stage
+    const holder = new Holder(stage, a, 'x', { hasThread: true })
+    at(1, () => holder.client.block(2 * TIMEOUT * promiseMs))
+    at(1.8, () => silence(holder, a))
+    stage.after(promiseMs + (world.options.timeoutMs ?? 0), () => {
+      if (holder.client.trusted)
+        throw new Violation('session-timeout', 'a blocked program outlasts its timeout')
+    })
+  }),
+  // The session registers in a view that the store then loses.
+  race(
+    'registered-in-lost-view',
+    (stage) => {
+      const { a, b, c, at, when, world, silence } = stage
+      const { record } = world.store
+      const reachStandby = cutFromStore(stage, [b, c])
+      partition(stage, [a])
+      // Before its view is active, `a` goes on granting its own names, and the others still have their leases.
+      const isEarly = stage.random.chance(2, 3)
+      when(
+        () => a.machine?.view?.members.length === 1 && (isEarly || isActiveWithout(a, b)),
+        () => {
+          const holder = new Holder(stage, a, 'x')
+          at(0.5, () => {
+            silence(holder)
+            a.crash()
+            world.store.promote(record)
+            reachStandby()
+          })
+        },
+      )
+    },
+    (options) =>
+      stagedOnStore({ ...options, clients: [] }, 3, 0, {
+        hasTimeline: true,
+        aloneMs: OUTAGE * options.timing.promiseMs,
+      }),
+  ),
+  // All nodes close, twice. The second time, a holder relies on `a`, which may crash instead, or stay down.
+  race(
+    'clean-shutdown',
+    (stage) => {
+      const { a, b, c, at, random, restart, silence } = stage
+      for (const node of [a, b, c]) restart(close(node))
+      at(3, () => {
+        const holder = new Holder(stage, a, 'x')
+        at(1, () => {
+          holder.assertHolds('soon after a clean shutdown')
+          if (random.chance(1, 3)) a.crash()
+          silence(holder, ...[b, c, a].map(close).slice(0, random.pick([2, 3])))
+        })
+      })
+    },
+    (options) => staged({ ...options, clients: [] }, voters(3)),
+  ),
+  // The only voter crashes before or after its disk has the session.
+  race(
+    'registered-on-a-slow-disk',
+    (stage) => {
+      const { a, at, world, random, promiseMs, silence } = stage
+      const latency = { kind: 'constant', ms: promiseMs * random.pick([0.1, 2]) } as const
+      a.disk.setBehaviour({ latency, failurePerMille: random.pick([0, 1_000]) })
+      const holder = new Holder(stage, a, 'x')
+      at(0.8, () => {
+        a.disk.setBehaviour(world.options.disk)
+        silence(holder, a)
+      })
+    },
+    (options) => ({
+      ...staged(options, voters(1)),
+      nodeLimits: { ...options.nodeLimits, restartMs: 10_000 },
+    }),
+  ),
+]

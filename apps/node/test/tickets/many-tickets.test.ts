@@ -129,6 +129,9 @@ describe('voters', () => {
       .toSorted((a, b) => a.joined - b.joined || a.id - b.id)
       .map(({ node }) => nodes.find(({ name }) => name === node))
     const tickets = await fill(primary)
+    // Until the probation of the others is over, the primary has the only vote.
+    const votes = async () => (await other.status()).votes.total
+    await expect.poll(votes, { timeout: 120_000 }).toBe(3)
     await primary.close()
     await expectAll(other, tickets)
     await using cluster = await other.connect()

@@ -21,7 +21,8 @@ describe.each(['redlock', 'async-mutex', 'proper-lockfile', 'advisory-locks'])(
     const examples = [name, 'any-lock']
       .map((one) => read(`examples/switching/${one}.ts`))
       .join('\n')
-    const blocks = [...read(`guides/from-${name}.md`).matchAll(/^```ts\n(.*?)^```$/gms)]
+    const pages = read(`guides/from-${name}.md`) + read('guides/switching.md')
+    const blocks = [...pages.matchAll(/^```ts\n(.*?)^```$/gms)]
     const code = blocks.map(([, block]) => block.replace(/^\/\/.*\n/gm, '')).join('\n')
 
     test('each piece of code stands in the examples', () => {

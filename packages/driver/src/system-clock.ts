@@ -13,7 +13,7 @@ export function createSystemClock(): Clock {
   return {
     now: () => performance.now(),
     after: waitByTimer,
-    soon: (task) => void setImmediate(task),
+    soon: (callback) => void setImmediate(callback),
     readings() {
       hasBootClock ??= isUptimeFine()
       const monotonic = performance.now()

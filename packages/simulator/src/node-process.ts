@@ -323,7 +323,7 @@ class Node<Input, Output, Packet, Subject extends Machine<Input, Output>>
     invariant(this.#spins < SPIN_MAX, `the machine of ${this.name} asks for ticks without end`)
   }
 
-  /** Runs a task later, unless the current process has died by then. */
+  /** Runs a callback later, unless the current process has died by then. */
   #later(at: Instant, run: () => void): void {
     const { incarnation } = this
     this.#context.queue.push(at, () => {

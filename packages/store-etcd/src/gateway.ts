@@ -88,13 +88,13 @@ export class Gateway {
     }, signal)
   }
 
-  #enqueue<Result>(task: () => Promise<Result>, signal: AbortSignal): Promise<Result> {
+  #enqueue<Result>(operation: () => Promise<Result>, signal: AbortSignal): Promise<Result> {
     return new Promise((resolve, reject) => {
       const abort = (): void => reject(signal.reason)
       signal.throwIfAborted()
       signal.addEventListener('abort', abort)
       this.#queueTail = this.#queueTail
-        .then(task)
+        .then(operation)
         .then(resolve, reject)
         .finally(() => signal.removeEventListener('abort', abort))
     })

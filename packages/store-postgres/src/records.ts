@@ -25,11 +25,11 @@ export class Records {
     const { name, opening } = place
     if (swap && swap.expected === undefined && !this.#seen.has(cluster))
       await table.confirm(cluster, place, signal)
-    const { task, statements, secret } = swap
+    const { operation, statements, secret } = swap
       ? swapRecord(name, cluster, swap)
       : readRecord(name, cluster)
     const [answer] = await this.#connections.run<Answer>(
-      task,
+      operation,
       [...opening, ...statements],
       signal,
       secret,

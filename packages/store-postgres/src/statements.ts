@@ -20,12 +20,12 @@ const IS_WRITTEN = "'isWritten', (SELECT count(*) = 1 FROM done)"
 const ROLES = `'openTo', (SELECT ${OPEN_TO} FROM fit AS c)`
 
 export function readRecord(table: string, name: string): Transaction {
-  return { task: 'read', statements: [answerOf(table, [], [ROLES, recordsOf(table, name)])] }
+  return { operation: 'read', statements: [answerOf(table, [], [ROLES, recordsOf(table, name)])] }
 }
 
 export function swapRecord(table: string, name: string, swap: Swap): Transaction {
   const statement = answerOf(table, [changeOf(table, name, swap, SECRET)], [ROLES, IS_WRITTEN])
-  return { task: 'write', statements: [statement], secret: swap.text }
+  return { operation: 'write', statements: [statement], secret: swap.text }
 }
 
 /** Looks each slot up by its key, because a range of keys would depend on the collation. */
@@ -34,7 +34,7 @@ export function readRows(table: string, name: string, from: number, to: number):
     FROM generate_series(${Number(from)}, ${to - 1}) AS slot,
       LATERAL (SELECT record AS text FROM ${table} WHERE cluster = ${rowKey(name)} LIMIT 1) AS one
     WHERE text <> '') AS it)`
-  return { task: 'read', statements: [answerOf(table, [], [recordsOf(table, name), rows])] }
+  return { operation: 'read', statements: [answerOf(table, [], [recordsOf(table, name), rows])] }
 }
 
 /** A free slot keeps its row, because a node need not have the privilege DELETE. */
@@ -50,7 +50,7 @@ export function swapRows(
     FROM done, json_to_recordset(${SECRET}::json -> 1) AS it (slot int, text text)
     ON CONFLICT (cluster) DO UPDATE SET record = excluded.record, written = excluded.written)`
   return {
-    task: 'write',
+    operation: 'write',
     // A deferred trigger would escape the statement timeout.
     statements: ['SET CONSTRAINTS ALL IMMEDIATE', answerOf(table, [head, upsert], [IS_WRITTEN])],
     secret: JSON.stringify([swap.text, rows]),

@@ -8,7 +8,7 @@ const timers = process.getBuiltinModule('node:timers')
 const promises: typeof import('node:timers/promises') =
   process.getBuiltinModule('node:timers/promises')
 
-type Task = (...values: unknown[]) => void
+type Callback = (...values: unknown[]) => void
 type Delay = typeof promises.setTimeout
 type Names = 'setTimeout' | 'clearTimeout' | 'setInterval' | 'clearInterval' | 'setImmediate'
 
@@ -37,10 +37,10 @@ function substitutes(): RealTimers {
     real.wait.call(scheduler, ms, options).then(() => value)
   const start =
     (repeats: boolean) =>
-    (task: Task, ms = 1, ...values: unknown[]) =>
+    (callback: Callback, ms = 1, ...values: unknown[]) =>
       new Timer(
         (options) => delay(ms, undefined, options),
-        () => task(...values),
+        () => callback(...values),
         repeats,
       ).refresh()
   const clear = (timer?: Timer): void => timer?.close()
@@ -50,7 +50,7 @@ function substitutes(): RealTimers {
     clearTimeout: clear,
     setInterval: start(true),
     clearInterval: clear,
-    setImmediate: (task: Task) => void real.yield.call(scheduler).then(() => task()),
+    setImmediate: (callback: Callback) => void real.yield.call(scheduler).then(() => callback()),
     delay,
   } as unknown as RealTimers
 }
@@ -59,14 +59,14 @@ type Wait = (options: { readonly signal: AbortSignal; readonly ref: boolean }) =
 
 class Timer {
   readonly #wait: Wait
-  readonly #task: () => void
+  readonly #callback: () => void
   readonly #repeats: boolean
   #keepsAlive = true
   #waiting: AbortController | undefined
 
-  constructor(wait: Wait, task: () => void, repeats: boolean) {
+  constructor(wait: Wait, callback: () => void, repeats: boolean) {
     this.#wait = wait
-    this.#task = task
+    this.#callback = callback
     this.#repeats = repeats
   }
 
@@ -96,6 +96,6 @@ class Timer {
   #fire(): void {
     this.#waiting = undefined
     if (this.#repeats) this.refresh()
-    this.#task()
+    this.#callback()
   }
 }

@@ -149,12 +149,12 @@ export class TrialRun {
     }
   }
 
-  atEnd(task: () => unknown): void {
-    this.#cleanups.push(task)
+  atEnd(cleanup: () => unknown): void {
+    this.#cleanups.push(cleanup)
   }
 
   async end(): Promise<void> {
-    for (const task of this.#cleanups.toReversed()) await task()
+    for (const cleanup of this.#cleanups.toReversed()) await cleanup()
   }
 }
 

@@ -1,8 +1,8 @@
 /** Timers of any duration. Those of Node.js are limited to 24.8 days. */
 import { createSystemClock } from '@holdfast/driver'
 
-/** Calls `task` after `ms`, unless the returned function is called before. */
-export const after: (ms: number, task: () => void) => () => void = createSystemClock().after
+/** Calls `callback` after `ms`, unless the returned function is called before. */
+export const after: (ms: number, callback: () => void) => () => void = createSystemClock().after
 
 /** Resolves after `ms`. Rejects with the reason of the signal when that aborts first. */
 export function delay(ms: number, signal?: AbortSignal): Promise<void> {

@@ -15,11 +15,11 @@ const QUEUED_MS: Millis = 25
  */
 export class FlushScheduler {
   readonly #write: () => void
-  readonly #defer: (task: () => void) => void
+  readonly #defer: (callback: () => void) => void
   #isDue = false
   #timer: NodeJS.Timeout | undefined
 
-  constructor(write: () => void, defer: (task: () => void) => void = queueMicrotask) {
+  constructor(write: () => void, defer: (callback: () => void) => void = queueMicrotask) {
     this.#defer = defer
     this.#write = write
   }

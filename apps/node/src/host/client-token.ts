@@ -55,9 +55,9 @@ async function writeToken(path: string, token: string): Promise<void> {
   await folder.sync().finally(() => folder.close())
 }
 
-async function orStoreError<Value>(path: string, task: () => Promise<Value>): Promise<Value> {
+async function orStoreError<Value>(path: string, operation: () => Promise<Value>): Promise<Value> {
   try {
-    return await task()
+    return await operation()
   } catch (cause) {
     throw new NodeError(`${path}: ${messageOf(cause)}`, { code: 'store-unusable', cause })
   }

@@ -21,7 +21,7 @@ const borrowed: TimeoutClock[] = sharedValue('timeoutClocks', [])
 export const timeoutClock: TimeoutClock & { isReal(): boolean } = {
   isReal: () => borrowed.length === 0,
   now: () => (borrowed.at(-1) ?? realClock).now(),
-  wait: (ms, task) => (borrowed.at(-1) ?? realClock).wait(ms, task),
+  wait: (ms, callback) => (borrowed.at(-1) ?? realClock).wait(ms, callback),
 }
 
 /** Returns the function that ends the use of that clock. */

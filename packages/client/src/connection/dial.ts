@@ -12,8 +12,8 @@ import { type TlsSettings, webSocketTransport } from '@holdfast/transport-ws'
 import { readLoopbackToken } from '@holdfast/transport-ws/internal'
 import type { DeprecatedDialOptions } from '../base/deprecated.ts'
 import { type ConnectAttempt, ConnectError } from '../base/errors.ts'
+import { JobQueue } from '../base/job-queue.ts'
 import { backoffMs } from '../base/retry.ts'
-import { TaskQueue } from '../base/task-queue.ts'
 import { isAddress, isLocalAddress } from './addresses.ts'
 import { createChannelPort } from './channel-port.ts'
 import { DialOrder, type Seeker } from './dial-order.ts'
@@ -111,10 +111,10 @@ export function createPortOpener(
  * down until all of them fail.
  */
 const DIALS_MAX = 16
-const dials = new Map<string, TaskQueue>()
+const dials = new Map<string, JobQueue>()
 
-function dialQueueOf(address: string): TaskQueue {
-  const queue = dials.get(address) ?? new TaskQueue(DIALS_MAX)
+function dialQueueOf(address: string): JobQueue {
+  const queue = dials.get(address) ?? new JobQueue(DIALS_MAX)
   dials.set(address, queue)
   return queue
 }

@@ -76,14 +76,14 @@ export async function firstToAnswer(
 }
 
 /** Also counts turns of the event loop, so that an overloaded program does not blame the node for its own delay. */
-function afterHeadStart(waitMs: () => Millis, task: () => void): () => void {
+function afterHeadStart(waitMs: () => Millis, callback: () => void): () => void {
   const since = performance.now()
   let turns = 0
   const timer = setInterval(() => {
     turns += 1
     if (turns < TURNS_MIN || performance.now() - since < waitMs()) return
     clearInterval(timer)
-    task()
+    callback()
   }, POLL_MS)
   return () => clearInterval(timer)
 }

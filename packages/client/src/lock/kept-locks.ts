@@ -7,8 +7,8 @@
  *     unlock ───► does another program want it? ─ no ─► it stays cached, idle
  *                        └─ yes ─► an ordinary unlock
  *
- * While a kept lock is in use, another task of this program requests it from the node, like any other
- * program. So all tasks and programs wait in one queue, and the current use becomes the last one.
+ * While a kept lock is in use, another caller of this program requests it from the node, like any other
+ * program. So all callers and programs wait in one queue, and the current use becomes the last one.
  *
  * Invariant: tokens issued locally still rise across all holders. A kept lock with tokens is in PW or EX on
  * the whole resource, so no other program gets a token meanwhile. In CW or with a range, a concurrent writer
@@ -65,7 +65,7 @@ export class KeptLocks {
     this.#byKey.delete(keyOf(resource))
   }
 
-  /** Unlocks the kept locks of a lockspace that no task uses. */
+  /** Unlocks the kept locks of a lockspace that no caller uses. */
   unlockIdle(space: string): void {
     for (const lock of [...this.#byKey.values()])
       if (lock.resource.space === space) lock.unlockIdle()
@@ -78,7 +78,7 @@ export class KeptLock implements KeptLockLink {
   readonly #home: Session
   readonly #number: number
   readonly #mode: LockMode
-  /** The current use; `undefined` while no task uses the lock. */
+  /** The current use; `undefined` while no caller uses the lock. */
   #use: LockRecord | undefined
   /** `undefined` until the grant, and when the program keeps another lock of that name. */
   #uses: KeptUses | undefined

@@ -28,7 +28,7 @@ export function newLock(
 ): LockRecord {
   const parent = above === undefined ? undefined : parentOf(context, above)
   if (parent !== undefined) return parent.newChild(resource.name, mode)
-  // A kept lock that no task uses must not block this request.
+  // A kept lock that no caller uses must not block this request.
   context.manager.kept.find(resource)?.unlockIdle()
   return new LockRecord(session, resource, mode)
 }

@@ -20,7 +20,7 @@ import { limitHold } from '../lock/hold-limit.ts'
 import type { Lock } from '../lock/lock.ts'
 import type { AcquireOptions } from '../lock/request-options.ts'
 import type { Lockspace } from '../lockspace/lockspace.ts'
-import { runAsTask } from '../lockspace/task.ts'
+import { runThrottled } from '../lockspace/throttled-call.ts'
 import { beginTask, runTask, watchCall } from '../session/running-tasks.ts'
 import { bodyAndOptions, type HoldOptions, holdChecks } from './arguments.ts'
 import { acquireNested, runInsideRecipe } from './nested-calls.ts'
@@ -79,7 +79,7 @@ function inTurn<Result>(
   // The program may change its arguments while the call waits.
   const own = names.map((name) => (isUint8Array(name) ? Uint8Array.from(name) : name))
   const { mode, signal, timeoutMs, maxHoldMs, noDeadlockWait } = options
-  return runAsTask(lockspace, own[0] ?? '-', options, (left) =>
+  return runThrottled(lockspace, own[0] ?? '-', options, (left) =>
     takeAll(
       lockspace,
       own,

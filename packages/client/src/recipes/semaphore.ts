@@ -20,7 +20,7 @@ import { partsOf } from '../lock/joint-lock.ts'
 import type { Lock } from '../lock/lock.ts'
 import { traceFailure } from '../lock/traces.ts'
 import { type LockBody, type Lockspace, runUnder } from '../lockspace/lockspace.ts'
-import { runAsTask } from '../lockspace/task.ts'
+import { runThrottled } from '../lockspace/throttled-call.ts'
 import { watchCall } from '../session/running-tasks.ts'
 import { bodyAndOptions, type HoldOptions, holdChecks, type OptionsFirst } from './arguments.ts'
 import { runInsideRecipe, waitUnlessSelfBlocked } from './nested-calls.ts'
@@ -112,7 +112,7 @@ function acquire(slots: Slots, options: SlotOptions = {}): Promise<Lock> {
   } as const
   return waitUnlessSelfBlocked(wanted, options, (limit) => {
     const limits = { signal, timeoutMs, noDeadlockWait, ...limit } as WaitOptions
-    return runAsTask(lockspace, slots.name || '-', limits, (left) => {
+    return runThrottled(lockspace, slots.name || '-', limits, (left) => {
       const caller = { slots, weight, maxHoldMs, timeLeft: deadline({ ...limits, ...left }) }
       return rejecting(() => take(caller)).catch((error: unknown) => fail(slots, limits, error))
     })

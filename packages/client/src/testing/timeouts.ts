@@ -10,10 +10,10 @@ const TIMER_MS_MAX = 2 ** 31 - 1
 const OWN_CALL = Number.MAX_SAFE_INTEGER
 
 /** Waits with the current global timers. A delay beyond their maximum never fires. */
-export function waitAsProgram(ms: Millis, task: () => void): () => void {
+export function waitAsProgram(ms: Millis, callback: () => void): () => void {
   // The test may switch its fakes on or off before the wait ends.
   const { setTimeout, clearTimeout } = globalThis
-  const timer = ms > TIMER_MS_MAX ? undefined : setTimeout(task, Math.ceil(ms))
+  const timer = ms > TIMER_MS_MAX ? undefined : setTimeout(callback, Math.ceil(ms))
   return () => clearTimeout(timer)
 }
 

@@ -2,7 +2,7 @@ import type { Name } from '../base/name.ts'
 import { offAbort, onAbort } from '../base/on-abort.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import type { Lock } from '../lock/lock.ts'
-import { runAsTask } from '../lockspace/task.ts'
+import { runThrottled } from '../lockspace/throttled-call.ts'
 import { watchCall } from '../session/running-tasks.ts'
 import { type LockRequest, readRequest } from './arguments.ts'
 import { LockTree } from './lock-tree.ts'
@@ -33,7 +33,7 @@ export class ClusterLocks {
 
   #inTurn(request: LockRequest): Promise<unknown> {
     const limits = request.signal ? { signal: request.signal } : {}
-    return runAsTask(this.#tree.lockspace, '-', limits, () => this.#run(request))
+    return runThrottled(this.#tree.lockspace, '-', limits, () => this.#run(request))
   }
 
   async #run(request: LockRequest): Promise<unknown> {
@@ -83,7 +83,7 @@ export class ClusterLocks {
   }
 
   async query(): Promise<LockManagerSnapshot> {
-    const { reports, session } = await runAsTask(this.#tree.lockspace, '-', {}, () =>
+    const { reports, session } = await runThrottled(this.#tree.lockspace, '-', {}, () =>
       this.#tree.report(),
     )
     const names = new Map([...this.#open].map(({ name }) => [reportedName(name), name]))

@@ -1,6 +1,6 @@
 import { setImmediate } from 'node:timers/promises'
 import { expect, test, vi } from 'vitest'
-import { TaskQueue } from '../../src/base/task-queue.ts'
+import { JobQueue } from '../../src/base/job-queue.ts'
 import { firstToAnswer } from '../../src/connection/first-to-answer.ts'
 
 const never = () => new Promise<never>(() => undefined)
@@ -15,7 +15,7 @@ test('an address keeps its head start while it is busy with other dials', async 
 })
 
 test('an address is busy only while its backlog moves', async () => {
-  const queue = new TaskQueue(1)
+  const queue = new JobQueue(1)
   const isBusy = queue.watchBacklog()
   const tasks = [1, 2, 3].map(() => Promise.withResolvers<void>())
   const runs = tasks.map(({ promise }) => queue.run(() => promise, undefined))

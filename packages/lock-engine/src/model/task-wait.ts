@@ -1,4 +1,7 @@
-/** A client's report that a task awaits a call, and releases none of its locks until that call ends. */
+/**
+ * A task is a callback that runs under locks, such as the body of `request`. This is a client's report that a task
+ * awaits a call, and releases none of its locks until that call ends.
+ */
 export interface TaskWait {
   /** The waiting request or conversion. */
   readonly call: number

@@ -28,11 +28,11 @@ export interface Noted extends Queued<Noted> {
  *
  * - `new`, `repeated`: a session with room. A repeated request has lost its session.
  * - `bound`: only room, because it has its session, as below a parent.
- * - `task`: room that no request needs. So a recipe that has begun goes before new ones.
+ * - `throttled`: room that no request needs. So a recipe that has begun goes before new ones.
  * - `ending`: only its turn. The call has timed out or aborted, as a whole burst may.
  * - `clusterList`, `list`: one of `LISTS_MAX` slots. Without a quorum only lists over the cluster are stuck.
  */
-export type Lane = 'new' | 'repeated' | 'bound' | 'task' | 'ending' | ListLane
+export type Lane = 'new' | 'repeated' | 'bound' | 'throttled' | 'ending' | ListLane
 type ListLane = 'clusterList' | 'list'
 
 /** Half of what a node accepts by default, which leaves room for flushes and for other clients. */
@@ -46,7 +46,7 @@ export class Lanes {
     new: new Queue(),
     repeated: new Queue(),
     bound: new Queue(),
-    task: new Queue(),
+    throttled: new Queue(),
     ending: new Queue(),
     clusterList: new Queue(),
     list: new Queue(),
@@ -80,7 +80,7 @@ export class Lanes {
       this.of.ending.first ??
       this.#nextList('list') ??
       this.#nextList('clusterList') ??
-      (hasRoom ? (this.#nextRequest(hasSession) ?? this.of.task.first) : undefined)
+      (hasRoom ? (this.#nextRequest(hasSession) ?? this.of.throttled.first) : undefined)
     if (next === undefined) return undefined
     invariant(next.order <= (next.behind?.order ?? Infinity), 'U3: the older request begins first')
     if (next.lane === this.of.repeated) this.#rest = next

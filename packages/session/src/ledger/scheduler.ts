@@ -64,7 +64,7 @@ export class Scheduler {
   mayBegin(lane: Lane, hasSession: boolean): boolean {
     const { lanes } = this
     if (this.budget <= 0) return false
-    if (lane === 'task' || lane === 'ending') return lanes.of[lane].size === 0
+    if (lane === 'throttled' || lane === 'ending') return lanes.of[lane].size === 0
     const isBehind = lanes.size > 0 && (lanes.needsSession || lanes.of.bound.size > 0) // U3
     return (lane === 'bound' || (lane === 'new' && hasSession)) && !isBehind && this.#hasRoom
   }

@@ -22,7 +22,7 @@ const BUSY_SERVER = /^(55P03|57014|40)/
 
 interface Connection extends Link {
   /** What the connection does, or did last. */
-  task: keyof typeof LOST_MS
+  operation: keyof typeof LOST_MS
   /** When its last transaction or login began. */
   askedMs: number
   stopTimer?: () => void
@@ -45,17 +45,21 @@ export class Connections {
 
   /** Runs one transaction after all earlier ones, and returns its rows. `isWritten` in one marks a change. */
   run<Row>(
-    task: 'read' | 'write',
+    operation: 'read' | 'write',
     statements: readonly Statement[],
     signal: AbortSignal,
     secret?: string,
   ): Promise<Row[]> {
-    return this.use(task, (client) => transact(client, { task, statements, secret }), signal)
+    return this.use(
+      operation,
+      (client) => transact(client, { operation, statements, secret }),
+      signal,
+    )
   }
 
   /** Like `run`, for a function that runs the transaction. */
   use<Row>(
-    task: Transaction['task'],
+    operation: Transaction['operation'],
     execute: (client: Link['client']) => Promise<unknown[]>,
     signal: AbortSignal,
   ): Promise<Row[]> {
@@ -65,10 +69,10 @@ export class Connections {
       const connection = await this.#take(signal)
       if (signal.aborted) this.#keep(connection)
       signal.throwIfAborted()
-      connection.task = task
+      connection.operation = operation
       connection.askedMs = nowMs()
       const rows = await this.#awaitWork(connection, execute(connection.client), signal)
-      const hasWritten = task === 'write' && rows.some((row) => Object(row).isWritten === true)
+      const hasWritten = operation === 'write' && rows.some((row) => Object(row).isWritten === true)
       for (const other of this.#open) {
         if (other !== connection && other !== this.#kept && !mayWait(other, hasWritten))
           this.#drop(other)
@@ -141,8 +145,8 @@ export class Connections {
     return await until(newLink(this.#settings), signal)
   }
 
-  #add(link: Link, task: Connection['task']): Connection {
-    const connection: Connection = { ...link, task, askedMs: nowMs() }
+  #add(link: Link, operation: Connection['operation']): Connection {
+    const connection: Connection = { ...link, operation, askedMs: nowMs() }
     this.#open.add(connection)
     link.client.on('end', () => this.#drop(connection))
     return connection
@@ -186,7 +190,7 @@ export class Connections {
   #end(connection: Connection): void {
     if (!this.#open.has(connection)) return
     if (this.#kept === connection) this.#kept = undefined
-    connection.task = 'end'
+    connection.operation = 'end'
     this.#linger(connection)
     void connection.client.end()
   }
@@ -197,13 +201,13 @@ export class Connections {
     const isHealthy = BUSY_SERVER.test(codeOf(cause))
     this.#linger(connection)
     // dd-trace never reports a query on a closed client.
-    if (connection.task === 'login' || connection.socket.destroyed) this.#drop(connection)
+    if (connection.operation === 'login' || connection.socket.destroyed) this.#drop(connection)
     else
       connection.client.query('ROLLBACK').then(isHealthy ? () => this.#keep(connection) : end, end)
   }
 
   #linger(connection: Connection): void {
-    setIdleTimer(connection, LOST_MS[connection.task], () => {
+    setIdleTimer(connection, LOST_MS[connection.operation], () => {
       const [oldest] = this.#open
       if (connection !== oldest) this.#drop(connection)
     })
@@ -222,10 +226,10 @@ export class Connections {
  * Whether a backend may still be blocked although the server responds to others. A write may wait for a
  * standby indefinitely.
  */
-function mayWait({ task, askedMs }: Connection, hasWritten: boolean): boolean {
-  const isYoung = nowMs() < askedMs + LOST_MS[task]
-  if (task === 'renewal') return isYoung
-  return !hasWritten && (task === 'write' || (task === 'read' && isYoung))
+function mayWait({ operation, askedMs }: Connection, hasWritten: boolean): boolean {
+  const isYoung = nowMs() < askedMs + LOST_MS[operation]
+  if (operation === 'renewal') return isYoung
+  return !hasWritten && (operation === 'write' || (operation === 'read' && isYoung))
 }
 
 function nowMs(): number {

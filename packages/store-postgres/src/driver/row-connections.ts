@@ -33,10 +33,10 @@ export class RowConnections {
     if (this.#isSharing()) return await this.#runShared(transaction, signal)
     const limited = { ...transaction, timeoutMs: STATEMENT_MS.own }
     try {
-      return await this.#own.use(limited.task, (client) => transact(client, limited), signal)
+      return await this.#own.use(limited.operation, (client) => transact(client, limited), signal)
     } catch (error) {
       // A write may have happened. Any failed read counts, because a full pooler accepts the login and then waits.
-      if (transaction.task === 'write' && error !== this.#loginError) throw error
+      if (transaction.operation === 'write' && error !== this.#loginError) throw error
       this.#startSharing()
       return await this.#runShared(transaction, signal)
     } finally {
@@ -68,7 +68,7 @@ export class RowConnections {
       })
     const late = AbortSignal.timeout(SHARED_CALL_MS)
     const limit = AbortSignal.any([signal, late])
-    const rows = await this.#shared.use<Row>(transaction.task, execute, limit)
+    const rows = await this.#shared.use<Row>(transaction.operation, execute, limit)
     // This keeps `late` from being garbage-collected.
     late.throwIfAborted()
     if (refusal !== undefined) throw refusal

@@ -8,7 +8,7 @@ export type Statement = string
 export const SECRET = "current_setting('holdfast.secret')"
 
 export interface Transaction {
-  readonly task: 'read' | 'write'
+  readonly operation: 'read' | 'write'
   readonly statements: readonly Statement[]
   readonly secret?: string | undefined
   /** Replaces the default timeout of each statement. */
@@ -16,9 +16,9 @@ export interface Transaction {
 }
 
 /** Server-side timeouts bound every wait. They come first: even parsing blocks on a locked table. */
-function opening({ task, timeoutMs }: Transaction): string {
+function opening({ operation, timeoutMs }: Transaction): string {
   // A slow write must still succeed, because the members' leases depend on it.
-  const limit = task === 'write' ? '60s' : '5s'
+  const limit = operation === 'write' ? '60s' : '5s'
   return `BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL lock_timeout = '2s'; SET LOCAL statement_timeout = '${timeoutMs ?? limit}';
   SET LOCAL idle_in_transaction_session_timeout = '${limit}'; SET LOCAL client_min_messages = warning`
 }
@@ -45,8 +45,8 @@ export function literal(value: string | undefined): string {
  * standby, the server reports success with a warning, although a failover would lose the write.
  */
 export async function transact(client: Client, transaction: Transaction): Promise<unknown[]> {
-  const { task, statements, secret } = transaction
-  const isWrite = task === 'write'
+  const { operation, statements, secret } = transaction
+  const isWrite = operation === 'write'
   const all = [...statements, ...(isWrite ? [DURABLE] : []), 'COMMIT']
   if (secret === undefined) all.unshift(opening(transaction))
   else {

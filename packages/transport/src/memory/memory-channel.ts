@@ -13,8 +13,8 @@ export interface MemoryEnd {
   readonly channel: Channel
   readonly mailbox: Mailbox
   readonly local: PeerIdentity
-  /** Runs a task as soon as this end reads again. */
-  whenReading(task: () => void): void
+  /** Runs a callback as soon as this end reads again. */
+  whenReading(callback: () => void): void
   /** Closes this end, and tells the other one. */
   close(reason: string): void
 }
@@ -96,9 +96,9 @@ function createReading(mailbox: Mailbox, wires: MemoryWires): Reading {
   let paused = false
   let waiting: (() => void)[] = []
   return {
-    whenReading(task) {
-      if (paused) waiting.push(task)
-      else task()
+    whenReading(callback) {
+      if (paused) waiting.push(callback)
+      else callback()
     },
     pause() {
       paused = true
@@ -109,9 +109,9 @@ function createReading(mailbox: Mailbox, wires: MemoryWires): Reading {
       wires.next(() => {
         if (paused) return
         mailbox.resume()
-        const tasks = waiting
+        const callbacks = waiting
         waiting = []
-        for (const task of tasks) task()
+        for (const callback of callbacks) callback()
       })
     },
   }

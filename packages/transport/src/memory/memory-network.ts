@@ -27,36 +27,36 @@ export interface MemoryNetwork {
   setRule(rule: MemoryRule): void
 }
 
-interface Task {
+interface Callback {
   readonly turn: number
   readonly run: () => void
 }
 
 /** Creates a network without any process. Default: it loses nothing. */
 export function createMemoryNetwork(options: MemoryNetworkOptions = {}): MemoryNetwork {
-  const defer = options.defer ?? ((task) => void setImmediate(task))
+  const defer = options.defer ?? ((callback) => void setImmediate(callback))
   const listeners = new Map<string, MemoryTransport>()
   let rule: MemoryRule = options.rule ?? (() => [0])
   let addresses = 0
   let turn = 0
-  let tasks: Task[] = []
+  let callbacks: Callback[] = []
 
-  /** A turn runs the tasks that are due when it begins, in the order in which they were posted. */
+  /** A turn runs the callbacks that are due when it begins, in the order in which they were posted. */
   const runTurn = (): void => {
     turn += 1
-    const due = tasks.filter((task) => task.turn <= turn)
-    tasks = tasks.filter((task) => task.turn > turn)
-    if (tasks.length > 0) defer(runTurn)
-    for (const task of due) task.run()
+    const due = callbacks.filter((callback) => callback.turn <= turn)
+    callbacks = callbacks.filter((callback) => callback.turn > turn)
+    if (callbacks.length > 0) defer(runTurn)
+    for (const callback of due) callback.run()
   }
   const post = (delay: number, run: () => void): void => {
-    if (tasks.length === 0) defer(runTurn)
-    tasks.push({ turn: turn + 1 + delay, run })
+    if (callbacks.length === 0) defer(runTurn)
+    callbacks.push({ turn: turn + 1 + delay, run })
   }
 
   const wires: MemoryWires = {
     wait: options.wait,
-    next: (task) => post(0, task),
+    next: (callback) => post(0, callback),
     carry(frame, arrive) {
       for (const delay of rule(frame)) post(delay, arrive)
     },

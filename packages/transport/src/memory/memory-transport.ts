@@ -175,7 +175,7 @@ class MemoryTransportState implements Transport, MemoryTransport {
       opening.fail(new TransportError('closed', address, 'the transport is closed'))
     }
     for (const end of this.#ends) end.close('the transport is closed')
-    // When this task runs, all tasks that were posted before have run.
+    // When this callback runs, all callbacks that were posted before have run.
     await new Promise<void>((resolve) => this.#wires.next(resolve))
   }
 }

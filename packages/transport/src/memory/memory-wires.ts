@@ -19,8 +19,8 @@ export type MemoryRule = (frame: MemoryFrame) => readonly number[]
 /** The part that all transports of one network share. */
 export interface MemoryWires {
   readonly wait: Wait | undefined
-  /** Runs a task in the next turn, behind those that were posted before. */
-  next(task: () => void): void
+  /** Runs a callback in the next turn, behind those that were posted before. */
+  next(callback: () => void): void
   /** Runs `arrive` once for each copy that the rule lets through. */
   carry(frame: MemoryFrame, arrive: () => void): void
 }

@@ -29,9 +29,9 @@ export async function playSeeds(options: PoolOptions): Promise<void> {
           worker.disconnect()
           return
         }
-        const task: ToWorker = { seed: next, forced: options.forced }
+        const job: ToWorker = { seed: next, forced: options.forced }
         next += 1
-        worker.send(task)
+        worker.send(job)
       }
       worker.on('message', (message: FromWorker) => {
         if (message.kind === 'played' && !options.onResult(message)) stopped = true

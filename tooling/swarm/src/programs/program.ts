@@ -1,5 +1,5 @@
 /**
- * A simulated user program. It connects, runs some tasks concurrently, closes its cluster, and starts over.
+ * A simulated user program. It connects, runs some jobs concurrently, closes its cluster, and starts over.
  */
 import { type Cluster, type ConnectOptions, connect } from '@holdfast/client'
 import type { Random } from '@holdfast/primitives'

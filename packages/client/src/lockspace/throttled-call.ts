@@ -12,21 +12,21 @@ import type { LockspaceContext } from './lockspace-context.ts'
 type Steps<Result> = (left?: WaitOptions) => Promise<Result>
 
 /** Runs the steps now, or in a burst when the scheduler admits them. `name` is for the error of a timeout. */
-export function runAsTask<Result>(
+export function runThrottled<Result>(
   lockspace: Lockspace,
   name: Name,
   options: AcquireOptions,
   steps: Steps<Result>,
 ): Promise<Result> {
   const context = NamedLockspace.contextOf(lockspace)
-  if (!context || options.signal?.aborted || context.manager.takeTurn('task')) return steps()
-  return new Task(context, name, options, steps).start()
+  if (!context || options.signal?.aborted || context.manager.takeTurn('throttled')) return steps()
+  return new ThrottledCall(context, name, options, steps).start()
 }
 
-class Task<Result> extends WaitingCall<Result> {
+class ThrottledCall<Result> extends WaitingCall<Result> {
   /** With few in flight, the garbage of their steps dies in the young generation. */
   readonly weight = 16
-  readonly #scope = new AsyncResource('HoldfastTask')
+  readonly #scope = new AsyncResource('HoldfastThrottledCall')
   readonly #subject: LockSubject
   readonly #steps: Steps<Result>
 
@@ -44,7 +44,7 @@ class Task<Result> extends WaitingCall<Result> {
 
   start(): Promise<Result> {
     const outcome = this.wait(true)
-    this.noted = this.manager.note(this, 'task')
+    this.noted = this.manager.note(this, 'throttled')
     return outcome
   }
 

@@ -2,15 +2,15 @@ import { clearInterval, setInterval } from '@holdfast/transport/timers'
 import { offAbort, onAbort } from './on-abort.ts'
 
 /**
- * If no task resolves for this long, the next one starts anyway: the running ones may be waiting for a node
+ * If no job resolves for this long, the next one starts anyway: the running ones may be waiting for a node
  * that never answers.
  */
 const STALL_MS = 500
 
-/** Limits how many tasks run at a time. The others wait in a queue. */
-export class TaskQueue {
+/** Limits how many jobs run at a time. The others wait in a queue. */
+export class JobQueue {
   #free: number
-  /** How many tasks have resolved. It shows whether any task makes progress. */
+  /** How many jobs have resolved. It shows whether any job makes progress. */
   #done = 0
   readonly #waiting = new Set<() => void>()
 
@@ -19,10 +19,10 @@ export class TaskQueue {
   }
 
   /**
-   * Runs the task in its turn, and settles with its outcome. Rejects with the signal's reason when the signal
+   * Runs the job in its turn, and settles with its outcome. Rejects with the signal's reason when the signal
    * aborts before that turn.
    */
-  async run<Value>(task: () => Promise<Value>, signal: AbortSignal | undefined): Promise<Value> {
+  async run<Value>(job: () => Promise<Value>, signal: AbortSignal | undefined): Promise<Value> {
     signal?.throwIfAborted()
     if (this.#free > 0) this.#free -= 1
     else await this.#wait(signal)
@@ -36,7 +36,7 @@ export class TaskQueue {
       done = this.#done
     }, STALL_MS)
     try {
-      const value = await task()
+      const value = await job()
       this.#done += 1
       return value
     } finally {
@@ -45,7 +45,7 @@ export class TaskQueue {
     }
   }
 
-  /** Returns a function that tells whether tasks are queued, and one has resolved since its last call. */
+  /** Returns a function that tells whether jobs are queued, and one has resolved since its last call. */
   watchBacklog(): () => boolean {
     let done = this.#done
     return () => {
@@ -70,7 +70,7 @@ export class TaskQueue {
     })
   }
 
-  /** Passes a task's slot to the first waiter. */
+  /** Passes a job's slot to the first waiter. */
   #passTurn(): void {
     const [next] = this.#waiting
     if (next === undefined) this.#free += 1

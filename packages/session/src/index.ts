@@ -36,7 +36,7 @@ export {
   /** @deprecated Internal to Holdfast. */ STAND_IN_CALL,
   /** @deprecated Internal to Holdfast. */ StandIn,
   /** @deprecated Internal to Holdfast. */ type StandInLimits,
-  /** @deprecated Internal to Holdfast. */ ticketOf,
+  /** @deprecated Internal to Holdfast. */ textOfOffer as ticketOf,
   /** @deprecated Internal to Holdfast. */ visible,
   /** @deprecated Internal to Holdfast. */ wordsOfProgram,
 } from './internal.ts'

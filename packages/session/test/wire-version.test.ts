@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { ticketOf } from '../src/model/ticket.ts'
+import { textOfOffer } from '../src/model/offer.ts'
 import {
   createCallReader,
   createCallWriter,
@@ -32,7 +32,7 @@ function connection({ client = 2, node = 2 }) {
   const send = way(createCallWriter(near), createCallReader(far))
   const tell = way(createEventWriter(far), createEventReader(near))
   const secret = 'a'.repeat(48)
-  const ticket = client > 1 ? ticketOf({ secret, lasts: false }) : secret
+  const ticket = client > 1 ? textOfOffer({ secret, lasts: false }) : secret
   send({ kind: 'ticket', call: 0, outliveMs: 0, ticket })
   const [, pong] = tell({ kind: 'pong', call: 1, sent: 1, authorityMs: 1 })
   return { send, tell, pong }

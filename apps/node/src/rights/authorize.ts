@@ -60,7 +60,7 @@ const rules: { readonly [Kind in SessionCall['kind']]: Rule<CallOf<Kind>> } = {
   reclaim: ({ user }, { entries }) =>
     entries.map(({ resource }) => toLock(user, resource.space)).find(Boolean),
   'reclaims-end': anybody,
-  // Only the program of the earlier session knows its ticket.
+  // Only the program of the earlier session knows its secret.
   continue: anybody,
 }
 

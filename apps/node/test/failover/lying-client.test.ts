@@ -3,7 +3,7 @@
 import { randomUUID } from 'node:crypto'
 import { connect } from '@holdfast/client'
 import { TIMING_DEFAULT } from '@holdfast/membership'
-import { ticketOf } from '@holdfast/session/internal'
+import { textOfOffer } from '@holdfast/session/internal'
 import { expect, onTestFinished, test } from 'vitest'
 import { createNode, type Node, type NodeOptions } from '../../src/index.ts'
 import { folderOfTest } from '../support/folder.ts'
@@ -149,7 +149,7 @@ test('odd entries do no harm to a node whose trees are closed, or to the locks o
   const secret = 'thesecretofthehonestone'
   const first = await start({ dataDir })
   const before = await connectRaw(first.address, token)
-  const ticket = ticketOf({ secret, lasts: true })
+  const ticket = textOfOffer({ secret, lasts: true })
   before.say({ kind: 'ticket', call: 0, ticket, outliveMs: 0 }, request(1, 'held'))
   const { token: fence } = await before.until('completion')
   await first.leave()
@@ -189,7 +189,7 @@ test('a side connection renews only an open session of this node whose secret it
   await ready.ready()
   const [own, side] = [await connectRaw(address, token), await connectRaw(address, token)]
   const secret = 'a'.repeat(32)
-  own.say({ kind: 'ticket', call: 0, outliveMs: 0, ticket: ticketOf({ secret, lasts: true }) })
+  own.say({ kind: 'ticket', call: 0, outliveMs: 0, ticket: textOfOffer({ secret, lasts: true }) })
   await own.until('attached')
   const { session } = await own.until('opened')
   const leaseOf = async (renews) => {

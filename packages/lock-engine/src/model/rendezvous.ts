@@ -26,7 +26,7 @@ export function candidatesOf(view: Pick<EngineView, 'members'>): readonly Candid
 
 /**
  * The directory node of a resource, by rendezvous hashing (Thaler and Ravishankar 1998). Each candidate gets
- * one hash score (`ticket`) per unit of weight, and the highest wins. So names are shared in proportion to
+ * one hash score per unit of weight, and the highest wins. So names are shared in proportion to
  * weight, and when a candidate joins or leaves only its own names move. Integer arithmetic ensures that every
  * node computes the same result.
  */
@@ -36,22 +36,22 @@ export function directoryNode(key: ResourceKey, candidates: readonly Candidate[]
   let highest = -1
   for (const { id, weight } of candidates) {
     for (let number = 0; number < weight; number += 1) {
-      const ticket = mix(hash, id + number * ticketStep)
-      if (ticket > highest || (ticket === highest && id > best)) {
+      const score = mix(hash, id + number * saltStep)
+      if (score > highest || (score === highest && id > best)) {
         best = id
-        highest = ticket
+        highest = score
       }
     }
   }
   return best
 }
 
-/** More than the number of nodes, so that no two candidates share a ticket. */
-const ticketStep = 2 ** 20
+/** More than the number of nodes, so that no two candidates share a salt. */
+const saltStep = 2 ** 20
 
-/** Two rounds of a 32-bit finalizer, so that neighbouring numbers give unrelated tickets. */
-function mix(hash: number, ticket: number): number {
-  let x = hash ^ Math.imul(ticket, 0x9e3779b1)
+/** Two rounds of a 32-bit finalizer, so that neighbouring numbers give unrelated scores. */
+function mix(hash: number, salt: number): number {
+  let x = hash ^ Math.imul(salt, 0x9e3779b1)
   x = Math.imul(x ^ (x >>> 16), 0x85ebca6b)
   x = Math.imul(x ^ (x >>> 13), 0xc2b2ae35)
   return (x ^ (x >>> 16)) >>> 0

@@ -46,7 +46,7 @@ const isPriority = worded('a whole number from 0 to 255', Number.isFinite)
 const isTimeout = worded('a number of ms above 0; leave it out for none', Number.isFinite)
 const isOwner = isSendableText(256, 'a name of 1 to 64 characters')
 const isAdminCommand = isSendableText(1_024, 'an order, such as `remove n3`')
-const isTicket = worded(
+const isSecret = worded(
   'a secret of 16 to 64 letters and digits',
   (value) => typeof value === 'string' && /^[\w-]{16,64}$/.test(value),
 )
@@ -193,7 +193,7 @@ const calls: Shapes<SessionCall> = {
       timeoutMs: isMillis,
       tokenDigest: isText(64),
       renews: isShape<{ session: string; secret: string }>(
-        { session: isText(128), secret: isTicket },
+        { session: isText(128), secret: isSecret },
         {},
       ),
       tasks: isListOf(isTaskWait, taskLimits.perMessageMax),
@@ -210,13 +210,13 @@ const calls: Shapes<SessionCall> = {
     },
     {},
   ],
-  unreserve: [{ call: isCount, space: isName, id: isReservationId, nonce: isTicket }, {}],
+  unreserve: [{ call: isCount, space: isName, id: isReservationId, nonce: isSecret }, {}],
   save: [{ call: isCount }, {}],
   close: [{ call: isCount }, { isLoss: isFlag }],
-  ticket: [{ call: isCount, outliveMs: isMillis }, { ticket: isTicket }],
+  ticket: [{ call: isCount, outliveMs: isMillis }, { ticket: isSecret }],
   spare: [{ call: isCount }, {}],
   attach: [
-    { call: isCount, secret: isTicket, route: isCount, locks: isCount, outliveMs: isMillis },
+    { call: isCount, secret: isSecret, route: isCount, locks: isCount, outliveMs: isMillis },
     {},
   ],
   confirm: [{ call: isCount }, { entries: isCount }],
@@ -230,7 +230,7 @@ const calls: Shapes<SessionCall> = {
   ],
   'reclaims-end': [{ call: isCount }, {}],
   continue: [
-    { call: isCount, session: isName, ticket: isTicket },
+    { call: isCount, session: isName, ticket: isSecret },
     { locks: isListOf(isCount, RECLAIMS_MAX) },
   ],
   query: [

@@ -4,7 +4,7 @@
  * end closes the connection on an unknown field, so informational fields are stripped for an older peer.
  */
 import type { SessionCall, SessionEvent } from '../model/messages.ts'
-import { offerIn } from '../model/ticket.ts'
+import { offerIn } from '../model/offer.ts'
 
 const VERSION = 7
 

@@ -112,7 +112,7 @@ export type SessionCall =
    */
   | { readonly kind: 'order'; readonly call: number; readonly order: string }
   /**
-   * Announces the client's protocol version and its session secret: see `ticket.ts`. A session that supports
+   * Announces the client's protocol version and its session secret: see `offer.ts`. A session that supports
    * failover receives `attached`.
    *
    * `outliveMs` is how long the node keeps the locks after the connection has broken, capped by the session

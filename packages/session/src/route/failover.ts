@@ -25,7 +25,7 @@ import { Scheduler } from '../ledger/scheduler.ts'
 import { type CallSink, Sender } from '../ledger/trees.ts'
 import type { SessionEnd } from '../model/end-reasons.ts'
 import type { SessionCall, SessionEvent } from '../model/messages.ts'
-import { ticketOf } from '../model/ticket.ts'
+import { textOfOffer } from '../model/offer.ts'
 import { Closing } from './closing.ts'
 import { EarlierConnections } from './earlier-connections.ts'
 import { type Goal, NextNode } from './next-node.ts'
@@ -103,7 +103,7 @@ export class FailoverManager implements CallSink {
     if (introduction !== undefined) conn.send(introduction)
     if (offer === undefined) return
     const { outliveMs } = conn.params
-    conn.send({ kind: 'ticket', call: OWN_CALL, outliveMs, ticket: ticketOf(offer) })
+    conn.send({ kind: 'ticket', call: OWN_CALL, outliveMs, ticket: textOfOffer(offer) })
   }
 
   deadline(): Instant | undefined {

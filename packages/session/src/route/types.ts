@@ -5,7 +5,7 @@ import type { StandInNews } from '../contract/session-types.ts'
 import type { Scheduler } from '../ledger/scheduler.ts'
 import type { ClientLimits } from '../model/limits.ts'
 import type { SessionCall, SessionEvent } from '../model/messages.ts'
-import type { Offer } from '../model/ticket.ts'
+import type { Offer } from '../model/offer.ts'
 import type { NodeSearch } from './node-search.ts'
 
 /** A connection to a node. The caller numbers its connections. The other fields are those of its `SessionPort`. */

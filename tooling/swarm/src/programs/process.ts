@@ -27,7 +27,7 @@ interface ObservedTraffic {
   moves: number
   /** True from a `confirm` of the first session until `resumed`. */
   isMoving: boolean
-  /** True from the `ticket` of a first session until the next `pong`. */
+  /** True from the handshake of a first session until the next `pong`. */
   isOpening?: boolean
   /** The secret of its newest session. */
   secret?: string | undefined

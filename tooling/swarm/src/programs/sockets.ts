@@ -156,12 +156,12 @@ export class Socket implements Channel {
     if (call.kind === 'confirm') this.#onConfirm(call.entries !== undefined)
     if (call.kind === 'attach') this.process.observed.moves += 1
     if (call.kind === 'request' && this.isOfBranch) this.#world.counts.branchWorlds = 1
-    if (call.kind === 'ticket') this.#onTicket()
+    if (call.kind === 'ticket') this.#onHandshake()
     if (call.kind === 'request')
       this.process.observed.requesters.get(call.resource.name)?.add(this.secret)
   }
 
-  #onTicket(): void {
+  #onHandshake(): void {
     this.process.observed.secret = this.secret
     this.#sockets.leases.set(this.secret, this.#lease)
     if (this.isOfBranch) this.#world.counts.branches += 1

@@ -50,7 +50,7 @@ export class RouteCalls {
   take(open: OpenSession, call: RouteCall, now: Instant): void {
     const route = this.#sessionManager.routes.table.get(open.session)
     let error: string | undefined
-    if (call.kind === 'ticket') this.#onTicket(open, call, now)
+    if (call.kind === 'ticket') this.#onHandshake(open, call, now)
     else if (call.kind === 'spare') open.isStandby = open.id === undefined && !open.hasCalled
     else if (call.kind === 'attach') error = this.#attach(open, call, now)
     else if (call.kind === 'confirm' && route?.phase === 'attached') this.#confirm(route, call, now)
@@ -60,7 +60,7 @@ export class RouteCalls {
     if (error !== undefined) this.#sessionManager.end(open.session, 'refused', error, now)
   }
 
-  #onTicket(open: OpenSession, { ticket, outliveMs }: Call<'ticket'>, now: Instant): void {
+  #onHandshake(open: OpenSession, { ticket, outliveMs }: Call<'ticket'>, now: Instant): void {
     const { engine, routes, idOf } = this.#sessionManager
     const { session } = open
     const offer = offerIn(ticket)

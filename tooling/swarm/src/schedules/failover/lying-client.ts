@@ -1,6 +1,6 @@
 import type { LedgerEntry } from '@holdfast/lock-engine/messages'
 import type { SessionCall, SessionEvent } from '@holdfast/session'
-import { ticketOf } from '@holdfast/session/internal'
+import { textOfOffer } from '@holdfast/session/internal'
 import { Violation } from '../../checkers/checker.ts'
 import type { Connection } from '../../client/connection.ts'
 import { missingRecovery } from '../../world/conditions.ts'
@@ -63,7 +63,7 @@ function lieOnce(stage: Stage, secret: string, isQuiet: () => boolean): void {
     else throw new Violation('lies', `a liar has got ${entry.mode} on ${entry.resource.name}`)
   }
   const attach = { kind: 'attach', call, secret, route: 2, locks: 1, outliveMs: 0 } as const
-  const ticket = ticketOf({ secret, lasts: true })
+  const ticket = textOfOffer({ secret, lasts: true })
   const terms = { noQueue: false, useValue: false, expedite: true }
   const request = { kind: 'request', call: 1, ...truth, ...terms } as const
   dial(stage, [{ kind: 'ticket', call, ticket, outliveMs: 0 }, request], (event, first) => {

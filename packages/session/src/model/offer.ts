@@ -1,5 +1,7 @@
 /**
- * A client names its version in the text of its call `ticket`, which nodes of every release accept. A node of version 1
+ * The handshake of a session. On the wire its call is named `ticket`, which has nothing to do with hand-overs.
+ *
+ * A client names its version in the text of that call, which nodes of every release accept. A node of version 1
  * would end the connection at a new kind of call, and would refuse a second subprotocol.
  */
 
@@ -11,14 +13,14 @@ export interface Offer {
   readonly lasts: boolean
 }
 
-/** The text of the call `ticket` for this offer. */
-export function ticketOf({ secret, lasts }: Offer): string {
+/** The text of the handshake for this offer. */
+export function textOfOffer({ secret, lasts }: Offer): string {
   return `v2-${lasts ? 'lasting' : 'fixed'}-${secret}`
 }
 
-/** The offer in the text of a ticket. `undefined` for a client of version 1. */
-export function offerIn(ticket = ''): Offer | undefined {
-  const [, kind, secret] = /^v2-(lasting|fixed)-(\w{16,48})$/.exec(ticket) ?? []
+/** The offer in the text of a handshake. `undefined` for a client of version 1. */
+export function offerIn(text = ''): Offer | undefined {
+  const [, kind, secret] = /^v2-(lasting|fixed)-(\w{16,48})$/.exec(text) ?? []
   return secret === undefined ? undefined : { secret, lasts: kind === 'lasting' }
 }
 

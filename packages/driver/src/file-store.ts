@@ -11,7 +11,7 @@
  *
  *     a            b           what happened                  the record
  *     missing      missing     first start                    none
- *     corrupt      missing     crash in the first write       none, unless the marker exists
+ *     corrupt      missing     crash in the first write       none, unless the sentinel exists
  *     intact n     intact n    clean shutdown                 n
  *     intact n+1   intact n    crash between the two writes   n+1 (unacknowledged: safe)
  *     corrupt      intact n    crash in a write, or bit rot   n
@@ -22,7 +22,7 @@
  * intact meanwhile. Each write replaces all bytes of a file, so it never relies on data that a failed fsync
  * has lost.
  *
- * A third file, the marker, shows that a record exists. So the loss of both files does not look like a first
+ * A third file, the sentinel, shows that a record exists. So the loss of both files does not look like a first
  * start.
  */
 
@@ -76,7 +76,7 @@ export interface FileStoreOptions {
 }
 
 const SLOTS = ['record-a', 'record-b'] as const
-const MARKER = 'record-exists'
+const SENTINEL = 'record-exists'
 /**
  * Errors from fsyncing a directory that belongs to another user, or whose file system does not support that.
  */
@@ -104,7 +104,7 @@ export async function createFileStore(options: FileStoreOptions): Promise<FileSt
   const lock = await lockFolder(directory)
   try {
     const reads = await readAll(slots)
-    const marked = (await readdir(directory)).includes(MARKER)
+    const marked = (await readdir(directory)).includes(SENTINEL)
     const found = recoverRecord(reads, marked, codec)
     assertReadable(reads, found, options)
     const store = new Store({ directory, codec, lock, closing, slots, found, marked })
@@ -155,7 +155,7 @@ function recoverRecord(
   const notice = noticeOf(slots)
   if (newest === undefined) {
     const missing = slots.filter((slot) => slot.kind === 'missing').length
-    // The first write is acknowledged only when both files and the marker exist.
+    // The first write is acknowledged only when both files and the sentinel exist.
     if (missing > 0 && !marked) return { loaded: { kind: 'missing' }, write: 0 }
     const gone = missing === slots.length
     const reason = gone ? 'the record was here and is gone' : notice
@@ -190,7 +190,7 @@ interface StoreParts {
   readonly closing: AbortController
   readonly slots: readonly RecordSlot[]
   readonly found: Found
-  /** True if the marker file existed at startup. */
+  /** True if the sentinel file existed at startup. */
   readonly marked: boolean
 }
 
@@ -252,12 +252,12 @@ class Store implements FileStore {
     }
   }
 
-  /** Creates the marker file, and makes the directory entries durable. */
+  /** Creates the sentinel file, and makes the directory entries durable. */
   async #mark(): Promise<void> {
     const { directory, marked } = this.#parts
     if (!marked) await this.#syncParents(await realpath(directory))
     await this.#sync(directory, 'r')
-    await this.#sync(join(directory, MARKER), 'a')
+    await this.#sync(join(directory, SENTINEL), 'a')
     await this.#sync(directory, 'r')
     this.#isMarked = true
   }

@@ -5,7 +5,7 @@ import { literal, type Statement } from './driver/transaction.ts'
  * A table comment that marks a table whose location honours `?schema=` and pool hooks, unlike one from an
  * earlier release.
  */
-const MARKER_COMMENT = 'The records of Holdfast clusters'
+const TABLE_COMMENT = 'The records of Holdfast clusters'
 const COLUMNS =
   'cluster text PRIMARY KEY, stamp text NOT NULL, record text NOT NULL, written timestamptz NOT NULL'
 /** The letters of `holdfast` as the key of an advisory lock. */
@@ -31,7 +31,7 @@ export const TABLE_DEFECT = `CASE WHEN c.relkind NOT IN ('r', 'p') THEN 'foreign
     WHERE EXISTS (SELECT FROM unnest(polroles) AS r WHERE r = 0 OR pg_has_role(r, 'USAGE'))
   ) IS NOT TRUE THEN 'hidden' END`
 
-const IS_MARKED = `EXISTS (SELECT FROM pg_description WHERE objoid = c.oid AND description = '${MARKER_COMMENT}')`
+const IS_MARKED = `EXISTS (SELECT FROM pg_description WHERE objoid = c.oid AND description = '${TABLE_COMMENT}')`
 const HAS_COLUMNS = `(SELECT count(*) = 4 FROM pg_attribute WHERE attrelid = c.oid AND (attname = 'written'
   OR attname IN ('cluster', 'stamp', 'record') AND atttypid IN ('text'::regtype, 'varchar'::regtype)))`
 const NEEDED = "'{SELECT,INSERT,UPDATE}'"
@@ -134,7 +134,7 @@ export function keyChanges(name: string): Statement {
 
 /** The DDL with which an administrator creates the table. */
 export function definitionOf(name: string, isMarked: boolean): string {
-  const mark = isMarked ? ` COMMENT ON TABLE ${name} IS '${MARKER_COMMENT}';` : ''
+  const mark = isMarked ? ` COMMENT ON TABLE ${name} IS '${TABLE_COMMENT}';` : ''
   return `CREATE TABLE ${name} (${COLUMNS});${mark}`
 }
 

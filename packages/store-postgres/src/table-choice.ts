@@ -73,7 +73,7 @@ async function formerTable(
   if (wanted === undefined) return former
   if (former.name === wanted.name) return isUsable(wanted) ? undefined : former
   const row = await rowIn(inspection, wanted)
-  // A restore may lose the marker comment, but the record still shows which release wrote it.
+  // A restore may lose the identifying comment, but the record still shows which release wrote it.
   const isInWanted = row !== undefined && (wanted.isMarked || !row.isEarlier)
   const isInFormer = (await rowIn(inspection, former, catalog.AS_LOGIN)) !== undefined
   if (isInWanted !== isInFormer) return isInWanted ? undefined : former

@@ -32,7 +32,7 @@ export interface TableLocation {
   /** With the schema, and quoted for SQL. */
   readonly name: string
   /**
-   * A recreated table gets the marker comment only if it had one, or the next node might choose another
+   * A recreated table gets the identifying comment only if it had one, or the next node might choose another
    * table.
    */
   readonly isMarked: boolean

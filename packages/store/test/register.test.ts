@@ -220,7 +220,7 @@ test('a former member, and the next process of its machine, wait for a record th
   expect([await waits(second), await waits(first)]).toEqual([false, true])
 })
 
-test('the marker of an earlier container with this process id casts no doubt on the record', async () => {
+test('the PID file of an earlier container with this process id casts no doubt on the record', async () => {
   const { mark, kill } = await withMember()
   await kill()
   const stale = { ...JSON.parse(readFileSync(mark, 'utf8')), pid: process.pid, clusterId: 'c' }
@@ -300,7 +300,7 @@ test.for([
     'SIGKILL',
     'outdated',
   ],
-] as const)('the pod marker of a process that %s', async ([, code, signal, dead], { skip }) => {
+] as const)('the pod socket of a process that %s', async ([, code, signal, dead], { skip }) => {
   skip(!existsSync('/dev/shm'), 'needs /dev/shm')
   const { child, mark, nearby, kill } = await withMember(code, true)
   await (signal === 'SIGKILL' ? kill() : child.kill(signal))

@@ -82,27 +82,27 @@ export async function readLoopbackToken(address: string): Promise<string | undef
 }
 
 /**
- * Writes or removes a marker file for the next listener on this port. Rejects when it cannot be written to
+ * Writes or removes a restart file for the next listener on this port. Rejects when it cannot be written to
  * any directory.
  */
 export async function markLoopbackPort(port: number, isMarked: boolean): Promise<void> {
-  const name = markerFile(port)
+  const name = restartFile(port)
   if (isMarked) assertAny(await writeAll(name, `${uptime()}`), 'a mark for the next start')
   else await Promise.allSettled(tokenFolders().map((folder) => rm(join(folder, name))))
 }
 
 /**
- * The age of the port's last marker in ms, measured by system uptime. `undefined` when there is none from
+ * The age of the port's last restart file in ms, measured by system uptime. `undefined` when there is none from
  * this boot.
  */
 export async function loopbackMarkAgeMs(port: number): Promise<number | undefined> {
-  const ageMs = 1_000 * (uptime() - Number((await readNewest(markerFile(port)))?.text))
+  const ageMs = 1_000 * (uptime() - Number((await readNewest(restartFile(port)))?.text))
   return ageMs >= 0 ? ageMs : undefined
 }
 
 /**
- * How far back markers could have been preserved here, in ms. A new container starts with fresh directories,
- * and so lacks its predecessor's markers. Infinite when no directory is writable.
+ * How far back restart files could have been preserved here, in ms. A new container starts with fresh directories,
+ * and so lacks its predecessor's restart files. Infinite when no directory is writable.
  */
 export async function loopbackMarksKeptMs(): Promise<number> {
   const results = await Promise.allSettled(tokenFolders().map(ageOfParent))
@@ -151,7 +151,7 @@ export function tokenFolders(): readonly string[] {
 
 const tokenFile = (port: number | string): string =>
   `${typeof port === 'number' ? port : createHash('sha256').update(port).digest('hex')}.token`
-const markerFile = (port: number): string => `${port}.mark`
+const restartFile = (port: number): string => `${port}.mark`
 
 function writeAll(name: string, text: string): Promise<readonly PromiseSettledResult<void>[]> {
   return Promise.allSettled(tokenFolders().map((folder) => write(folder, name, text)))

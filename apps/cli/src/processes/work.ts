@@ -5,7 +5,7 @@
  *
  * - Every process inherits one end of a pipe, and the other end sees EOF when the last one exits, as with
  *   `flock`. But some programs, such as Python, close the pipe before they spawn others.
- * - The process list shows descendants by ancestry, or by a marker in their environment if their parent has
+ * - The process list shows descendants by ancestry, or by a mark in their environment if their parent has
  *   exited. But a scan can miss a process that starts during it.
  *
  * If this process crashed or got SIGKILL, its lock would be freed while the command kept running. So a
@@ -21,7 +21,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { listProcesses, openFileOf } from './process-list.ts'
 import { type Launch, PIPE, startRoot } from './root.ts'
 
-/** The variable with the markers of all enclosing commands, since `holdfast run` may be nested. */
+/** The variable with the marks of all enclosing commands, since `holdfast run` may be nested. */
 const VARIABLE = 'HOLDFAST_RUN'
 
 const POLL_MS_MAX = 500
@@ -40,7 +40,7 @@ export interface ProcessTree {
   leave(): void
 }
 
-/** The pid of the innermost enclosing `holdfast run`, taken from its marker. */
+/** The pid of the innermost enclosing `holdfast run`, taken from its mark. */
 export function enclosingRunPid(): string | undefined {
   return /(\d+)-\w+$/.exec(process.env[VARIABLE] ?? '')?.[1]
 }
@@ -52,7 +52,7 @@ export async function startProcessTree(
 ): Promise<ProcessTree> {
   const mark = `${process.pid}-${randomBytes(12).toString('hex')}`
   const marks = [environment[VARIABLE], mark].filter(Boolean).join(' ')
-  // Start the guard first, so that the command never runs unguarded. It knows the marker, and learns the pipe
+  // Start the guard first, so that the command never runs unguarded. It knows the mark, and learns the pipe
   // and the pid later.
   const guard = startGuard(mark)
   const launch = { command, environment: { ...environment, [VARIABLE]: marks } }
@@ -61,23 +61,23 @@ export async function startProcessTree(
     throw error
   })
   const { pipe = 'none', pipeEnd, group } = root
-  const markers: TreeMarkers = { mark, pipe, root: [root.pid], seen: new Map() }
+  const tree: TreeClues = { mark, pipe, root: [root.pid], seen: new Map() }
   guard.stdin.write(`${pipe} ${group ?? root.pid}\n`)
   let isPipeOpen = true
   void pipeEnd.then(() => {
     isPipeOpen = false
   })
-  const running = (): readonly number[] => findProcesses(markers).filter((pid) => pid !== guard.pid)
+  const running = (): readonly number[] => findProcesses(tree).filter((pid) => pid !== guard.pid)
   return {
     code: root.code.finally(() => {
       // The root's pid may now be reused.
-      markers.root = []
+      tree.root = []
       guard.stdin.write(`${pipe} ${group ?? ''}\n`)
     }),
     running,
-    signalRoot: (signal) => signalEach(markers.root, signal),
+    signalRoot: (signal) => signalEach(tree.root, signal),
     signalAll(...signals) {
-      if (process.platform === 'win32') markers.root.forEach(killTree)
+      if (process.platform === 'win32') tree.root.forEach(killTree)
       const processes = group === undefined ? running() : [group]
       for (const signal of signals) signalEach(processes, signal)
     },
@@ -114,10 +114,10 @@ export function startGuard(mark: string): ChildProcessByStdio<Writable, null, nu
  * @public
  */
 export function killWork(mark: string, pipe = 'none', ...root: readonly string[]): void {
-  const markers = { mark, pipe, root: root.map(Number), seen: new Map() }
+  const tree = { mark, pipe, root: root.map(Number), seen: new Map() }
   // Repeated because a process may spawn another meanwhile; bounded because another user's process survives
   // every round.
-  for (let round = 0; round < KILL_ROUNDS; round += 1) signalEach(findProcesses(markers), 'SIGKILL')
+  for (let round = 0; round < KILL_ROUNDS; round += 1) signalEach(findProcesses(tree), 'SIGKILL')
 }
 
 export function signalEach(processes: readonly number[], signal: NodeJS.Signals): void {
@@ -136,7 +136,7 @@ function killTree(pid: number): void {
   spawnSync(tool, ['/pid', String(pid), '/t', '/f'], { stdio: 'ignore' })
 }
 
-interface TreeMarkers {
+interface TreeClues {
   readonly mark: string
   readonly pipe: string
   /** The root's pid. Empty once it has exited. */
@@ -145,7 +145,7 @@ interface TreeMarkers {
   readonly seen: Map<number, string>
 }
 
-function findProcesses({ mark, pipe, root, seen }: TreeMarkers): readonly number[] {
+function findProcesses({ mark, pipe, root, seen }: TreeClues): readonly number[] {
   const all = listProcesses()
   const found = new Set([process.pid, ...root])
   for (const { pid, start, isMarked } of all) {

@@ -20,5 +20,5 @@ export function acceptChannel<Accepted extends Incoming>(
 ): void {
   if (channel.remote.role !== 'client') peers.accept(channel)
   else if (register?.noteClient() !== false) gateway.accept(channel)
-  else channel.close('the node cannot update its marker file in the temporary directory')
+  else channel.close('the node cannot update its PID file in the temporary directory')
 }

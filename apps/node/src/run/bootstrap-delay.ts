@@ -9,7 +9,7 @@ import { PEER_LIMITS } from '@holdfast/driver'
 import { ORDERED_PROMISE_MAX, TIMING_DEFAULT, type View } from '@holdfast/membership'
 import type { Millis } from '@holdfast/primitives'
 import { loopbackMarksKeptMs } from '@holdfast/transport-ws/internal'
-import { canWriteMarkers } from '../host/restart-marker.ts'
+import { canWriteRestartFiles } from '../host/restart-file.ts'
 import { timingOf } from '../options/check-options.ts'
 import type { NodeOptions } from '../options/options.ts'
 
@@ -23,25 +23,25 @@ import type { NodeOptions } from '../options/options.ts'
  *   longest lease.
  *
  * A node without peers that serves only its own host does not wait. Only saved sessions outlive it, and a
- * marker file reveals those (`restart-marker.ts`). It does wait in a new container, which has lost the
- * markers, and on a read-only root, which cannot store them.
+ * restart file reveals those (`restart-file.ts`). It does wait in a new container, which has lost the
+ * restart files, and on a read-only root, which cannot store them.
  */
 export async function bootstrapDelayMs(options: NodeOptions): Promise<Millis> {
   const { peers = [], peerToken, transport, tls, quickStart = false } = options
   const isAlone = peers.length === 0 && (peerToken ?? transport ?? tls) === undefined
-  if (isAlone && !(await mayMissMarker(options))) return 0
+  if (isAlone && !(await mayMissRestartFile(options))) return 0
   const { heartbeatMs, promiseMs, rho } = timingOf(options) ?? TIMING_DEFAULT
   if (quickStart) return Math.max(2 * PEER_LIMITS.redialMs, heartbeatMs)
   return (Math.max(promiseMs, ORDERED_PROMISE_MAX) * (1 + rho)) / (1 - rho)
 }
 
 /**
- * True if the node saves locks, and the marker directories are missing or younger than the longest saved
+ * True if the node saves locks, and the directories for restart files are missing or younger than the longest saved
  * lease.
  */
-async function mayMissMarker({ dataDir, limits, quickStart }: NodeOptions): Promise<boolean> {
+async function mayMissRestartFile({ dataDir, limits, quickStart }: NodeOptions): Promise<boolean> {
   if (dataDir === undefined || limits?.restartMs === 0 || quickStart === true) return false
-  return !(await canWriteMarkers()) || (await loopbackMarksKeptMs()) < ORDERED_PROMISE_MAX
+  return !(await canWriteRestartFiles()) || (await loopbackMarksKeptMs()) < ORDERED_PROMISE_MAX
 }
 
 /**

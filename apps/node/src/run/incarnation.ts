@@ -31,7 +31,7 @@ import { watchLongWaits } from '../host/long-waits.ts'
 import { watchMemory } from '../host/memory.ts'
 import type { RecordStore } from '../host/record-store.ts'
 import { releaseOfNode } from '../host/release.ts'
-import { setRestartMarker } from '../host/restart-marker.ts'
+import { setRestartFile } from '../host/restart-file.ts'
 import type { Running } from '../http/metrics.ts'
 import {
   createNodeMachine,
@@ -335,7 +335,7 @@ export class RunningIncarnation {
   async #store({ write, record, hasSaved }: Extract<NodeOutput, { kind: 'store' }>): Promise<void> {
     try {
       await this.#parts.store.write(record)
-      if (hasSaved !== undefined) await setRestartMarker(this.#parts.listened, hasSaved)
+      if (hasSaved !== undefined) await setRestartFile(this.#parts.listened, hasSaved)
       this.put({ kind: 'stored', write, timeOfDay: timeOfDay() })
     } catch (error) {
       const reason = messageOf(error)

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto'
 import type { PeerIdentity, Transport } from '@holdfast/transport'
 import { GATEWAY_LIMITS } from '../gateway/gateway.ts'
 import type { RecordStore } from '../host/record-store.ts'
-import { restartMarkerTime } from '../host/restart-marker.ts'
+import { restartFileTime } from '../host/restart-file.ts'
 import { bootstrapDelayMs } from './bootstrap-delay.ts'
 import { EarlyChannels } from './early-channels.ts'
 import { RunningIncarnation } from './incarnation.ts'
@@ -39,7 +39,7 @@ export async function startIncarnation(
       address,
       peerAddress: hasPeerAddress ? transport.peerAddress : address,
       listened,
-      markedAt: await restartMarkerTime(listened),
+      markedAt: await restartFileTime(listened),
       withdrawToken,
       listenMs: await bootstrapDelayMs(options),
     })

@@ -20,7 +20,7 @@ const lacksNamespaces = spawnSync('env', [...POD, 'true']).status !== 0
 
 const newFile = async () => join(await folderOfTest(), 'holdfast.db')
 
-/** By default each replica has its own temporary directory, so no marker file proves its death. */
+/** By default each replica has its own temporary directory, so no PID file proves its death. */
 async function startReplica(prefix: readonly string[], options: object, tmp?: string) {
   const script = join(import.meta.dirname, 'mortal-replica.ts')
   const node = [process.execPath, '--conditions=@holdfast/source', script]

@@ -11,8 +11,8 @@ import type { TableOperation } from '../model/table.ts'
 import type { ProcessId } from '../model/view.ts'
 import { FormerMembership } from './former-membership.ts'
 import { call, type Host, type Steps, type StoredText } from './io.ts'
-import { PodMarkers } from './pod-markers.ts'
-import { ProcessMarkers } from './process-markers.ts'
+import { PidFiles } from './pid-files.ts'
+import { PodSockets } from './pod-sockets.ts'
 import { Secrets } from './secrets.ts'
 import { isRolledBack } from './sighting.ts'
 import { StoredJournal } from './stored-journal.ts'
@@ -29,8 +29,8 @@ export class RegisterCore {
   readonly #cluster: string
   readonly #host: Host
   readonly #secrets: Secrets
-  readonly #markers: ProcessMarkers
-  readonly #pod: PodMarkers
+  readonly #pidFiles: PidFiles
+  readonly #pod: PodSockets
   readonly #former: FormerMembership
   readonly #journal: StoredJournal
   readonly #table: StoredTable
@@ -48,8 +48,8 @@ export class RegisterCore {
     this.#cluster = cluster
     this.#host = host
     this.#secrets = new Secrets(host.newSecret)
-    this.#markers = new ProcessMarkers(host, hadClients)
-    this.#pod = new PodMarkers(host)
+    this.#pidFiles = new PidFiles(host, hadClients)
+    this.#pod = new PodSockets(host)
     this.#former = new FormerMembership(host)
     this.#journal = new StoredJournal(cluster, host.newStamp)
     this.#table = new StoredTable(cluster, host.tableSupport.hasRows)
@@ -61,11 +61,11 @@ export class RegisterCore {
   }
 
   noteClient(): boolean {
-    return this.#markers.noteClient()
+    return this.#pidFiles.noteClient()
   }
 
   hadClients(): boolean {
-    return this.#markers.hadClients
+    return this.#pidFiles.hadClients
   }
 
   noteLoopback(): void {
@@ -75,7 +75,7 @@ export class RegisterCore {
   noteEnd({ node, incarnation }: ProcessId): void {
     const earlier = this.#ended.filter((one) => one.incarnation !== incarnation)
     this.#ended = [{ node, incarnation }, ...earlier].slice(0, ENDED_MAX)
-    this.#markers.noteStop({ node, incarnation })
+    this.#pidFiles.noteStop({ node, incarnation })
   }
 
   deaths(): JournalScope & { readonly dead: readonly ProcessId[] } {
@@ -91,7 +91,7 @@ export class RegisterCore {
     if (seat !== undefined) this.#secrets.choose(seat.clusterId)
     if (known !== undefined) this.#former.note(known, swap?.next)
     if (by !== undefined) {
-      this.#markers.note(by, seat?.era ?? 0)
+      this.#pidFiles.note(by, seat?.era ?? 0)
       this.#pod.hold(by.incarnation)
     }
     return this.#execute(request, this.#host.uptime())
@@ -106,7 +106,7 @@ export class RegisterCore {
   }
 
   close(): void {
-    this.#markers.close()
+    this.#pidFiles.close()
     this.#former.close()
     this.#pod.close()
   }
@@ -122,7 +122,7 @@ export class RegisterCore {
     const { era, serial } = versionOf(record)
     this.#serial = serial
     if (written !== undefined) {
-      this.#markers.note(
+      this.#pidFiles.note(
         by,
         era,
         this.#isOnLoopback ? undefined : { stamp: written.stamp, uptime: began },
@@ -213,9 +213,9 @@ export class RegisterCore {
         ? yield* this.#pod.deadAmong([...incarnations, ...this.#former.incarnations()])
         : []
     const gone = new Set([...refusing, ...this.#ended.map((one) => one.incarnation)])
-    const hasEnded = (one: string): boolean => gone.has(one) || this.#markers.hasEnded(one)
-    const nearby = this.#markers.read(incarnations, record?.stamp)
-    // Only a marker file shows that no session lease is left: a program may outlive its node.
+    const hasEnded = (one: string): boolean => gone.has(one) || this.#pidFiles.hasEnded(one)
+    const nearby = this.#pidFiles.read(incarnations, record?.stamp)
+    // Only a PID file shows that no session lease is left: a program may outlive its node.
     const others = named
       .filter((one) => gone.has(one.incarnation))
       .filter((one) => !nearby.dead.some(({ incarnation }) => incarnation === one.incarnation))

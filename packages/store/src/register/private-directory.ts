@@ -1,4 +1,4 @@
-/** A directory of marker files, below one that only this user may enter. */
+/** A directory of PID files, below one that only this user may enter. */
 import { randomUUID } from 'node:crypto'
 import {
   existsSync,

@@ -53,7 +53,7 @@ export const restartPlants: readonly Bug[] = [
     name: 'long-promise-before-the-write',
     seed: 138,
     file: list,
-    find: 'listed?.isWritten !== true ||\n      now > this.#writtenAt + MARKER_SLACK_MS',
+    find: 'listed?.isWritten !== true ||\n      now > this.#writtenAt + RESTART_FILE_SLACK_MS',
     replace: 'listed === undefined',
     note: 'a node promises to outlive its crash, and its disk does not have the session',
     schedule: 'crashes-alone',

@@ -41,7 +41,7 @@ export interface NodeMachineOptions {
   readonly membership: MembershipOptions
   readonly limits?: Partial<NodeLimits>
   /**
-   * Marker file time, in ms since 1970: when the previous node at this address saved sessions whose leases
+   * The time of the restart file, in ms since 1970: when the previous node at this address saved sessions whose leases
    * may still be valid, possibly in another record.
    */
   readonly markedAt?: number | undefined

@@ -24,8 +24,8 @@ import { withoutValue } from './saved-reservations.ts'
  */
 const FIRST_RESTORED: SessionNumber = 1_000_000_000
 
-/** A marker file that is newer than the record's save by more than this belongs to a different save. */
-const MARKER_LAG_MS: Millis = 5_000
+/** A restart file that is newer than the record's save by more than this belongs to a different save. */
+const RESTART_FILE_LAG_MS: Millis = 5_000
 
 /** The parts of the node that a restart uses. */
 export interface RestartParts {
@@ -61,7 +61,8 @@ export class Restoring {
 
   constructor(node: RestartParts, { markedAt, timeOfDay }: NodeMachineOptions) {
     const own = node.record.saved
-    const isOfOther = markedAt !== undefined && markedAt - (own?.at ?? -Infinity) > MARKER_LAG_MS
+    const isOfOther =
+      markedAt !== undefined && markedAt - (own?.at ?? -Infinity) > RESTART_FILE_LAG_MS
     const saved = isOfOther ? UNKNOWN : own && inFormat2(own)
     this.#node = node
     this.#keptMs = saved?.keptMs ?? 0

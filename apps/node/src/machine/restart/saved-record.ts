@@ -26,10 +26,10 @@
  * - K7: A saved session's persistent locks become orphans only once `keptMs` has elapsed and no route can
  *   reclaim them.
  *
- * The next incarnation must find this record or its marker file (`host/restart-marker.ts`). A new container
- * may have lost both, so a node with an empty data directory also waits if the marker directories are less
+ * The next incarnation must find this record or its restart file (`host/restart-file.ts`). A new container
+ * may have lost both, so a node with an empty data directory also waits if the directories for restart files are less
  * than 10 s old. That requires a file system with creation times. A node that listens beyond loopback has no
- * marker, and cannot detect a stale copy of its data directory.
+ * restart file, and cannot detect a stale copy of its data directory.
  */
 import {
   isSavedSession,

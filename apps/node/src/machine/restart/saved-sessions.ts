@@ -12,9 +12,9 @@ import type { RestartParts, Restoring } from './restoring.ts'
 import { WRITE_THE_LIST } from './saved-record.ts'
 
 /**
- * The marker file covers `keptMs` plus this long after a write, so the node rewrites it within this interval.
+ * The restart file covers `keptMs` plus this long after a write, so the node rewrites it within this interval.
  */
-const MARKER_SLACK_MS: Millis = 5_000
+const RESTART_FILE_SLACK_MS: Millis = 5_000
 
 type OnEnd = (isSaved: boolean, now: Instant) => void
 
@@ -103,7 +103,7 @@ export class SavedSessions {
     const listed = this.#listed.get(id)
     if (
       listed?.isWritten !== true ||
-      now > this.#writtenAt + MARKER_SLACK_MS ||
+      now > this.#writtenAt + RESTART_FILE_SLACK_MS ||
       !this.#mayGrantLease(now)
     )
       return 0 // K1
@@ -148,7 +148,7 @@ export class SavedSessions {
     if (this.#listed.size === 0) {
       this.#answer(now)
       if (this.#restoring.isOver && record.saved !== undefined) record.forget()
-    } else if (this.#isChanged || now >= this.#triedAt + MARKER_SLACK_MS / 2) {
+    } else if (this.#isChanged || now >= this.#triedAt + RESTART_FILE_SLACK_MS / 2) {
       this.#isChanged = false
       this.#triedAt = now
       this.#writing = { at: now, listed: [...this.#listed.values()] }
@@ -186,7 +186,7 @@ export class SavedSessions {
     if (first === undefined || this.#isFrozen) return undefined
     return earliestOf(
       first.until,
-      this.#writing === undefined ? this.#triedAt + MARKER_SLACK_MS / 2 : undefined,
+      this.#writing === undefined ? this.#triedAt + RESTART_FILE_SLACK_MS / 2 : undefined,
     )
   }
 }

@@ -85,7 +85,7 @@ export const restoredAlone: Schedule = inRounds({
         node.disk.record = backup
         world.forgetEpochs()
         for (const resource of savedIn(backup)) world.restoresOrphan(resource)
-        // These nodes have no marker files, so the operator waits until all session leases of the last
+        // These nodes have no restart files, so the operator waits until all session leases of the last
         // incarnation have expired.
         stage.after(world.options.nodeLimits.restartMs, () => node.start())
       })

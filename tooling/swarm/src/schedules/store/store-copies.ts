@@ -198,7 +198,7 @@ const deadMemberRestored = inRounds({
 })
 
 /**
- * The same, but the successor runs on another machine, so the first machine's marker files do not show it.
+ * The same, but the successor runs on another machine, so the first machine's PID files do not show it.
  */
 const restoredElsewhere = inRounds({
   name: 'restored-under-another-machine',

@@ -249,7 +249,7 @@ function allDiedHere(stage: Stage, node: WorldNode): void {
   stage.expectService(3.5 * stage.promiseMs, [node])
 }
 
-/** But its marker files still show that a backup is older. */
+/** But its PID files still show that a backup is older. */
 function allDiedBeforeRestore(stage: Stage, node: WorldNode): void {
   for (const other of stage.others(node)) other.crash()
   stage.world.registers.of(node).host.pod.files.clear()

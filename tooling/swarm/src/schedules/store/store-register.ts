@@ -20,7 +20,7 @@ function restartsOften(stage: Stage): void {
     })
   stage.expect(12 * promiseMs, () => {
     const names = world.registers.of(stage.node('n1')).host.tmp.names()
-    return names.length > 3 ? `markers pile up: ${names}` : undefined
+    return names.length > 3 ? `PID files pile up: ${names}` : undefined
   })
 }
 
@@ -57,7 +57,7 @@ const firstClientDuringProbe = withJoiner(({ world, others }, joiner, { pid }) =
     }
 })
 
-const damagedMarker = withJoiner(({ world }, joiner, { tmp }) => {
+const damagedPidFile = withJoiner(({ world }, joiner, { tmp }) => {
   const { incarnation = '' } = joiner
   world.registers.acceptClient(joiner)
   joiner.crash()
@@ -68,7 +68,7 @@ const cleanedDirectory = withJoiner((stage, { incarnation = '' }, { tmp }) =>
   stage.after(stage.promiseMs, () => {
     tmp.files.clear()
     stage.expect(2 * stage.promiseMs, () =>
-      tmp.read(incarnation) ? undefined : 'a marker stays lost',
+      tmp.read(incarnation) ? undefined : 'a PID file stays lost',
     )
   }),
 )
@@ -153,7 +153,7 @@ export const registerFaults: readonly Schedule[] = [
     firstClientOn('full'),
     firstClientOn('read-only'),
     firstClientDuringProbe,
-    damagedMarker,
+    damagedPidFile,
     cleanedDirectory,
   ]),
   inVariants('odd-stores', 10, [

@@ -51,7 +51,7 @@ export class Registers {
     return process
   }
 
-  /** Lets the node's shipped code accept a client. Only that code records the client in the marker. */
+  /** Lets the node's shipped code accept a client. Only that code records the client in the PID file. */
   acceptClient(node: WorldNode): void {
     if (this.#site.options.store === undefined) return
     const ignore = (): void => undefined

@@ -34,7 +34,7 @@ interface Setup
 export interface SimHost extends Setup, Omit<Host, keyof Setup> {
   /** The socket on which the process listens. */
   socket: string | undefined
-  /** Runs while the process is between reading a marker and asking for its PID. */
+  /** Runs while the process is between reading a PID file and asking for its PID. */
   beforeProbe?: (pid: number) => void
   refuses(name: string): boolean
 }

@@ -1,5 +1,5 @@
 /**
- * Markers that a pod keeps while its containers restart, however long the back-off. Each incarnation listens on
+ * Proofs of death that a pod keeps while its containers restart, however long the back-off. Each incarnation listens on
  * a Unix socket there. When it dies, the file stays and refuses connections.
  *
  * Invariant: a live incarnation is never reported dead. Its socket has its name only while it listens.
@@ -16,7 +16,7 @@ const SOCKET_NAME = /^\w{1,32}$/
 /** The number is that of the format. */
 const SIGHTING = 'sighting.1.json'
 
-export class PodMarkers {
+export class PodSockets {
   readonly #host: Host
   #own: string | undefined
   #sighting: Sighting | undefined
@@ -30,7 +30,7 @@ export class PodMarkers {
     if (SOCKET_NAME.test(incarnation)) this.#host.listen(incarnation)
   }
 
-  /** Those of the incarnations whose marker refuses connections. Removes such markers of all others. */
+  /** Those of the incarnations whose socket refuses connections. Removes such sockets of all others. */
   *deadAmong(named: readonly string[]): Steps<readonly string[]> {
     const { pod } = this.#host
     const dead: string[] = []
@@ -52,7 +52,7 @@ export class PodMarkers {
     return this.#sighting
   }
 
-  /** Leaves only what the next container needs: a running watch, and what belongs to other markers. */
+  /** Leaves only what the next container needs: a running watch, and what belongs to other sockets. */
   close(): void {
     const { pod } = this.#host
     const isLast = pod.names().every((name) => name === SIGHTING || name === this.#own)

@@ -1,8 +1,8 @@
 /**
- * Proves that a process on this host has died. Each process leaves a small marker file, named after its
+ * Proves that a process on this host has died. Each process leaves a small PID file, named after its
  * incarnation.
  *
- * Invariant: a live process is never reported dead. Its marker must exist and be from this boot and PID
+ * Invariant: a live process is never reported dead. Its PID file must exist and be from this boot and PID
  * namespace, and no process may have its PID. Without the namespace check, a live member in another container
  * that shares the directory would look dead, and its work would be taken over during its lease.
  *
@@ -14,7 +14,7 @@ import { parseObject } from '../model/json.ts'
 import type { ProcessId } from '../model/view.ts'
 import type { Host } from './io.ts'
 
-interface ProcessMarker extends ProcessId {
+interface PidFile extends ProcessId {
   /** The boot and PID namespace in which `pid` is valid. */
   readonly space: string
   readonly pid: number
@@ -28,7 +28,7 @@ interface ProcessMarker extends ProcessId {
 }
 
 const isName = isText(1_024)
-const isMarker = hasShape<Omit<ProcessMarker, 'wrote'>>(
+const isPidFile = hasShape<Omit<PidFile, 'wrote'>>(
   {
     node: isName,
     incarnation: isName,
@@ -40,10 +40,10 @@ const isMarker = hasShape<Omit<ProcessMarker, 'wrote'>>(
   { hasStopped: isFlag },
 )
 
-export class ProcessMarkers {
+export class PidFiles {
   readonly #host: Host
   /** What the file of this process says. */
-  #own: ProcessMarker | undefined
+  #own: PidFile | undefined
   #hadClients: boolean
 
   constructor(host: Host, hadClients: boolean) {
@@ -51,26 +51,26 @@ export class ProcessMarkers {
     this.#hadClients = hadClients
   }
 
-  /** Writes this process's marker. After a failure, the next request tries it again. */
-  note({ node, incarnation }: ProcessId, era: number, wrote?: ProcessMarker['wrote']): void {
+  /** Writes this process's PID file. After a failure, the next request tries it again. */
+  note({ node, incarnation }: ProcessId, era: number, wrote?: PidFile['wrote']): void {
     const { pidNamespace: space, pid } = this.#host
     if (space === undefined || !/^\w+$/.test(incarnation)) return
     if (this.#own?.incarnation !== incarnation && !this.#withdraw()) return
     const known = this.#own?.era ?? -1
     if (known >= era && wrote === undefined) return
-    const marker = { node, incarnation, space, pid, hadClients: this.#hadClients }
-    this.#write({ ...marker, era: Math.max(era, known), ...(wrote && { wrote }) })
+    const file = { node, incarnation, space, pid, hadClients: this.#hadClients }
+    this.#write({ ...file, era: Math.max(era, known), ...(wrote && { wrote }) })
   }
 
   get hadClients(): boolean {
     return this.#hadClients
   }
 
-  /** Returns false while the marker still claims that there were no clients. */
+  /** Returns false while the PID file still claims that there were no clients. */
   noteClient(): boolean {
     this.#hadClients = true
     if (this.#own?.hadClients !== false) return true
-    // On a full disk the write fails, but the marker can still be deleted.
+    // On a full disk the write fails, but the PID file can still be deleted.
     return this.#write({ ...this.#own, hadClients: true }) || this.#withdraw()
   }
 
@@ -79,48 +79,48 @@ export class ProcessMarkers {
   }
 
   hasEnded(incarnation: string): boolean {
-    const marker = this.#markerOf(incarnation)
-    return marker !== undefined && (marker.hasStopped === true || this.#isDead(marker))
+    const file = this.#fileOf(incarnation)
+    return file !== undefined && (file.hasStopped === true || this.#isDead(file))
   }
 
-  /** Reads the markers, and removes obsolete ones. The arguments come from the record. */
+  /** Reads the PID files, and removes obsolete ones. The arguments come from the record. */
   read(named: ReadonlySet<string>, stamp: string | undefined): Nearby {
     const [{ tmp, pidNamespace }, own] = [this.#host, this.#own]
-    const markers = tmp.names().flatMap((name) => this.#markerOf(name) ?? [])
-    for (const { incarnation, era } of markers)
+    const files = tmp.names().flatMap((name) => this.#fileOf(name) ?? [])
+    for (const { incarnation, era } of files)
       if (!named.has(incarnation) && era < (own?.era ?? 0)) tmp.remove(incarnation)
     // Another process or the system may have removed it.
-    if (own && !markers.some((one) => one.incarnation === own.incarnation)) this.#write(own)
+    if (own && !files.some((one) => one.incarnation === own.incarnation)) this.#write(own)
     // Read again: the process may have got its first client between the first read and its death.
-    const dead = markers
-      .filter((marker) => named.has(marker.incarnation) && this.#isDead(marker))
-      .flatMap(({ incarnation }) => this.#markerOf(incarnation) ?? [])
-    const writer = markers.find((one) => one.space === pidNamespace && one.wrote?.stamp === stamp)
+    const dead = files
+      .filter((file) => named.has(file.incarnation) && this.#isDead(file))
+      .flatMap(({ incarnation }) => this.#fileOf(incarnation) ?? [])
+    const writer = files.find((one) => one.space === pidNamespace && one.wrote?.stamp === stamp)
     const ageMs = 1_000 * (this.#host.uptime() - (writer?.wrote?.uptime ?? Number.NaN))
     return {
       ...(ageMs >= 0 && { ageMs }),
       dead: dead.map(({ node, incarnation, hadClients }) => ({ node, incarnation, hadClients })),
-      era: Math.max(0, ...markers.map(({ era }) => era)),
+      era: Math.max(0, ...files.map(({ era }) => era)),
     }
   }
 
-  /** The marker of a member is kept, to save the next process a wait. That process removes it. */
+  /** The PID file of a member is kept, to save the next process a wait. That process removes it. */
   close(): void {
     if (this.#own?.era === 0) this.#withdraw()
   }
 
-  #isDead({ space, pid }: ProcessMarker): boolean {
+  #isDead({ space, pid }: PidFile): boolean {
     return space === this.#host.pidNamespace && this.#host.isPidFree(pid)
   }
 
-  #markerOf(name: string): ProcessMarker | undefined {
-    const marker = parseObject(this.#host.tmp.read(name)) as ProcessMarker
-    return isMarker(marker) && marker.incarnation === name ? marker : undefined
+  #fileOf(name: string): PidFile | undefined {
+    const file = parseObject(this.#host.tmp.read(name)) as PidFile
+    return isPidFile(file) && file.incarnation === name ? file : undefined
   }
 
-  #write(marker: ProcessMarker): boolean {
-    if (this.#host.tmp.write(marker.incarnation, JSON.stringify(marker))) this.#own = marker
-    return this.#own === marker
+  #write(file: PidFile): boolean {
+    if (this.#host.tmp.write(file.incarnation, JSON.stringify(file))) this.#own = file
+    return this.#own === file
   }
 
   #withdraw(): boolean {

@@ -1,5 +1,5 @@
 /**
- * A marker file that warns the next node on the same loopback port of session leases that outlive its
+ * A restart file that warns the next node on the same loopback port of session leases that outlive its
  * predecessor.
  *
  * A single-node cluster saves sessions in its data directory, at graceful shutdown or on a client's request.
@@ -11,8 +11,8 @@
  * session and stops. A node starts on the same port with a different data directory, knows nothing of A, and
  * grants the lock to B while A still uses it.
  *
- * So each save also writes a marker file for the port, outside the data directory, next to the loopback
- * token. A node that finds a recent marker without the matching saved state grants nothing until the longest
+ * So each save also writes a restart file for the port, outside the data directory, next to the loopback
+ * token. A node that finds a recent restart file without the matching saved state grants nothing until the longest
  * possible lease has expired (`machine/restart/restoring.ts`).
  */
 import { ORDERED_PROMISE_MAX } from '@holdfast/membership'
@@ -26,32 +26,32 @@ import {
 } from '@holdfast/transport-ws/internal'
 
 /**
- * The node may extend a lease after writing the marker file, so the file counts for 5 s longer. Also, some
+ * The node may extend a lease after writing the restart file, so the file counts for 5 s longer. Also, some
  * file systems keep only whole seconds.
  */
 const SLACK_MS: Millis = 5_000
 
-let lastMarkerWrite: Promise<unknown> = Promise.resolve()
+let lastWrite: Promise<unknown> = Promise.resolve()
 
 /**
- * Writes or removes the marker file, serialized with earlier calls. Rejects if that fails where the next node
- * would rely on markers.
+ * Writes or removes the restart file, serialized with earlier calls. Rejects if that fails where the next node
+ * would rely on restart files.
  */
-export async function setRestartMarker(address: string, hasSaved: boolean): Promise<void> {
+export async function setRestartFile(address: string, hasSaved: boolean): Promise<void> {
   const port = loopbackPort(address)
   if (port === undefined) return
-  const marking = lastMarkerWrite.then(() => markLoopbackPort(port, hasSaved))
-  lastMarkerWrite = marking.catch(() => undefined)
+  const marking = lastWrite.then(() => markLoopbackPort(port, hasSaved))
+  lastWrite = marking.catch(() => undefined)
   await marking.catch(async (error: unknown) => {
-    if (await canWriteMarkers()) throw error
+    if (await canWriteRestartFiles()) throw error
   })
 }
 
 /**
- * False if no marker directory is writable, as on a read-only root. A new node then waits instead
+ * False if no directory for restart files is writable, as on a read-only root. A new node then waits instead
  * (`bootstrap-delay.ts`).
  */
-export async function canWriteMarkers(): Promise<boolean> {
+export async function canWriteRestartFiles(): Promise<boolean> {
   return Number.isFinite(await loopbackMarksKeptMs())
 }
 
@@ -59,7 +59,7 @@ export async function canWriteMarkers(): Promise<boolean> {
  * The wall-clock time at which the previous node on this port saved locks. `undefined` if none of its leases
  * can still be valid.
  */
-export async function restartMarkerTime(address: string): Promise<number | undefined> {
+export async function restartFileTime(address: string): Promise<number | undefined> {
   const port = loopbackPort(address)
   const ageMs = port === undefined ? undefined : await loopbackMarkAgeMs(port)
   const isFresh = ageMs !== undefined && ageMs < ORDERED_PROMISE_MAX + SLACK_MS

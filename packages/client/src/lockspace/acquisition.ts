@@ -165,7 +165,7 @@ export class Acquisition extends WaitingCall<Lock> {
       const resource = { space: context.space, name: this.#name }
       const lock = newLock(context, this.#session(resource), resource, options)
       const call = firstCall(context, lock, options, DEFAULTS[this.#kind])
-      this.manager.machine.scheduler.admitted = call.call
+      this.manager.machine.scheduler.onAdmitted(call.call)
       const kept = options.keep === true ? new KeptLock(context.manager.kept, lock) : undefined
       this.#lock = lock
       lock.begin(call, (completion) => this.#settle(lock, completion, kept), kept, this.resolve)

@@ -219,7 +219,7 @@ export class NamedLockspace implements Lockspace {
     const resource = { space: context.space, name: nameOf(options.name) }
     const lock = newLock(context, context.manager.last(), resource, options)
     const call = firstCall(context, lock, options, { kind, notify, alone: false })
-    if (context.manager.takeTurn('bound')) context.manager.machine.scheduler.admitted = call.call
+    if (context.manager.takeTurn('bound')) context.manager.machine.scheduler.onAdmitted(call.call)
     lock.enqueue(call, options)
     if (isTraced()) traceEnqueued(lock, options.mode)
     return lock

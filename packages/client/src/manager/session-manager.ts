@@ -109,7 +109,7 @@ export class SessionManager implements SessionHost {
       addresses: () => (this.#options.portsMax ?? 1) + (this.#options.others?.tokens.size ?? 0),
       hasBranches: () => this.#dialBranch !== undefined,
     })
-    this.machine.scheduler.budget = CHUNK_SIZE
+    this.machine.scheduler.onTurn(CHUNK_SIZE)
   }
 
   /** For a client that learns from its settings how to dial, before its first session. */
@@ -194,13 +194,11 @@ export class SessionManager implements SessionHost {
     return true
   }
 
-  /** The refill is scheduled only halfway, so steady work neither pays for it nor waits. */
   #spend(weight: number): void {
     const { scheduler } = this.machine
-    scheduler.budget -= weight
-    if (scheduler.budget > CHUNK_SIZE / 2 || scheduler.budget + weight <= CHUNK_SIZE / 2) return
+    if (!scheduler.onBegin(weight)) return
     setImmediate(() => {
-      scheduler.budget = CHUNK_SIZE
+      scheduler.onTurn(CHUNK_SIZE)
       this.run()
     })
   }

@@ -30,9 +30,10 @@ const WAITING_MAX = 2_048
 export class Scheduler {
   readonly lanes: Lanes = new Lanes()
   /** The number of the request that the driver makes after its admission. Any other one still needs that. */
-  admitted: number | undefined
-  /** How many calls may still begin in this turn of the event loop. The driver counts and refills it. */
-  budget: number = Infinity
+  #admitted: number | undefined
+  /** How many calls may still begin in this turn of the event loop. */
+  #budget = Infinity
+  #refillAt = 0
   readonly #isCrowded: (() => boolean) | undefined
   /** Backpressure: a tree on which so many calls wait that the program should request no new locks. */
   #crowded: Tree | undefined
@@ -60,10 +61,30 @@ export class Scheduler {
       if (lock && state === 'sent') this.#occupy(this.#trees.ensure(rootOf(lock)), sender)
   }
 
+  /** A turn of the event loop starts, in which so many calls may begin. */
+  onTurn(budget: number): void {
+    this.#budget = budget
+    this.#refillAt = budget / 2
+  }
+
+  /**
+   * A call begins. Returns true when the driver must schedule the next `onTurn`. That is only halfway through the
+   * budget, so steady work neither pays for it nor waits.
+   */
+  onBegin(weight: number): boolean {
+    this.#budget -= weight
+    return this.#budget <= this.#refillAt && this.#budget + weight > this.#refillAt
+  }
+
+  /** The request with this number has had its turn, so `put` must not queue it for admission again. */
+  onAdmitted(call: number): void {
+    this.#admitted = call
+  }
+
   /** True when a call that would enter this lane has nothing to wait for. */
   mayBegin(lane: Lane, hasSession: boolean): boolean {
     const { lanes } = this
-    if (this.budget <= 0) return false
+    if (this.#budget <= 0) return false
     if (lane === 'throttled' || lane === 'ending') return lanes.of[lane].size === 0
     const isBehind = lanes.size > 0 && (lanes.needsSession || lanes.of.bound.size > 0) // U3
     return (lane === 'bound' || (lane === 'new' && hasSession)) && !isBehind && this.#hasRoom
@@ -71,7 +92,7 @@ export class Scheduler {
 
   /** The next call of the lanes, if it may begin now. */
   admit(hasSession: boolean): Pending | undefined {
-    return this.budget > 0 ? this.lanes.take(hasSession, this.#hasRoom) : undefined
+    return this.#budget > 0 ? this.lanes.take(hasSession, this.#hasRoom) : undefined
   }
 
   get #hasRoom(): boolean {
@@ -86,7 +107,7 @@ export class Scheduler {
     const tree = root && (sender.isShared ? this.#trees.ensure(root) : this.#trees.find(root))
     if (root && this.#paused.size > 0) open.isPaused = this.#paused.has(root.space) // U4
     if (call.kind === 'leave-space') this.#admitBuiltCalls(now)
-    const isNew = call.call !== this.admitted && open.lock?.state === 'asked' && isFirstCall(call)
+    const isNew = call.call !== this.#admitted && open.lock?.state === 'asked' && isFirstCall(call)
     const isNext = sender.arrivals.length === 0 && sender.sink.isOpen
     if (isNew && !this.mayBegin('bound', true)) this.#wait(sender, open, 'admission', now)
     else if (!isNext || tree?.first || !this.#trySend(sender, open, tree, now))
@@ -100,7 +121,7 @@ export class Scheduler {
     if (awaits === 'sink') sender.arrivals.push(waiter)
     if (open.lock === undefined) return
     const tree = this.#trees.ensure(rootOf(open.lock))
-    const isOlder = open.asked.call.call === this.admitted && this.lanes.of.bound.size > 0
+    const isOlder = open.asked.call.call === this.#admitted && this.lanes.of.bound.size > 0
     const younger = isOlder ? tree.find((one) => one.awaits === 'admission') : undefined // U3
     if (younger) tree.addBefore(waiter, younger)
     else tree.addLast(waiter)

@@ -185,6 +185,16 @@ export class RoutedSession extends DeprecatedMembers {
     return this.ledger.heldCount + this.ledger.calls.size === 0
   }
 
+  /** The program is in a long loop of calls, so pongs may lie unread. An expiry waits for `onUnblocked` (C8). */
+  onBlocked(): void {
+    this.failover.isBlocked = true
+  }
+
+  /** The sockets have been read, or the program cannot wait for that. The next input checks the lease. */
+  onUnblocked(): void {
+    this.failover.isBlocked = false
+  }
+
   /** Makes deadlock detection merge this session with its program's others. Each ping tells the node. */
   join(now: Instant): void {
     if (this.isJoint) return

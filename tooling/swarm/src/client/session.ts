@@ -125,11 +125,10 @@ export class VirtualSession {
    */
   loop(pings: LoopPings, onRead: () => void): void {
     const { name, at, now, process, limits } = this.#setup
-    const { failover } = this.#machine
     const since = process.now()
     const read = (): void => {
       this.transport.delaysPings = false
-      failover.isBlocked = false
+      this.#machine.onUnblocked()
       this.put({ kind: 'tick' })
       if (this.#expired.some((lock) => this.#checker.held.has(lock)) && !this.#isOver)
         throw new Violation('client-session', `${name} keeps a lock that its node has expired`)
@@ -142,7 +141,7 @@ export class VirtualSession {
         at(Math.min(now() + limits.pingMsMax / 8, process.ranSince), step)
       } else process.whenRunning(read)
     }
-    failover.isBlocked = true
+    this.#machine.onBlocked()
     this.transport.delaysPings = pings === 'side'
     step()
   }
@@ -201,7 +200,7 @@ export class VirtualSession {
   /** The process has stalled beyond its lease, so the session must end as soon as the process resumes. */
   expectEnd(): void {
     this.#mustEnd = true
-    this.#machine.failover.isBlocked = false
+    this.#machine.onUnblocked()
     this.transport.isFrozen = true
   }
 

@@ -186,7 +186,7 @@ function withoutQuorum({ self, quorum, missing }: Situation): Trouble {
   const disks = wiped.length === 0 ? '' : `; the new data folder of ${listed(wiped)} has no vote`
   return {
     why: `${self} hears ${votesHeard} of ${votesTotal} votes, and ${votesNeeded} are needed; it misses ${listed(voters)}${disks}`,
-    help: `start ${listed(voters, 'or')} again with the same data folder, or repair the network; holdfast found-anew is for disks that are lost for good`,
+    help: `start ${listed(voters, 'or')} again with the same data folder, or repair the network; holdfast force-new-cluster is for disks that are lost for good`,
   }
 }
 

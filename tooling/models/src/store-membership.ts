@@ -100,7 +100,7 @@ export const storeMembership: Model = {
     {
       name: 'downtime',
       bounds: { nodes: 3, running: 3, maxViews: 3, restarts: 1, downtime: 1, ...CUT_OFF },
-      rules: ['unbrokenWatch', 'unwatchedMs'],
+      rules: ['unbrokenWatch', 'unwatchedMs', 'awaitSurvivors'],
     },
     {
       name: 'lost-admission',

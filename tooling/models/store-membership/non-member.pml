@@ -40,6 +40,9 @@ inline restart(n, isStepDown) {
 #define formerWait(n) (formerOutage || note[n].proposedPeers -> OUTAGE : larger(outageOf(noted(n)), noted(n).longest))
 /* With `downtime`, the host may have seen the record at any earlier time. */
 #define isFormerOver(n) (downtime && !unbrokenWatch || (ownWatch -> unchangedFor : record.quietFor) >= formerWait(n))
+/* former-cluster.ts */
+#define survivors(n) ((noted(n).members | noted(n).ghosts) & ~onHost(n))
+#define canEvict(n) (downtime && stored.members != 0 && survivors(n) != 0)
 #define mayLackAdmission(n) (openAdmission && note[n].proposedPeers && note[n].view == record.view)
 
 /* A record that continues the note may still be a backup, unless only this host could have written the next view. */
@@ -50,7 +53,7 @@ inline restart(n, isStepDown) {
 #define isProvenOver (areAllHarmless && (stored.members & withheld) == 0)
 #define noteAllows(n) (!noteCounts(n) || \
   (continues -> !mayHaveGoneOn(n) || isFullyWatched || downtime || isProvenOver : \
-  isFormerOver(n) || !noteBeforeDeaths && record.view != NONE && areAllHarmless))
+  isFormerOver(n) || canEvict(n) || !noteBeforeDeaths && record.view != NONE && areAllHarmless))
 
 inline findContinuation(n) {
   continues = covers(record.view, record.serial, n) && !mayLackAdmission(n);
@@ -106,6 +109,11 @@ inline startCluster(n) {
     newest.ghosts = stored.members;
     newest.widest = count(stored.members);
     newest.longest = OUTAGE - unchangedFor;
+    eachNode(i) { newest.slowWait[i] = isOn(newest.ghosts, i) * newest.longest }
+  :: awaitSurvivors && noteCounts(n) && !continues && !isFormerOver(n) && canEvict(n) ->
+    newest.ghosts = stored.members | survivors(n);
+    newest.widest = count(stored.members);
+    newest.longest = formerWait(n) - unchangedFor;
     eachNode(i) { newest.slowWait[i] = isOn(newest.ghosts, i) * newest.longest }
   :: else
   fi;

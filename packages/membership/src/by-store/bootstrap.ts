@@ -28,9 +28,9 @@ import { outlastMs, waitMs } from '../model/timing.ts'
 import {
   byNode,
   type Ghost,
-  isMember,
   isSameProcess,
   memberOf,
+  uniqueProcesses,
   type View,
   type ViewMember,
 } from '../model/view.ts'
@@ -40,6 +40,7 @@ import { hasSessionTimeout, protocolFor, protocolsOf } from '../rules/protocol.t
 import { weightOf } from '../rules/state.ts'
 import { allHarmlessAt, isOutdated, predecessorsOverAt } from './dead-processes.ts'
 import { lostWritesOverAt } from './failover.ts'
+import { formerClusterOverAt, formerSurvivors } from './former-cluster.ts'
 import { outageOf, outwaitMs } from './outage.ts'
 import { withStoreParameters } from './plan.ts'
 import { unchangedSince } from './shared-waits.ts'
@@ -67,7 +68,7 @@ function entryByRecordAt(state: StoreState, found: FoundRecord): Instant {
   const watchedAt = isCurrent(state, record) ? since : since + watchMs(state)
   const freeAt = Math.min(
     soleMemberAt(state, record, found),
-    slotTakeoverAt(state, record.view, found.since),
+    Math.max(slotTakeoverAt(state, record.view, found.since), formerClusterOverAt(state)),
   )
   return Math.max(watchedAt, freeAt)
 }
@@ -200,17 +201,18 @@ function withGivenTiming({ options }: StoreState, view: View): View {
   return hasSessionTimeout(view) ? withTiming(view, timing) : { ...view, timing }
 }
 
-function soleMemberView(state: StoreState, base: View, next: View, longestMs: Millis): View {
+function soleMemberView(state: StoreState, base: View, next: View, restMs: Millis): View {
   const { node } = state.self
   const known = base.names.find((name) => name.node === node)
   const id = known?.id ?? base.lastId + 1
   const self = asMember(state, id, next.epoch)
-  const evicted = base.members.map(({ node, incarnation }) => ({
-    node,
-    incarnation,
+  const former = formerSurvivors(state)
+  const longestMs = Math.max(restMs, former.actMs)
+  const evicted = uniqueProcesses([...base.members, ...former.processes]).map((one) => ({
+    ...one,
     epoch: next.epoch,
   }))
-  const carried = next.ghosts.filter((ghost) => !isMember(base, ghost))
+  const carried = next.ghosts.filter((ghost) => !evicted.some((one) => isSameProcess(one, ghost)))
   const timed = isVacant(base) ? withGivenTiming(state, next) : next
   const view = withStoreParameters(state, base, {
     ...timed,

@@ -34,7 +34,9 @@ export function noteDeaths(state: StoreState, nearby: Nearby): void {
   state.deaths.lacksWrites = lacksWrites
   state.deaths.formerCluster = former && {
     waitMs: former.waitMs,
-    since: state.now - former.waitedMs,
+    watchedSince: state.now - former.waitedMs,
+    knownSince: state.now - (former.knownMs ?? former.waitedMs),
+    survivors: former.survivors ?? [],
   }
   state.deaths.formerSince = formerWatch && {
     known: state.now - formerWatch.knownMs,

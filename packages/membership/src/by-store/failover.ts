@@ -41,6 +41,7 @@ import { ERA_MS } from '../rules/era.ts'
 import { loseMembership } from '../rules/installation.ts'
 import { finalLeavers } from '../rules/proposal-batching.ts'
 import { leaseWaitMs } from './dead-processes.ts'
+import { formerEvictionAt } from './former-cluster.ts'
 import { outageOf, outwaitMs } from './outage.ts'
 import { withStoreParameters } from './plan.ts'
 import { lastEpochOf, leapOverRecord, mayOverwrite, viewToPutBack } from './rival-record.ts'
@@ -70,14 +71,7 @@ export function lostWritesOverAt(state: StoreState, found: FoundRecord): Instant
           storeParametersOf(view).longestMs,
         )
   const overAt = lostBefore(state, found) + outwaitMs(view ?? { timing }, longestMs)
-  return Math.max(overAt, formerClusterOverAt(state))
-}
-
-/** See `../register/former-membership.ts`. Members that answer a probe have just written, to whatever store. */
-function formerClusterOverAt({ deaths, visibility }: StoreState): Instant {
-  if (deaths.formerCluster === undefined) return Number.NEGATIVE_INFINITY
-  const { since } = deaths.formerCluster
-  return Math.max(since, visibility.answeredAt ?? since) + deaths.formerCluster.waitMs
+  return Math.max(overAt, formerEvictionAt(state, found))
 }
 
 /**

@@ -139,7 +139,7 @@ interface Deaths {
   era: number
   /** See `../register/former-membership.ts`. */
   lacksWrites: boolean
-  formerCluster: { readonly since: Instant; readonly waitMs: Millis } | undefined
+  formerCluster: FormerCluster | undefined
   /** Since when this host has known, and has watched, a record that may be a backup of its former cluster. */
   formerSince: { readonly known: Instant; readonly watched: Instant } | undefined
   /** Since when this host has watched the record (`../register/sighting.ts`). */
@@ -204,4 +204,12 @@ export function hasLease({ lease, now }: StoreState): boolean {
 /** True while the store may be a copy at a new address. The process sends nothing to the members then. */
 export function mayBeRelocatedCopy({ visibility }: StoreState): boolean {
   return visibility.isForeign && !visibility.seesWrites
+}
+
+/** A cluster of this host that the record does not continue (`former-cluster.ts`). */
+interface FormerCluster {
+  readonly waitMs: Millis
+  readonly watchedSince: Instant
+  readonly knownSince: Instant
+  readonly survivors: readonly ProcessId[]
 }

@@ -23,7 +23,14 @@ export interface Nearby {
    * Present when the record does not continue a cluster that had a member on this machine. That cluster has
    * stopped once the record has stayed unchanged for `waitMs`, of which `waitedMs` have passed.
    */
-  readonly formerCluster?: { readonly waitMs: Millis; readonly waitedMs: Millis }
+  readonly formerCluster?: {
+    readonly waitMs: Millis
+    readonly waitedMs: Millis
+    /** Like `waitedMs`, but with the time in which this machine was not reading. */
+    readonly knownMs?: Millis
+    /** The processes of that cluster that may still run. */
+    readonly survivors?: readonly ProcessId[]
+  }
   /**
    * Present when the record continues such a cluster, but may be a backup of it: for how long this machine has
    * known the record, and has watched it without interruption.

@@ -218,3 +218,9 @@ export function voterNames(view: View): readonly NodeName[] {
 export function isPeer(view: View, node: string): boolean {
   return [...view.members, ...view.voters].some((peer) => peer.node === node)
 }
+
+/** Each process once, with no field but its identity. */
+export function uniqueProcesses(all: readonly ProcessId[]): readonly ProcessId[] {
+  const byKey = new Map(all.map((one) => [processKey(one), one]))
+  return [...byKey.values()].map(({ node, incarnation }) => ({ node, incarnation }))
+}

@@ -13,7 +13,7 @@
  * so it steps down and restarts. It finds no record, and bootstraps a cluster beside `a` and `b`.
  */
 
-import type { Millis } from '@holdfast/primitives'
+import { isNodeName, type Millis } from '@holdfast/primitives'
 import { hasShape, isListOf, isUint } from '@holdfast/primitives/internal'
 import { outageOf, outwaitMs } from '../by-store/outage.ts'
 import { storeParametersOf } from '../by-store/store-state.ts'
@@ -28,13 +28,13 @@ import {
   versionOf,
 } from '../model/shared-record.ts'
 import { outlastMs } from '../model/timing.ts'
-import { isMember, type View } from '../model/view.ts'
+import { isMember, type ProcessId, uniqueProcesses, type View } from '../model/view.ts'
 import type { Directory, Host } from './io.ts'
 import { RecordWatch, WATCH_FILE } from './record-watch.ts'
 
 /** The latest write that a member knew to be acknowledged, and who may act after it. */
 interface Membership extends RecordVersion {
-  readonly incarnations: readonly string[]
+  readonly processes: readonly ProcessId[]
   /** How long they and their clients may act after a write. */
   readonly waitMs: Millis
   /** The sequence number of the last write with which it tried to admit a node. It may never learn the outcome. */
@@ -46,7 +46,7 @@ const isMembership = hasShape<Membership>(
     clusterId: isId,
     era: isUint(),
     serial: isUint(),
-    incarnations: isListOf(isId, 65_536),
+    processes: isListOf(hasShape<ProcessId>({ node: isNodeName, incarnation: isId }, {}), 65_536),
     waitMs: isUint(),
     admission: isUint(),
   },
@@ -89,7 +89,7 @@ export class FormerMembership {
 
   /** Those whose proof of death `judge` may need. */
   incarnations(): readonly string[] {
-    return this.#ofHost().flatMap((one) => one.incarnations)
+    return this.#ofHost().flatMap(({ processes }) => processes.map((one) => one.incarnation))
   }
 
   /** False if members of this record that died here may have successors. */
@@ -111,9 +111,10 @@ export class FormerMembership {
     hasEnded: (incarnation: string) => boolean,
     gapMs: Millis,
   ): Pick<Nearby, 'formerCluster' | 'formerWatch' | 'lacksWrites'> {
+    const mayLive = ({ incarnation }: ProcessId): boolean => !hasEnded(incarnation)
     // Only a member writes the next view. So a cluster is over if all its members have ended on this host.
     const notes = this.#ofHost()
-      .filter(({ incarnations }) => !incarnations.every(hasEnded))
+      .filter(({ processes }) => processes.some(mayLive))
       .concat(this.#own ?? [])
     if (notes.length === 0) return {}
     const serial = Math.max(...notes.map((one) => one.serial))
@@ -124,8 +125,9 @@ export class FormerMembership {
       return notes.some((one) => mayHaveGoneOn(record, one)) ? { formerWatch: watch } : {}
     const waitMs = Math.max(...awaited.map((one) => one.waitMs))
     const lacksWrites = awaited.some((one) => lacksWritesOf(record, one))
+    const survivors = awaited.flatMap(({ processes }) => processes.filter(mayLive))
     return {
-      formerCluster: { waitMs, waitedMs: watch.watchedMs },
+      formerCluster: { waitMs, waitedMs: watch.watchedMs, knownMs: watch.knownMs, survivors },
       ...(lacksWrites && { lacksWrites }),
     }
   }
@@ -133,7 +135,7 @@ export class FormerMembership {
   /** Leaves no file behind for a cluster that all have left. */
   close(): void {
     for (const directory of this.#directories)
-      if (this.#read(directory)?.incarnations.length === 0)
+      if (this.#read(directory)?.processes.length === 0)
         for (const name of [this.#name(), WATCH_FILE]) directory.remove(name)
   }
 
@@ -152,14 +154,14 @@ export class FormerMembership {
   }
 }
 
-function actorsOf(view: View): Pick<Membership, 'incarnations' | 'waitMs'> {
+function actorsOf(view: View): Pick<Membership, 'processes' | 'waitMs'> {
   const { outageMs, longestMs } = storeParametersOf(view)
   const all = [...view.members, ...(longestMs > 0 ? view.ghosts : [])]
   // A lost view may have had more members, so `aloneMs` does not count.
   const clientsMs = Math.max(outlastMs(view.timing), outlastMs(view.former ?? view.timing))
   const actsMs = Math.max(outageOf(view), outageMs, longestMs) + clientsMs
   const waitMs = Math.ceil(outwaitMs(view, actsMs))
-  return { incarnations: all.map((one) => one.incarnation), waitMs }
+  return { processes: uniqueProcesses(all), waitMs }
 }
 
 /** Several members of a host share a file, and one may lag. */
@@ -168,8 +170,8 @@ function merge(a: Membership, b: Membership): Membership {
   if (a.clusterId !== b.clusterId) return newer
   const admission = Math.max(a.admission, b.admission)
   if (a.era !== b.era) return { ...newer, admission }
-  const incarnations = [...new Set([...a.incarnations, ...b.incarnations])]
-  return { ...newer, admission, incarnations, waitMs: Math.max(a.waitMs, b.waitMs) }
+  const processes = uniqueProcesses([...a.processes, ...b.processes])
+  return { ...newer, admission, processes, waitMs: Math.max(a.waitMs, b.waitMs) }
 }
 
 /** False if the cluster is over, or only the noted member could have written its next view. */

@@ -86,6 +86,7 @@ import { timeoutBounds } from './sessions/timeout-bounds.ts'
 import { timeoutRaces } from './sessions/timeout-races.ts'
 import { storeCopies } from './store/store-copies.ts'
 import { storeDeaths } from './store/store-deaths.ts'
+import { formerMemberDowntime } from './store/store-downtime.ts'
 import { earlyLeavers } from './store/store-early-leavers.ts'
 import { storeFailovers } from './store/store-failovers.ts'
 import { formerMembers } from './store/store-former-members.ts'
@@ -196,6 +197,7 @@ export const schedules: readonly Schedule[] = [
   ...storeCopies,
   ...storeFailovers,
   ...formerMembers,
+  formerMemberDowntime,
   earlyLeavers,
   ...registerFaults,
   longSteps,

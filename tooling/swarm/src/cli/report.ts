@@ -104,6 +104,7 @@ export function reportLines(
   const ofPrograms = [
     `branches    ${counts.branches} opened; ${counts.branchWorlds} of ${seeds} worlds locked through one`,
     `rights      ${counts.accessChanges} changes, ${counts.forbiddenCalls} calls forbidden`,
+    `semaphores  ${counts.semaphoreEntries} entries, in ${counts.semaphoreWorlds} worlds`,
     `tickets     ${counts.redemptions} redeemed, ${counts.repeatedTickets} tried again`,
   ]
   return [

@@ -213,6 +213,7 @@ export const formerMemberPlants: readonly Bug[] = [
   },
   {
     name: 'back-off-stalls-takeover',
+    seed: 1,
     file: `${folder}/by-store/former-cluster.ts`,
     find: 'return canEvict ?',
     replace: 'return false ?',
@@ -221,6 +222,7 @@ export const formerMemberPlants: readonly Bug[] = [
   },
   {
     name: 'lost-members-not-evicted',
+    seed: 2,
     file: `${folder}/by-store/bootstrap.ts`,
     find: ', ...former.processes]',
     replace: ']',
@@ -229,6 +231,7 @@ export const formerMemberPlants: readonly Bug[] = [
   },
   {
     name: 'lost-members-not-awaited',
+    seed: 2,
     file: `${folder}/by-store/bootstrap.ts`,
     find: 'Math.max(restMs, former.actMs)',
     replace: 'restMs',
@@ -237,6 +240,7 @@ export const formerMemberPlants: readonly Bug[] = [
   },
   {
     name: 'slot-taken-after-downtime',
+    seed: 3,
     file: `${folder}/by-store/bootstrap.ts`,
     find: ', formerClusterOverAt(state))',
     replace: ')',

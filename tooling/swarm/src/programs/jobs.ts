@@ -304,7 +304,7 @@ export async function inBody(
 }
 
 /** More callers than slots. Some give a smaller size, so that permits name busy slots. */
-async function crowdSemaphore(context: JobContext): Promise<void> {
+export async function crowdSemaphore(context: JobContext): Promise<void> {
   const { cluster, checker, process, random } = context
   const slots = random.pick([2, 9])
   const call = (): Promise<void> => {
@@ -317,6 +317,8 @@ async function crowdSemaphore(context: JobContext): Promise<void> {
       checker.enterCallback(entry)
       checker.assertNewest(entry)
       checker.assertWithinLimit(entry, slots)
+      checker.counts.semaphoreEntries += 1
+      checker.counts.semaphoreWorlds = 1
       await delay(drawHoldMs(random) / 4)
       checker.leave(entry)
     })

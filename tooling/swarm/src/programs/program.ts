@@ -25,6 +25,8 @@ export type Fate = 'stays' | 'finishes' | 'closes' | 'closes-in-move' | 'killed'
 export interface ProgramSetup {
   readonly name: string
   readonly jobs: readonly Job[]
+  /** It runs these whichever of `jobs` it draws. */
+  readonly alwaysJobs: readonly Job[]
   readonly fate: Fate
   readonly detectDeadlocks: boolean
   readonly checker: ProgramChecker
@@ -50,6 +52,7 @@ export class Program {
     const { jobs, random } = setup
     this.#setup = setup
     const drawn = Array.from({ length: random.pick([1, 3, 10]) }, () => random.pick(jobs))
+    drawn.push(...setup.alwaysJobs)
     this.#jobs = setup.isBusy ? [...drawn, ...drawn, ...busyJobs] : drawn
   }
 

@@ -21,7 +21,7 @@ import {
 } from './connection-faults.ts'
 import { connectEmbedded } from './embedded.ts'
 import { guardNodes } from './guarded-nodes.ts'
-import { type Job, jobs, overstayer } from './jobs.ts'
+import { crowdSemaphore, type Job, jobs, overstayer } from './jobs.ts'
 import { lateCallbacks } from './late-callbacks.ts'
 import { leader } from './leader-job.ts'
 import { convertThenRelease, pruner } from './overlapping-jobs.ts'
@@ -142,7 +142,7 @@ function createPrograms(
   const habit = habits.pick(['none', 'threads', 'embedded'])
   const haste = world.simulation.random('haste')
   const busyShare = haste.pick([0, 0, 0, 0, 1, 2])
-  const asLeader = world.options.hasLeaders ? { jobs: [leader], isBusy: false } : {}
+  const asLeader = world.options.hasLeaders ? { jobs: [leader], alwaysJobs: [], isBusy: false } : {}
   return Array.from({ length: 2 + shared.below(5) }, (_, at) => {
     const name = `p${at + 1}`
     const random = world.simulation.random(name)
@@ -153,6 +153,7 @@ function createPrograms(
     const usual: ProgramSetup = {
       name,
       jobs: menu,
+      alwaysJobs: alwaysJobsOf(at, menu),
       detectDeadlocks: detects(name),
       fate: random.pick(fates),
       leavesOrphan: mayLose === 'nothing' && at === 0,
@@ -180,6 +181,11 @@ function createPrograms(
       connect: (options) => connectEmbedded(world, node, options),
     })
   })
+}
+
+/** Every other program uses semaphores, unless the world is about a single job. */
+function alwaysJobsOf(at: number, menu: readonly Job[]): readonly Job[] {
+  return at % 2 === 0 && menu.length > 1 ? [crowdSemaphore] : []
 }
 
 function drawJobs({ simulation, options }: World, random: Random): readonly Job[] {

@@ -35,6 +35,8 @@ const numbers = [
   'branchWorlds',
   'accessChanges',
   'forbiddenCalls',
+  'semaphoreEntries',
+  'semaphoreWorlds',
   'redemptions',
   'repeatedTickets',
   'movedSpaces',

@@ -244,7 +244,7 @@ export interface LockEngine extends Machine<EngineInput, EngineOutput> {
   /** The steps of work since the last `drain`, in the unit of the limit `portion`. */
   readonly workDone: number
   /**
-   * This member of the installed view runs a release after 0.2.0. The engine then reclaims plain locks there in
+   * This member of the installed view has announced `batches`. The engine then reclaims plain locks there in
    * batches, and keeps them compact.
    */
   noteTakesBatches(member: NodeId): void

@@ -22,9 +22,9 @@ export interface SharedRecord {
   /** The newest epoch that the writer knew to be active. */
   readonly active: Epoch
   readonly view: View
-  /** Absent until the layer above has used it. A writer of 0.2.0 drops it. */
+  /** Absent until the layer above has used it. An older writer may drop it. */
   readonly attachment?: Attachment
-  /** The last records of the clusters that this one succeeds, newest first. A writer of 0.3.0 drops it. */
+  /** The last records of the clusters that this one succeeds, newest first. An older writer may drop it. */
   readonly predecessors?: readonly RecordVersion[]
 }
 

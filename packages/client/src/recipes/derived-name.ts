@@ -8,7 +8,10 @@ const NAME_BYTES_MAX = 255
  * the base name.
  */
 export function derivedName(name: Name, suffix: string): Name {
-  const whole = Buffer.concat([Buffer.from(name), Buffer.from(`/${suffix}`)])
-  if (whole.length <= NAME_BYTES_MAX) return whole
+  const whole =
+    typeof name === 'string'
+      ? `${name}/${suffix}`
+      : Buffer.concat([name, Buffer.from(`/${suffix}`)])
+  if (Buffer.byteLength(whole) <= NAME_BYTES_MAX) return whole
   return `${createHash('sha256').update(name).digest('hex')}/${suffix}`
 }

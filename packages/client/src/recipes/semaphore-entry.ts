@@ -179,7 +179,9 @@ export class Entry {
 }
 
 function times<Item>(length: number, make: (at: number) => Item): Item[] {
-  return Array.from({ length }, (_, at) => make(at))
+  const items: Item[] = []
+  for (let at = 0; at < length; at += 1) items.push(make(at))
+  return items
 }
 
 /** Unlike `Promise.all`, leaves no request behind that could still be granted. */

@@ -179,6 +179,9 @@ importers:
 
   apps/chart:
     devDependencies:
+      '@holdfast/servers':
+        specifier: workspace:*
+        version: link:../../tooling/servers
       yaml:
         specifier: 'catalog:'
         version: 2.9.1
@@ -225,6 +228,9 @@ importers:
         specifier: 'catalog:'
         version: 8.3.0
     devDependencies:
+      '@holdfast/servers':
+        specifier: workspace:*
+        version: link:../../tooling/servers
       '@holdfast/store':
         specifier: workspace:*
         version: link:../../packages/store
@@ -304,6 +310,9 @@ importers:
       '@holdfast/primitives':
         specifier: workspace:*
         version: link:../../packages/primitives
+      '@holdfast/servers':
+        specifier: workspace:*
+        version: link:../../tooling/servers
       '@holdfast/store-etcd':
         specifier: workspace:*
         version: link:../../packages/store-etcd
@@ -608,6 +617,9 @@ importers:
         specifier: workspace:*
         version: link:../store
     devDependencies:
+      '@holdfast/servers':
+        specifier: workspace:*
+        version: link:../../tooling/servers
       get-port:
         specifier: 'catalog:'
         version: 7.2.0
@@ -627,6 +639,9 @@ importers:
         specifier: workspace:*
         version: link:../store
     devDependencies:
+      '@holdfast/servers':
+        specifier: workspace:*
+        version: link:../../tooling/servers
       '@msgpack/msgpack':
         specifier: 'catalog:'
         version: 3.1.3
@@ -720,6 +735,9 @@ importers:
       '@holdfast/primitives':
         specifier: workspace:*
         version: link:../../packages/primitives
+      '@holdfast/servers':
+        specifier: workspace:*
+        version: link:../servers
       '@holdfast/session':
         specifier: workspace:*
         version: link:../../packages/session
@@ -786,6 +804,9 @@ importers:
       '@holdfast/primitives':
         specifier: workspace:*
         version: link:../../packages/primitives
+      '@holdfast/servers':
+        specifier: workspace:*
+        version: link:../servers
       '@holdfast/store-kubernetes':
         specifier: workspace:*
         version: link:../../packages/store-kubernetes
@@ -820,6 +841,9 @@ importers:
       '@holdfast/node':
         specifier: workspace:*
         version: link:../../apps/node
+      '@holdfast/servers':
+        specifier: workspace:*
+        version: link:../servers
       '@holdfast/store-postgres':
         specifier: workspace:*
         version: link:../../packages/store-postgres
@@ -853,6 +877,19 @@ importers:
       typescript:
         specifier: ^6.0.3
         version: 6.0.3
+
+  tooling/servers:
+    dependencies:
+      get-port:
+        specifier: 'catalog:'
+        version: 7.2.0
+      pg:
+        specifier: 'catalog:'
+        version: 8.23.1
+    devDependencies:
+      '@types/pg':
+        specifier: 'catalog:'
+        version: 8.23.1
 
   tooling/swarm:
     dependencies:

@@ -5,10 +5,9 @@ import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { hasPostgres, startPostgres } from '@holdfast/servers'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { parse } from 'yaml'
-// @boundaries-ignore no package exports the test servers, and this suite is never cached
-import * as postgres from '../../../packages/store-postgres/test/server.ts'
 import { startContainer, volumeWith } from './support/container.ts'
 import { objectsIn, VARIANTS } from './support/helm.ts'
 import { buildImage, type Image } from './support/image.ts'
@@ -39,7 +38,7 @@ const manifest = (file: string) => readFileSync(join(DEPLOY, file), 'utf8')
 
 async function podsOn(membership: string): Promise<Pods> {
   const namespace = createNamespace(server)
-  const database = membership === 'postgres' ? await postgres.startServer() : undefined
+  const database = membership === 'postgres' ? await startPostgres() : undefined
   onTestFinished(() => database?.stop())
   const url = database?.urlOf() ?? `etcd://127.0.0.1:${server.etcdPort}/${namespace.name}`
   namespace.putSecret('holdfast-store', { HOLDFAST_STORE: url })
@@ -119,7 +118,7 @@ test.for([
 test.for(Object.keys(VARIANTS))(
   '%s: a lock outlasts scaling, a rollout and a crash, and a reinstall serves',
   async (membership, { skip }) => {
-    skip(membership === 'postgres' && !postgres.hasPostgres, 'needs PostgreSQL')
+    skip(membership === 'postgres' && !hasPostgres, 'needs PostgreSQL')
     const pods = await podsOn(membership)
     const install = async (replicas: number) => {
       await pods.namespace.helm('upgrade --install holdfast CHART', {

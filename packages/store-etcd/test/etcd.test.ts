@@ -1,8 +1,7 @@
-import { spawn, spawnSync } from 'node:child_process'
-import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { hasEtcd, type ServerProcess, startEtcd } from '@holdfast/servers'
 import { describeStore } from '@holdfast/store/conformance'
 import { etcd } from '@holdfast/store-etcd'
 import getPort from 'get-port'
@@ -10,7 +9,6 @@ import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import { recordOf } from '../examples/alone.ts'
 import { Gateway } from '../src/gateway.ts'
 
-const hasEtcd = spawnSync('etcd', ['--version']).status === 0
 const patient = () => AbortSignal.timeout(60_000)
 
 describe.skipIf(!hasEtcd)('with a server (skipped where etcd is not installed)', async () => {
@@ -20,7 +18,7 @@ describe.skipIf(!hasEtcd)('with a server (skipped where etcd is not installed)',
   /** Has a login before the server has users. */
   const early = etcd(urlOf())
   let folder: string
-  let server: ReturnType<typeof spawn>
+  let server: ServerProcess
 
   const call = async (path: string, body = {}) => {
     const response = await fetch(`http://${host}/${path}`, {
@@ -31,17 +29,10 @@ describe.skipIf(!hasEtcd)('with a server (skipped where etcd is not installed)',
     return response.json()
   }
   const start = async () => {
-    const urls = [
-      '--listen-client-urls',
-      `http://${host}`,
-      '--advertise-client-urls',
-      `http://${host}`,
-    ]
-    const rest = ['--listen-peer-urls', 'http://127.0.0.1:0', '--bcrypt-cost', '4']
-    server = spawn('etcd', ['--data-dir', folder, ...urls, ...rest], { stdio: 'ignore' })
+    server = startEtcd({ cwd: folder, url: `http://${host}`, flags: ['--bcrypt-cost=4'] })
     await expect.poll(() => fetch(`http://${host}/health`).then(({ ok }) => ok)).toBe(true)
   }
-  const kill = () => server.kill('SIGKILL') && once(server, 'exit')
+  const kill = () => server.kill()
 
   beforeAll(() => {
     folder = mkdtempSync(join(tmpdir(), 'holdfast-etcd-'))
@@ -82,15 +73,9 @@ describe.skipIf(!hasEtcd)('with a server (skipped where etcd is not installed)',
 
   test('a URL with the servers of two clusters is refused', async ({ onTestFinished }) => {
     const other = `127.0.0.1:${await getPort()}`
-    const flags = ['listen', 'advertise'].flatMap((how) => [
-      `--${how}-client-urls`,
-      `http://${other}`,
-    ])
-    const rest = ['--listen-peer-urls', 'http://127.0.0.1:0', '--initial-cluster-token', 'other']
-    const second = spawn('etcd', ['--data-dir', join(folder, 'other'), ...flags, ...rest], {
-      stdio: 'ignore',
-    })
-    onTestFinished(() => void second.kill('SIGKILL'))
+    const flags = ['--initial-cluster-token=other']
+    const second = startEtcd({ cwd: folder, name: 'other', url: `http://${other}`, flags })
+    onTestFinished(() => second.kill())
     await expect.poll(() => fetch(`http://${other}/health`).then(({ ok }) => ok)).toBe(true)
     // On a busy machine a server may miss its time, and is then not compared.
     await expect
@@ -147,8 +132,8 @@ describe.skipIf(!hasEtcd)('with a server (skipped where etcd is not installed)',
       await start()
     },
     async freeze() {
-      server.kill('SIGSTOP')
-      return () => server.kill('SIGCONT')
+      server.signal('SIGSTOP')
+      return () => server.signal('SIGCONT')
     },
   })
 })

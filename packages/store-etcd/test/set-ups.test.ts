@@ -1,22 +1,28 @@
-import { execFileSync, spawn, spawnSync } from 'node:child_process'
+import { execFileSync, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { copyFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer as createWebServer } from 'node:http'
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { hasEtcd, type ServerProcess, startEtcd } from '@holdfast/servers'
 import { etcd } from '@holdfast/store-etcd'
 import getPort from 'get-port'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { recordOf } from '../examples/alone.ts'
 
-const hasPrograms =
-  spawnSync('etcd', ['--version']).status === 0 && spawnSync('openssl', ['version']).status === 0
+const hasPrograms = hasEtcd && spawnSync('openssl', ['version']).status === 0
 const patient = () => AbortSignal.timeout(60_000)
 const refusal = (words: string) => ({
   name: 'StoreSetupError',
   message: expect.stringContaining(words),
 })
+const tlsFlags = (name: string) => [
+  '--client-cert-auth',
+  '--trusted-ca-file=ca.pem',
+  `--cert-file=${name}.pem`,
+  `--key-file=${name}.key`,
+]
 const RECORD = { stamp: 'a', text: '{}' }
 
 async function listen(server: Server): Promise<string> {
@@ -31,7 +37,7 @@ describe.skipIf(!hasPrograms)(
     const [port, securePort] = [await getPort(), await getPort()]
     const [plain, secure] = [`127.0.0.1:${port}`, `127.0.0.1:${securePort}`]
     let cwd: string
-    let server: ReturnType<typeof spawn>
+    let server: ServerProcess
     const at = (name: string) => join(cwd, name)
     const urlOf = (name: string, login = '', key = name) =>
       `etcds://${login}${secure}?ca=${at('ca.pem')}&cert=${at(`${name}.pem`)}&key=${at(`${key}.key`)}`
@@ -58,14 +64,12 @@ describe.skipIf(!hasPrograms)(
       certify('server', '/O=server')
       certify('client', '/O=client')
       certify('named', '/CN=root')
-      const urls = `http://${plain},https://${secure}`
-      const line = `--listen-client-urls ${urls} --advertise-client-urls ${urls} --listen-peer-urls http://127.0.0.1:0
-      --bcrypt-cost 4 --client-cert-auth --trusted-ca-file ca.pem --cert-file server.pem --key-file server.key`
-      server = spawn('etcd', line.split(/\s+/), { cwd, stdio: 'ignore' })
+      const url = `http://${plain},https://${secure}`
+      server = startEtcd({ cwd, url, flags: ['--bcrypt-cost=4', ...tlsFlags('server')] })
       await vi.waitFor(() => call('kv/range', { key: 'YQ==' }), { timeout: 300_000 })
     })
     afterAll(async () => {
-      if (server.kill('SIGKILL')) await once(server, 'exit')
+      await server.kill()
       rmSync(cwd, { recursive: true })
     })
 
@@ -89,10 +93,13 @@ describe.skipIf(!hasPrograms)(
     }, async () => {
       certify('narrow', '/O=narrow -addext extendedKeyUsage=serverAuth')
       const host = `127.0.0.1:${await getPort()}`
-      const line = `--listen-client-urls https://${host} --advertise-client-urls https://${host} --data-dir narrow
-      --listen-peer-urls http://127.0.0.1:0 --client-cert-auth --trusted-ca-file ca.pem --cert-file narrow.pem --key-file narrow.key`
-      const narrow = spawn('etcd', line.split(/\s+/), { cwd, stdio: 'ignore' })
-      onTestFinished(async () => void (narrow.kill('SIGKILL') && (await once(narrow, 'exit'))))
+      const narrow = startEtcd({
+        cwd,
+        name: 'narrow',
+        url: `https://${host}`,
+        flags: tlsFlags('narrow'),
+      })
+      onTestFinished(() => narrow.kill())
       const failure = () =>
         recordOf(urlOf('client').replace(secure, host), 'shop').catch((error) => error)
       await expect.poll(async () => (await failure()).code).not.toBe('ECONNREFUSED')

@@ -4,11 +4,17 @@ import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
 import { connect, createServer, type Socket } from 'node:net'
 import { join } from 'node:path'
+import {
+  hasPostgres,
+  PASSWORD,
+  type Postgres,
+  startPostgres,
+  serverUser as user,
+} from '@holdfast/servers'
 import type { Store } from '@holdfast/store'
 import getPort from 'get-port'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { checked, holdClock, listen, patient, recordAt, refusalOf, session } from './fixtures.ts'
-import { hasPostgres, PASSWORD, type Server, startServer, user } from './server.ts'
 
 const hasBouncer = spawnSync('pgbouncer', ['--version']).status === 0
 
@@ -30,14 +36,14 @@ const heals = (store: Store, cluster = 'after') =>
     .toBeTypeOf('boolean')
 
 describe.skipIf(!hasPostgres)('connections (skipped where PostgreSQL is not installed)', () => {
-  let server: Server
+  let server: Postgres
   let bouncer: ReturnType<typeof spawn> | undefined
   let bouncerPort: number
   let count = 0
   const urlAt = (port: number) => server.urlOf().replace(`:${server.port}/`, `:${port}/`)
 
   beforeAll(async () => {
-    server = await startServer()
+    server = await startPostgres()
     if (!hasBouncer) return
     bouncerPort = await getPort()
     const settings = `[databases]\n* = host=127.0.0.1 port=${server.port}\n[pgbouncer]\nlisten_addr = 127.0.0.1

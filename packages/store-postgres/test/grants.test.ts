@@ -1,11 +1,17 @@
 // @module-tag slow
 import { execFileSync } from 'node:child_process'
+import {
+  hasPostgres,
+  PASSWORD,
+  type Postgres,
+  postgresProgram,
+  startPostgres,
+} from '@holdfast/servers'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { checked, EARLIER, patient, recordAt, statementsIn, watchWarnings } from './fixtures.ts'
-import { hasPostgres, PASSWORD, programOf, type Server, startServer } from './server.ts'
 
 describe.skipIf(!hasPostgres)('default privileges (skipped without PostgreSQL)', () => {
-  let server: Server
+  let server: Postgres
   let warnings: () => string[]
   const sql = (text: string) => server.sql(text)
   const readers = async () =>
@@ -18,7 +24,7 @@ describe.skipIf(!hasPostgres)('default privileges (skipped without PostgreSQL)',
     sql(`ALTER DEFAULT PRIVILEGES IN SCHEMA public GRANT ALL ON TABLES TO ${roles}; ${EARLIER}`)
 
   beforeAll(async () => {
-    server = await startServer()
+    server = await startPostgres()
     for (const role of ['ann', 'bob', 'report'])
       await sql(`CREATE ROLE ${role} LOGIN PASSWORD '${PASSWORD}'`)
   })
@@ -66,9 +72,9 @@ describe.skipIf(!hasPostgres)('default privileges (skipped without PostgreSQL)',
 
   /** Dumps the table, and restores it as `admin`, whose new tables give these rights. */
   const restoreGiving = async (rights: string) => {
-    const dump = execFileSync(programOf('pg_dump'), ['-t', 'holdfast', server.urlOf('admin')])
+    const dump = execFileSync(postgresProgram('pg_dump'), ['-t', 'holdfast', server.urlOf('admin')])
     await sql(`DROP TABLE holdfast; ALTER DEFAULT PRIVILEGES IN SCHEMA public GRANT ${rights}`)
-    execFileSync(programOf('psql'), ['-q', server.urlOf('admin')], { input: dump })
+    execFileSync(postgresProgram('psql'), ['-q', server.urlOf('admin')], { input: dump })
   }
 
   test.each([

@@ -1,15 +1,15 @@
+import { hasPostgres, PASSWORD, startPostgres } from '@holdfast/servers'
 import { describeStore } from '@holdfast/store/conformance'
 import { postgres } from '@holdfast/store-postgres'
 import pg from 'pg'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { recordOf } from '../examples/alone.ts'
 import { checked, patient, recordAt, session } from './fixtures.ts'
-import { hasPostgres, PASSWORD, startServer } from './server.ts'
 
 describe.skipIf(!hasPostgres)('with a server (skipped where PostgreSQL is not installed)', () => {
-  let server: Awaited<ReturnType<typeof startServer>>
+  let server: Awaited<ReturnType<typeof startPostgres>>
   beforeAll(async () => {
-    server = await startServer()
+    server = await startPostgres()
   })
   afterAll(() => server.stop())
 

@@ -1,14 +1,15 @@
 // @module-tag slow
+
+import { hasPostgres, PASSWORD, type Postgres, startPostgres } from '@holdfast/servers'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { checked, holdClock, patient, recordAt, session } from './fixtures.ts'
-import { hasPostgres, PASSWORD, type Server, startServer } from './server.ts'
 
 const withRow = (stamp: string, text = 'row') => ({ ...recordAt(stamp), rows: [{ slot: 0, text }] })
 
 describe.skipIf(!hasPostgres)('rows (skipped where PostgreSQL is not installed)', () => {
-  let server: Server
+  let server: Postgres
   beforeAll(async () => {
-    server = await startServer()
+    server = await startPostgres()
   })
   afterAll(() => server.stop())
 

@@ -4,11 +4,17 @@ import { appendFileSync, copyFileSync, writeFileSync } from 'node:fs'
 import { createServer, Socket } from 'node:net'
 import { join } from 'node:path'
 import tls from 'node:tls'
+import {
+  hasPostgres,
+  PASSWORD,
+  type Postgres,
+  startPostgres,
+  serverUser as user,
+} from '@holdfast/servers'
 import { postgres } from '@holdfast/store-postgres'
 import pg from 'pg'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { checked, listen, open, patient, refusalOf, watchWarnings } from './fixtures.ts'
-import { hasPostgres, PASSWORD, type Server, startServer, user } from './server.ts'
 
 const hasPrograms = hasPostgres && spawnSync('openssl', ['version']).status === 0
 
@@ -40,13 +46,13 @@ function prepare(cwd: string): void {
 describe.skipIf(!hasPrograms)(
   'with TLS (skipped where PostgreSQL or openssl is not installed)',
   () => {
-    let server: Server
+    let server: Postgres
     const at = (name: string) => join(server.cwd, 'data', name)
     const urlOf = (role: string, query: string) =>
       `${server.urlOf(role)}?${query.replace(/\w+\.(pem|key|p12)/g, at)}`
 
     beforeAll(async () => {
-      server = await startServer(prepare)
+      server = await startPostgres({ prepare })
       await server.sql(
         `CREATE ROLE ann SUPERUSER LOGIN; CREATE ROLE bob SUPERUSER LOGIN PASSWORD '${PASSWORD}'`,
       )

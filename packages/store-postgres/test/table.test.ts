@@ -2,6 +2,13 @@
 import { execFile } from 'node:child_process'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
+import {
+  hasPostgres,
+  PASSWORD,
+  type Postgres,
+  postgresProgram,
+  startPostgres,
+} from '@holdfast/servers'
 import pg from 'pg'
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
 import {
@@ -16,14 +23,13 @@ import {
   statementsIn,
   watchWarnings,
 } from './fixtures.ts'
-import { hasPostgres, PASSWORD, programOf, type Server, startServer } from './server.ts'
 
-const run = (name: string, ...args: string[]) => promisify(execFile)(programOf(name), args)
+const run = (name: string, ...args: string[]) => promisify(execFile)(postgresProgram(name), args)
 /** A record as this release writes it. */
 const placedAt = (stamp: string) => ({ stamp, text: '{"place":"here"}' })
 
 describe.skipIf(!hasPostgres)('the table (skipped where PostgreSQL is not installed)', () => {
-  let server: Server
+  let server: Postgres
   const urlOf = (role = 'admin') => server.urlOf(role)
   const sql = (text: string) => server.sql(text)
   const tables = async () =>
@@ -35,7 +41,7 @@ describe.skipIf(!hasPostgres)('the table (skipped where PostgreSQL is not instal
   const OWN_SCHEMAS = 'CREATE SCHEMA AUTHORIZATION ann; CREATE SCHEMA AUTHORIZATION bob'
 
   beforeAll(async () => {
-    server = await startServer()
+    server = await startPostgres()
     for (const role of ['ann', 'bob', 'report'])
       await sql(`CREATE ROLE ${role} LOGIN PASSWORD '${PASSWORD}'`)
   })

@@ -1,16 +1,15 @@
 // @module-tag slow
 import { execFileSync } from 'node:child_process'
-import type { Store } from '@holdfast/store'
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
-import { checked, holdClock, patient, recordAt, session } from './fixtures.ts'
 import {
   hasPostgres,
   PASSWORD,
-  programOf,
-  type Server,
-  startServer,
-  startStandby,
-} from './server.ts'
+  type Postgres,
+  postgresProgram,
+  startPostgres,
+} from '@holdfast/servers'
+import type { Store } from '@holdfast/store'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { checked, holdClock, patient, recordAt, session } from './fixtures.ts'
 
 const timelineOf = (store: Store) => store.timeline(patient())
 const idOf = async (store: Store) => (await timelineOf(store)).id
@@ -18,9 +17,9 @@ const insert = (store: Store, cluster: string, timeline?: string) =>
   store.swap(cluster, undefined, { ...recordAt('a'), timeline }, patient())
 
 describe.skipIf(!hasPostgres)('the timeline (skipped where PostgreSQL is not installed)', () => {
-  let server: Server
+  let server: Postgres
   beforeAll(async () => {
-    server = await startServer()
+    server = await startPostgres()
     await server.sql(
       `CREATE ROLE app LOGIN PASSWORD '${PASSWORD}'; GRANT CREATE ON SCHEMA public TO app`,
     )
@@ -43,8 +42,8 @@ describe.skipIf(!hasPostgres)('the timeline (skipped where PostgreSQL is not ins
     const before = await idOf(store)
     await store.close()
     await server.sql('CREATE DATABASE copy TEMPLATE live')
-    const input = execFileSync(programOf('pg_dump'), ['-Fc', urlOf('live')])
-    execFileSync(programOf('pg_restore'), ['--clean', '-d', urlOf('live')], { input })
+    const input = execFileSync(postgresProgram('pg_dump'), ['-Fc', urlOf('live')])
+    execFileSync(postgresProgram('pg_restore'), ['--clean', '-d', urlOf('live')], { input })
     const ids = [before, await idOf(store), await idOf(await checked(urlOf('copy')))]
     expect(new Set(ids.filter(Boolean)).size).toBe(3)
     expect(await insert(store, 'shop', before)).toBe(false)
@@ -55,7 +54,7 @@ describe.skipIf(!hasPostgres)('the timeline (skipped where PostgreSQL is not ins
     const store = await checked({ options })
     const before = await idOf(store)
     await insert(store, 'promoted', before)
-    const standby = await startStandby(server)
+    const standby = await server.startStandby()
     onTestFinished(() => standby.stop())
     options.connectionString = standby.urlOf('app')
     await store.close()

@@ -4,10 +4,10 @@ import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { promisify } from 'node:util'
+import { hasPostgres, type Postgres, startPostgres } from '@holdfast/servers'
 import { decode } from '@msgpack/msgpack'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { listen } from './fixtures.ts'
-import { hasPostgres, type Server, startServer } from './server.ts'
 
 /** The whole environment of the program: a tracer talks to the mock collector, and to nobody else. */
 const env = {
@@ -26,9 +26,9 @@ function spansIn(path: string | undefined, body: Buffer): { name: string }[] {
 }
 
 describe.skipIf(!hasPostgres)('tracers (skipped where PostgreSQL is not installed)', () => {
-  let server: Server
+  let server: Postgres
   beforeAll(async () => {
-    server = await startServer()
+    server = await startPostgres()
   })
   afterAll(() => server.stop())
 

@@ -1,20 +1,14 @@
+import { hasEtcd, startEtcd as startMember } from '@holdfast/servers'
 import { Etcd3 } from 'etcd3'
-import { type BaselineLocks, findProgram, type Server, startServer } from './server.ts'
+import { NotMeasured } from '../measure/row.ts'
+import { type BaselineLocks, endingBy, type Server, serve } from './server.ts'
 
 const LEASE_SECONDS = 30
 
 export function startEtcd(): Promise<Server> {
-  const program = findProgram('etcd')
-  return startServer({
-    program,
-    args: (port, folder) => [
-      ...['--data-dir', folder, '--log-level', 'fatal'],
-      ...['--listen-client-urls', `http://127.0.0.1:${port}`],
-      ...['--advertise-client-urls', `http://127.0.0.1:${port}`],
-      // No other etcd dials this port, so any free one will do.
-      ...['--listen-peer-urls', 'http://127.0.0.1:0'],
-    ],
-  })
+  if (!hasEtcd) throw new NotMeasured('etcd is not installed')
+  const options = { flags: ['--log-level=fatal'], wrapper: endingBy('KILL') }
+  return serve((cwd, port) => startMember({ ...options, cwd, url: `http://127.0.0.1:${port}` }))
 }
 
 /** Puts a key that does not exist yet, under the lease of the client, and then deletes it. */

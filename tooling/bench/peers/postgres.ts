@@ -1,31 +1,22 @@
-import { execFileSync } from 'node:child_process'
-import { dirname, join } from 'node:path'
-import { setTimeout as delay } from 'node:timers/promises'
+import { hasPostgres, serverFolder, startPostgres as startDatabase } from '@holdfast/servers'
 import pg from 'pg'
 import type { Pair } from '../measure/lanes.ts'
-import { asUser, findProgram, type Server, startServer } from './server.ts'
+import { NotMeasured } from '../measure/row.ts'
+import { endingBy, type Server } from './server.ts'
+import { makeTempDir } from './temp-dir.ts'
 
 const USER = 'postgres'
-const CANNOT_CONNECT_NOW = '57P03'
 
-export function startPostgres(connectionsMax = 200): Promise<Server> {
-  const program = findProgram('postgres', '/usr/lib/postgresql/*/bin/postgres')
-  const initdb = findProgram('initdb', join(dirname(program), 'initdb'))
-  // PostgreSQL refuses to run as root.
-  const user = process.getuid?.() === 0 ? USER : undefined
-  return startServer({
-    program,
-    endWith: 'SIGQUIT',
-    ...(user === undefined ? {} : { user }),
-    prepare(folder) {
-      const create = [initdb, '-D', join(folder, 'data'), '-U', USER, '-A', 'trust', '--no-sync']
-      execFileSync('setpriv', [...asUser(user), ...create], { stdio: 'ignore', cwd: folder })
-    },
-    args: (port, folder) => [
-      ...['-D', join(folder, 'data'), '-p', String(port), '-k', folder],
-      ...['-c', 'listen_addresses=127.0.0.1', '-c', `max_connections=${connectionsMax}`],
-    ],
+export async function startPostgres(connectionsMax = 200): Promise<Server> {
+  if (!hasPostgres) throw new NotMeasured('postgres is not installed')
+  const { port, process, stop } = await startDatabase({
+    role: USER,
+    trusts: true,
+    settings: [`max_connections=${connectionsMax}`],
+    cwd: serverFolder(makeTempDir()),
+    wrapper: endingBy('QUIT'),
   })
+  return { port, pid: process.pid ?? 0, [Symbol.asyncDispose]: stop }
 }
 
 export interface PostgresLocks {
@@ -33,19 +24,12 @@ export interface PostgresLocks {
   unlock(key: number): Promise<unknown>
 }
 
-/** The server listens a moment before it accepts sessions. */
 async function connect(port: number): Promise<pg.Client> {
   const client = new pg.Client({ host: '127.0.0.1', port, user: USER, database: USER })
   // The benchmark ends the server while connections are open.
   client.on('error', () => undefined)
-  try {
-    await client.connect()
-    return client
-  } catch (error) {
-    if ((error as pg.DatabaseError).code !== CANNOT_CONNECT_NOW) throw error
-    await delay(100)
-    return await connect(port)
-  }
+  await client.connect()
+  return client
 }
 
 /** Advisory locks of one session, which is one connection. */

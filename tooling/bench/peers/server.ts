@@ -1,7 +1,8 @@
 /** Starts the programs that Holdfast is measured against, and ends them whatever happens. */
-import { execFileSync, spawn } from 'node:child_process'
+import { execFileSync } from 'node:child_process'
 import { connect } from 'node:net'
 import { setTimeout as delay } from 'node:timers/promises'
+import { ServerProcess } from '@holdfast/servers'
 import getPort from 'get-port'
 import type { Pair } from '../measure/lanes.ts'
 import { NotMeasured } from '../measure/row.ts'
@@ -19,61 +20,38 @@ export interface BaselineLocks extends Disposable {
 export interface ServerOptions {
   /** The full path of the program. */
   readonly program: string
-  /** The user to run as, for a program that refuses to run as root. */
-  readonly user?: string
-  /** The signal that ends the program and its own processes. Default `SIGKILL`. */
-  readonly endWith?: NodeJS.Signals
   /** Runs before the start, with the server's directory. */
   prepare?(folder: string, port: number): void
   args(port: number, folder: string): readonly string[]
 }
 
 const STARTING_MS = 60_000
-const running = new Set<() => void>()
-process.on('exit', () => {
-  for (const kill of running) kill()
-})
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
   process.on(signal, () => process.exit(1))
 }
 
-export async function startServer(options: ServerOptions): Promise<Server> {
-  const { program, user, endWith = 'SIGKILL' } = options
-  const folder = makeTempDir()
-  if (user !== undefined) execFileSync('chown', [user, folder])
-  const port = await getPort()
-  options.prepare?.(folder, port)
-  // The kernel ends the program with this process, even when this process is killed.
-  const command = [
-    ...asUser(user),
-    '--pdeathsig',
-    endWith.slice(3),
-    program,
-    ...options.args(port, folder),
-  ]
-  const child = spawn('setpriv', command, { stdio: 'ignore', cwd: folder })
-  const kill = (): void => {
-    child.kill(endWith)
-    removeTempDir(folder)
-  }
-  running.add(kill)
-  await untilListening(port, () => child.exitCode !== null)
-  return {
-    port,
-    pid: child.pid ?? 0,
-    async [Symbol.asyncDispose]() {
-      running.delete(kill)
-      const gone = new Promise((resolve) => child.once('exit', resolve))
-      child.kill(endWith)
-      await gone
-      kill()
-    },
-  }
+/** With this wrapper the kernel ends a program with this process, even when this process is killed. */
+export const endingBy = (signal: 'KILL' | 'QUIT'): string[] => ['setpriv', '--pdeathsig', signal]
+
+export function startServer(options: ServerOptions): Promise<Server> {
+  return serve((cwd, port) => {
+    options.prepare?.(cwd, port)
+    return new ServerProcess([...endingBy('KILL'), options.program, ...options.args(port, cwd)], {
+      cwd,
+    })
+  })
 }
 
-/** The arguments of `setpriv` that run a program as another user. */
-export function asUser(user: string | undefined): readonly string[] {
-  return user === undefined ? [] : [`--reuid=${user}`, `--regid=${user}`, '--clear-groups']
+/** Gives a server a directory and a port, and waits until it listens. */
+export async function serve(start: (cwd: string, port: number) => ServerProcess): Promise<Server> {
+  const [cwd, port] = [makeTempDir(), await getPort()]
+  const server = start(cwd, port)
+  await server.until(() => answers(port))
+  return {
+    port,
+    pid: server.pid ?? 0,
+    [Symbol.asyncDispose]: () => server.kill().then(() => removeTempDir(cwd)),
+  }
 }
 
 /** The full path of the program. Throws `NotMeasured` when it is not installed. */
@@ -89,9 +67,9 @@ export function findProgram(name: string, pattern: string = name): string {
 }
 
 /** Waits until somebody listens on the port. Rejects when that takes too long. */
-export async function untilListening(port: number, isOver = (): boolean => false): Promise<void> {
+export async function untilListening(port: number): Promise<void> {
   const end = performance.now() + STARTING_MS
-  while (performance.now() < end && !isOver()) {
+  while (performance.now() < end) {
     if (await answers(port)) return
     await delay(30)
   }

@@ -1,9 +1,9 @@
 /** A reader installs Holdfast as the README says, copies the examples of the manual, and runs them as their pages say. */
-import { type ChildProcess, execFileSync, type SpawnOptions, spawn } from 'node:child_process'
+import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import * as fs from 'node:fs'
-import { tmpdir } from 'node:os'
-import { basename, delimiter, join } from 'node:path'
+import { basename, join } from 'node:path'
+import { hasPostgres, startPostgres } from '@holdfast/servers'
 import getPort from 'get-port'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { createEmptyFolder, nodeOf, whyNoOtherNodes } from '../consumer.ts'
@@ -18,10 +18,6 @@ const files = [
 const pages = inCheckout(
   '{apps/docs/{guides/locks,operations/stores},packages/{client,join-cluster}/README}.md',
 )
-const [initdb] = [
-  ...`${process.env['PATH']}`.split(delimiter),
-  '/usr/lib/postgresql/*/bin',
-].flatMap((folder) => fs.globSync(join(folder, 'initdb')))
 
 const reader = await createEmptyFolder()
 const { folder } = reader
@@ -87,22 +83,6 @@ async function expectEnd(node: string, line: string, output: RegExp): Promise<vo
 const answerOf = async (port: number, path: string) =>
   (await fetch(`http://127.0.0.1:${port}/${path}`, { method: 'POST' })).text()
 
-/** Resolves with the URL of a new server. */
-async function startPostgres(initdb: string): Promise<string> {
-  const cwd = fs.mkdtempSync(join(tmpdir(), 'holdfast-postgres-'))
-  onTestFinished(() => fs.rmSync(cwd, { recursive: true }))
-  // PostgreSQL refuses to run as root.
-  const user = process.getuid?.() === 0 ? { uid: 65_534, gid: 65_534 } : undefined
-  if (user) fs.chownSync(cwd, user.uid, user.gid)
-  const bin = join(fs.realpathSync(initdb), '..')
-  const fresh = ['-D', 'data', '-U', 'shop', '-A', 'trust', '--no-sync', '--no-locale']
-  execFileSync(join(bin, 'initdb'), fresh, { cwd, ...user })
-  const port = `${await getPort()}`
-  const words = ['-D', 'data', '-p', port, '-h', '127.0.0.1', '-k', '']
-  await serve(join(bin, 'postgres'), words, { cwd, ...user }).says(/ready to accept/)
-  return `postgres://shop@127.0.0.1:${port}/postgres`
-}
-
 describe.skipIf(whyNoOtherNodes)('the examples (skipped without micromamba)', () => {
   const nodes: Record<string, string> = {}
   beforeAll(async () => {
@@ -119,8 +99,10 @@ describe.skipIf(whyNoOtherNodes)('the examples (skipped without micromamba)', ()
   })
 
   test.for(['20', '24'])('the whole service runs on Node.js %s', async (version, { skip }) => {
-    skip(initdb === undefined, 'PostgreSQL is not installed')
-    const DATABASE_URL = await startPostgres(initdb)
+    skip(!hasPostgres, 'PostgreSQL is not installed')
+    const database = await startPostgres({ role: 'shop', trusts: true })
+    onTestFinished(database.stop)
+    const DATABASE_URL = database.urlOf()
     const ports = [await getPort(), await getPort()]
     const replicas = ports.map((port) =>
       serve(nodes[version], ['service.mjs'], { env: { DATABASE_URL, PORT: `${port}` } }),

@@ -7,15 +7,11 @@ import { createRequire } from 'node:module'
 import { createConnection } from 'node:net'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
+import { hasPostgres, startPostgres } from '@holdfast/servers'
 import getPort from 'get-port'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
-// @boundaries-ignore no package exports the test servers, and this suite is never cached
-import {
-  hasPostgres,
-  hasRedis,
-  startPostgres,
-  startRedis,
-} from '../../../apps/docs/test/switching/servers.ts'
+// @boundaries-ignore no package exports this Redis, and this suite is never cached
+import { hasRedis, startRedis } from '../../../apps/docs/test/switching/servers.ts'
 import { createEmptyFolder } from '../consumer.ts'
 
 const page = readFileSync(

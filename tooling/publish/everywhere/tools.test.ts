@@ -4,10 +4,9 @@ import { once } from 'node:events'
 import { copyFile, mkdir, readdir, rename, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
+import { hasPostgres, startPostgres } from '@holdfast/servers'
 import getPort from 'get-port'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
-// @boundaries-ignore no package exports the test servers, and this suite is never cached
-import { find, startPostgres, urlAt } from '../../../apps/cli/test/stores/servers.ts'
 import {
   addProgramsOfRoot,
   type Consumer,
@@ -92,7 +91,9 @@ async function hidePackages(name: string) {
 /** Embeds on PostgreSQL where that is installed, and else on SQLite. */
 async function runBundle(file: string) {
   await hidePackages('pg')
-  const POSTGRES = find('initdb') && urlAt((await startPostgres()).port)
+  const database = hasPostgres ? await startPostgres({ trusts: true }) : undefined
+  onTestFinished(() => database?.stop())
+  const POSTGRES = database?.urlOf()
   const words = ['--disable-warning=ExperimentalWarning', file]
   return consumer.run(process.execPath, words, { ...env, POSTGRES })
 }

@@ -33,7 +33,7 @@ describe('the dependency matrix', () => {
     expect(findImportFaults(folder, allowance, sources)).toEqual([])
   })
 
-  test('lets nothing depend on tooling', () => {
+  test('lets nothing depend on tooling, except tests on its servers', () => {
     const tools = listPaths()
       .map((path) => /^(tooling\/[^/]+)\/package\.json$/.exec(path)?.[1])
       .filter((folder) => folder !== undefined)
@@ -42,7 +42,8 @@ describe('the dependency matrix', () => {
     const folders = [...Object.keys(matrix), 'apps/docs'].filter((folder) => isPresent(folder))
     const named = folders.flatMap((folder) => {
       const { dependencies = {}, devDependencies = {} } = readManifest(folder)
-      return Object.keys({ ...dependencies, ...devDependencies })
+      const forTests = Object.keys(devDependencies).filter((name) => name !== '@holdfast/servers')
+      return [...Object.keys(dependencies), ...forTests]
     })
     expect(named.filter((name) => tools.includes(name))).toEqual([])
   })

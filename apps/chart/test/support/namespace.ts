@@ -1,8 +1,4 @@
-// @boundaries-ignore no package exports the test servers, and this suite is never cached
-import {
-  KUBERNETES_PROGRAMS,
-  KubernetesServer,
-} from '../../../cli/test/stores/kubernetes-server.ts'
+import { KUBERNETES_PROGRAMS, KubernetesServer } from '@holdfast/servers'
 import { helm } from './helm.ts'
 import { CHECKOUT, run } from './programs.ts'
 

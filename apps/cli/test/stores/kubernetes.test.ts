@@ -2,11 +2,11 @@
 /** Kubernetes as the store, on a real API server and with the Role of the adapter's README. */
 import { cpSync, readFileSync, renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
+import { KUBERNETES_PROGRAMS, KubernetesServer } from '@holdfast/servers'
 import { describeStore } from '@holdfast/store/conformance'
 import { kubernetes } from '@holdfast/store-kubernetes'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { isOnDemand } from '../support/running.ts'
-import { KUBERNETES_PROGRAMS, KubernetesServer } from './kubernetes-server.ts'
 import { programOf, sourceOf } from './programs.ts'
 import { find } from './servers.ts'
 

@@ -1,74 +1,38 @@
 /** Real stores on loopback, which end with the test that started them. */
-import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
+import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'
-import {
-  appendFileSync,
-  chownSync,
-  globSync,
-  mkdtempSync,
-  readFileSync,
-  realpathSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs'
+import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { request } from 'node:https'
 import { connect, createServer, type Socket } from 'node:net'
-import { tmpdir } from 'node:os'
-import { delimiter, dirname, join } from 'node:path'
+import { join } from 'node:path'
 import { json } from 'node:stream/consumers'
+import {
+  findProgram,
+  type Postgres,
+  postgresProgram,
+  ServerProcess,
+  serverFolder,
+  serverUser,
+  startPostgres as startDatabase,
+  startEtcd,
+} from '@holdfast/servers'
 import getPort from 'get-port'
 import { expect, onTestFinished, test } from 'vitest'
 import { isOnDemand } from '../support/running.ts'
 
-const folders = [
-  ...String(process.env['PATH']).split(delimiter),
-  '/usr/lib/postgresql/*/bin',
-  '/usr/sbin',
-]
-export const find = (name: string): string | undefined =>
-  folders.flatMap((folder) => globSync(join(folder, name)))[0]
+export const find = findProgram
 /** A trial of `pnpm stores`, which is skipped without these programs. */
 export const needs = (...programs: string[]) => test.runIf(isOnDemand && programs.every(find))
-/** PostgreSQL and PgBouncer refuse to run as root. */
-const user = process.getuid?.() === 0 ? { uid: 65_534, gid: 65_534 } : undefined
 
 export function newFolder(): string {
-  const folder = mkdtempSync(join(tmpdir(), 'holdfast-store-'))
-  if (user) chownSync(folder, user.uid, user.gid)
+  const folder = serverFolder()
   onTestFinished(() => rmSync(folder, { recursive: true, force: true, maxRetries: 5 }))
   return folder
 }
 
-/** A program that a test can kill, freeze and start again. */
-class Server {
-  readonly #spawn: () => ChildProcess
-  #child: ChildProcess | undefined
-
-  constructor(program: string, args: readonly string[], options: object) {
-    this.#spawn = () => spawn(program, args, { ...options, stdio: 'ignore' })
-    this.start()
-    onTestFinished(() => this.kill())
-  }
-
-  start(): void {
-    if (this.#child?.exitCode !== null) this.#child = this.#spawn()
-  }
-
-  /** Signals the program and its own processes. */
-  signal(signal: NodeJS.Signals): void {
-    const { pid, exitCode } = this.#child ?? {}
-    if (pid === undefined || exitCode !== null) return
-    process.kill(pid, 'SIGSTOP')
-    const children = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').match(/\d+/g) ?? []
-    for (const one of [...children, pid]) process.kill(Number(one), signal)
-  }
-
-  async kill(): Promise<void> {
-    const child = this.#child
-    this.signal('SIGKILL')
-    this.#child = undefined
-    if (child?.exitCode === null) await once(child, 'exit')
-  }
+function ofTest(server: ServerProcess): ServerProcess {
+  onTestFinished(() => server.kill())
+  return server
 }
 
 /** An address that follows the primary, as that of a managed database does. Without a target it drops all connections. */
@@ -103,56 +67,24 @@ export async function startProxy(first: number) {
 
 export const urlAt = (port: number): string => `postgres://admin@127.0.0.1:${port}/postgres`
 
+function withTools({ cwd, port, process: server, resume }: Postgres) {
+  /** Runs a program of PostgreSQL, such as `pg_dump`. */
+  const run = (name: string, ...args: string[]) =>
+    String(execFileSync(postgresProgram(name), args, { cwd, ...serverUser, stdio: 'pipe' })).trim()
+  const sql = (text: string, url = urlAt(port)) => run('psql', '-XAt', '-c', text, url)
+  return { port, server: ofTest(server), run, sql, restart: resume }
+}
+
 export async function startPostgres() {
   const cwd = newFolder()
-  const bin = dirname(realpathSync(find('initdb')))
-  const run = (name: string, ...args: string[]) =>
-    String(execFileSync(join(bin, name), args, { cwd, ...user, stdio: 'pipe' })).trim()
-  const serve = async (data: string) => {
-    const port = await getPort()
-    const args = ['-D', data, '-p', String(port), '-h', '127.0.0.1', '-k', '']
-    const server = new Server(join(bin, 'postgres'), args, { cwd, ...user })
-    const sql = (text: string, url = urlAt(port)) => run('psql', '-XAt', '-c', text, url)
-    const restart = async () => {
-      // The first attempt fails while the system has not reaped the processes of a killed server.
-      await expect.poll(() => server.start() ?? sql('SELECT 1'), { interval: 200 }).toBe('1')
-    }
-    await restart()
-    return { port, server, sql, restart }
-  }
-  run(
-    'initdb',
-    '-D',
-    'primary',
-    '-U',
-    'admin',
-    '-A',
-    'trust',
-    '--no-sync',
-    '--no-locale',
-    '-E',
-    'UTF8',
-  )
-  const primary = await serve('primary')
+  const database = await startDatabase({ cwd, trusts: true })
+  const primary = withTools(database)
   return {
     ...primary,
-    /** Runs a program of PostgreSQL, such as `pg_dump`. */
-    run,
     /** Adds a synchronous standby. */
     async addStandby() {
-      run(
-        'pg_basebackup',
-        '-D',
-        'standby',
-        '-R',
-        '-c',
-        'fast',
-        '--no-sync',
-        '-d',
-        urlAt(primary.port),
-      )
-      const standby = await serve('standby')
-      appendFileSync(join(cwd, 'primary/postgresql.conf'), "synchronous_standby_names = '*'\n")
+      const standby = withTools(await database.startStandby({ cwd: newFolder() }))
+      appendFileSync(join(cwd, 'data/postgresql.conf'), "synchronous_standby_names = '*'\n")
       primary.sql('SELECT pg_reload_conf()')
       await expect
         .poll(() => primary.sql('SELECT sync_state FROM pg_stat_replication'))
@@ -171,7 +103,8 @@ export async function startPgBouncer(behind: number) {
     `[databases]\npostgres = host=127.0.0.1 port=${behind}\n[pgbouncer]\nlisten_addr = 127.0.0.1\nlisten_port = ${port}\n` +
       'unix_socket_dir =\nauth_type = trust\nauth_file = users\npool_mode = transaction\ndefault_pool_size = 2\nserver_login_retry = 1\n',
   )
-  return { port, server: new Server(find('pgbouncer'), ['pgbouncer.ini'], { cwd, ...user }) }
+  const server = new ServerProcess([find('pgbouncer'), 'pgbouncer.ini'], { cwd, ...serverUser })
+  return { port, server: ofTest(server) }
 }
 
 /** Certificates for a server at 127.0.0.1 and for a client, of one authority. */
@@ -199,21 +132,10 @@ export async function startEtcdCluster(names = ['e1', 'e2', 'e3']) {
       peer: `http://${await newHost()}`,
     })),
   )
-  const servers = places.map(({ name, host, peer }) => {
-    const urls = [
-      '--listen-client-urls',
-      `https://${host}`,
-      '--advertise-client-urls',
-      `https://${host}`,
-      ...ETCD_TLS.split(' '),
-      '--listen-peer-urls',
-      peer,
-      '--initial-advertise-peer-urls',
-      peer,
-    ]
-    const all = places.map((one) => `${one.name}=${one.peer}`).join()
-    return new Server(find('etcd'), ['--name', name, ...urls, '--initial-cluster', all], { cwd })
-  })
+  const peers = Object.fromEntries(places.map(({ name, peer }) => [name, peer]))
+  const servers = places.map(({ name, host }) =>
+    ofTest(startEtcd({ cwd, name, url: `https://${host}`, peers, flags: ETCD_TLS.split(' ') })),
+  )
   const files = { ca: 'ca.pem', cert: 'client.pem', key: 'client.key' }
   const paths = Object.entries(files).map(([key, file]) => [key, join(cwd, file)])
   const tls = Object.fromEntries(paths.map(([key, path]) => [key, readFileSync(path)]))
@@ -231,7 +153,7 @@ export async function startEtcdCluster(names = ['e1', 'e2', 'e3']) {
     url: `etcds://${places.map(({ host }) => host).join()}?${new URLSearchParams(paths)}`,
     call,
     servers,
-    async leader(): Promise<Server> {
+    async leader(): Promise<ServerProcess> {
       const look = () => Promise.all(places.map(leads))
       await expect.poll(look).toContain(true)
       return servers[(await look()).indexOf(true)] ?? this.leader()

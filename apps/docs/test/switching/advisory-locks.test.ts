@@ -1,5 +1,7 @@
 // @module-tag slow
 /** from-advisory-locks.md, on a real PostgreSQL. */
+
+import { hasPostgres, startPostgres } from '@holdfast/servers'
 import { LockDeadlockError, LockLostError } from 'holdfast'
 import { embed } from 'holdfast/node'
 import { postgres } from 'holdfast/store-postgres'
@@ -16,7 +18,7 @@ import {
   onDemand,
   openRoom,
 } from './room.ts'
-import { hasPostgres, needPostgres, startPostgres } from './servers.ts'
+import { needPostgres } from './servers.ts'
 
 let server: Awaited<ReturnType<typeof startPostgres>>
 /** For the looks of the tests. */

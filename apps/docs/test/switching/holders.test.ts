@@ -4,12 +4,13 @@ import { existsSync, mkdtempSync, rmdirSync, rmSync, utimesSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { startPostgres } from '@holdfast/servers'
 import { Redis } from 'ioredis'
 import lockfile from 'proper-lockfile'
 import { expect, onTestFinished } from 'vitest'
 import { type Program, startProgram } from '../program.ts'
 import { nothing, onDemand, openRoom } from './room.ts'
-import { needPostgres, needRedis, startPostgres, startRedis } from './servers.ts'
+import { needPostgres, needRedis, startRedis } from './servers.ts'
 
 async function startHolder(kind: string, place: string, then = 'blocks'): Promise<Program> {
   const holder = startProgram(fileURLToPath(new URL('holder.ts', import.meta.url)), [

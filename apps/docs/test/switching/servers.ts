@@ -1,13 +1,10 @@
-/** A real Redis and a real PostgreSQL on loopback. A test is skipped where its server is not installed. */
+/** A real Redis on loopback. A test is skipped where its server is not installed. */
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { tmpdir } from 'node:os'
+import { hasPostgres } from '@holdfast/servers'
 import getPort from 'get-port'
 import type { TestContext } from 'vitest'
-
-// An ordinary import may not leave its package. Turbo's cache stays right, because the manual's tests depend on all files.
-const ofStore = new URL('../../../../packages/store-postgres/test/server.ts', import.meta.url)
-export const { hasPostgres, startServer: startPostgres } = await import(ofStore.href)
 
 export const hasRedis = spawnSync('redis-server', ['--version']).error === undefined
 

@@ -1,8 +1,7 @@
 /** The trial's Prometheus and etcd. Both run in the run's own namespaces, and end with them. */
-import { type ChildProcess, spawn } from 'node:child_process'
-import { closeSync, mkdirSync, openSync, renameSync, writeFileSync } from 'node:fs'
+import { mkdirSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { waitUntil } from '../failover/wait.ts'
+import { ServerProcess, startEtcd } from '@holdfast/servers'
 import { prove } from '../faults/testbed.ts'
 import { addressOf, LOOPBACK } from '../network/hosts.ts'
 import { OWN_PORT } from './bridges.ts'
@@ -28,7 +27,8 @@ scrape_configs: [{ job_name: holdfast, file_sd_configs: [{ files: [targets/*.jso
     '--storage.tsdb.path=tsdb',
     `--web.listen-address=${PROMETHEUS}`,
   ]
-  await serve(root, 'prometheus', flags, `http://${PROMETHEUS}/-/ready`)
+  const server = new ServerProcess(['prometheus', ...flags], placeOf(root, 'prometheus'))
+  await server.until(() => isOk(`http://${PROMETHEUS}/-/ready`))
 }
 
 export function setTargets(root: string, namespace: string, targets: readonly string[]): void {
@@ -48,44 +48,31 @@ export async function query(expression: string): Promise<readonly Series[]> {
 export class Etcd {
   readonly address: string
   readonly #folder: string
-  readonly #port: number
-  #process: ChildProcess | undefined
+  #process: ServerProcess | undefined
 
-  /** Uses `port` and the next one. */
   constructor(folder: string, port: number) {
     this.address = `${addressOf(OWN_PORT, 'peers')}:${port}`
     this.#folder = folder
-    this.#port = port
   }
 
   async start(): Promise<void> {
     const url = `http://${this.address}`
-    const flags = [
-      `--listen-client-urls=${url}`,
-      `--advertise-client-urls=${url}`,
-      `--listen-peer-urls=http://${LOOPBACK}:${this.#port + 1}`,
-    ]
-    this.#process = await serve(this.#folder, 'etcd', flags, `${url}/health`)
+    this.#process = startEtcd({ ...placeOf(this.#folder, 'etcd'), url })
+    await this.#process.until(() => isOk(`${url}/health`))
   }
 
   kill(): void {
-    this.#process?.kill('SIGKILL')
+    this.#process?.signal('SIGKILL')
   }
 }
 
-async function serve(
-  cwd: string,
-  program: string,
-  flags: readonly string[],
-  health: string,
-): Promise<ChildProcess> {
-  const log = openSync(join(cwd, `${program}.log`), 'a')
-  const env = { PATH: process.env['PATH'] }
-  const child = spawn(program, flags, { cwd, env, stdio: ['ignore', log, log] })
-  closeSync(log)
-  await waitUntil(`${program} answers`, async () => (await get(health)).startsWith('200'))
-  return child
-}
+const placeOf = (cwd: string, program: string) => ({
+  cwd,
+  env: { PATH: process.env['PATH'] },
+  log: join(cwd, `${program}.log`),
+})
+
+const isOk = async (url: string): Promise<boolean> => (await get(url)).startsWith('200')
 
 /** The status and then the text of a response; empty without one. */
 export function get(url: string): Promise<string> {

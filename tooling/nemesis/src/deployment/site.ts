@@ -3,8 +3,7 @@ import { spawnSync } from 'node:child_process'
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { createRandom } from '@holdfast/primitives'
-// @boundaries-ignore no package exports the test servers, and these trials are never cached
-import * as servers from '../../../../apps/cli/test/stores/kubernetes-server.ts'
+import { KUBERNETES_PROGRAMS, KubernetesServer } from '@holdfast/servers'
 import { Database, SERVERS, STORE_URL } from '../failover/database.ts'
 import { addHost, addressOf, cabling, createUnderlay, joinNetwork } from '../network/hosts.ts'
 import { openSwitch } from '../network/switch.ts'
@@ -14,7 +13,7 @@ import { buildReplica } from './image.ts'
 import { createPod, mountVolume, type Pod, VOLUME } from './pod.ts'
 import type { StoreSettings } from './store.ts'
 
-export type ApiServer = servers.KubernetesServer
+export type ApiServer = KubernetesServer
 
 export interface Site {
   /** Present when Kubernetes is the store. */
@@ -34,7 +33,7 @@ export function missingProgram({ trial, store }: Arguments): string | undefined 
   )
     return 'cc or libdlm.h'
   return [
-    ...(trial === 'lease' || store === 'kubernetes' ? servers.KUBERNETES_PROGRAMS : []),
+    ...(trial === 'lease' || store === 'kubernetes' ? KUBERNETES_PROGRAMS : []),
     ...(trial === 'lease' ? ['kube-scheduler'] : []),
     ...(trial === 'outages' ? ['etcd', 'etcdctl', 'python3', 'go', 'make'] : []),
   ].find((program) => spawnSync('sh', ['-c', `command -v ${program}`]).status !== 0)
@@ -74,7 +73,7 @@ export async function openSite(root: string, kind: Arguments['store']): Promise<
 
 async function startApiServer(): Promise<ApiServer> {
   await joinNetwork(API_SERVER_PORT)
-  const server = await servers.KubernetesServer.start(addressOf(API_SERVER_PORT, 'peers'))
+  const server = await KubernetesServer.start(addressOf(API_SERVER_PORT, 'peers'))
   server.kubectl('create namespace nemesis')
   server.kubectl('-n nemesis create serviceaccount replica')
   return server

@@ -1,9 +1,13 @@
 /** A real PostgreSQL primary with a default, asynchronous standby. One floating address follows the primary. */
-import { type ChildProcess, spawn } from 'node:child_process'
-import { once } from 'node:events'
-import { appendFileSync, closeSync, globSync, openSync, realpathSync, rmSync } from 'node:fs'
-import { delimiter, dirname, join } from 'node:path'
+import { appendFileSync, mkdirSync } from 'node:fs'
+import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
+import {
+  type Postgres,
+  type PostgresOptions,
+  postgresProgram,
+  startPostgres,
+} from '@holdfast/servers'
 import { command } from '../network/command.ts'
 import { addressOf, LOOPBACK, onHost } from '../network/hosts.ts'
 import { waitUntil } from './wait.ts'
@@ -16,19 +20,13 @@ const FLOATING = addressOf(100, 'peers')
 const urlAt = (host: string): string => `postgres://admin@${host}:5432/postgres`
 export const STORE_URL: string = urlAt(FLOATING)
 
-const folders = [...String(process.env['PATH']).split(delimiter), '/usr/lib/postgresql/*/bin']
-const [initdb] = folders.flatMap((folder) => globSync(join(folder, 'initdb')))
-export const hasPostgres: boolean = initdb !== undefined
-
 /** PostgreSQL refuses to run as root, which each process of a run is. */
-function commandLineOf(server: Server, program: string, ...args: string[]): [string, ...string[]] {
-  const path = join(dirname(realpathSync(String(initdb))), program)
-  const asUser = ['unshare', '--map-user=65534', '--map-group=65534', '--ipc']
-  return [...onHost(server), ...asUser, path, ...args] as [string, ...string[]]
-}
+const AS_USER = ['unshare', '--map-user=65534', '--map-group=65534', '--ipc']
+const wrapperOf = (server: Server) => [...onHost(server), ...AS_USER] as [string, ...string[]]
 
 async function sql(server: Server, text: string): Promise<string> {
-  return (await command(...commandLineOf(server, 'psql', '-XAtc', text, urlAt(LOOPBACK)))).trim()
+  const psql = [postgresProgram('psql'), '-XAtc', text, urlAt(LOOPBACK)]
+  return (await command(...wrapperOf(server), ...psql)).trim()
 }
 
 function float(server: Server, verb: 'add' | 'delete'): Promise<unknown> {
@@ -49,7 +47,7 @@ export async function recordAt(server: Server): Promise<{ written: number; epoch
 
 export class Database {
   readonly #folder: string
-  readonly #running = new Map<Server, ChildProcess>()
+  readonly #running = new Map<Server, Postgres>()
   #addressed: Server | undefined
 
   constructor(folder: string) {
@@ -57,20 +55,16 @@ export class Database {
   }
 
   async startPrimary(): Promise<void> {
-    const primary = join(this.#folder, 'primary')
-    const settings = ['-U', 'admin', '-A', 'trust', '--no-sync', '--no-locale', '-E', 'UTF8']
-    await command(...commandLineOf('primary', 'initdb', '-D', primary, ...settings))
-    appendFileSync(join(primary, 'pg_hba.conf'), 'host all,replication all samenet trust\n')
-    await this.#serve('primary')
+    const prepare = (data: string): void =>
+      appendFileSync(join(data, 'pg_hba.conf'), 'host all,replication all samenet trust\n')
+    this.#running.set('primary', await startPostgres({ ...this.#setUp('primary'), prepare }))
     await this.#moveAddress('primary')
   }
 
   async startStandby(): Promise<void> {
-    const standby = join(this.#folder, 'standby')
-    const source = ['-d', urlAt(addressOf(SERVERS.primary, 'peers')), '-c', 'fast']
-    // Made on the primary's host, the backup does not pass the slow switch.
-    await command(...commandLineOf('primary', 'pg_basebackup', '-D', standby, '-RN', ...source))
-    await this.#serve('standby')
+    const primary = this.#running.get('primary') as Postgres
+    const source = urlAt(addressOf(SERVERS.primary, 'peers'))
+    this.#running.set('standby', await primary.startStandby(this.#setUp('standby'), source))
     const state = 'SELECT state, sync_state FROM pg_stat_replication'
     await waitUntil(
       'the standby streams asynchronously',
@@ -80,8 +74,7 @@ export class Database {
 
   /** SIGQUIT ends all processes of the server at once, without a checkpoint. */
   async kill(server: Server): Promise<void> {
-    const child = this.#running.get(server)
-    if (child?.kill('SIGQUIT')) await once(child, 'exit')
+    await this.#running.get(server)?.process.kill('SIGQUIT')
   }
 
   /** The address moves first, so replicas may meet a server that is still in recovery. */
@@ -94,33 +87,22 @@ export class Database {
 
   async stop(): Promise<void> {
     await this.#moveAddress(undefined)
-    for (const server of this.#running.keys()) {
-      await this.kill(server)
-      rmSync(join(this.#folder, server), { recursive: true })
-    }
+    for (const server of this.#running.values()) await server.stop()
   }
 
-  async #serve(server: Server): Promise<void> {
-    const data = join(this.#folder, server)
-    // A killed server then leaves nothing in /dev/shm.
-    const memory = '--dynamic_shared_memory_type=mmap'
-    const [program, ...args] = commandLineOf(
-      server,
-      'postgres',
-      '-D',
-      data,
-      '-h',
-      '0.0.0.0',
-      '-p',
-      '5432',
-      '-k',
-      '',
-      memory,
-    )
-    const log = openSync(`${data}.log`, 'a')
-    this.#running.set(server, spawn(program, args, { stdio: ['ignore', log, log] }))
-    closeSync(log)
-    await waitUntil(`the ${server} answers`, () => sql(server, 'SELECT 1').catch(() => false))
+  #setUp(server: Server): PostgresOptions {
+    const cwd = join(this.#folder, server)
+    mkdirSync(cwd, { recursive: true })
+    return {
+      cwd,
+      log: `${cwd}.log`,
+      port: 5432,
+      trusts: true,
+      // With mmap, a killed server leaves nothing in /dev/shm.
+      settings: ['listen_addresses=0.0.0.0', 'dynamic_shared_memory_type=mmap'],
+      wrapper: wrapperOf(server),
+      wrapperDropsRoot: true,
+    }
   }
 
   async #moveAddress(server: Server | undefined): Promise<void> {

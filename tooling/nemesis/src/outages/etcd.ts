@@ -1,11 +1,11 @@
 /** For comparison: three members of etcd and `etcdctl lock`, all with default settings. */
 import { join } from 'node:path'
+import { type ServerProcess, startEtcd as startMember } from '@holdfast/servers'
 import { waitUntil } from '../failover/wait.ts'
 import { command } from '../network/command.ts'
-import { addHost, addressOf } from '../network/hosts.ts'
+import { addHost, addressOf, onHost } from '../network/hosts.ts'
 import type { Port } from '../network/switch.ts'
 import { hostOf } from '../processes/node-set.ts'
-import { Contender } from './contender.ts'
 import { SAY_HELD } from './languages.ts'
 import type { Service } from './service.ts'
 
@@ -29,20 +29,17 @@ const endpointsOf = (servers: readonly { port: Port }[]): NodeJS.ProcessEnv => (
 export async function startEtcd(base: Port, folder: string): Promise<Service> {
   const ports = [base + 1, base + 2, base + 3]
   for (const port of ports) await addHost(hostOf(port), port)
-  const members = new Map<Port, Contender>()
-  const start = (port: Port): Contender => {
-    const argv = [
-      'etcd',
-      `--name=e${port}`,
-      `--data-dir=${join(folder, `e${port}`)}`,
-      `--listen-client-urls=${urlOf(port)}`,
-      `--advertise-client-urls=${urlOf(port)}`,
-      `--listen-peer-urls=${urlOf(port, 2380)}`,
-      `--initial-advertise-peer-urls=${urlOf(port, 2380)}`,
-      `--initial-cluster=${ports.map((each) => `e${each}=${urlOf(each, 2380)}`)}`,
-    ]
-    return new Contender(port, { argv }, join(folder, `e${port}.log`))
-  }
+  const members = new Map<Port, ServerProcess>()
+  const start = (port: Port): ServerProcess =>
+    startMember({
+      name: `e${port}`,
+      url: urlOf(port),
+      peers: Object.fromEntries(ports.map((each) => [`e${each}`, urlOf(each, 2380)])),
+      wrapper: onHost(hostOf(port)),
+      cwd: folder,
+      env: { PATH: process.env['PATH'] },
+      log: join(folder, `e${port}.log`),
+    })
   const ask = (what: string): Promise<string> =>
     command('etcdctl', `--endpoints=${ports.map((port) => urlOf(port))}`, 'endpoint', what)
   return {
@@ -50,7 +47,7 @@ export async function startEtcd(base: Port, folder: string): Promise<Service> {
     base,
     async heal() {
       for (const port of ports)
-        if (members.get(port)?.isGone ?? true) members.set(port, start(port))
+        if (members.get(port)?.pid === undefined) members.set(port, start(port))
       await waitUntil('etcd is healthy', () =>
         ask('health').then(
           () => true,

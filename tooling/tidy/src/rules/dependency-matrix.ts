@@ -97,8 +97,13 @@ export const matrix: Readonly<Record<string, Allowance>> = {
     testing: ['node'],
   },
   'packages/store': { workspace: ['membership'], registry: [], peers: { vitest: 'conformance' } },
-  'packages/store-postgres': { workspace: ['store'], registry: [], peers: { pg: 'driver' } },
-  'packages/store-etcd': { workspace: ['store'], registry: [] },
+  'packages/store-postgres': {
+    workspace: ['store'],
+    registry: [],
+    testing: ['servers'],
+    peers: { pg: 'driver' },
+  },
+  'packages/store-etcd': { workspace: ['store'], registry: [], testing: ['servers'] },
   'packages/store-kubernetes': {
     workspace: ['store', 'transport'],
     subpathsOnly: { transport: ['timers'] },
@@ -146,7 +151,14 @@ export const matrix: Readonly<Record<string, Allowance>> = {
       'primitives',
     ],
     subpathsOnly: { 'lock-engine': ['internal/script'] },
-    testing: ['store', 'store-etcd', 'store-kubernetes', 'store-postgres', 'store-sqlite'],
+    testing: [
+      'servers',
+      'store',
+      'store-etcd',
+      'store-kubernetes',
+      'store-postgres',
+      'store-sqlite',
+    ],
     // Completion for four shells is a craft of its own, and so are the quotes of cmd.exe.
     registry: ['commander', '@bomb.sh/tab', 'cross-spawn', 'picocolors', 'string-width'],
   },

@@ -1,16 +1,17 @@
-/** A real kube-apiserver with RBAC and its own etcd. It needs no test runner, so the caller must stop it. */
-import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
+/** A real kube-apiserver with RBAC and its own etcd. */
+import { execFileSync } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
-import { closeSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { mkdir } from 'node:fs/promises'
 import { request } from 'node:https'
 import { isIPv6 } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
-import { setTimeout as sleep } from 'node:timers/promises'
 import getPort from 'get-port'
+import { startEtcd } from './etcd.ts'
+import { ServerProcess } from './server-process.ts'
 
 /** These must be on the PATH. */
 export const KUBERNETES_PROGRAMS: readonly string[] = [
@@ -20,7 +21,6 @@ export const KUBERNETES_PROGRAMS: readonly string[] = [
   'openssl',
 ]
 
-const START_MS = 300_000
 const words = (line: string): string[] => line.trim().split(/\s+/)
 
 export class KubernetesServer {
@@ -28,18 +28,17 @@ export class KubernetesServer {
   /** The path of an administrator's kubeconfig. */
   readonly kubeconfig: string = join(this.folder, 'kubeconfig')
   readonly url: string
-  readonly etcdPort: number | undefined
+  readonly etcdPort: number
   /** The variables that a pod gets. */
   readonly env: { KUBERNETES_SERVICE_HOST: string; KUBERNETES_SERVICE_PORT: string }
   readonly #token = randomUUID()
-  readonly #children = new Map<string, ChildProcess>()
   /** No program may see the variables or the kubeconfig of this machine. */
   readonly #isolated = { cwd: this.folder, env: { PATH: process.env['PATH'], HOME: this.folder } }
-  readonly #flags: Record<'etcd' | 'kube-apiserver', string>
+  readonly #processes: Record<'etcd' | 'kube-apiserver', ServerProcess>
 
   /** `host` is a loopback address, or one in a network namespace of the test. */
   static async start(host = '127.0.0.1'): Promise<KubernetesServer> {
-    const server = new KubernetesServer(host, [await getPort(), await getPort(), await getPort()])
+    const server = new KubernetesServer(host, await getPort(), await getPort())
     try {
       await server.resume()
       return server
@@ -49,21 +48,17 @@ export class KubernetesServer {
     }
   }
 
-  private constructor(host: string, [port, etcdPort, peerPort]: readonly number[]) {
+  private constructor(host: string, port: number, etcdPort: number) {
     this.url = `https://${isIPv6(host) ? `[${host}]` : host}:${port}`
     this.etcdPort = etcdPort
     this.env = { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: String(port) }
-    const [etcd, peer] = [etcdPort, peerPort].map((one) => `http://127.0.0.1:${one}`)
-    this.#flags = {
-      etcd: `--data-dir etcd --listen-client-urls ${etcd} --advertise-client-urls ${etcd}
-        --listen-peer-urls ${peer} --initial-advertise-peer-urls ${peer} --initial-cluster default=${peer}`,
-      'kube-apiserver': `--etcd-servers ${etcd} --bind-address ${host} --advertise-address ${host}
+    const etcd = `http://127.0.0.1:${etcdPort}`
+    const flags = `--etcd-servers ${etcd} --bind-address ${host} --advertise-address ${host}
         --secure-port ${port} --endpoint-reconciler-type none --authorization-mode RBAC
         --tls-cert-file ca.crt --tls-private-key-file tls.key --token-auth-file users.csv
         --service-account-key-file ca.crt --service-account-signing-key-file tls.key
         --service-account-issuer ${this.url}
-        --service-cluster-ip-range ${isIPv6(host) ? 'fd00:96::/112' : '10.96.0.0/16'}`,
-    }
+        --service-cluster-ip-range ${isIPv6(host) ? 'fd00:96::/112' : '10.96.0.0/16'}`
     const certify = `req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=kubernetes
       -keyout tls.key -out ca.crt -addext subjectAltName=IP:${host}`
     execFileSync('openssl', words(certify), { ...this.#isolated, stdio: 'ignore' })
@@ -78,6 +73,10 @@ export class KubernetesServer {
       'current-context': 'test',
     }
     writeFileSync(this.kubeconfig, JSON.stringify(config), { mode: 0o600 })
+    this.#processes = {
+      etcd: startEtcd({ ...this.#isolated, url: etcd }),
+      'kube-apiserver': new ServerProcess(['kube-apiserver', ...words(flags)], this.#isolated),
+    }
   }
 
   /** Runs kubectl as the administrator. A line is split at its spaces. */
@@ -124,31 +123,17 @@ export class KubernetesServer {
 
   /** Signals the API server. */
   signal(signal: NodeJS.Signals): void {
-    this.#children.get('kube-apiserver')?.kill(signal)
+    this.#processes['kube-apiserver'].signal(signal)
   }
 
   async kill(program: 'etcd' | 'kube-apiserver' = 'kube-apiserver'): Promise<void> {
-    const child = this.#children.get(program)
-    if (child?.kill('SIGKILL')) await once(child, 'exit')
+    await this.#processes[program].kill()
   }
 
   /** Starts what does not run, and resolves when the API server is ready. */
   async resume(): Promise<void> {
-    const logPath = join(this.folder, 'log')
-    const log = openSync(logPath, 'a')
-    for (const [program, flags] of Object.entries(this.#flags)) {
-      if (this.#children.has(program)) continue
-      const child = spawn(program, words(flags), { ...this.#isolated, stdio: ['ignore', log, log] })
-      const forget = (): boolean => this.#children.delete(program)
-      this.#children.set(program, child.on('exit', forget).on('error', forget))
-    }
-    closeSync(log)
-    const deadline = performance.now() + START_MS
-    while ((await this.get('/readyz').catch(String)) !== 'ok') {
-      if (this.#children.size < 2 || performance.now() > deadline)
-        throw new Error(`Kubernetes did not start:\n${readFileSync(logPath, 'utf8').slice(-2_000)}`)
-      await sleep(250)
-    }
+    for (const server of Object.values(this.#processes)) server.start()
+    await this.#processes['kube-apiserver'].until(async () => (await this.get('/readyz')) === 'ok')
   }
 
   /** Kills the API server, and starts it again at the same address. */

@@ -40,6 +40,18 @@ describe('the trial deployment', () => {
     expect(verdictOf(turns(...missed))).toMatchObject({ pauseMs })
   })
 
+  test.for([
+    ['within the pause', [300, 450], true, 150, 0],
+    ['that began before it', [0, 250], true, 50, 1],
+    ['after it', [800, 1_000], true, 0, 1],
+    ['for which nobody has to wait', [300, 450], false, 0, 1],
+  ])('judges two starts %s', ([, [since, at], awaitsStarts, startMs, failures]) => {
+    const starts = ['b', 'c'].map((client) => ({ kind: 'loaded', client, since, at }))
+    const verdict = verdictOf([...turns(400, 600), ...starts], {}, { awaitsStarts })
+    expect(verdict).toMatchObject({ pauseMs: 600, startMs })
+    expect(verdict.failures).toHaveLength(failures)
+  })
+
   test('counts from the waking only where the event says so', () => {
     expect(verdictOf(turns(200, 400), { wokeAt: at450 }).pauseMs).toBe(600)
     expect(verdictOf(turns(200, 400), { wokeAt: at450 }, { countsFromWaking: true }).pauseMs).toBe(

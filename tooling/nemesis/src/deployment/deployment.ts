@@ -11,13 +11,16 @@ export class Deployment {
   readonly stoppedAt: Map<string, number> = new Map()
   /** When each blocked or frozen replica went on. */
   readonly wokeAt: Map<string, number> = new Map()
-  readonly #settings: Omit<ReplicaSettings, 'name'>
+  readonly #settings: Omit<ReplicaSettings, 'name' | 'startedAt'>
   readonly #createPod: () => Promise<Pod>
   readonly #containers: Container[] = []
   readonly #jobs: string[] = []
   #starts = 0
 
-  constructor(settings: Omit<ReplicaSettings, 'name'>, createPod: () => Promise<Pod>) {
+  constructor(
+    settings: Omit<ReplicaSettings, 'name' | 'startedAt'>,
+    createPod: () => Promise<Pod>,
+  ) {
     this.#settings = settings
     this.#createPod = createPod
   }
@@ -99,10 +102,11 @@ export class Deployment {
   }
 
   async #start(pods: readonly Pod[]): Promise<void> {
+    const startedAt = now()
     for (const pod of pods) {
       this.#starts += 1
       const name = `${pod.name}.${this.#starts}`
-      this.#containers.push(await startContainer(pod, { ...this.#settings, name }))
+      this.#containers.push(await startContainer(pod, { ...this.#settings, name, startedAt }))
     }
   }
 

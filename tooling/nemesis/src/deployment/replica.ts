@@ -17,6 +17,8 @@ import { INTERVAL_MS, nameAt, PROBES } from './workload.ts'
 export interface ReplicaSettings {
   /** Names this start in the history. The node has its default name. */
   readonly name: string
+  /** When the trial began to start it, and those that start with it. */
+  readonly startedAt: number
   readonly folder: string
   readonly store: StoreSettings
   readonly advisoryUrl: string
@@ -79,6 +81,7 @@ void repeat(async () => {
 })
 
 const loadedAt = now()
+writeEvent({ kind: 'loaded', at: loadedAt, since: settings.startedAt, client })
 const cluster = await embed({
   ...storeOptions(settings.store),
   closeOn: exits ? [] : ['SIGTERM'],

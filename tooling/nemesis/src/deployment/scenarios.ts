@@ -9,6 +9,8 @@ export interface Scenario {
   readonly name: string
   readonly replicas: number
   readonly boundMs: number
+  /** Grants may depend on new processes, so the bound leaves out the time that those take to start. */
+  readonly awaitsStarts?: boolean
   /** Pauses count from when the last replica wakes. */
   readonly countsFromWaking?: boolean
   /** Stalled replicas may lose their locks, because their nodes stall, too. */
@@ -35,7 +37,8 @@ function scenario(
   bound: keyof typeof BOUNDS_MS,
   play: Scenario['play'],
 ): Scenario {
-  return { name, replicas, boundMs: BOUNDS_MS[bound], play }
+  const awaitsStarts = bound === 'restart' || bound === 'outage'
+  return { name, replicas, boundMs: BOUNDS_MS[bound], awaitsStarts, play }
 }
 
 const fromWaking = (base: Scenario): Scenario => ({ ...base, countsFromWaking: true })

@@ -21,6 +21,8 @@ export interface Verdict {
   readonly boundMs: number
   /** The longest time in which some probe got a grant in no replica. */
   readonly pauseMs: number
+  /** By how much it shrinks without the start of processes. The bound is for the rest. */
+  readonly startMs: number
   readonly advisoryPauseMs: number
   /** The longest wait of one call, which shows a replica that stalls while others are served. */
   readonly waitMs: number
@@ -30,7 +32,7 @@ export interface Verdict {
 }
 
 export function judgeEvent(
-  { name, boundMs, countsFromWaking, freezes }: Omit<Scenario, 'replicas' | 'play'>,
+  { name, boundMs, awaitsStarts, countsFromWaking, freezes }: Omit<Scenario, 'replicas' | 'play'>,
   played: Played,
   history: readonly Event[],
 ): Verdict {
@@ -40,6 +42,8 @@ export function judgeEvent(
   const held = heldUsesByName(uses)
   const grants = PROBES.map((each) => held.get(each)?.map(({ heldFrom }) => heldFrom) ?? [])
   const pauseMs = Math.max(...grants.map((times) => longestGap(times, from, until)))
+  const starts = awaitsStarts ? history.filter((event) => event.kind === 'loaded') : []
+  const netMs = Math.max(...grants.map((times) => longestGap(times, from, until, starts)))
   const advisory = history.filter(({ kind }) => kind === 'advisory-granted').map(({ at }) => at)
   const advisoryPauseMs = longestGap(advisory, from, until)
   const endOf = ({ client }: Use): number => stoppedAt.get(client) ?? until
@@ -54,7 +58,7 @@ export function judgeEvent(
     const found = checker.check(history)
     return found[0] ? [`${checker.name}, ${found.length} times: ${found[0].what}`] : []
   })
-  if (pauseMs > boundMs) failures.push(`the pause is ${pauseMs - boundMs} ms over its bound`)
+  if (netMs > boundMs) failures.push(`the pause is ${netMs - boundMs} ms over its bound`)
   if (bystander) failures.push(`${bystander.client} was not frozen, but lost ${bystander.name}`)
   if (repeats) failures.push('runOnce repeated a job')
   if (error !== undefined) failures.push(error)
@@ -62,6 +66,7 @@ export function judgeEvent(
     name,
     boundMs,
     pauseMs,
+    startMs: pauseMs - netMs,
     advisoryPauseMs,
     waitMs,
     lostLocks: lost.length,
@@ -70,19 +75,31 @@ export function judgeEvent(
   }
 }
 
-/** Both ends count, so a pause that never ends shows. */
-function longestGap(times: readonly number[], from: number, until: number): number {
+/** Both ends count, so a pause that never ends shows. A gap leaves out the longest part that one start has in it. */
+function longestGap(
+  times: readonly number[],
+  from: number,
+  until: number,
+  starts: readonly { since: number; at: number }[] = [],
+): number {
   const ends = [...times.filter((at) => at > from && at < until), until]
-  return Math.round(Math.max(...ends.map((at, index) => at - (ends[index - 1] ?? from))))
+  const gaps = ends.map((end, index) => {
+    const begin = ends[index - 1] ?? from
+    const overlaps = starts.map(({ since, at }) => Math.min(at, end) - Math.max(since, begin))
+    return end - begin - Math.max(0, ...overlaps)
+  })
+  return Math.round(Math.max(...gaps))
 }
 
+const WIDTHS = [7, 7, 8, 10, 8, 6, 9, 8]
 const lineOf = (name: string, ...cells: readonly (string | number)[]): string =>
-  name.padEnd(16) + cells.map((cell) => String(cell).padStart(9)).join('')
+  name.padEnd(16) + cells.map((cell, at) => String(cell).padStart(WIDTHS[at] ?? 0)).join('')
 const seconds = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`
 
 export const TITLES: string = lineOf(
   'EVENT',
   'PAUSE',
+  'START',
   'BOUND',
   'ADVISORY',
   'WAIT',
@@ -92,8 +109,9 @@ export const TITLES: string = lineOf(
 )
 
 export function formatVerdict(verdict: Verdict): string {
-  const { name, pauseMs, boundMs, advisoryPauseMs, waitMs, lostLocks, repeats, failures } = verdict
-  const times = [pauseMs, boundMs, advisoryPauseMs, waitMs].map(seconds)
+  const { name, pauseMs, startMs, boundMs, advisoryPauseMs, waitMs, lostLocks, repeats, failures } =
+    verdict
+  const times = [pauseMs, startMs, boundMs, advisoryPauseMs, waitMs].map(seconds)
   const line = lineOf(name, ...times, lostLocks, repeats ?? '?', failures[0] ? 'FAILED' : 'ok')
   return [line, ...failures.flatMap((text) => text.match(/\S.{0,76}(?=\s|$)/g) ?? [])].join('\n   ')
 }

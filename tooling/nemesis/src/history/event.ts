@@ -69,7 +69,15 @@ interface AdvisoryEvent {
   readonly client: string
 }
 
-export type Event = AdvisoryEvent | ClientEvent | StartEvent | StoreEvent | RunEvent
+/** A replica is about to call `embed()`. The trial began to start it at `since`. */
+interface LoadedEvent {
+  readonly kind: 'loaded'
+  readonly at: number
+  readonly since: number
+  readonly client: string
+}
+
+export type Event = AdvisoryEvent | ClientEvent | LoadedEvent | StartEvent | StoreEvent | RunEvent
 
 /** The time in milliseconds, by the monotonic clock that all processes of this machine share. */
 export function now(): number {

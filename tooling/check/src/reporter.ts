@@ -62,6 +62,6 @@ function skipReason({ fullName, module }: TestCase): string {
   if (named !== undefined) return named
   if (!module.ok()) return 'their file failed'
   return /on-?demand|isSweep|\bneeds\(/i.test(readFileSync(module.moduleId, 'utf8'))
-    ? 'on demand, by pnpm sweep, pnpm scenarios or pnpm stores'
+    ? 'on demand, by pnpm stores or pnpm test:extended'
     : 'this platform or store lacks a feature'
 }

@@ -29,7 +29,7 @@ describe.runIf(process.platform === 'linux')('.ci/run (needs Linux)', () => {
   test('runs each suite, and shows the output of the gate last', () => {
     const { status, stdout } = runCi()
     expect(stdout).toContain(
-      'ran start --once\nran test\nran test:skipped\nran models\nran test:slow\nran stores\nran swarm --gate\n',
+      'ran start --once\nran test\nran test:skipped\nran models\nran test:slow\nran stores\nran test:extended --force upgrade/0.3.0/daemons-as-voters\nran swarm --gate\n',
     )
     expect(status).toBe(0)
   })
@@ -47,12 +47,18 @@ describe.runIf(process.platform === 'linux')('.ci/run (needs Linux)', () => {
       expect(line).toMatch(new RegExp(`^test:slow omits .*(${filters})`))
   })
 
-  test.each(['start', 'test', 'test:skipped', 'models', 'test:slow', 'stores', 'swarm'])(
-    'fails when %s fails',
-    (command) => {
-      expect(runCi(`${command}) exit 3;;`).status).toBe(3)
-    },
-  )
+  test.each([
+    'start',
+    'test',
+    'test:skipped',
+    'models',
+    'test:slow',
+    'stores',
+    'test:extended',
+    'swarm',
+  ])('fails when %s fails', (command) => {
+    expect(runCi(`${command}) exit 3;;`).status).toBe(3)
+  })
 
   test('waits for a gate that outlasts the tests', () => {
     const gate = 'swarm) until [ -e tested ]; do sleep 0.1; done; sleep 0.2; echo late; exit 3;;'

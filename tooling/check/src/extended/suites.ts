@@ -1,0 +1,172 @@
+/** All that `.ci/run` leaves out, in steps of some minutes at most. */
+import { execFileSync } from 'node:child_process'
+import { existsSync, readFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { root } from '../gates.ts'
+import { hashOf, readSources } from './sources.ts'
+import type { Step } from './step.ts'
+
+const NODE = 'node --conditions=@holdfast/source'
+const SWARM = `${NODE} tooling/swarm/src/main.ts`
+const BUILD = 'turbo run build &&'
+const VITEST = 'vitest run --reporter=verbose'
+const ON_DEMAND = `${VITEST} --mode on-demand`
+const UPGRADES = 'apps/cli/test/upgrade/under-load.test.ts'
+
+const isCode = (path: string): boolean => !/\.(md|png|svg)$/.test(path)
+const isTest = (path: string): boolean => path.endsWith('.test.ts')
+const isSimulated = (path: string): boolean =>
+  /^(packages\/(?!store)[^/]+|apps\/node|tooling\/swarm)\/src\/.*\.ts$/.test(path)
+const isInTrials = (path: string): boolean => isCode(path) && !path.includes('/test/')
+
+/** The flags, the number of steps, and the worlds of each. */
+const WORLDS = {
+  usual: ['', 20, 500],
+  programs: [' --programs', 4, 250],
+  long: [' --long', 8, 25],
+} as const
+
+const NEMESIS = {
+  faults: '',
+  'local-holder': '--trial local-holder',
+  'busy-leader': '--trial busy-leader',
+  'async-failover': '--trial async-failover',
+  'deployment/postgres': '--trial deployment',
+  'deployment/kubernetes': '--trial deployment --store kubernetes',
+  ticket: '--trial ticket',
+  lease: '--trial lease',
+  alerts: '--trial alerts',
+  'outages/voters': '--trial outages --clusters voters',
+  'outages/postgres': '--trial outages --clusters postgres',
+  'outages/single': '--trial outages --clusters single',
+  'outages/etcd': '--trial outages --clusters etcd',
+}
+
+const MANY_LOCKS = {
+  kill: '--locks 1000000',
+  stop: '--locks 1000000 --stop',
+  roll: '--locks 100000 --single --roll',
+  full: '--locks 100000 --single --full',
+}
+
+/** Without `firstSeed`, each change of the simulated sources gets other worlds. */
+export function allSteps(firstSeed?: number): readonly Step[] {
+  const sources = readSources(root)
+  const seed = (1 + Number.parseInt(hashOf(sources, isSimulated).slice(0, 7), 16)) * 100_000
+  return [
+    ...upgradeSteps(),
+    ...testSteps([...sources.keys()].filter(isTest)),
+    ...trialSteps('nemesis', `${NODE} tooling/nemesis/src/main.ts`, NEMESIS),
+    ...trialSteps('nemesis/many-locks', 'node tooling/nemesis/src/many-locks/trial.ts', MANY_LOCKS),
+    ...swarmSteps(firstSeed ?? seed),
+    ...plantSteps(),
+  ]
+}
+
+/** No test depends on another test's file. */
+function readsOf(file: string, readsPages = false): Step['reads'] {
+  return (path) => (isTest(path) ? path === file : readsPages || isCode(path))
+}
+
+/** One step for each trial of this long file, and one for all its other tests. */
+function upgradeSteps(): readonly Step[] {
+  const trials = ['daemons', 'replicas'].flatMap((nodes) =>
+    ['as voters', 'on SQLite', 'on PostgreSQL', 'on etcd'].map((where) => `${nodes} ${where}`),
+  )
+  const versions = ['0.3.0', '0.2.0']
+  const step = (name: string, pattern: string): Step => ({
+    name: `upgrade/${name.replaceAll(' ', '-').toLowerCase()}`,
+    command: `${ON_DEMAND} ${UPGRADES} -t '${pattern}'`,
+    reads: readsOf(UPGRADES),
+  })
+  return [
+    ...versions.flatMap((from) => trials.map((one) => step(`${from}/${one}`, `${from}.*${one}`))),
+    step('others', `^(?!.*(${versions.join('|')}).*(${trials.join('|')}))`),
+  ]
+}
+
+/** One step for each file. The first suite that matches has it. */
+function testSteps(files: readonly string[]): readonly Step[] {
+  const all = () => true
+  const consumers = `${VITEST} --config tooling/publish/everywhere/vitest.config.ts`
+  const suites = [
+    // CI runs these in full, but lacks some programs.
+    {
+      name: 'stores',
+      at: /^(apps\/cli\/test\/stores|packages\/store|apps\/docs\/test\/switching)/,
+      has: (file: string) => /Kubernetes|pgbouncer|\bnft\b/.test(read(file)),
+    },
+    {
+      name: 'scenarios',
+      at: /^apps\/cli\//,
+      has: (file: string) => file !== UPGRADES && knowsMode(file),
+    },
+    { name: 'manual', at: /^apps\/docs\/test\//, has: all, readsPages: true },
+    { name: 'deployment', at: /^apps\/chart\//, has: all, readsPages: true },
+    {
+      name: 'consumers',
+      at: /^tooling\/publish\/everywhere\//,
+      has: all,
+      readsPages: true,
+      run: consumers,
+    },
+    { name: 'sweep', at: /^(?!tooling\/check)/, has: knowsMode },
+  ]
+  const owned = Map.groupBy(files, (file) => suites.find(({ at }) => at.test(file)))
+  return suites.flatMap((suite) =>
+    (owned.get(suite) ?? [])
+      .filter((file) => suite.has(file))
+      .map((file) => ({
+        name: `${suite.name}/${file.replace(/^\w+\/|\/(test|everywhere)(?=\/)|\.test\.ts$/g, '')}`,
+        command: `${BUILD} ${suite.run ?? ON_DEMAND} ${file}`,
+        reads: readsOf(file, suite.readsPages),
+      })),
+  )
+}
+
+const read = (file: string): string => readFileSync(join(root, file), 'utf8')
+
+/** True if the test, or a helper that it imports, may do more in the mode `on-demand`. */
+function knowsMode(test: string): boolean {
+  const files = new Set([test])
+  for (const file of files) {
+    const text = read(file)
+    if (text.includes("'on-demand'")) return true
+    for (const specifier of text.match(/(?<=from ')\.[^']*\.ts/g) ?? []) {
+      const path = join(dirname(file), specifier)
+      if (!path.includes('/src/') && existsSync(join(root, path))) files.add(path)
+    }
+  }
+  return false
+}
+
+function trialSteps(
+  suite: string,
+  program: string,
+  trials: Record<string, string>,
+): readonly Step[] {
+  return Object.entries(trials).map(([name, flags]) => ({
+    name: `${suite}/${name}`,
+    command: `${BUILD} ${program} ${flags}`.trim(),
+    reads: isInTrials,
+  }))
+}
+
+function swarmSteps(firstSeed: number): readonly Step[] {
+  return Object.entries(WORLDS).flatMap(([kind, [flags, length, seeds]]) =>
+    Array.from({ length }, (_, at) => ({
+      name: `swarm/${kind}/${at + 1}`,
+      command: `${SWARM} --from ${firstSeed + at * seeds} --seeds ${seeds}${flags}`,
+      reads: isSimulated,
+    })),
+  )
+}
+
+function plantSteps(): readonly Step[] {
+  const list = execFileSync('sh', ['-c', `${SWARM} --plant list`], { cwd: root, encoding: 'utf8' })
+  return (list.match(/^\S+/gm) ?? []).map((name) => ({
+    name: `plants/${name}`,
+    command: `${SWARM} --plant ${name} --seeds 600`,
+    reads: isSimulated,
+  }))
+}

@@ -16,7 +16,7 @@ membership: kubernetes
 sessionTimeoutMs: null
 
 store:
-  # For kubernetes: let the first node create NAME-record, so that Argo CD does not track each write.
+  # For kubernetes: let the nodes create NAME-record and NAME-record.tickets, so that Argo CD does not track each write.
   omitSecret: false
   # For postgres and etcd: your Secret with the store's URL in the key HOLDFAST_STORE.
   urlSecret: ''

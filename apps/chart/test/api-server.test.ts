@@ -93,11 +93,12 @@ test('an install into a namespace that does not exist yet has its credentials', 
   expect(server.kubectl('-n fresh get secrets -o name')).toMatch(/holdfast-tls.*holdfast-tokens/s)
 })
 
-test('the nodes may use no Secret but their record', async () => {
+test('the nodes may use no Secret but those of their record and tickets', async () => {
   const { helm, kubectl, name } = createNamespace(server)
   await helm('install holdfast CHART')
   const asNode = (line: string) => kubectl(`--as system:serviceaccount:${name}:holdfast ${line}`)
   expect(asNode('get secret holdfast-record')).toContain('Opaque')
+  expect(asNode('get secret holdfast-record.tickets')).toContain('Opaque')
   expect(() => asNode('get secret holdfast-tls')).toThrow('Forbidden')
 })
 

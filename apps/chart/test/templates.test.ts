@@ -58,7 +58,10 @@ test('OpenShift may choose all ids', async () => {
 test('the nodes may create their record, so the chart can omit it', async () => {
   const { Role, Secret } = await render()
   expect(Role.rules).toMatchObject([
-    { resourceNames: [Secret.metadata.name], verbs: ['get', 'patch', 'create'] },
+    {
+      resourceNames: [Secret.metadata.name, `${Secret.metadata.name}.tickets`],
+      verbs: ['get', 'patch', 'create'],
+    },
   ])
   expect(await render({ store: { omitSecret: true } })).not.toHaveProperty('Secret')
 })

@@ -1,9 +1,20 @@
 /** Tells a wrong set-up from an outage, and gives the remedy. */
 import { StoreSetupError } from '@holdfast/store'
 import { lacksPermission, type Reply } from './reply.ts'
-import type { Settings } from './settings.ts'
+import { type Settings, ticketSecretOf } from './settings.ts'
 
 const NO_API_SERVER = 'check the address of the API server'
+
+/** Each conflict means that another write has succeeded, so this many can write at once. */
+export const ATTEMPTS_MAX = 32
+
+export function contentionError(): Error {
+  return new Error('others keep changing the Secret: give this cluster its own')
+}
+
+export function unreadableTable(name: string, settings: Settings): string {
+  return `the tickets and runOnce markers are in the Secret ${ticketSecretOf(settings)}, which this node may not read: add that name to its Role, or give them up by deleting the key record.${name} of the Secret ${settings.secret}`
+}
 
 export function connectionError(cause: Error): Error {
   if (/wrong version number|packet length too long/.test(cause.message))
@@ -32,7 +43,8 @@ export function replyError(reply: Reply, settings: Settings): Error {
   )
 }
 
-function missingRole(message: string, { namespace, secret }: Settings): string {
+function missingRole(message: string, settings: Settings): string {
+  const { namespace, secret } = settings
   const verb = /cannot (\w+)/.exec(message)?.[1]
   const account = /"system:serviceaccount:([\w.:-]+)"/.exec(message)?.[1] ?? 'NAMESPACE:ACCOUNT'
   const create = `kubectl -n ${namespace} create`
@@ -42,6 +54,7 @@ function missingRole(message: string, { namespace, secret }: Settings): string {
   return [
     `the service account may not ${verb} the Secret, and needs this Role:`,
     `${create} role ${role} --verb=get,patch,create --resource=secrets --resource-name=${secret}`,
+    `--resource-name=${ticketSecretOf(settings)}`,
     `&& ${create} rolebinding ${role} --role=${role} --serviceaccount=${account}`,
   ].join(' ')
 }

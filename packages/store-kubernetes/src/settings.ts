@@ -39,6 +39,10 @@ export function settingsOf(given: KubernetesOptions | string): Settings {
   return { secret, namespace, server, serviceAccountDir }
 }
 
+export function ticketSecretOf({ secret }: Settings): string {
+  return `${secret}.tickets`
+}
+
 /** A misspelt option would silently lead to another Secret, and so to another cluster. */
 function checkOptions(options: KubernetesOptions): KubernetesOptions {
   if (Object.prototype.toString.call(options) !== '[object Object]')

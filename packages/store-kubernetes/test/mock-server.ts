@@ -12,7 +12,7 @@ import { onTestFinished } from 'vitest'
 
 type Answer = readonly [status: number, body: unknown, headers?: Record<string, string>]
 /** Replaces the handling of one request. `usual` executes it. */
-type Step = (usual: () => Answer, response: ServerResponse) => Answer
+type Step = (usual: () => Answer, response: ServerResponse) => Answer | Promise<Answer>
 
 export const pass: Step = (usual) => usual()
 export const fail =
@@ -26,15 +26,9 @@ function certify(cwd: string, address: string) {
   return { key: readFileSync(join(cwd, 'key')), cert: readFileSync(join(cwd, 'ca.crt')) }
 }
 
-export async function startMock(host = '127.0.0.1') {
-  const folder = mkdtempSync(join(tmpdir(), 'holdfast-account-'))
-  const write = (name: string, content: string) => writeFileSync(join(folder, name), content)
-  write('token', 'first')
-  write('namespace', 'shop')
+function mockSecret(sizes: number[]) {
   const metadata = { uid: 'one', resourceVersion: '1' }
   const secret = { kind: 'Secret', type: 'Opaque', metadata, data: {} }
-  /** The bytes of each version of the Secret. */
-  const sizes: number[] = []
   const change = (data = {}): Answer => {
     Object.assign(secret.data, data)
     sizes.push(Object.values(secret.data).map(atob).join('').length)
@@ -46,13 +40,34 @@ export async function startMock(host = '127.0.0.1') {
     const version = patch.metadata?.resourceVersion ?? metadata.resourceVersion
     return version === metadata.resourceVersion ? change(patch.data) : [409, { kind: 'Status' }]
   }
+  return { secret, change, execute }
+}
+
+export async function startMock(host = '127.0.0.1') {
+  const folder = mkdtempSync(join(tmpdir(), 'holdfast-account-'))
+  const write = (name: string, content: string) => writeFileSync(join(folder, name), content)
+  write('token', 'first')
+  write('namespace', 'shop')
+  /** The bytes of each version of both Secrets. */
+  const sizes: number[] = []
+  const [main, tickets] = [mockSecret(sizes), mockSecret(sizes)]
+  /** The methods that the Role refuses on the Secret of the tickets. */
+  const refused = new Set<string>()
+  const execute = ({ url, method }, patch): Answer => {
+    if (!url.includes('.tickets')) return main.execute(patch)
+    if (!refused.has(method)) return tickets.execute(patch)
+    return [403, { kind: 'Status', message: `cannot ${method} resource "secrets"` }]
+  }
   const steps: Step[] = []
   const requests: string[] = []
   const server = createServer(certify(folder, host), async (request, response) => {
     const sent = await text(request)
     requests.push(`${request.method} ${request.headers.authorization}`)
     const step = steps.shift() ?? pass
-    const [status, body, headers] = step(() => execute(sent && JSON.parse(sent)), response)
+    const [status, body, headers] = await step(
+      () => execute(request, sent && JSON.parse(sent)),
+      response,
+    )
     // Without idle connections, no stall of the test can meet their timeout.
     response.writeHead(status, { connection: 'close', ...headers }).end(JSON.stringify(body))
   })
@@ -69,11 +84,13 @@ export async function startMock(host = '127.0.0.1') {
     store: kubernetes(options),
     options,
     port,
-    secret,
+    secret: main.secret,
+    tickets: tickets.secret,
+    refused,
     sizes,
     steps,
     requests,
-    change,
+    change: main.change,
     write,
     renew,
   }

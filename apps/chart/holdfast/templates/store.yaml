@@ -1,17 +1,20 @@
 {{- if eq .Values.membership "kubernetes" }}
 {{- $name := include "holdfast.name" . }}
 {{- /* With a server it is a hook, as in secrets.yaml, so that not even a forced upgrade erases the record. */}}
-{{- if not (or .Values.store.omitSecret (lookup "v1" "Secret" .Release.Namespace (print $name "-record"))) }}
+{{- range list "-record.tickets" "-record" }}
+{{- if not (or $.Values.store.omitSecret (lookup "v1" "Secret" $.Release.Namespace (print $name .))) }}
+---
 # The nodes write the data. It outlives the release, so that new pods wait for old ones that may still run.
 apiVersion: v1
 kind: Secret
-{{ include "holdfast.metadata" (list . "-record") }}
+{{ include "holdfast.metadata" (list $ .) }}
   annotations:
-    {{- if lookup "v1" "Service" .Release.Namespace "" }}
+    {{- if lookup "v1" "Service" $.Release.Namespace "" }}
     helm.sh/hook: pre-install,pre-upgrade
     {{- end }}
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 type: Opaque
+{{- end }}
 {{- end }}
 ---
 apiVersion: v1
@@ -24,7 +27,7 @@ kind: Role
 rules:
   - apiGroups: ['']
     resources: [secrets]
-    resourceNames: [{{ $name }}-record]
+    resourceNames: [{{ $name }}-record, {{ $name }}-record.tickets]
     # With create, the nodes restore a deleted record.
     verbs: [get, patch, create]
 ---

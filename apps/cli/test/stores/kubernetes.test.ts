@@ -5,16 +5,19 @@ import { join } from 'node:path'
 import { KUBERNETES_PROGRAMS, KubernetesServer } from '@holdfast/servers'
 import { describeStore } from '@holdfast/store/conformance'
 import { kubernetes } from '@holdfast/store-kubernetes'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import { isOnDemand } from '../support/running.ts'
 import { programOf, sourceOf } from './programs.ts'
-import { find } from './servers.ts'
+import { find, newFolder } from './servers.ts'
+import { startReplica } from './start-replica.ts'
 
 const readme = readFileSync(new URL(sourceOf('packages/store-kubernetes/README.md')), 'utf8')
 const ROLE = /```yaml\n([^`]*)/.exec(readme)[1]
+const NARROW_ROLE = ROLE.replace(', holdfast.tickets', '')
 const EMPTY = '{"apiVersion":"v1","kind":"Secret","metadata":{"name":"holdfast"}}'
 const { signal } = new AbortController()
 const [first, second] = ['a1', 'b2'].map((stamp) => ({ stamp, text: '{}' }))
+const PATIENCE = { timeout: 120_000, interval: 500 }
 let server: KubernetesServer
 
 async function namespaceOf(name: string, manifest = ROLE) {
@@ -50,6 +53,8 @@ describe.runIf(isOnDemand && KUBERNETES_PROGRAMS.every(find))(
     describe('permissions', describePermissions)
     describe('the Secret', describeSecret)
     describe('nodes', describeNodes)
+    describe('tickets', describeTickets)
+    test('tickets pass between members with different Roles', passBetweenRoles)
   },
 )
 
@@ -157,4 +162,99 @@ function describeNodes() {
     for (const part of ['daemon', 'replica', 'kubernetes:nodes/holdfast'])
       expect(stdout).toContain(part)
   })
+}
+
+/** What etcd stores at the next keepalive in this namespace. */
+async function keepaliveBytes(namespace: string): Promise<number> {
+  const prefix = `/registry/secrets/${namespace}`
+  const body = JSON.stringify({ key: btoa(`${prefix}/`), range_end: btoa(`${prefix}0`) })
+  const range = () =>
+    fetch(`http://127.0.0.1:${server.etcdPort}/v3/kv/range`, { method: 'POST', body }).then(
+      (reply) => reply.json(),
+    )
+  const since = Number((await range()).header.revision)
+  const written = async () => {
+    const news = (await range()).kvs.filter((one) => Number(one.mod_revision) > since)
+    const hasRecord = news.some(({ key }) => atob(key) === `${prefix}/holdfast`)
+    return hasRecord && news.reduce((sum, { value }) => sum + atob(value).length, 0)
+  }
+  return await vi.waitUntil(written, PATIENCE)
+}
+
+async function withTickets(name: string, role: string, length: number) {
+  const { url, kubectl } = await namespaceOf(name, role)
+  const folder = newFolder()
+  const start = (at = url) => startReplica(at, folder, { timing: 'wan' })
+  const replica = await start()
+  const names = Array.from({ length }, (_, at) => `order-${at}`)
+  const tickets = (await replica.ask(`give ${names.join(' ')}`)).split(' ')
+  const apply = (manifest: string) => kubectl('apply --validate=false -f -', manifest)
+  return { kubectl, apply, start, replica, tickets }
+}
+
+function describeTickets() {
+  test('follow a Role that is widened and narrowed, and each works once', async ({ annotate }) => {
+    const { apply, start, tickets, ...rest } = await withTickets('roles', NARROW_ROLE, 2_000)
+    let { replica } = rest
+    for (const [at, role] of [NARROW_ROLE, ROLE, NARROW_ROLE, ROLE].entries()) {
+      apply(role)
+      const bytes = expect.poll(() => keepaliveBytes('roles'), PATIENCE)
+      await (role === ROLE ? bytes.toBeLessThan(8_000) : bytes.toBeGreaterThan(200_000))
+      await annotate(`a keepalive stores ${await keepaliveBytes('roles')} bytes`)
+      expect(await replica.ask(`redeem ${tickets[at]}`)).toBe(`order-${at}`)
+      await replica.stop('SIGKILL')
+      replica = await start()
+      expect(await replica.ask(`redeem ${tickets[at]} ${tickets[at + 10]}`)).toBe(
+        `OrphanNotFoundError order-${at + 10}`,
+      )
+    }
+  })
+
+  test('outlast the deletion of either Secret, and do not return with a backup', async () => {
+    const { kubectl, start, replica, tickets } = await withTickets('losses', ROLE, 3)
+    for (const name of ['holdfast.tickets', 'holdfast']) {
+      kubectl(`delete secret ${name} --wait=false`)
+      await expect
+        .poll(() => server.get(`/api/v1/namespaces/losses/secrets/${name}`), PATIENCE)
+        .toContain('record.holdfast.tickets')
+      expect(await replica.ask('pass other')).toBe('true')
+    }
+    await replica.stop('SIGTERM')
+    const next = await start()
+    const backup = kubectl('get secret holdfast.tickets -o json')
+    expect(await next.ask(`redeem ${tickets[0]}`)).toBe('order-0')
+    await next.stop('SIGKILL')
+    kubectl('replace --force --validate=false -f -', backup)
+    expect(await (await start()).ask(`redeem ${tickets[0]}`)).toBe('OrphanNotFoundError')
+  })
+
+  test('wait for a Role that was narrowed while no node ran', async () => {
+    const { apply, start, replica, tickets } = await withTickets('stopped', ROLE, 1)
+    await replica.stop('SIGTERM')
+    apply(NARROW_ROLE)
+    const refused = await start()
+    expect(await refused.ask('try order-0')).toMatch(/Error$/)
+    await refused.stop('SIGKILL')
+    apply(ROLE)
+    expect(await (await start()).ask(`redeem ${tickets[0]}`)).toBe('order-0')
+  })
+}
+
+async function passBetweenRoles() {
+  const { kubectl, start, tickets, ...rest } = await withTickets('mixed', ROLE, 3)
+  kubectl('create serviceaccount narrow')
+  kubectl('create role narrow --verb=get,patch --resource=secrets --resource-name=holdfast')
+  kubectl('create rolebinding narrow --role=narrow --serviceaccount=mixed:narrow')
+  const serviceAccountDir = await server.writeServiceAccount('mixed', 'narrow')
+  const narrow = `kubernetes:?${new URLSearchParams({ server: server.url, serviceAccountDir })}`
+  let { replica } = rest
+  for (const [at, url] of [narrow, undefined].entries()) {
+    const next = await start(url)
+    await replica.stop('SIGTERM')
+    replica = next
+    expect(await replica.ask(`redeem ${tickets[at]}`)).toBe(`order-${at}`)
+  }
+  await replica.stop('SIGKILL')
+  const answers = await (await start()).ask(`redeem ${tickets.join(' ')}`)
+  expect(answers).toBe('OrphanNotFoundError OrphanNotFoundError order-2')
 }

@@ -60,6 +60,8 @@ export interface TableHead {
   readonly checksum: number
   /** All items, in place of the rows. */
   readonly list?: Attachment | undefined
+  /** Set by a store that keeps the list where this node may not read it. It says what to do. */
+  readonly unreadable?: string
 }
 
 export const NO_VERSION: AttachmentVersion = { era: 0, serial: 0 }
@@ -75,7 +77,7 @@ export const EMPTY_HEAD: TableHead = {
 
 const SLOTS_MAX = 2 ** 21
 const isVersion = hasShape<AttachmentVersion>({ era: isUint(), serial: isUint() }, {})
-const hasHeadShape = hasShape<Omit<TableHead, 'list'>>(
+const hasHeadShape = hasShape<Omit<TableHead, 'list' | 'unreadable'>>(
   {
     kind: isOneOf(['tickets']),
     format: isOneOf([1]),

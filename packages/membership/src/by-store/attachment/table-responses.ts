@@ -76,9 +76,10 @@ function onPage(
 function onRead(state: StoreState, table: OpenTable): void {
   const { attachment } = state
   const hasRows = attachment.support?.hasRows === true
-  if (table.rows.checksum !== table.head.checksum || (!hasRows && table.head.slots > 0)) {
+  const { checksum, slots, unreadable } = table.head
+  if (unreadable || table.rows.checksum !== checksum || (!hasRows && slots > 0)) {
     if (table.head.list === undefined)
-      refuseToLoad(state, hasRows ? unusableItems(table.head) : NO_ROWS)
+      refuseToLoad(state, unreadable ?? (hasRows ? unusableItems(table.head) : NO_ROWS))
     // A member with a copy writes all items again.
     const { fence, complete, list } = table.head
     table.head = { ...EMPTY_HEAD, fence, ...(list && { complete, list }) }

@@ -33,6 +33,10 @@ export async function bill(id, lock) {
 }`
 const RETRY = `const queue = new (require('bullmq').Queue)('bills', { connection: { url: process.env.REDIS_URL } })
 queue.retryJobs().then(() => queue.close())`
+/** A caller that gets no answer, and keeps sending the running job again. */
+const RESEND = `const queue = new (require('bullmq').Queue)('bills', { connection: { url: process.env.REDIS_URL } })
+queue.getActive().then(([{ data }]) =>
+  setInterval(() => queue.add('bill', data, { attempts: 3 }).then(() => console.log('sent')), 100))`
 
 beforeAll(async () => {
   const files = page.matchAll(/^```\w+\n(\/\/ Save this as (\w+\.m[jt]s).*?)^```$/gms)
@@ -179,6 +183,27 @@ describe.skipIf(!hasRedis)('BullMQ (skipped without redis-server)', () => {
     await worker.says(/^billed 42$/m)
     await worker.ends(0)
     expect(await rival).toBeGreaterThan(second)
+  })
+
+  test('at SIGTERM under traffic, no two workers overlap', async () => {
+    const redis = await startRedis()
+    onTestFinished(() => redis.stop())
+    const env = { ...(await runningCluster()), REDIS_URL: redis.url }
+    await start(['producer.mjs', '42'], env).ends(0)
+    const old = start(['worker.mjs'], env)
+    const fence = await old.works()
+    const next = start(['worker.mjs'], env)
+    const overlap = once(next.child, 'message').then(() => 'both replicas work')
+    await start(['--eval', RESEND], env).says(/sent/)
+    old.child.kill('SIGTERM')
+    const waits = next.says(/(within its timeout.*){2}/s).then(() => 'waits')
+    expect(await Promise.race([overlap, waits])).toBe('waits')
+    old.child.send('finish')
+    await old.says(/^billed 42$/m)
+    await old.ends(0)
+    expect(await next.works()).toBeGreaterThan(fence)
+    next.child.send('finish')
+    await next.says(/^billed 42$/m)
   })
 
   test('the last attempt frees the lock, and a retry with the spent ticket acquires it', async () => {

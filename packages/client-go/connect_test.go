@@ -113,7 +113,9 @@ func TestLockAndConvertAreNestedOnlyInWork(t *testing.T) {
 	s.sync()
 	sends := func(ctx context.Context, other *Lock, holds any) {
 		ask(ctx, s.client, "b", nil)
-		equal(t, s.expect("request")["holds"], holds)
+		request := s.expect("request")
+		equal(t, request["holds"], holds)
+		equal(t, request["inferred"], nil) // This agent would refuse it.
 		go other.Convert(ctx, EX, nil)
 		equal(t, s.expect("convert")["holds"], holds)
 	}

@@ -16,7 +16,7 @@ const holdsMax = 64
 // context ends by a timer at the lease's deadline, as with context.WithDeadline.
 //
 // [Client.WithLock] or a recipe with this context is nested in the lock, and may
-// get [ErrDeadlock]. [Client.Lock] and [Lock.Convert] just wait.
+// get [ErrDeadlock] after 30 s. [Client.Lock] and [Lock.Convert] just wait.
 func (l *Lock) Context() context.Context {
 	if ctx := l.ctx.Load(); ctx.Err() == nil {
 		return ctx
@@ -95,15 +95,16 @@ func onlyInWork(ctx context.Context) context.Context {
 	return context.WithValue(ctx, locksKey{}, nil)
 }
 
-// holds is the field of that name for a call on the lock.
-func (l *Lock) holds(ctx context.Context) string {
+// holds gives the fields of these names for a call on the lock. A context proves
+// no wait: it may have gone to a goroutine for which the holder does not wait.
+func (l *Lock) holds(ctx context.Context) (holds string, inferred bool) {
 	var numbers []string
 	for _, outer := range locksOf(ctx) {
 		if outer != l && outer.conn == l.conn && l.conn.revision >= 2 && len(numbers) < holdsMax {
 			numbers = append(numbers, strconv.FormatInt(outer.id, 10))
 		}
 	}
-	return strings.Join(numbers, ",")
+	return strings.Join(numbers, ","), len(numbers) > 0 && l.conn.revision >= 3
 }
 
 // A fixedDone has a Done that takes no mutex. A context calls that of its

@@ -34,14 +34,15 @@ func (l *Lock) convert(ctx context.Context, mode Mode, o ConvertOptions) error {
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	c, holds := l.conn, l.holds(onlyInWork(ctx))
+	c := l.conn
+	holds, inferred := l.holds(onlyInWork(ctx))
 	c.mu.Lock()
 	if l.gone != nil {
 		c.mu.Unlock()
 		return l.state()
 	}
 	m := &message{Kind: "convert", Lock: l.id, Mode: mode, NoQueue: o.Try, Invalidate: o.Invalidate}
-	m.Holds = holds
+	m.Holds, m.Inferred = holds, inferred
 	result := l.startConversion(m, o)
 	c.mu.Unlock()
 	err := await(ctx, result)

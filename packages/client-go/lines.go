@@ -44,6 +44,9 @@ type message struct {
 	LeaveMark   bool    `json:"leaveMark,omitempty"`
 	ReturnEarly bool    `json:"returnEarly,omitempty"`
 	Done        bool    `json:"done,omitempty"`
+
+	// This needs revision 3.
+	Inferred bool `json:"inferred,omitempty"`
 }
 
 func named(kind, space, name string) message {

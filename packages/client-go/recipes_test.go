@@ -13,39 +13,51 @@ import (
 
 func nothing(context.Context, *Lock) error { return nil }
 
-func TestNestingOneNameIsADeadlock(t *testing.T) {
-	client, _ := twoClients(t)
-	is(t, client.WithLock(background, t.Name(), nil, func(ctx context.Context, _ *Lock) error {
-		return client.WithLock(ctx, t.Name()+"/between", nil, func(ctx context.Context, _ *Lock) error {
-			return client.WithLock(ctx, t.Name(), nil, nothing)
-		})
-	}), ErrDeadlock)
-
-	reader := take(t, client, &Options{Mode: PR})
-	must(t, client.WithLock(reader.Context(), t.Name(), &Options{Mode: PR}, nothing))
-	must(t, reader.Convert(reader.Context(), EX, nil))
-	unrelated := ask(background, client, t.Name(), nil)
-	is(t, client.WithLock(reader.Context(), t.Name(), nil, nothing), ErrDeadlock)
-	must(t, reader.Unlock(background))
-	unrelated.granted(t)
+func TestABackgroundGoroutineFailsNobody(t *testing.T) {
+	a, b := twoClients(t)
+	held, inner := take(t, a, nil), t.Name()+"/inner"
+	var goroutine <-chan error
+	must(t, b.WithLock(background, inner, nil, func(ctx context.Context, _ *Lock) error {
+		goroutine = later(func() error { return a.WithLock(held.Context(), inner, nil, nothing) })
+		time.AfterFunc(3*time.Second, func() { held.Unlock(background) })
+		return b.WithLock(ctx, t.Name(), nil, nothing)
+	}))
+	equal(t, errors.Is(<-goroutine, ErrDeadlock), false)
 }
 
-func TestOppositeOrdersHaveOneVictim(t *testing.T) {
+// Each cycle lasts 30 s, so they all wait at once.
+func TestEachCycleHasOneVictim(t *testing.T) {
 	a, b := twoClients(t)
-	for _, other := range []*Client{a, b} {
-		var inside sync.WaitGroup
-		inside.Add(2)
-		nest := func(client *Client, outer, inner string) <-chan error {
-			return later(func() error {
-				return client.WithLock(background, outer, nil, func(ctx context.Context, _ *Lock) error {
-					inside.Done()
-					inside.Wait()
+	var inside sync.WaitGroup
+	inside.Add(5)
+	nest := func(client *Client, outer, inner string) <-chan error {
+		return later(func() error {
+			return client.WithLock(background, outer, nil, func(ctx context.Context, _ *Lock) error {
+				inside.Done()
+				inside.Wait()
+				return client.WithLock(ctx, outer+"/between", nil, func(ctx context.Context, _ *Lock) error {
 					return client.WithLock(ctx, inner, nil, nothing)
 				})
 			})
-		}
-		first, second := nest(a, "left", "right"), nest(other, "right", "left")
-		victim, winner := <-first, <-second
+		})
+	}
+	oneName := nest(a, "same", "same")
+	oppositeOrders := [][2]<-chan error{
+		{nest(a, "left", "right"), nest(a, "right", "left")},
+		{nest(a, "up", "down"), nest(b, "down", "up")},
+	}
+
+	reader := take(t, a, &Options{Mode: PR})
+	must(t, a.WithLock(reader.Context(), t.Name(), &Options{Mode: PR}, nothing))
+	must(t, reader.Convert(reader.Context(), EX, nil))
+	unrelated := ask(background, a, t.Name(), nil)
+	is(t, a.WithLock(reader.Context(), t.Name(), nil, nothing), ErrDeadlock)
+	must(t, reader.Unlock(background))
+	unrelated.granted(t)
+
+	is(t, <-oneName, ErrDeadlock)
+	for _, pair := range oppositeOrders {
+		victim, winner := <-pair[0], <-pair[1]
 		if victim == nil {
 			victim, winner = winner, victim
 		}

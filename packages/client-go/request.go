@@ -54,7 +54,7 @@ func (c *connection) request(ctx context.Context, name string, m message) (*Lock
 		conn: c, name: name, useValue: m.UseValue,
 		blocking: make(chan Mode, 1), turn: make(chan struct{}, 1), done: make(chan struct{}),
 	}
-	m.Holds = l.holds(ctx)
+	m.Holds, m.Inferred = l.holds(ctx)
 	waits := !m.NoQueue
 	c.mu.Lock()
 	// Near the agent's limit a request polls. To wait for room could hang: all

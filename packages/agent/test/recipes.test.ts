@@ -1,7 +1,9 @@
 // @module-tag slow
+import { setTimeout as delay } from 'node:timers/promises'
+import { timeoutClock } from '@holdfast/client/internal'
 import { leaderElection, runOnce, semaphore } from '@holdfast/client/recipes'
 import { createNode } from '@holdfast/node'
-import { afterAll, expect, test } from 'vitest'
+import { afterAll, expect, test, vi } from 'vitest'
 import { createAgent } from '../src/index.ts'
 import { programOf } from './program.ts'
 
@@ -149,6 +151,40 @@ test.concurrent.for([
   await ends(call(kind, { ...asked, lock: 3, holds: '99,1' }), 'deadlock')
   await call('unlock', { lock: 1 })
   await ends(other, 'granted')
+})
+
+/** The call outlasts the time in which a proven cycle ends, and fails once the clock has skipped 30 s. */
+async function expectLateDeadlock(start) {
+  const since = timeoutClock.now()
+  using now = vi.spyOn(timeoutClock, 'now').mockReturnValue(since)
+  const call = start()
+  expect(await Promise.race([call, delay(2_500, 'waits')])).toBe('waits')
+  now.mockReturnValue(since + 30_001)
+  await ends(call, 'deadlock')
+}
+
+test.for([
+  ['request', { alone: true }],
+  ['slot', { slots: 1 }],
+  ['lead', {}],
+])('the inferred wait of a %s counts after 30 s', async ([kind, fields]) => {
+  const [{ call }, asked] = [await programOf(agent), { name: `inferred-${kind}`, ...fields }]
+  await call(kind, { ...asked, lock: 1 })
+  await expectLateDeadlock(() => call(kind, { ...asked, lock: 2, holds: '1', inferred: true }))
+})
+
+test('an inferred wait fails no bystander, even a younger one', async () => {
+  const { call } = await programOf(agent)
+  const request = (lock, name, more = {}) => call('request', { lock, name, alone: true, ...more })
+  await Promise.all([request(1, 'east'), request(2, 'west')])
+  let bystander: Promise<unknown> | undefined
+  await expectLateDeadlock(() => {
+    const guess = request(3, 'west', { holds: '1', inferred: true })
+    bystander = delay(100).then(() => request(4, 'east', { holds: '2' }))
+    return Promise.race([guess, bystander])
+  })
+  await call('unlock', { lock: 1 })
+  await ends(bystander, 'granted')
 })
 
 test('a cycle with a task of Node.js ends the call of the thread', async () => {

@@ -107,4 +107,5 @@ export {
   type RawSession,
   type RawSessionOptions,
 } from './session/raw-session.ts'
+export { asRunningWork } from './session/running-tasks.ts'
 export type { SessionClock } from './session/session-driver.ts'

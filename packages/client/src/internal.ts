@@ -4,6 +4,7 @@
  */
 export { type Alarm, createAlarm } from './base/alarm.ts'
 export { createGuardedClock, systemClock } from './base/guarded-clock.ts'
+export { timeoutClock } from './base/timeout-clock.ts'
 export { createLazyCluster } from './cluster/cluster.ts'
 export { connectOnBehalf, type Sessions } from './cluster/connect.ts'
 export { readAddresses } from './connection/addresses.ts'

@@ -92,7 +92,7 @@ async function start(
     throw new NodeError('drainMs: the value must be a number of ms', { code: 'bad-options' })
   const node = await nodeFor(ofNode, thread)
   const cluster = await node
-    .connect({ detectDeadlocks, ...connect })
+    .connect({ detectDeadlocks, trackWork: drainMs > 0, ...connect })
     .catch(async (error: unknown) => {
       await node.close()
       throw error

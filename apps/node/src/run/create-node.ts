@@ -65,7 +65,10 @@ export interface Node extends AsyncDisposable {
 
 /** The options of `node.connect`. */
 export interface LocalConnectOptions
-  extends Pick<ClusterOptions, 'name' | 'reconnect' | 'onCallbackError' | 'detectDeadlocks'> {
+  extends Pick<
+    ClusterOptions,
+    'name' | 'reconnect' | 'onCallbackError' | 'detectDeadlocks' | 'trackWork'
+  > {
   /**
    * How long this program may block its event loop without losing its locks, in ms, as in `connect()`. Has an
    * effect only where `embed` runs the node in a worker thread. Default 7,000. If the node is given a `timing`,

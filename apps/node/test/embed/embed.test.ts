@@ -26,6 +26,20 @@ test('closing frees the locks and leaves the cluster in order, once', async () =
   expect((await next).held).toBe(true)
 })
 
+test.for([{}, { thread: false }, { lazy: true }])(
+  'drainMs tracks running work: %o',
+  async (how) => {
+    const cluster = await start(await newStore(), { drainMs: 600_000, ...how })
+    const shop = cluster.lockspace('shop')
+    await shop.request('order', async () => {
+      void cluster.close({ drainMs: 600_000 })
+      await new Promise((resolve, reject) => {
+        setTimeout(() => shop.request('stock', resolve).catch(reject))
+      })
+    })
+  },
+)
+
 test('leaving a lockspace reaches the locks from before the node was drained', async () => {
   const store = await newStore()
   const [one, other] = await Promise.all([start(store, { name: 'one' }), start(store)])

@@ -46,6 +46,7 @@ const first = {
   notify: flag,
   persistent: flag,
 }
+const nesting = { holds, inferred: flag }
 const params = {
   start: offset,
   end: offset,
@@ -60,7 +61,7 @@ const params = {
   alternateCW: flag,
   noDeadlockWait: flag,
   noDeadlockBlock: flag,
-  holds,
+  ...nesting,
 }
 const recipe = { ...onLock, ...space, name: text, timeoutMs: count }
 const write = { value: hex, invalidate: flag }
@@ -116,17 +117,17 @@ export const FORMS: ReadonlyMap<unknown, Form> = new Map(
     cancel: form(NUMBERS, { ...onLock, subtree: flag }),
     slot: form([...NUMBERS, 'name', 'slots'], {
       ...recipe,
-      holds,
+      ...nesting,
       slots: count,
       weight: count,
       noQueue: flag,
     }),
     'in-use': form(['call', 'slots'], { ...recipe, nameHex: hex, slots: count }),
-    lead: form(NUMBERS, { ...recipe, nameHex: hex, holds, about: text }),
+    lead: form(NUMBERS, { ...recipe, nameHex: hex, ...nesting, about: text }),
     'run-once': form([...NUMBERS, 'atLeastMs', 'dueAt'], {
       ...recipe,
       nameHex: hex,
-      holds,
+      ...nesting,
       atLeastMs: count,
       dueAt: count,
       takeOver: flag,

@@ -11,7 +11,7 @@ const KEY_SHOWN_MAX = 20
 const KINDS = [...FORMS.keys()].join(', ')
 /** Fields that are converted or renumbered for the session, instead of being passed through. */
 const TRANSLATED_FIELDS: ReadonlySet<string> = new Set(
-  'kind call lock parent holds space spaceHex name nameHex start end value'.split(' '),
+  'kind call lock parent holds inferred space spaceHex name nameHex start end value'.split(' '),
 )
 
 /** Never throws: a line that the agent cannot use has the kind `wrong`. */
@@ -79,7 +79,17 @@ function callOf(fields: Fields, form: Form): CallLine {
   if (fields['value'] !== undefined) params['value'] = bytesOfHex(fields['value'] as string)
   if ((fields['start'] ?? fields['end']) !== undefined) params['range'] = rangeIn(fields)
   const holds = (fields['holds'] as string | undefined)?.match(/\d+/g)?.map(Number)
-  return { kind, call, lock, parent, holds, space, name, params }
+  return {
+    kind,
+    call,
+    lock,
+    parent,
+    holds,
+    isInferred: fields['inferred'] as boolean | undefined,
+    space,
+    name,
+    params,
+  }
 }
 
 function nameIn(fields: Fields, textKey: string, hexKey: string): string | undefined {

@@ -24,6 +24,8 @@ export interface CallLine {
   readonly lock: number | undefined
   readonly parent: number | undefined
   readonly holds: readonly number[] | undefined
+  /** True if the program cannot prove that the holder of `holds` waits for this call. */
+  readonly isInferred?: boolean | undefined
   readonly space: string | undefined
   /** Only in a call that begins a lock or a recipe. */
   readonly name: string | undefined

@@ -1,6 +1,12 @@
 /** Runs the recipes of one session, and routes the program's calls to them. */
 import type { Cluster } from '@holdfast/client'
-import { beginTask, runInsideRecipe, runTask, type Session } from '@holdfast/client/internal'
+import {
+  beginTask,
+  runInsideRecipe,
+  runTask,
+  type Session,
+  timeoutClock,
+} from '@holdfast/client/internal'
 import { waitByTimer } from '@holdfast/transport/internal'
 import { failureOf } from '../lines/call-result.ts'
 import type { RecipeKind } from '../lines/types.ts'
@@ -8,6 +14,11 @@ import { DEFAULT_SPACE } from '../rules/calls.ts'
 import type { OpenCall, ProgramLock } from '../rules/types.ts'
 import { type Emit, RecipeRun } from './recipe-run.ts'
 import { RECIPES, type RecipeResult } from './recipes.ts'
+
+/** Call this when the call begins to wait. */
+export function inferredSince({ isInferred }: OpenCall['line']): number | undefined {
+  return isInferred ? timeoutClock.now() : undefined
+}
 
 export class RecipeCalls {
   readonly #session: Session
@@ -74,11 +85,14 @@ export class RecipeCalls {
       const locks = this.numbersOf(holds).map((number) => ({
         handle: { number, held: true, home },
       }))
-      return await (runTask<RecipeResult>).call(beginTask(locks), recipe)
+      return await (runTask<RecipeResult>).call(
+        beginTask(locks, undefined, inferredSince(line)),
+        recipe,
+      )
     }
     // The nodes know no wait for any one of several locks. The client checks that by itself.
     const inSpace = holds.filter(({ resource }) => resource.space === spaceName)
     const slots = inSpace.flatMap((lock) => this.#runs.get(lock)?.locks ?? [])
-    return await runInsideRecipe(lockspace, slots, recipe)
+    return await runInsideRecipe(lockspace, slots, recipe, inferredSince(line))
   }
 }

@@ -6,7 +6,7 @@ import { callResultOf } from '../lines/call-result.ts'
 import { endCauseOf } from '../lines/end-cause.ts'
 import type { CallResult } from '../lines/types.ts'
 import type { OpenCall, ProgramLock } from '../rules/types.ts'
-import type { RecipeCalls } from './recipe-calls.ts'
+import { inferredSince, type RecipeCalls } from './recipe-calls.ts'
 import type { Emit } from './recipe-run.ts'
 
 /** The fields that a session needs, and that a line may leave out. */
@@ -37,7 +37,9 @@ export function makeCall(session: Session, recipes: RecipeCalls, open: OpenCall,
       heardLost: (why) => emit({ kind: 'lost', lock, why: endCauseOf(why) }),
     },
     (completion) => end(callResultOf(completion)),
-    holds && { waiter: recipes.numbersOf(holds) },
+    holds && {
+      waiter: { holds: recipes.numbersOf(holds), inferredSince: inferredSince(open.line) },
+    },
   )
 }
 

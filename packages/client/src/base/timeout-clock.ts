@@ -18,6 +18,7 @@ const realClock: TimeoutClock = { now: () => performance.now(), wait: waitByTime
 /** The clocks of the open test clusters. The newest one is used. */
 const borrowed: TimeoutClock[] = sharedValue('timeoutClocks', [])
 
+/** The newest borrowed clock, or else the real one. */
 export const timeoutClock: TimeoutClock & { isReal(): boolean } = {
   isReal: () => borrowed.length === 0,
   now: () => (borrowed.at(-1) ?? realClock).now(),

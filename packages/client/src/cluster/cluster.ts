@@ -100,7 +100,7 @@ export interface Cluster extends AsyncDisposable {
   /**
    * Shuts down gracefully. New and waiting calls reject with `SessionClosedError`, unless running work needs them, and
    * the signals of leaders abort. The session ends when all callbacks have ended and all locks are released, or
-   * after `drainMs`.
+   * after `drainMs`. See `trackWork` and `asRunningWork` for calls that a callback does not await directly.
    */
   close(options: CloseOptions | undefined): Promise<void>
   /** Ends the session and frees its locks. Later calls reject with `SessionClosedError`. Idempotent. */

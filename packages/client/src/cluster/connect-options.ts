@@ -70,6 +70,7 @@ export const isConnectOptions: Check<ConnectOptions> = isShape<ConnectOptions>(
     reconnect: option.flag,
     backUpFirst: option.flag,
     detectDeadlocks: option.flag,
+    trackWork: option.flag,
     onCallbackError: option.callback,
     limits: isClientLimits,
     clock: worded('a clock', (value) => typeof value === 'object' && value !== null),

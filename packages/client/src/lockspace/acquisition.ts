@@ -24,7 +24,7 @@ import type { AcquireOptions } from '../lock/request-options.ts'
 import { INNER_TRY } from '../lock/traces.ts'
 import { DESPITE_DRAIN } from '../manager/drain.ts'
 import { WaitingCall } from '../manager/waiting-call.ts'
-import { asDependencyOf, enclosingTasks } from '../session/running-tasks.ts'
+import { asDependencyOf, enclosingTask } from '../session/running-tasks.ts'
 import type { Session } from '../session/session.ts'
 import { explainBusy, WITHOUT_HOLDER } from '../session/who-has.ts'
 import { firstCall, newLock, parentOf } from './first-call.ts'
@@ -47,7 +47,8 @@ const DEFAULTS = {
 const RECIPE_LABELS: readonly unknown[] = Object.values(recipeLabels)
 const DRAINING = {
   reason: 'asked',
-  detail: 'this program has called `close`, and takes no new work',
+  detail:
+    'this program has called `close`, and takes no new work. If running work needs this call, wrap it in `asRunningWork`',
 } as const
 
 export class Acquisition extends WaitingCall<Lock> {
@@ -55,6 +56,7 @@ export class Acquisition extends WaitingCall<Lock> {
   readonly #kind: FirstCall['kind']
   readonly #name: string
   readonly #options: AcquireOptions
+  readonly #caller = enclosingTask()
   /** The lock of the attempt that is under way. */
   #lock: LockRecord | undefined
   #handOver: HandOverParams | undefined
@@ -80,7 +82,7 @@ export class Acquisition extends WaitingCall<Lock> {
     const outcome = this.wait(!this.#options.parent && !redemption)
     this.manager.tasks.noteCaller(this.resolve)
     const { drain, tasks } = this.manager
-    if (drain.hasBegun && !enclosingTasks().some(({ list }) => list === tasks))
+    if (drain.hasBegun && !tasks.isAtWork(this.#caller))
       this.onDrain(this.#send.bind(this, redemption, outcome))
     else this.#send(redemption, outcome)
     return outcome
@@ -104,6 +106,7 @@ export class Acquisition extends WaitingCall<Lock> {
     const { space, runsCallback } = this.#context
     const { label, owner = this.#context.owner } = this.#options
     if (resolve === undefined) return false
+    if (tasks.isAtWork(this.#caller)) return true
     if (DESPITE_DRAIN in this.#options || (owner && drain.owners.has(owner))) return true
     const isOfRecipe = INNER_TRY in this.#options || RECIPE_LABELS.includes(label)
     if (!runsCallback && !isOfRecipe && drain.mayBeNested(this.#name, space)) return true

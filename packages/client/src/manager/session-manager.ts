@@ -100,7 +100,7 @@ export class SessionManager implements SessionHost {
     this.#clock = options.clock ?? systemClock()
     this.reconnect = reconnect
     this.backUpFirst = options.backUpFirst ?? false
-    this.reporter = new TaskReporter(this, options.detectDeadlocks)
+    this.reporter = new TaskReporter(this, options)
     // The callback may throw to terminate the program. It is deferred, so that it cannot interrupt the
     // delivery of other events.
     this.onCallbackError = (error) => queueMicrotask(() => onCallbackError(error))

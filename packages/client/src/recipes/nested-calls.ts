@@ -59,9 +59,12 @@ export async function runInsideRecipe<Result>(
   lockspace: Lockspace,
   locks: readonly Lock[],
   body: () => Result | PromiseLike<Result>,
+  inferredSince?: Task['inferredSince'],
 ): Promise<Result> {
   try {
-    return await (runTask<Result>).call(beginTask(locks, lockspace), () => startBody(locks, body))
+    return await (runTask<Result>).call(beginTask(locks, lockspace, inferredSince), () =>
+      startBody(locks, body),
+    )
   } catch (error) {
     throw errorOfBody(error, locks)
   }

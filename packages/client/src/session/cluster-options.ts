@@ -51,6 +51,11 @@ export interface ClusterOptions {
    * is used counts after 30 s. Give `noDeadlockWait` to background work that may wait so long for that callback.
    */
   readonly detectDeadlocks?: boolean
+  /**
+   * Gives each callback an async context, so that `close({ drainMs })` refuses none of its calls behind a timer or a job
+   * queue. Before Node.js 24 that slows each `await` while a callback runs. Default false; true in `embed` with `drainMs`.
+   */
+  readonly trackWork?: boolean
   /** Gets the error of a callback, because no caller could catch it. Default: a process warning. */
   readonly onCallbackError?: (error: unknown) => void
   /** A session's limits and timeouts. Each has a default. */

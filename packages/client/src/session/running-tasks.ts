@@ -12,6 +12,7 @@
  * function that awaits its callback, and gets a unique `Symbol.toStringTag` when needed.
  */
 import { AsyncLocalStorage } from 'node:async_hooks'
+import type { Instant } from '@holdfast/primitives'
 import { Queue, type Queued } from '@holdfast/primitives/internal'
 import { rejecting } from '../base/check-options.ts'
 import { sharedValue } from '../base/copies.ts'
@@ -39,6 +40,10 @@ export interface Task extends Queued<Task> {
   hasContext: boolean
   /** Only the task of a recipe has this, and so always an async context. */
   readonly lockspace: object | undefined
+  /** Only the task of `asRunningWork` has this, and so always an async context. */
+  readonly isDeclared?: true
+  /** Only an agent's task has this, if its program merely infers that the holder of the locks waits. */
+  readonly inferredSince: Instant | undefined
 }
 
 /** The tasks that cannot go on without a call, innermost first. */
@@ -76,6 +81,8 @@ const { current } = context
 export class RunningTasks {
   /** True if the async context counts where a trace ends. */
   usesContext = false
+  /** True if each task has an async context, for a drain. */
+  tracksWork = false
   readonly #callers = new WeakMap<Resolve, { readonly scope?: Scope; readonly since: number }>()
   readonly #untagged = new Queue<Task>()
   readonly #tagged = new Map<string, Task>()
@@ -104,6 +111,13 @@ export class RunningTasks {
     return this.all().some(({ locks }) => locks.some((lock) => lock.handle === handle))
   }
 
+  /** True while that task, or one around it, is running work of this connection. */
+  isAtWork(innermost: Task | undefined): boolean {
+    for (let task = runningFrom(innermost); task; task = runningFrom(task.outer))
+      if (task.list === this || task.isDeclared) return true
+    return false
+  }
+
   /** Call this in the async context of the program's call. */
   noteCaller(resolve: Resolve | undefined): void {
     const scope = this.usesContext ? current.getStore() : undefined
@@ -117,6 +131,8 @@ export class RunningTasks {
     const proven = tags
       .slice(0, choice < 0 ? undefined : choice)
       .flatMap((tag) => this.#tagged.get(tag) ?? [])
+    const since = proven.at(-1)?.inferredSince
+    if (since !== undefined) return inferredWait(proven, since)
     if (choice >= 0 || !this.usesContext) return { proven, inferred: [] }
     const caller = this.#callers.get(resolve) ?? { since: timeoutClock.now() }
     this.#callers.set(resolve, caller)
@@ -146,11 +162,20 @@ export class RunningTasks {
   }
 }
 
+/** A wait that nothing proves, and that has lasted since then. */
+export function inferredWait<Item>(items: readonly Item[], since: Instant): Blocked<Item> {
+  return { proven: [], inferred: timeoutClock.now() - since < INFER_AFTER_MS ? [] : items }
+}
+
+/** The innermost of the `enclosingTasks`. */
+export function enclosingTask(): Task | undefined {
+  return runningFrom(current.getStore())
+}
+
 /** The running tasks in whose async context the caller is, innermost first. They need not await it. */
 export function enclosingTasks(): readonly Task[] {
   const tasks: Task[] = []
-  for (let task = runningFrom(current.getStore()); task; task = runningFrom(task.outer))
-    tasks.push(task)
+  for (let task = enclosingTask(); task; task = runningFrom(task.outer)) tasks.push(task)
   return tasks
 }
 
@@ -170,7 +195,11 @@ export function watchCall<Result>(start: () => Promise<Result>): Promise<Result>
 }
 
 /** Make the result the `this` of the async function that awaits the callback, and then calls `endTask`. */
-export function beginTask(locks: readonly TaskLock[], lockspace?: object): Task {
+export function beginTask(
+  locks: readonly TaskLock[],
+  lockspace?: object,
+  inferredSince?: Instant,
+): Task {
   const list = locks[0]?.handle?.home?.host.tasks
   // V8 would name the instance of a class after that class.
   const task = {
@@ -181,6 +210,7 @@ export function beginTask(locks: readonly TaskLock[], lockspace?: object): Task 
     outer: undefined,
     hasContext: false,
     lockspace,
+    inferredSince,
     [Symbol.toStringTag]: UNTAGGED,
   }
   list?.add(task)
@@ -206,7 +236,8 @@ export function callIn<Given, Result>(
   body: (given: Given) => Result,
   given: Given,
 ): Result {
-  if (task.list?.usesContext !== true && task.lockspace === undefined) return body(given)
+  const { list, lockspace, isDeclared } = task
+  if (!(list?.usesContext || list?.tracksWork || lockspace || isDeclared)) return body(given)
   task.hasContext = true
   context.tasks += 1
   task.outer = current.getStore()
@@ -223,6 +254,18 @@ export async function runTask<Result>(
   } finally {
     endTask(this)
   }
+}
+
+/**
+ * Runs `calls` as a part of work that already holds a lock, so that `close({ drainMs })` refuses none of them. That
+ * lasts until its promise settles. Use it where the call is made: inside the listener, or the job of a queue.
+ */
+export function asRunningWork<Result>(calls: () => Result | PromiseLike<Result>): Promise<Result> {
+  return watchCall(() => {
+    if (typeof calls !== 'function')
+      throw new TypeError('asRunningWork needs a function, such as () => orders.acquire(id)')
+    return (runTask<Result>).call({ ...beginTask(NO_LOCKS), isDeclared: true }, calls)
+  })
 }
 
 /** Those that await the caller. Call this after an `await`, or within `asDependencyOf`. */

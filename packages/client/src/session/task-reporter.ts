@@ -8,17 +8,24 @@ import type { AskedOfLock } from '@holdfast/session'
 import type { Member } from '@holdfast/session/internal'
 import { clearTimeout, setTimeout } from '@holdfast/transport/timers'
 import { warnOfFallback } from '../base/fallback-warning.ts'
+import type { ClusterOptions } from './cluster-options.ts'
 import {
   asDependencyOf,
   type Blocked,
+  inferredWait,
   type Resolve,
   type RunningTasks,
   type Task,
 } from './running-tasks.ts'
 import { askSupport, isOldNode, type StatusSource } from './support.ts'
 
-/** Who waits for a call: the tasks that await this promise, or a task that holds the locks with these numbers. */
-export type Waiter = Resolve | readonly number[]
+/** Who waits for a call: the tasks that await this promise, or a thread of an agent's program. */
+export type Waiter = Resolve | Thread
+
+interface Thread extends Pick<Task, 'inferredSince'> {
+  /** The numbers of its locks. */
+  readonly holds: readonly number[]
+}
 
 interface Host {
   readonly tasks: RunningTasks
@@ -69,9 +76,10 @@ export class TaskReporter {
   #polls = 0
   #nextReleaseCheck = 0
 
-  constructor(host: Host, detectDeadlocks = false) {
+  constructor(host: Host, { detectDeadlocks = false, trackWork = false }: ClusterOptions) {
     this.#host = host
     host.tasks.usesContext = detectDeadlocks
+    host.tasks.tracksWork = trackWork
     this.#mayFail = detectDeadlocks
   }
 
@@ -144,9 +152,7 @@ export class TaskReporter {
   async #trace({ asked }: Wait): Promise<TaskWait & { readonly isBlocking: boolean }> {
     const [{ waiter }, { call, lock }] = [asked, asked.call]
     const { proven, inferred }: Blocked<Held> =
-      typeof waiter === 'function'
-        ? await this.#heldAbove(waiter)
-        : { proven: waiter.map((number) => ({ number, isBlocking: true })), inferred: [] }
+      typeof waiter === 'function' ? await this.#heldAbove(waiter) : heldByThread(waiter)
     const numbersOf = (some: readonly Held[]): readonly number[] =>
       [...new Set(some.map(({ number }) => number))].filter((one) => one !== lock)
     const all = proven.concat(inferred)
@@ -170,6 +176,13 @@ export class TaskReporter {
       return locks
     })
   }
+}
+
+function heldByThread({ holds, inferredSince }: Thread): Blocked<Held> {
+  const held = holds.map((number) => ({ number, isBlocking: true }))
+  return inferredSince === undefined
+    ? { proven: held, inferred: [] }
+    : inferredWait(held, inferredSince)
 }
 
 function isSame({ holds, proven }: TaskWait, known: TaskWait | undefined): boolean {

@@ -33,7 +33,7 @@ export interface BusyOptions extends Pick<AcquireOptions, 'mode' | 'range' | 'la
 
 /** The options of a program in a test. */
 export interface TestProgramOptions
-  extends Pick<ClusterOptions, 'name' | 'onCallbackError' | 'detectDeadlocks'> {}
+  extends Pick<ClusterOptions, 'name' | 'onCallbackError' | 'detectDeadlocks' | 'trackWork'> {}
 
 const RIVAL = { name: 'another program' }
 

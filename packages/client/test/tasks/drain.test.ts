@@ -1,7 +1,8 @@
+import { EventEmitter } from 'node:events'
 import { setTimeout as delay } from 'node:timers/promises'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { fileLocks } from '../../src/files/index.ts'
-import type { Cluster } from '../../src/index.ts'
+import { asRunningWork, type Cluster } from '../../src/index.ts'
 import * as recipes from '../../src/recipes/index.ts'
 import { testCluster } from '../../src/testing/index.ts'
 import { webLocks } from '../../src/web-locks/index.ts'
@@ -35,10 +36,10 @@ const kinds = {
   },
 } satisfies Record<string, Run>
 
-async function setUp() {
+async function setUp(trackWork = false) {
   const other = await testCluster()
   onTestFinished(() => other.close())
-  return { other, cluster: await other.connect() }
+  return { other, cluster: await other.connect({ trackWork }) }
 }
 
 /** Starts work on the name `a`. It goes on with `rest` at `finish`. */
@@ -79,6 +80,88 @@ describe.each(Object.entries<Run>(kinds))('%s', (_, run) => {
     await Promise.all([work.done, closing])
     expect(inner).toHaveBeenCalledOnce()
   })
+})
+
+type Call = () => Promise<unknown>
+/** Each hides from an async stack trace who awaits the call. */
+const detours: Record<string, (call: Call) => Promise<unknown>> = {
+  queue: (call) =>
+    new Promise((resolve) => {
+      void Promise.resolve().then(async () => {
+        const result = call()
+        resolve(result)
+        await result.catch(vi.fn())
+      })
+    }),
+  listener: (call) =>
+    new Promise((resolve, reject) => {
+      const events = new EventEmitter().on('job', () => call().then(() => resolve(0), reject))
+      setImmediate(() => events.emit('job'))
+    }),
+  timer: (call) =>
+    new Promise((resolve, reject) => setTimeout(() => call().then(() => resolve(0), reject))),
+  async 'later await'(call) {
+    const result = call()
+    result.catch(vi.fn())
+    await delay(10)
+    await result
+  },
+}
+
+describe.each(Object.entries(detours))('a nested call behind a %s', (_, detour) => {
+  async function drain(cluster: Cluster, call: Call) {
+    const work = await begin(kinds.request, cluster, () => detour(call))
+    const closing = cluster.close(LONG)
+    await expect(kinds.request(cluster, 'new', vi.fn())).rejects.toMatchObject(REFUSED)
+    work.finish()
+    await Promise.all([work.done, closing])
+  }
+
+  test('is refused with the remedy', async () => {
+    const { cluster } = await setUp()
+    const call = () => kinds.request(cluster, 'b', vi.fn())
+    await expect(drain(cluster, call)).rejects.toThrow('asRunningWork')
+  })
+
+  test.for(Object.entries<Run>(kinds))('goes on with trackWork: %s', async ([, run]) => {
+    const [{ cluster }, inner] = [await setUp(true), vi.fn()]
+    await drain(cluster, () => run(cluster, 'b', inner))
+    expect(inner).toHaveBeenCalledOnce()
+  })
+
+  test.for(Object.entries<Run>(kinds))('goes on in asRunningWork: %s', async ([, run]) => {
+    const [{ cluster }, inner] = [await setUp(), vi.fn()]
+    await drain(cluster, () => asRunningWork(() => run(cluster, 'b', inner)))
+    expect(inner).toHaveBeenCalledOnce()
+  })
+})
+
+describe.each([true, false])('a hidden call that already waits (trackWork: %s)', (tracks) => {
+  test.for(Object.entries<Run>(kinds))('goes on: %s', async ([, run]) => {
+    const { cluster, other } = await setUp(tracks)
+    const rival = await begin(run, other)
+    const call = () => run(cluster, 'a', vi.fn())
+    const work = kinds.request(cluster, 'b', () =>
+      detours.timer(tracks ? call : () => asRunningWork(call)),
+    )
+    await delay(20)
+    const closing = cluster.close(LONG)
+    expect(await stateOf(closing)).toBe('open')
+    rival.finish()
+    await Promise.all([work, rival.done, closing])
+  })
+})
+
+test('what an ended callback has left behind is new work', async () => {
+  const { cluster } = await setUp(true)
+  const [work, gate] = [await begin(kinds.request, cluster), Promise.withResolvers<void>()]
+  const leave = () => ({ late: gate.promise.then(() => kinds.request(cluster, 'c', vi.fn())) })
+  const { late } = await of(cluster).request('b', () => asRunningWork(leave))
+  const closing = cluster.close(LONG)
+  gate.resolve()
+  await expect(late).rejects.toMatchObject(REFUSED)
+  work.finish()
+  await Promise.all([work.done, closing])
 })
 
 test('a nested call that already waits goes on', async () => {

@@ -144,7 +144,7 @@ test.concurrent('a caller of the session can name the locks of its task', async 
   const flags = { alone: true, noQueue: false, useValue: false, notify: false }
   const call = { kind: 'request', ...numbers, ...flags, resource, mode: 'EX' }
   const end = await new Promise((onEnd) =>
-    home.call(call, { resource }, onEnd, { waiter: [handle.number] }),
+    home.call(call, { resource }, onEnd, { waiter: { holds: [handle.number] } }),
   )
   expect(end.outcome).toBe('deadlock')
 })

@@ -10,7 +10,7 @@ import { Database } from './database.ts'
 const { HOLDFAST_ADDRESS = 'localhost', WORK_MS = '100' } = process.env
 const [file = 'shop.db', port = '8080'] = process.argv.slice(2)
 const database = new Database(file)
-const cluster = await connect(HOLDFAST_ADDRESS)
+const cluster = await connect(HOLDFAST_ADDRESS, { trackWork: true })
 const carts = cluster.lockspace('carts')
 
 const server = createServer(async ({ url = '' }, response) => {

@@ -13,8 +13,8 @@
  * so it steps down and restarts. It finds no record, and bootstraps a cluster beside `a` and `b`.
  */
 
-import { isNodeName, type Millis } from '@holdfast/primitives'
-import { hasShape, isListOf, isUint } from '@holdfast/primitives/internal'
+import type { Millis } from '@holdfast/primitives'
+import { hasShape, isListOf, isNodeName, isUint } from '@holdfast/primitives/internal'
 import { outageOf, outwaitMs } from '../by-store/outage.ts'
 import { storeParametersOf } from '../by-store/store-state.ts'
 import { isId } from '../model/check-view.ts'

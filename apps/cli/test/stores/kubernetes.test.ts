@@ -116,7 +116,7 @@ function describeSecret() {
 
   test('after a restore of etcd, only the restored stamp wins', async () => {
     const { store } = await namespaceOf('restore')
-    const [data, backup] = ['etcd', 'backup'].map((name) => join(server.folder, name))
+    const [data, backup] = ['default.etcd', 'backup'].map((name) => join(server.folder, name))
     const offline = async (work: () => void) => {
       await server.kill()
       await server.kill('etcd')

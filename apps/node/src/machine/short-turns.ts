@@ -3,11 +3,11 @@
  * deadline. That costs more than an uncontended lock. A *short turn* is one call and its response, and visits nothing.
  * It omits no work while these hold:
  *
- * - T1: The call is a request or an unlock of a lone lock, or a ping that extends a running lease. These affect no other
+ * - Q1: The call is a request or an unlock of a lone lock, or a ping that extends a running lease. These affect no other
  *   session, and start no timer. Only the retirement of an idle name, and the early proposal of new fencing tokens,
  *   wait for the next ordinary turn.
- * - T2: The node's lease is valid (N1), and the deadline of the last ordinary turn has not come. So no work is due.
- * - T3: The node took calls without a backlog after that turn, and has had no other input since. The session is not
+ * - Q2: The node's lease is valid (N1), and the deadline of the last ordinary turn has not come. So no work is due.
+ * - Q3: The node took calls without a backlog after that turn, and has had no other input since. The session is not
  *   failing over. So the call overtakes no earlier call or event, no reclaim, and no step of recovery.
  */
 import type { Instant } from '@holdfast/primitives'
@@ -30,8 +30,8 @@ export class ShortTurns {
   /** Returns the response, or `undefined` if the call needs an ordinary turn. */
   answer(session: SessionNumber, call: SessionCall, now: Instant): SessionEvent | undefined {
     const { membership, sessionManager } = this.#parts
-    if (now >= (this.deadline ?? now) || !membership.mayContinue(now)) return undefined // T2
-    this.#isServing ??= this.#parts.takesCalls && sessionManager.isServing(now) // T3
+    if (now >= (this.deadline ?? now) || !membership.mayContinue(now)) return undefined // Q2
+    this.#isServing ??= this.#parts.takesCalls && sessionManager.isServing(now) // Q3
     const event = this.#isServing ? sessionManager.answerNow(session, call, now) : undefined
     if (event === undefined) this.cancel()
     else if (call.kind !== 'ping') this.count += 1

@@ -20,7 +20,7 @@ test('an uncontended pair takes two short turns', () => {
   expect(machine.shortTurns).toBe(2)
 })
 
-test('T1: a request that waits times out on time', () => {
+test('Q1: a request that waits times out on time', () => {
   const { cluster, session } = start()
   const other = cluster.session('n1')
   cluster.request('n1', session, 1, {})
@@ -29,14 +29,14 @@ test('T1: a request that waits times out on time', () => {
   expect(cluster.completion('n1', other, call)?.outcome).toBe('timed-out')
 })
 
-test('T2: no turn is short once a deadline has come', () => {
+test('Q2: no turn is short once a deadline has come', () => {
   const { cluster, pair, machine } = start()
   cluster.now = machine.deadline() ?? 0
   expect(pair('a')).toBeDefined()
   expect(machine.shortTurns).toBe(0)
 })
 
-test('T1: the proposal of new tokens leaves with the next ordinary turn', () => {
+test('Q1: the proposal of new tokens leaves with the next ordinary turn', () => {
   const { cluster, session, machine } = start({ engineLimits: { tokensPerView: 1 } })
   const epoch = machine.view?.epoch ?? 0
   cluster.request('n1', session, 1, {})
@@ -45,7 +45,7 @@ test('T1: the proposal of new tokens leaves with the next ordinary turn', () => 
   expect(machine.view?.epoch).toBeGreaterThan(epoch)
 })
 
-test('T3: a call overtakes no event of an unfinished turn', () => {
+test('Q3: a call overtakes no event of an unfinished turn', () => {
   const { cluster, session, machine } = start()
   cluster.request('n1', session, 1, {})
   const unlock = { kind: 'unlock', call: 99, lock: 1 } as const
@@ -71,7 +71,7 @@ test('beyond one chunk of idle names, an unlock retires its name, whose tokens s
   expect(machine.engine.rowCount).toBe(5)
 })
 
-test('T3: a node that is leaving grants no new lock in a short turn', () => {
+test('Q3: a node that is leaving grants no new lock in a short turn', () => {
   const cluster = new MachineCluster(['n1', 'n2', 'n3'])
   for (const node of ['n1', 'n2', 'n3']) cluster.start(node)
   cluster.ready().run(1_000)

@@ -219,7 +219,7 @@ export class SessionManager {
     )
   }
 
-  /** The response to a call that fits a short turn (T1). Call this only while `isServing`. */
+  /** The response to a call that fits a short turn (Q1). Call this only while `isServing`. */
   answerNow(session: SessionNumber, call: SessionCall, now: Instant): SessionEvent | undefined {
     const { routes, engine } = this.#context
     const open = this.#sessions.heard(session, now)

@@ -116,6 +116,11 @@ test('an upgrade from 57f3d7ca over the bridge costs no held lock and fails no c
   await Promise.all(ports.map((port) => start(port, old)))
   await upgrade(bridge, clientOf(old))
   await upgrade(next, clientOf(next))
+  // The oldest client that the changelog names. It cannot fail over, so it comes after the restarts.
+  const oldest = await clientOf(old).connect(addressOf(firstPort), access)
+  const lock = await oldest.lockspace('upgrade').acquire('shared')
+  expect(lock.token).toBeGreaterThan(store.token)
+  await oldest.close()
   console.info(`${store.writes} writes`)
 })
 

@@ -20,7 +20,7 @@ function onEvent({ kind, fact }): void {
 
 async function embed({ store: url, ...options }) {
   if (url !== undefined) {
-    const [kind] = /^(postgres|etcd|sqlite)/.exec(url)
+    const [kind] = /^(postgres|etcd|sqlite|kubernetes)/.exec(url)
     options.store = (await load(`packages/store-${kind}`))[kind](url.replace(/^sqlite:/, ''))
   }
   return (await load('apps/node')).embed({ ...options, onEvent })

@@ -7,6 +7,7 @@ import { once } from 'node:events'
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
+import { KUBERNETES_PROGRAMS, KubernetesServer } from '@holdfast/servers'
 import getPort from 'get-port'
 import { afterAll, beforeAll, describe, expect, onTestFinished } from 'vitest'
 import { needs, newFolder, startEtcdCluster, startPostgres, urlAt } from '../stores/servers.ts'
@@ -205,6 +206,21 @@ async function voters() {
   })
 }
 
+/** A Role of 0.3.0 permits only the first Secret. */
+async function onKubernetes(secrets: string) {
+  const server = await KubernetesServer.start()
+  onTestFinished(() => server.stop())
+  server.kubectl('create namespace shop')
+  for (const object of [
+    'serviceaccount holdfast',
+    `role holdfast --verb=get,patch,create --resource=secrets ${secrets.replace(/\S+/g, '--resource-name=$&')}`,
+    'rolebinding holdfast --role=holdfast --serviceaccount=shop:holdfast',
+  ])
+    server.kubectl(`-n shop create ${object}`)
+  const serviceAccountDir = await server.writeServiceAccount('shop', 'holdfast')
+  return onStore(`kubernetes:?${new URLSearchParams({ server: server.url, serviceAccountDir })}`)
+}
+
 const RELEASES = [
   { version: '0.2.0', commit: '70b42f09', steps: from020 },
   { version: '0.3.0', commit: '1a3c78a2', steps: from030 },
@@ -212,7 +228,7 @@ const RELEASES = [
 
 describe.runIf(isOnDemand && RELEASES.every(({ commit }) => hasCommit(commit))).each(RELEASES)(
   'from $version; skipped without the history, or the store',
-  ({ commit, steps }) => {
+  ({ version, commit, steps }) => {
     let released: string
     beforeAll(() => {
       released = checkOut(commit)
@@ -246,6 +262,12 @@ describe.runIf(isOnDemand && RELEASES.every(({ commit }) => hasCommit(commit))).
       needs()(`${kind} on SQLite`, trialOf(startNode, sqlite))
       needs('initdb')(`${kind} on PostgreSQL`, trialOf(startNode, postgres))
       needs('etcd', 'openssl')(`${kind} on etcd`, trialOf(startNode, etcd))
+    }
+    if (version !== '0.2.0') {
+      const newRole = () => onKubernetes('holdfast holdfast.tickets')
+      const oldRole = () => onKubernetes('holdfast')
+      needs(...KUBERNETES_PROGRAMS)('daemons on Kubernetes', trialOf(NODES.daemons, newRole))
+      needs(...KUBERNETES_PROGRAMS)('replicas on Kubernetes', trialOf(NODES.replicas, oldRole))
     }
     needs()('a single daemon', trialOf(NODES.daemons, alone))
 

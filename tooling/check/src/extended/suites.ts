@@ -70,18 +70,20 @@ function readsOf(file: string, readsPages = false): Step['reads'] {
 
 /** One step for each trial of this long file, and one for all its other tests. */
 function upgradeSteps(): readonly Step[] {
-  const trials = ['daemons', 'replicas'].flatMap((nodes) =>
-    ['as voters', 'on SQLite', 'on PostgreSQL', 'on etcd'].map((where) => `${nodes} ${where}`),
+  const places = ['as voters', 'on SQLite', 'on PostgreSQL', 'on etcd']
+  const releases = { '0.3.0': [...places, 'on Kubernetes'], '0.2.0': places }
+  const trials = Object.entries(releases).flatMap(([from, own]) =>
+    own.flatMap((where) => [`${from}/daemons ${where}`, `${from}/replicas ${where}`]),
   )
-  const versions = ['0.3.0', '0.2.0']
+  const patternOf = (trial: string): string => trial.replace('/', '.*')
   const step = (name: string, pattern: string): Step => ({
     name: `upgrade/${name.replaceAll(' ', '-').toLowerCase()}`,
     command: `${ON_DEMAND} ${UPGRADES} -t '${pattern}'`,
     reads: readsOf(UPGRADES),
   })
   return [
-    ...versions.flatMap((from) => trials.map((one) => step(`${from}/${one}`, `${from}.*${one}`))),
-    step('others', `^(?!.*(${versions.join('|')}).*(${trials.join('|')}))`),
+    ...trials.map((trial) => step(trial, patternOf(trial))),
+    step('others', `^(?!.*(${trials.map(patternOf).join('|')}))`),
   ]
 }
 

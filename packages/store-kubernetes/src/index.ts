@@ -16,7 +16,8 @@ const isTableName = (name: string): boolean => name.endsWith('.tickets')
 
 /**
  * A store in a Secret, by default `holdfast` in the pod's namespace. It takes options, or a URL such as
- * `kubernetes:SECRET`. Throws `StoreSetupError`, as it does outside a pod.
+ * `kubernetes:SECRET`. Tickets and markers are in a second Secret, `SECRET.tickets`.
+ * Throws `StoreSetupError`, as it does outside a pod.
  */
 export function kubernetes(options: KubernetesOptions | string = {}): Store {
   const settings = settingsOf(options)

@@ -43,7 +43,7 @@ Exit codes:
   65        shell: a script got another event than it expected
   66        run: the file of --file cannot be opened
   69        no node answers, or the cluster has no majority and grants nothing
-            run: a quota is reached
+            run: a quota is reached, or the lock was lost before the start
   70        a bug in holdfast, or a Node.js that is too old
   73        run: gave way in a deadlock
   75        run: somebody else has the lock (-E changes the number)

@@ -99,7 +99,7 @@ export const settings: readonly Setting[] = [
   {
     key: 'exclusiveName',
     about:
-      'with a store: the last process with this name has surely ended, so take its place at once',
+      'with a store: the last process with this name has surely ended, so take its place in seconds',
     schema: flag,
     read: readSwitch,
     isSwitch: true,
@@ -252,7 +252,7 @@ export const settings: readonly Setting[] = [
   },
   {
     key: 'sessionLeaseMs',
-    about: 'how long a client without locks may be silent, ms (default 10000)',
+    about: 'idle timeout of a client; also caps the session timeout, ms (default 10000)',
     ...millis(whole(500, 600_000)),
     defaultValue: 10_000,
   },

@@ -23,7 +23,7 @@ export interface UnreadLimits {
   readonly clientUnreadMax: number
   /**
    * Maximum response bytes buffered for all clients. Above it, the node ends the session with the largest
-   * backlog. Default 256 MiB.
+   * backlog. Default: 1/16 of the heap limit, so 256 MiB with 4 GiB.
    */
   readonly allUnreadMax: number
 }

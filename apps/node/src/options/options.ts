@@ -77,14 +77,14 @@ export interface NodeStoreOptions {
   readonly store?: Store
   /**
    * How long the nodes keep serving while the store is unavailable, in ms. Also the wait after more than half
-   * of them crash. The oldest member's value applies. Default 60,000, or 15,000 on the Kubernetes store.
+   * of them crash. The oldest member's value applies. Default 60,000, but a running cluster keeps a shorter one.
    */
   readonly outageMs?: number
   /** The outage time of a single-node cluster, in ms. Default 10,000, or `outageMs` if that is shorter. */
   readonly aloneMs?: number
   /**
    * Set this if your platform starts this node only after the previous process with its `name` has exited. A
-   * restart then waits 3 s instead of the outage time. Two live processes with the same exclusive name may
+   * restart then waits 3 to 4 s instead of the outage time. Two live processes with the same exclusive name may
    * both grant locks (split brain). Default false.
    */
   readonly exclusiveName?: boolean
@@ -114,7 +114,7 @@ export interface NodeCredentials {
    * token and `node.connect()` keep all rights. Not possible with `transport`. Default: none.
    */
   readonly accessFile?: string
-  /** The certificates, in PEM form. Required to listen on any other address than loopback. */
+  /** The certificates, in PEM form. Required beyond loopback; with a store, only for remote clients. */
   readonly tls?: NodeTls
 }
 
@@ -153,8 +153,8 @@ export interface NodeOptions extends NodeEntryOptions, NodeStoreOptions, NodeCre
    *
    * - `'node'`: the cluster still waits for that node's lease to expire, because its remote clients rely on
    *   their locks until then.
-   * - `'node-and-clients'`: the cluster grants the locks again immediately. Use it only if every client of
-   *   that node is stopped, on any host.
+   * - `'node-and-clients'`: the cluster does not wait for that lease. Use it only if every client of
+   *   that node is stopped, on any host. A session timeout or a grace period still applies.
    *
    * A rejection is retried with backoff of up to 30 s. Until the call settles, the failed node's locks block
    * others and no node can join, so apply your own timeout. The leader calls it, so configure it on every

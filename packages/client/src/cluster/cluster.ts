@@ -103,7 +103,7 @@ export interface Cluster extends AsyncDisposable {
    * after `drainMs`. See `trackWork` and `asRunningWork` for calls that a callback does not await directly.
    */
   close(options: CloseOptions | undefined): Promise<void>
-  /** Ends the session and frees its locks. Later calls reject with `SessionClosedError`. Idempotent. */
+  /** Ends the session and frees its locks, even those of running work. Later calls reject with `SessionClosedError`. Idempotent. */
   close(): Promise<void>
 }
 

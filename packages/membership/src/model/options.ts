@@ -13,7 +13,7 @@ export interface Protocols {
 export interface StoreOptions extends Partial<StoreTiming> {
   /**
    * True when a process starts only after the previous one with its name has exited. It then takes over that
-   * member slot at once. Two live processes with the same exclusive name may both act. Default false.
+   * member slot within seconds. Two live processes with the same exclusive name may both act. Default false.
    */
   readonly exclusiveName?: boolean
 }

@@ -50,7 +50,7 @@ export interface SessionPort {
    */
   readNews?(now: Instant): Iterable<StandInNews>
   /**
-   * Session timeout after a disconnect, in ms: how long the node keeps the locks when this port ends without
+   * The longest time, in ms, for which the node keeps the locks when this port ends without
    * a `close`. Default 0: the port ends only with the program.
    */
   readonly outliveMs?: Millis

@@ -6,8 +6,8 @@ import type { Millis } from '@holdfast/primitives'
 /** The limits of one node. */
 export interface NodeLimits {
   /**
-   * Session idle timeout, in ms. A session that holds locks ends sooner, when the lease from its last ping
-   * expires. Default 10,000.
+   * Session idle timeout, in ms. It also caps the session timeout. A session that holds locks may end sooner,
+   * when the lease from its last ping expires. Default 10,000.
    */
   readonly sessionLeaseMs: Millis
   /**

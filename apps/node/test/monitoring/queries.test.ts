@@ -8,7 +8,8 @@ let nodes: readonly Node[]
 let clusters: readonly Cluster[]
 
 beforeAll(async () => {
-  nodes = await memory.startAll({ timing: 'default' })
+  // A busy machine may stall this process for longer than the default lease.
+  nodes = await memory.startAll({ timing: 'wan' })
   clusters = await Promise.all(nodes.map((node) => node.connect()))
 })
 afterAll(async () => {

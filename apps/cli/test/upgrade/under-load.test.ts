@@ -124,7 +124,8 @@ async function from030({ nodes, ports, restart, work, released, current }): Prom
 
   await holdfast(port, 'timing', 'sessionTimeoutMs=0')
   await delay(15_000)
-  await restart(last, released)
+  // All nodes, so that each program has to fail over to an old one.
+  for (const at of [...nodes.keys()].reverse()) await restart(at, released)
 }
 
 async function upgrade(trial, { released, steps }, startNode, settings): Promise<void> {
@@ -142,6 +143,11 @@ async function upgrade(trial, { released, steps }, startNode, settings): Promise
     await expect.poll(() => Math.min(turns('old'), turns('new'))).toBeGreaterThan(40)
   }
   const tickets = []
+  let redeemed = 0
+  const redeemAll = async () => {
+    for (; redeemed < tickets.length; redeemed += 1)
+      await (redeemed % 3 ? current : old).call('redeem', tickets[redeemed])
+  }
   const restart = async (at: number, checkout = REPOSITORY) => {
     const replicas = nodes.filter((node) => node.call)
     for (const giver of [old, current, ...replicas]) {
@@ -150,6 +156,8 @@ async function upgrade(trial, { released, steps }, startNode, settings): Promise
       await old.call('wait', [resource])
     }
     for (const { name } of replicas) await current.call('wait', locksOf(name))
+    // The manual asks for this before a single node rolls back.
+    if (nodes.length === 1 && checkout === released) await redeemAll()
     await work()
     trial.note(`node ${at} stops`)
     await nodes[at].stop()
@@ -161,8 +169,7 @@ async function upgrade(trial, { released, steps }, startNode, settings): Promise
   await steps({ nodes, ports, restart, work, released, current, trial })
   await work()
 
-  for (const [at, ticket] of tickets.entries())
-    await (at % 3 ? current : old).call('redeem', ticket)
+  await redeemAll()
   const programs = [old, current, ...nodes.filter((node) => node.call)]
   await Promise.all(programs.map(({ call }) => call('finish')))
   expect(trial.holds.filter(({ isInvalid, from }) => isInvalid && from > trial.validFrom)).toEqual(

@@ -48,9 +48,12 @@ export class SessionTimeout {
     conn.timeoutMs = this.#mayAsk(conn) && call !== STAND_IN_CALL ? this.#wantedMs(now) : undefined
   }
 
-  /** The next node has not named its version yet. But a cluster makes offers only if all its nodes know them. */
+  /**
+   * The next node has not named its version yet. But while an offer lasts, all nodes know the session timeout.
+   * Afterwards the cluster may have turned it off, and rolled back.
+   */
   beforeAttach(next: NodeConnection, last: NodeConnection, now: Instant): void {
-    next.timeoutMs = last.lease.offer.forMs > 0 ? this.#wantedMs(now) : undefined
+    next.timeoutMs = now < last.lease.offer.until ? this.#wantedMs(now) : undefined
   }
 
   #mayAsk({ version, attached }: NodeConnection): boolean {

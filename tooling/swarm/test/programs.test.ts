@@ -29,3 +29,7 @@ test('the programs meet a bug that is planted in the client library', async () =
   const [played] = await play(1, 1, 'session-cannot-move')
   expect(played?.failure?.checker).toBe('programs')
 })
+
+test('a program returns to its node after a silent crash, while the others refuse it', async () => {
+  expect(await play(24_540_124_260_394, 1)).toMatchObject([{ failure: undefined }])
+})

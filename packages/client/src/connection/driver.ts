@@ -110,7 +110,7 @@ export abstract class Driver<Input, Output extends { readonly kind: string }> {
   #carryOut(output: ConnectionOutput): void {
     if (output.kind === 'send') this.#ports.get(output.connection)?.send(output.call)
     else if (output.kind === 'hang-up') this.#hangUp(output.connection)
-    else if (output.kind === 'dial') void this.#dialNext()
+    else if (output.kind === 'dial') void this.#dialNext(output.includesCurrent)
     else this.execute(output)
   }
 
@@ -154,10 +154,10 @@ export abstract class Driver<Input, Output extends { readonly kind: string }> {
     })
   }
 
-  async #dialNext(): Promise<void> {
+  async #dialNext(includesCurrent = false): Promise<void> {
     const onFailed = (): void => this.put({ kind: 'not-dialed', goesOn: true })
     // A session dials only while it has no candidate, so its newest port is its route.
-    const address = [...this.#ports.values()].at(-1)?.address
+    const address = includesCurrent ? undefined : [...this.#ports.values()].at(-1)?.address
     const seeker = { address, isUrgent: () => this.isUrgent?.() ?? true }
     const port = await this.#dial?.(this.#closing.signal, onFailed, seeker).catch(() => undefined)
     if (port === undefined) {

@@ -75,10 +75,16 @@ export class NextNode {
     }
     const { conn } = this
     if (conn === undefined) {
-      if (goal && this.#search.takeDial(this, now)) this.#context.put({ kind: 'dial' })
+      if (goal && this.#search.takeDial(this, now)) this.#dial()
     } else if (goal === 'move' && this.#state !== 'attaching') this.#attach(conn, now)
     else if (goal === 'spare' && this.#state === 'new') this.#keepAsStandby(conn, now)
     else if (goal === undefined || (goal === 'spare' && this.#state === 'attaching')) this.drop(now)
+  }
+
+  /** The current connection may be half-open, and its node the only one that takes the session. */
+  #dial(): void {
+    const includesCurrent = this.isMoving && this.isBackingOff
+    this.#context.put({ kind: 'dial', ...(includesCurrent && { includesCurrent }) })
   }
 
   #begin(goal: Goal): void {

@@ -50,8 +50,11 @@ export type LastingOutput =
   | { readonly kind: 'send'; readonly connection: number; readonly call: SessionCall }
   /** Close this connection, after the calls that were sent. */
   | { readonly kind: 'hang-up'; readonly connection: number }
-  /** Open a connection to the next node. Answer with `dialed` or `not-dialed`. */
-  | { readonly kind: 'dial' }
+  /**
+   * Open a connection to the next node. Answer with `dialed` or `not-dialed`. With `includesCurrent`, the
+   * session's current node takes its turn like any other.
+   */
+  | { readonly kind: 'dial'; readonly includesCurrent?: true }
   /** For the session machine. */
   | { readonly kind: 'event'; readonly event: SessionEvent }
   /**

@@ -44,7 +44,7 @@ export function readArguments(argv: readonly string[]): Arguments {
     .option('--seeds <n>', 'how many worlds (default: 200; with --plant at most 3000)', wholeNumber)
     .option('--from <seed>', 'the first seed', wholeNumber, 1)
     .option('--seed <seed>', 'play one world, and show its end', wholeNumber)
-    .option('--trace', 'with --seed: show all that happens', false)
+    .option('--trace', 'with --seed: show the last events', false)
     .option('--shrink', 'with --seed: find a smaller world that fails', false)
     .option('--plant <name>', 'plant a bug, and succeed when it is found; or all, or list')
     .option('--schedule <name>', 'every world runs this script')

@@ -1,6 +1,7 @@
 /** What a program sees when its session moves, or cannot. Each test gives the client its own `openPort`. */
 import { describe, expect, test } from 'vitest'
 import { createCluster } from '../../src/cluster/cluster.ts'
+import { createPortOpener } from '../../src/connection/dial.ts'
 import { openRawSession } from '../../src/session/raw-session.ts'
 import { webLocks } from '../../src/web-locks/index.ts'
 import { createFakeNode } from '../support/fake-node.ts'
@@ -49,6 +50,22 @@ test.each(Object.entries(troubles))('locks, values and places stay when %s', asy
   await parent.unlock({ subtree: true })
   await Promise.all(waiters)
   expect([order, ends, cluster.node === 'n1']).toEqual([['first', 'second'], [], false])
+})
+
+test('a session returns to its own node when its connection is half-open and the others refuse it', async () => {
+  const nodes = Object.assign(new SeveralNodes([]), { outliveMs: 60_000 })
+  const openPort = createPortOpener(['ws://n1', 'ws://n2', 'ws://n3'], {}, async ([address]) => {
+    nodes.next = [new URL(address).host]
+    return { port: { ...(await nodes.openPort(undefined)), address }, at: 0 }
+  })
+  await using cluster = await nodes.connect({ openPort })
+  const lock = await cluster.lockspace('s').acquire('a')
+  nodes.leaving.add('n2').add('n3')
+  nodes.stalls = (line) => line === nodes.line(0)
+  await until(() => nodes.stalled.length > 0)
+  nodes.skipped += nodes.authorityMs / 2
+  await until(() => nodes.moves === 1 || nodes.lines.length > 12)
+  expect([nodes.moves, cluster.node, lock.held]).toEqual([1, 'n1', true])
 })
 
 test('a web lock stays, and a callback hears of a waiter at the next node', async () => {

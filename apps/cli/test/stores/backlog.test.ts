@@ -51,7 +51,8 @@ describe.each([
     await expectAll(askAll(third, 'redeem', used), 'OrphanNotFoundError')
     await expectAll(askAll(third, 'run', jobs), 'false')
     const names = await askAll(third, 'redeem', tickets)
-    expect(orders.filter((name, at) => names[at] !== name)).toHaveLength(0)
+    const wrong = orders.flatMap((name, at) => (names[at] === name ? [] : [names[at]]))
+    expect(new Set(wrong)).toEqual(new Set())
   })
 
   needs(...programs)('writes do not grow with a backlog of 10,000', async () => {

@@ -81,11 +81,16 @@ void repeat(async () => {
 })
 
 const loadedAt = now()
-writeEvent({ kind: 'loaded', at: loadedAt, since: settings.startedAt, client })
+let isNodeLoaded = false
 const cluster = await embed({
   ...storeOptions(settings.store),
   closeOn: exits ? [] : ['SIGTERM'],
-  onEvent: (event) => console.log('%d %j', now(), event),
+  onEvent(event) {
+    // The node's thread takes about as long to load its code as the process.
+    if (!isNodeLoaded) writeEvent({ kind: 'loaded', at: now(), since: settings.startedAt, client })
+    isNodeLoaded = true
+    console.log('%d %j', now(), event)
+  },
 })
 const lockspace = cluster.lockspace('nemesis')
 const locks = new RecordedLocks(lockspace, client, writeEvent)

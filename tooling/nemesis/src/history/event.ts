@@ -69,7 +69,7 @@ interface AdvisoryEvent {
   readonly client: string
 }
 
-/** A replica is about to call `embed()`. The trial began to start it at `since`. */
+/** A replica's node has reported its first event. The trial began to start it at `since`. */
 interface LoadedEvent {
   readonly kind: 'loaded'
   readonly at: number

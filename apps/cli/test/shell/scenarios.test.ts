@@ -3,6 +3,7 @@
 import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer } from 'node:net'
+import { availableParallelism } from 'node:os'
 import { pipeline } from 'node:stream'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, test, vi } from 'vitest'
@@ -26,7 +27,8 @@ function liveForms(): readonly Scenario[] {
   return JSON.parse(execFileSync(process.execPath, [SOURCE, program], { encoding: 'utf8' }))
 }
 
-vi.setConfig({ maxConcurrency: 2 })
+// On two CPUs, the start of one cluster starves the nodes of another until they are evicted.
+vi.setConfig({ maxConcurrency: availableParallelism() > 2 ? 2 : 1 })
 describe.runIf(isOnDemand).concurrent('on demand', () => {
   const forms = isOnDemand ? liveForms() : []
   const isAlone = (one: Scenario): boolean =>

@@ -117,7 +117,9 @@ export async function launchPlayCluster(options: PlayOptions) {
       const node = local.start(name, (news) => void log.push(news))
       started.set(name, node)
       void node.gone.then((how) => {
-        if (/^exit code [^0]/.test(how)) console.error(`${name} has ended by itself: ${how}`)
+        if (!/^exit code [^0]/.test(how)) return
+        const error = log.findLast((line) => line.node === name && line.level === 'error')
+        console.error(`${name} has ended by itself: ${how}`, error)
       })
       return node
     },

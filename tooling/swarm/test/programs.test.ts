@@ -31,5 +31,6 @@ test('the programs meet a bug that is planted in the client library', async () =
 })
 
 test('a program returns to its node after a silent crash, while the others refuse it', async () => {
-  expect(await play(24_540_124_260_394, 1)).toMatchObject([{ failure: undefined }])
+  const [played] = await play(24_540_124_260_394, 1)
+  expect(played.failure).toBeUndefined()
 })

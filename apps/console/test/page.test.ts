@@ -125,6 +125,8 @@ inChromium('a history of one sample is drawn', async () => {
     .poll(() => page.evaluate('[...marks].some((one) => /^(−|now)/.test(one))'))
     .toBe(true)
   const marks = await page.evaluate('[...marks].filter((one) => /^(−|now)/.test(one))')
+  // The page goes on polling, so the handler must end before the server does.
+  await page.unrouteAll({ behavior: 'wait' })
   expect(marks.filter((one) => one !== '−1 s')).toEqual(['−2 s', 'now'])
 })
 

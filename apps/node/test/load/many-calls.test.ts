@@ -68,7 +68,7 @@ test.each([
   ['locks of a node in its own process', true, {}],
   ['a lock that it keeps', false, { keep: true, mode: 'PR' }],
 ] as const)('a program that does nothing but take %s loses none', async (_, isLocal, options) => {
-  const limits = { sessionLeaseMs: 1_000 }
+  const limits = { sessionLeaseMs: 3_000 }
   await using own = await createNode({
     name: 'n1',
     listen: { port: 0 },

@@ -2,7 +2,6 @@
 
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
-import { fileURLToPath } from 'node:url'
 import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker } from 'node:worker_threads'
 import { defined } from '@holdfast/primitives/internal'
 import type { SideConnection } from '@holdfast/session/internal'
@@ -24,7 +23,7 @@ let thread: MessagePort | undefined
  * Returns the port for dial requests. Bun and Deno may lose a message posted to the `Worker` itself while it
  * loads.
  */
-function startThread(start: string = threadScript(import.meta)): MessagePort {
+function startThread(start: string = threadScript(import.meta.url)): MessagePort {
   const { port1: requests, port2: theirs } = new MessageChannel()
   try {
     startWorker(start, theirs)
@@ -53,11 +52,11 @@ function startWorker(start: string, theirs: MessagePort): void {
 }
 
 /** A bundler leaves the thread's file behind, and in a CommonJS bundle `url` is absent. */
-function threadScript({ url = '' }: { readonly url?: string }): string {
+function threadScript(url = ''): string {
   // The tests run the sources.
   const file = url.replace(/dial-in-thread(\.[jt]s)(\?.*)?$/, 'connection-thread$1')
   // A thread inherits the flags of `node`, and with `--input-type` it cannot start from a file.
-  if (file !== url && file.startsWith('file:') && existsSync(fileURLToPath(file))) {
+  if (file !== url && file.startsWith('file:') && existsSync(new URL(file))) {
     return `import(${JSON.stringify(file)})`
   }
   if (THREAD_CODE !== undefined) return THREAD_CODE

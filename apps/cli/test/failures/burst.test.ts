@@ -37,7 +37,10 @@ onDemand.each([
   ['semaphore-100', 'plain', 1_800],
 ])('%s, %s: 250,000 calls cost no lock and less than %i MiB', async (method, way, maxMiB) => {
   await using cluster = await launchPlayCluster({ nodes: 3 })
-  const program = cluster.script(file, [method, way])
+  // With a large heap limit V8 collects late, so the peak would depend on the machine and on chance.
+  const program = cluster.script(file, [method, way], {
+    NODE_OPTIONS: `--max-old-space-size=${maxMiB}`,
+  })
   await program.said('}}')
   process.stdout.write(`${method}, ${way}: ${program.stdout()}`)
   const { isHeld, peakMiB } = JSON.parse(program.stdout())

@@ -22,6 +22,11 @@ function need(program: string, { skip }: TestContext): void {
   skip(spawnSync(program, ['-v'], { env }).error !== undefined, `${program} is not installed`)
 }
 
+function hasOldBun(): boolean {
+  const version = spawnSync('bun', ['-v'], { env, encoding: 'utf8' }).stdout
+  return version.localeCompare('1.5', 'en', { numeric: true }) < 0
+}
+
 /** Resolves with what the command prints. Rejects when it fails. */
 async function holdfast(words: string[], variables: object, flags: string[] = []): Promise<string> {
   const command = ['--conditions=@holdfast/source', ...flags, pathOf('../../cli/src/main.ts')]
@@ -100,6 +105,7 @@ test.for([
   'under %s a program keeps its lock while it blocks',
   async ([runtime, flags], context) => {
     need(runtime, context)
+    context.skip(runtime === 'bun' && hasOldBun(), 'bun is older than 1.5')
     await using node = await startNode(0)
     const program = [...flags.split(' '), '--conditions=@holdfast/source', pathOf('blocks.ts')]
     const { stdout } = await promisify(execFile)(runtime, [...program, node.address], { env })

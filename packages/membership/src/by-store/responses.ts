@@ -38,6 +38,8 @@ import {
   noteVisibility,
 } from './write-visibility.ts'
 
+const LOST_RACE = "the store is slow, and another member's write came first"
+
 export function onResponse(state: StoreState, answer: RegisterAnswer): void {
   const { register } = state
   const { open } = register
@@ -52,8 +54,7 @@ export function onResponse(state: StoreState, answer: RegisterAnswer): void {
     onFailure(state, open, answer.reason)
     return
   }
-  if (answer.outcome === 'found' && hasLostSlowRace(state, open))
-    onFailure(state, open, "the store is slow, and another member's write came first")
+  if (answer.outcome === 'found' && hasLostSlowRace(state, open)) onFailure(state, open, LOST_RACE)
   else onSuccess(state, open)
   if (answer.outcome === 'found') onFound(state, answer, open)
   else if (open.next !== undefined) onSwapped(state, open.next, open)
@@ -86,7 +87,12 @@ function onFailure(state: StoreState, open: OpenRequest, reason: string): void {
   const { register, now } = state
   if (register.failure?.reason !== reason) state.out.observe({ kind: 'store-away', reason })
   if (register.failure === undefined) state.timers.set('heartbeat', now)
-  register.failure = { reason, isOfWrite: open.next !== undefined, askedAt: register.askedAt }
+  register.failure = {
+    reason,
+    isOfWrite: open.next !== undefined,
+    isAnswered: reason === LOST_RACE,
+    askedAt: register.askedAt,
+  }
   register.notBefore = now + keepaliveMs(storeTiming(state)) / 2
   // The reasons for the view may be gone when the store is back.
   register.proposal = undefined

@@ -47,12 +47,18 @@ interface Register {
   /** The end of the backoff after a failed request. */
   notBefore: Instant
   found: FoundRecord | undefined
-  /** `askedAt`: when the last failed request was sent. */
-  failure:
-    | { readonly reason: string; readonly isOfWrite: boolean; readonly askedAt: Instant }
-    | undefined
+  failure: FailedRequest | undefined
   /** The view that this leader writes next. */
   proposal: View | undefined
+}
+
+/** The last request that failed. */
+interface FailedRequest {
+  readonly reason: string
+  readonly isOfWrite: boolean
+  /** True if the store has answered it, but another member's write came first. */
+  readonly isAnswered: boolean
+  readonly askedAt: Instant
 }
 
 export interface OpenRequest {

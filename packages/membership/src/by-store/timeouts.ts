@@ -19,8 +19,9 @@ export function timeoutMs(state: StoreState, isWrite: boolean): Millis {
   const outageMs = memory.view && leftMs > 0 ? outageOf(memory.view) : timing.outageMs
   const limits = [outageMs / 3 + keepaliveMs(timing) / 2]
   if (!isWrite) limits.push(2 * register.lastTookMs)
-  // Retries get shorter, so that a store that returns late still saves the lease.
-  if (register.failure !== undefined && leftMs > 0) limits.push(leftMs / 2)
+  // Retries get shorter, so that a store that returns late still saves the lease. But one that has answered is
+  // merely slow: a write that is given up there extends no lease, yet makes the other members' writes fail.
+  if (register.failure?.isAnswered === false && leftMs > 0) limits.push(leftMs / 2)
   return Math.max(requestMs(timing), Math.min(...limits))
 }
 

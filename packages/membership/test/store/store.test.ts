@@ -191,6 +191,16 @@ describe('on a slow store', { tags: 'slow' }, () => {
       expect([...'bcd'].filter((node) => world.at(node).hasStopped)).toEqual([])
     })
   })
+
+  it.each([
+    ['request', 15_000],
+    ['write', 20_000],
+  ])('that executes each %s at once and answers after %d ms, all keep their leases', (kind, ms) => {
+    const world = settled('abc')
+    world.answerDelayMs = ({ swap }) => (swap || kind === 'request' ? ms : 0)
+    world.run(200_000)
+    expect([...'abc'].filter((node) => world.at(node).hasStopped)).toEqual([])
+  })
 })
 
 describe('settings', () => {

@@ -31,6 +31,8 @@ export class StoreWorld {
   isAway: (node: string) => boolean = () => false
   /** How long the store takes before it executes a request. */
   storeDelayMs: (request) => number = () => 0
+  /** How long the store takes after it has executed a request. A failed write then reads the record. */
+  answerDelayMs: (request) => number = () => 0
   isCut: (from: string, to: string) => boolean = () => false
   /** How long messages wait until that node reads them. */
   readonly lagMs = new Map<string, number>()
@@ -123,11 +125,13 @@ export class StoreWorld {
       process.outputs.push(output)
       process.hasStopped ||= output.kind === 'observed' && output.fact.kind === 'lease-lost'
     } else if (!this.isAway(node)) {
-      const delayMs = this.storeDelayMs(output)
-      const deliver = () => this.#serve(process, output)
-      if (delayMs === 0) deliver()
-      else this.#delayed.push({ at: this.now + delayMs, deliver })
+      this.#after(this.storeDelayMs(output), () => this.#serve(process, output))
     }
+  }
+
+  #after(delayMs: number, deliver: () => void): void {
+    if (delayMs === 0) deliver()
+    else this.#delayed.push({ at: this.now + delayMs, deliver })
   }
 
   #deliver(to: string, input): void {
@@ -137,18 +141,23 @@ export class StoreWorld {
     else this.#delayed.push({ at: this.now + lagMs, deliver })
   }
 
-  #serve({ node, machine }: Process, { request, swap, timeline: known }): void {
+  #serve({ node, machine }: Process, output): void {
+    const { request, swap, timeline: known } = output
     const store = this.elsewhere.get(node) ?? this
     const timeline = this.blind.has(node) ? undefined : store.timeline
     const isSwapped =
       swap !== undefined && known === timeline && swap.expected === store.record?.stamp
     if (isSwapped) store.record = swap.next
     this.writes += Number(isSwapped)
-    const { record } = store
-    const outcome = isSwapped
-      ? { outcome: 'swapped' }
-      : { outcome: 'found', record, timeline, isForeign: this.foreign.has(node) }
-    machine.handle({ kind: 'register-answer', request, nearby: this.nearby, ...outcome }, this.now)
+    const read = store.record
+    this.#after(this.answerDelayMs(output), () => {
+      const record = swap ? store.record : read
+      const outcome = isSwapped
+        ? { outcome: 'swapped' }
+        : { outcome: 'found', record, timeline, isForeign: this.foreign.has(node) }
+      const answer = { kind: 'register-answer', request, nearby: this.nearby, ...outcome }
+      machine.handle(answer, this.now)
+    })
   }
 }
 

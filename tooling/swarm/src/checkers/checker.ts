@@ -1,3 +1,4 @@
+import type { LockMode } from '@holdfast/session'
 import type { Completion } from '../base/completion.ts'
 import type {
   AuthorityFact,
@@ -39,6 +40,8 @@ export interface Checker {
   onKept?(fact: KeptFact): void
   /** The lock's session has failed over, so its lease now depends on a new route. */
   onMoved?(fact: KeptFact): void
+  /** A session fails over with a lock that was granted in this mode, even if its unlock is in flight. */
+  onReclaim?(belief: Belief, mode: LockMode): void
   onRoute?(fact: RouteFact): void
   /** A session has failed over while its program's event loop was blocked. */
   onBlockedMove?(): void

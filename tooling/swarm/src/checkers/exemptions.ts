@@ -153,6 +153,10 @@ export const EXEMPTIONS = {
     'The orphan is back, and blocks others',
     ({ isAdopterLost }) => isAdopterLost,
   ),
+  'orphan-beside-adopter': when<{ conflicts: boolean }>(
+    'fails over with a lock that does not conflict with the orphan',
+    ({ conflicts }) => !conflicts,
+  ),
   'orphaning-unanswered': when<{ unanswered: number }>(
     'The call succeeds, but there may be no orphan',
     ({ unanswered }) => unanswered > 0,

@@ -4,6 +4,7 @@ import { DefaultMap } from '../base/default-map.ts'
 import type { Belief, GrantFact, OrphanFact, PurgeScope } from '../base/facts.ts'
 import { sameRange } from '../base/ranges.ts'
 import { type Checker, Violation } from './checker.ts'
+import { type Claim, conflict } from './conflict.ts'
 import { createExemptions, type IsExempt } from './exemptions.ts'
 
 const NAME = 'orphans'
@@ -18,8 +19,8 @@ interface ResourceOrphans {
   readonly untouched: Set<Belief>
   /** True when an adoption was sent and its result never arrived. The master may still execute it. */
   contested: boolean
-  /** The beliefs of the clients that adopted an orphan here. */
-  readonly adopted: Set<Belief>
+  /** The beliefs of the clients that adopted an orphan here, each with that orphan. */
+  readonly adopted: Map<Belief, Claim>
 }
 
 /**
@@ -54,6 +55,16 @@ export function createOrphans(isExempt: IsExempt = createExemptions()): Checker 
       const left = resources.get(belief.resource)
       if (left?.adopted.delete(belief) !== true) return
       if (isExempt('orphan-may-return', { isAdopterLost: mode !== undefined })) left.doubtful += 1
+    },
+    /** A new master pairs a reclaimed lock with its orphan only if they conflict. Any other may be a second lock. */
+    onReclaim(belief, mode) {
+      const left = resources.get(belief.resource)
+      const orphan = left?.adopted.get(belief)
+      if (left === undefined || orphan === undefined) return
+      const conflicts = conflict(orphan, { ...orphan, mode })
+      if (!isExempt('orphan-beside-adopter', { conflicts })) return
+      left.adopted.delete(belief)
+      left.doubtful += 1
     },
     /**
      * The result of this adoption will never arrive. It may have taken any of the orphans, and may still take
@@ -100,7 +111,7 @@ function noOrphans(): ResourceOrphans {
     doubtful: 0,
     untouched: new Set(),
     contested: false,
-    adopted: new Set(),
+    adopted: new Map(),
   }
 }
 
@@ -113,7 +124,7 @@ function confirm(left: ResourceOrphans, { at, belief, former, incarnation }: Orp
 }
 
 function adopt(left: ResourceOrphans, { at, belief }: GrantFact, mode: LockMode): void {
-  left.adopted.add(belief)
+  left.adopted.set(belief, { mode, range: belief.range, owner: belief.owner })
   left.untouched.clear()
   markExpiredDoubtful(left, at)
   const alike = [...left.certain].filter(

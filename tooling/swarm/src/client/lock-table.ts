@@ -286,6 +286,7 @@ export class ClientLockTable {
     this.orphans.doubt()
     for (const lock of this.locks.values()) {
       if (lock.granted === undefined) this.endWait(lock)
+      else tell.onReclaim(lock.belief, lock.granted)
       if (lock.pending?.kind === 'adopt') tell.onAdopting(lock.belief, 'unheard')
       if (lock.belief.mode !== undefined) tell.onMoved({ at: now(), belief: lock.belief })
     }

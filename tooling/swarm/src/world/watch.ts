@@ -241,6 +241,7 @@ function combineCheckers(checkers: readonly Checker[]): Hooks {
     onLoss: hook('onLoss'),
     onKept: hook('onKept'),
     onMoved: hook('onMoved'),
+    onReclaim: hook('onReclaim'),
     onRoute: hook('onRoute'),
     onBlockedMove: hook('onBlockedMove'),
     onForgotten: hook('onForgotten'),

@@ -104,6 +104,31 @@ describe('compatible-grants', () => {
     }
   })
 
+  test.each([
+    ['PR', 1],
+    ['EX', 0],
+  ] as const)(
+    'after failovers of its adopter, an orphan in %s may be back %d times',
+    (mode, times) => {
+      const orphans = createOrphans()
+      const [left, adopter] = [belief('nobody', { mode }), belief('adopter')]
+      const fact = {
+        at: 100,
+        belief: left,
+        former: belief('a'),
+        certain: true,
+        incarnation: 'n1-1',
+      }
+      orphans.onOrphan?.(fact)
+      orphans.onGrant?.(grant(adopter, mode, { adopted: true }))
+      orphans.onReclaim?.(adopter, mode)
+      orphans.onReclaim?.(adopter, mode)
+      const again = () => orphans.onGrant?.(grant(belief('late'), mode, { adopted: true }))
+      if (times === 1) again()
+      expect(again).toThrow(/somebody has adopted before/)
+    },
+  )
+
   test.each(['x', 'y'])(
     'of like orphans with several owners, the adopter may have left that of %s',
     (owner) => {

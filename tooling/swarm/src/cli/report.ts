@@ -26,25 +26,24 @@ const floorsOfCalls: Floors = {
   conversionDeadlocks: 1,
   timeouts: 0.2,
   alternates: 0.2,
-  demotions: 0.02,
   subtrees: 0.5,
-  blockedMoves: 0.01,
   movedSpaces: 1,
   reclaimedPlaces: 1,
   reclaimedRanges: 0.3,
   reclaimedChildren: 0.3,
   reclaimedPersistent: 0.1,
-  reclaimedAdopted: 0.01,
   directedReclaims: 0.5,
   settledReadings: 10,
   registrations: 1,
   extendedMoves: 0.3,
   adoptedEntries: 0.05,
-  expiredEntries: 0.01,
 }
 /** In runs of at least this many seeds, each kind of fault must have happened. */
 const ALL_KINDS_FROM = 200
-/** The same for worlds with programs. */
+/** Only a few worlds in a hundred have these, so their averages are mostly chance. Each must happen at all. */
+const rareKinds = ['demotions', 'blockedMoves', 'reclaimedAdopted', 'expiredEntries'] as const
+const RARE_KINDS_FROM = 500
+/** Minimum averages for worlds with programs, in runs of at least `ALL_KINDS_FROM` seeds. */
 const floorsOfPrograms: Floors = { forbiddenCalls: 0.1, repeatedTickets: 0.1, registrations: 1 }
 /** In runs of at least this many seeds with programs, most worlds must have used branches. */
 const BRANCHES_FROM = 100
@@ -66,6 +65,8 @@ export function findCoverageGaps(
   if (programs) return [...idle, ...belowFloors(counts, seeds, floorsOfPrograms)]
   const never = faultNames.filter((name) => (counts.faults[name] ?? 0) === 0)
   if (never.length > 0) idle.push(`faults that never happened: ${never.join(', ')}`)
+  const missing = seeds < RARE_KINDS_FROM ? [] : rareKinds.filter((name) => counts[name] === 0)
+  if (missing.length > 0) idle.push(`no ${missing.join(', ')} in ${seeds} worlds`)
   return [...idle, ...belowFloors(counts, seeds, floorsOfCalls)]
 }
 

@@ -115,6 +115,15 @@ describe.runIf(process.platform === 'linux')('the steps (needs Linux)', () => {
     expect(commands).toContain('survival.test.ts')
   })
 
+  test('with real processes are not repeated for a change of the swarm', () => {
+    const readers = (path: string) =>
+      steps.filter((step) => step.reads(path)).map(({ name }) => name.replace(/\/.*/, ''))
+    const swarm = new Set(readers('tooling/swarm/src/main.ts'))
+    expect([...swarm].join()).toBe('manual,deployment,consumers,sweep,swarm,plants')
+    expect(readers('tooling/nemesis/src/main.ts')).toContain('nemesis')
+    expect(readers('packages/membership/src/index.ts')).toHaveLength(steps.length)
+  })
+
   test('all run in the scheduled workflow, and one in CI', () => {
     const [, suites] = /suite: \[(.*)]/.exec(read('.github/workflows/extended.yml'))
     expect(select(steps, suites.split(', '))).toHaveLength(steps.length)

@@ -17,7 +17,11 @@ const isCode = (path: string): boolean => !/\.(md|png|svg)$/.test(path)
 const isTest = (path: string): boolean => path.endsWith('.test.ts')
 const isSimulated = (path: string): boolean =>
   /^(packages\/(?!store)[^/]+|apps\/node|tooling\/swarm)\/src\/.*\.ts$/.test(path)
-const isInTrials = (path: string): boolean => isCode(path) && !path.includes('/test/')
+/** No other package imports these, so a change in one repeats only its own steps. */
+const privateToolOf = (path: string): string | undefined =>
+  /^tooling\/(swarm|nemesis)\//.exec(path)?.[1]
+const isInTrials = (path: string): boolean =>
+  isCode(path) && !path.includes('/test/') && privateToolOf(path) !== 'swarm'
 
 /** The flags, the number of steps, and the worlds of each. */
 const WORLDS = {
@@ -65,7 +69,9 @@ export function allSteps(firstSeed?: number): readonly Step[] {
 
 /** No test depends on another test's file. */
 function readsOf(file: string, readsPages = false): Step['reads'] {
-  return (path) => (isTest(path) ? path === file : readsPages || isCode(path))
+  const isInReach = (path: string): boolean =>
+    [undefined, privateToolOf(file)].includes(privateToolOf(path))
+  return (path) => (isTest(path) ? path === file : readsPages || (isCode(path) && isInReach(path)))
 }
 
 /** One step for each trial of this long file, and one for all its other tests. */

@@ -31,6 +31,7 @@ test.each([
   ['an adopter fails over with its unlock in flight', 25_374_548_580_986],
   ['a call that a recovery has held back closes a cycle', 68_510_705],
   ['a slow node falls twenty views behind', 69_210_226],
+  ['a client unlocks between two stalls, and keeps its session', 87_008_060],
 ])('a world is clean in which %s', async (_, seed) => {
   expect((await runSeed(seed)).failure).toBeUndefined()
 })

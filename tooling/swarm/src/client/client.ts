@@ -255,9 +255,9 @@ class VirtualClient implements Client {
     const session = this.#session
     if (session === undefined || !session.holdsLocks) return
     // While the process is stalled, nothing can renew its session lease.
-
     this.#setup.at(Math.max(session.trust.until + ROUNDING_MS, this.#setup.now()), () => {
-      const isOver = !this.#process.runs && !session.isTrusted
+      // It may have unlocked between two stalls, and a session without locks needs no lease.
+      const isOver = !this.#process.runs && !session.isTrusted && session.holdsLocks
       if (isOver && this.#session === session) this.#expireWhileStalled(session)
     })
   }

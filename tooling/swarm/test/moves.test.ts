@@ -31,7 +31,17 @@ test.each([
   ['an adopter fails over with its unlock in flight', 25_374_548_580_986],
   ['a call that a recovery has held back closes a cycle', 68_510_705],
   ['a slow node falls twenty views behind', 69_210_226],
+  ["late packets of a node's first admission arrive after its second", 87_008_692],
   ['a client unlocks between two stalls, and keeps its session', 87_008_060],
 ])('a world is clean in which %s', async (_, seed) => {
   expect((await runSeed(seed)).failure).toBeUndefined()
 })
+
+test.each([1, 2, 3, 4])(
+  'a node that is admitted twice loses no message (seed %i)',
+  async (seed) => {
+    const { failure, counts } = await runSeed(seed, { schedule: 'admitted-twice' })
+    expect(failure).toBeUndefined()
+    expect(counts.rounds).toBeGreaterThan(0)
+  },
+)

@@ -131,6 +131,15 @@ export const recoveryPlants: readonly Bug[] = [
     schedule: 'restart-unnoticed',
   },
   {
+    name: 'packets-of-a-former-admission',
+    seed: 3,
+    file: 'apps/node/src/machine/peers/peer-links.ts',
+    find: 'if (oldest < this.#joined) return false',
+    replace: '',
+    note: 'N5; needs a node that is admitted twice within the life of packets',
+    schedule: 'admitted-twice',
+  },
+  {
     name: 'newer-epoch-not-held',
     seed: 6,
     file: 'apps/node/src/machine/peers/peer-links.ts',

@@ -54,6 +54,7 @@ import { namesComeAndGo } from './load/names-come-and-go.ts'
 import { quietConversions, quietRanges, quietRings } from './load/quiet.ts'
 import { quietCrowd } from './load/quiet-crowd.ts'
 import { forPrograms } from './programs/for-programs.ts'
+import { admittedTwice } from './recovery/admitted-twice.ts'
 import { busyRecovery } from './recovery/busy-recovery.ts'
 import { linkLags } from './recovery/link-lags.ts'
 import { longSteps, longStepsInFaults } from './recovery/long-steps.ts'
@@ -213,8 +214,8 @@ export const schedules: readonly Schedule[] = [
   ...timeoutRaces,
 ]
 
-/** With the scripts that need programs, and one that takes minutes. */
-const all = [...schedules, ...forPrograms, manyMembers]
+/** With the scripts that only their names select. A longer list above would change the worlds of known seeds. */
+const all = [...schedules, ...forPrograms, manyMembers, admittedTwice]
 
 export function findSchedule(name: string): Schedule {
   const schedule = all.find((candidate) => candidate.name === name)

@@ -150,7 +150,8 @@ export class LockLayer {
       if (view === undefined || !this.reservations.mayInstall(view, now)) return
       this.#views.shift()
       const others = view.members.filter(({ node }) => node !== self)
-      this.links.install(others, view.epoch)
+      const joined = view.members.find(({ node }) => node === self)?.joined ?? 0
+      this.links.install(others, view.epoch, joined)
       this.reservations.install(view, now)
       const forLocks = toRecoveryView(view, self)
       this.#node.routes.install(view, now)

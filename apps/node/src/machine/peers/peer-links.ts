@@ -3,6 +3,8 @@
  *
  * - A link connects two incarnations in the installed view. A restarted node gets a new link, so it receives
  *   no message meant for its previous incarnation.
+ * - The cluster may evict an incarnation that has not heard of its admission, and admit it again. A link of
+ *   each admission counts from 1, so no link takes a message from before the admission of either end.
  * - A message from a newer epoch waits, with all messages behind it, because it may depend on a view that is
  *   not installed yet. It stays unacknowledged, so the peer's send window bounds the backlog.
  * - Messages also wait while the node has no lease, because it must not act on them.
@@ -17,6 +19,7 @@ export interface LinkPeer {
   readonly node: NodeName
   readonly id: NodeId
   readonly incarnation: Incarnation
+  readonly joined: Epoch
   readonly address: string
 }
 
@@ -46,12 +49,15 @@ export class PeerLinks {
   readonly #arrived = new Set<Entry>()
   readonly #congested = new Set<Entry>()
   #installed: Epoch = 0
+  /** The epoch of this node's admission. */
+  #joined: Epoch = 0
   /** The earliest deadline of any link. */
   #earliest: Instant | undefined
 
   /** Installs the peers of a new view, and drops the links to all other incarnations. */
-  install(peers: readonly LinkPeer[], epoch: Epoch): void {
+  install(peers: readonly LinkPeer[], epoch: Epoch, joined: Epoch): void {
     this.#installed = epoch
+    this.#joined = joined
     const staying = new Set(peers.map((peer) => peer.incarnation))
     for (const entry of [...this.#byIncarnation.values()]) {
       if (!staying.has(entry.peer.incarnation)) this.#forget(entry)
@@ -81,13 +87,22 @@ export class PeerLinks {
       entry.transfers.drop(1)
   }
 
-  receive(from: PacketSource, segment: LinkSegment, now: Instant): void {
+  /**
+   * Returns false for a segment of this node's earlier admission, after which the node must stop (N5). To drop the
+   * segment is not enough: a peer that has skipped the eviction still uses that link, and would resend it forever.
+   */
+  receive(from: PacketSource, segment: LinkSegment, now: Instant): boolean {
     const entry = this.#byIncarnation.get(from.incarnation)
-    if (entry === undefined || entry.peer.node !== from.node) return
+    if (entry === undefined || entry.peer.node !== from.node) return true
+    const oldest = segment.messages[0]?.epoch ?? Number.POSITIVE_INFINITY
+    if (oldest < this.#joined) return false
+    // That peer stops when it learns of its second admission.
+    if (oldest < entry.peer.joined) return true
     entry.link.receive(segment, now)
     if (entry.link.pending < CONGESTION_THRESHOLD) this.#congested.delete(entry)
     this.#touched.add(entry)
     this.#arrived.add(entry)
+    return true
   }
 
   reconnected(peer: PacketSource): void {

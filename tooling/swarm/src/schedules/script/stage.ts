@@ -208,7 +208,7 @@ function carries({ packet }: Flight<unknown>, kinds: readonly string[]): boolean
   return carried.packet.datagrams.some((datagram) => isOneOf(datagram, kinds))
 }
 
-function hasLink({ packet }: Flight<unknown>): boolean {
+export function hasLink({ packet }: Flight<unknown>): boolean {
   const carried = packet as Carried
   return carried.kind === 'value' && carried.packet.link !== undefined
 }

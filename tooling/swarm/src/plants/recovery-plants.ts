@@ -127,6 +127,13 @@ export const recoveryPlants: readonly Bug[] = [
     file: 'apps/node/src/machine/node-machine.ts',
     find: ' || packet.to !== this.#parts.self.incarnation) return',
     replace: ') return',
+    also: [
+      {
+        file: 'apps/node/src/machine/peers/peer-links.ts',
+        find: 'if (oldest < this.#joined) return false',
+        replace: '',
+      },
+    ],
     note: 'needs a node that restarts within the life of packets',
     schedule: 'restart-unnoticed',
   },

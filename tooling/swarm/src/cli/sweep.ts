@@ -1,10 +1,8 @@
-import { drawOptions } from '../draw/draw-options.ts'
 import { addCounts, createCounts } from '../world/counts.ts'
 import { type Arguments, forcedBy, forcedText } from './args.ts'
 import { playSeeds } from './pool.ts'
 import { createProgress } from './progress.ts'
 import { findCoverageGaps, reportLines } from './report.ts'
-import { showOptions } from './shown-options.ts'
 import type { FromWorker } from './worker-messages.ts'
 
 type Played = Extract<FromWorker, { kind: 'played' }>
@@ -54,9 +52,9 @@ export async function sweep(options: Arguments): Promise<number> {
   return failures.length === 0 && idleness.length === 0 ? 0 : 1
 }
 
-function showFailure({ seed, failure }: Played, options: Arguments): void {
+function showFailure({ seed, failure, world }: Played, options: Arguments): void {
   if (failure === undefined) return
   console.log(`seed ${seed} violates ${failure.checker}: ${failure.sentence}`)
-  for (const line of showOptions(drawOptions(seed, forcedBy(options)))) console.log(`  ${line}`)
+  for (const line of world) console.log(`  ${line}`)
   console.log(`  replay: pnpm swarm --seed ${seed}${forcedText(options)} --trace\n`)
 }

@@ -16,4 +16,6 @@ export type FromWorker =
       /** CPU time, not wall-clock time. */
       readonly cpuMs: number
       readonly failure: { readonly checker: string; readonly sentence: string } | undefined
+      /** Describes a failing world, with the changes that its script has made to the drawn options. */
+      readonly world: readonly string[]
     }

@@ -2,6 +2,7 @@
 import { plantBug } from '../plants/plant-bug.ts'
 import { findPlant } from '../plants/plants.ts'
 import { replaceSystem } from '../programs/replace-system.ts'
+import { showOptions } from './shown-options.ts'
 import type { FromWorker, ToWorker } from './worker-messages.ts'
 
 replaceSystem()
@@ -17,10 +18,11 @@ function send(message: FromWorker): void {
 
 process.on('message', async ({ seed, forced }: ToWorker) => {
   const before = process.cpuUsage()
-  const { counts, digest, failure } = await runSeed(seed, forced)
+  const { options, counts, digest, failure } = await runSeed(seed, forced)
   const { user, system } = process.cpuUsage(before)
   const summary = failure && { checker: failure.checker, sentence: failure.sentence }
   const cpuMs = (user + system) / 1_000
-  send({ kind: 'played', seed, counts, digest, cpuMs, failure: summary })
+  const world = failure === undefined ? [] : showOptions(options)
+  send({ kind: 'played', seed, counts, digest, cpuMs, failure: summary, world })
 })
 send({ kind: 'ready' })

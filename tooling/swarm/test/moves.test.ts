@@ -33,6 +33,7 @@ test.each([
   ['a slow node falls twenty views behind', 69_210_226],
   ["late packets of a node's first admission arrive after its second", 87_008_692],
   ['a client unlocks between two stalls, and keeps its session', 87_008_060],
+  ['the unlock of a parent overtakes that of its subtree', 89_008_700],
 ])('a world is clean in which %s', async (_, seed) => {
   expect((await runSeed(seed)).failure).toBeUndefined()
 })

@@ -15,9 +15,15 @@ interface LockRecord {
   isRevoked?: true
 }
 
+interface OpenUnlock {
+  readonly subtree: UnlockCall['subtree']
+  /** The locks that the call ends unless it is refused. */
+  readonly ending: readonly number[]
+}
+
 interface SessionRecord {
   readonly locks: Map<number, LockRecord>
-  readonly unlocks: Map<number, UnlockCall>
+  readonly unlocks: Map<number, OpenUnlock>
 }
 
 /**
@@ -53,7 +59,7 @@ export function createTrees(): Checker {
         const gone = unlock.subtree === 'below' ? [...also] : [lock, ...also]
         checkUnlocked(locks, gone, `session ${session} of ${process.node} unlocked lock ${lock}`)
       } else if (record !== undefined && record.isRevoked !== true) {
-        record.leaving = [...unlocks.values()].some((one) => one.lock === lock)
+        record.leaving = [...unlocks.values()].some(({ ending }) => ending.includes(lock))
       }
     },
     onEnd: ({ process }) => void sessions.delete(process.incarnation),
@@ -114,9 +120,9 @@ function checkGrant(locks: ReadonlyMap<number, LockRecord>, lock: number, who: s
 }
 
 function noteUnlock({ locks, unlocks }: SessionRecord, call: UnlockCall): void {
-  unlocks.set(call.call, call)
   const ending = call.subtree === undefined ? [] : descendantsOf(locks, call.lock)
   if (call.subtree !== 'below') ending.push(call.lock)
+  unlocks.set(call.call, { subtree: call.subtree, ending })
   for (const number of ending) mark(locks, number)
 }
 

@@ -44,6 +44,33 @@ describe('trees', () => {
     hear(checker, { kind: 'completion', call: 3, lock: 1, outcome: 'unlocked', also: [2] })
   })
 
+  describe('after the unlock of a child is refused', () => {
+    const refused = { kind: 'completion', call: 4, lock: 2, outcome: 'refused' } as const
+    const parentGoes = { kind: 'completion', call: 6, lock: 1, outcome: 'unlocked' } as const
+
+    function withUnlockBelow(top: number): Checker {
+      const checker = createTrees()
+      request(checker, 1)
+      request(checker, 2, 1)
+      request(checker, 3, 2)
+      call(checker, { kind: 'unlock', call: 4, lock: 2 })
+      call(checker, { kind: 'unlock', call: 5, lock: top, subtree: 'below' })
+      call(checker, { kind: 'unlock', call: 6, lock: 1 })
+      hear(checker, refused)
+      return checker
+    }
+
+    test('its parent may go if the open unlock of a subtree includes the child', () => {
+      const checker = withUnlockBelow(1)
+      expect(() => hear(checker, parentGoes)).not.toThrow()
+    })
+
+    test('its parent may not go if that unlock leaves the child', () => {
+      const checker = withUnlockBelow(2)
+      expect(() => hear(checker, parentGoes)).toThrow(/lock 2 was below/)
+    })
+  })
+
   test('a copy below nothing is a violation, an orphan may have an adopter above it', () => {
     const copy = { session: 1, lock: 2, mode: 'PR', range: undefined, owner: undefined } as const
     const child = { ...copy, resource: 'a/r/s', above: 'a/r', orphan: true, unlocking: false }

@@ -13,7 +13,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'killed-agent-frees-at-once',
-    seed: 12,
+    seed: 37,
     file: 'packages/client/src/cluster/connect.ts',
     find: '{ ...options, outliveMs: OUTLIVE_MS }',
     replace: 'options',
@@ -37,7 +37,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'agent-confirms-a-shorter-promise',
-    seed: 66,
+    seed: 127,
     file: `${rules}/gate.ts`,
     find: 'staleUntil > trustedUntil ? Math.max(doubtUntil, staleUntil) : doubtUntil',
     replace: 'doubtUntil',
@@ -45,7 +45,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'agent-waits-for-a-frozen-program',
-    seed: 54,
+    seed: 12,
     file: `${rules}/agent-machine.ts`,
     find: 'if (!this.#holds) return undefined',
     replace: 'return undefined',
@@ -65,7 +65,7 @@ const bugs: readonly Bug[] = [
     find: '() => this.#onLost(signal.reason)',
     replace: '() => undefined',
     note: 'a program goes on with a term, a slot or a job that was revoked',
-    seed: 72,
+    seed: 54,
   },
 ]
 

@@ -15,7 +15,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'first-branch-overtakes',
-    seed: 18,
+    seed: 17,
     file: branches,
     find: 'ledger.calls.each()',
     replace: '[]',
@@ -23,7 +23,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'branch-overtakes-conversion',
-    seed: 11,
+    seed: 2,
     file: order,
     find: 'if (converter === sender)',
     replace: 'if (true)',
@@ -46,7 +46,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'branches-outlive-the-first',
-    seed: 5,
+    seed: 3,
     file: branches,
     find: 'one.stop(primary.ended)',
     replace: 'void one',
@@ -54,7 +54,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'idle-first-session-gives-up',
-    seed: 6,
+    seed: 10,
     file: 'packages/session/src/route/failover.ts',
     find: ' && this.#options.isRelied?.() !== true',
     replace: '',
@@ -63,7 +63,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'branch-takes-short-lease',
-    seed: 19,
+    seed: 80,
     file: branches,
     find: 'return canFailOver ? session : primary',
     replace: 'return session',

@@ -50,7 +50,6 @@ export const clientPlants: readonly Bug[] = [
   },
   {
     name: 'pong-from-before-the-jump',
-    seed: 42,
     file: lease,
     find: 'askedAt - lostMs',
     replace: 'askedAt',

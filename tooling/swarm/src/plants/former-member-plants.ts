@@ -159,7 +159,7 @@ export const formerMemberPlants: readonly Bug[] = [
   },
   {
     name: 'former-wait-across-records',
-    seed: 5,
+    seed: 3,
     file: `${folder}/register/record-watch.ts`,
     find: 'last.key === key && ',
     replace: '',

@@ -66,7 +66,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'discarded-lock-hears-late',
-    seed: 95,
+    seed: 162,
     file: 'packages/session/src/machine/discards.ts',
     find: "state === 'held'",
     replace: 'false',
@@ -100,7 +100,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'old-news-of-the-thread',
-    seed: 13,
+    seed: 69,
     file: 'packages/client/src/connection/thread/threaded-port.ts',
     find: 'now - (sharedNow() - update.at)',
     replace: 'now',
@@ -125,7 +125,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'shortcut-lock-unknown',
-    seed: 6,
+    seed: 39,
     file: 'packages/client/src/session/session-driver.ts',
     find: 'this.machine.hold(request.lock, listener)',
     replace: '',
@@ -152,7 +152,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'task-is-whole-program',
-    seed: 1,
+    seed: 3,
     file: 'packages/client/src/session/running-tasks.ts',
     find: 'this.#tagged.get(tag) ?? []',
     replace: '[...this.#tagged.values()]',
@@ -161,7 +161,6 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'task-without-context',
-    seed: 2,
     file: 'packages/client/src/session/running-tasks.ts',
     find: 'tasks.push(scope)',
     replace: 'break',
@@ -170,7 +169,6 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'task-inferred-at-once',
-    seed: 2,
     file: 'packages/client/src/session/running-tasks.ts',
     find: 'INFER_AFTER_MS = 30_000',
     replace: 'INFER_AFTER_MS = 0',
@@ -179,7 +177,6 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'task-victim-bystander',
-    seed: 6,
     file: 'packages/lock-engine/src/deadlock/task-edges.ts',
     find: 'withInferred && at < proven',
     replace: 'false',
@@ -188,7 +185,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'task-reported-once',
-    seed: 68_000_005,
+    seed: 6,
     file: 'packages/client/src/session/task-reporter.ts',
     find: 'this.#polls % POLLS_PER_REPEAT === 0',
     replace: 'false',

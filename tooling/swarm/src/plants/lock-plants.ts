@@ -66,7 +66,7 @@ export const lockPlants: readonly Bug[] = [
   },
   {
     name: 'no-pass-after-down-conversion',
-    seed: 18,
+    seed: 8,
     file: 'packages/lock-engine/src/master/operations.ts',
     find: '  placeGranted(master, copy, wanted.mode, wanted.range)\n  pass(master, resource, [range])\n',
     replace: '  placeGranted(master, copy, wanted.mode, wanted.range)\n',
@@ -156,7 +156,7 @@ export const lockPlants: readonly Bug[] = [
   },
   {
     name: 'directory-answers-too-early',
-    seed: 4,
+    seed: 7,
     file: 'packages/lock-engine/src/directory/directory.ts',
     find: 'else if (this.isOpen(key)) this.#appoint',
     replace: 'else if (key !== undefined) this.#appoint',

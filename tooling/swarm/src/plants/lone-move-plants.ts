@@ -17,6 +17,7 @@ export const loneMovePlants: readonly Bug[] = [
     replace: 'if (masters',
     note: 'E5: a claim becomes a lone lock beside other locks on its name',
     schedule: 'lone-one-node-fails',
+    seed: 166,
   },
   {
     name: 'halves-freed-at-install',

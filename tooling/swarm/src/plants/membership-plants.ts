@@ -58,7 +58,7 @@ export const membershipPlants: readonly Bug[] = [
   },
   {
     name: 'half-of-the-votes',
-    seed: 59,
+    seed: 171,
     file: 'packages/membership/src/model/quorum.ts',
     find: 'if (2 * votes === total) return winsTie(electorate, present)',
     replace: 'if (2 * votes === total) return true',

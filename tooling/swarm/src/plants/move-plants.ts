@@ -11,7 +11,7 @@ const masterRoutes = 'packages/lock-engine/src/master/routes.ts'
 export const movePlants: readonly Bug[] = [
   {
     name: 'loop-bridges-a-gap',
-    seed: 32,
+    seed: 219,
     file: 'packages/session/src/route/failover.ts',
     find: 'now < this.conn.lease.until || this.ledger.isEmpty',
     replace: 'now < this.conn.lease.until || this.ledger.isEmpty || this.isBlocked',
@@ -81,7 +81,7 @@ export const movePlants: readonly Bug[] = [
   },
   {
     name: 'forgotten-route-awaited',
-    seed: 4,
+    seed: 3,
     file: routes,
     find: '    this.table.delete(route)\n    this.#onFinished(route)\n',
     replace: '    this.table.delete(route)\n    this.#answerDue(route.id)\n',

@@ -84,7 +84,7 @@ export const recoveryPlants: readonly Bug[] = [
   },
   {
     name: 'view-skipped-during-a-step',
-    seed: 29,
+    seed: 19,
     file: 'apps/node/src/machine/locks/lock-layer.ts',
     find: 'this.#views.push(view)',
     replace: 'if (!this.recovery.isBusy()) this.#views.push(view)',
@@ -148,7 +148,7 @@ export const recoveryPlants: readonly Bug[] = [
   },
   {
     name: 'newer-epoch-not-held',
-    seed: 6,
+    seed: 2,
     file: 'apps/node/src/machine/peers/peer-links.ts',
     find: 'first !== undefined && first.epoch <= this.#installed',
     replace: 'first !== undefined',

@@ -21,7 +21,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'reservation-on-one-member',
-    seed: 14,
+    seed: 23,
     file: 'apps/node/src/machine/reservations/primary.ts',
     find: 'Math.min(...this.#applied.values())',
     replace: 'Math.max(...this.#applied.values())',
@@ -39,7 +39,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'reservation-not-stored',
-    seed: 9,
+    seed: 7,
     file: 'apps/node/src/machine/reservations/primary.ts',
     find: '!needsStore || serial <= this.#stored',
     replace: 'true',
@@ -88,7 +88,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'every-nonce-wins',
-    seed: 113,
+    seed: 206,
     file: 'apps/node/src/machine/reservations/primary.ts',
     find: "nonce === given ? 'done' : 'gone'",
     replace: "'done'",
@@ -121,7 +121,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'table-version-falls',
-    seed: 7,
+    seed: 14,
     file: `${attachment}/table-requests.ts`,
     find: '!precedes(source, head.fence)',
     replace: 'true',

@@ -25,6 +25,7 @@ const bugs: readonly Bug[] = [
     find: "this.#session.pass({ kind: 'cancel', call: OWN_CANCEL, lock })",
     replace: '',
     note: 'a waiting call is granted after its user has lost the lockspace',
+    seed: 10,
   },
   {
     name: 'giving-up-is-forbidden',

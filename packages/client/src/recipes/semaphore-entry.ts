@@ -9,7 +9,7 @@
 
 import { randomInt } from 'node:crypto'
 import { endOf, isSameRange, permitTurn, startOf } from '@holdfast/lock-engine/internal'
-import type { WaitOptions } from '../base/deadline.ts'
+import { TIME_IS_UP, type WaitOptions } from '../base/deadline.ts'
 import { abortWith, eitherSignal } from '../base/on-abort.ts'
 import type { Lock } from '../lock/lock.ts'
 import { derivedName } from './derived-name.ts'
@@ -17,8 +17,8 @@ import { releaseAll, type Slots } from './semaphore-slots.ts'
 
 /** Cancels a request. No caller sees it, and the default reason would cost a stack trace. */
 const NOT_NEEDED = new Error('the semaphore no longer needs this lock')
-/** A slot too many may turn another caller away. So the batches grow only after so many busy slots. */
-const EXACT_TRIES = 4
+/** No batch grows before so many slots were busy. */
+const EXACT_TRIES = 16
 const BATCH_GROWTH = 4
 
 /** What a caller holds inside the semaphore. */
@@ -52,7 +52,7 @@ export class Entry {
       if (isSameRange(permit.range, permitTurn))
         await this.#tryPermits(this.#weight).finally(() => permit.release())
       else this.#add(permit)
-      await this.#takeFree()
+      await this.#takeFree(mayWait)
       if (this.#missing > 0 && mayWait) await this.#waitForRest()
       return this.#missing > 0 ? undefined : this.#admit()
     } finally {
@@ -82,10 +82,9 @@ export class Entry {
     }
   }
 
-  async #takeFree(): Promise<void> {
+  async #takeFree(mayWait: boolean): Promise<void> {
     while (this.#missing > 0) {
-      const { length } = this.#busy
-      const batch = Math.max(this.#missing, length < EXACT_TRIES ? 0 : BATCH_GROWTH * length)
+      const batch = this.#batchSize(mayWait)
       const permits = this.#permits.size
       if (this.#untried.length === 0) await this.#tryPermits(Math.min(batch, this.#unknown))
       // After the loss of a permit, a new one may name a slot that was tried.
@@ -93,6 +92,14 @@ export class Entry {
       const limits = this.#timeLeft()
       await settleAll(this.#untried.splice(0, batch).map((slot) => this.#trySlot(slot, limits)))
     }
+  }
+
+  /** Invariant: while it has time, a caller that only tries takes no slot too many, which would turn another away. */
+  #batchSize(mayWait: boolean): number {
+    const { length } = this.#busy
+    if (length < EXACT_TRIES) return this.#missing
+    const hasTime = (this.#timeLeft().timeoutMs ?? Infinity) > TIME_IS_UP
+    return !mayWait && hasTime ? this.#missing : Math.max(this.#missing, BATCH_GROWTH * length)
   }
 
   #tryPermits(count: number): Promise<void> {

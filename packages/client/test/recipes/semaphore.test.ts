@@ -168,6 +168,32 @@ test.each([false, true])(
   },
 )
 
+test.each([false, true])(
+  'a caller that only tries asks for no slot too many, until its time is up (old master: %s)',
+  async (isOld) => {
+    const { node, space } = await programs(2)
+    node.isOld = isOld
+    await Promise.all(times(40, (at) => space(0).acquire(`x/${at + 1}`)))
+    const own = space(1)
+    const tryAcquire = own.tryAcquire.bind(own)
+    let [open, most] = [0, 0]
+    own.tryAcquire = (...given) => {
+      open += 1
+      most = Math.max(most, open)
+      return tryAcquire(...given).finally(() => (open -= 1))
+    }
+    const mostAtOnce = async (size: number, options) => {
+      most = 0
+      expect(await semaphore(own, 'x', { slots: size }).tryAcquire(options)).toBeUndefined()
+      return most
+    }
+    expect(await mostAtOnce(40, {})).toBe(1)
+    expect(await mostAtOnce(40, { weight: 2 })).toBe(2)
+    expect(await mostAtOnce(16, { timeoutMs: 0 })).toBe(1)
+    expect(await mostAtOnce(40, { timeoutMs: 0 })).toBeGreaterThan(16)
+  },
+)
+
 test('a list of locks shows its size, its use and its waiting callers', async () => {
   const { node, of, space } = await programs(2)
   await using operator = await node.connect()

@@ -11,7 +11,7 @@ import type { Observation, RivalCommand } from '../client/rival.ts'
 import { FAULT_DURATION_MS, isWhole, prove } from '../faults/testbed.ts'
 import { now } from '../history/event.ts'
 import type { Port } from '../network/switch.ts'
-import { hostOf, LOOPBACK_URL, type Member, urlOf } from '../processes/node-set.ts'
+import { hostOf, LOOPBACK_URL, type Member, type NodeSet, urlOf } from '../processes/node-set.ts'
 import { type StartedCluster, startCluster } from './start-cluster.ts'
 import { PERIODS_MS, phaseOf, type Round } from './trial-rounds.ts'
 
@@ -124,8 +124,18 @@ async function partitionNode({ nodeSet, network, n1, n2 }: Scene): Promise<numbe
 }
 
 export async function awaitWhole({ nodeSet }: StartedCluster): Promise<void> {
-  const isHealthy = await pollUntil(() => isWhole(nodeSet), POLL_MS.cluster)
+  const isSettled = async (): Promise<boolean> =>
+    (await isWhole(nodeSet)) && (await mayAllMaster(nodeSet))
+  const isHealthy = await pollUntil(isSettled, POLL_MS.cluster)
   if (!isHealthy) throw new Error(`the cluster was not whole after ${WITHIN_MS / 1_000} s`)
+}
+
+/** A node that joins a running cluster masters nothing until the next view. */
+async function mayAllMaster({ members, ask }: NodeSet): Promise<boolean> {
+  const view = await ask(members[0] as Member)
+  if (view?.active !== true) return false
+  const joiners = view.members.filter(({ joined }) => joined === view.epoch)
+  return joiners.length === 0 || joiners.length === view.members.length
 }
 
 async function isGranted(rival: Rival): Promise<boolean> {

@@ -46,7 +46,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'branches-outlive-the-first',
-    seed: 3,
+    seed: 6,
     file: branches,
     find: 'one.stop(primary.ended)',
     replace: 'void one',

@@ -14,9 +14,14 @@ const askAll = async ({ ask }, command: string, words: string[]): Promise<string
   (await ask(`${command} ${words.join(' ')}`)).split(' ')
 const expectAll = async (answers: Promise<string[]>, answer: string) =>
   expect(new Set(await answers)).toEqual(new Set([answer]))
-/** To files and sockets. */
-const bytesOfProcess = (pid: number) =>
-  Number(/wchar: (\d+)/.exec(readFileSync(`/proc/${pid}/io`, 'utf8'))[1])
+/**
+ * To files and sockets. Each wake-up of an event loop also writes 8 bytes, to an eventfd, and on a busy machine
+ * one garbage collection can cause a thousand. So 8 bytes of each write do not count.
+ */
+function bytesOfProcess(pid: number) {
+  const io = readFileSync(`/proc/${pid}/io`, 'utf8')
+  return Number(/wchar: (\d+)/.exec(io)[1]) - 8 * Number(/syscw: (\d+)/.exec(io)[1])
+}
 
 async function leastPrivileged(connections = -1) {
   const { port, sql } = await startPostgres()

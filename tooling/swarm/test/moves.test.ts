@@ -34,6 +34,7 @@ test.each([
   ["late packets of a node's first admission arrive after its second", 87_008_692],
   ['a client unlocks between two stalls, and keeps its session', 87_008_060],
   ['the unlock of a parent overtakes that of its subtree', 89_008_700],
+  ['a master refuses the reclaim of a parent, and accepts that of its child', 91_000_295],
 ])('a world is clean in which %s', async (_, seed) => {
   expect((await runSeed(seed)).failure).toBeUndefined()
 })

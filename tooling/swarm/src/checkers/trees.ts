@@ -1,11 +1,13 @@
 import type { Incarnation } from '@holdfast/primitives'
-import type { SessionCall } from '@holdfast/session'
+import type { SessionCall, SessionEvent } from '@holdfast/session'
 import { DefaultMap } from '../base/default-map.ts'
+import type { CopyFact } from '../base/facts.ts'
 import { type Checker, Violation } from './checker.ts'
 
 const NAME = 'trees'
 
 type UnlockCall = Extract<SessionCall, { readonly kind: 'unlock' }>
+type Completion = Extract<SessionEvent, { readonly kind: 'completion' }>
 
 interface LockRecord {
   readonly parent: number | undefined
@@ -24,6 +26,8 @@ interface OpenUnlock {
 interface SessionRecord {
   readonly locks: Map<number, LockRecord>
   readonly unlocks: Map<number, OpenUnlock>
+  /** A refused failover leaves the locks that a master has not accepted without a mode, so the tables omit them. */
+  isRefused?: true
 }
 
 /**
@@ -43,40 +47,51 @@ export function createTrees(): Checker {
     onCall: ({ process, session, call }) =>
       noteCall(sessions.of(process.incarnation).of(session), call),
     onEvent({ process, session, event }) {
-      const { locks, unlocks } = sessions.of(process.incarnation).of(session)
-
-      if (event.kind !== 'completion') return
-      const { outcome, lock, call, also = [] } = event
-      const record = locks.get(lock)
-      const unlock = unlocks.get(call)
-      if (outcome === 'granted' && record !== undefined) {
-        record.granted = true
-        checkGrant(locks, lock, `session ${session} of ${process.node}`)
-      }
-      if (unlock === undefined) return
-      unlocks.delete(call)
-      if (outcome === 'unlocked') {
-        const gone = unlock.subtree === 'below' ? [...also] : [lock, ...also]
-        checkUnlocked(locks, gone, `session ${session} of ${process.node} unlocked lock ${lock}`)
-      } else if (record !== undefined && record.isRevoked !== true) {
-        record.leaving = [...unlocks.values()].some(({ ending }) => ending.includes(lock))
-      }
+      const record = sessions.of(process.incarnation).of(session)
+      if (event.kind === 'closed' && event.reason === 'refused') record.isRefused = true
+      if (event.kind === 'completion')
+        noteCompletion(record, event, `session ${session} of ${process.node}`)
     },
     onEnd: ({ process }) => void sessions.delete(process.incarnation),
     onTables({ tables }) {
       for (const { process, copies } of tables) {
-        const known = new Set(copies.map(({ session, resource }) => `${session} ${resource}`))
-        for (const { session, resource, above, lock, orphan, unlocking } of copies) {
-          // An orphan's parent lock may already have been adopted.
-          if (orphan || unlocking || above === undefined) continue
-          if (known.has(`${session} ${above}`)) continue
-          throw new Violation(
-            NAME,
-            `${process.node} has lock ${lock} of session ${session} on ${resource} and none on ${above}`,
-          )
-        }
+        const own = sessions.of(process.incarnation)
+        const copy = withoutParent(copies).find(({ session }) => !own.of(session).isRefused)
+        if (copy === undefined) continue
+        const { session, resource, above, lock } = copy
+        throw new Violation(
+          NAME,
+          `${process.node} has lock ${lock} of session ${session} on ${resource} and none on ${above}`,
+        )
       }
     },
+  }
+}
+
+function withoutParent(copies: readonly CopyFact[]): readonly CopyFact[] {
+  const known = new Set(copies.map(({ session, resource }) => `${session} ${resource}`))
+  // An orphan's parent lock may already have been adopted.
+  return copies.filter(
+    ({ session, above, orphan, unlocking }) =>
+      !orphan && !unlocking && above !== undefined && !known.has(`${session} ${above}`),
+  )
+}
+
+function noteCompletion({ locks, unlocks }: SessionRecord, event: Completion, who: string): void {
+  const { outcome, lock, call, also = [] } = event
+  const record = locks.get(lock)
+  const unlock = unlocks.get(call)
+  if (outcome === 'granted' && record !== undefined) {
+    record.granted = true
+    checkGrant(locks, lock, who)
+  }
+  if (unlock === undefined) return
+  unlocks.delete(call)
+  if (outcome === 'unlocked') {
+    const gone = unlock.subtree === 'below' ? [...also] : [lock, ...also]
+    checkUnlocked(locks, gone, `${who} unlocked lock ${lock}`)
+  } else if (record !== undefined && record.isRevoked !== true) {
+    record.leaving = [...unlocks.values()].some(({ ending }) => ending.includes(lock))
   }
 }
 

@@ -79,6 +79,17 @@ describe('trees', () => {
     const tables = [{ process: n1, copies: [{ ...child, orphan: false }] }]
     expect(() => checker.onTables?.({ tables })).toThrow(/none on a\/r/)
   })
+
+  test('only a session whose failover was refused may lack a parent in the tables', () => {
+    const child = { lock: 2, mode: 'NL', resource: 'a/r/s', above: 'a/r' } as const
+    const checker = createTrees()
+    const check = (session: number) => () =>
+      checker.onTables?.({ tables: [{ process: n1, copies: [{ ...child, session }] }] })
+    hear(checker, { kind: 'closed', reason: 'refused', detail: 'no master has lock 1' }, 100, 1)
+    hear(checker, { kind: 'closed', reason: 'asked' }, 100, 2)
+    expect(check(1)).not.toThrow()
+    expect(check(2)).toThrow(/none on a\/r/)
+  })
 })
 
 describe('one-completion', () => {

@@ -1,7 +1,7 @@
 /** Leaving a lockspace, with each force, and what remains on the node. */
 import { describe, expect, test } from 'vitest'
 import type { LockMode } from '../src/model/messages.ts'
-import { World } from './harness/world.ts'
+import { type Held, type Session, World } from './harness/world.ts'
 import { type Force, internalLocks, leave, masteredBy3, open, openAt } from './spaces/calls.ts'
 
 const forces = ['unused', 'idle', 'discard'] as const
@@ -49,6 +49,46 @@ describe('force', () => {
       'hard is no way to leave a lockspace: there are unused, idle and discard',
     )
   })
+})
+
+describe('an answer that arrives between the turns of a forced leave', () => {
+  const noQueue = true
+  test.each<[string, (world: World, session: Session) => Held]>([
+    ['a cancel', (world, session) => waitFor(world, world.request(session, 'taken', 'EX'))],
+    ['a grant', (world, session) => world.request(session, 'taken', 'CR')],
+    ['a denial', (world, session) => world.request(session, 'taken', 'EX', { noQueue })],
+    [
+      'the cancel of a conversion',
+      (world, session) => {
+        const held = world.hold(session, 'taken', 'NL')
+        world.convert(held, 'EX')
+        return waitFor(world, held)
+      },
+    ],
+  ])('%s: the call is lost, and its cancel finds nothing', (_what, ask) => {
+    const world = new World({ nodes: 2, limits: { portion: 1 } })
+    world.hold(world.session(2), 'taken', 'PR')
+    const session = world.session(1)
+    open(world, session)
+    for (let at = 0; at < 20; at += 1) world.hold(session, `idle ${at}`, 'NL')
+    const held = ask(world, session)
+    const before = held.completions.length
+    world.cancel(held)
+    const left = leave(world, session, 'discard')
+    while (!session.events.some(({ kind }) => kind === 'lost')) world.cluster.goOn(session.process)
+    expect(held.completions).toHaveLength(before)
+    world.pass(100)
+    expect(held.completions.slice(before).map(({ outcome, mode }) => [outcome, mode])).toEqual([
+      ['lost', undefined],
+      ['nothing-to-cancel', undefined],
+    ])
+    expect([left().said, world.node(1).engine.held()]).toEqual(['left', []])
+  })
+
+  function waitFor(world: World, held: Held): Held {
+    world.settle()
+    return held
+  }
 })
 
 describe('who leaves', () => {

@@ -68,9 +68,14 @@ export function endPending(
   lock.pending = undefined
   lock.demoted = false
   if (pending.call === undefined) return
+  if (pending.isLost === true) {
+    // Whatever the master has answered, the session learns of no grant, and its cancel has had no effect.
+    complete(engine, lock, { call: pending.call, outcome: 'lost' }, true)
+    endCancel(engine, lock, 'nothing-to-cancel', true)
+    return
+  }
   const allDetails = withNoted(engine, lock, pending, demoted ? { ...details, demoted } : details)
-  if (pending.isLost === true) complete(engine, lock, { call: pending.call, outcome: 'lost' }, true)
-  else complete(engine, lock, { call: pending.call, outcome, details: allDetails })
+  complete(engine, lock, { call: pending.call, outcome, details: allDetails })
 }
 
 /**
@@ -94,13 +99,18 @@ function withNoted(
  * A session's cancel may have been merged into one that a timeout started. The call then ends `timed-out`,
  * and the cancel `nothing-to-cancel`.
  */
-export function endCancel(engine: Services, lock: HeldLock, outcome: Outcome): void {
+export function endCancel(
+  engine: Services,
+  lock: HeldLock,
+  outcome: Outcome,
+  isOver = false,
+): void {
   const { cancel } = lock
   if (cancel === undefined) return
   lock.cancel = undefined
   const { call, group } = cancel
   const ownOutcome = cancel.outcome === 'timed-out' ? 'nothing-to-cancel' : outcome
-  if (call !== undefined) complete(engine, lock, { call, outcome: ownOutcome })
+  if (call !== undefined) complete(engine, lock, { call, outcome: ownOutcome }, isOver)
   if (group !== undefined) countInGroup(engine, group, lock, outcome === 'cancelled')
 }
 

@@ -85,6 +85,38 @@ test('an old read just before the admission leaves no wrong secret', async () =>
   expect(secrets).toEqual([founder.secret(), founder.secret()])
 })
 
+test('failed attempts to bootstrap do not make a process forget the secret of its cluster', async () => {
+  const records = new Map()
+  const founder = await openRegister(inMemory(records), 'shop')
+  await founder.answer(write(undefined, recordOf('present', 's1')))
+  const store = inMemory(records)
+  const newcomer = await openRegister(store, 'shop')
+  const outage = vi.spyOn(store, 'swap').mockRejectedValue(new Error('the store is away'))
+  for (let attempt = 0; attempt < 50; attempt += 1)
+    await newcomer.answer(write('s1', recordOf(`attempt ${attempt}`, 'lost')))
+  expect(outage).toHaveBeenCalledTimes(50)
+  outage.mockRestore()
+  const seat = { clusterId: 'present', era: 1 }
+  await newcomer.answer({ ...write('s1', recordOf('present', 's2')), seat })
+  const secrets = [newcomer.secret(), JSON.parse(records.get('shop').text).secret]
+  expect(secrets).toEqual([founder.secret(), founder.secret()])
+})
+
+test('a member keeps its secret when its earlier attempt to bootstrap is acknowledged late', async () => {
+  const records = new Map()
+  const founder = await openRegister(inMemory(records), 'shop')
+  await founder.answer(write(undefined, recordOf('present', 's1')))
+  const store = inMemory(records)
+  const newcomer = await openRegister(store, 'shop')
+  const acknowledged = Promise.withResolvers<boolean>()
+  vi.spyOn(store, 'swap').mockReturnValueOnce(acknowledged.promise)
+  const attempt = newcomer.answer(write('s1', recordOf('overwritten', 's2')))
+  await newcomer.answer(request({ seat: { clusterId: 'present', era: 1 } }))
+  acknowledged.resolve(true)
+  expect(await attempt).toMatchObject({ outcome: 'swapped' })
+  expect(newcomer.secret()).toBe(founder.secret())
+})
+
 test('a record that was written under another address is foreign', async () => {
   const records = new Map()
   const at = (place) => openRegister({ ...inMemory(records), place: () => place }, 'shop')

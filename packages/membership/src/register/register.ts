@@ -178,7 +178,7 @@ export class RegisterCore {
     const expected = swap.expected ?? this.#journalStamp
     if (!(yield* call('swap', this.#cluster, expected, { stamp, text, ...condition })))
       return undefined
-    this.#secrets.choose(clusterId)
+    if (!this.#isMember) this.#secrets.adopt(clusterId, secret)
     return swap.next
   }
 

@@ -20,17 +20,20 @@ export class Secrets {
     this.present = generate()
   }
 
-  /** The secret for a record of that cluster. Generates one for a new id, which happens only at bootstrap. */
+  /**
+   * The secret for a record of that cluster. Generates one for a new id, which happens only at bootstrap. That one
+   * is not kept yet: each attempt has another id, so an outage would push out the secret of the running cluster.
+   */
   of(clusterId: string): string {
-    return this.#keep(clusterId, this.#byCluster.get(clusterId) ?? this.#generate())
+    return this.#byCluster.get(clusterId) ?? this.#generate()
   }
 
-  /** Call this when this process is a member of that cluster, or has written its record. */
+  /** Call this when this process is a member of that cluster. */
   choose(clusterId: string): void {
-    if (this.#byCluster.has(clusterId)) this.present = this.of(clusterId)
+    if (this.#byCluster.has(clusterId)) this.present = this.#keep(clusterId, this.of(clusterId))
   }
 
-  /** Call this with each record that a non-member reads. */
+  /** Call this with each record that a non-member reads or has written. */
   adopt(clusterId: string, secret: unknown): void {
     if (typeof secret === 'string' && /^[\w-]{43}$/.test(secret))
       this.present = this.#keep(clusterId, secret)

@@ -189,7 +189,7 @@ export const registerPlants: readonly Bug[] = [
     name: 'founder-keeps-its-secret',
     seed: 7,
     file: `${folder}/register/register.ts`,
-    find: 'this.#secrets.choose(clusterId)',
+    find: 'if (!this.#isMember) this.#secrets.adopt(clusterId, secret)',
     replace: '',
     note: 'a node bootstraps a cluster, and does not use its secret',
     schedule: 'odd-hosts',

@@ -23,6 +23,8 @@ interface Process {
   readonly host: SimHost
   readonly register: RegisterCore
   readonly isOnLoopback: boolean
+  /** The cluster in which it was a member at its latest request. */
+  clusterId?: string | undefined
 }
 
 /** How far the clocks of two pods are apart. */
@@ -68,6 +70,7 @@ export class Registers {
   serve(node: WorldNode, request: RegisterRequest): void {
     const { simulation } = this.#site
     const process = this.of(node)
+    if (request.table === undefined) process.clusterId = request.seat?.clusterId
     if (request.swap !== undefined) this.#writes.set(request.swap.next.stamp, simulation.now)
     this.#storeOf(node).serve(process.register.answer(request), {
       node: node.name,
@@ -145,11 +148,11 @@ export class Registers {
 
   /** Simulated peers need no secret, so this stands for their handshake. */
   #checkSecret(
-    { register }: Process,
-    { seat, swap }: RegisterRequest,
+    { register, clusterId: own }: Process,
+    { swap }: RegisterRequest,
     { outcome }: RegisterAnswer,
   ): void {
-    const clusterId = outcome === 'swapped' ? swap?.next.view.clusterId : seat?.clusterId
+    const clusterId = own ?? (outcome === 'swapped' ? swap?.next.view.clusterId : undefined)
     if (clusterId === undefined) return
     const secret = register.secret()
     for (const [id, known] of this.#secrets) {

@@ -20,15 +20,26 @@ function opening({ operation, timeoutMs }: Transaction): string {
   // A slow write must still succeed, because the members' leases depend on it.
   const limit = operation === 'write' ? '60s' : '5s'
   return `BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL lock_timeout = '2s'; SET LOCAL statement_timeout = '${timeoutMs ?? limit}';
-  SET LOCAL idle_in_transaction_session_timeout = '${limit}'; SET LOCAL client_min_messages = warning`
+  SET LOCAL idle_in_transaction_session_timeout = '${limit}'`
 }
 
 /**
- * An operator may weaken `synchronous_commit` after the check. This comes last, so that no statement undoes
- * it.
+ * An operator may weaken `synchronous_commit` after the check, or hide warnings. This comes last, so that no
+ * statement undoes it.
  */
 const DURABLE = `SELECT FROM set_config('synchronous_commit',
-  regexp_replace(current_setting('synchronous_commit'), '^(off|local|remote_write)$', 'on'), true)`
+  regexp_replace(current_setting('synchronous_commit'), '^(off|local|remote_write)$', 'on'), true) AS commit,
+  set_config('client_min_messages', 'warning', true) AS messages`
+
+type Notice = Partial<Record<'file' | 'message', string | undefined>>
+
+/**
+ * True for the warning that a commit has stopped waiting for its standby. Its code is that of most warnings, and its
+ * text is translated, so only its source tells. The text counts where a proxy has removed the source.
+ */
+function isCancelledWait({ file, message = '' }: Notice): boolean {
+  return file ? file.endsWith('syncrep.c') : /cancel.* synchronous replication/.test(message)
+}
 
 /** Bypasses the pool's type parsers. */
 const AS_TEXT = { rowMode: 'array', types: { getTypeParser: () => String } } as const
@@ -41,8 +52,8 @@ export function literal(value: string | undefined): string {
 }
 
 /**
- * Returns the rows of all statements. A write rejects on a warning: if cancelled while waiting for its
- * standby, the server reports success with a warning, although a failover would lose the write.
+ * Returns the rows of all statements. A write rejects if it was cancelled while waiting for its
+ * standby. The server then reports success with a warning, although a failover would lose the write.
  */
 export async function transact(client: Client, transaction: Transaction): Promise<unknown[]> {
   const { operation, statements, secret } = transaction
@@ -55,8 +66,8 @@ export async function transact(client: Client, transaction: Transaction): Promis
     await client.query("SELECT FROM set_config('holdfast.secret', $1, true)", [secret])
   }
   let warning: string | undefined
-  const onNotice = (notice: Partial<Record<'code' | 'message', string | undefined>>): void => {
-    if (notice.code === '01000') warning = notice.message
+  const onNotice = (notice: Notice): void => {
+    if (isCancelledWait(notice)) warning = notice.message
   }
   client.on('notice', onNotice)
   const results = await client

@@ -59,7 +59,8 @@ export interface LockHandle {
   cancel(flags?: CancelFlags): Promise<Completion>
   /**
    * Sets a callback that gets the wanted mode when this lock blocks another session. If it does already, the
-   * callback runs at once. Returns a function that removes the callback.
+   * callback runs in the next turn of the event loop. It never overtakes an earlier grant: the code that awaits
+   * that grant runs first. Returns a function that removes the callback.
    */
   onBlocking(callback: (wanted: LockMode) => unknown): () => void
 }

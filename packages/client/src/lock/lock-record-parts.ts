@@ -9,9 +9,8 @@ import type {
   ResourceName,
   ValueBlock,
 } from '@holdfast/session'
-import { runCallbackSafely } from '../base/callbacks.ts'
-import { LockLostError, LockUnlockedError } from '../base/errors.ts'
-import type { Session } from '../session/session.ts'
+import type { LockLostError } from '../base/errors.ts'
+import type { BlockingNotices } from './blocking-notices.ts'
 import type { Completion } from './lock-handle.ts'
 import type { LockTreeNode } from './lock-tree-node.ts'
 
@@ -33,8 +32,7 @@ export interface Extras {
   value?: ValueBlock | undefined
   completion?: Promise<Completion>
   onCompletion?: ((completion: Completion) => unknown) | undefined
-  /** Maps each callback to a copy bound to the async context in which it was registered. */
-  onBlocking?: Map<unknown, (wanted: LockMode) => unknown>
+  notices?: BlockingNotices
   /** The mode that another session waits for because of this lock. */
   blockedMode?: LockMode | undefined
   /** The conversions that have no answer yet. */
@@ -63,14 +61,6 @@ export function newerToken(
   ofNode: bigint | undefined,
 ): bigint | undefined {
   return own !== undefined && ofNode !== undefined && own > ofNode ? own : ofNode
-}
-
-/** A callback may fail because the lock was lost or unlocked meanwhile. That is no error of the callback. */
-export function runLockCallback(lock: { readonly home: Session }, callback: () => unknown): void {
-  runCallbackSafely(callback, (error) => {
-    if (LockLostError.find(error) !== undefined || LockUnlockedError.is(error)) return
-    lock.home.host.onCallbackError(error)
-  })
 }
 
 /**

@@ -16,7 +16,6 @@ import {
   textOfName,
   type ValueBlock,
 } from '@holdfast/session'
-import { queueMicrotask } from '@holdfast/transport/timers'
 import { ContextAbortController, inContext, inSequence } from '../base/callbacks.ts'
 import { withCallerStack } from '../base/caller-stack.ts'
 import { shareClass } from '../base/copies.ts'
@@ -24,10 +23,11 @@ import { LockLostError, type LockSubject, LockUnlockedError } from '../base/erro
 import { rangeOf } from '../base/name.ts'
 import type { Session, Settle } from '../session/session.ts'
 import type { Waiter } from '../session/task-reporter.ts'
+import { BlockingNotices, runLockCallback } from './blocking-notices.ts'
 import type { CancelFlags, ConvertFlags, UnlockFlags } from './granted-lock-options.ts'
 import { type Completion, completionOf, grantOf, type LockHandle } from './lock-handle.ts'
 import type { FirstCall, HandleCallbacks, KeptLockLink, Phase } from './lock-record-parts.ts'
-import { type Extras, newerToken, runLockCallback, withOwnValue } from './lock-record-parts.ts'
+import { type Extras, newerToken, withOwnValue } from './lock-record-parts.ts'
 import { LockTreeNode, willBeRefused } from './lock-tree-node.ts'
 import { traceEnd } from './traces.ts'
 
@@ -261,12 +261,13 @@ export class LockRecord implements LockHandle, LockListener {
   }
 
   onBlocking(callback: (wanted: LockMode) => unknown): () => void {
+    return this.notices.add(callback, this.#extras?.blockedMode)
+  }
+
+  get notices(): BlockingNotices {
     const extras = this.#ensureExtras()
-    extras.onBlocking ??= new Map()
-    extras.onBlocking.set(callback, inContext(callback))
-    const wanted = extras.blockedMode
-    if (wanted !== undefined) queueMicrotask(() => this.#runBlockingCallback(callback, wanted))
-    return () => void extras.onBlocking?.delete(callback)
+    extras.notices ??= new BlockingNotices(this)
+    return extras.notices
   }
 
   #numbers(): { readonly call: number; readonly lock: number } {
@@ -360,6 +361,7 @@ export class LockRecord implements LockHandle, LockListener {
     if (this.#extras?.blockedMode && (demoted || forgetsWhatItBlocks(this.claim, { mode, range })))
       this.#extras.blockedMode = undefined
     if (this.#phase === 'requested') this.#phase = 'granted'
+    this.#extras?.notices?.onGrant()
     this.lastMode = mode
     this.#token = newerToken(this.#token, token)
     if (this.#extras !== undefined || range !== undefined) this.#ensureExtras().range = range
@@ -373,7 +375,7 @@ export class LockRecord implements LockHandle, LockListener {
     this.#end(this.#unlocksPending > 0 ? 'unlocked' : 'freed-above')
     // No listener can run any more. In a burst this record would keep them until a full collection.
     if (this.#extras?.controller?.signal.aborted === false) this.#extras.controller = undefined
-    this.#extras?.onBlocking?.clear()
+    this.#extras?.notices?.clear()
   }
 
   heardLost(end: LockEnd): void {
@@ -392,12 +394,7 @@ export class LockRecord implements LockHandle, LockListener {
 
   heardBlocking(wanted: LockMode): void {
     this.#ensureExtras().blockedMode = wanted
-    for (const [callback] of this.#ensureExtras().onBlocking ?? [])
-      this.#runBlockingCallback(callback, wanted)
-  }
-
-  #runBlockingCallback(callback: unknown, wanted: LockMode): void {
-    runLockCallback(this, () => this.#extras?.onBlocking?.get(callback)?.(wanted))
+    this.#extras?.notices?.onNotice(wanted)
   }
 }
 shareClass('LockRecord', LockRecord)

@@ -167,7 +167,9 @@ export class GrantedLock implements Lock {
       signal?.throwIfAborted()
       throw new LockTimeoutError({ resource, mode }, 'its node has not answered')
     }
-    const lost = wait && (await wait(this).then(() => this.#lostDuring(options)))
+    const waiting = wait?.(this)
+    if (waiting && completion.outcome === 'granted') this.handle.notices.holdUntil(waiting)
+    const lost = waiting && (await waiting.then(() => this.#lostDuring(options)))
     if (lost !== undefined) throw lost
     if (completion.outcome === 'granted') return
     if (completion.outcome === 'cancelled' && signal?.aborted === true) throw signal.reason

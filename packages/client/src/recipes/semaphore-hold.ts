@@ -44,7 +44,12 @@ function returningWith(lock: Lock, returnPermits: () => Promise<unknown>): Lock 
   const { unlock, convert } = lock
   lock.unlock = (options) =>
     Promise.all([unlock.call(lock, options), returnPermits()]).then(() => undefined)
-  lock.convert = (mode, options) => convert.call(lock, mode, options).finally(returnPermits)
+  lock.convert = (mode, options) =>
+    convert.call(lock, mode, options).finally(() => {
+      // The record of an older copy of this package has no `notices`.
+      recordOf(lock).notices?.holdUntil(returnPermits())
+      return returnPermits()
+    })
   return lock
 }
 

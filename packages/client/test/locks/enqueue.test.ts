@@ -164,6 +164,7 @@ describe('callbacks', () => {
     // All in one turn.
     node.complete(request, { mode: 'EX', token: 1n })
     node.emit({ kind: 'blocking', lock: request.lock, mode: 'PR' })
+    await turn()
     expect(heard).toEqual(['request granted EX', 'blocking PR'])
     void handle.convert('PR')
     const convert = await node.next('convert')

@@ -109,6 +109,7 @@ describe('a kept lock', () => {
     const heard: string[] = []
     lock.onBlocking((mode) => heard.push(mode))
     given.node.emit({ kind: 'blocking', lock: number, mode: 'EX' })
+    await turn()
     expect(heard).toEqual(['EX'])
     expect(lock.held).toBe(true)
     const unlocking = lock.unlock()

@@ -255,7 +255,7 @@ describe('convert and unlock', () => {
 })
 
 describe('blocking callbacks', () => {
-  test('are called with the wanted mode, and at once when somebody waits already', async () => {
+  test('are called with the wanted mode, also when somebody waits already', async () => {
     const given = await setting()
     const acquiring = given.cluster.lockspace('a').acquire('b')
     const call = await given.node.grantNext()
@@ -268,7 +268,7 @@ describe('blocking callbacks', () => {
     const remove = lock.onBlocking((mode) => heard.push(`late ${mode}`))
     remove()
     given.node.emit({ kind: 'blocking', lock: call.lock, mode: 'EX' })
-    await Promise.resolve()
+    await turn()
     expect(heard).toEqual(['early PR', 'early EX'])
   })
 

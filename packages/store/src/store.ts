@@ -45,7 +45,8 @@ export interface Store {
   readonly description: string
   /**
    * The record's exact location, where `description` is ambiguous: for PostgreSQL, including schema and
-   * table. `undefined` until `check` has found it. Never contains a password.
+   * table. `undefined` until `check` has found it. Never contains a password. A machine tells clusters of one
+   * name apart by this and `description`.
    */
   place?(): string | undefined
   /** The host name or IP address of a server, from which a node learns its own address. Absent for this machine. */

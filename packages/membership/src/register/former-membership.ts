@@ -29,8 +29,8 @@ import {
 } from '../model/shared-record.ts'
 import { outlastMs } from '../model/timing.ts'
 import { isMember, type ProcessId, uniqueProcesses, type View } from '../model/view.ts'
-import type { Directory, Host } from './io.ts'
-import { RecordWatch, WATCH_FILE } from './record-watch.ts'
+import { type Directory, fileOf, type Host } from './io.ts'
+import { RecordWatch } from './record-watch.ts'
 
 /** The latest write that a member knew to be acknowledged, and who may act after it. */
 interface Membership extends RecordVersion {
@@ -57,12 +57,13 @@ export class FormerMembership {
   readonly #host: Host
   readonly #directories: readonly Directory[]
   readonly #watch: RecordWatch
+  readonly #watchName = (): string => fileOf(this.#host, 'wait.1')
   #own: Membership | undefined
 
   constructor(host: Host) {
     this.#host = host
     this.#directories = [host.tmp, host.pod]
-    this.#watch = new RecordWatch(this.#directories)
+    this.#watch = new RecordWatch(this.#directories, this.#watchName)
   }
 
   /** `written`: a record that this member is about to write. It may die before it learns the outcome. */
@@ -83,13 +84,18 @@ export class FormerMembership {
       const last = this.#read(directory)
       const text = JSON.stringify(over(last))
       if (text !== JSON.stringify(last)) directory.write(this.#name(), text)
-      if (hasJoined) directory.remove(WATCH_FILE)
+      if (hasJoined) directory.remove(this.#watchName())
     }
   }
 
   /** Those whose proof of death `judge` may need. */
   incarnations(): readonly string[] {
     return this.#ofHost().flatMap(({ processes }) => processes.map((one) => one.incarnation))
+  }
+
+  /** The last write that a member in this pod knew of. */
+  versionInPod(): RecordVersion | undefined {
+    return this.#read(this.#host.pod)
   }
 
   /** False if members of this record that died here may have successors. */
@@ -136,7 +142,7 @@ export class FormerMembership {
   close(): void {
     for (const directory of this.#directories)
       if (this.#read(directory)?.processes.length === 0)
-        for (const name of [this.#name(), WATCH_FILE]) directory.remove(name)
+        for (const name of [this.#name(), this.#watchName()]) directory.remove(name)
   }
 
   #ofHost(): readonly Membership[] {

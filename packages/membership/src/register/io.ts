@@ -3,7 +3,7 @@ import type { Instant, Millis } from '@holdfast/primitives'
 import type { JournalEntry } from '../model/journal.ts'
 import type { TablePage, TableRow, TableSupport } from '../model/table.ts'
 
-/** A private directory for the files of one cluster. No method throws; `write` and `remove` return their success. */
+/** A private directory for the clusters of one name and store. No method throws; `write` and `remove` return their success. */
 export interface Directory {
   names(): readonly string[]
   read(name: string): string | undefined
@@ -32,11 +32,22 @@ export interface Host {
   listen(name: string): void
   /** The location of the record. */
   place(): string
+  /**
+   * Present if clusters at other places share the directories, as those in the tables of one database do. Returns a
+   * digest that marks the files of this one. It heeds and removes no other's: a neighbour's newer record would pass
+   * for a lost write, and void its tickets. Files of 0.4.0 have no mark.
+   */
+  readonly mark: (() => string) | undefined
   readonly tableSupport: TableSupport
   newSecret(): string
   newStamp(): string
   /** A hash of 16 letters and digits. */
   digest(text: string): string
+}
+
+/** The name of a file that each cluster has once. `stem` ends with the number of its format. */
+export function fileOf({ mark }: Host, stem: string): string {
+  return mark === undefined ? `${stem}.json` : `${stem}.${mark()}.json`
 }
 
 /** A `StoredRecord` of `@holdfast/store`. */

@@ -21,6 +21,8 @@ interface PidFile extends ProcessId {
   /** The highest era in which the process has been a member. */
   readonly era: number
   readonly hadClients: boolean
+  /** See `Host.mark`. */
+  readonly mark?: string | undefined
   /** True once the incarnation has stopped, although its process may go on. */
   readonly hasStopped?: boolean
   /** A write that the store has acknowledged, and the host's uptime when it began. */
@@ -37,7 +39,7 @@ const isPidFile = hasShape<Omit<PidFile, 'wrote'>>(
     era: isUint(),
     hadClients: isFlag,
   },
-  { hasStopped: isFlag },
+  { hasStopped: isFlag, mark: isName },
 )
 
 export class PidFiles {
@@ -58,7 +60,14 @@ export class PidFiles {
     if (this.#own?.incarnation !== incarnation && !this.#withdraw()) return
     const known = this.#own?.era ?? -1
     if (known >= era && wrote === undefined) return
-    const file = { node, incarnation, space, pid, hadClients: this.#hadClients }
+    const file = {
+      node,
+      incarnation,
+      space,
+      pid,
+      hadClients: this.#hadClients,
+      mark: this.#host.mark?.(),
+    }
     this.#write({ ...file, era: Math.max(era, known), ...(wrote && { wrote }) })
   }
 
@@ -83,10 +92,15 @@ export class PidFiles {
     return file !== undefined && (file.hasStopped === true || this.#isDead(file))
   }
 
-  /** Reads the PID files, and removes obsolete ones. The arguments come from the record. */
-  read(named: ReadonlySet<string>, stamp: string | undefined): Nearby {
+  /** Reads the PID files, and removes obsolete ones. `named` and `stamp` come from the record, `former` from the last membership. */
+  read(named: ReadonlySet<string>, stamp: string | undefined, former: readonly string[]): Nearby {
     const [{ tmp, pidNamespace }, own] = [this.#host, this.#own]
-    const files = tmp.names().flatMap((name) => this.#fileOf(name) ?? [])
+    const isOfCluster = ({ mark, incarnation }: PidFile): boolean =>
+      mark === this.#host.mark?.() || named.has(incarnation) || former.includes(incarnation)
+    const files = tmp
+      .names()
+      .flatMap((name) => this.#fileOf(name) ?? [])
+      .filter(isOfCluster)
     for (const { incarnation, era } of files)
       if (!named.has(incarnation) && era < (own?.era ?? 0)) tmp.remove(incarnation)
     // Another process or the system may have removed it.

@@ -8,13 +8,12 @@
 import { parseObject } from '../model/json.ts'
 import type { RegisterRequest } from '../model/outputs.ts'
 import type { SharedRecord } from '../model/shared-record.ts'
-import { call, type Host, type Steps } from './io.ts'
+import { call, fileOf, type Host, type Steps } from './io.ts'
 import { nextSighting, type Sighting } from './sighting.ts'
 
 /** The path of a Unix socket has at most 107 bytes. */
 const SOCKET_NAME = /^\w{1,32}$/
-/** The number is that of the format. */
-const SIGHTING = 'sighting.1.json'
+const SIGHTING = 'sighting.1'
 
 export class PodSockets {
   readonly #host: Host
@@ -26,36 +25,59 @@ export class PodSockets {
   }
 
   hold(incarnation: string): void {
+    if (incarnation !== this.#own) this.#unmark(this.#own)
     this.#own = incarnation
-    if (SOCKET_NAME.test(incarnation)) this.#host.listen(incarnation)
+    if (!SOCKET_NAME.test(incarnation)) return
+    if (!this.#isMarked(incarnation)) this.#host.pod.write(fileOf(this.#host, incarnation), '')
+    this.#host.listen(incarnation)
   }
 
-  /** Those of the incarnations whose socket refuses connections. Removes such sockets of all others. */
+  /** Those of the incarnations whose socket refuses connections. Removes such sockets of the cluster's other incarnations. */
   *deadAmong(named: readonly string[]): Steps<readonly string[]> {
     const { pod } = this.#host
     const dead: string[] = []
     for (const name of pod.names()) {
       if (!SOCKET_NAME.test(name) || name === this.#own || !(yield* call('refuses', name))) continue
       if (named.includes(name)) dead.push(name)
-      else pod.remove(name)
+      else if (this.#isMarked(name) && pod.remove(name)) this.#unmark(name)
     }
     return dead
   }
 
-  /** Adds the record that a request has found or written to what the pod has seen. */
-  see(request: RegisterRequest, record: SharedRecord | undefined): Sighting {
-    const { pod } = this.#host
-    const stored = parseObject(pod.read(SIGHTING))
-    const last = 'era' in stored ? (stored as Sighting) : this.#sighting
+  /**
+   * Adds the record that a request has found or written to what the pod has seen. A sighting without a mark may be of
+   * any cluster, so the last write that a member knew of, `known`, takes its place.
+   */
+  see(
+    request: RegisterRequest,
+    record: SharedRecord | undefined,
+    known: () => Sighting | undefined,
+  ): Sighting {
+    const [{ pod }, name] = [this.#host, fileOf(this.#host, SIGHTING)]
+    const stored = parseObject(pod.read(name))
+    if ('era' in stored) this.#sighting = stored as Sighting
+    const last = this.#sighting ?? (pod.read(`${SIGHTING}.json`) ? known() : undefined)
     this.#sighting = nextSighting(last, request, record, this.#host.now())
-    pod.write(SIGHTING, JSON.stringify(this.#sighting))
+    pod.write(name, JSON.stringify(this.#sighting))
     return this.#sighting
   }
 
   /** Leaves only what the next container needs: a running watch, and what belongs to other sockets. */
   close(): void {
-    const { pod } = this.#host
-    const isLast = pod.names().every((name) => name === SIGHTING || name === this.#own)
-    if (isLast && this.#sighting?.watch === undefined) pod.remove(SIGHTING)
+    const [{ pod, mark }, sighting] = [this.#host, fileOf(this.#host, SIGHTING)]
+    this.#unmark(this.#own)
+    const ofCluster = pod.names().filter((name) => name.includes(mark?.() ?? ''))
+    const isLast = ofCluster.every((name) => name === sighting || name === this.#own)
+    if (isLast && this.#sighting?.watch === undefined) pod.remove(sighting)
+  }
+
+  /** A socket has no content, so an empty file beside it carries its mark. */
+  #isMarked(socket: string): boolean {
+    const { pod, mark } = this.#host
+    return mark === undefined || pod.read(fileOf(this.#host, socket)) !== undefined
+  }
+
+  #unmark(socket: string | undefined): void {
+    if (socket !== undefined) this.#host.pod.remove(fileOf(this.#host, socket))
   }
 }

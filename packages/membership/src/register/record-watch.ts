@@ -9,8 +9,6 @@ import type { Instant, Millis } from '@holdfast/primitives'
 import { parseObject } from '../model/json.ts'
 import type { Directory } from './io.ts'
 
-export const WATCH_FILE = 'wait.1.json'
-
 interface Watch {
   readonly key: string
   readonly knownSince: Instant
@@ -20,16 +18,20 @@ interface Watch {
 
 export class RecordWatch {
   readonly #directories: readonly Directory[]
+  readonly #name: () => string
   /** For a host without writable directories. */
   #own: Partial<Watch> = {}
 
-  constructor(directories: readonly Directory[]) {
+  constructor(directories: readonly Directory[], name: () => string) {
+    this.#name = name
     this.#directories = directories
   }
 
   /** `key` names the state and the clock. Two reads that are more than `gapMs` apart interrupt the watch. */
   see(key: string, now: Instant, gapMs: Millis): { knownMs: Millis; watchedMs: Millis } {
-    const stored = this.#directories.map((one): Partial<Watch> => parseObject(one.read(WATCH_FILE)))
+    const stored = this.#directories.map(
+      (one): Partial<Watch> => parseObject(one.read(this.#name())),
+    )
     const known = [this.#own, ...stored].filter(
       (last): last is Watch => last.key === key && last.until !== undefined && last.until <= now,
     )
@@ -37,7 +39,7 @@ export class RecordWatch {
     const knownSince = Math.min(now, ...known.map((one) => one.knownSince))
     const watchedSince = Math.min(now, ...watched.map((one) => one.watchedSince))
     this.#own = { key, knownSince, watchedSince, until: now }
-    for (const one of this.#directories) one.write(WATCH_FILE, JSON.stringify(this.#own))
+    for (const one of this.#directories) one.write(this.#name(), JSON.stringify(this.#own))
     return { knownMs: now - knownSince, watchedMs: now - watchedSince }
   }
 }

@@ -202,19 +202,20 @@ export class RegisterCore {
     record: SharedRecord | undefined,
     found: Found | undefined,
   ): Steps<Nearby> {
-    const seen = this.#pod.see(request, record)
+    const seen = this.#pod.see(request, record, () => this.#former.versionInPod())
     const watchedMs = seen.watch && seen.watch.until - seen.watch.since
     const { members = [], ghosts = [] } = record?.view ?? {}
     const named = [...members, ...ghosts]
     const incarnations = new Set(named.map((one) => one.incarnation))
     const isOutside = request.seat === undefined && found !== undefined
+    const former = this.#former.incarnations()
     const refusing =
       isOutside || request.journal !== undefined
-        ? yield* this.#pod.deadAmong([...incarnations, ...this.#former.incarnations()])
+        ? yield* this.#pod.deadAmong([...incarnations, ...former])
         : []
     const gone = new Set([...refusing, ...this.#ended.map((one) => one.incarnation)])
     const hasEnded = (one: string): boolean => gone.has(one) || this.#pidFiles.hasEnded(one)
-    const nearby = this.#pidFiles.read(incarnations, record?.stamp)
+    const nearby = this.#pidFiles.read(incarnations, record?.stamp, former)
     // Only a PID file shows that no session lease is left: a program may outlive its node.
     const others = named
       .filter((one) => gone.has(one.incarnation))

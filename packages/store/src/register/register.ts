@@ -79,6 +79,7 @@ class StoreRegister implements HostRegister {
   /** The incarnation last reported to the store. */
   #noted: string | undefined
   #isChecked = false
+  #hasPlace = false
 
   constructor(store: Store, cluster: string, { startsWithoutClients, onPlace }: RegisterOptions) {
     this.#onPlace = onPlace
@@ -105,12 +106,18 @@ class StoreRegister implements HostRegister {
   async answer(request: RegisterRequest): Promise<RegisterAnswer> {
     try {
       this.#closed.signal.throwIfAborted()
-      return await this.#run(this.#core.answer(request), request)
+      const steps = this.#hasPlace ? this.#core.answer(request) : this.#answerAfterCheck(request)
+      return await this.#run(steps, request)
     } catch (error) {
       if (StoreSetupError.is(error) && request.table === undefined) this.#isChecked = false
       const reason = reasonOf(error).slice(0, REASON_LENGTH_MAX)
       return { kind: 'register-answer', request: request.request, outcome: 'unknown', reason }
     }
+  }
+
+  /** Until the first check, this process does not know which files of its host are its cluster's. */
+  *#answerAfterCheck(request: RegisterRequest): Steps<RegisterAnswer> {
+    return yield* this.#core.answer(request)
   }
 
   async #run<Result>(
@@ -134,6 +141,7 @@ class StoreRegister implements HostRegister {
   async #check(signal: AbortSignal): Promise<void> {
     await this.#store.check(this.#cluster, signal)
     this.#isChecked = true
+    this.#hasPlace = true
     this.#onPlace?.(this.#host.place())
     this.#onPlace = undefined
   }

@@ -22,6 +22,7 @@ export class SystemHost implements Host {
   readonly pidNamespace: string | undefined = pidNamespace()
   readonly clockId: string = `${ignoringErrors(bootId) ?? hostname()} ${namespaceOf('time')}`
   readonly place: () => string
+  readonly mark: Host['mark']
   readonly tableSupport: Host['tableSupport']
   readonly uptime: () => number = uptime
   readonly newStamp: () => string = newStamp
@@ -46,6 +47,7 @@ export class SystemHost implements Host {
       writeLimit: store.writeLimit,
     }
     this.place = (): string => store.place?.() ?? store.description
+    this.mark = store.place && ((): string => this.digest(this.place()))
   }
 
   isPidFree(pid: number): boolean {

@@ -113,6 +113,7 @@ export class Registers {
       ...{ pid: site.pid, pidNamespace: site.id, clockId: site.id },
       now: () => simulation.now + site.offsetMs,
       place: () => this.#storeOf(node).addressOf(name),
+      mark: options.seed % 7 < 3 ? undefined : (): string => 'own',
       tableSupport: {
         hasRows: (options.seed % 103) % 3 !== 2,
         writeLimit: options.store?.writeLimit,

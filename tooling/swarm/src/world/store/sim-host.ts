@@ -26,7 +26,10 @@ export class SimDirectory implements Directory {
 }
 
 interface Setup
-  extends Pick<Host, 'pid' | 'pidNamespace' | 'clockId' | 'now' | 'place' | 'tableSupport'> {
+  extends Pick<
+    Host,
+    'pid' | 'pidNamespace' | 'clockId' | 'now' | 'place' | 'mark' | 'tableSupport'
+  > {
   readonly tmp: SimDirectory
   readonly pod: SimDirectory
 }

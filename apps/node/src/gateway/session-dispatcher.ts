@@ -35,8 +35,8 @@ export interface SessionDispatcher {
   hasRoom(session: SessionNumber): void
   /** Tells every session that the node stops. */
   closeAll(): void
-  /** Tells that to the sessions within this process only. */
-  closeEmbedded(): void
+  /** Tells that to the sessions within this process only. True if no session is left: all are `gone`. */
+  closeEmbedded(): boolean
   /** The number of sessions that are open, or abandoned with a lease that may still be valid. */
   size(): number
 }
@@ -122,6 +122,7 @@ export function createSessionDispatcher(
     closeEmbedded() {
       for (const [session, { isEmbedded }] of programs)
         if (isEmbedded) this.deliver(session, STOPPED)
+      return !isClosed && programs.size === 0
     },
     size: () => programs.size,
   }

@@ -1,4 +1,7 @@
-/** Runs the last steps of this thread's nodes in the `exit` event: after `process.exit()` or an uncaught exception. */
+/**
+ * Runs the last steps of this thread's nodes in the `exit` event: after `process.exit()` or an uncaught exception.
+ * A worker thread has its own such event, after which the other threads go on.
+ */
 
 const steps = new Set<() => void>()
 

@@ -45,6 +45,7 @@ import {
 import { timingOf } from '../options/check-options.ts'
 import { messageOf } from '../options/errors.ts'
 import type { NodeEvent } from '../options/events.ts'
+import { announceExit } from './announce-exit.ts'
 import { unlistedVoters } from './bootstrap-delay.ts'
 import { membershipOptions } from './membership-options.ts'
 import type { IncarnationOptions } from './transport-setup.ts'
@@ -235,16 +236,14 @@ export class RunningIncarnation {
     this.put({ kind: 'leave', permanent, withinMs, timeOfDay: timeOfDay() })
   }
 
-  /** Stops, and tells the peers, without the event loop. Other outputs may be of a step that has thrown. */
+  /** Stops, and tells the peers, without the event loop. */
   exit(): void {
     this.#stopActing()
-    this.dispatcher.closeEmbedded()
-    const hadClients = this.#parts.options.register?.hadClients?.()
-    this.#machine?.handle({ kind: 'exit', hadClients }, this.#clock.now())
-    for (const output of this.#machine?.drain() ?? []) {
-      if (output.kind === 'send')
-        this.#peers.send(output.to, { datagrams: output.packet.datagrams })
-    }
+    const [machine, { register }] = [this.#machine, this.#parts.options]
+    if (machine === undefined) return
+    const parts = { machine, dispatcher: this.dispatcher, register }
+    for (const { to, packet } of announceExit(parts, this.#clock.now()))
+      this.#peers.send(to, { datagrams: packet.datagrams })
   }
 
   #stopActing(): void {

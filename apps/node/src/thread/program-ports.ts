@@ -58,7 +58,7 @@ export class ProgramPorts {
     }
   }
 
-  /** The program loses its locks. The node keeps them, as after a crash, because exit handlers still run. */
+  /** The program loses its locks. The call `exit` confirms that to the node, for all sessions. */
   abandonAll(): void {
     this.#isExiting = true
     this.closeAll('the process exits')

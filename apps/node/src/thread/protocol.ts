@@ -2,7 +2,7 @@
  * The calls between a program and the worker thread of its node.
  *
  *     program's thread       node's thread
- *     threaded-node.ts  <->  node-thread.ts       start, stop, status, events
+ *     threaded-node.ts  <->  serve-node.ts        start, stop, status, events
  *     program-ports.ts  <->  thread-sessions.ts   sessions
  *     program-store.ts  <->  thread-store.ts      the store
  *
@@ -54,7 +54,10 @@ interface ThreadApi {
   renewTls(tls: NodeTls): Promise<void>
   reloadAccess(): Promise<void>
   close(): Promise<void>
-  /** The process exits, and blocks meanwhile. The thread may use its store, or else `spec`, for `storeMs`. */
+  /**
+   * The program exits: it has dropped its locks, and blocks meanwhile. The thread may use its store, or else `spec`,
+   * for `storeMs`.
+   */
   exit(storeMs: number, spec: StoreSpec | undefined): Promise<void>
   /** The same for a node on the program's event loop. This thread runs no node then. */
   publishDeaths(storeMs: number, spec: StoreSpec, proof: ProofOfDeath): Promise<void>

@@ -9,7 +9,11 @@ import { FlushScheduler } from '../gateway/flush-scheduler.ts'
 import { frameOfText, textOfFrame } from './frame-text.ts'
 import type { ToProgram } from './protocol.ts'
 
-export function serveSessions(program: ToProgram, openPort: () => Promise<SessionPort>): void {
+/** Returns a function that closes all sessions. Call it only when the program has dropped their locks. */
+export function serveSessions(
+  program: ToProgram,
+  openPort: () => Promise<SessionPort>,
+): () => void {
   const sessions = new Map<number, ThreadSession>()
   program.serve({
     async openSession(session, limits, news) {
@@ -31,6 +35,9 @@ export function serveSessions(program: ToProgram, openPort: () => Promise<Sessio
       sessions.delete(session)
     },
   })
+  return () => {
+    for (const session of sessions.values()) session.close()
+  }
 }
 
 class ThreadSession {

@@ -93,14 +93,14 @@ test('a node without a thread, and one on a custom store, tell their peer', PATI
   await shop.acquire('order')
 })
 
-test(
-  'nobody waits out the lease of a script without clients, even on another host',
+test.for([true, false])(
+  'nobody waits out the lease of a script without clients, even on another host (thread: %s)',
   PATIENT,
-  async () => {
+  async (thread) => {
     const [file, timing] = [await newFile(), { ...TIMING_DEFAULT, promiseMs: 300_000 }]
     const shop = await startHere(file, { timing })
     await shop.acquire('first')
-    const end = await startReplica([], { file, timing })
+    const end = await startReplica([], { file, timing, thread })
     await end('exit')
     expect((await shop.acquire('order')).held).toBe(true)
   },

@@ -52,7 +52,7 @@ export interface DialOptions {
    * broken connection from a killed program, so a killed program blocks others for that long, too. With 0 the
    * node frees the locks when the connection closes, as soon as it knows that the session has not failed
    * over. After `lock.backUp()` on a single-node cluster the lease lasts up to 10 s, unless this is below
-   * 10,000.
+   * 10,000. With `mayBlockMs`, 0 counts as 10,000: the connection's thread could end without the program.
    */
   readonly outliveMs?: Millis
 }
@@ -63,7 +63,7 @@ export const OUTLIVE_MS = 10_000
  * `outliveMs` caps the session lease, and a lease shorter than this would be unusable. Smaller values count
  * as 0.
  */
-const OUTLIVE_MS_MIN = 100
+export const OUTLIVE_MS_MIN = 100
 
 /**
  * Returns a function that opens a port on the first node that answers, and rejects with `ConnectError` or the

@@ -8,7 +8,7 @@ import type { SideConnection } from '@holdfast/session/internal'
 import { ConnectError } from '../../base/errors.ts'
 import { warnOfFallback } from '../../base/fallback-warning.ts'
 import { eitherSignal } from '../../base/on-abort.ts'
-import { type Dial, type Dialing, dialOnce, OUTLIVE_MS } from '../dial.ts'
+import { type Dial, type Dialing, dialOnce, OUTLIVE_MS, OUTLIVE_MS_MIN } from '../dial.ts'
 import type { TokenSource } from '../fresh-token.ts'
 import type { PortWithSide } from '../side-connection.ts'
 import { THREAD_CODE } from './thread-code.ts'
@@ -139,7 +139,8 @@ async function dialResult(port: MessagePort, signal: AbortSignal | undefined): P
 
 /** The options that the thread needs. Signals and callbacks cannot be sent to it. */
 function cloneable(dialing: Dialing): Dialing {
-  const { cluster, token, mayChange, tokens, tls, outliveMs = OUTLIVE_MS } = dialing
+  const { cluster, token, mayChange, tokens, tls, outliveMs: askedMs = 0 } = dialing
   // The thread could die and close the connection while the program still relies on its locks.
+  const outliveMs = askedMs < OUTLIVE_MS_MIN ? OUTLIVE_MS : askedMs
   return defined<Dialing>({ cluster, token, mayChange, tokens, tls, outliveMs })
 }

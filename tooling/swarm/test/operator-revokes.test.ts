@@ -12,7 +12,7 @@ function revoke(given: { isOrphan: boolean; takesLock: boolean }) {
     chance: () => given.takesLock,
     below: () => 0,
   }
-  const world = { revokesOrphan: vi.fn() }
+  const world = { faultLog: { add: () => undefined }, revokesOrphan: vi.fn() }
   revokeOne({ random, world, others: () => [node], when: vi.fn() } as unknown as Stage, false)
   return world.revokesOrphan.mock.calls
 }

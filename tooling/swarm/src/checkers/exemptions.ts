@@ -45,9 +45,16 @@ export const EXEMPTIONS = {
     ({ mayLose, isBackedUp, exceedsTolerance }) =>
       exceedsTolerance && (mayLose === undefined || (mayLose === 'unsaved locks' && !isBackedUp)),
   ),
-  'granted-unregistered': when<{ wasInOutage: boolean }>(
+  'granted-unregistered': when<
+    Faults & { wasGrantedInFailure: boolean; exceedsStallTolerance: boolean }
+  >(
     'before its session is registered',
-    ({ wasInOutage }) => wasInOutage,
+    ({ mayLose, wasGrantedInFailure, exceedsStallTolerance }) =>
+      mayLose !== 'nothing' && wasGrantedInFailure && exceedsStallTolerance,
+  ),
+  'revoked-by-operator': when<{ reason: string; hadRevocation: boolean }>(
+    'Revoke the lock',
+    ({ reason, hadRevocation }) => reason === 'revoked' && hadRevocation,
   ),
   'held-too-long': when<{ message: string }>(
     'That long after the grant, the lock is',
@@ -78,9 +85,13 @@ export const EXEMPTIONS = {
   ),
 
   // --- a call fails, or its outcome is unknown ---
-  'call-failed-in-faults': when<Faults>(
+  'call-failed-in-faults': when<Faults & { exceedsStallTolerance: boolean }>(
     'When a lock is lost',
-    ({ mayLose }) => mayLose !== 'nothing',
+    ({ mayLose, exceedsStallTolerance }) => mayLose !== 'nothing' && exceedsStallTolerance,
+  ),
+  'only-node-away': when<Faults & { triedAddresses: number }>(
+    'No node accepted the program',
+    ({ mayLose, triedAddresses }) => mayLose !== 'nothing' && triedAddresses === 1,
   ),
   'stalled-while-opening': when<{ hasJustWoken: boolean; isOpening: boolean }>(
     'stopped for seconds while it opens a session',
@@ -110,9 +121,12 @@ export const EXEMPTIONS = {
   ),
 
   // --- a request loses its queue position ---
-  'place-lost-in-faults': when<Faults>(
+  'place-lost-in-faults': when<
+    Faults & { failedBeforeQueued: boolean; exceedsStallTolerance: boolean }
+  >(
     'before the client has learned its queue position',
-    ({ mayLose }) => mayLose !== 'nothing',
+    ({ mayLose, failedBeforeQueued, exceedsStallTolerance }) =>
+      mayLose !== 'nothing' && (failedBeforeQueued || exceedsStallTolerance),
   ),
   'moved-before-queued': when<{ hasMoved: boolean }>(
     'before the client has learned its queue position',
@@ -139,9 +153,9 @@ export const EXEMPTIONS = {
     ({ mayLose, evictionsSince, isOrphan }) =>
       isOrphan && mayLose !== 'nothing' && evictionsSince > 0,
   ),
-  'ended-in-move': when<{ hasEndedInMove: boolean }>(
+  'ended-in-move': when<{ hasEndedInMove: boolean; isKilled: boolean }>(
     'There may be no orphan, or one in the mode from before the last conversion',
-    ({ hasEndedInMove }) => hasEndedInMove,
+    ({ hasEndedInMove, isKilled }) => hasEndedInMove && isKilled,
   ),
   'nameless-orphan': when<{ hasEndedInMove: boolean }>(
     'may show the orphan without the name of its program',
@@ -161,9 +175,9 @@ export const EXEMPTIONS = {
     'The call succeeds, but there may be no orphan',
     ({ unanswered }) => unanswered > 0,
   ),
-  'dial-in-turn': when<{ mustKeepLocks: boolean; wasTried: boolean }>(
+  'dial-in-turn': when<{ mustOutlastOutage(): boolean; wasTried: boolean }>(
     'a load balancer that picks nodes at random',
-    ({ mustKeepLocks, wasTried }) => mustKeepLocks && wasTried,
+    ({ mustOutlastOutage, wasTried }) => wasTried && mustOutlastOutage(),
   ),
   'disk-spared': when<{ couldFoundAnew: boolean }>(
     'A node that has lost its disk can reach its cluster',
@@ -235,11 +249,14 @@ export class Reopenings implements Checker {
   }
 }
 
-/** For `dial-in-turn`: picks nodes at random, or like the client library, which tries each address before it repeats one. */
+/**
+ * For `dial-in-turn`: picks nodes at random, as a load balancer does. A client that must keep its locks through more than
+ * a routine event picks like the client library, which tries each address before it repeats one.
+ */
 export function createNodePicker<Node>(
   random: Random,
   isExempt: IsExempt,
-  mustKeepLocks: boolean,
+  mustOutlastOutage: () => boolean,
 ): (nodes: readonly Node[]) => Node {
   const tried = new Set<Node>()
   return (nodes) => {
@@ -247,7 +264,7 @@ export function createNodePicker<Node>(
     const untried = nodes.filter((node) => !tried.has(node))
     const wasTried = untried.length < nodes.length
     const node = random.pick(
-      isExempt('dial-in-turn', { mustKeepLocks, wasTried }) ? untried : nodes,
+      isExempt('dial-in-turn', { mustOutlastOutage, wasTried }) ? untried : nodes,
     )
     tried.add(node)
     return node

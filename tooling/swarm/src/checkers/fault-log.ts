@@ -2,15 +2,19 @@
  * The faults of a world, for deciding whether they may cost a program its locks. Faults that follow each other
  * before the cluster has recovered count as one outage, with the gaps between them.
  */
-import type { Instant, Millis } from '@holdfast/primitives'
+import type { Instant, Millis, NodeName } from '@holdfast/primitives'
 
 export interface LoggedFault {
   /**
    * - `outage`: tolerated up to a length.
+   * - `graceful`: a node restarts or is drained, as in an upgrade. Like `one-node`, but over when the node is back.
    * - `one-node`: the other nodes can go on, so by itself it is tolerated at any length.
    * - `severe`: the session timeout promises nothing.
+   * - `revocation`: an operator revokes a lock or a session. That explains only losses with that reason.
    */
-  readonly kind: 'outage' | 'one-node' | 'severe'
+  readonly kind: 'outage' | 'graceful' | 'one-node' | 'severe' | 'revocation'
+  /** The node that a fault of one node hits, if that is known. */
+  readonly node?: NodeName | undefined
   /** Absent for a fault of the cluster, which hits all programs. */
   readonly program?: string | undefined
 }
@@ -29,8 +33,10 @@ interface Outage {
 
 /** In lease durations. The default timeout of 10 s tolerates 6 s and 5 s. */
 const MARGIN = { program: 4 / 3, cluster: 5 / 3 }
+/** What a session without a timeout tolerates, in lease durations: half of its stall tolerance, and one heartbeat. */
+const LEAST = { program: 1 / 3, cluster: 1 / 6 }
 /** How many lease durations after a fault each lease is renewed. */
-const RECOVERY = { program: 1 / 2, cluster: 2 }
+const RECOVERY = { program: 1 / 2, graceful: 1 / 2, cluster: 2 }
 const ROUNDING_MS = 0.01
 
 interface Setup {
@@ -38,6 +44,14 @@ interface Setup {
   readonly promiseMs: Millis
   /** How long after its recovery an outage may still end a lease. */
   readonly reachMs: Millis
+}
+
+export interface Victim {
+  readonly program: string
+  /** Its session timeout. */
+  readonly timeoutMs: Millis
+  /** The node that it embeds. */
+  readonly host?: NodeName | undefined
 }
 
 export class FaultLog {
@@ -58,49 +72,69 @@ export class FaultLog {
     }
   }
 
-  /** True after a recent outage that this session timeout need not cover. */
-  exceeds(program: string, timeoutMs: Millis): boolean {
-    return this.#recent(program).some(({ from, until, faults }) => {
-      const toleratedMs = timeoutMs - MARGIN[scopeOf(faults)] * this.#setup.promiseMs
-      if (toleratedMs <= 0 || faults.some(({ kind }) => kind === 'severe')) return true
-      const lacksNode = faults.some(({ kind }) => kind === 'one-node')
+  /** True after an outage that the program's session need not survive, if its effects could last until `since`. */
+  exceeds({ program, timeoutMs, host }: Victim, since?: Instant): boolean {
+    const { promiseMs } = this.#setup
+    return this.#recent(program, since).some(({ from, until, faults }) => {
+      if (faults.some((one) => one.kind === 'severe' || hits(one, host))) return true
+      const lacksNode = faults.some(({ kind }) => kind === 'one-node' || kind === 'graceful')
       if (lacksNode && faults.length === 1) return false
       // The cluster may then need that node's next incarnation, which waits out the last one.
       if (lacksNode && faults.filter((one) => one.program === undefined).length > 1) return true
+      const scope = scopeOf(faults)
+      const toleratedMs = Math.max(timeoutMs - MARGIN[scope] * promiseMs, LEAST[scope] * promiseMs)
       return until - from > toleratedMs + ROUNDING_MS
     })
   }
 
-  /** True when a recent outage had begun by then, and the cluster had not recovered from it. */
-  wasInOutage(program: string, at: Instant): boolean {
-    return this.#recent(program).some(({ from, recoveredAt }) => from <= at && at <= recoveredAt)
+  /** True when something had failed at some time in this span, and the cluster had not recovered from it. */
+  hadFailure(program: string, from: Instant, until: Instant = from): boolean {
+    return this.#recent(program, from)
+      .filter(({ faults }) => faults.some(({ kind }) => kind !== 'graceful'))
+      .some((outage) => outage.from <= until && from <= outage.recoveredAt)
   }
 
-  describe(program: string): string {
-    const faults = this.#recent(program).flatMap((outage) => outage.faults)
+  /** True when an operator has recently revoked something that may have been the program's. */
+  hadRevocation(program: string): boolean {
+    const since = this.#setup.now() - this.#setup.reachMs
+    return this.#entries.some(
+      (one) =>
+        one.kind === 'revocation' && (one.program ?? program) === program && since <= one.until,
+    )
+  }
+
+  describe(program: string, since?: Instant): string {
+    const faults = this.#recent(program, since).flatMap((outage) => outage.faults)
     const texts = faults.map(
       (one) =>
-        `${one.kind} of ${one.program ?? 'all'} ${Math.round(one.from)}-${Math.round(one.until)}`,
+        `${one.kind} of ${one.program ?? one.node ?? 'all'} ${Math.round(one.from)}-${Math.round(one.until)}`,
     )
     return texts.join(', ') || 'no fault'
   }
 
-  #recent(program: string): readonly Outage[] {
+  #recent(program: string, since: Instant = this.#setup.now()): readonly Outage[] {
     const { now, promiseMs, reachMs } = this.#setup
     const outages: Outage[] = []
-    for (const fault of this.#entries.filter((one) => (one.program ?? program) === program)) {
+    for (const fault of this.#entries) {
+      if (fault.kind === 'revocation' || (fault.program ?? program) !== program) continue
       const [{ from }, until] = [fault, Math.min(fault.until, now())]
       if (from > (outages.at(-1)?.recoveredAt ?? -Infinity))
         outages.push({ from, until, recoveredAt: until, faults: [] })
       const last = outages.at(-1) as Outage
       last.faults.push(fault)
       last.until = Math.max(last.until, until)
-      last.recoveredAt = Math.max(last.recoveredAt, until + RECOVERY[scopeOf([fault])] * promiseMs)
+      const recovery = RECOVERY[fault.kind === 'graceful' ? fault.kind : scopeOf([fault])]
+      last.recoveredAt = Math.max(last.recoveredAt, until + recovery * promiseMs)
     }
-    return outages.filter(({ recoveredAt }) => now() <= recoveredAt + reachMs)
+    return outages.filter(({ recoveredAt }) => since <= recoveredAt + reachMs)
   }
 }
 
 function scopeOf(faults: readonly LoggedFault[]): 'program' | 'cluster' {
   return faults.every(({ program }) => program !== undefined) ? 'program' : 'cluster'
+}
+
+/** An embedded session cannot leave its node. */
+function hits({ kind, node }: LoggedFault, host: NodeName | undefined): boolean {
+  return host !== undefined && (node === undefined ? kind === 'one-node' : node === host)
 }

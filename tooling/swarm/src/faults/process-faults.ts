@@ -1,8 +1,10 @@
 /** Faults of processes and their disks. */
+
 import type { Random } from '@holdfast/primitives'
 import { drawExponential } from '@holdfast/simulator'
 import type { WorldNode } from '../base/world-node.ts'
 import type { World } from '../world/world.ts'
+import { restartGracefully } from './absences.ts'
 import { wakeUp } from './clock-faults.ts'
 import type { Fault } from './fault.ts'
 import { couldBootstrapAgain, mayLoseDisk } from './lose-disk.ts'
@@ -72,7 +74,7 @@ export const suspend: Fault = (world, random) => {
 export const leave: Fault = (world, random) => {
   const running = world.nodes.filter((node) => node.state === 'running')
   if (running.length < 2) return undefined
-  random.pick(running).give({ kind: 'leave' })
+  restartGracefully(world, random.pick(running))
   return () => undefined
 }
 

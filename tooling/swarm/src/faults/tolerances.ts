@@ -1,6 +1,7 @@
 /** What the session timeout promises in a world. */
 import type { Millis } from '@holdfast/primitives'
 import type { FaultName } from '../base/fault-names.ts'
+import type { WorldNode } from '../base/world-node.ts'
 import type { LoggedFault } from '../checkers/fault-log.ts'
 import type { World } from '../world/world.ts'
 import { holdsQuorum } from './lose-disk.ts'
@@ -24,7 +25,6 @@ const ENDS_NODE: readonly FaultName[] = [
   'crash-mid-turn',
   'crash-loop',
   'restart-at-once',
-  'leave',
   'retire',
   'replace',
   'remove',
@@ -37,27 +37,38 @@ const SILENCES_NODE: readonly FaultName[] = ['pause', 'suspend', 'isolate']
 
 /** Call this before the fault begins. */
 export function kindOfFault(world: World, name: FaultName): LoggedFault['kind'] {
+  if (name === 'drain') return 'graceful'
   if (ENDS_NODE.includes(name)) return canLoseAnyNode(world) ? 'one-node' : 'severe'
   if (SILENCES_NODE.includes(name) && canLoseAnyNode(world)) return 'one-node'
   return SEVERE.includes(name) ? 'severe' : 'outage'
 }
 
 function canLoseAnyNode(world: World): boolean {
+  const sound = world.nodes.filter(isSound)
+  return sound.length > 0 && sound.every((lost) => canDoWithout(world, lost))
+}
+
+export function canDoWithout(world: World, lost: WorldNode): boolean {
   const view = world.newestView()
-  const sound = world.nodes
-    .filter((one) => one.state === 'running' && one.machine?.membership.mayContinue(one.localNow()))
-    .map(({ name }) => name)
-  if (view === undefined || sound.length < 3) return false
-  if (view.store !== undefined) return true
-  return sound.every((lost) => holdsQuorum(view, new Set(sound.filter((one) => one !== lost))))
+  const others = world.nodes.filter((one) => one !== lost && isSound(one)).map(({ name }) => name)
+  if (view === undefined || others.length < 2) return false
+  return view.store !== undefined || holdsQuorum(view, new Set(others))
+}
+
+export function isSound(node: WorldNode): boolean {
+  return node.state === 'running' && node.machine?.membership.mayContinue(node.localNow()) === true
+}
+
+/** The tolerated times hold for the world's own timing. A command that should have restored it may have been lost. */
+export function hasOtherTiming(world: World): boolean {
+  return world.newestView()?.timing.promiseMs !== world.options.timing.promiseMs
 }
 
 /** The shortest timeout that any node grants now. */
 export function grantedTimeoutMs(world: World): Millis {
-  const { nodeLimits, leasesDiffer, timing } = world.options
+  const { nodeLimits, leasesDiffer } = world.options
   const view = world.newestView()
-  // A command that should have restored the timing may have been lost.
-  if (view?.timing.promiseMs !== timing.promiseMs) return 0
+  if (view === undefined || hasOtherTiming(world)) return 0
   const isAlone = view.lastId === 1 && view.store === undefined
   return Math.min(
     view.timing.sessionTimeoutMs ?? 0,

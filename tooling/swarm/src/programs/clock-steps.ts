@@ -22,7 +22,7 @@ export function stepClocks({ simulation, options, counts, faultLog }: World): vo
   // A program counts a forward step as a suspend.
   const logStep = (program: string, byMs: number): void => {
     const kind = byMs > timing.promiseMs / 6 ? 'severe' : 'outage'
-    if (mayLose === undefined) faultLog.add({ kind, program }, 0)
+    faultLog.add({ kind, program }, 0)
   }
   const step = (): void => {
     if (machines.size === 0) return

@@ -238,8 +238,10 @@ const queuer: Job = async (context) => {
     const isSame = (lock.resource.path !== undefined) === isBelow
     if (isSame && lock.queue === 'waiting') earlier.push(lock.owner ?? '')
   }
+  const askedAt = checker.now
+  process.observed.queuedAt.set(owner, Infinity)
   await using lock = await space.acquire('top', { owner, ...(parent && { parent }) })
-  checker.assertFifoOrder(owner, earlier)
+  checker.assertFifoOrder({ process, owner, askedAt }, earlier)
   const entry = { process, key: isBelow ? 'queue/top/top' : 'queue/top', lock }
   await holding(context, entry, async () => {
     checker.enter(entry)

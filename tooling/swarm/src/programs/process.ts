@@ -31,8 +31,10 @@ interface ObservedTraffic {
   isOpening?: boolean
   /** The secret of its newest session. */
   secret?: string | undefined
-  /** When a grant last came to a session that had no full extension. */
-  unregisteredGrantAt: Instant
+  /** For each session that has no full extension, by its secret: when a grant last came to it. */
+  readonly unregisteredGrants: Map<string | undefined, Instant>
+  /** For the owners that a job watches, when the client has learned the queue position of their request in EX. */
+  readonly queuedAt: Map<string | undefined, Instant>
   /** For the names that a job watches, the secrets of the sessions that have requested them. */
   readonly requesters: Map<string, Set<string | undefined>>
   /** Called at each `confirm`, with the expiry of the lease that the node has granted on that connection. */
@@ -50,7 +52,8 @@ export class Process {
   observed: ObservedTraffic = {
     move: Promise.withResolvers(),
     moves: 0,
-    unregisteredGrantAt: -Infinity,
+    unregisteredGrants: new Map(),
+    queuedAt: new Map(),
     isMoving: false,
     requesters: new Map(),
   }

@@ -7,18 +7,24 @@
  * - No callback begins without its lock.
  * - A semaphore never has more slots in use than its size.
  * - A cached lock that blocks another one gets its blocking notice.
- * - Each call ends within its timeout, and only with an error that a fault or another program explains.
+ * - Each call ends within its timeout, and only with an error that a logged fault or another program explains.
  * - In `rolling-restarts` no lock is lost, no call fails, and no request loses its queue position.
  * - In `one-node-fails` and `all-crash-in-grace` no lock is lost either. In `killed-alone` a program keeps
  *   its locks once `backUp` has returned true.
  * - After `close` nothing keeps a process alive, and the nodes have only orphans of the program.
  */
 
-import { type Lock, type LockHandle, LockLostError, SessionClosedError } from '@holdfast/client'
+import {
+  ConnectError,
+  type Lock,
+  type LockHandle,
+  LockLostError,
+  SessionClosedError,
+} from '@holdfast/client'
 import { Violation } from '../checkers/checker.ts'
 import { type Claim, conflict } from '../checkers/conflict.ts'
 import type { IsExempt } from '../checkers/exemptions.ts'
-import { grantedTimeoutMs } from '../faults/tolerances.ts'
+import { grantedTimeoutMs, hasOtherTiming } from '../faults/tolerances.ts'
 import type { World } from '../world/world.ts'
 import { AccessFile } from './access-file.ts'
 import type { Process } from './process.ts'
@@ -59,6 +65,13 @@ export interface OpenTicket {
   evictionsAtRedemption?: number
 }
 
+/** A request in EX. Its owner is unique. */
+interface Request {
+  readonly process: Process
+  readonly owner: string
+  readonly askedAt: number
+}
+
 export class ProgramChecker {
   readonly tickets: OpenTicket[] = []
   /** The names of persistent locks that no program unlocks, adopts or purges, each with its process. */
@@ -74,6 +87,7 @@ export class ProgramChecker {
   readonly #confirmed = new Map<string, number>()
   /** Maps each request that was overtaken in a queue to the one that overtook it. */
   readonly #passed = new Map<string, string>()
+  readonly #judged = new WeakSet<object>()
   #written = 0
   #requests = 0
 
@@ -138,18 +152,35 @@ export class ProgramChecker {
   #assertMayLose(entry: Entry, error: LockLostError): void {
     const { process, key, isBackedUp = false } = entry
     const { program, observed } = process
+    this.#judged.add(error)
     this.note(program, `lost ${key}`, String(error))
-    if (this.#isLostWithRight(program, error)) return
+    if (this.#isLostWithRight(program, error) || this.#isRevoked(program, error)) return
     const timeoutMs = Math.min(process.timeoutMs, grantedTimeoutMs(this.#world))
-    const exceedsTolerance =
-      this.faults.exceeds(program, timeoutMs) || this.access.wasJustRemoved(program)
+    const exceedsTolerance = this.#exceeds(process, timeoutMs)
     if (this.isExempt('lock-lost-in-faults', { isBackedUp, exceedsTolerance })) return
     // The loss of one session ends all locks of its program.
-    const at = observed.unregisteredGrantAt
-    const wasInOutage = !isBackedUp && this.faults.wasInOutage(program, at + REGISTER_MS)
-    if (this.isExempt('granted-unregistered', { wasInOutage })) return
+    const grants = isBackedUp || timeoutMs === 0 ? [] : [...observed.unregisteredGrants.values()]
+    const unregistered = {
+      wasGrantedInFailure: grants.some((at) =>
+        this.faults.hadFailure(program, at, at + REGISTER_MS),
+      ),
+      exceedsStallTolerance: this.#exceeds(process, 0),
+    }
+    if (this.isExempt('granted-unregistered', unregistered)) return
     const faults = this.faults.describe(program)
     throw new Violation('programs', `${program} lost ${key} after ${faults}: ${error}`)
+  }
+
+  #exceeds({ program, host }: Process, timeoutMs: number, since = this.now): boolean {
+    if (this.access.wasJustRemoved(program)) return true
+    if (hasOtherTiming(this.#world)) return this.faults.hadFailure(program, -Infinity, this.now)
+    return this.faults.exceeds({ program, timeoutMs, host: host?.name }, since)
+  }
+
+  #isRevoked(program: string, error: unknown): boolean {
+    const reason = LockLostError.is(error) || SessionClosedError.is(error) ? error.reason : ''
+    const hadRevocation = this.faults.hadRevocation(program)
+    return this.isExempt('revoked-by-operator', { reason, hadRevocation })
   }
 
   #isLostWithRight(program: string, error: unknown): boolean {
@@ -241,12 +272,19 @@ export class ProgramChecker {
   }
 
   /** Call this for a grant in EX. `earlier`: the requests that were in the queue before this one was made. */
-  assertFifoOrder(request: string, earlier: readonly string[]): void {
-    const later = this.#passed.get(request)
-    if (later !== undefined && !this.isExempt('place-lost-in-faults', {})) {
-      throw new Violation('programs', `${request} lost its place: ${later} was granted before it`)
+  assertFifoOrder({ process, owner, askedAt }: Request, earlier: readonly string[]): void {
+    const { program, observed } = process
+    const later = this.#passed.get(owner)
+    for (const other of earlier) this.#passed.set(other, owner)
+    if (later === undefined) return
+    const facts = {
+      failedBeforeQueued: this.faults.hadFailure(program, askedAt, observed.queuedAt.get(owner)),
+      // The client then asks again, in a new session.
+      exceedsStallTolerance: this.#exceeds(process, 0, askedAt),
     }
-    for (const other of earlier) this.#passed.set(other, request)
+    if (this.isExempt('place-lost-in-faults', facts)) return
+    const faults = this.faults.describe(program, askedAt)
+    throw new Violation('programs', `${owner} lost its place to ${later}, after ${faults}`)
   }
 
   /** Lets `write` write a value that is higher than all before it. */
@@ -257,7 +295,7 @@ export class ProgramChecker {
     this.#confirmed.set(key, Math.max(number, this.#confirmed.get(key) ?? 0))
   }
 
-  /** A program has lost a lock or a session. Throws unless this world allows that loss. */
+  /** A program has lost a lock or a session. Throws unless the log of faults explains that. */
   assertExcused(process: Process, what: string, error: unknown): void {
     const { program, isClosed, hasJustWoken, observed } = process
     this.note(program, what, String(error))
@@ -267,12 +305,23 @@ export class ProgramChecker {
       if (error.resource.space === 'opened') return
       throw new Violation('programs', `${program} ${what} for a wrong reason: ${error}`)
     }
-    if (this.isExempt('call-failed-in-faults', {})) return
+    // The loss of a lock was judged when its signal aborted.
+    if (this.#judged.has(LockLostError.find(error) ?? {})) return
+    if (this.#isLostWithRight(program, error) || this.#isRevoked(program, error)) return
+    // A session without locks has no extension, so its calls do not get the session timeout.
+    const exceedsStallTolerance = this.#exceeds(process, 0)
+    if (this.isExempt('call-failed-in-faults', { exceedsStallTolerance })) return
+    if (this.isExempt('only-node-away', { triedAddresses: addressesIn(error) })) return
     const isOpening = observed.isOpening === true && SessionClosedError.is(error)
     if (this.isExempt('stalled-while-opening', { hasJustWoken, isOpening })) return
-    if (this.#isLostWithRight(program, error)) return
-    throw new Violation('programs', `${program} ${what} although no node failed: ${error}`)
+    const faults = this.faults.describe(program)
+    throw new Violation('programs', `${program} ${what} after ${faults}: ${error}`)
   }
+}
+
+/** How many addresses have failed. A simulated dial fails only while its node does not run. */
+function addressesIn(error: unknown): number {
+  return ConnectError.is(error) ? new Set(error.attempts.map(({ address }) => address)).size : 0
 }
 
 function claimOf({ lock: { mode, range }, owner }: Entry): Claim {

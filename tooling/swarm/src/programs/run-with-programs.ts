@@ -110,8 +110,9 @@ async function assertOrphans(
       missing.delete(name)
   }
   for (const name of missing) {
-    const hasEndedInMove = expectedOrphans.get(name)?.observed.isMoving === true
-    if (isExempt('ended-in-move', { hasEndedInMove })) missing.delete(name)
+    const { observed, isKilled } = expectedOrphans.get(name) as Process
+    if (isExempt('ended-in-move', { hasEndedInMove: observed.isMoving, isKilled }))
+      missing.delete(name)
   }
   if (missing.size === 0) return
   throw new Violation('programs', `the orphans ${[...missing]} or their programs are unknown`)

@@ -98,6 +98,8 @@ export class Socket implements Channel {
   readonly #wire = { frameBytesMax: SHARED_FRAME_BYTES, peer: new PeerVersion() }
   readonly #reader = createCallReader(this.#wire)
   readonly #writer = createEventWriter(this.#wire)
+  /** The owner of each request in EX, by its lock. */
+  readonly #owners = new Map<number, string>()
   #events: ChannelEvents | undefined
   /** How many more frames the program gets before this connection breaks. */
   #framesLeft: number | undefined
@@ -157,8 +159,9 @@ export class Socket implements Channel {
     if (call.kind === 'attach') this.process.observed.moves += 1
     if (call.kind === 'request' && this.isOfBranch) this.#world.counts.branchWorlds = 1
     if (call.kind === 'ticket') this.#onHandshake()
-    if (call.kind === 'request')
-      this.process.observed.requesters.get(call.resource.name)?.add(this.secret)
+    if (call.kind !== 'request') return
+    this.process.observed.requesters.get(call.resource.name)?.add(this.secret)
+    if (call.owner !== undefined && call.mode === 'EX') this.#owners.set(call.lock, call.owner)
   }
 
   #onHandshake(): void {
@@ -216,7 +219,7 @@ export class Socket implements Channel {
   }
 
   #logCut(forMs: Millis): void {
-    if (this.#sockets.open.has(this) && this.#world.options.mayLose === undefined)
+    if (this.#sockets.open.has(this))
       this.#world.faultLog.add({ kind: 'outage', program: this.process.program }, forMs)
   }
 
@@ -239,7 +242,7 @@ export class Socket implements Channel {
     const { now } = this.#world.simulation
     this.#lease.onEvent(event, now)
     if (event.kind === 'completion' && event.outcome === 'granted' && !this.#lease.isRegistered)
-      this.process.observed.unregisteredGrantAt = now
+      this.process.observed.unregisteredGrants.set(this.secret, now)
     if (this.#unread.push(this.#withAddresses(event)) > 1) return
     this.process.after(this.#random.pick([0, 0, 1]), () => this.#read())
   }
@@ -255,9 +258,20 @@ export class Socket implements Channel {
       return
     }
     if (this.#framesLeft !== undefined) this.#framesLeft -= 1
+    for (const event of events) this.#noteRead(event)
     for (const frame of this.#writer.encode(events)) this.#events?.onFrame(frame)
     if (events.some(({ kind }) => kind === 'closed') && this.#sockets.open.has(this))
       this.process.after(CLOSING_MS, () => this.cut(undefined))
+  }
+
+  #noteRead(event: SessionEvent): void {
+    const { observed, hasJustWoken } = this.process
+    const owner = event.kind === 'queued' ? this.#owners.get(event.lock) : undefined
+    if (observed.queuedAt.get(owner) === Infinity)
+      observed.queuedAt.set(owner, this.#world.simulation.now)
+    // After a stall the lease may have expired before this read.
+    if (event.kind === 'registered' && !hasJustWoken)
+      observed.unregisteredGrants.delete(this.secret)
   }
 
   #withAddresses(event: SessionEvent): SessionEvent {

@@ -38,6 +38,11 @@ const pauseProgram: PairFault = ({ program }, random) => {
   if (!program.isStalled) program.stall(pauseMs(random), random.chance(1, 2))
 }
 
+const ENDS_AGENT: readonly PairFault[] = [
+  (pair, random) => [pauseProgram(pair, random), pair.killAgent()],
+  (pair, random) => [pauseProgram(pair, random), pair.stopAgent()],
+]
+
 /** What happens to a pair while its program holds a lock. */
 const PAIR_FAULTS: readonly PairFault[] = [
   pauseProgram,
@@ -47,8 +52,7 @@ const PAIR_FAULTS: readonly PairFault[] = [
   (pair, random) => [pauseProgram(pair, random), pair.cutAgent()],
   (pair) => pair.killProgram(),
   (pair) => pair.agent.isStalled || pair.freezeProgram(),
-  (pair, random) => [pauseProgram(pair, random), pair.killAgent()],
-  (pair, random) => [pauseProgram(pair, random), pair.stopAgent()],
+  ...ENDS_AGENT,
 ]
 
 /** A third of the worlds with programs has these, too. */
@@ -140,10 +144,15 @@ class ThinProgram implements Runner {
     if (lock === undefined || entry === undefined) return
     if (lock.held && faults.length > 0 && random.chance(1, 4)) {
       this.#setup.note('has a mishap')
+      const fault = random.pick(faults)
+      fault(pair, random)
+      const stallMs = Math.max(process.stallLeftMs, pair.agent.stallLeftMs)
       // A thin client's own lease is short, whatever the session timeout.
-      const fault = { kind: 'severe', program: process.program } as const
-      random.pick(faults)(pair, random)
-      checker.faults.add(fault, Math.max(process.stallLeftMs, pair.agent.stallLeftMs))
+      const isSevere = ENDS_AGENT.includes(fault) || stallMs > checker.promiseMs / 6
+      checker.faults.add(
+        { kind: isSevere ? 'severe' : 'outage', program: process.program },
+        stallMs,
+      )
       await delay(random.below(1_000))
     }
     checker.leave(entry)
@@ -193,7 +202,7 @@ class Revoker implements Runner {
     const filter = { resource: { space: THIN_SPACE, name: this.#turns.drawRevoked(this.#random) } }
     for await (const { sessionId, lock, granted, program } of cluster.locks({ filter })) {
       if (granted === undefined || sessionId === undefined) continue
-      const end = this.#checker.faults.add({ kind: 'severe', program: program?.name })
+      const end = this.#checker.faults.add({ kind: 'revocation', program: program?.name })
       const target = this.#random.chance(2, 3) ? `${sessionId}#${lock}` : sessionId
       return await cluster.revoke(target).finally(end)
     }

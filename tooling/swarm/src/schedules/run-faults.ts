@@ -11,12 +11,16 @@ export function runFaults(world: World): () => void {
   const begin = (window: FaultWindow): void => {
     const random = world.simulation.random(window.label)
     const kind = kindOfFault(world, window.name)
+    const before = world.nodes.map(({ state }) => state)
     const heal = faults[window.name](world, random)
     if (heal === undefined) return
-    const endEntry = world.faultLog.add({ kind })
+    const hit = world.nodes.filter(({ state }, at) => state !== before[at])
+    const node = hit.length === 1 ? hit[0]?.name : undefined
+    // A node that leaves is in the log until it is back.
+    const endEntry = window.name === 'leave' ? undefined : world.faultLog.add({ kind, node })
     const end = (): void => {
       heal()
-      endEntry()
+      endEntry?.()
     }
     world.counts.faults[window.name] = (world.counts.faults[window.name] ?? 0) + 1
     world.simulation.trace.add(world.simulation.now, 'fault', window.name, { for: window.lengthMs })

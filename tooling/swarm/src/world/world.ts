@@ -84,6 +84,7 @@ export class World {
   clientsCutUntil: Instant = 0
   pausePrograms: ((forMs: Millis) => void) | undefined
   intercept: Intercept | undefined
+  onNodeEnd: ((node: WorldNode) => void) | undefined
   readonly faultLog: FaultLog
   readonly #watch: Watch
   readonly #connections = new Map<
@@ -294,7 +295,9 @@ export class World {
       reconnect: (client, delayMs) => this.#dialLater(client, delayMs),
       nextValue: () => this.nextValue(),
     })
-    const pick = createNodePicker<WorldNode>(random, this.isExempt, this.#keepsLocks)
+    const mustOutlastOutage = (): boolean =>
+      this.#keepsLocks && this.faultLog.exceeds({ program: options.name, timeoutMs: 0 })
+    const pick = createNodePicker<WorldNode>(random, this.isExempt, mustOutlastOutage)
     const client = this.createClient(options, workload, () => this.#pickNode(pick))
     return { client, workload }
   }
@@ -375,6 +378,7 @@ export class World {
   }
 
   #onNodeEnd(node: WorldNode, why: 'crash' | 'stop'): void {
+    this.onNodeEnd?.(node)
     this.lastWrites.delete(node.name)
     this.registers.noteEnd(node, why)
     for (const [key, connection] of this.#connections) {

@@ -17,6 +17,7 @@ const manual = [
   'reference/limits',
   'guides/locks',
   'operations/rights',
+  'start/guarantees',
 ]
   .map((page) => readFileSync(new URL(`../../../../apps/docs/${page}.md`, import.meta.url), 'utf8'))
   .join()
@@ -59,11 +60,19 @@ test.each([
   expect(reopenings.isAbandonedAndRefused).toBe(isExempt)
 })
 
-test('a client that must keep its locks dials each node before it dials one again', () => {
-  const pick = createNodePicker(createRandom(1), createExemptions(), true)
+test.each([true, false])('a client dials in turn only to outlast an outage: %s', (isOutage) => {
+  const pick = createNodePicker(createRandom(1), createExemptions(), () => isOutage)
   const nodes = ['n1', 'n2', 'n3']
-  for (let round = 0; round < 20; round += 1)
-    expect(nodes.map(() => pick(nodes)).sort()).toEqual(nodes)
+  const rounds = Array.from({ length: 20 }, () => new Set(nodes.map(() => pick(nodes))))
+  expect(rounds.every(({ size }) => size === nodes.length)).toBe(isOutage)
+})
+
+test.each([
+  ['is killed in a failover', { hasEndedInMove: true, isKilled: true }, true],
+  ['closes in a failover', { hasEndedInMove: true, isKilled: false }, false],
+  ['is killed at another time', { hasEndedInMove: false, isKilled: true }, false],
+])('the orphan of a program that %s', (_, facts, mayBeMissing) => {
+  expect(createExemptions()('ended-in-move', facts)).toBe(mayBeMissing)
 })
 
 test('a master may lack a reclaimed lock only beside a lost view', () => {

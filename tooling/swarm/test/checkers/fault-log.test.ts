@@ -26,5 +26,5 @@ test.each<[string, boolean, ...[LoggedFault, number, number][]]>([
     log.add(fault, lengthMs)
   }
   now = 30_000
-  expect(log.exceeds('p', 10_000)).toBe(isExcused)
+  expect(log.exceeds({ program: 'p', timeoutMs: 10_000 })).toBe(isExcused)
 })

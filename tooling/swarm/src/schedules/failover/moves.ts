@@ -1,6 +1,7 @@
 /** Sessions fail over (move) to other nodes with their locks, and something fails in the middle. */
 
 import type { WorldNode } from '../../base/world-node.ts'
+import { restartGracefully } from '../../faults/absences.ts'
 import { drain, drainNode } from '../../faults/drain.ts'
 import type { SwarmOptions } from '../../world/options.ts'
 import { runWithoutFaults, type Schedule, staged, voters } from '../script/schedule.ts'
@@ -9,6 +10,7 @@ import { inRounds, type Stage } from '../script/stage.ts'
 /** An operator drains a node. The lock messages of one node, to one other node or to all, are lost for a while. */
 export const slowMoves: Schedule = inRounds({
   name: 'slow-moves',
+  logsFaults: true,
   takesGrace: true,
   prepare: withMovingClients,
   lengthInLeases: 5,
@@ -34,7 +36,7 @@ export const rollingRestarts: Schedule = inRounds({
     if (world.nodes.some((node) => node.machine?.status(node.localNow()).state === 'leaving'))
       return
     if (random.chance(1, 4)) whenDrained(stage, leader, () => undefined)
-    else random.pick(stage.others()).give({ kind: 'leave' })
+    else restartGracefully(world, random.pick(stage.others()))
   },
 })
 
@@ -66,6 +68,7 @@ export const oneNodeFails: Schedule = inRounds({
  */
 export const nextNodeFails: Schedule = inRounds({
   name: 'next-node-fails',
+  logsFaults: true,
   takesGrace: true,
   prepare: withMovingClients,
   lengthInLeases: 5,
@@ -82,6 +85,7 @@ export const nextNodeFails: Schedule = inRounds({
 /** The connections of clients break often, while the lock messages between two nodes are late. The view stays. */
 export const brokenMoves: Schedule = inRounds({
   name: 'broken-moves',
+  logsFaults: true,
   takesGrace: true,
   prepare(options) {
     const world = withMovingClients(options)

@@ -17,6 +17,7 @@ const POLL_MS = 2
  */
 export const nodeLeftBehind: Schedule = inRounds({
   name: 'node-left-behind',
+  logsFaults: true,
   prepare(options) {
     const world = withFrequentMoves(options)
     const names = { spaces: ['a'], hotNames: 2, hotShare: 100, modes: ['EX'] as const }
@@ -35,6 +36,7 @@ export const nodeLeftBehind: Schedule = inRounds({
 /** Clients close their sessions while their failovers wait for a member. A node dies before or after that. */
 export const clientsCloseInMoves: Schedule = inRounds({
   name: 'clients-close-in-moves',
+  logsFaults: true,
   prepare: withFrequentMoves,
   takesGrace: true,
   lengthInLeases: 4,

@@ -36,6 +36,7 @@ const ticketsAlone: readonly Schedule[] = [
   },
   inRounds({
     name: 'tickets-killed-alone',
+    logsFaults: true,
     prepare: (options) => ({ ...restartsAlone.prepare(options), reservations: 'may be lost' }),
     lengthInLeases: 6,
     round(stage, node) {

@@ -2,6 +2,7 @@
 
 import type { WorldNode } from '../../base/world-node.ts'
 import { Violation } from '../../checkers/checker.ts'
+import { restartGracefully } from '../../faults/absences.ts'
 import { rollingRestarts, withMovingClients } from '../failover/moves.ts'
 import type { Schedule } from '../script/schedule.ts'
 import { inRounds, type Stage } from '../script/stage.ts'
@@ -34,6 +35,7 @@ const inFailures = inRounds({
 /** All nodes on a store stop at once, gracefully or not. */
 const inOutages = inRounds({
   name: 'tickets-in-outages',
+  logsFaults: true,
   prepare: (options) => ({
     ...stagedOnStore(options, 1 + (options.seed % 3), 0, {
       exclusiveName: options.seed % 5 < 2,
@@ -61,6 +63,7 @@ const inOutages = inRounds({
 /** The store loses its last writes, and perhaps all nodes die with it. No redeemed ticket may come back. */
 const onStandby = inRounds({
   name: 'tickets-on-a-standby',
+  logsFaults: true,
   prepare: (options) => ({
     ...stagedOnStore(options, 2, 0, { hasTimeline: true }),
     reservations: options.seed % 3 === 0 ? 'kept' : 'may be lost',
@@ -71,6 +74,7 @@ const onStandby = inRounds({
     stage.after(2 * promiseMs, () => {
       const failOver = world.store.lag()
       stage.after(promiseMs, () => {
+        world.faultLog.add({ kind: 'severe' }, 0)
         failOver()
         if (world.options.reservations !== 'kept') for (const node of stage.others()) node.crash()
       })
@@ -94,6 +98,7 @@ function primaryOf(stage: Stage, leader: WorldNode): WorldNode {
 /** A node restarts, and the primary's snapshot does not reach it. It must not ask for any name (V5). */
 const withJoiner = inRounds({
   name: 'tickets-and-a-joiner',
+  logsFaults: true,
   prepare: (options) => ({ ...stagedOnStore(options, 3), reservations: 'kept' }),
   lengthInLeases: 4,
   round(stage, leader) {
@@ -113,12 +118,15 @@ const withJoiner = inRounds({
 /** A member that lacks a stored change makes the last keepalive write. Then the change commits, and all crash (V7). */
 const withLaggard = inRounds({
   name: 'tickets-and-a-laggard',
+  logsFaults: true,
   prepare: (options) => ({ ...stagedOnStore(options, 2), reservations: 'kept' }),
   lengthInLeases: 6,
   round(stage, leader) {
     const { world, promiseMs } = stage
-    const cut = (nodes: readonly WorldNode[]): void =>
+    const cut = (nodes: readonly WorldNode[]): void => {
+      stage.atEnd(world.faultLog.add({ kind: 'outage' }))
       stage.atEnd(world.store.cut(nodes.map(({ name }) => name)))
+    }
     let hasCaughtUp = false
     forbidOlderVersions(stage)
     // The record then keeps the items.
@@ -143,13 +151,14 @@ const withLaggard = inRounds({
 /** One node is rolled back to a release without reservations, and upgraded again (V6). */
 const inRollbacks = inRounds({
   name: 'tickets-in-rollbacks',
+  logsFaults: true,
   prepare: (options) => ({
     ...stagedOnStore(options, 3),
     reservations: 'may be lost',
     downgrades: 'n3',
   }),
   lengthInLeases: 2,
-  round: (stage) => stage.node('n3').give({ kind: 'leave' }),
+  round: (stage) => restartGracefully(stage.world, stage.node('n3')),
 })
 
 export const withReservations: readonly Schedule[] = [

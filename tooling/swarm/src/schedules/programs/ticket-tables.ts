@@ -101,6 +101,7 @@ const withLimit = inRounds({
 /** The members repair the record on a standby, and die before they repair its table (I3). */
 const lagsBehind = inRounds({
   name: 'ticket-table-lags',
+  logsFaults: true,
   prepare: (options) => ({
     ...stagedOnStore(options, 2, 0, { hasTimeline: true }),
     reservations: 'may be lost',
@@ -115,6 +116,7 @@ const lagsBehind = inRounds({
       const failOver = store.lag()
       stage.after(promiseMs, () => {
         hitTable(stage, () => ({ fails: 'loudly' }))
+        stage.world.faultLog.add({ kind: 'severe' }, 0)
         failOver()
         stage.when(
           () => store.record?.view.store?.timeline === store.timeline,
@@ -128,6 +130,7 @@ const lagsBehind = inRounds({
 /** The table is deleted, restored or failed over. The leader repairs it (I5), so that it outlasts a crash of all. */
 const isRepaired = inRounds({
   name: 'ticket-table-repaired',
+  logsFaults: true,
   prepare: (options) => ({
     ...stagedOnStore(options, 2, 0, { hasTimeline: true }),
     reservations: 'kept',
@@ -150,6 +153,7 @@ const isRepaired = inRounds({
         store.table.put(backup)
         stage.when(isWhole, () => crashAll(stage))
       }
+      stage.after(promiseMs, () => stage.world.faultLog.add({ kind: 'severe' }, 0))
       stage.after(promiseMs, random.pick([store.lag(), restore, restore]))
     })
     stage.after(5 * promiseMs, () => crashAll(stage))
@@ -159,6 +163,7 @@ const isRepaired = inRounds({
 /** `n2` may start as 0.3.0, so the items move between record and table, while all crash. */
 const inUpgrades = inRounds({
   name: 'ticket-table-in-upgrades',
+  logsFaults: true,
   prepare(options) {
     const staged = stagedOnStore(options, 2)
     return {

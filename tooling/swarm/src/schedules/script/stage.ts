@@ -1,8 +1,10 @@
 /** The toolkit for scripted schedules: fault injection, waiting and expectations, organized in rounds. */
+
 import type { Epoch, Millis, NodeName, Random } from '@holdfast/primitives'
 import { type Flight, isolate, type Rule } from '@holdfast/simulator'
 import type { WorldNode } from '../../base/world-node.ts'
 import { Violation } from '../../checkers/checker.ts'
+import { logAbsence, poll, watchNodes } from '../../faults/absences.ts'
 import { replayDatagrams } from '../../faults/network-faults.ts'
 import { missingView } from '../../world/conditions.ts'
 import type { Carried } from '../../world/packet-path.ts'
@@ -59,26 +61,28 @@ export interface PathFilter {
 export interface Rounds extends Omit<Schedule, 'run'> {
   /** The length of a round, in lease durations. */
   readonly lengthInLeases: number
+  /**
+   * True if all faults of a round get into the log of faults. The stage logs its rules for the network, and each node
+   * that stops running. Otherwise a script without `mayLose` counts as a severe fault for each whole round.
+   */
+  readonly logsFaults?: boolean
   /** `leader`: the node that leads the cluster when the round begins. */
   readonly round: (stage: Stage, leader: WorldNode) => void
 }
 
 /** Returns a script that plays its round whenever the world is stable, and removes its faults afterwards. */
-export function inRounds({ lengthInLeases, round, ...schedule }: Rounds): Schedule {
-  return {
-    ...schedule,
-    run: (world, random) =>
-      playRounds(world, random, lengthInLeases * world.options.timing.promiseMs, round),
-  }
+export function inRounds(rounds: Rounds): Schedule {
+  const { lengthInLeases: _, logsFaults: __, round: ___, ...schedule } = rounds
+  return { ...schedule, run: (world, random) => playRounds(world, random, rounds) }
 }
 
 function playRounds(
   world: World,
   random: Random,
-  lengthMs: Millis,
-  play: Rounds['round'],
+  { lengthInLeases, logsFaults = false, round: play }: Rounds,
 ): () => void {
   const { simulation } = world
+  const lengthMs = lengthInLeases * world.options.timing.promiseMs
   let cleanUps: (() => void)[] = []
   let round = 0
   let over = false
@@ -101,8 +105,7 @@ function playRounds(
     const stage = createStage({ world, random, cleanUps, isOver: roundCheck() })
     world.counts.rounds += 1
     simulation.trace.add(simulation.now, 'script', 'round', undefined)
-    // A script that may cost locks is written to go beyond the tolerances.
-    if ([undefined, 'unsaved locks'].includes(world.options.mayLose))
+    if (!logsFaults && world.options.mayLose === undefined)
       cleanUps.push(world.faultLog.add({ kind: 'severe' }))
     play(stage, leader)
     simulation.after(lengthMs, () => {
@@ -114,6 +117,7 @@ function playRounds(
     const own = round
     return () => over || round !== own
   }
+  watchNodes(world, () => over)
   awaitStable()
   return () => {
     over = true
@@ -131,8 +135,11 @@ interface StageSetup {
 
 function createStage({ world, random, cleanUps, isOver }: StageSetup): Stage {
   const { simulation } = world
-  const install = (rule: Rule<unknown>): void =>
-    void cleanUps.push(simulation.network.install(rule))
+  const install = (rule: Rule<unknown>, until?: () => boolean): void => {
+    const endEntry = world.faultLog.add({ kind: 'outage' })
+    cleanUps.push(simulation.network.install(rule), endEntry)
+    if (until !== undefined) poll(world, () => isOver() || until(), endEntry)
+  }
   const after = (delay: Millis, action: () => void): void =>
     simulation.after(delay, () => {
       if (!isOver()) action()
@@ -158,7 +165,11 @@ function createStage({ world, random, cleanUps, isOver }: StageSetup): Stage {
     expectService: (withinMs, nodes) => expect(withinMs, () => missingView(world, nodes)),
     promiseMs: world.options.timing.promiseMs,
     install,
-    lose: (kinds, path) => install(losing(path, (flight) => carries(flight, kinds))),
+    lose: (kinds, path) =>
+      install(
+        losing(path, (flight) => carries(flight, kinds)),
+        path.until,
+      ),
     repeatLate: (kinds, { from, lateMs }) =>
       install((flight) =>
         flight.from === from.name && carries(flight, kinds) ? { delaysMs: [1, lateMs] } : 'pass',
@@ -171,8 +182,11 @@ function createStage({ world, random, cleanUps, isOver }: StageSetup): Stage {
         }
         return 'pass'
       }),
-    loseLink: (path) => install(losing(path, hasLink)),
-    isolate: (node) => install(isolate(node.name)),
+    loseLink: (path) => install(losing(path, hasLink), path.until),
+    isolate(node) {
+      logAbsence(world, node, 'one-node', isOver)
+      cleanUps.push(simulation.network.install(isolate(node.name)))
+    },
     abandon({ name }) {
       world.abandoned.add(name)
       cleanUps.push(() => world.abandoned.delete(name))

@@ -13,6 +13,7 @@ const REVOKES = 12
  */
 export const operatorRevokes: Schedule = inRounds({
   name: 'operator-revokes',
+  logsFaults: true,
   takesGrace: true,
   prepare: (options) => ({
     ...withMovingClients(options),
@@ -41,6 +42,7 @@ export function revokeOne(stage: Stage, dies: boolean): void {
   const engine = node.machine?.engine
   const isOrphan = (): boolean => engine?.isOrphan(session, lock) === true
   if (takesLock && isOrphan()) stage.when(() => !isOrphan(), world.revokesOrphan(pathKey(resource)))
+  world.faultLog.add({ kind: 'revocation' }, 0)
   callAsOperator(random.pick(stage.others()), drawSession(random), {
     kind: 'revoke',
     call: 1,

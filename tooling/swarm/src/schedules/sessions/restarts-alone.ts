@@ -43,6 +43,7 @@ export const restartsAlone: Schedule = inRounds({
 /** A second node joins before, during or after the restart. It may be gone again when the first one saves. */
 export const joinedWhileAlone: Schedule = inRounds({
   name: 'joined-while-alone',
+  logsFaults: true,
   prepare: (options) => ({
     ...singleNode(options, [{ name: 'n2', votes: 1, late: true }]),
     joinsLater: true,

@@ -1,6 +1,7 @@
 /** A node that starts at its first use. After a failed start, the next use tries again. */
 import type { Cluster } from '@holdfast/client'
 import { createLazyCluster } from '@holdfast/client/internal'
+import { untilAbort } from '../host/until-abort.ts'
 import { NodeError } from '../options/errors.ts'
 import type { NodeOptions } from '../options/options.ts'
 import type { LocalConnectOptions, LocalNode, Node } from '../run/create-node.ts'
@@ -41,7 +42,8 @@ export function deferredNode(
     },
     stopped: over.promise,
     async connect(options: LocalConnectOptions = {}): Promise<Cluster> {
-      const openPort = async () => await (await started()).openPort(options)
+      const open = async () => await (await started()).openPort(options)
+      const openPort = (signal?: AbortSignal) => untilAbort(open(), signal)
       return createLazyCluster({ ...options, openPort, ...(limits && { limits }) })
     },
     status: async () => await (await started()).status(),

@@ -4,16 +4,18 @@
  */
 
 import { type Cluster, type ClusterOptions, createCluster } from '@holdfast/client'
-import type { NodeName } from '@holdfast/primitives'
+import type { Millis, NodeName } from '@holdfast/primitives'
 import { checkNodeVersion, defined } from '@holdfast/primitives/internal'
 import type { NodeStatus, SessionPort } from '@holdfast/session'
 import type { HostRegister, ProofOfDeath } from '@holdfast/store/register'
+import { delay } from '@holdfast/transport/timers'
 import { admissionLimits } from '@holdfast/transport-ws'
 import { createLocalPort } from '../gateway/local-port.ts'
 import { ensureClientToken } from '../host/client-token.ts'
 import { locksForHeap } from '../host/memory.ts'
 import { atExit } from '../host/process-exit.ts'
 import { openRecordStore, type RecordStore } from '../host/record-store.ts'
+import { untilAbort } from '../host/until-abort.ts'
 import { type HttpServer, startHttpServer } from '../http/http-server.ts'
 import { Tally } from '../http/tally.ts'
 import { checkOptions, checkTls } from '../options/check-options.ts'
@@ -25,6 +27,8 @@ import type { DaemonDefaults } from './membership-options.ts'
 import { startIncarnation } from './start-incarnation.ts'
 import { registerOf, withName } from './store-mode.ts'
 import { type IncarnationOptions, renewTls } from './transport-setup.ts'
+
+const RESTART_PAUSE_MS: Millis = 500
 
 /** A node that runs in this process. */
 export interface Node extends AsyncDisposable {
@@ -163,6 +167,8 @@ class RunningNode implements DaemonNode {
   #isOver = false
   #isLeaving = false
   #haltReason = ''
+  /** Set while the start after an eviction fails. */
+  #restartFailure: string | undefined
   #closing: Promise<void> | undefined
 
   constructor(options: IncarnationOptions, store: RecordStore) {
@@ -227,7 +233,7 @@ class RunningNode implements DaemonNode {
     const { clientLimits } = this.#options
     return createCluster({
       ...options,
-      openPort: () => this.openPort(),
+      openPort: (signal) => untilAbort(this.openPort(), signal),
       ...(clientLimits === undefined ? {} : { limits: clientLimits }),
     })
   }
@@ -238,6 +244,8 @@ class RunningNode implements DaemonNode {
   }
 
   async status(): Promise<NodeStatus> {
+    if (this.#restartFailure !== undefined)
+      throw new NodeError(this.#restartFailure, { code: 'stopped' })
     return (await this.#running()).status()
   }
 
@@ -309,7 +317,8 @@ class RunningNode implements DaemonNode {
         ...options,
         ...(sessionTimeoutMs !== undefined && { defaultSessionTimeoutMs: sessionTimeoutMs }),
       }
-      this.begin().catch((error: unknown) => this.#giveUp(error))
+      this.#beginning = this.#startAgain()
+      this.begin().catch(() => undefined)
       return
     }
     if (end.why === 'halted') this.#haltReason = `: ${end.reason}`
@@ -317,10 +326,24 @@ class RunningNode implements DaemonNode {
     this.#over.resolve(end)
   }
 
-  #giveUp(error: unknown): void {
-    const reason = messageOf(error)
-    this.#beginning = undefined
-    this.#options.onEvent?.({ kind: 'stopped', why: 'halted', reason })
-    this.#over.resolve({ why: 'halted', reason })
+  /**
+   * Rejects only after `close`. What has stalled the process may also have used up its file descriptors, and a
+   * program whose node gave up would live on without ever getting a lock.
+   */
+  async #startAgain(): Promise<RunningIncarnation> {
+    while (this.#closing === undefined) {
+      try {
+        const incarnation = await startIncarnation(this.#options, this.#store)
+        this.#restartFailure = undefined
+        return incarnation
+      } catch (error) {
+        const reason = `${this.name} cannot start again yet, and keeps trying: ${messageOf(error)}`
+        if (reason !== this.#restartFailure) this.#options.onEvent?.({ kind: 'restarting', reason })
+        this.#restartFailure = reason
+      }
+      await delay(RESTART_PAUSE_MS)
+    }
+    this.#restartFailure = undefined
+    throw new NodeError(`${this.name} has stopped`, { code: 'stopped' })
   }
 }

@@ -1,6 +1,7 @@
 /** A store whose calls run on the program's event loop. While that is blocked they fail, as in an outage. */
 import type { Store } from '@holdfast/store'
 import { clearTimeout, setTimeout } from '@holdfast/transport/timers'
+import { untilAbort } from '../host/until-abort.ts'
 import type { StoreMethod, ToProgram } from './protocol.ts'
 
 export type StoreCalls = Omit<Store, 'description' | 'host' | 'defaultOutageMs' | 'writeLimit'>
@@ -60,13 +61,4 @@ export function createProxyStore(program: ToProgram): Required<StoreCalls> {
     swapRows: (name, expected, next, signal) => call('swapRows', signal, name, expected, next),
     close: () => program.call('closeStore'),
   }
-}
-
-function untilAbort<Value>(work: Promise<Value>, signal: AbortSignal): Promise<Value> {
-  return new Promise((resolve, reject) => {
-    signal.throwIfAborted()
-    const abort = (): void => reject(signal.reason)
-    signal.addEventListener('abort', abort)
-    work.finally(() => signal.removeEventListener('abort', abort)).then(resolve, reject)
-  })
 }

@@ -1,4 +1,5 @@
 /** The program's handle for a node in a worker thread. */
+
 import { MessageChannel, type Worker } from 'node:worker_threads'
 import { type Cluster, createCluster } from '@holdfast/client'
 import type { NodeName } from '@holdfast/primitives'
@@ -8,6 +9,7 @@ import { clientLimits } from '@holdfast/session/internal'
 import { portableOf } from '@holdfast/store/internal'
 import { setImmediate } from '@holdfast/transport/timers'
 import { atExit } from '../host/process-exit.ts'
+import { untilAbort } from '../host/until-abort.ts'
 import { messageOf, NodeError } from '../options/errors.ts'
 import type { NodeEvent } from '../options/events.ts'
 import type { NodeTls, StoreNodeOptions } from '../options/options.ts'
@@ -120,7 +122,7 @@ class ThreadedNode implements LocalNode {
 
   async connect(given: LocalConnectOptions = {}): Promise<Cluster> {
     const [{ mayBlockMs: _, ...options }, { clientLimits: limits }] = [given, this.#options]
-    const openPort = () => this.openPort(given)
+    const openPort = (signal?: AbortSignal) => untilAbort(this.openPort(given), signal)
     return await createCluster({ ...options, openPort, ...(limits && { limits }) })
   }
 

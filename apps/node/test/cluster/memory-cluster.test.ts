@@ -1,7 +1,7 @@
 // @module-tag slow
 /** Three whole nodes in this process, of which one leaves, dies or is cut off. */
-import { test } from 'vitest'
-import type { Node, NodeEvent } from '../../src/index.ts'
+import { type ExpectStatic, test } from 'vitest'
+import type { Node, NodeEvent, NodeOptions } from '../../src/index.ts'
 import { MemoryNodes, names } from '../support/memory-nodes.ts'
 
 const membersAt = async (node: Node): Promise<readonly string[]> =>
@@ -13,10 +13,10 @@ const serve = async (node: Node): Promise<void> => {
 }
 
 /** Starts the nodes. `kinds` gets the events of n1. */
-async function startWatched(nodes: MemoryNodes) {
+async function startWatched(nodes: MemoryNodes, options: Partial<NodeOptions> = {}) {
   const kinds: string[] = []
   const onEvent = ({ kind }: NodeEvent): void => void kinds.push(kind)
-  const [n1, n2] = [await nodes.start('n1', { onEvent }), await nodes.start('n2')]
+  const [n1, n2] = [await nodes.start('n1', { ...options, onEvent }), await nodes.start('n2')]
   await nodes.start('n3')
   return { n1, n2, kinds }
 }
@@ -72,6 +72,52 @@ test.concurrent('an evicted node comes back with the timing that an operator has
   await expect.poll(() => kinds).toContain('restarting')
   await serve(n1)
   expect(kinds).not.toContain('stopped')
+})
+
+/** Has n1 evicted while its transport cannot be created, as in a process that is out of file descriptors. */
+async function evictWithoutDescriptors(nodes: MemoryNodes, expect: ExpectStatic) {
+  const system = { isExhausted: false }
+  const { n1, n2, kinds } = await startWatched(nodes, {
+    transport(identity) {
+      if (system.isExhausted) throw new Error('EMFILE: too many open files')
+      return nodes.network.transport(identity)
+    },
+  })
+  const cluster = await n1.connect()
+  await cluster.ready()
+  await expect.poll(() => membersAt(n2)).toEqual(names)
+  system.isExhausted = true
+  nodes.cutOff('n1')
+  await expect.poll(() => membersAt(n2)).toEqual(['n2', 'n3'])
+  nodes.cutOff(undefined)
+  await expect.poll(() => n1.status().catch(String)).toMatch(/n1 cannot start again.*EMFILE/)
+  return { n1, cluster, kinds, system }
+}
+
+test.concurrent('an evicted node that cannot start again keeps trying, and its calls wait', async ({
+  expect,
+}) => {
+  await using nodes = new MemoryNodes()
+  const { cluster, kinds, system } = await evictWithoutDescriptors(nodes, expect)
+  const acquired = cluster.lockspace('a').acquire('b')
+  system.isExhausted = false
+  expect((await acquired).held).toBe(true)
+  expect(kinds).not.toContain('stopped')
+})
+
+test.concurrent('a node that cannot start again can be closed, and so can its cluster', async ({
+  expect,
+}) => {
+  await using nodes = new MemoryNodes()
+  const { n1, cluster } = await evictWithoutDescriptors(nodes, expect)
+  const acquired = cluster
+    .lockspace('a')
+    .acquire('b')
+    .catch((error: unknown) => error)
+  await cluster.close()
+  expect(await acquired).toMatchObject({ reason: 'asked' })
+  await n1.close()
+  expect(await n1.stopped).toMatchObject({ why: 'closed' })
 })
 
 test.concurrent('a node that is evicted while it leaves stops, and does not come back', async ({

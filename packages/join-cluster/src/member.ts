@@ -36,9 +36,9 @@ export interface MemberEnd {
  * member. Rejects with `TypeError` for invalid options, and with the error of an unusable store, directory or
  * port.
  */
-export async function joinCluster(given: JoinOptions): Promise<Member> {
+export async function joinCluster(settings: JoinOptions): Promise<Member> {
   checkNodeVersion(process.versions.node)
-  checkOptions(given)
+  const given = checkOptions(settings)
   const { store, name = defaultName(), cluster = 'holdfast' } = given
   const options = { ...given, name, cluster }
   const backing = await (store ? storeBacking(store, cluster, given) : voterBacking(name, given))

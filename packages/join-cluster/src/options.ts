@@ -8,6 +8,9 @@ import {
   isShape,
   option,
   optionFaults,
+  optionNames,
+  optionNamesOf,
+  plainOptions,
   secret,
   worded,
 } from '@holdfast/primitives/internal'
@@ -89,11 +92,15 @@ const isOptions = isShape<JoinOptions>(
   },
 )
 
-/** Throws a `TypeError` that lists all invalid options. */
-export function checkOptions(options: JoinOptions): void {
+const NAMES = new Map([...optionNamesOf(isOptions), ['peers', optionNames('node address')]])
+
+/** Returns a plain copy. Throws a `TypeError` that lists all invalid options. */
+export function checkOptions(given: JoinOptions): JoinOptions {
+  const options = plainOptions(given, NAMES)
   const wrong = optionFaults(isOptions, options, 'joinCluster')
   const errors = wrong.length > 0 ? wrong : conflicts(options)
   if (errors.length > 0) throw new TypeError(errors.join('; '))
+  return options
 }
 
 function conflicts(options: JoinOptions): readonly string[] {

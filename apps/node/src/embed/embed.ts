@@ -1,11 +1,13 @@
 /** Embeds Holdfast in a service: an in-process node and a session on it, with a shared lifetime. */
 
 import type { CloseOptions, Cluster } from '@holdfast/client'
+import { plainOptions } from '@holdfast/primitives/internal'
 import type { Store } from '@holdfast/store'
 import { clearTimeout, setTimeout } from '@holdfast/transport/timers'
 import { createLog } from '../daemon/log.ts'
 import { NodeError } from '../options/errors.ts'
 import type { NodeEvent } from '../options/events.ts'
+import { OF_EMBED } from '../options/option-names.ts'
 import type { NodeOptions, StoreNodeOptions } from '../options/options.ts'
 import type { LocalConnectOptions, LocalNode, Node } from '../run/create-node.ts'
 import { deferredNode } from './deferred-node.ts'
@@ -74,7 +76,7 @@ const TIMER_MS_MAX = 2 ** 31 - 1
  * with `NodeError`, as `createNode` does.
  */
 export async function embed(options: EmbedOptions | LazyEmbedOptions): Promise<EmbeddedCluster> {
-  const { reuse, ...rest } = options ?? {}
+  const { reuse, ...rest } = plainOptions(options, OF_EMBED) ?? {}
   if (reuse === undefined) return await start(rest, () => undefined)
   if (typeof reuse !== 'string' || reuse === '')
     throw new NodeError("reuse: the value must be a key, such as 'shop'", { code: 'bad-options' })

@@ -5,7 +5,7 @@
 
 import { type Cluster, type ClusterOptions, createCluster } from '@holdfast/client'
 import type { Millis, NodeName } from '@holdfast/primitives'
-import { checkNodeVersion, defined } from '@holdfast/primitives/internal'
+import { checkNodeVersion, defined, plainOptions } from '@holdfast/primitives/internal'
 import type { NodeStatus, SessionPort } from '@holdfast/session'
 import type { HostRegister, ProofOfDeath } from '@holdfast/store/register'
 import { delay } from '@holdfast/transport/timers'
@@ -20,6 +20,7 @@ import { type HttpServer, startHttpServer } from '../http/http-server.ts'
 import { Tally } from '../http/tally.ts'
 import { checkOptions, checkTls } from '../options/check-options.ts'
 import { messageOf, NodeError } from '../options/errors.ts'
+import { OF_CONNECT, OF_TLS } from '../options/option-names.ts'
 import type { NodeOptions, NodeTls, StoreNodeOptions } from '../options/options.ts'
 import type { Access } from '../rights/access.ts'
 import type { RunningIncarnation, StartEnd } from './incarnation.ts'
@@ -232,7 +233,7 @@ class RunningNode implements DaemonNode {
   connect(options: LocalConnectOptions = {}): Promise<Cluster> {
     const { clientLimits } = this.#options
     return createCluster({
-      ...options,
+      ...plainOptions(options, OF_CONNECT),
       openPort: (signal) => untilAbort(this.openPort(), signal),
       ...(clientLimits === undefined ? {} : { limits: clientLimits }),
     })
@@ -249,7 +250,8 @@ class RunningNode implements DaemonNode {
     return (await this.#running()).status()
   }
 
-  async renewTls(tls: NodeTls): Promise<void> {
+  async renewTls(given: NodeTls): Promise<void> {
+    const tls = plainOptions(given, OF_TLS)
     checkTls(tls)
     renewTls((await this.#running()).transport, tls)
     this.#options = { ...this.#options, tls }

@@ -1,4 +1,7 @@
 /** Loads the node's code on demand: a program whose node runs in a worker thread does not need it. */
+
+import { plainOptions } from '@holdfast/primitives/internal'
+import { OF_NODE } from '../options/option-names.ts'
 import type { NodeOptions, StoreNodeOptions } from '../options/options.ts'
 import type { Node } from './create-node.ts'
 
@@ -8,7 +11,7 @@ import type { Node } from './create-node.ts'
  */
 export async function createNode(given: NodeOptions | StoreNodeOptions): Promise<Node> {
   // The caller may change the object for its next node.
-  const options = given?.constructor === Object ? { ...given } : given
+  const options = plainOptions(given, OF_NODE)
   const { createDaemonNode } = await import('./create-node.ts')
   return await createDaemonNode(options)
 }

@@ -3,7 +3,7 @@
 import { MessageChannel, type Worker } from 'node:worker_threads'
 import { type Cluster, createCluster } from '@holdfast/client'
 import type { NodeName } from '@holdfast/primitives'
-import { option } from '@holdfast/primitives/internal'
+import { option, plainOptions } from '@holdfast/primitives/internal'
 import type { NodeStatus, SessionPort } from '@holdfast/session'
 import { clientLimits } from '@holdfast/session/internal'
 import { portableOf } from '@holdfast/store/internal'
@@ -12,6 +12,7 @@ import { atExit } from '../host/process-exit.ts'
 import { untilAbort } from '../host/until-abort.ts'
 import { messageOf, NodeError } from '../options/errors.ts'
 import type { NodeEvent } from '../options/events.ts'
+import { OF_CONNECT, OF_TLS } from '../options/option-names.ts'
 import type { NodeTls, StoreNodeOptions } from '../options/options.ts'
 import type { LocalConnectOptions, LocalNode } from '../run/create-node.ts'
 import type { StartEnd } from '../run/incarnation.ts'
@@ -121,7 +122,8 @@ class ThreadedNode implements LocalNode {
   }
 
   async connect(given: LocalConnectOptions = {}): Promise<Cluster> {
-    const [{ mayBlockMs: _, ...options }, { clientLimits: limits }] = [given, this.#options]
+    const { mayBlockMs: _, ...options } = plainOptions(given, OF_CONNECT)
+    const { clientLimits: limits } = this.#options
     const openPort = (signal?: AbortSignal) => untilAbort(this.openPort(given), signal)
     return await createCluster({ ...options, openPort, ...(limits && { limits }) })
   }
@@ -142,7 +144,8 @@ class ThreadedNode implements LocalNode {
     return this.#thread.call('leave', permanent, withinMs)
   }
 
-  async renewTls(tls: NodeTls): Promise<void> {
+  async renewTls(given: NodeTls): Promise<void> {
+    const tls = plainOptions(given, OF_TLS)
     if (!isCloneable(tls))
       throw new NodeError('renewTls: give texts or bytes in PEM', { code: 'bad-options' })
     await this.#thread.call('renewTls', tls)

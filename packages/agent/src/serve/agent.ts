@@ -1,4 +1,5 @@
 import type { Readable, Writable } from 'node:stream'
+import { optionNames, plainOptions } from '@holdfast/primitives/internal'
 import type { EndCause } from '../lines/types.ts'
 import { SpaceCounts } from '../rules/space-counts.ts'
 import { type AgentOptions, ServedProgram } from './served-program.ts'
@@ -22,8 +23,13 @@ const FULL: EndCause = {
   detail: `the agent serves ${PROGRAMS_MAX} programs already`,
 }
 
+const OF_AGENT = optionNames(
+  'addresses requireToken mayBlockMsMax cluster token tls clock sessionTimeoutMs',
+)
+
 /** Creates an agent. It connects to a node when a program says hello. */
-export function createAgent(options: AgentOptions): Agent {
+export function createAgent(given: AgentOptions): Agent {
+  const options = plainOptions(given, OF_AGENT)
   const counts = new SpaceCounts()
   const programs = new Map<ServedProgram, Promise<void>>()
   let isClosed = false

@@ -1,10 +1,18 @@
 /** Validates a program's arguments before anything is sent. The flags of calls are validated by the nodes. */
-import { type Check, optionFaults, worded } from '@holdfast/primitives/internal'
+import {
+  type Check,
+  optionFaults,
+  optionNamesOf,
+  plainOptions,
+  worded,
+} from '@holdfast/primitives/internal'
 
-/** Throws `TypeError` for an unknown option, or one of a wrong type. `whose` names the call. */
-export function assertOptions(check: Check, options: unknown, whose: string): void {
+/** Returns a plain copy. Throws `TypeError` for an unknown option, or one of a wrong type. `whose` names the call. */
+export function checkedOptions<Options>(check: Check, given: Options, whose: string): Options {
+  const options = plainOptions(given, optionNamesOf(check))
   const errors = optionFaults(check, options, whose)
   if (errors.length > 0) throw new TypeError(errors.join('; '))
+  return options
 }
 
 export const isSignal: Check<AbortSignal> = worded('an AbortSignal', isAbortSignal)
@@ -46,3 +54,5 @@ export function rejecting<Result>(call: () => Promise<Result>): Promise<Result> 
     return Promise.reject(error)
   }
 }
+
+export const assertOptions: (check: Check, given: unknown, whose: string) => void = checkedOptions

@@ -1,12 +1,19 @@
 import { inspect } from 'node:util'
 import type { NodeName } from '@holdfast/primitives'
-import { checkNodeVersion, isShape, option } from '@holdfast/primitives/internal'
+import {
+  checkNodeVersion,
+  isShape,
+  option,
+  optionNames,
+  plainOptions,
+} from '@holdfast/primitives/internal'
 import type { LockReport, NodeStatus, SessionEnd, SessionReport } from '@holdfast/session'
 import { inContext } from '../base/callbacks.ts'
-import { assertOptions } from '../base/check-options.ts'
+import { checkedOptions } from '../base/check-options.ts'
 import { CallRefusedError } from '../base/errors.ts'
 import { type Name, nameOf } from '../base/name.ts'
 import type { DialBranch } from '../connection/direct.ts'
+import { lockOptions, OF_PURGE } from '../lock/option-names.ts'
 import { type Lockspace, NamedLockspace, type PurgeOptions } from '../lockspace/lockspace.ts'
 import {
   type OpenLockspace,
@@ -26,6 +33,9 @@ export interface CloseOptions {
 }
 
 const isCloseOptions = isShape<CloseOptions>({}, { drainMs: option.millis })
+
+const OF_CLUSTER = optionNames(`openPort others name portsMax reconnect backUpFirst detectDeadlocks
+  trackWork onCallbackError limits clock`)
 
 /**
  * A program's handle to the cluster. It keeps a session on one node, and opens a new one when that is lost.
@@ -130,8 +140,9 @@ export async function openCluster(
   return clusterOf(manager)
 }
 
-export function createManager(options: ClusterOptions, dialBranch?: DialBranch): SessionManager {
+export function createManager(given: ClusterOptions, dialBranch?: DialBranch): SessionManager {
   checkNodeVersion(process.versions.node)
+  const options = plainOptions(given, OF_CLUSTER)
   const { onCallbackError } = options
   const bound = onCallbackError === undefined ? {} : { onCallbackError: inContext(onCallbackError) }
   return new SessionManager({ ...options, ...bound }, dialBranch)
@@ -191,7 +202,8 @@ class ConnectedCluster implements Cluster {
     options?: Pick<LockQuery, 'onPartial'>,
   ): AsyncGenerator<SessionReport, void, undefined> {
     const query = { kind: 'query', what: 'sessions' } as const
-    for await (const page of pagesOf(this.#manager.any, query, options?.onPartial)) yield* page
+    for await (const page of pagesOf(this.#manager.any, query, options?.onPartial?.bind(options)))
+      yield* page
   }
 
   async revoke(target: string, why?: string): Promise<void> {
@@ -201,7 +213,7 @@ class ConnectedCluster implements Cluster {
 
   async purge(options: PurgeOptions = {}): Promise<number> {
     const session = await this.#manager.next(undefined)
-    const { count } = await session.ask({ ...options, kind: 'purge' })
+    const { count } = await session.ask({ ...lockOptions(options, OF_PURGE), kind: 'purge' })
     return count
   }
 
@@ -219,9 +231,7 @@ class ConnectedCluster implements Cluster {
   }
 
   async close(given?: CloseOptions): Promise<void> {
-    // As an event listener, `close` gets arguments such as a signal's name or an error.
-    const options = given?.constructor?.name === 'Object' ? given : {}
-    assertOptions(isCloseOptions, options, '`close`')
+    const options = checkedOptions(isCloseOptions, closeOptionsIn(given), '`close`')
     const { drain } = this.#manager
     if (options.drainMs) await drain.wait(options.drainMs)
     drain.isCancelled = true
@@ -237,6 +247,14 @@ class ConnectedCluster implements Cluster {
     const { node, canGrant } = this
     return { node, canGrant }
   }
+}
+
+/** As an event listener, `close` gets arguments such as a signal's name or an error. Only a literal has no other fields. */
+function closeOptionsIn(given: CloseOptions | undefined): CloseOptions {
+  if (typeof given !== 'object' || given === null) return {}
+  const isLiteral = Object.getPrototypeOf(Object.getPrototypeOf(given) ?? given) === null
+  const { drainMs = 0 } = given
+  return isLiteral ? given : { drainMs }
 }
 
 /** Registers a callback, bound to the current async context. A callback registered twice runs once. */

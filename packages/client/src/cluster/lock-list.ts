@@ -1,7 +1,7 @@
 /** Lists the locks of the cluster or of one node, with filters and pagination. */
 
 import { hasInName } from '@holdfast/lock-engine/internal'
-import { defined } from '@holdfast/primitives/internal'
+import { defined, optionNames, plainOptions } from '@holdfast/primitives/internal'
 import type { LockFilter, LockReport } from '@holdfast/session'
 import { type Name, nameOf, type ResourceAddress, resourceOf } from '../base/name.ts'
 import { pagesOf } from '../session/lists.ts'
@@ -79,8 +79,20 @@ async function* pagesWithBranches(
   }
 }
 
+const OF_QUERY = optionNames('scope pageSize onPartial', {
+  filter: optionNames('resource below session lock node contended search details', {
+    inTheWayOf: optionNames('mode owner anyOrder', { range: optionNames('start end') }),
+  }),
+})
+
 function queryOf(query: LockQuery): Query<'locks'> {
-  const { scope = 'cluster', filter, pageSize, onPartial: _, ...others } = query
+  const {
+    scope = 'cluster',
+    filter,
+    pageSize,
+    onPartial: _,
+    ...others
+  } = plainOptions(query, OF_QUERY)
   const terms = { scope, limit: pageSize, filter: filter && filterOf(filter) }
   // Unknown options are sent along, so that the node refuses them by their names.
   return defined<Query<'locks'>>({ ...others, kind: 'query', what: 'locks', ...terms })

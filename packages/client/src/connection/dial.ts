@@ -2,7 +2,7 @@
 
 import { randomBytes, randomInt } from 'node:crypto'
 import type { Millis } from '@holdfast/primitives'
-import { isError, isNodeName } from '@holdfast/primitives/internal'
+import { isError, isNodeName, optionNames, plainOptions } from '@holdfast/primitives/internal'
 import type { SessionPort } from '@holdfast/session'
 import { type Channel, TransportError } from '@holdfast/transport'
 import { SHARED_FRAME_BYTES } from '@holdfast/transport/internal'
@@ -65,6 +65,10 @@ export const OUTLIVE_MS = 10_000
  */
 export const OUTLIVE_MS_MIN = 100
 
+const OF_DIAL = optionNames('cluster token order patienceMs outliveMs', {
+  tls: optionNames('cert key ca caFile'),
+})
+
 /**
  * Returns a function that opens a port on the first node that answers, and rejects with `ConnectError` or the
  * signal's reason. Its next call starts at another address, because the last node has failed or refused.
@@ -72,7 +76,7 @@ export const OUTLIVE_MS_MIN = 100
  */
 export function createPortOpener(
   addresses: readonly string[],
-  options: DialOptions & DeprecatedDialOptions = {},
+  given: DialOptions & DeprecatedDialOptions = {},
   dial: Dial = dialOnce,
 ): (
   signal: AbortSignal | undefined,
@@ -81,6 +85,7 @@ export function createPortOpener(
   isMoving?: boolean,
   seeker?: Seeker,
 ) => Promise<SessionPort> {
+  const options = plainOptions(given, OF_DIAL)
   const { token: source, ...fixed } = options
   const dialing = {
     ...fixed,

@@ -1,6 +1,6 @@
 /** The entry point for cluster-wide byte-range file locks with `fcntl` semantics. */
 import { isShape, option, worded } from '@holdfast/primitives/internal'
-import { assertOptions } from '../base/check-options.ts'
+import { checkedOptions } from '../base/check-options.ts'
 import type { Name } from '../base/name.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import { pinInode } from './inode-pins.ts'
@@ -37,12 +37,11 @@ const isOpenOptions = isShape<OpenFileOptions>({}, { label: isLabel })
 
 /** Gives access to byte-range locks with the rules of `fcntl`. Throws `TypeError` for a wrong option. */
 export function fileLocks(cluster: Cluster, options: FileLocksOptions = {}): FileLocks {
-  assertOptions(isLocksOptions, options, 'fileLocks')
-  const { lockspace: space = 'files' } = options
+  const { lockspace: space = 'files' } = checkedOptions(isLocksOptions, options, 'fileLocks')
   return {
     async open(name, given = {}) {
-      assertOptions(isOpenOptions, given, '`open`')
-      return await withPin(new OwnedFile({ cluster, space, name, label: given.label }), name)
+      const { label } = checkedOptions(isOpenOptions, given, '`open`')
+      return await withPin(new OwnedFile({ cluster, space, name, label }), name)
     },
   }
 }

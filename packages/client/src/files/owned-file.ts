@@ -8,7 +8,7 @@
 import { randomBytes } from 'node:crypto'
 import { type Check, type Draft, isShape, isWord, option } from '@holdfast/primitives/internal'
 import { ContextAbortController } from '../base/callbacks.ts'
-import { assertOptions, isSignal, isTimeLeft } from '../base/check-options.ts'
+import { checkedOptions, isSignal, isTimeLeft } from '../base/check-options.ts'
 import { deadline, type WaitOptions } from '../base/deadline.ts'
 import { LockDeniedError, textOfResource } from '../base/errors.ts'
 import { type Name, nameOf, resourceOf } from '../base/name.ts'
@@ -123,8 +123,7 @@ export class OwnedFile implements OpenFile {
   }
 
   async unlock(range: ByteRange = {}): Promise<void> {
-    assertOptions(isRange, range, '`unlock`')
-    const unlocked = readRange(range)
+    const unlocked = readRange(checkedOptions(isRange, range, '`unlock`'))
     await this.#inTurn(() => {
       this.#assertUsable()
       return this.#pieces.unlock(unlocked)
@@ -163,8 +162,8 @@ export class OwnedFile implements OpenFile {
     return this.close()
   }
 
-  #read(options: FileLockOptions, call: string): Span {
-    assertOptions(isLockOptions, options, call)
+  #read(given: FileLockOptions, call: string): Span {
+    const options = checkedOptions(isLockOptions, given, call)
     const { start, end } = readRange(options)
     this.#assertUsable()
     options.signal?.throwIfAborted()

@@ -10,7 +10,7 @@ import type { Millis } from '@holdfast/primitives'
 import { isFlag, isShape, worded } from '@holdfast/primitives/internal'
 import { textOfName } from '@holdfast/session'
 import { abortable } from '../base/abortable.ts'
-import { assertOptions, isSignal, isTimeLeft } from '../base/check-options.ts'
+import { checkedOptions, isSignal, isTimeLeft } from '../base/check-options.ts'
 import {
   LockLostError,
   LockRefusedError,
@@ -82,8 +82,8 @@ const isRedeemOptions = isShape<RedeemOptions>(
  * Rejects like `unlock`. Rejects with `LockRefusedError` for a child lock, during a conversion, when the cluster
  * has no room for more tickets, and while any member runs a release without tickets. The program then still holds the lock.
  */
-export async function handOver(lock: Lock, options: HandOverOptions = {}): Promise<string> {
-  assertOptions(isHandOverOptions, options, '`handOver`')
+export async function handOver(lock: Lock, given: HandOverOptions = {}): Promise<string> {
+  const options = checkedOptions(isHandOverOptions, given, '`handOver`')
   const record = lock?.handle
   if (!(record instanceof LockRecord)) throw new TypeError('`handOver` needs a lock from `acquire`')
   if (partsOf(lock).length > 1) throw new TypeError('a lock on several slots cannot be handed over')
@@ -147,9 +147,9 @@ async function leaveReservation(
 export async function redeem(
   space: Lockspace,
   ticket: string,
-  options: RedeemOptions = {},
+  given: RedeemOptions = {},
 ): Promise<Lock> {
-  assertOptions(isRedeemOptions, options, '`redeem`')
+  const options = checkedOptions(isRedeemOptions, given, '`redeem`')
   const { space: own, name, mode, ...params } = ticketOf(ticket)
   const internals = NamedLockspace.internalsOf(space)
   if (internals === undefined) throw new TypeError('`redeem` needs a lockspace of a cluster')

@@ -5,7 +5,7 @@ import { isShape } from '@holdfast/primitives/internal'
 import { waitByTimer } from '@holdfast/transport/internal'
 import { performance } from '@holdfast/transport/timers'
 import { abortable } from '../base/abortable.ts'
-import { assertOptions, isTimeLeft } from '../base/check-options.ts'
+import { checkedOptions, isTimeLeft } from '../base/check-options.ts'
 import type { WaitOptions } from '../base/deadline.ts'
 import { warnOfFallback } from '../base/fallback-warning.ts'
 import type { LockRecord } from './lock-record.ts'
@@ -27,8 +27,8 @@ const BACK_UP_MS: Millis = 1_000
 
 const isBackUpOptions = isShape<BackUpOptions>({}, { timeoutMs: isTimeLeft })
 
-export async function backUp(lock: LockRecord, options: BackUpOptions): Promise<boolean> {
-  assertOptions(isBackUpOptions, options, '`backUp`')
+export async function backUp(lock: LockRecord, given: BackUpOptions): Promise<boolean> {
+  const options = checkedOptions(isBackUpOptions, given, '`backUp`')
   lock.assertHeld()
   const late = Promise.withResolvers<false>()
   const stop = waitByTimer(options.timeoutMs ?? BACK_UP_MS, () => late.resolve(false))

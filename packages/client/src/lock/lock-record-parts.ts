@@ -10,9 +10,12 @@ import type {
   ValueBlock,
 } from '@holdfast/session'
 import type { LockLostError } from '../base/errors.ts'
+import { rangeOf } from '../base/name.ts'
 import type { BlockingNotices } from './blocking-notices.ts'
+import type { ConvertFlags } from './granted-lock-options.ts'
 import type { Completion } from './lock-handle.ts'
 import type { LockTreeNode } from './lock-tree-node.ts'
+import { lockOptions, OF_CONVERT } from './option-names.ts'
 
 /** The callbacks that a program gives to `enqueue`. */
 export interface HandleCallbacks {
@@ -61,6 +64,19 @@ export function newerToken(
   ofNode: bigint | undefined,
 ): bigint | undefined {
   return own !== undefined && ofNode !== undefined && own > ofNode ? own : ofNode
+}
+
+type Terms = Omit<
+  Extract<LockCall, { readonly kind: 'convert' }>,
+  'kind' | 'call' | 'lock' | 'mode'
+>
+
+/** The flags of a conversion as the session needs them. */
+export function termsOf(given: ConvertFlags): Terms {
+  const { range, ...flags } = lockOptions(given, OF_CONVERT)
+  const { noQueue = false, queueFair = false, useValue = false } = flags
+  const terms = { ...flags, noQueue, queueFair, useValue }
+  return range === undefined ? terms : { ...terms, range: rangeOf(range) }
 }
 
 /**

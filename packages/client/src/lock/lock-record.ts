@@ -20,15 +20,15 @@ import { ContextAbortController, inContext, inSequence } from '../base/callbacks
 import { withCallerStack } from '../base/caller-stack.ts'
 import { shareClass } from '../base/copies.ts'
 import { LockLostError, type LockSubject, LockUnlockedError } from '../base/errors.ts'
-import { rangeOf } from '../base/name.ts'
 import type { Session, Settle } from '../session/session.ts'
 import type { Waiter } from '../session/task-reporter.ts'
 import { BlockingNotices, runLockCallback } from './blocking-notices.ts'
 import type { CancelFlags, ConvertFlags, UnlockFlags } from './granted-lock-options.ts'
 import { type Completion, completionOf, grantOf, type LockHandle } from './lock-handle.ts'
 import type { FirstCall, HandleCallbacks, KeptLockLink, Phase } from './lock-record-parts.ts'
-import { type Extras, newerToken, withOwnValue } from './lock-record-parts.ts'
+import { type Extras, newerToken, termsOf, withOwnValue } from './lock-record-parts.ts'
 import { LockTreeNode, willBeRefused } from './lock-tree-node.ts'
+import { lockOptions, OF_CANCEL, OF_UNLOCK } from './option-names.ts'
 import { traceEnd } from './traces.ts'
 
 /** The state behind each lock. `enqueue` returns it as a `LockHandle`, and `acquire` wraps it in a `Lock`. */
@@ -238,26 +238,24 @@ export class LockRecord implements LockHandle, LockListener {
     return { resource: this.resource, mode: this.lastMode }
   }
 
-  convert(mode: LockMode, { range, ...flags }: ConvertFlags = {}): Promise<Completion> {
-    const { noQueue = false, queueFair = false, useValue = false } = flags
-    return this.#callAndWait({
-      ...flags,
-      kind: 'convert',
-      ...this.#numbers(),
-      mode,
-      noQueue,
-      queueFair,
-      useValue,
-      ...(range === undefined ? {} : { range: rangeOf(range) }),
-    })
+  convert(mode: LockMode, flags: ConvertFlags = {}): Promise<Completion> {
+    return this.#callAndWait({ ...termsOf(flags), kind: 'convert', ...this.#numbers(), mode })
   }
 
   unlock(flags: UnlockFlags = {}): Promise<Completion> {
-    return this.#callAndWait({ ...flags, kind: 'unlock', ...this.#numbers() })
+    return this.#callAndWait({
+      ...lockOptions(flags, OF_UNLOCK),
+      kind: 'unlock',
+      ...this.#numbers(),
+    })
   }
 
   cancel(flags: CancelFlags = {}): Promise<Completion> {
-    return this.#callAndWait({ ...flags, kind: 'cancel', ...this.#numbers() })
+    return this.#callAndWait({
+      ...lockOptions(flags, OF_CANCEL),
+      kind: 'cancel',
+      ...this.#numbers(),
+    })
   }
 
   onBlocking(callback: (wanted: LockMode) => unknown): () => void {

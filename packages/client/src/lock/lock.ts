@@ -18,6 +18,7 @@ import { convertWithTimeout } from './convert-with-timeout.ts'
 import type { ConvertOptions, UnlockOptions } from './granted-lock-options.ts'
 import type { Completion, LockHandle } from './lock-handle.ts'
 import type { LockRecord } from './lock-record.ts'
+import { lockOptions, OF_CONVERT, OF_UNLOCK } from './option-names.ts'
 import { readValue, type ValueReading, type ValueType } from './values.ts'
 
 declare global {
@@ -138,8 +139,9 @@ export class GrantedLock implements Lock {
     return readValue(value, type)
   }
 
-  convert(mode: LockMode, options: ConvertOptions = {}): Promise<void> {
+  convert(mode: LockMode, given: ConvertOptions = {}): Promise<void> {
     return rejecting(() => {
+      const options = lockOptions(given, OF_CONVERT)
       const { signal, value } = options
       this.handle.assertUsable()
       assertSignal(signal)
@@ -190,7 +192,9 @@ export class GrantedLock implements Lock {
     // An abort listener of a lock below may call this method again, before `#unlock` returns.
     this.#unlocking = promise
     try {
-      this.#unlock(options, (error) => (error === undefined ? resolve() : reject(error)))
+      this.#unlock(lockOptions(options, OF_UNLOCK), (error) =>
+        error === undefined ? resolve() : reject(error),
+      )
     } catch (error) {
       this.#unlocking = undefined
       reject(error)

@@ -15,13 +15,15 @@ import { assertHoldLimit, limitHold } from '../lock/hold-limit.ts'
 import { checkKeep } from '../lock/kept-locks.ts'
 import { GrantedLock, type Lock } from '../lock/lock.ts'
 import { LockRecord } from '../lock/lock-record.ts'
+import { lockOptions, OF_ACQUIRE } from '../lock/option-names.ts'
 import type { AcquireOptions } from '../lock/request-options.ts'
 import { isTraced, traceAcquire } from '../lock/traces.ts'
 import { Acquisition, type Redemption } from './acquisition.ts'
 import type { LockspaceContext } from './lockspace-context.ts'
 
 /** With `adoption` the call takes over an orphan or a hand-over. */
-export const acquire: typeof begin = (context, name, options, adoption) => {
+export const acquire: typeof begin = (context, name, given, adoption) => {
+  const options = lockOptions(given, OF_ACQUIRE)
   const granting = isTraced()
     ? traceAcquire(textOfName(context.space), name, options, () =>
         begin(context, name, options, adoption),

@@ -275,14 +275,9 @@ export class Acquisition extends WaitingCall<Lock> {
   }
 }
 
-/** The program may change its options while the call waits. They may be inherited, or getters of a class. */
+/** The program may change its options while the call waits. */
 function copyOf(options: AcquireOptions): AcquireOptions {
   const copy: Record<string, unknown> = { ...options }
-  if (Object.getPrototypeOf(options) !== Object.prototype) {
-    const { mode, signal, timeoutMs, parent, owner } = options
-    Object.assign(copy, { mode, signal, timeoutMs, parent, owner })
-    for (const key in options) copy[key] = options[key as keyof AcquireOptions]
-  }
   if (options.range !== undefined) copy['range'] = rangeOf(options.range)
   return copy
 }

@@ -3,13 +3,13 @@
  * recovery events.
  */
 
-import { defined } from '@holdfast/primitives/internal'
+import { defined, optionNames, plainOptions } from '@holdfast/primitives/internal'
 import type { RecoveryEvent } from '@holdfast/session'
 import { type SpaceAttributes, textOfName } from '@holdfast/session'
 import { leaveRefusal } from '@holdfast/session/internal'
 import { waitByTimer } from '@holdfast/transport/internal'
 import { inContext, runCallbackSafely } from '../base/callbacks.ts'
-import { assertOptions } from '../base/check-options.ts'
+import { checkedOptions } from '../base/check-options.ts'
 import { isWaitOptions, type WaitOptions } from '../base/deadline.ts'
 import {
   CallRefusedError,
@@ -26,6 +26,10 @@ import { type Lockspace, NamedLockspace } from './lockspace.ts'
 
 /** A session's next node may lag behind the previous one by this many recovery events. */
 const RECENT_EVENTS_MAX = 32
+
+const OF_OPEN = optionNames('create onRecovery signal timeoutMs', {
+  attributes: optionNames('valueBytes deadlockMs mastering'),
+})
 
 /** How to open a lockspace, and which of its events to receive. */
 export interface OpenLockspaceOptions {
@@ -91,9 +95,10 @@ export interface OpenLockspace extends Lockspace, AsyncDisposable {
 export async function openLockspace(
   manager: SessionManager,
   space: string,
-  { signal, timeoutMs, ...options }: OpenLockspaceOptions,
+  given: OpenLockspaceOptions,
 ): Promise<OpenLockspace> {
-  assertOptions(isWaitOptions, defined<WaitOptions>({ signal, timeoutMs }), 'a lockspace')
+  const { signal, timeoutMs, ...options } = plainOptions(given, OF_OPEN)
+  checkedOptions(isWaitOptions, defined<WaitOptions>({ signal, timeoutMs }), 'a lockspace')
   signal?.throwIfAborted()
   const limit = new AbortController()
   const refuse = (reason: string): void =>

@@ -11,7 +11,7 @@ import { type Check, defined, isShape, isUint8Array, option } from '@holdfast/pr
 import type { LockMode } from '@holdfast/session'
 import { delay } from '@holdfast/transport/timers'
 import { withCallerStack } from '../base/caller-stack.ts'
-import { assertOptions } from '../base/check-options.ts'
+import { checkedOptions } from '../base/check-options.ts'
 import { deadline, withTimeout } from '../base/deadline.ts'
 import { LockTimeoutError } from '../base/errors.ts'
 import { type Name, nameOf, resourceOf } from '../base/name.ts'
@@ -72,10 +72,10 @@ export function acquireAll(
 function inTurn<Result>(
   lockspace: Lockspace,
   names: readonly Name[],
-  options: AcquireAllOptions,
+  given: AcquireAllOptions,
   use: (all: LockSet) => Promise<Result>,
 ): Promise<Result> {
-  assertOptions(isAllOptions, options, 'a set of locks')
+  const options = checkedOptions(isAllOptions, given, 'a set of locks')
   // The program may change its arguments while the call waits.
   const own = names.map((name) => (isUint8Array(name) ? Uint8Array.from(name) : name))
   const { mode, signal, timeoutMs, maxHoldMs, noDeadlockWait } = options

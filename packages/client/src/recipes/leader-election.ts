@@ -11,7 +11,7 @@
 import { recipeLabels } from '@holdfast/lock-engine/internal'
 import { isShape, option } from '@holdfast/primitives/internal'
 import { waitByTimer } from '@holdfast/transport/internal'
-import { assertOptions, isSignal, isTimeLeft } from '../base/check-options.ts'
+import { checkedOptions, isSignal, isTimeLeft } from '../base/check-options.ts'
 import { isWaitOptions, type WaitOptions } from '../base/deadline.ts'
 import type { Name } from '../base/name.ts'
 import { abortWith, offAbort, onAbort, untilAbort } from '../base/on-abort.ts'
@@ -130,9 +130,9 @@ class LockElection implements Election {
   async #lead<Result>(
     about: string,
     body: (term: Term) => Result | PromiseLike<Result>,
-    options: LeadOptions = {},
+    given: LeadOptions = {},
   ): Promise<Result> {
-    assertOptions(isLeadOptions, options, 'an election')
+    const options = checkedOptions(isLeadOptions, given, 'an election')
     // A text that is too long is refused now, and not after the wait.
     termValue.of({ token: String(2n ** 64n), about })
     const { stopOnAbort = false, ...limits } = options
@@ -192,8 +192,8 @@ class LockElection implements Election {
   }
 
   /** `anyOrder` bypasses the candidates in the queue. */
-  async #lockAsFollower(options: FollowOptions): Promise<Lock> {
-    assertOptions(isWaitOptions, options, 'an election')
+  async #lockAsFollower(given: FollowOptions): Promise<Lock> {
+    const options = checkedOptions(isWaitOptions, given, 'an election')
     const asked = { ...options, mode: 'CR', anyOrder: true, useValue: true, label } as const
     const lock = await this.#lockspace.acquire(this.#name, {
       ...asked,

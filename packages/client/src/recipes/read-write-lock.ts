@@ -12,7 +12,7 @@
 
 import { recipeLabels } from '@holdfast/lock-engine/internal'
 import { isShape } from '@holdfast/primitives/internal'
-import { assertOptions } from '../base/check-options.ts'
+import { checkedOptions } from '../base/check-options.ts'
 import type { Name } from '../base/name.ts'
 import type { LockBody, Lockspace } from '../lockspace/lockspace.ts'
 import { watchCall } from '../session/running-tasks.ts'
@@ -38,8 +38,10 @@ export function readWriteLock(
       watchCall(() => {
         const [body, options] = bodyAndOptions(what, first, second)
         // Most reads have no options, and then need no check and no copy.
-        if (options !== undefined) assertOptions(isHoldOptions, options, 'a read-write lock')
-        const params = options === undefined ? TERMS[what] : { ...options, ...TERMS[what] }
+        const params =
+          options === undefined
+            ? TERMS[what]
+            : { ...checkedOptions(isHoldOptions, options, 'a read-write lock'), ...TERMS[what] }
         return runAndUnlock(lockspace, acquireNested(lockspace, name, params), body)
       })
   return { read: method('read'), write: method('write') }

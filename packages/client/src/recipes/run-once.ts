@@ -11,7 +11,7 @@
 import { recipeLabels } from '@holdfast/lock-engine/internal'
 import { isShape, option } from '@holdfast/primitives/internal'
 import { performance, timeOfDay } from '@holdfast/transport/timers'
-import { assertOptions } from '../base/check-options.ts'
+import { checkedOptions } from '../base/check-options.ts'
 import { deadline, type WaitOptions } from '../base/deadline.ts'
 import { LockTimeoutError } from '../base/errors.ts'
 import { warnOfFallback } from '../base/fallback-warning.ts'
@@ -127,8 +127,7 @@ async function run(
   job: LockBody<unknown>,
   given?: RunOnceOptions,
 ): Promise<boolean> {
-  const options = given as RunOnceOptions
-  assertOptions(isRunOnceOptions, options, 'runOnce')
+  const options = checkedOptions(isRunOnceOptions, given as RunOnceOptions, 'runOnce')
   const { atLeastMs, returnEarly = false, leaveMark = returnEarly } = options
   const { dueAt = timeoutClock.isReal() ? timeOfDay() : programDate() } = options
   const early = returnEarly ? Promise.withResolvers<true>() : undefined

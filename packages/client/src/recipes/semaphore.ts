@@ -12,7 +12,7 @@
 import { permitsMax } from '@holdfast/lock-engine/internal'
 import { isShape, option } from '@holdfast/primitives/internal'
 import { withCallerStack } from '../base/caller-stack.ts'
-import { assertOptions, rejecting } from '../base/check-options.ts'
+import { checkedOptions, rejecting } from '../base/check-options.ts'
 import { deadline, type WaitOptions } from '../base/deadline.ts'
 import { LockTimeoutError } from '../base/errors.ts'
 import { resourceOf } from '../base/name.ts'
@@ -74,8 +74,7 @@ export function semaphore(
   name: string,
   size: SemaphoreOptions,
 ): OptionsFirst<'request', SlotOptions> & Semaphore & SemaphoreUsage {
-  assertOptions(isSize, size, 'a semaphore')
-  const slots = new Slots(lockspace, name, size.slots)
+  const slots = new Slots(lockspace, name, checkedOptions(isSize, size, 'a semaphore').slots)
   return {
     acquire: (options) => watchCall(() => acquire(slots, options)),
     async tryAcquire(options = {}) {
@@ -99,8 +98,9 @@ export function semaphore(
   }
 }
 
-function acquire(slots: Slots, options: SlotOptions = {}): Promise<Lock> {
-  const { weight = 1, maxHoldMs, signal, timeoutMs, noDeadlockWait } = checked(slots, options)
+function acquire(slots: Slots, given: SlotOptions = {}): Promise<Lock> {
+  const options = checked(slots, given)
+  const { weight = 1, maxHoldMs, signal, timeoutMs, noDeadlockWait } = options
   const { lockspace } = slots
   const wanted = {
     lockspace,
@@ -173,8 +173,8 @@ function fail({ lockspace, name }: Slots, limits: WaitOptions, error: unknown): 
   return traceFailure(lockspace.name, name, limits, withCallerStack(error, limits.signal))
 }
 
-function checked({ name, size }: Slots, options: SlotOptions): SlotOptions {
-  assertOptions(isSlotOptions, options, 'a slot')
+function checked({ name, size }: Slots, given: SlotOptions): SlotOptions {
+  const options = checkedOptions(isSlotOptions, given, 'a slot')
   if ((options.weight ?? 1) <= size) return options
   throw new TypeError(`weight: ${options.weight} is more than the ${size} slots of ${name}`)
 }

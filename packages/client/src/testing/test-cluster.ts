@@ -1,9 +1,11 @@
+import { optionNames, plainOptions } from '@holdfast/primitives/internal'
 import { setImmediate } from '@holdfast/transport/timers'
 import { textOfResource } from '../base/errors.ts'
 import { type Name, resourceOf } from '../base/name.ts'
 import { useTimeoutClock } from '../base/timeout-clock.ts'
 import { type CloseOptions, type Cluster, createCluster } from '../cluster/cluster.ts'
 import type { Lock } from '../lock/lock.ts'
+import { lockOptions, OF_ACQUIRE } from '../lock/option-names.ts'
 import type { AcquireOptions } from '../lock/request-options.ts'
 import type { ClusterOptions } from '../session/cluster-options.ts'
 import { TestNode } from './test-node.ts'
@@ -36,6 +38,7 @@ export interface TestProgramOptions
   extends Pick<ClusterOptions, 'name' | 'onCallbackError' | 'detectDeadlocks' | 'trackWork'> {}
 
 const RIVAL = { name: 'another program' }
+const OF_PROGRAM = optionNames('name onCallbackError detectDeadlocks trackWork')
 
 /**
  * Starts a lock manager in this process, without a port or a file. Until its `close`, each `timeoutMs` of this process follows the
@@ -47,7 +50,11 @@ export async function testCluster(options: TestProgramOptions = {}): Promise<Tes
   const closers: Cluster['close'][] = []
   const connect = async (given: TestProgramOptions = {}): Promise<Cluster> => {
     const clock = { now: () => 0, jumps: () => 0 }
-    const program = await createCluster({ ...given, clock, openPort: async () => node.openPort() })
+    const program = await createCluster({
+      ...plainOptions(given, OF_PROGRAM),
+      clock,
+      openPort: async () => node.openPort(),
+    })
     programs.push(program)
     if (given !== RIVAL) closers.push(program.close.bind(program))
     return program
@@ -62,7 +69,9 @@ export async function testCluster(options: TestProgramOptions = {}): Promise<Tes
       // The attempt has asked the programs to release their kept locks. After one more round trip, each has
       // done so.
       await Promise.allSettled(programs.map((program) => program.status()))
-      return await rival.lockspace(space).acquire(name, { ...wanted, noQueue: true })
+      return await rival
+        .lockspace(space)
+        .acquire(name, { ...lockOptions(wanted, OF_ACQUIRE), noQueue: true })
     },
     makeLost: (space: Name, name: Name) => takeAway(node, rival, { space, name }),
     async close(how?: CloseOptions): Promise<void> {

@@ -1,6 +1,13 @@
 /** A client session's limits, their defaults, and the calculation of its ping intervals. */
 import type { Instant, Millis } from '@holdfast/primitives'
-import { type Check, defined, isShape, option } from '@holdfast/primitives/internal'
+import {
+  type Check,
+  defined,
+  isShape,
+  option,
+  optionNamesOf,
+  plainOptions,
+} from '@holdfast/primitives/internal'
 
 /** How many locks an operator can revoke at once: one lock, and those below it. */
 export const REVOKED_MAX = 1_024
@@ -41,7 +48,7 @@ export const CLIENT_LIMITS: ClientLimits = {
 
 /** The given limits, and the default for each that is absent or `undefined`. */
 export function clientLimits(given: Partial<ClientLimits> = {}): ClientLimits {
-  return { ...CLIENT_LIMITS, ...defined(given) }
+  return { ...CLIENT_LIMITS, ...defined(plainOptions(given, optionNamesOf(isClientLimits))) }
 }
 
 /** Checks the limits that a program gives. */

@@ -30,8 +30,8 @@ describe.skipIf(lacks('python3'))('with a cluster (needs python3)', () => {
   })
   afterAll(() => stage?.close())
 
-  const pytest = (words: string[], more = {}) =>
-    run(['pytest', '-q', '-p', 'no:cacheprovider', ...words], {
+  const pytest = (words: string[], more = {}, program = 'pytest') =>
+    run([program, '-q', '-p', 'no:cacheprovider', ...words], {
       ...agent.env,
       ...variables,
       ...more,
@@ -42,9 +42,16 @@ describe.skipIf(lacks('python3'))('with a cluster (needs python3)', () => {
       'test/test_processes.py',
       'test/test_calls.py test/test_tasks.py test/test_unchanged.py test/test_waits.py',
       'test/test_rules.py test/test_decorator.py test/test_deadlocks.py test/test_reusable.py',
+      'test/test_interrupts.py test/test_order.py',
       '-p holdfast.pytest_plugin test/test_recipes.py',
     ])('passes %s', async (files) => {
       expect(await pytest(files.split(' '))).toMatch(/\d+ passed in/)
+    })
+
+    // Only 3.14 runs signal handlers right after `__enter__`, and 3.11 never pauses for a fork.
+    test.skipIf(lacks('pytest-3.14'))('is interrupted in 3.14 (needs pytest-3.14)', async () => {
+      const files = ['interrupts', 'processes', 'reusable'].map((name) => `test/test_${name}.py`)
+      expect(await pytest(files, {}, 'pytest-3.14')).toMatch(/\d+ passed in/)
     })
 
     describe.runIf(process.env['MODE'] === 'on-demand')('on demand', () => {

@@ -7,6 +7,7 @@ import os
 import signal
 import socket
 import tempfile
+import threading
 import time
 
 import pytest
@@ -230,7 +231,7 @@ def test_a_child_waits_for_no_thread_of_its_parent(holder):
             block.held.unlock()
         finally:
             os._exit(0)
-    connection.guard = contextlib.nullcontext()  # Its thread has ended.
+    connection.guard = threading.RLock()  # Its thread has ended.
     assert os.waitpid(pid, 0)[1] == 0
 
 

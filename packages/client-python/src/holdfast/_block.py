@@ -9,15 +9,16 @@ import sys
 import threading
 import weakref
 from collections.abc import Callable
-from typing import Any, TypeVar, cast
+from typing import TYPE_CHECKING, Any, TypeVar, cast
 
 from ._connection import Connection
 from ._deadlocks import Waiter
 from ._decorator import decorate
 from ._errors import failure
-from ._held import UNLOCK_WITHIN, AsyncHeld, Grant, Held, end_of_wait
+from ._held import UNLOCK_WITHIN, AsyncHeld, Grant, Held, Receipt, end_of_wait
+from ._native import guarded
 from ._notices import Notify, in_loop, in_threads
-from ._place import Place, place_of
+from ._place import OwnExit, Place, place_of
 from ._program import ready_connection
 from ._retry import Retry
 from ._suspended import FIRST_LOOK, Suspended, is_work_of, watch_wait
@@ -47,29 +48,71 @@ class Block:
     #: The latest attempt, granted or not.
     _requested: Grant | None = None
     _reports_holds = True
+    #: Whether a reusable lock enters it, which has more to do before it returns.
+    _is_wrapped = False
 
     def __init__(self, name: str | bytes, space: str | bytes, timeout: float | None) -> None:
         if callable(name):
             raise TypeError('a lock needs a name: write @lock("name")')
         self._name, self._space, self._timeout = name, space, timeout
         self._unused = [True]
+        #: See `OwnExit`.
+        self._exits: dict[int, weakref.ref[Any]] = {}
 
+    # Each `except` below first sets a flag, which no second interrupt can prevent: see `_sweep`.
     def __enter__(self) -> Held:
-        notify = self._on_blocking and in_threads(self._on_blocking)
-        return run(self._acquire(Held, notify, place_of(sys._getframe().f_back)))
+        notify, receipt = self._on_blocking and in_threads(self._on_blocking), Receipt()
+        try:
+            own_exit = self._exits.pop(id(sys._getframe().f_back), None)
+            held = run(self._acquire(Held, notify, place_of(sys._getframe().f_back), receipt))
+            if own_exit and (leave := own_exit()):
+                held._claim.watch = weakref.ref(leave, held._claim.drop)
+        except BaseException:
+            if self._requested is not None and self._requested._receipt is receipt:
+                self._requested._claim.is_given_up = True
+                self._requested._drop(_DROPPED)
+            raise
+        receipt.has_returned = not self._is_wrapped
+        return held
 
     def __exit__(self, kind: type[BaseException] | None, error: object, trace: object) -> None:
-        for answer, until in self._leave(kind):
-            answer.wait(until)
+        held = self._held
+        try:
+            for answer, until in self._leave(kind):
+                answer.wait(until)
+        except BaseException:
+            if held is not None:
+                held._claim.is_given_up = True
+                held._drop(_DROPPED)
+            raise
+
+    if not TYPE_CHECKING:
+        __exit__ = OwnExit(__exit__)
 
     async def __aenter__(self) -> AsyncHeld:
-        notify = self._on_blocking and in_loop(self._on_blocking)
-        return await run_async(self._acquire(AsyncHeld, notify, place_of(sys._getframe().f_back)))
+        notify, receipt = self._on_blocking and in_loop(self._on_blocking), Receipt()
+        try:
+            place = place_of(sys._getframe().f_back)
+            held = await run_async(self._acquire(AsyncHeld, notify, place, receipt))
+        except BaseException:
+            if self._requested is not None and self._requested._receipt is receipt:
+                self._requested._claim.is_given_up = True
+                self._requested._drop(_DROPPED)
+            raise
+        receipt.has_returned = True
+        return held
 
     async def __aexit__(
         self, kind: type[BaseException] | None, error: object, trace: object
     ) -> None:
-        await run_async(self._leave(kind))
+        held = self._held
+        try:
+            await run_async(self._leave(kind))
+        except BaseException:
+            if held is not None:
+                held._claim.is_given_up = True
+                held._drop(_DROPPED)
+            raise
 
     def __call__(self, function: F) -> F:
         return cast(F, decorate(self._anew, function))
@@ -114,7 +157,9 @@ class Block:
         for future in futures:
             future.add_done_callback(on_done)
 
-    def _acquire(self, kind: type[G], notify: Notify | None, place: Place) -> Steps[G]:
+    def _acquire(
+        self, kind: type[G], notify: Notify | None, place: Place, receipt: Receipt
+    ) -> Steps[G]:
         self._resource = resource_json(self._name, self._space)
         request, retry = self._request(), Retry(self._name, self._timeout)
         try:
@@ -129,7 +174,7 @@ class Block:
             )
             held = self._requested = kind(self._name)
             held._uses_value, held._claim.resource = self._use_value, self._resource
-            held._is_recipe = self._revision > 1
+            held._is_recipe, held._receipt = self._revision > 1, receipt
             if notify is not None:
                 held._claim.on_blocking = functools.partial(notify, held)
                 connection.has_callbacks = True
@@ -158,12 +203,14 @@ class Block:
                 connection, held, Rights(self._mode, self._range or WHOLE), self._reports_holds
             )
         # An interrupt can come where no `finally` sees it. The block's object then unlocks.
-        held._claim.watch = weakref.ref(self, lambda _: held._drop(_DROPPED))
+        held._claim.drop = lambda _=None: held._drop(_DROPPED)
+        held._claim.watch = weakref.ref(self, held._claim.drop)
         try:
             if held._is_async:
                 connection.waiting_tasks[held] = running_loop()
             holds = waiter.enter() if waiter else ""
-            call = held._request(connection, request + holds + self._wait_json(left))
+            body = request + holds + self._wait_json(left)
+            call = guarded(connection.guard, held._request, connection, body)
             if waiter:
                 yield from waiter.refuse_own_lock(call, until)
             # No body can come to need a task that waits already, so most tasks save the timer.

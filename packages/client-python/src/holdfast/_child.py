@@ -33,15 +33,16 @@ class Child:
         """
         wnohang, sigkill = 1, 9
         status: int | None = None
-        for step in range(1000 if self.pid else 0):
+        pid = self.pid  # Another thread may reap it, too.
+        for step in range(1000 if pid else 0):
             try:
-                ended, status = waitpid(self.pid, wnohang)
+                ended, status = waitpid(pid, wnohang)
             except ChildProcessError:
                 ended, status = True, None  # The program reaps all its children itself.
             if ended:
                 break
             if step == 600:
-                kill(self.pid, sigkill)
+                kill(pid, sigkill)
             sleep(0.005)
         self.pid = None
         return status

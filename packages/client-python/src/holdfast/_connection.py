@@ -3,6 +3,9 @@
 A keepalive thread pings and handles the lines. To avoid a thread switch, the caller
 of the only open call reads its own completion. It touches no line about other locks, because a
 KeyboardInterrupt could make it drop one.
+
+A signal handler can raise at any point of a caller, but never in the keepalive thread. So that
+thread finishes what a caller has left half done: a line, an unlock, or the end of the connection.
 """
 
 from __future__ import annotations
@@ -17,13 +20,14 @@ import weakref
 from _queue import Empty, SimpleQueue
 from collections.abc import Callable
 from contextlib import suppress
+from functools import partial
 from typing import TYPE_CHECKING
 
 from ._child import Child
 from ._errors import LockError
 from ._green import present_mailbox
 from ._lease import PING_EVERY, Lease
-from ._native import get_ident, keepers, new_rlock, sleep, start_thread
+from ._native import get_ident, guarded, keepers, new_rlock, sleep, start_thread
 from ._terms import Fields
 from ._waiting import Answer, Steps, now
 from ._wire import CHUNK, READABLE, WRITABLE, Wire, new_urgent_wire
@@ -52,8 +56,10 @@ class Claim(Answer):
     resource = ""
     cause: Fields | None = None
     on_blocking: Callable[[str], None] | None = None
-    #: Keeps a weak reference to the lock's block alive, so that its callback runs.
-    watch: object = None
+    #: Unlocks without waiting.
+    drop: Callable[..., None] | None = None
+    #: Calls `drop` when the lock's block is gone.
+    watch: Callable[[], object] | None = None
     #: The context managers around the block. Were they collected, they would unlock.
     managers: object = None
 
@@ -107,9 +113,11 @@ class Connection:
         "_has_keeper",
         "_is_napping",
         "_is_paused",
+        "_keeper",
         "_keeper_id",
         "_lease",
         "_may_block",
+        "_swept_at",
         "_turn_until",
         "_unread",
         "_unsent",
@@ -156,14 +164,16 @@ class Connection:
         self.has_callbacks = False
         #: Whether the socket is closed, and a child has ended.
         self.is_finished = False
-        self._is_paused = self._has_keeper = False
+        self._is_paused, self._has_keeper = True, False
+        #: Identifies the newest keepalive thread. An interrupted start may have left another.
+        self._keeper: object = None
         self._keeper_id = 0
         self._calls: dict[int, Call] = {}
         self._unread = b""
         self._unsent = bytearray()
         self._may_block = bool(hello.get("mayBlockMs"))
         self._lease = Lease()
-        self._turn_until = 0.0
+        self._turn_until = self._swept_at = 0.0
         self._callers_read = self._is_napping = False
         self._bell: SimpleQueue[None] = SimpleQueue()
         self._send(json.dumps(hello), self.wire)
@@ -173,13 +183,23 @@ class Connection:
         return not self.claims and not self._calls
 
     def start(self) -> None:
-        """Starts the keepalive thread."""
-        try:
+        """Starts the keepalive thread of a new or paused connection."""
+        if self._is_paused and self.pid == os.getpid():
+            guarded(self.guard, self._start)
+
+    def _start(self) -> None:
+        if self._is_paused and not self._has_keeper and not self.is_finished:
+            self._keeper = object()
+            try:
+                start_thread(partial(self._keep, self._keeper))
+            except RuntimeError as error:
+                if "new thread" not in str(error):
+                    raise  # A signal handler has raised it.
+                failure = LockError(f"the keepalive thread cannot start: {error}")
+                self.abort(failure)
+                raise failure from error
             self._has_keeper = True
-            start_thread(self._keep)
-        except RuntimeError as error:
-            self._has_keeper = False
-            raise LockError(f"the keepalive thread cannot start: {error}") from error
+        self._is_paused = False  # Last, so that the next call repeats an interrupted start.
 
     def abort(self, error: BaseException) -> None:
         """Ends a connection whose agent or thread could not start."""
@@ -191,11 +211,8 @@ class Connection:
         """Ends the keepalive thread until `resume`, or the next call."""
         if not self.revision or self.end is not None or self.pid != os.getpid():
             return
-        with self.guard:
-            if self._is_paused:
-                return
-            self._is_paused = True
-            self._ping()  # Its pong wakes the thread.
+        if not guarded(self.guard, self._ask_to_pause):
+            return
         self.wake_keeper()
         until = now() + 2 * PING_EVERY
         while now() < until and (
@@ -203,71 +220,78 @@ class Connection:
         ):
             sleep(0.0002)
 
+    def _ask_to_pause(self) -> bool:
+        if self._is_paused:
+            return False
+        self._is_paused = True
+        self._ping()  # Its pong wakes the thread.
+        return True
+
     def resume(self) -> None:
-        if not self._is_paused or self.pid != os.getpid():
-            return
-        with self.guard:
-            needs_thread, self._is_paused = self._is_paused and not self._has_keeper, False
-            try:
-                if needs_thread:
-                    self.start()
-            except LockError as error:
-                self.abort(error)
+        with suppress(LockError):  # The connection has ended with it.
+            self.start()
 
     def call(self, body: str, apply: Callable[[Fields], None] | None = None) -> Call:
         """`body` has its fields as JSON. It gets `end` if the connection ends first."""
-        call = Call(self, apply)
         if self._is_paused:
             self.resume()
-        with self.guard:
-            if self.end is not None:
-                call.give(self.end)
-                return call
-            if now() >= self._lease.pinged_at + PING_EVERY:
-                self._ping()
-            self._send(f'{{"call":{call.number},{body}}}', self.wire)
-            self._calls[call.number] = call
+        return guarded(self.guard, self._open, Call(self, apply), body)
+
+    def _open(self, call: Call, body: str) -> Call:
+        if self.end is not None:
+            call.give(self.end)
+            return call
+        self._ping_if_due()
+        self._send(f'{{"call":{call.number},{body}}}', self.wire)
+        self._calls[call.number] = call
         return call
 
     def wait_for(self, answer: Answer, until: float) -> Steps[None]:
         """An answer that busy threads have kept the keepalive thread from reading is not late."""
         yield answer, until
         for _ in range(50):
-            with self.guard:
-                if answer.fields is not None or not self._urgent.has_data():
-                    return
+            if guarded(self.guard, lambda: answer.fields or not self._urgent.has_data()):
+                return
             yield answer, now() + 0.001
 
     def look_at_clock(self, needs_proof: bool) -> None:
         """Notices a fork. With `needs_proof`, returns when the locks are valid or lost."""
         if self.pid != os.getpid():
             self.leave_to_parent()  # A fork in C code runs no hook.
+        if needs_proof and self._is_paused and not sys.is_finalizing():
+            self.resume()
         while needs_proof and self.end is None and now() >= self._lease.deadline:
             if sys.is_finalizing():
                 self.guard = new_rlock()  # The keepalive thread may have been halted with it.
                 return self.close("exit", "the program is ending")
             # A destructor or a signal handler that has interrupted this package cannot wait.
             can_wait = not self.guard._is_owned() and get_ident() not in keepers
-            with self.guard:
-                if not self._judge(can_wait):
-                    return
-                while self._urgent.has_data(PROBE) and self._take_line_for(None, self._urgent):
-                    if not self._judge():
-                        return
+            if not guarded(self.guard, self._probe, can_wait):
+                return
             sleep(0.001)
+
+    def _probe(self, can_wait: bool) -> bool:
+        """Returns True while the locks are in doubt."""
+        if not self._judge(can_wait):
+            return False
+        while self._urgent.has_data(PROBE) and self._take_line_for(None, self._urgent):
+            if not self._judge():
+                return False
+        return True
 
     def close(self, reason: str, detail: str) -> None:
         """Marks all locks as lost, and only then lets the agent know."""
-        with self.guard:
-            end = self.end or {"kind": "closed", "reason": reason, "detail": detail}
-            for claim in list(self.claims.values()):
-                claim.lose(end)
-            self.end = end  # From here on, no thread looks at the clock.
-            with suppress(OSError):
-                self.wire.channel.shutdown(_socket.SHUT_RDWR)
-            for answer in [self.greeting, *self._calls.values()]:
-                if answer.fields is None:
-                    answer.give(end)
+        guarded(self.guard, self._close, {"kind": "closed", "reason": reason, "detail": detail})
+
+    def _close(self, why: Fields) -> None:
+        end = self.end or why
+        for claim in list(self.claims.values()):
+            claim.lose(end)
+        self.end = end  # From here on, no thread looks at the clock.
+        with suppress(OSError):
+            self.wire.channel.shutdown(_socket.SHUT_RDWR)
+        for answer in [self.greeting, *self._calls.values()]:
+            answer.give(answer.fields or end)
 
     def leave_to_parent(self) -> None:
         """In the child of a fork: drops the copy of the socket, and tells the agent nothing."""
@@ -303,34 +327,46 @@ class Connection:
         The line stays in the socket until then. After an interrupt, it is handled again.
         """
         try:
-            with self.guard:
-                if self._unread or self.end is not None:
-                    return False
-                data = wire.receive(4096, _socket.MSG_PEEK) or b""
-                length = data.index(b"\n") + 1
-                fields = _decode(data[:length].decode())[0]
-                if fields["kind"] == "completion" and call and fields["call"] == call.number:
-                    self._complete(fields)
-                elif fields["kind"] == "pong":
-                    self._handle(fields)
-                else:
-                    return False
-                wire.receive(length)
+            return guarded(self.guard, self._take_line, call, wire)
         except (ValueError, KeyError, TypeError):
+            # A wrong line, which the keepalive thread reports, fails again. A handler does not.
+            try:
+                guarded(self.guard, self._take_line, call, wire)
+            except (ValueError, KeyError, TypeError):
+                return False
+            raise
+
+    def _take_line(self, call: Call | None, wire: Wire) -> bool:
+        if self._unread or self.end is not None:
             return False
+        data = wire.receive(4096, _socket.MSG_PEEK) or b""
+        length = data.find(b"\n") + 1
+        if not length:
+            return False
+        fields = _decode(data[:length].decode())[0]
+        if fields["kind"] == "completion" and call and fields["call"] == call.number:
+            self._complete(fields)
+        elif fields["kind"] == "pong":
+            self._handle(fields)
+        else:
+            return False
+        wire.receive(length)
         return True
 
-    def _keep(self) -> None:
+    def _keep(self, own: object) -> None:
         try:
             keepers.add(get_ident())
             self._keeper_id = threading.get_native_id()
             while self.end is None:
                 self._rest()
                 with self.guard:
+                    if self._keeper is not own:
+                        return
                     self._work()
                     if self._is_paused and self.end is None:
                         self._has_keeper = False
                         return
+            guarded(self.guard, self._close, self.end)
             self._finish()
         except BaseException as error:
             self.close("failed", f"the client's thread has failed: {error!r}")
@@ -340,8 +376,7 @@ class Connection:
             keepers.discard(get_ident())
 
     def _finish(self) -> None:
-        with self.guard:
-            self.wire.channel.close()
+        guarded(self.guard, self.wire.channel.close)
         if self.child is not None:
             self.child.reap()
         self.is_finished = True
@@ -367,8 +402,19 @@ class Connection:
         if not self.is_idle:
             self._ping_if_due()
             self._judge()
+            self._sweep()
         elif self.is_retired:
             self.close("retired", "the program has changed its settings")
+
+    def _sweep(self) -> None:
+        """Sends the unlocks that interrupts have cut off."""
+        if self._is_paused or now() < self._swept_at + PING_EVERY:
+            return
+        self._swept_at = now()
+        for claim in list(self.claims.values()):
+            drop, watch = claim.drop, claim.watch
+            if drop and (claim.is_given_up or (watch and watch() is None)):
+                drop()
 
     def _judge(self, can_wait: bool = True) -> bool:
         """Ends the connection at the deadline. Returns True while the locks are in doubt."""

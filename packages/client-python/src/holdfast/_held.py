@@ -10,6 +10,7 @@ from functools import partial, reduce
 from ._connection import Call, Claim, Connection
 from ._deadlocks import Waiter
 from ._errors import LockError, LockLost, failure, loss
+from ._native import guarded
 from ._terms import (
     MODES,
     WHOLE,
@@ -61,6 +62,12 @@ class _Lost(threading.Event):
         return self.is_set()
 
 
+class Receipt:
+    """Of a call that may be granted. The notices after that grant wait until it has returned."""
+
+    has_returned = False
+
+
 class Grant:
     """What `Held` and `AsyncHeld` have in common."""
 
@@ -82,6 +89,8 @@ class Grant:
 
     def __init__(self, name: str | bytes) -> None:
         self.name = name
+        #: That of the last grant.
+        self._receipt = Receipt()
         self._claim = Claim()
         #: Is set before anybody else can get the lock. An unlock does not set it.
         self.lost: threading.Event = _Lost(self._claim)
@@ -139,10 +148,10 @@ class Grant:
             raise LockLost(f"the lock {self.name!r} is unlocked")
 
     def _request(self, connection: Connection, body: str) -> Call:
-        with connection.guard:
-            self._number, self._claim.connection = connection.next_number(), connection
-            connection.claims[self._number] = self._claim
-            return connection.call(f'{body},"lock":{self._number}', self._apply)
+        """Needs the guard."""
+        self._number, self._claim.connection = connection.next_number(), connection
+        connection.claims[self._number] = self._claim
+        return connection.call(f'{body},"lock":{self._number}', self._apply)
 
     def _apply(self, answer: Fields, aim: Rights | None = None) -> None:
         """Takes in the completion of the request, or of the conversion to `aim`."""
@@ -167,6 +176,22 @@ class Grant:
         if aim is not None:
             self._rights = tuple(rights for rights in self._rights if rights is not aim)
 
+    def _begin_conversion(
+        self, connection: Connection, body: str, aim: Rights, receipt: Receipt
+    ) -> Call:
+        """Needs the guard."""
+        earlier = self._rights[1:]
+
+        def apply(answer: Fields) -> None:
+            self._apply(answer, aim)
+            if answer["outcome"] == "granted":
+                self._receipt = receipt
+                # An interrupt may have left the aim of a conversion that gets no answer.
+                self._rights = tuple(r for r in self._rights if not any(r is e for e in earlier))
+
+        self._rights += (aim,)
+        return connection.call(body, apply)
+
     def _trusted_connection(self) -> Connection:
         self._check_now()
         if self._claim.connection is None:
@@ -181,6 +206,7 @@ class Grant:
         timeout: float | None,
         value: bytes | None,
         invalidate: bool,
+        receipt: Receipt,
         reports_holds: bool = True,
     ) -> Steps[None]:
         check_seconds(timeout)
@@ -196,9 +222,8 @@ class Grant:
         waiter, until = Waiter(connection, self, aim, reports_holds), end_of_wait(timeout)
         began = now()
         try:
-            with connection.guard:
-                self._rights += (aim,)
-                call = connection.call(body + waiter.enter(), partial(self._apply, aim=aim))
+            body += waiter.enter()
+            call = guarded(connection.guard, self._begin_conversion, connection, body, aim, receipt)
             yield from waiter.refuse_own_lock(call, until)
             yield from connection.wait_for(call, until)
             asks_again = waiter.doubts(call.fields)
@@ -209,7 +234,8 @@ class Grant:
         self._check_now()
         if asks_again:
             left = timeout and max(0, float(timeout) - (now() - began))
-            return (yield from self._convert(aim, left, value, invalidate, waiter.reports_holds))
+            again = self._convert(aim, left, value, invalidate, receipt, waiter.reports_holds)
+            return (yield from again)
         if call.fields is None or call.fields.get("outcome") != "granted":
             raise failure(self.name, call.fields, "converted", bool(timeout and waiter.holds))
         if written:
@@ -250,19 +276,23 @@ class Grant:
         connection = self._claim.connection
         if connection is None:
             return None
-        self._claim.is_given_up = True
         # The keepalive thread may have been halted with the guard. The exit frees the lock.
         if sys is None or sys.is_finalizing():
+            self._claim.is_given_up = True
             return None
+        return guarded(connection.guard, self._send_unlock, connection, written)
+
+    def _send_unlock(self, connection: Connection, written: str) -> Call | None:
+        # Under the guard, or the keepalive thread could unlock first, and without the value.
+        self._claim.is_given_up = True
         self.hand_over()
         connection.suspended.pop(self._number, None)
         body, call = f'"kind":"unlock","lock":{self._number}', None
-        with connection.guard:
-            if self._number in connection.claims:
-                insist = partial(_insist, connection, body) if written else None
-                call = connection.call(body + written, insist)
-                connection.claims.pop(self._number, None)
-        self._claim.watch = None
+        if self._number in connection.claims:
+            insist = partial(_insist, connection, body) if written else None
+            call = connection.call(body + written, insist)
+            connection.claims.pop(self._number, None)
+        self._claim.watch = self._claim.drop = None
         return call
 
 
@@ -288,8 +318,11 @@ class Held(Grant):
 
         From PW or EX it can write `value`, or mark the value as not valid.
         """
-        aim = Rights(check_mode(mode), range or self.range)
-        run(self._convert(aim, timeout, value, invalidate))
+        aim, receipt = Rights(check_mode(mode), range or self.range), Receipt()
+        try:
+            run(self._convert(aim, timeout, value, invalidate, receipt))
+        finally:
+            receipt.has_returned = True
 
     def unlock(self, *, value: bytes | None = None, invalidate: bool = False) -> None:
         """Unlocks before the end of the block. From PW or EX it can write the value."""
@@ -315,8 +348,11 @@ class AsyncHeld(Grant):
         invalidate: bool = False,
     ) -> None:
         """As `Held.convert`."""
-        aim = Rights(check_mode(mode), range or self.range)
-        await run_async(self._convert(aim, timeout, value, invalidate))
+        aim, receipt = Rights(check_mode(mode), range or self.range), Receipt()
+        try:
+            await run_async(self._convert(aim, timeout, value, invalidate, receipt))
+        finally:
+            receipt.has_returned = True
 
     async def unlock(self, *, value: bytes | None = None, invalidate: bool = False) -> None:
         """As `Held.unlock`."""

@@ -11,7 +11,9 @@ import os
 import signal
 import sys
 from collections.abc import Callable
-from typing import Any
+from typing import Any, TypeVar
+
+T = TypeVar("T")
 
 
 def _original(module: str, name: str) -> Any:
@@ -27,6 +29,8 @@ new_rlock = _original("_thread", "RLock")
 sleep: Callable[[float], None] = _original("time", "sleep")
 get_ident: Callable[[], int] = _original("_thread", "get_ident")
 _start_new_thread = _original("_thread", "start_new_thread")
+#: The function of `signal` is a wrapper, whose first line an interrupt can precede.
+_set_mask = _original("_signal", "pthread_sigmask")
 #: A fault of the thread itself must still reach `faulthandler`.
 _BLOCKED = signal.valid_signals() - {signal.SIGSEGV, signal.SIGBUS, signal.SIGFPE, signal.SIGILL}
 
@@ -34,14 +38,35 @@ _BLOCKED = signal.valid_signals() - {signal.SIGSEGV, signal.SIGBUS, signal.SIGFP
 keepers: set[int] = set()
 
 
+def guarded(guard: Any, function: Callable[..., T], *args: Any) -> T:
+    """Calls the function under an `RLock`, which no exception of a signal handler leaves taken.
+
+    A `with` statement would: Python 3.14 runs handlers between `__enter__` and the block.
+    """
+    if guard._is_owned():
+        return function(*args)
+    try:
+        guard.acquire()
+        result = function(*args)
+        guard.release()
+    except BaseException:
+        # This must be the first call, because another handler can run at any call.
+        try:  # noqa: SIM105
+            guard.release()
+        except RuntimeError:
+            pass  # It was not taken yet, or is released already.
+        raise
+    return result
+
+
 def start_thread(function: Callable[[], object]) -> None:
     """Starts a daemon thread that takes no signal, so one that the program blocks stays pending."""
-    mask = signal.pthread_sigmask(signal.SIG_BLOCK, ())
+    mask = _set_mask(signal.SIG_BLOCK, ())
     try:
-        signal.pthread_sigmask(signal.SIG_BLOCK, _BLOCKED)
+        _set_mask(signal.SIG_BLOCK, _BLOCKED)
         _start_new_thread(function, ())
     finally:
-        signal.pthread_sigmask(signal.SIG_SETMASK, mask)
+        _set_mask(signal.SIG_SETMASK, mask)
 
 
 def is_only_thread() -> bool:

@@ -4,9 +4,12 @@ from __future__ import annotations
 
 import inspect
 import sys
+import weakref
 from collections.abc import Callable, Iterator
+from functools import partial
 from opcode import opmap
 from types import FrameType
+from typing import Any
 
 #: Whether a `with` statement enters the block, the id of the frame that will own its lock, and the
 #: context managers that must stay alive with it.
@@ -24,6 +27,25 @@ _LOOP = _opcodes("FOR_ITER GET_ANEXT")
 _ENTER_METHODS = ("__enter__", "__aenter__")
 _GENERATOR = inspect.CO_GENERATOR | inspect.CO_ASYNC_GENERATOR
 RESUMABLE = _GENERATOR | inspect.CO_COROUTINE
+
+
+class OwnExit:
+    """Gives each `with` statement an `__exit__` of its own, whose end shows that the block is over.
+
+    A signal handler can raise before the first line of `__exit__`, where no `try` sees it.
+    """
+
+    def __init__(self, function: Callable[..., None]) -> None:
+        self._function = function
+
+    def __get__(self, owner: Any, kind: object = None) -> Callable[..., None]:
+        if owner is None:
+            return self._function
+        leave, frame = partial(self._function, owner), sys._getframe().f_back
+        # The collector clears the weak references of a generator before it runs its last lines.
+        if frame and not frame.f_code.co_flags & RESUMABLE and is_at_with(frame):
+            owner._exits[id(frame)] = weakref.ref(leave)
+        return leave
 
 
 def place_of(caller: FrameType | None) -> Place:

@@ -6,13 +6,14 @@ import _socket
 import os
 import sys
 from collections.abc import Sequence
+from typing import NamedTuple
 
 import holdfast
 
 from ._child import Child
 from ._connection import Connection
 from ._errors import LockError
-from ._native import is_only_thread, new_rlock
+from ._native import guarded, is_only_thread, new_rlock
 from ._settings import MAY_BLOCK, Settings
 from ._terms import check_seconds, check_text
 
@@ -40,7 +41,6 @@ def configure(
     interpreter stalls for up to `may_block` seconds, 30 by default. It starts an agent for the
     nodes at `address`, or uses the one at the socket `agent`.
     """
-    global _settings
     nodes = address if address is None or isinstance(address, str) else ",".join(address)
     path = None if agent is None else os.fspath(agent)
     for text, word in ((name, "name"), (token, "token"), (nodes, "address"), (path, "agent")):
@@ -49,17 +49,24 @@ def configure(
     if nodes and path:
         raise ValueError("give either address or agent: a running agent has its own nodes")
     settings = Settings(name, token, MAY_BLOCK if may_block is None else may_block, nodes, path)
-    with _opening:
-        if settings != _settings:
-            _retire_all()
-        _settings = settings
+    guarded(_opening, _use_settings, settings)
+
+
+def _use_settings(settings: Settings) -> None:
+    global _settings
+    if settings != _settings:
+        _retire_all()
+    _settings = settings
 
 
 def use_test_agent(path: str | None) -> None:
+    guarded(_opening, _use_test_agent, path)
+
+
+def _use_test_agent(path: str | None) -> None:
     global _test_agent
-    with _opening:
-        _retire_all()
-        _test_agent = path
+    _retire_all()
+    _test_agent = path
 
 
 def _retire_all() -> None:
@@ -81,34 +88,47 @@ def present_connection() -> Connection:
     """Opens that connection if need be. Its greeting may still be to come."""
     if sys.is_finalizing():
         raise LockError("no lock is granted while the interpreter shuts down: use `atexit`")
-    connection = theirs = None
+    unstarted: list[_ChildStart] = []
     try:
-        with _opening:
-            if connections and connections[-1].pid != os.getpid():
-                _leave_all_to_parent()  # A fork in C code runs no hook.
-            if last := ready_connection(0):
-                return last
-            settings = _settings
-            if _test_agent:
-                settings = settings._replace(agent=_test_agent, address=None, token=None)
-            hello, path = settings.hello(), settings.socket_path()
-            ours, theirs = (_dial(path), None) if path else _socket.socketpair()
-            connection = Connection(ours, None if path else Child(), hello)
-            connections[:] = [*(one for one in connections if not one.is_finished), connection]
+        connection = guarded(_opening, _find_or_open, unstarted)
         # Other callers find the connection already, and wait for its greeting.
-        if theirs and connection.child:
+        for _, child, theirs, flags in unstarted:
             theirs.setblocking(True)
-            flags = [f"--address={settings.address}"] if settings.address else []
-            connection.child.start([*holdfast.COMMAND, "agent", *flags], theirs.fileno())
-        connection.start()
-        return connection
+            child.start([*holdfast.COMMAND, "agent", *flags], theirs.fileno())
     except BaseException as error:
-        if connection:
-            connection.abort(error)
+        for start in unstarted:
+            start.connection.abort(error)
         raise
     finally:
-        if theirs:
-            theirs.close()
+        for start in unstarted:
+            start.theirs.close()
+    connection.start()
+    return connection
+
+
+class _ChildStart(NamedTuple):
+    connection: Connection
+    child: Child
+    theirs: _socket.socket
+    flags: list[str]
+
+
+def _find_or_open(unstarted: list[_ChildStart]) -> Connection:
+    if connections and connections[-1].pid != os.getpid():
+        _leave_all_to_parent()  # A fork in C code runs no hook.
+    if last := ready_connection(0):
+        return last
+    settings = _settings
+    if _test_agent:
+        settings = settings._replace(agent=_test_agent, address=None, token=None)
+    hello, path = settings.hello(), settings.socket_path()
+    ours, theirs = (_dial(path), None) if path else _socket.socketpair()
+    connection = Connection(ours, None if path else Child(), hello)
+    if theirs and connection.child:
+        flags = [f"--address={settings.address}"] if settings.address else []
+        unstarted.append(_ChildStart(connection, connection.child, theirs, flags))
+    connections[:] = [*(one for one in connections if not one.is_finished), connection]
+    return connection
 
 
 def _dial(path: str) -> _socket.socket:
@@ -141,7 +161,8 @@ def _before_fork() -> None:
 
 
 def _after_fork_in_parent() -> None:
-    _opening.release()
+    if _opening._is_owned():
+        _opening.release()
     for connection in connections[:]:
         # Some releases of 3.13 count the threads after this hook, so an idle connection resumes
         # with its next call. Not so in 3.12, where that could start no thread during the exit.
@@ -184,3 +205,5 @@ os.register_at_fork(
     after_in_parent=_after_fork_in_parent,
     after_in_child=_after_fork_in_child,
 )
+# The handler of a signal that came during the fork runs in the first hook, and may end it.
+os.register_at_fork(after_in_parent=_after_fork_in_parent)

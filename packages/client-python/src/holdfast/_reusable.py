@@ -7,8 +7,6 @@ import sys
 import threading
 import weakref
 from collections.abc import Callable
-from contextlib import suppress
-from functools import partial
 from inspect import CO_ASYNC_GENERATOR, CO_GENERATOR
 from types import FrameType
 from typing import TYPE_CHECKING, Any, Generic, NamedTuple, cast
@@ -17,7 +15,7 @@ from ._block import Block, F, G
 from ._errors import LockBusy, LockDeadlock
 from ._held import AsyncHeld, Grant, Held
 from ._lock import lock
-from ._place import RESUMABLE, is_at_with
+from ._place import OwnExit
 from ._waiting import running_loop
 
 
@@ -58,8 +56,8 @@ class _Reusable(Generic[G]):
             on_blocking=on_blocking,
         )
         #: There are several in a shared mode, and after a loss.
-        self._entries: list[_Entry] = []
-        #: See `_Exit`: by the id of a frame that is entering, and then by its block.
+        self._entries: dict[Block, _Entry] = {}
+        #: See `OwnExit`: by the id of a frame that is entering, and then by its block.
         self._exits: dict[int, weakref.ref[Any]] = {}
         self._watches: dict[Block, weakref.ref[Any]] = {}
 
@@ -73,7 +71,7 @@ class _Reusable(Generic[G]):
 
     def locked(self) -> bool:
         """Whether this object holds the lock now. `holders` tells about other programs."""
-        claims = [entry.held._claim for entry in self._entries[:]]
+        claims = [entry.held._claim for entry in self._entries.copy().values()]
         return any(not claim.is_given_up and claim.loss() is None for claim in claims)
 
     def _caller(self) -> object:
@@ -99,24 +97,27 @@ class _Reusable(Generic[G]):
         else:
             frame = None
         entry = _Entry(block, held, self._caller(), os.getpid(), frame, place)
-        self._entries.append(entry)
+        self._entries[block] = entry
         if (ref := self._exits.pop(place, None)) and (leave := ref()) and not is_call:
-            self._watches[block] = weakref.ref(leave, lambda _: self._discard(block, entry.held))
+            watch = weakref.ref(leave, lambda _: self._discard(block, entry.held))
+            self._watches[block] = held._claim.watch = watch
+        held._receipt.has_returned = True
         return held
 
     def _discard(self, block: Block, held: Grant | None) -> None:
-        """Finishes whatever an interrupt has left of an acquisition. It never waits."""
+        """Finishes whatever an interrupt has left of an acquisition. It never waits.
+
+        Set `is_given_up` first, as `Block` does, because a second interrupt can prevent this call.
+        """
         if held:
             held._claim.loss()
             held._give_up()
-        for entry in self._entries[:]:
-            if entry.block is block:
-                self._remove(entry)
+        self._entries.pop(block, None)
         self._watches.pop(block, None)
 
     def _entry(self, frame: FrameType | None = None) -> _Entry:
         """The caller's latest, or else the oldest. Those from before a fork come last."""
-        entries, caller = self._entries[:], self._caller()
+        entries, caller = list(self._entries.copy().values()), self._caller()
         entries = [entry for entry in entries if entry.pid == os.getpid()] or entries
         if not entries:
             raise RuntimeError(f"the lock {self.name!r} is not acquired")
@@ -128,29 +129,7 @@ class _Reusable(Generic[G]):
 
     def _remove(self, entry: _Entry) -> bool:
         """False if another thread was faster."""
-        with suppress(ValueError):
-            self._entries.remove(entry)
-            return True
-        return False
-
-
-class _Exit:
-    """Gives each `with` statement an `__exit__` of its own, whose end shows that the block is over.
-
-    A signal handler can raise before the first line of `__exit__`, where no `try` sees it.
-    """
-
-    def __init__(self, function: Callable[..., None]) -> None:
-        self._function = function
-
-    def __get__(self, owner: Lock | None, kind: object = None) -> Callable[..., None]:
-        if owner is None:
-            return self._function
-        leave, frame = partial(self._function, owner), sys._getframe().f_back
-        # The collector clears the weak references of a generator before it runs its last lines.
-        if frame and not frame.f_code.co_flags & RESUMABLE and is_at_with(frame):
-            owner._exits[id(frame)] = weakref.ref(leave)
-        return leave
+        return self._entries.pop(entry.block, None) is not None
 
 
 class Lock(_Reusable[Held]):
@@ -159,6 +138,7 @@ class Lock(_Reusable[Held]):
     def acquire(self, blocking: bool = True, timeout: float | None = None) -> bool:
         """Returns False if a limit of this call ends the wait. That of the object raises."""
         block, is_limited = self._block(blocking, timeout)
+        block._is_wrapped = True
         try:
             self._add(block, block.__enter__(), sys._getframe().f_back, True)
         except LockBusy as error:
@@ -166,6 +146,8 @@ class Lock(_Reusable[Held]):
                 raise
             return False
         except BaseException:
+            if block._requested:
+                block._requested._claim.is_given_up = True
             self._discard(block, block._requested)
             raise
         return True
@@ -176,9 +158,12 @@ class Lock(_Reusable[Held]):
 
     def __enter__(self) -> Held:
         block = self._template._anew()
+        block._is_wrapped = True
         try:
             return self._add(block, block.__enter__(), sys._getframe().f_back)
         except BaseException:
+            if block._requested:
+                block._requested._claim.is_given_up = True
             self._discard(block, block._requested)
             self._exits.pop(id(sys._getframe().f_back), None)
             raise
@@ -187,7 +172,7 @@ class Lock(_Reusable[Held]):
         self._release(sys._getframe().f_back, kind)
 
     if not TYPE_CHECKING:
-        __exit__ = _Exit(__exit__)
+        __exit__ = OwnExit(__exit__)
 
     def _release(self, frame: FrameType | None, kind: type[BaseException] | None) -> None:
         entry = self._entry(frame)
@@ -197,6 +182,7 @@ class Lock(_Reusable[Held]):
             entry.block.__exit__(kind, None, None)
             self._watches.pop(entry.block, None)
         except BaseException:
+            entry.held._claim.is_given_up = True
             self._discard(entry.block, entry.held)
             raise
 
@@ -214,6 +200,8 @@ class AsyncLock(_Reusable[AsyncHeld]):
                 raise
             return False
         except BaseException:
+            if block._requested:
+                block._requested._claim.is_given_up = True
             self._discard(block, block._requested)
             raise
         return True
@@ -227,6 +215,8 @@ class AsyncLock(_Reusable[AsyncHeld]):
         try:
             return self._add(block, await block.__aenter__(), sys._getframe().f_back)
         except BaseException:
+            if block._requested:
+                block._requested._claim.is_given_up = True
             self._discard(block, block._requested)
             raise
 
@@ -239,6 +229,7 @@ class AsyncLock(_Reusable[AsyncHeld]):
                 entry = self._entry(sys._getframe().f_back)
             await entry.block.__aexit__(kind, error, trace)
         except BaseException:
+            entry.held._claim.is_given_up = True
             self._discard(entry.block, entry.held)
             raise
 

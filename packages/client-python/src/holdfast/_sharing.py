@@ -26,7 +26,7 @@ def is_shared(held: Grant, tasks_run: bool, waiting: list[FrameType]) -> bool:
     """
     if held._is_async and not tasks_run:
         return False
-    connection, watch = held._claim.connection, getattr(held._claim.watch, "__callback__", None)
+    connection, watch = held._claim.connection, held._claim.drop
     group = connection and connection.owners.get(held._owner)
     ours = {id(group), *map(id, getattr(watch, "__closure__", ()))}
     ours.add(id(sys._getframe()))

@@ -3,6 +3,7 @@ package holdfast
 import (
 	"context"
 	"fmt"
+	"time"
 )
 
 // Convert changes the mode or the range of a lock, which stays held meanwhile.
@@ -14,10 +15,25 @@ import (
 // A grant may cross with that, so [Lock.Mode] can still change afterwards.
 // The next Convert waits until that is decided.
 func (l *Lock) Convert(ctx context.Context, mode Mode, options *ConvertOptions) error {
-	return describe("convert", l.name, l.convert(ctx, mode, orZero(options)))
+	own := &receipt{isSeen: !l.notifies}
+	if l.notifies {
+		defer time.AfterFunc(headStart, func() { l.passOnNotice(own) })
+	}
+	return describe("convert", l.name, l.convert(ctx, mode, orZero(options), own))
 }
 
-func (l *Lock) convert(ctx context.Context, mode Mode, o ConvertOptions) error {
+func (l *Lock) passOnNotice(own *receipt) {
+	l.conn.mu.Lock()
+	defer l.conn.mu.Unlock()
+	if own.isSeen = true; l.unseen == own {
+		l.unseen = nil
+	}
+	if own.wanted != "" && l.gone == nil {
+		l.offer(own.wanted)
+	}
+}
+
+func (l *Lock) convert(ctx context.Context, mode Mode, o ConvertOptions, own *receipt) error {
 	if _, known := ranks[mode]; !known {
 		return fmt.Errorf("%w: %q is no mode", ErrRefused, mode)
 	}
@@ -43,7 +59,7 @@ func (l *Lock) convert(ctx context.Context, mode Mode, o ConvertOptions) error {
 	}
 	m := &message{Kind: "convert", Lock: l.id, Mode: mode, NoQueue: o.Try, Invalidate: o.Invalidate}
 	m.Holds, m.Inferred = holds, inferred
-	result := l.startConversion(m, o)
+	result := l.startConversion(m, o, own)
 	c.mu.Unlock()
 	err := await(ctx, result)
 	c.withdraw(m)
@@ -54,7 +70,7 @@ func (l *Lock) convert(ctx context.Context, mode Mode, o ConvertOptions) error {
 }
 
 // startConversion gives up what the new parameters lack, and only then notifies the agent.
-func (l *Lock) startConversion(m *message, o ConvertOptions) <-chan error {
+func (l *Lock) startConversion(m *message, o ConvertOptions, own *receipt) <-chan error {
 	before := l.certain()
 	span := before.span
 	if o.Range != nil {
@@ -87,6 +103,9 @@ func (l *Lock) startConversion(m *message, o ConvertOptions) <-chan error {
 		}
 		l.valid = l.valid && !m.Invalidate
 		l.take(r)
+		if !own.isSeen {
+			l.unseen = own
+		}
 		return nil
 	})
 }

@@ -13,6 +13,7 @@ type Lock struct {
 	id        int64
 	name      string
 	useValue  bool
+	notifies  bool
 	blocking  chan Mode
 	turn      chan struct{} // has an element while a conversion is open
 	done      chan struct{} // closed when gone is set
@@ -26,7 +27,17 @@ type Lock struct {
 	granted  bool
 	gone     error
 	contexts []*liveContext
+	unseen   *receipt // of the last grant, until its caller has it
 }
+
+// A receipt holds back the notices that follow the grant of a conversion.
+type receipt struct {
+	isSeen bool
+	wanted Mode
+}
+
+// headStart lets the caller of Convert go on before another goroutine is woken.
+const headStart = time.Millisecond
 
 // Check reads the clock, and returns nil if the lock's lease is valid. Otherwise
 // its error matches [ErrLost], [ErrUnlocked] or [ErrInDoubt].
@@ -62,6 +73,7 @@ func (l *Lock) Value() (value []byte, valid bool) {
 
 // Blocking gives the mode that another call wants, when this lock blocks it.
 // It needs [Options.Notify], keeps only the latest notice, and is closed with the lock's end.
+// A notice that follows a grant comes only after the call with that grant has returned.
 func (l *Lock) Blocking() <-chan Mode { return l.blocking }
 
 // BackUp returns nil when the lock would survive the crash of its node.
@@ -187,6 +199,14 @@ func (l *Lock) notify(wanted Mode) {
 	if l.gone != nil {
 		return
 	}
+	if l.unseen != nil {
+		l.unseen.wanted = wanted
+		return
+	}
+	l.offer(wanted)
+}
+
+func (l *Lock) offer(wanted Mode) {
 	select {
 	case <-l.blocking:
 	default:

@@ -51,7 +51,7 @@ func (c *connection) supports(kind string) error {
 
 func (c *connection) request(ctx context.Context, name string, m message) (*Lock, error) {
 	l := &Lock{
-		conn: c, name: name, useValue: m.UseValue,
+		conn: c, name: name, useValue: m.UseValue, notifies: m.Notify,
 		blocking: make(chan Mode, 1), turn: make(chan struct{}, 1), done: make(chan struct{}),
 	}
 	m.Holds, m.Inferred = l.holds(ctx)

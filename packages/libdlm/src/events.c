@@ -69,6 +69,7 @@ int open_event_fd(struct handle *h) {
 
 void add_waiter(struct handle *h, struct waiter *waiter, uint32_t id) {
   waiter->id = id;
+  waiter->thread = pthread_self();
   waiter->after = h->last_event;
   LIST_INSERT_HEAD(&h->waiters, waiter, link);
 }
@@ -104,10 +105,32 @@ static void fill(struct status_block *block, const struct event *event) {
   block->status = event->result.status;
 }
 
-// Runs the first event, or the first of one lock. Gives up the mutex during the callback.
-bool dispatch_one(struct handle *h, uint32_t only_id) {
+static struct event *first_event(const struct handle *h, uint32_t only_id) {
   struct event *first = TAILQ_FIRST(&h->events);
   while (first && only_id && first->id != only_id) first = TAILQ_NEXT(first, link);
+  return first;
+}
+
+// A call that waits must return its grant before a later blocking callback runs. The last pause
+// lets its thread go on first. There is a limit, because that thread may be in a callback itself.
+static void let_waiters_return(struct handle *h) {
+  for (int left = 1000; left > 0; left--) {
+    if (!h->waking_count) left = 1;
+    leave();
+    usleep(1000);
+    enter();
+  }
+}
+
+// Runs the first event, or the first of one lock. Gives up the mutex during the callback.
+bool dispatch_one(struct handle *h, uint32_t only_id) {
+  struct event *first = first_event(h, only_id);
+  if (first && !first->is_completion && h->waking_count) {
+    let_waiters_return(h);
+    first = first_event(h, only_id);
+    // The caller must not sleep, because it may have missed a change meanwhile.
+    if (!first || h->is_closing) return true;
+  }
   if (!first || h->is_closing) return false;
   const struct event event = *first;
   take_event(h, first);
@@ -121,7 +144,10 @@ bool dispatch_one(struct handle *h, uint32_t only_id) {
   }
   for (struct waiter *waiter = LIST_FIRST(&h->waiters), *next; waiter; waiter = next) {
     next = LIST_NEXT(waiter, link);
-    if (is_for(&event, waiter)) end_wait(waiter, event.result.status);
+    if (!is_for(&event, waiter)) continue;
+    waiter->is_waking = !pthread_equal(waiter->thread, pthread_self());
+    h->waking_count += waiter->is_waking;
+    end_wait(waiter, event.result.status);
   }
   return true;
 }
@@ -142,5 +168,6 @@ static bool helps(struct handle *h, const struct waiter *waiter) {
 int await_end(struct handle *h, struct waiter *waiter) {
   while (!waiter->is_done)
     if (!helps(h, waiter)) await_change();
+  if (waiter->is_waking && h->waking_count) h->waking_count--;
   return waiter->status;
 }

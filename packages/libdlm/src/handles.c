@@ -34,6 +34,7 @@ static void after_fork_in_child(void) {
     drop_calls(h, &h->sent);
     drop_calls(h, &h->others);
     drop_events(h);
+    h->waking_count = 0;
     renew_event_fd(h, event_fd);
     h->has_dispatcher = h->has_dispatcher && pthread_equal(h->dispatcher, pthread_self());
   }

@@ -81,7 +81,9 @@ struct waiter {
   // Only later events than this one end the wait.
   int64_t after;
   struct status_block *block;
-  bool is_done;
+  pthread_t thread;
+  // The second: another thread has ended the wait, and this one has yet to wake.
+  bool is_done, is_waking;
   int status;
   int64_t count;
 };
@@ -128,6 +130,7 @@ struct handle {
   int64_t last_call, next_due;
   struct events events;
   struct waiters waiters;
+  int waking_count;
   int64_t last_event;
   int event_fd;
   bool wants_dispatcher, has_dispatcher;

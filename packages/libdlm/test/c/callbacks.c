@@ -1,6 +1,7 @@
 // When and where callbacks run, and what they may do.
 #include "support.h"
 #include <poll.h>
+#include <signal.h>
 
 static bool is_readable(int fd, int ms) {
   return poll(&(struct pollfd){fd, POLLIN, 0}, 1, ms) == 1;
@@ -59,6 +60,41 @@ CASE(a_conversion_brings_a_blocking_function_that_waits_in_a_call) {
        0);
   SAME(next_status(&b), 0);
   AWAIT(a.space, a.notices == 1);
+  dlm_close_lockspace(a.space);
+}
+
+static void note_order(void *argument) {
+  struct probe *probe = argument;
+  // The caller counts a completion when its wait has returned.
+  SAME(probe->completions, 1);
+  probe->notices++;
+}
+
+static void keep_busy(__attribute__((unused)) int signal) { usleep(200000); }
+
+static struct probe first_writer, second_writer;
+static pthread_t reader;
+
+// Delays the reader's thread, and lets its request through.
+static void let_reader_in(__attribute__((unused)) void *argument) {
+  if (first_writer.notices++) return;
+  SAME(begin_lock(&second_writer, "r", EX, 0), 0);
+  CHECK(!is_free(first_writer.space, "r", CR));
+  if (is_threaded()) SAME(pthread_kill(reader, SIGUSR1), 0);
+  SAME(begin_unlock(&first_writer, 0), 0);
+}
+
+CASE(a_wait_returns_its_grant_before_the_blocking_callback_runs) {
+  struct probe a = {.space = new_space()};
+  first_writer.space = second_writer.space = a.space;
+  reader = pthread_self();
+  signal(SIGUSR1, keep_busy);
+  SAME(dlm_ls_lock_wait(a.space, EX, &first_writer.block, 0, "r", 1, 0, NULL, let_reader_in, NULL),
+       0);
+  SAME(dlm_ls_lock_wait(a.space, PR, &a.block, 0, "r", 1, 0, &a, note_order, NULL), 0);
+  a.completions++;
+  AWAIT(a.space, a.notices == 1);
+  signal(SIGUSR1, SIG_DFL);
   dlm_close_lockspace(a.space);
 }
 

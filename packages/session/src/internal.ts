@@ -15,7 +15,14 @@ export { describeAwaited } from './model/describe-awaited.ts'
 export { visible, wordsOfProgram } from './model/describe-program.ts'
 export { clientLimits, isClientLimits, REVOKED_MAX } from './model/limits.ts'
 export { refusalOf } from './model/messages.ts'
-export { firstSecretIn, offerIn, secretOfBranch, textOfOffer } from './model/offer.ts'
+export {
+  ADMIN_PREFIX,
+  firstSecretIn,
+  isAdminHandshake,
+  offerIn,
+  secretOfBranch,
+  textOfOffer,
+} from './model/offer.ts'
 export type { BranchTarget } from './program/branches.ts'
 export { leaveRefusal } from './program/leave-refusal.ts'
 export type { Member } from './program/member.ts'

@@ -109,8 +109,9 @@ it('a client too many is told to come later, and takes no place from a node', as
 })
 
 it.each([
-  [Number.POSITIVE_INFINITY, 1_024, 10_000],
-  [1_048_576, 1_024, 10_000],
+  [Number.POSITIVE_INFINITY, 1_024, 32_000],
+  [1_048_576, 1_024, 32_000],
+  [20_000, 1_024, 18_848],
   [4_096, 496, 3_472],
   [1_024, 112, 784],
   [64, 4, 28],

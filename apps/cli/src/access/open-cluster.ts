@@ -1,10 +1,23 @@
 import { userInfo } from 'node:os'
 import { type Cluster, type ConnectOptions, connect } from '@holdfast/client'
+import { connectAsAdmin } from '@holdfast/client/internal'
 import { tokenSourceOf } from '@holdfast/driver/internal'
 import type { Access } from './access.ts'
 
 /** A short connect timeout: a read-only command should report quickly that no node answers. */
 const FAIL_FAST = { patienceMs: 1_000 }
+
+/** Like `openCluster`, for a command that takes no locks. It also gets into a node that is full. */
+export function openAsAdmin(
+  access: Access,
+  options: Pick<ConnectOptions, 'patienceMs'> = FAIL_FAST,
+): Promise<Cluster> {
+  return connectAsAdmin(access.addresses, {
+    name: userName(),
+    ...options,
+    ...dialOptionsOf(access),
+  })
+}
 
 /**
  * Opens a session in the name of the operator, which the log of a node then shows. Rejects with `ConnectError`
@@ -12,7 +25,7 @@ const FAIL_FAST = { patienceMs: 1_000 }
  */
 export function openCluster(
   access: Access,
-  options: Pick<ConnectOptions, 'name' | 'patienceMs' | 'signal' | 'sessionTimeoutMs'> = FAIL_FAST,
+  options: Pick<ConnectOptions, 'name' | 'patienceMs' | 'signal' | 'sessionTimeoutMs'>,
 ): Promise<Cluster> {
   return connect(access.addresses, {
     name: userName(),

@@ -42,8 +42,8 @@ ${[...OLD_TIMING_FIELDS].map(([name, old]) => `- ${name} (reported as ${old})`).
 
 function onCluster(onExitCode: OnExitCode, discovery: GlobalOptions['discovery']): On {
   return async (flags, run) => {
-    const { openCluster } = await import('../access/open-cluster.ts')
-    await using cluster = await openCluster(await readAccess({ ...flags, discovery }, process.env))
+    const { openAsAdmin } = await import('../access/open-cluster.ts')
+    await using cluster = await openAsAdmin(await readAccess({ ...flags, discovery }, process.env))
     onExitCode(await run(cluster, terminalFor(flags)))
   }
 }

@@ -3,15 +3,15 @@ import { expect, test, vi } from 'vitest'
 import { runLines } from '../shell/run-lines.ts'
 import { holdfast } from '../support/in-process.ts'
 
-vi.mock('../../src/access/open-cluster.ts', () => ({
-  dialOptionsOf: () => ({}),
-  async openCluster() {
+vi.mock('../../src/access/open-cluster.ts', () => {
+  async function openCluster() {
     const early = { members: [], trouble: { why: 'it starts', help: 'wait' } }
     const answers = [early, early]
     const status = async () => answers.pop() ?? { members: [{ node: 'n1' }] }
     return { status, locks: () => [], [Symbol.asyncDispose]: async () => undefined }
-  },
-}))
+  }
+  return { dialOptionsOf: () => ({}), openCluster, openAsAdmin: openCluster }
+})
 
 test('the shell', async () => {
   const { complaints } = await runLines({}, ['session a elsewhere'])

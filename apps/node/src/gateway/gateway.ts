@@ -15,7 +15,7 @@ import { type Reader, SlowReaders, type UnreadLimits } from './slow-readers.ts'
 export interface GatewayLimits extends UnreadLimits {
   /** Maximum outstanding calls per session. Further calls are refused. Default 1,000,000. */
   readonly sessionCallsMax: number
-  /** Maximum client connections. Further ones are closed immediately. Default 10,000. */
+  /** Maximum client connections. Only failovers and administrators may exceed it. Default 10,000. */
   readonly channelsMax: number
 }
 

@@ -44,7 +44,7 @@ export interface SessionDispatcher {
 /** What the connection reveals about its client. */
 export type SessionLabel = Pick<
   Extract<NodeInput, { readonly kind: 'session-opened' }>,
-  'label' | 'from' | 'login' | 'isEmbedded'
+  'label' | 'from' | 'login' | 'mayAdminister' | 'isEmbedded'
 >
 
 /** The part of the dispatcher that one connection uses. */

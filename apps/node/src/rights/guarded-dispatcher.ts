@@ -125,7 +125,8 @@ export class GuardedDispatcher implements ClientDispatcher, RestrictedSession, V
   }
 
   #openSession(flowControl: FlowControl | undefined): void {
-    const program = { ...this.#program, ...(this.login && { login: this.login }) }
+    const { login, user } = this
+    const program = { ...this.#program, ...(login && { login }), mayAdminister: user.isAdmin }
     this.#session = this.#guard.dispatcher.open(
       program,
       (events) => this.#show(events),

@@ -1,9 +1,11 @@
 /**
  * Enforces each user's session quota. Only sessions that `sessions` lists count: not standby connections,
  * direct sessions (branches) or unconfirmed attaches. A reconnecting session counts once.
+ *
+ * The quota refuses only new sessions: not one that fails over with locks, nor the command of an administrator.
  */
 import type { SessionCall } from '@holdfast/session'
-import { firstSecretIn, offerIn } from '@holdfast/session/internal'
+import { firstSecretIn, isAdminHandshake, offerIn } from '@holdfast/session/internal'
 import type { User } from './user.ts'
 
 /** Connections allowed per session of the quota, so that uncounted connections are bounded too. */
@@ -52,7 +54,9 @@ export class QuotaSlot {
     if (this.#kind === before) return undefined
     // Enforce the quota at `attach`: after `confirm` the client relies on this route's lease alone.
     const isCounted = before === 'attached' || (before === 'new' && this.#isAdmitted)
-    const needsNone = this.#kind === 'spare' || this.#kind === 'branch'
+    const isSpared =
+      (call.kind === 'attach' && call.locks > 0) || (user.isAdmin && isAdminHandshake(call))
+    const needsNone = isSpared || this.#kind === 'spare' || this.#kind === 'branch'
     if (!(isCounted || needsNone || this.#isUnderQuota(user.sessionsMax)))
       return quotaExceededMessage(user)
     this.#isAdmitted = true

@@ -9,7 +9,6 @@ import { checkNodeVersion, defined, plainOptions } from '@holdfast/primitives/in
 import type { NodeStatus, SessionPort } from '@holdfast/session'
 import type { HostRegister, ProofOfDeath } from '@holdfast/store/register'
 import { delay } from '@holdfast/transport/timers'
-import { admissionLimits } from '@holdfast/transport-ws'
 import { createLocalPort } from '../gateway/local-port.ts'
 import { ensureClientToken } from '../host/client-token.ts'
 import { locksForHeap } from '../host/memory.ts'
@@ -23,6 +22,7 @@ import { messageOf, NodeError } from '../options/errors.ts'
 import { OF_CONNECT, OF_TLS } from '../options/option-names.ts'
 import type { NodeOptions, NodeTls, StoreNodeOptions } from '../options/options.ts'
 import type { Access } from '../rights/access.ts'
+import { hostLimits } from './host-limits.ts'
 import type { RunningIncarnation, StartEnd } from './incarnation.ts'
 import type { DaemonDefaults } from './membership-options.ts'
 import { startIncarnation } from './start-incarnation.ts'
@@ -113,7 +113,7 @@ export async function createDaemonNode(
     access = await openAccess({ ...options, clientToken })
     register = await registerOf(options)
     const limits = { locksMax: locksForHeap(), ...defined(options.limits ?? {}) }
-    const { clientsMax } = admissionLimits()
+    const clientsMax = hostLimits(options).sessionsMax
     options.onEvent?.({ kind: 'limits', locksMax: limits.locksMax, clientsMax })
     const node = new RunningNode(
       { ...withTally(options), ...defaults, limits, clientToken, access, register },

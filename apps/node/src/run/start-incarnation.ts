@@ -1,11 +1,11 @@
 /** Gives a new incarnation its identity and its transport. */
 import { randomBytes } from 'node:crypto'
 import type { PeerIdentity, Transport } from '@holdfast/transport'
-import { GATEWAY_LIMITS } from '../gateway/gateway.ts'
 import type { RecordStore } from '../host/record-store.ts'
 import { restartFileTime } from '../host/restart-file.ts'
 import { bootstrapDelayMs } from './bootstrap-delay.ts'
 import { EarlyChannels } from './early-channels.ts'
+import { hostLimits } from './host-limits.ts'
 import { RunningIncarnation } from './incarnation.ts'
 import { StoreTransport } from './store-mode.ts'
 import {
@@ -24,7 +24,8 @@ export async function startIncarnation(
   const cluster = options.cluster ?? 'holdfast'
   const identity: PeerIdentity = { cluster, node: options.name, incarnation, role: 'peer' }
   const transport = options.transport?.(identity) ?? webSockets(options, identity)
-  const early = new EarlyChannels(options.limits?.channelsMax ?? GATEWAY_LIMITS.channelsMax)
+  const limits = hostLimits(options)
+  const early = new EarlyChannels(limits.channelsMax)
   transport.onChannel((channel) => early.add(channel))
   const listened = await listen(transport)
   try {
@@ -32,7 +33,7 @@ export async function startIncarnation(
     const address = hasPeerAddress ? listened : (options.advertise ?? listened)
     const withdrawToken = await publishToken(options, listened, incarnation)
     const start = new RunningIncarnation({
-      options,
+      options: { ...options, limits },
       store,
       transport,
       incarnation,

@@ -141,12 +141,13 @@ test('a queued conversion counts towards that limit', async () => {
   expect(client.heard).toContainEqual(expect.objectContaining({ call: 6, outcome: 'refused' }))
 })
 
-test('channels over the limit are closed at once', async () => {
+test('a channel over the limit is refused at its first call', async () => {
   await rawClient()
   await rawClient()
   const third = await rawClient()
+  third.say(request(1))
   await third.closed
-  expect(third.heard).toEqual([])
+  expect(third.heard).toMatchObject([{ kind: 'closed', reason: 'refused' }])
 })
 
 test('a channel that takes nothing because the client has just died frees its locks at once', async () => {

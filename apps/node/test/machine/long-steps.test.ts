@@ -242,6 +242,6 @@ test('a flood of calls for a master that reads nothing waits, and does not fill 
   cluster.cut('n2')
   for (let lock = 2; lock < LINK_LIMITS.outboxMax / 3; lock += 1)
     cluster.request('n1', session, lock, 'r')
-  expect(cluster.machine('n1').linkPending).toBe(LINK_LIMITS.outboxMax / 8 + 1)
+  expect(cluster.machine('n1').linkPending).toBe(LINK_LIMITS.outboxMax / 8)
   expect(cluster.kindsHeard('n1', session)).toEqual(['opened'])
 })

@@ -131,6 +131,19 @@ function branchDialOf(list: readonly string[], options: ConnectOptions): DialBra
   return direct && !staysOnOne ? createBranchDial(list, options, follows) : undefined
 }
 
+/** Connects for the commands of an operator. A node that is full still accepts such a session. Rejects like `connect`. */
+export function connectAsAdmin(
+  addresses: readonly string[],
+  given: ConnectOptions,
+): Promise<Cluster> {
+  return openWithSettings(readArguments(addresses, given, 'connect'), (list, options) => {
+    const plain = clusterOptionsOf(list, options)
+    const openPort: ClusterOptions['openPort'] = async (...how) =>
+      Object.assign(await plain.openPort(...how), { isAdmin: true })
+    return openCluster({ ...plain, openPort }, options.signal, undefined)
+  })
+}
+
 /** The sessions of one program, one after the other. */
 export interface Sessions {
   /** For recipes and queries. Its locks are in these sessions. */

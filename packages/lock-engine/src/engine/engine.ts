@@ -193,11 +193,7 @@ class Engine implements LockEngine {
   }
 
   hasRoomFor(locks: number): boolean {
-    const { capacity, holders, limits } = this.#tables
-    return (
-      locks <= limits.locksPerSessionMax &&
-      (locks <= 0 || holders.lockCount + locks <= capacity.locksMax)
-    )
+    return this.#tables.reclaims.holder.hasRoom(locks, locks)
   }
 
   get memoryFault(): string | undefined {

@@ -234,7 +234,7 @@ export interface LockEngine extends Machine<EngineInput, EngineOutput> {
     /** `isAbandoned`: it has expired or was purged, which counts like the death of a holder. */
     remove(id: string, isAbandoned: boolean, now: Instant): void
   }
-  /** True if the node has capacity for this many more locks. */
+  /** True if a session may fail over to this node with so many locks. They may exceed `locksMax`. */
   hasRoomFor(locks: number): boolean
   /**
    * True if the inputs since the last `drain` have used up the work budget. The caller should then yield to

@@ -103,7 +103,7 @@ export class Tables implements MasterServices, LockTables {
 
   constructor(limits: EngineLimits, { search, mastery, loneLocks = true }: TableOptions) {
     this.limits = limits
-    this.capacity = new Capacity(limits.locksMax)
+    this.capacity = new Capacity(limits.locksMax, limits.locksInMemory)
     this.activity = new Activity(mastery)
     this.longWork = new LongWork(limits.portion)
     this.masters = new MasterTable(this)

@@ -61,11 +61,11 @@ export class Quota {
     this.#sweep()
   }
 
-  /** Call before each new lock. Returns an error message if the quota is used up. */
-  take(): string | undefined {
+  /** Call before each new lock. Returns an error message if the quota is used up. A failover may double it. */
+  take(isReplayed = false): string | undefined {
     if (this.#headroom <= 0) this.#headroom = this.#locksMax - this.#count()
     this.#headroom -= 1
-    if (this.#headroom >= 0) return undefined
+    if (this.#headroom >= (isReplayed ? -this.#locksMax : 0)) return undefined
     const quota = `user ${this.#user} has used up its quota of locks at this node (${this.#locksMax})`
     return `${quota}: unlock some, purge orphans, or ask an operator for a higher quota`
   }

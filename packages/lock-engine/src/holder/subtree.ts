@@ -21,19 +21,27 @@ export function isGrantedOrPending({ granted, pending }: HeldLock): boolean {
  * The order in which locks can be freed: children before parents. On one resource, locks with pending calls go
  * first, so that a pass does not grant what is about to be freed. The oldest lock follows, because the younger
  * ones may wait for its value. Give the locks oldest first.
+ *
+ * With `fromQueueEnd` the requests go first, from the newest. Otherwise, if the resource becomes free meanwhile, each
+ * one is granted just before its unlock arrives.
  */
-export function* deepestFirstInSteps(locks: Iterable<HeldLock>): Job<Iterable<HeldLock>> {
+export function* deepestFirstInSteps(
+  locks: Iterable<HeldLock>,
+  fromQueueEnd = false,
+): Job<Iterable<HeldLock>> {
   const byRank: HeldLock[][] = []
   let count = 0
   for (const lock of locks) {
     const depth = lock.key === lock.tree.key ? 0 : lock.key.length
-    const rank = 2 * depth + (lock.pending === undefined ? 0 : 1)
+    const turn = fromQueueEnd && lock.granted === undefined ? 2 : 1
+    const rank = 3 * depth + (lock.pending === undefined ? 0 : turn)
     byRank[rank] ??= []
     byRank[rank].push(lock)
     count += 1
     if (count % locksPerStep === 0) yield
   }
-  return chain(...Object.values(byRank).reverse())
+  const lists = byRank.map((list, rank) => (rank % 3 === 2 ? list.reverse() : list))
+  return chain(...Object.values(lists).reverse())
 }
 
 const locksPerStep = 16

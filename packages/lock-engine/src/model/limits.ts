@@ -4,8 +4,10 @@ import type { Millis } from '@holdfast/primitives'
 export interface EngineLimits {
   /** Locks of one session, in all states. Default 1,000,000. */
   readonly locksPerSessionMax: number
-  /** Locks of all sessions of this node. Default 2,000,000. */
+  /** Locks of all sessions of this node. Those that fail over to it may exceed this. Default 2,000,000. */
   readonly locksMax: number
+  /** How many locks fit into memory as full records. It sizes the room for failovers. Default 2,000,000. */
+  readonly locksInMemory?: number
   /** Names without locks whose masters this node remembers. Default 65,536. */
   readonly knownMastersMax: number
   /** How long a resource without locks stays with its master, ms, unless they are too many for `locksMax`. Default 10,000. */

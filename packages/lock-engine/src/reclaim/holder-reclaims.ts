@@ -77,9 +77,23 @@ export class HolderReclaims {
     return entry?.phase === 'replaying' ? entry : undefined
   }
 
+  /** True if a session may fail over with `size` locks, of which `more` have yet to come. */
+  hasRoom(size: number, more: number): boolean {
+    const { capacity, holders, limits } = this.#tables
+    return (
+      size <= limits.locksPerSessionMax && capacity.takesFailover(size, holders.lockCount + more)
+    )
+  }
+
   take(session: number, entries: readonly LedgerEntry[], places: readonly LedgerPlace[]): void {
     const locks = this.#replaying(session)
     if (locks === undefined) return
+    // The client may have announced fewer, and memory may have become short since.
+    const size = locks.locks.size + locks.lone.size + entries.length
+    if (entries.length > 0 && !this.hasRoom(size, entries.length)) {
+      this.#fail(session, `the node has no memory for ${size} locks of one session: hold fewer`)
+      return
+    }
     this.#tables.countVisits(entries.length * visitsPerClaim)
     for (const entry of entries) {
       if (this.#claim(session, locks, entry)) continue

@@ -25,6 +25,8 @@ import { type LeaveCall, type OpenCall, Space, type SpaceHost } from './space.ts
 const spacesMax = 1_024
 /** Calls that wait for one lockspace to be opened. */
 const openersMax = 4_096
+/** A session that fails over loses its locks if a lockspace is refused. So for it both limits are so many times higher. */
+const reopenFactor = 8
 
 export class Spaces {
   readonly #tables: SessionTables
@@ -65,7 +67,7 @@ export class Spaces {
   /** Answers with one event, `space` or `refused`, now or later. */
   open(session: number, call: OpenCall): void {
     const space = this.#spaces.get(call.space) ?? new Space(call.space, this.#host)
-    const error = openError(call) ?? this.#capacityError(space)
+    const error = openError(call) ?? this.#capacityError(space, call)
     if (error !== undefined) {
       this.#tables.event(session, refusalOf(call, error))
       return
@@ -74,11 +76,12 @@ export class Spaces {
     space.open(session, call)
   }
 
-  #capacityError({ name, openerCount }: Space): string | undefined {
-    if (!this.#spaces.has(name) && this.#spaces.size >= spacesMax) {
+  #capacityError({ name, openerCount }: Space, { again }: OpenCall): string | undefined {
+    const factor = again === true ? reopenFactor : 1
+    if (!this.#spaces.has(name) && this.#spaces.size >= factor * spacesMax) {
       return `the sessions of this node have ${spacesMax} lockspaces open, and that is the limit`
     }
-    if (openerCount >= openersMax) {
+    if (openerCount >= factor * openersMax) {
       return `${openersMax} calls wait for this lockspace to be opened already: try again`
     }
     return undefined

@@ -50,7 +50,8 @@ export class ReferenceTable {
       this.#below(lock).some((one) => one.orphan || stays(one))
     const staying = own.filter((lock) => stays(lock) || isAbove(lock))
     const held = new Map(own.map((lock) => [lock, lock.granted]))
-    for (const lock of waitingFirst(own)) {
+    const requests = own.filter(({ granted }) => granted === undefined).reverse()
+    for (const lock of new Set([...requests, ...waitingFirst(own)])) {
       if (!staying.includes(lock)) this.#free(lock, held.get(lock))
       else Object.assign(lock, { pending: undefined, orphan: true, notify: false })
       this.#settle()

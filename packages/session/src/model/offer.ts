@@ -5,6 +5,8 @@
  * would end the connection at a new kind of call, and would refuse a second subprotocol.
  */
 
+import type { SessionCall } from './messages.ts'
+
 /** What a client of version 2 offers. */
 export interface Offer {
   /** 16 to 48 random letters and digits. The id of the session is its hash. */
@@ -30,6 +32,15 @@ export function offerIn(text = ''): Offer | undefined {
  */
 export function secretOfBranch(first: string, number: number): string {
   return `b${number}_${first}`
+}
+
+/** Begins the secret of an administrator's session, which a full node still accepts. Older nodes see no difference. */
+export const ADMIN_PREFIX = 'admin_'
+
+/** True for the call that opens such a session, or attaches it to another node. */
+export function isAdminHandshake(call: SessionCall): boolean {
+  if (call.kind === 'attach') return call.secret.startsWith(ADMIN_PREFIX)
+  return call.kind === 'ticket' && offerIn(call.ticket)?.secret.startsWith(ADMIN_PREFIX) === true
 }
 
 /** The secret of the program's primary session. `undefined` if this session is not a branch. */

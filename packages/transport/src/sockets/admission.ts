@@ -8,11 +8,11 @@ export interface AdmissionLimits extends DeprecatedLimits {
    * that has the most. Default 1,024.
    */
   readonly strangersMax: number
-  /** The limit on client connections. Further clients are asked to retry later. Default 10,000. */
+  /** The limit on client connections. Further clients are asked to retry later. Default 32,000. */
   readonly clientsMax: number
 }
 
-const DEFAULTS: AdmissionLimits = { strangersMax: 1_024, clientsMax: 10_000 }
+const DEFAULTS: AdmissionLimits = { strangersMax: 1_024, clientsMax: 32_000 }
 
 /**
  * File descriptors reserved for the process itself: its saved state, its log, its connections to other nodes.
@@ -21,16 +21,14 @@ const FILES_KEPT = 128
 
 /**
  * The limits for a process with `filesMax` file descriptors, by default the system's limit. When the usual
- * limits do not fit, clients get seven eighths of the available descriptors.
+ * limits do not fit, clients get at least seven eighths of the available descriptors.
  */
 export function admissionLimits(
   given: Partial<AdmissionLimits> = {},
   filesMax: number = openFilesMax(),
 ): AdmissionLimits {
   const slots = Math.floor(Math.max(filesMax / 2, filesMax - FILES_KEPT))
-  const { strangersMax, clientsMax } = DEFAULTS
-  const isEnough = slots >= strangersMax + clientsMax
-  const unauthenticated = isEnough ? strangersMax : Math.ceil(slots / 8)
-  const clients = isEnough ? clientsMax : slots - unauthenticated
-  return { strangersMax: unauthenticated, clientsMax: clients, ...given }
+  const strangersMax = Math.min(DEFAULTS.strangersMax, Math.ceil(slots / 8))
+  const clientsMax = Math.min(DEFAULTS.clientsMax, slots - strangersMax)
+  return { strangersMax, clientsMax, ...given }
 }

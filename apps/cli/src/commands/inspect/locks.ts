@@ -8,7 +8,7 @@ import { keyOf, type Summary, Surveyor, summariesOf } from '@holdfast/console/in
 import { writeResource } from '@holdfast/lock-engine/internal/script'
 import { defined } from '@holdfast/primitives/internal'
 import type { Access } from '../../access/access.ts'
-import { openCluster } from '../../access/open-cluster.ts'
+import { openAsAdmin } from '../../access/open-cluster.ts'
 import { EXIT, ExitError, usageError } from '../../io/exit-code.ts'
 import { type Column, cutTable, fitTable } from '../../io/fit-table.ts'
 import { ENDLESS } from '../../io/screen.ts'
@@ -37,7 +37,7 @@ const pageSize = 1_000
  */
 export async function locks({ access, terminal, flags }: LocksRequest): Promise<number> {
   const { filter, space } = readLocksFlags(flags)
-  await using cluster = await openCluster(access)
+  await using cluster = await openAsAdmin(access)
   if ((flags.node ?? flags.session) !== undefined) await awaitMembers(cluster)
   if (space !== undefined) await assertReadable(cluster, space)
   const named = flags.resource && { names: flags.resource, space: flags.space }

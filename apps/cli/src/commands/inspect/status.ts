@@ -1,7 +1,7 @@
 /** `holdfast status`: summarizes the cluster's health and lock contention, with advice on any problem. */
 import { hostname } from 'node:os'
 import type { Cluster, NodeStatus, SessionReport } from '@holdfast/client'
-import { isOwn, isSlow, type Survey } from '@holdfast/console/internal'
+import { isOwn, isSlow, nameOfSession, type Survey } from '@holdfast/console/internal'
 import { EXIT } from '../../io/exit-code.ts'
 import { fitTable } from '../../io/fit-table.ts'
 import { wrap } from '../../io/fit-text.ts'
@@ -12,12 +12,16 @@ import { type Paint, type Terminal, toJson } from '../../io/terminal.ts'
 import { sessionsIfKnown } from '../queries/find-sessions.ts'
 import { describeCycles, waitsIfKnown } from '../queries/find-waits.ts'
 import { isGranting } from './members.ts'
+import { busiestFirst, MANY_LOCKS } from './sessions.ts'
+import { whose } from './show.ts'
 import { moreLocks, SUMMARY_COLUMNS, summariesInJson } from './summary-table.ts'
 
 /** How many wait cycles are described. */
 const CYCLES_MAX = 3
 /** How many locks get a row. */
 const LOCKS_MAX = 5
+/** A program needs one. */
+const MANY_SESSIONS = 10
 
 interface Usage {
   /** How many programs are connected, without this command. */
@@ -40,6 +44,7 @@ export async function status(cluster: Cluster, terminal: Terminal): Promise<numb
   const lines = [
     ...verdictOf(known, waits, terminal.paint),
     ...factsOf(known, use && { ...use, ...callersOf(waits) }),
+    ...describeLargest(sessions ?? []),
     ...hintOnTimeout(known, sessions),
     ...(waits === undefined ? [] : describeWaits(waits, terminal)),
   ]
@@ -49,17 +54,39 @@ export async function status(cluster: Cluster, terminal: Terminal): Promise<numb
   return isGranting(known) ? EXIT.ok : EXIT.unavailable
 }
 
-function usageOf(sessions: readonly SessionReport[]): Usage {
-  const programs = new Set<string>()
-  const use = { held: 0, waiting: 0 }
-  for (const { node, session, program, held, waiting } of sessions) {
-    const { host, pid } = program
-    programs.add(pid === undefined ? `${node}/${session}` : `${host} ${pid}`)
-    use.held += held
-    use.waiting += waiting
+/** The sessions of each program, without this command. */
+function byProgram(sessions: readonly SessionReport[]): readonly (readonly SessionReport[])[] {
+  const programs = new Map<string, SessionReport[]>()
+  for (const one of sessions) {
+    const { host, pid } = one.program
+    const key = pid === undefined ? `${one.node}/${one.session}` : `${host} ${pid}`
+    if (!programs.has(key)) programs.set(key, [])
+    programs.get(key)?.push(one)
   }
   programs.delete(`${hostname()} ${process.pid}`)
-  return { programs: programs.size, ...use }
+  return [...programs.values()]
+}
+
+function usageOf(sessions: readonly SessionReport[]): Usage {
+  const sum = (count: 'held' | 'waiting'): number =>
+    sessions.reduce((all, one) => all + one[count], 0)
+  return { programs: byProgram(sessions).length, held: sum('held'), waiting: sum('waiting') }
+}
+
+/** Names the programs with the most locks and the most sessions, if they have many. */
+function describeLargest(sessions: readonly SessionReport[]): readonly string[] {
+  const programs = byProgram(sessions).map((own) => ({ own, ...usageOf(own) }))
+  const [byLocks] = programs.toSorted((a, b) => b.held + b.waiting - a.held - a.waiting)
+  const [bySessions] = programs.toSorted((a, b) => b.own.length - a.own.length)
+  const [largest] = busiestFirst(byLocks?.own ?? [])
+  const lines: string[] = []
+  if (byLocks && largest && byLocks.held + byLocks.waiting > MANY_LOCKS) {
+    const use = `holds ${byLocks.held} and waits for ${byLocks.waiting}`
+    lines.push(`Most locks: ${whose(largest)} ${use}; session ${nameOfSession(largest)}.`)
+  }
+  if (bySessions?.own[0] && bySessions.own.length > MANY_SESSIONS)
+    lines.push(`Most sessions: ${whose(bySessions.own[0])} has ${bySessions.own.length}.`)
+  return lines
 }
 
 /** A session counts a request for each slot that the caller of a semaphore waits for. */

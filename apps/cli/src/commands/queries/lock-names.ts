@@ -1,7 +1,7 @@
 /** The names of the locks in use, for shell completion. */
 import { nameOfText, textOfName } from '@holdfast/client'
 import { type AccessOptions, readAccess } from '../../access/access.ts'
-import { openCluster } from '../../access/open-cluster.ts'
+import { openAsAdmin } from '../../access/open-cluster.ts'
 import { EXIT } from '../../io/exit-code.ts'
 import { findLocks } from './find-locks.ts'
 
@@ -20,7 +20,7 @@ export async function lockNames(
   try {
     // A warning would land in the line that the user types.
     const access = await readAccess({ ...flags, discovery: 'use' }, process.env, () => undefined)
-    await using cluster = await openCluster(access, { patienceMs: 0 })
+    await using cluster = await openAsAdmin(access, { patienceMs: 0 })
     const names = (await findLocks(cluster, {}))
       .filter(({ resource }) => resource.space === nameOfText(space))
       .map(({ resource: { path, name } }) => textOfName(path?.[0] ?? name))

@@ -14,9 +14,11 @@
  *   depend on this: if a resource issued a token and was released before its directory entry was sent, it
  *   would open at its new directory node without its counter.
  * - Each input to the node processes one batch of pending work.
- * - A link overflow gets a node evicted, so links exert backpressure: on calls first, and on long-running
- *   work at twice that queue depth. A flood of calls thus cannot starve session cleanup. Recovery is
- *   throttled only by its own unacknowledged transfers.
+ * - Links exert backpressure. As a queue grows, long-running work slows down, then calls pause, and then that work.
+ *   So session cleanup and a flood of calls cannot starve each other. Recovery is throttled only by its own
+ *   unacknowledged transfers.
+ * - Answers get no backpressure, because two nodes would wait for each other. Their number is bounded by that of the
+ *   locks, so a link has room for those of all locks. Its overflow would get a node evicted.
  */
 
 import {
@@ -56,7 +58,14 @@ import type { Routes } from '../routes/routes.ts'
 /** A transferred record costs about as much as eight calls. */
 const TRANSFER_COST = 8 * transferRecordsMax
 /** The link queue depth at which each kind of work pauses. */
-const BACKPRESSURE_THRESHOLDS = { calls: CONGESTION_THRESHOLD, longWork: LINK_LIMITS.outboxMax / 4 }
+const BACKPRESSURE_THRESHOLDS = {
+  calls: 4 * CONGESTION_THRESHOLD,
+  longWork: 8 * CONGESTION_THRESHOLD,
+}
+/** While a link is congested, long-running work does one chunk in this time. */
+const LONG_WORK_PAUSE_MS: Millis = 50
+/** What a lock can get without a further call: `queued`, `granted`, `blocking` and `unlocked`. */
+const ANSWERS_PER_LOCK = 4
 /**
  * Recovery only delays each batch and never blocks, because the peer may read nothing until its own step
  * ends.
@@ -87,7 +96,7 @@ export class LockLayer {
   readonly engine: LockEngine
   readonly recovery: Recovery
   readonly reservations: Reservations
-  readonly links: PeerLinks = new PeerLinks()
+  readonly links: PeerLinks
   readonly #node: LockLayerContext
   readonly #batchSize: number
   /** Views that the membership has installed, and this layer has not. */
@@ -96,10 +105,14 @@ export class LockLayer {
   #activated: Epoch = 0
   /** The remaining budget of this batch. Each call, message, engine output and step of the engine costs one unit. */
   #budgetLeft = 0
+  #tickedAt: Instant = 0
 
   constructor(node: LockLayerContext, limits: Partial<EngineLimits>) {
     this.#node = node
     this.#batchSize = limits.portion ?? defaultLimits.portion
+    const { locksMax = 0, locksInMemory = defaultLimits.locksMax } = limits
+    const answersMax = ANSWERS_PER_LOCK * Math.max(locksMax, locksInMemory)
+    this.links = new PeerLinks(Math.ceil(LINK_LIMITS.outboxMax + answersMax))
     this.engine = createLockEngine({ limits })
     this.recovery = createRecovery(this.engine)
     this.reservations = new Reservations({
@@ -117,8 +130,11 @@ export class LockLayer {
     return this.#node.isActing() && !this.#isInStep // N1, R6
   }
 
-  get #takesTicks(): boolean {
-    return this.#takesMessages && this.links.congestion < BACKPRESSURE_THRESHOLDS.longWork
+  /** When the engine may get its next tick. */
+  get #ticksFrom(): Instant | undefined {
+    const { congestion } = this.links
+    if (!this.#takesMessages || congestion >= BACKPRESSURE_THRESHOLDS.longWork) return undefined
+    return congestion === 0 ? Number.NEGATIVE_INFINITY : this.#tickedAt + LONG_WORK_PAUSE_MS
   }
 
   /** True when the engine may get a call now. */
@@ -182,11 +198,18 @@ export class LockLayer {
     return earliestOf(
       routes.barrier.deadline(now),
       this.#takesMessages ? routes.limit.deadline() : undefined,
-      this.#takesTicks ? this.engine.deadline() : undefined,
+      this.#engineDeadline(),
       this.#takesMessages ? this.#reservationsDeadline(now) : undefined,
       this.#recoveryDeadline(),
       this.links.deadline(),
     )
+  }
+
+  #engineDeadline(): Instant | undefined {
+    const from = this.#ticksFrom
+    if (from === undefined) return undefined
+    const at = this.engine.deadline()
+    return at === undefined ? undefined : Math.max(at, from)
   }
 
   #reservationsDeadline(now: Instant): Instant | undefined {
@@ -203,7 +226,10 @@ export class LockLayer {
   }
 
   tick(now: Instant): void {
-    if (this.#takesTicks) this.engine.handle({ kind: 'tick' }, now)
+    if (now >= (this.#ticksFrom ?? Number.POSITIVE_INFINITY)) {
+      this.#tickedAt = now
+      this.engine.handle({ kind: 'tick' }, now)
+    }
     const at = this.#recoveryDeadline()
     if (at === undefined || at > now) return
     this.recovery.handle({ kind: 'tick' }, now)

@@ -39,7 +39,7 @@ export type NodeInput =
   | { readonly kind: 'clock-jumped'; readonly lostMs?: Millis }
   /**
    * The result of the last check of the process's memory. While memory is short, the node refuses new locks and
-   * sessions.
+   * new sessions.
    */
   | { readonly kind: 'memory'; readonly isShort: boolean }
   /** With a store: the process is about to exit. The node stops, and tells its peers. */
@@ -76,6 +76,8 @@ export type NodeInput =
       readonly from?: string
       /** With an access file: who has opened the session. */
       readonly login?: { readonly user: string; readonly tokenId: string }
+      /** False for a user of the access file who is no administrator. */
+      readonly mayAdminister?: boolean
       /** True for an in-process client, which cannot outlive a restart of the node. */
       readonly isEmbedded?: boolean
     }

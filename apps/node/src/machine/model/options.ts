@@ -2,6 +2,7 @@
 import type { EngineLimits } from '@holdfast/lock-engine'
 import type { MembershipOptions } from '@holdfast/membership'
 import type { Millis } from '@holdfast/primitives'
+import { defined } from '@holdfast/primitives/internal'
 
 /** The limits of one node. */
 export interface NodeLimits {
@@ -21,11 +22,11 @@ export interface NodeLimits {
    * and no peers. Default and maximum 10,000. With 0, locks are lost when the node stops.
    */
   readonly restartMs: Millis
-  /** Maximum sessions per node. Default 10,000. */
+  /** Maximum sessions per node. Only failovers and administrators may exceed it. Default 10,000. */
   readonly sessionsMax: number
   /**
    * Maximum locks across all sessions of a node. Default 2,000,000; `createNode` derives it from the heap
-   * size.
+   * size. Only failovers may exceed it.
    */
   readonly locksMax?: number
   /** Maximum lock calls queued while the node has no lease. Default 10,000. */
@@ -36,10 +37,16 @@ export interface NodeLimits {
   readonly reportedLocksMax: number
 }
 
+/** What the process can bear. Failovers and administrators get the room between these and the `NodeLimits`. */
+export interface HostLimits extends Pick<EngineLimits, 'locksInMemory'> {
+  /** How many connections of clients may be open. Default: three times `sessionsMax`, and at least 30,000. */
+  readonly channelsMax?: number
+}
+
 /** The configuration of one incarnation of a node. */
 export interface NodeMachineOptions {
   readonly membership: MembershipOptions
-  readonly limits?: Partial<NodeLimits>
+  readonly limits?: Partial<NodeLimits> & HostLimits
   /**
    * The time of the restart file, in ms since 1970: when the previous node at this address saved sessions whose leases
    * may still be valid, possibly in another record.
@@ -66,7 +73,7 @@ export interface NodeMachineOptions {
   readonly engineLimits?: Partial<EngineLimits>
 }
 
-const defaults: NodeLimits = {
+export const NODE_LIMITS: NodeLimits = {
   sessionLeaseMs: 10_000,
   restartMs: 10_000,
   sessionsMax: 10_000,
@@ -75,8 +82,8 @@ const defaults: NodeLimits = {
 }
 
 export function engineLimitsOf(options: NodeMachineOptions): Partial<EngineLimits> {
-  const { locksMax } = limitsOf(options)
-  return { ...(locksMax === undefined ? {} : { locksMax }), ...options.engineLimits }
+  const { locksMax, locksInMemory } = limitsOf(options)
+  return { ...defined<Partial<EngineLimits>>({ locksMax, locksInMemory }), ...options.engineLimits }
 }
 
 /** How long the next incarnation keeps saved locks. 0 for a node that saves none. */
@@ -85,6 +92,6 @@ export function keptMsOf(options: NodeMachineOptions): Millis {
   return inMemory || seeds.length > 0 ? 0 : limitsOf(options).restartMs
 }
 
-export function limitsOf(options: NodeMachineOptions): NodeLimits {
-  return { ...defaults, ...options.limits }
+export function limitsOf(options: NodeMachineOptions): NodeLimits & HostLimits {
+  return { ...NODE_LIMITS, ...options.limits }
 }

@@ -30,7 +30,7 @@ export interface Arrival {
 }
 
 /** A link with this many pending messages is congested. */
-export const CONGESTION_THRESHOLD: number = LINK_LIMITS.outboxMax / 8
+export const CONGESTION_THRESHOLD: number = 8 * LINK_LIMITS.windowMax
 
 interface Entry {
   readonly peer: LinkPeer
@@ -54,6 +54,13 @@ export class PeerLinks {
   /** The earliest deadline of any link. */
   #earliest: Instant | undefined
 
+  readonly #outboxMax: number
+
+  /** A link with more than `outboxMax` pending messages breaks. */
+  constructor(outboxMax: number = LINK_LIMITS.outboxMax) {
+    this.#outboxMax = outboxMax
+  }
+
   /** Installs the peers of a new view, and drops the links to all other incarnations. */
   install(peers: readonly LinkPeer[], epoch: Epoch, joined: Epoch): void {
     this.#installed = epoch
@@ -63,8 +70,9 @@ export class PeerLinks {
       if (!staying.has(entry.peer.incarnation)) this.#forget(entry)
     }
     for (const peer of peers) {
-      if (!this.#byIncarnation.has(peer.incarnation))
-        this.#remember({ peer, link: createLink(), pushed: 0, transfers: new Fifo() })
+      if (this.#byIncarnation.has(peer.incarnation)) continue
+      const link = createLink({ outboxMax: this.#outboxMax })
+      this.#remember({ peer, link, pushed: 0, transfers: new Fifo() })
     }
     for (const entry of this.#byIncarnation.values()) this.#arrived.add(entry)
   }

@@ -4,7 +4,7 @@ import type { Membership } from '@holdfast/membership'
 import type { Instant, Millis, NodeName } from '@holdfast/primitives'
 import type { SessionCall, SessionEvent } from '@holdfast/session'
 import type { SessionNumber } from '../model/inputs.ts'
-import type { NodeLimits } from '../model/options.ts'
+import type { HostLimits, NodeLimits } from '../model/options.ts'
 import type { Outbox } from '../peers/outbox.ts'
 import type { Extension, Route } from '../routes/route-table.ts'
 import type { Routes } from '../routes/routes.ts'
@@ -17,7 +17,7 @@ export type CloseReason = Extract<SessionEvent, { readonly kind: 'closed' }>['re
 /** The node components that the session manager depends on. */
 export interface SessionManagerContext {
   readonly self: NodeName
-  readonly limits: NodeLimits
+  readonly limits: NodeLimits & HostLimits
   readonly engine: LockEngine
   readonly outbox: Outbox
   /** True when the lock engine may get a call now. */

@@ -9,7 +9,8 @@ import { Inbox } from '@holdfast/primitives/internal'
 import type { Program, SessionCall, SessionEvent } from '@holdfast/session'
 import { refusalOf } from '@holdfast/session/internal'
 import { isAlone } from '../model/engine-view.ts'
-import type { NodeInput, SessionNumber } from '../model/inputs.ts'
+import type { SessionNumber } from '../model/inputs.ts'
+import { Admission, type Opening } from './admission.ts'
 import { countsAfterEnd, isForEngine, isNewWork, queryError, withoutCycle } from './call-rules.ts'
 import { LeavingNotices } from './leaving-notices.ts'
 import { Lifetimes } from './lifetimes.ts'
@@ -25,8 +26,6 @@ type Introduction = Extract<SessionCall, { readonly kind: 'introduce' }>
 /** A drained node keeps the locks of its sessions for as long as their programs want them. */
 const DRAINED_FOR_MS: Millis = 365 * 24 * 3_600_000
 
-type Opening = Extract<NodeInput, { readonly kind: 'session-opened' }>
-
 export class SessionManager {
   readonly lifetimes: Lifetimes
   readonly revocations: Revocations
@@ -35,6 +34,7 @@ export class SessionManager {
   readonly #context: SessionManagerContext
   readonly #sessions: Sessions
   readonly #pings: Pings
+  readonly #admission: Admission
 
   /** Calls queued for the lock engine: round-robin across sessions, FIFO within each. */
   readonly #backlog: Inbox<WaitingCall> = new Inbox<WaitingCall>({
@@ -57,6 +57,9 @@ export class SessionManager {
       onReplaced: (session) =>
         this.#gate.put({ session, call: { kind: 'session-replaced', session } }),
     })
+    this.#admission = new Admission(context, this.#sessions, this.lifetimes, (session, now) =>
+      this.#welcome(session, now),
+    )
     this.#pings = new Pings(context, this.lifetimes)
     this.revocations = new Revocations({
       ...context,
@@ -104,19 +107,12 @@ export class SessionManager {
     })
   }
 
-  open({ session, label, from, login, isEmbedded = false }: Opening, now: Instant): void {
-    const { self, limits, engine, outbox } = this.#context
-    const isFull = this.#sessions.size + this.lifetimes.endingCount >= limits.sessionsMax
-    const full = `node ${self} serves ${limits.sessionsMax} sessions already`
-    const detail = isFull ? full : engine.memoryFault
-    if (detail !== undefined) {
-      outbox.notify(session, { kind: 'closed', reason: 'refused', detail })
-      return
-    }
-    // The client chooses the label, and other nodes accept only 64 characters of it.
-    const program = { name: label.slice(0, 64), ...(from === undefined ? {} : { from }), ...login }
-    this.#sessions.open({ session, program, isEmbedded }, now)
-    engine.handle({ kind: 'session-opened', session, label }, now)
+  open(opening: Opening, now: Instant): void {
+    this.#admission.open(opening, now)
+  }
+
+  #welcome(session: SessionNumber, now: Instant): void {
+    const { self, limits, outbox } = this.#context
     const leaseMs = limits.sessionLeaseMs
     outbox.notify(session, { kind: 'opened', session: `${self}/${session}`, leaseMs, node: self })
     const forMs = this.#leavesIn(now)
@@ -170,7 +166,7 @@ export class SessionManager {
   call(session: SessionNumber, call: SessionCall, now: Instant): void {
     const open = this.#sessions.heard(session, now)
     if (call.kind === 'close') this.lifetimes.close(session, now, call.isLoss)
-    if (open === undefined) return
+    if (open === undefined || !this.#admission.admits(open, call, now)) return
     switch (call.kind) {
       case 'ping':
         this.#context.outbox.notify(session, this.#pings.answer(open, call, now))
@@ -224,7 +220,8 @@ export class SessionManager {
     const { routes, engine } = this.#context
     const open = this.#sessions.heard(session, now)
     const phase = routes.table.get(session)?.phase ?? 'serving'
-    if (open === undefined || phase !== 'serving' || this.#gate.isClosed(session)) return undefined
+    if (open === undefined || open.refusal !== undefined) return undefined
+    if (phase !== 'serving' || this.#gate.isClosed(session)) return undefined
     if (call.kind === 'ping' && this.#pings.isPlain(open, call, now))
       return this.#pings.answer(open, call, now)
     if (call.kind !== 'request' && call.kind !== 'unlock') return undefined
@@ -268,7 +265,8 @@ export class SessionManager {
     return open.branchOf === undefined && this.#isInUse(open)
   }
 
-  #isInUse({ session, isStandby }: OpenSession): boolean {
+  #isInUse({ session, isStandby, refusal }: OpenSession): boolean {
+    if (refusal !== undefined) return false
     return !isStandby && this.#context.routes.table.get(session)?.phase !== 'attached'
   }
 
@@ -387,12 +385,15 @@ export class SessionManager {
 
   /**
    * Queues a call for the engine. `heldCallsMax` applies only while the node has no lease or is under memory
-   * pressure.
+   * pressure. It spares administrators, and replays, in which a refusal would cost locks.
    */
   #addToBacklog(waiting: WaitingCall & { readonly call: EngineCall }, now: Instant): void {
-    const { self, limits, engine, outbox } = this.#context
+    const { self, limits, engine, outbox, routes } = this.#context
     const isLimited = this.#context.authorityMs(now) === 0 || engine.memoryFault !== undefined
-    if (!isLimited || this.#backlog.size < limits.heldCallsMax) {
+    const isSpared =
+      routes.table.get(waiting.session)?.phase === 'replaying' ||
+      this.#sessions.get(waiting.session)?.isAdmin === true
+    if (!isLimited || isSpared || this.#backlog.size < limits.heldCallsMax) {
       this.#gate.put(waiting)
     } else {
       const reason = `node ${self} cannot act now and ${limits.heldCallsMax} calls wait: try again later`

@@ -27,6 +27,12 @@ export interface OpenSession {
   branchOf: string | undefined
   /** True for a standby connection, which only waits for an `attach`. */
   isStandby: boolean
+  /** Why the node takes no new session. Set until the first call shows what the connection is for. */
+  refusal?: string | undefined
+  /** As in the input `session-opened`. */
+  readonly mayAdminister: boolean
+  /** True for the session of an operator's command. */
+  isAdmin?: boolean
   /** As in `SessionReport`. */
   isTokenRemoved?: boolean
   /** True once the engine has got a call. */
@@ -65,7 +71,10 @@ export class Sessions {
     return this.#sessions.size
   }
 
-  open(known: Pick<OpenSession, 'session' | 'program' | 'isEmbedded'>, now: Instant): void {
+  open(
+    known: Pick<OpenSession, 'session' | 'program' | 'isEmbedded' | 'refusal' | 'mayAdminister'>,
+    now: Instant,
+  ): void {
     const { session } = known
     this.end(session)
     const links = { before: undefined, behind: undefined }

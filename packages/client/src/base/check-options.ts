@@ -54,5 +54,3 @@ export function rejecting<Result>(call: () => Promise<Result>): Promise<Result> 
     return Promise.reject(error)
   }
 }
-
-export const assertOptions: (check: Check, given: unknown, whose: string) => void = checkedOptions

@@ -1,7 +1,7 @@
 import type { ClientLimits, SessionPort } from '@holdfast/session'
 import { clientLimits } from '@holdfast/session/internal'
 import { withCallerStack } from '../base/caller-stack.ts'
-import { assertOptions } from '../base/check-options.ts'
+import { checkedOptions } from '../base/check-options.ts'
 import { isAddress, readAddresses } from '../connection/addresses.ts'
 import { createPortOpener, OUTLIVE_MS, withReports } from '../connection/dial.ts'
 import { createBranchDial, type DialBranch } from '../connection/direct.ts'
@@ -92,8 +92,8 @@ function readArguments(
   whose: string,
 ): Target {
   const hasOnlyOptions = second === undefined && isPlainObject(first)
-  const [given = {}] = [hasOnlyOptions ? first : second]
-  assertOptions(isConnectOptions, given, whose)
+  const [options = {}] = [hasOnlyOptions ? first : second]
+  const given = checkedOptions(isConnectOptions, options, whose)
   const hasList = first !== undefined && !hasOnlyOptions
   return { list: hasList ? listOf(first as string) : undefined, given }
 }

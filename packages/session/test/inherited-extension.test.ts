@@ -16,3 +16,20 @@ test.for([0, 100])('later offers restore the old expiry, less a clock jump of %i
   next.age(lostMs, 20)
   expect(renew(next, 1_000, { offeredMs: 9_900 }).until).toBe(last.until - lostMs)
 })
+
+test.for([
+  { when: 'at the confirm', before: {}, after: [] },
+  { when: 'after it', before: { offeredMs: 1_000 }, after: [{}] },
+])(
+  'after a pong without an offer $when, offers count only once registered',
+  ({ before, after }) => {
+    const last = renew(new SessionLease(0), 0, { extendedMs: 9_900 })
+    const next = renew(new SessionLease(0), 10, before)
+    next.inherit(last)
+    for (const pong of after) renew(next, 1_500, pong)
+    renew(next, 2_000, { offeredMs: 9_900 })
+    expect(next.until).toBe(next.baseUntil)
+    next.onRegistered()
+    expect(next.until).toBeGreaterThan(last.until)
+  },
+)

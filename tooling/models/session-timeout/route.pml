@@ -24,6 +24,8 @@ inline routeStep(r) {
       idles && has(announced, r) && isLive(r) -> /* T3 */
       printf("route %d is unregistered\n", r);
       if :: unregisterAfterExpiry -> endExtensions(only(r)) :: else fi;
+      /* The pong without an offer reaches the client ahead of any later offer. */
+      if :: r == current && inheritEndsWithOffers -> inherited = 0 :: else fi;
       unregister(r)
     }
   :: d_step {
@@ -88,6 +90,7 @@ inline confirm(isEmpty) {
   hasBaseLease = true;
   add(confirming, only(current));
   add(emptyLedger, isEmpty << current);
+  inherited = (idles && !isEmpty && (hasOffer || !inheritNeedsOffer) -> extension : 0);
   if
   :: !hasOffer || (isEmpty && emptyInheritsNothing) -> extension = 0
   :: else ->
@@ -106,6 +109,11 @@ inline clientStep() {
       !hasLost && mayRely && extension != only(current) ->
       printf("the client relies on the extension of route %d\n", current);
       extension = only(current)
+    }
+  :: d_step {
+      !hasLost && inherited && !extension && has((offered | announced) & ~ended, current) ->
+      printf("the client counts a later offer of route %d, up to its last extension\n", current);
+      extension = inherited | only(current)
     }
   :: d_step {
       !hasLost && !holds && has(serving & ~ended, current) ->

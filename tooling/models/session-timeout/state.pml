@@ -59,6 +59,7 @@ byte awaited;        /* Its node's `reclaims-done` waits for it. */
 byte current, newest;
 bit hasBaseLease, mayConfirm, hasOffer, holds, hasLost;
 byte extension;      /* It expires no later than the extension that each of these routes has recorded. */
+byte inherited;      /* The same for the last route's extension, up to which later offers count. */
 
 /* The route under which the master has the lock. */
 byte lockRoute;
@@ -82,5 +83,9 @@ inline endBaseLeases(set) {
   mayConfirm = mayConfirm && !has(set, newest)
 }
 
-inline endExtensions(set) { extension = (extension & (set) -> 0 : extension) }
+inline endExtensions(set) {
+  extension = (extension & (set) -> 0 : extension);
+  inherited = (inherited & (set) -> 0 : inherited)
+}
+
 inline endLeases(set) { endBaseLeases(set); endExtensions(set) }

@@ -13,7 +13,7 @@ export const sessionTimeout: Model = {
     {
       name: 'idle-failover',
       bounds: { founders: 2, nodes: 2, routes: 2, maxChanges: 1, idles: 1, progress: 1 },
-      rules: ['emptyInheritsNothing'],
+      rules: ['emptyInheritsNothing', 'inheritNeedsOffer', 'inheritEndsWithOffers'],
     },
     {
       name: 'failover',

@@ -169,3 +169,20 @@ test.for([
   const facts = cluster.nodes.get('n1').facts.map(({ fact }) => fact)
   expect(facts.filter(({ kind }) => kind === 'locks-lost')).toMatchObject(lost)
 })
+
+test('a call that an idle program makes during its failover is granted with an extension', () => {
+  const cluster = start()
+  const program = remote(cluster, ['n1', 'n2'])
+  program.take(1, 'job')
+  program.await(program.call({ kind: 'unlock', lock: 1 }))
+  cluster.run(2_500)
+  let call: number | undefined
+  program.breaksAt = ({ kind }) => {
+    if (kind === 'attach') cluster.later(0, () => (call ??= program.request(2, 'job')))
+    return false
+  }
+  program.hangUpFirst()
+  cluster.runUntil(() => call !== undefined && program.answer(call)?.outcome === 'granted')
+  expect(program.at.node).toBe('n2')
+  expect(program.trustedUntil - cluster.now).toBeGreaterThan(8_000)
+})

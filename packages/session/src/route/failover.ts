@@ -373,7 +373,7 @@ export class FailoverManager implements CallSink {
     this.#earlier.add(last, now)
     this.#saves.onMoved(now)
     for (const event of settle(this.ledger)) this.#owner.handleEvent(event, now)
-    this.#timeout.onMoved(next, last)
+    this.#timeout.onMoved(next, last, now)
     this.#sentBefore = this.ledger.sentTotal
     const { isEmpty, grantedCount } = this.ledger
     next.send({ kind: 'confirm', call: OWN_CALL, ...(!isEmpty && { entries: grantedCount }) })

@@ -89,8 +89,10 @@ export class SessionLease {
   /** How many pings were sent since the last renewal. */
   pingsWithoutRenewal = 0
   readonly #guardMs: Millis
-  /** The last route's extension. */
+  /** The last route's extension, for as long as this route's offers count up to it (T5). */
   #inherited: Extension = NONE
+  /** True when the last pong has brought an offer. Otherwise the node may have no entry for this route. */
+  #hasOffer = false
   #leaseMs: Millis = 0
   /** One ping may overtake another while the connection is full. */
   #pings: Ping[] = []
@@ -168,6 +170,7 @@ export class SessionLease {
     this.ackedPingAt = ping.at
     this.roundTripMs = now - ping.at
     this.extend(ping.at, authorityMs, ping.lostMs ?? 0)
+    this.#hasOffer = offeredMs !== undefined
     if (offeredMs !== undefined) this.#noteOffer(ping.at, offeredMs, ping.lostMs ?? 0)
     if (extendedMs !== undefined) this.onRegistered()
     // An agent delays its `confirm` until the lease is as long as before, so later offers must count, too.
@@ -182,13 +185,19 @@ export class SessionLease {
 
   onRegistered(): void {
     this.extension = this.offer
+    this.#inherited = NONE
   }
 
   /**
    * Keeps the last route's extension through a failover (T5). Until this route is registered, some members wait for
    * the one and some for the other, so only the earlier expiry counts.
+   *
+   * Invariant: that holds only for the entry which the `move` carries, and so only while each pong since the
+   * `confirm` has had an offer. A `move` without an entry removes the last route's, and leaves none. A later offer
+   * begins a new registration, for which no member waits yet.
    */
-  inherit({ extension }: Pick<SessionLease, 'extension'>): void {
+  inherit(last: Pick<SessionLease, 'extension'>): void {
+    const extension = this.#hasOffer ? last.extension : NONE
     this.#inherited = extension
     const earlier = extension.until < this.offer.until ? extension : this.offer
     if (earlier.until > this.extension.until) this.extension = earlier
@@ -238,6 +247,7 @@ export class SessionLease {
     this.extension = NONE
     this.offer = NONE
     this.#inherited = NONE
+    this.#hasOffer = false
     this.#grownTo = NEVER
     this.lastGrant = undefined
     this.end = undefined

@@ -78,12 +78,14 @@ export class SessionTimeout {
   }
 
   /** The replay repeats the calls whose answers were delayed. */
-  onMoved(next: NodeConnection, last: NodeConnection): void {
+  onMoved(next: NodeConnection, last: NodeConnection, now: Instant): void {
     this.#delaysUntil = undefined
     this.#delayed = []
     // A session without locks may get some before its `move` has reached every member.
     if (!this.#ledger.isEmpty) next.lease.inherit(last.lease) // T5
     this.#report(next)
+    // A call has come since the attach. The replay repeats it, and its grant needs the registration, too.
+    if (last.timeoutMs !== undefined && next.timeoutMs === undefined) this.#owner.ping(now)
   }
 
   #report({ lease }: NodeConnection): void {

@@ -24,7 +24,10 @@ export class LeaseExtensions {
   offer(open: OpenSession, route: Route, askedMs: Millis, now: Instant): Extension | undefined {
     const { self, membership, routes, authorityMs, outbox } = this.#context
     const { registrations } = routes
-    const waitMs = this.#waitMs(open, askedMs)
+    const known = registrations.of(route)
+    // During a `move` the client counts offers at once (T5), so none may outlast the entry that it carries.
+    const mostMs = known?.isComplete === false ? known.entry.waitMs : Infinity
+    const waitMs = Math.min(this.#waitMs(open, askedMs), mostMs)
     if (waitMs === 0) {
       if (registrations.isExpired(route, now)) registrations.end(route) // T3
       return undefined

@@ -1,7 +1,9 @@
 // @module-tag slow
 /** Members that crash soon after each start, and a client of a healthy node that asks for new names meanwhile. */
+import { TIMING_DEFAULT } from '@holdfast/membership'
 import { expect, test } from 'vitest'
 import { MachineCluster } from './cluster.ts'
+import { Program } from './program.ts'
 
 const healthy = ['n1', 'n2', 'n3']
 const STEP_MS = 50
@@ -45,3 +47,32 @@ test.each([
   expect(waits.filter((ms) => ms > loop.starvedMs)).toEqual([])
   expect(waits.filter((ms) => ms > 500).length).toBeLessThan(waits.length / 4)
 })
+
+test.for([
+  { names: 'one name', nameOf: () => 'x', liveMs: 4_000 },
+  { names: 'new names', nameOf: (life) => `x${life}`, liveMs: 4_000 },
+  { names: 'new names', nameOf: (life) => `x${life}`, liveMs: 1_300 },
+  { names: 'new names', nameOf: (life) => `x${life}`, liveMs: 400 },
+])(
+  'a node under $names that dies with its program every $liveMs ms closes no name for 25 s',
+  ({ nameOf, liveMs }) => {
+    const timing = { ...TIMING_DEFAULT, sessionTimeoutMs: 10_000 }
+    const cluster = new MachineCluster(healthy, {}, { timing }).ready()
+    const live = (life, forMs) => {
+      cluster.start(nameOf(life))
+      const program = new Program(cluster, [nameOf(life)])
+      cluster.run(50)
+      const call = program.request(1, 'job')
+      cluster.run(forMs)
+      cluster.crash(nameOf(life))
+      program.isFrozen = true
+      return program.answer(call)?.outcome
+    }
+    expect(live(0, 2_000)).toBe('granted')
+    const diedAt = cluster.now
+    const rival = new Program(cluster, ['n1'])
+    const call = rival.request(1, 'job')
+    for (let life = 1; cluster.now + liveMs < diedAt + 25_000; life += 1) live(life, liveMs)
+    expect(rival.answer(call)?.outcome).toBe('granted')
+  },
+)

@@ -8,6 +8,7 @@ import { epochOf, isSelfMember, isWitness, type State } from './state.ts'
 export function noteActive(state: State, epoch: Epoch): void {
   if (epoch <= state.activeEpoch) return
   state.activeEpoch = epoch
+  state.peers.activatedAt = state.now
   // The newest view waits for nothing any more, whichever process activated it.
   if (epoch >= epochOf(state)) state.waits.activation = undefined
   if (epoch === epochOf(state)) reportActivated(state)

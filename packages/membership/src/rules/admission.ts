@@ -1,5 +1,5 @@
 /** The join protocol: a process requests admission to the view, and the members respond. */
-import type { NodeName } from '@holdfast/primitives'
+import type { Instant, Millis, NodeName } from '@holdfast/primitives'
 import { PENDING_JOINS_MAX } from '../model/limits.ts'
 import type { MessageOf } from '../model/messages.ts'
 import { votesOf } from '../model/quorum.ts'
@@ -38,12 +38,22 @@ export function requestJoin(state: State): void {
     return
   }
   state.life.joining ??= { since: state.now, heard: new Set(), hint: undefined }
-  const isEager = state.now - state.life.joining.since < 10 * state.timing.heartbeatMs
-  const again = isEager ? state.timing.retryMs : state.timing.heartbeatMs
-  state.timers.set('join', state.now + again)
+  state.timers.set('join', state.now + requestIntervalMs(state, state.life.joining.since))
   // A process that cannot write now could not install the view that admits it. It would be evicted at once.
   if (state.out.isWriting) return
   for (const node of joinTargets(state)) sendJoin(state, node)
+}
+
+function requestIntervalMs({ now, timing }: State, since: Instant): Millis {
+  return now - since < 10 * timing.heartbeatMs ? timing.retryMs : timing.heartbeatMs
+}
+
+/**
+ * False once the process has missed a few requests. A crash loop leaves one of each start behind. Admitted together,
+ * those dead members could outnumber the live ones, which would then have to wait out the store's outage time.
+ */
+export function isStillAsking(state: State, { askedAt, since }: PendingJoin): boolean {
+  return state.now - askedAt <= 3 * requestIntervalMs(state, since)
 }
 
 function sendJoin(state: State, node: NodeName): void {

@@ -1,6 +1,6 @@
 import type { Millis, NodeName } from '@holdfast/primitives'
 import { ADDRESSES_MAX } from '../model/limits.ts'
-import { isMember, isSameProcess, type View } from '../model/view.ts'
+import { isMember, isSameProcess, type ProcessId, type View } from '../model/view.ts'
 import type { State } from './state.ts'
 
 /** The number of recent evictions allowed without backoff. */
@@ -11,6 +11,8 @@ const FREE_EVICTIONS = 2
  */
 const BACKOFF_MAX = 8
 const RESET_AFTER = 20
+/** Evictions that are more lease durations apart leave time for a recovery. */
+const IN_A_ROW = 2
 
 /**
  * Counts evictions per node name. A crash-looping process forces a view change each time, so its admission
@@ -18,13 +20,35 @@ const RESET_AFTER = 20
  * too. A wrong count only delays an admission.
  */
 export function countEvictions(state: State, before: View, view: View): void {
+  const isInRow = followsEviction(state)
   for (const member of before.members) {
     const isEvicted = view.ghosts.some((ghost) => isSameProcess(ghost, member))
     if (isMember(view, member) || !isEvicted) continue
     const count = recentEvictions(state, member.node) + 1
     if (state.peers.evictions.size >= ADDRESSES_MAX) state.peers.evictions.clear()
     state.peers.evictions.set(member.node, { count, last: state.now })
+    state.peers.lastEviction = { at: state.now, isInRow }
   }
+}
+
+/**
+ * True when the view after `base` must admit nobody, so that a recovery can end. It needs every member of an active
+ * view. A crash loop under ever new names, as on a store, would put a dying member into each one.
+ *
+ * So a removal that soon follows an eviction comes alone, and such a view gets some time once it is active.
+ * `stay`: the members that the next view keeps.
+ */
+export function yieldsToRecovery(state: State, base: View, stay: readonly ProcessId[]): boolean {
+  const { now, timing, peers, self } = state
+  // A voter that leads may have to admit itself.
+  if (!stay.some((member) => isSameProcess(member, self))) return false
+  if (stay.length < base.members.length) return followsEviction(state)
+  const isJustActive = now - (peers.activatedAt ?? now) < timing.heartbeatMs
+  return isJustActive && base.ghosts.length > 0 && peers.lastEviction?.isInRow === true
+}
+
+function followsEviction({ now, timing, peers }: State): boolean {
+  return now - (peers.lastEviction?.at ?? -Infinity) < IN_A_ROW * timing.promiseMs
 }
 
 function recentEvictions({ peers, now, timing }: State, node: NodeName): number {

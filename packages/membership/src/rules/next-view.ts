@@ -13,7 +13,9 @@ import {
   type ViewMember,
 } from '../model/view.ts'
 import { applyCommands } from './admin-commands/apply-commands.ts'
+import { isStillAsking } from './admission.ts'
 import { nextTiming } from './agreed-timing.ts'
+import { yieldsToRecovery } from './back-off.ts'
 import { foundedAfter } from './era.ts'
 import { bringsNotes, isTimeForNotes, notesAfter } from './notes.ts'
 import { inSharedProtocol, inSpokenProtocol } from './protocol.ts'
@@ -37,7 +39,7 @@ export interface Change {
  *
  * An eviction may follow at once on a view that is not active yet. Joins, planned departures, notes and
  * changes of the voters wait until the view is active, so that they cannot pile up. Joins and notes may
- * come with an eviction.
+ * come with an eviction, but see `yieldsToRecovery`.
  */
 export function nextView(state: State, base: View, change: Change): View | undefined {
   const isActive = state.activeEpoch >= base.epoch
@@ -135,11 +137,12 @@ function withJoiningNodes(
 }
 
 function admissible(state: State, base: View, stay: readonly ViewMember[]): readonly PendingJoin[] {
+  if (yieldsToRecovery(state, base, stay)) return []
   // Every member may become a ghost, so the limit on ghosts must leave room for all members.
   const carried = state.activeEpoch >= base.epoch ? 0 : base.ghosts.length
   const capacity = Math.min(MEMBERS_MAX, GHOSTS_MAX - carried) - stay.length
   return [...state.pending.joins.values()]
-    .filter((join) => join.role === 'member')
+    .filter((join) => join.role === 'member' && isStillAsking(state, join))
     .filter((join) => !isRivalOfWitness(state, base, join))
     .filter((join) => !stay.some((member) => member.node === join.process.node))
     .filter((join) => join.unheard.every((node) => !stay.some((member) => member.node === node)))

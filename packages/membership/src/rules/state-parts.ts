@@ -47,6 +47,10 @@ export interface LocalHealth {
 export interface Peers {
   readonly addresses: Map<NodeName, string>
   readonly evictions: Map<NodeName, Evictions>
+  /** The last eviction of any name, and whether it soon followed another. */
+  lastEviction?: { readonly at: Instant; readonly isInRow: boolean }
+  /** When this process last learned that a view is active. */
+  activatedAt?: Instant
   /** When each kind of message was last sent to each node: see `passesRateLimit`. */
   readonly told: Map<string, Instant>
   /** Voters whose last message came with another disk than the one in the view. */

@@ -53,6 +53,8 @@ export class ReclaimBarrier {
    * round.
    */
   isEstablished = false
+  /** True once all members have sent `reclaims-done` in a view in which this node's grace has elapsed. */
+  hasOpened = false
   readonly #node: ReclaimBarrierContext
   readonly #registry: SessionRegistry
   #view: View | undefined
@@ -93,6 +95,7 @@ export class ReclaimBarrier {
     if (this.#isJoining && !this.#registry.isSettled) this.#beginGrace(this.#view)
     if (this.#isJoining) this.#isJoining = !this.#coversEarlierGrace()
     this.hasGraceElapsed ||= this.#checkGraceElapsed(now)
+    this.hasOpened ||= this.#isOpen
     if (this.#report.stage === 'said' || !(this.hasGraceElapsed || this.#isJoining)) return false
     if (this.#report.stage === 'not-due') {
       this.#report = { stage: 'listing', routes: new Set() }
@@ -112,10 +115,13 @@ export class ReclaimBarrier {
     this.#report = { stage: 'awaiting', routes }
   }
 
+  get #isOpen(): boolean {
+    return this.hasGraceElapsed && this.areAllDone(this.#view?.epoch ?? 0)
+  }
+
   #coversEarlierGrace(): boolean {
-    const hasElapsedEverywhere = this.hasGraceElapsed && this.areAllDone(this.#view?.epoch ?? 0)
     if (!this.#registry.isSettled) return true
-    return hasElapsedEverywhere || this.#pendingGraceMs > 0 || this.#node.awaitsClients()
+    return this.#isOpen || this.#pendingGraceMs > 0 || this.#node.awaitsClients()
   }
 
   /**
@@ -153,6 +159,7 @@ export class ReclaimBarrier {
 
   onDone(from: NodeId): void {
     this.#done.add(from)
+    this.hasOpened ||= this.#isOpen
   }
 
   areAllDone(epoch: Epoch): boolean {

@@ -44,7 +44,7 @@ export class Lifetimes {
     this.#context = context
     this.#sessions = sessions
     this.extensions = new LeaseExtensions(context, sessions)
-    this.#firstLeases = new FirstLeases(context.membership, context.self)
+    this.#firstLeases = new FirstLeases(context.membership, context.self, context.routes.barrier)
     this.#mayGrantLease = sessionManager.mayGrantLease
     this.#onReplaced = sessionManager.onReplaced
   }

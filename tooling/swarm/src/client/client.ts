@@ -221,6 +221,10 @@ class VirtualClient implements Client {
     this.#session?.transport.cutRoute()
   }
 
+  cutSilently(): void {
+    this.#session?.transport.connection?.cut(undefined)
+  }
+
   breakMoves(isOn: boolean): void {
     if (this.#session !== undefined) this.#session.transport.breaksMoves = isOn
     this.cut()

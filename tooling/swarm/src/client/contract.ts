@@ -173,6 +173,8 @@ export interface Client {
    * connection.
    */
   cut(): void
+  /** Like `cut`, but neither side notices. */
+  cutSilently(): void
   /**
    * Like `cut`. With true, a proxy also breaks each further connection of this session as soon as a failover
    * needs it.

@@ -63,6 +63,7 @@ import { restartUnnoticed } from './recovery/restart-unnoticed.ts'
 import { shortMemory } from './recovery/short-memory.ts'
 import { skippedView } from './recovery/skipped-view.ts'
 import type { Schedule } from './script/schedule.ts'
+import { crashLoops } from './sessions/crash-loops.ts'
 import {
   allCrashInGrace,
   allCrashOnStore,
@@ -212,6 +213,7 @@ export const schedules: readonly Schedule[] = [
   patientShutdown,
   ...timeoutBounds,
   ...timeoutRaces,
+  ...crashLoops,
 ]
 
 /** With the scripts that only their names select. A longer list above would change the worlds of known seeds. */

@@ -1,7 +1,7 @@
 import { CLIENT_LIMITS } from '@holdfast/session'
 import type { WorldNode } from '../../base/world-node.ts'
 import { Violation } from '../../checkers/checker.ts'
-import type { Client, ClientSetup } from '../../client/contract.ts'
+import type { Client, ClientLock, ClientSetup, RequestOptions } from '../../client/contract.ts'
 import { NO_CUTS_MS } from '../../world/options.ts'
 import type { Stage } from './stage.ts'
 
@@ -56,9 +56,17 @@ export class Holder {
   }
 
   lock(stem: string): void {
+    for (let at = 0; at < NAMES; at += 1) this.request(`${stem} ${at}`)
+  }
+
+  request(name: string, terms: Partial<RequestOptions> = {}): ClientLock {
     const plain = { mode: 'EX', noQueue: false, useValue: false, notify: false } as const
-    for (let at = 0; at < NAMES; at += 1)
-      this.client.request({ ...plain, resource: { space: 'held', name: `${stem} ${at}` } })
+    return this.client.request({ ...plain, ...terms, resource: { space: 'held', name } })
+  }
+
+  unlock(): void {
+    for (const lock of [...this.client.locks.values()])
+      if (lock.granted) this.client.unlock(lock, {})
   }
 
   moveTo(node: WorldNode): void {

@@ -1,6 +1,7 @@
 /** What the session timeout promises with the default timing, on voters, on a store and on a single voter. */
 import { TIMING_DEFAULT } from '@holdfast/membership'
 import { createRandom, type Millis } from '@holdfast/primitives'
+import { drawWithin } from '@holdfast/simulator'
 import type { WorldNode } from '../../base/world-node.ts'
 import { missingView } from '../../world/conditions.ts'
 import type { SwarmOptions } from '../../world/options.ts'
@@ -10,9 +11,9 @@ import type { Stage } from '../script/stage.ts'
 import { cutFromStore, once } from '../store/store-failovers.ts'
 import { stagedOnStore } from '../store/store-worlds.ts'
 
-type Cluster = (options: SwarmOptions) => SwarmOptions
+export type Cluster = (options: SwarmOptions) => SwarmOptions
 
-const OUTAGE_MS = 60_000
+export const OUTAGE_MS = 60_000
 const SEVERAL: readonly Cluster[] = [
   (options) => staged(options, voters(3)),
   (options) => stagedOnStore(options, 3, 0, { outageMs: OUTAGE_MS }),
@@ -51,15 +52,26 @@ interface Scene {
   readonly holder: Holder
 }
 
+/** One round of so many lease durations, on one of these clusters with the default timing. */
+export function withDefaultTiming(
+  name: string,
+  lengthInLeases: number,
+  clusters: readonly Cluster[],
+  play: (stage: Stage) => void,
+): Schedule {
+  const prepare: Cluster = (options) =>
+    withTimeout(createRandom(`${options.seed}/cluster`).pick(clusters)(options))
+  const script = once(name, lengthInLeases, prepare, play)
+  return { ...script, prepare: (options) => script.prepare(withDefaults(options)) }
+}
+
 /** Each node has a holder. After the fault, all but the one that `fail` returns must still have their locks. */
 function bounded(
   name: string,
   clusters: readonly Cluster[],
   fail: (stage: Stage, scene: Scene) => unknown,
 ): Schedule {
-  const prepare: Cluster = (options) =>
-    withTimeout(createRandom(`${options.seed}/cluster`).pick(clusters)(options))
-  const script = once(name, 6, prepare, (stage) => {
+  return withDefaultTiming(name, 6, clusters, (stage) => {
     const { world, random } = stage
     const scenes = world.nodes.map((node) => ({ node, holder: new Holder(stage, node, node.name) }))
     for (const { holder } of scenes) holder.nodes = world.nodes
@@ -71,11 +83,10 @@ function bounded(
       })
     })
   })
-  return { ...script, prepare: (options) => script.prepare(withDefaults(options)) }
 }
 
 /** The bounds are on the clocks of the nodes, of which one may slew. */
-function ratesOf({ world }: Stage): readonly number[] {
+export function ratesOf({ world }: Stage): readonly number[] {
   return [1, ...world.options.nodes.map(({ clockRate }) => clockRate)]
 }
 
@@ -120,6 +131,37 @@ export function restartInTurn(stage: Stage, [node, ...rest]: readonly WorldNode[
   )
 }
 
+/**
+ * The connection of an idle session goes silent, so its attach asks for no extension. Its program then makes a call,
+ * before or after the `confirm`. Once it has a lock, its next node is cut off, and soon the program hangs.
+ */
+const callInFailover = withDefaultTiming('call-in-failover', 7, SEVERAL, (stage) => {
+  const { world, random } = stage
+  const first = random.pick(world.nodes)
+  const next = random.pick(stage.others(first))
+  const holder = new Holder(stage, first, 'before', { hasThread: random.chance(1, 3) })
+  const { client } = holder
+  const cutOff = (): void => {
+    stage.isolate(next)
+    cutFromStore(stage, [next])
+    stage.after(random.pick([600, 1_200]), () => client.hang(12_000))
+  }
+  const call = (): void => {
+    if (client.connected) holder.lock('after')
+    stage.when(() => [...client.locks.values()].some(({ granted }) => granted), cutOff)
+  }
+  stage.after(1_000, () => holder.unlock())
+  stage.after(3_500 + random.below(2_000), () => {
+    const { sessions } = world.counts
+    holder.nodes = [next]
+    client.cutSilently()
+    stage.when(
+      () => world.counts.sessions > sessions,
+      () => stage.after(drawWithin(random, 3 * world.options.clientLatencyMs), call),
+    )
+  })
+})
+
 export const timeoutBounds: readonly Schedule[] = [
   bounded('holder-paused', ALL, pause),
   bounded('holder-cut-off', ALL, (stage) => {
@@ -157,4 +199,5 @@ export const timeoutBounds: readonly Schedule[] = [
     pause(stage, scene)
     restartInTurn(stage, [scene.node, ...stage.others(scene.node)])
   }),
+  callInFailover,
 ]

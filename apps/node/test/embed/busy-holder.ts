@@ -1,4 +1,5 @@
 /** Takes a lock, ends one of its threads as its arguments say, and computes for as long as the lock is held. */
+import { once } from 'node:events'
 import { writeSync } from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import threads, { BroadcastChannel, type WorkerOptions } from 'node:worker_threads'
@@ -14,7 +15,9 @@ const ENDS: Readonly<Record<string, string>> = {
   'runs out of memory': 'for (globalThis.list = {}; ; ) list = { list }',
 }
 
-const { end, file, address, inWorker, options } = JSON.parse(process.argv[2] as string)
+const { end, file, address, inWorker, nodeInWorker, options } = JSON.parse(
+  process.argv[2] as string,
+)
 const say = (line: string) => writeSync(1, `${line}\n`)
 const started: threads.Worker[] = []
 
@@ -26,12 +29,21 @@ class MortalWorker extends threads.Worker {
   }
 }
 
+const embedHere = () => embed({ ...options, store: sqlite(file), onEvent: () => undefined })
+
+async function open() {
+  if (address) return await connect(address, options)
+  if (!nodeInWorker) return await embedHere()
+  const code = `import(${JSON.stringify(import.meta.url)})`
+  const worker = new MortalWorker(code, { eval: true, argv: process.argv.slice(2) })
+  const [own] = await once(worker, 'message')
+  return await connect(own, { token: options.clientToken })
+}
+
 async function hold(): Promise<void> {
   Object.assign(threads, { Worker: MortalWorker })
   syncBuiltinESMExports()
-  const cluster = address
-    ? await connect(address, options)
-    : await embed({ ...options, store: sqlite(file), onEvent: () => undefined })
+  const cluster = await open()
   const lock = await cluster.lockspace('shop').acquire('order')
   const compute = (): void => {
     let heldAt = 0n
@@ -52,4 +64,6 @@ if (inWorker && threads.isMainThread) {
     () => undefined,
   )
   process.stdin.resume()
+} else if (nodeInWorker && !threads.isMainThread) {
+  threads.parentPort?.postMessage((await embedHere()).embedded.address)
 } else await hold()

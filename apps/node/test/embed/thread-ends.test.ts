@@ -13,6 +13,7 @@ const THREAD = { token: NODE.clientToken, mayBlockMs: 1_000 }
 interface Case {
   readonly end: string
   readonly inWorker?: boolean
+  readonly nodeInWorker?: boolean
   readonly embeds?: object
   readonly connects?: object
   readonly onVoters?: boolean
@@ -25,6 +26,10 @@ test.for<[string, Case]>([
   ["the node's thread is terminated", { end: 'is terminated' }],
   ["the node's thread runs out of memory", { end: 'runs out of memory' }],
   ["the node's thread of a worker throws", { end: 'throws', inWorker: true }],
+  [
+    'a worker with the node of its main thread throws',
+    { end: 'throws', nodeInWorker: true, embeds: { thread: false } },
+  ],
   ['an exit handler computes', { end: 'own exit' }],
   ['an exit handler of a worker computes', { end: 'own exit', inWorker: true }],
   ['an exit handler computes beside its node', { end: 'own exit', embeds: { thread: false } }],
@@ -34,7 +39,7 @@ test.for<[string, Case]>([
     { end: 'is terminated', connects: { ...THREAD, outliveMs: 0 }, onVoters: true },
   ],
 ])('the lock ends before a rival gets it when %s', PATIENT, async ([, given]) => {
-  const { end, inWorker, embeds, connects, onVoters } = given
+  const { embeds, connects, onVoters, ...how } = given
   const file = join(await folderOfTest(), 'holdfast.db')
   const place = onVoters ? { name: 'n1' } : { store: sqlite(file), thread: false }
   const cluster = await embed({ ...NODE, ...place, onEvent: () => undefined })
@@ -47,7 +52,7 @@ test.for<[string, Case]>([
   const holder = spawn(process.execPath, [
     '--conditions=@holdfast/source',
     join(import.meta.dirname, 'busy-holder.ts'),
-    JSON.stringify({ end, file, address, inWorker, options }),
+    JSON.stringify({ ...how, file, address, options }),
   ])
   onTestFinished(() => void holder.kill('SIGKILL'))
   let said = ''

@@ -11,8 +11,9 @@ import { sweep } from './sweep.ts'
 
 const SIMULATED = [
   'packages/{agent,client,driver,lock-engine,membership,primitives,recovery,session,simulator,transport}/src/**/*.ts',
-  'apps/node/src/{machine,rights}/**/*.ts',
-  'apps/node/src/gateway/accept-channel.ts',
+  'apps/node/src/{embed,machine,rights,thread}/**/*.ts',
+  'apps/node/src/gateway/{accept-channel,local-port,session-dispatcher}.ts',
+  'apps/node/src/run/announce-exit.ts',
   'tooling/swarm/src/**/*.ts',
 ]
 const WORLDS = 1_000

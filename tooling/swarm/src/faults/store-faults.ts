@@ -1,5 +1,6 @@
 /** Faults of the store and of the network paths to it. All of them stay within the store's contract. */
 import { deathOf } from '@holdfast/membership/internal'
+import { announceExit } from '@holdfast/node/internal/exit'
 import type { Millis, NodeName, Random } from '@holdfast/primitives'
 import { cutBetween, drawWithin } from '@holdfast/simulator'
 import type { storeFaultNames } from '../base/fault-names.ts'
@@ -21,19 +22,19 @@ function drawSpan({ options }: World, random: Random): Millis {
   return (options.store?.aloneMs ?? 0) * random.pick([0.1, 0.3, 1, 4])
 }
 
-/** `process.exit()`: only the peers or only the store may learn of it. */
+/** An `exit` event: only the peers or only the store may learn of it. By default all embedded programs end, too. */
 export function exitProcess(
   world: World,
   node: WorldNode,
   tells: 'peers' | 'store' = 'peers',
+  dispatcher = { closeEmbedded: (): boolean => true },
 ): void {
   const { name, incarnation, machine } = node
   if (incarnation === undefined || machine === undefined) return
-  const hadClients = world.registers.of(node).register.hadClients()
-  machine.handle({ kind: 'exit', hadClients }, node.localNow())
+  const { register } = world.registers.of(node)
   const from = { node: name, incarnation }
-  for (const output of machine.drain()) {
-    if (output.kind !== 'send' || tells === 'store') continue
+  for (const output of announceExit({ machine, dispatcher, register }, node.localNow())) {
+    if (tells === 'store') continue
     const packet = { datagrams: output.packet.datagrams }
     const peer = world.simulation.node(output.to.node)
     world.simulation.after(1, () => peer.give({ kind: 'packet', from, packet }))

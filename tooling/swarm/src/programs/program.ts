@@ -14,7 +14,7 @@ import { delay, performance } from './virtual-system.ts'
 /** The errors that other programs cause by their locks. */
 const CONFLICTS = ['LockDeniedError', 'LockTimeoutError', 'LockDeadlockError']
 /** The errors that a fault may cause. Any other error is a bug. */
-const LOSSES = ['LockLostError', 'SessionClosedError', 'ConnectError']
+const LOSSES = ['LockLostError', 'SessionClosedError', 'ConnectError', 'NodeError']
 
 /**
  * What becomes of a process. It stays to the end, finishes its jobs, closes its cluster early or during a

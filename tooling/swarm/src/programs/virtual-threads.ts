@@ -1,6 +1,6 @@
 /**
- * The threads of the programs in a world. `replace-system.ts` gives this module to the client library in
- * place of `node:worker_threads`. The connection thread handles each message synchronously, because the
+ * The threads of the programs in a world. `replace-system.ts` gives this module to the client library and to
+ * `embed`, in place of `node:worker_threads`. The connection thread handles each message synchronously, because the
  * program may wait for it.
  */
 import { EventEmitter } from 'node:events'
@@ -11,11 +11,19 @@ const CLOSE = Symbol('close')
 /** The thread's entry module listens here, for the threads of all programs. */
 export const workerData: EventEmitter = new EventEmitter()
 
+/** The connection thread. */
 export class Worker extends EventEmitter {
   readonly unref = (): void => undefined
+
+  constructor(_: string, options: { readonly workerData: MessagePort }) {
+    super()
+    options.workerData.isOfAllThreads = true
+  }
 }
 
-class MessagePort extends EventEmitter {
+export class MessagePort extends EventEmitter {
+  /** True for the port that takes the requests for the connection thread. All programs share one. */
+  isOfAllThreads = false
   owner: Process = currentProcess()
   other: MessagePort | undefined
   readonly unread: unknown[] = []
@@ -26,15 +34,13 @@ class MessagePort extends EventEmitter {
     this.on('newListener', () => this.#readLater())
   }
 
-  /** A message with ports is a command for the thread. All programs share one port for those. */
-  postMessage(message: unknown, ports?: readonly MessagePort[]): void {
-    if (ports === undefined) {
-      if (this.other !== undefined) this.other.#take(structuredClone(message))
-      return
-    }
-    const { thread } = currentProcess()
-    for (const port of ports) port.owner = thread
-    thread.run(() => workerData.emit('message', message))
+  postMessage(message: unknown, ports: readonly MessagePort[] = []): void {
+    const { other } = this
+    if (other === undefined) return
+    const receiver = other.isOfAllThreads ? currentProcess().thread : other.owner
+    for (const port of ports) port.owner = receiver
+    if (other.isOfAllThreads) receiver.run(() => workerData.emit('message', message))
+    else other.#take(ports.length > 0 ? message : structuredClone(message))
   }
 
   close(): void {

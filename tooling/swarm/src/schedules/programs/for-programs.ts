@@ -3,6 +3,7 @@ import { rollingRestarts } from '../failover/moves.ts'
 import { runWithoutFaults, type Schedule } from '../script/schedule.ts'
 import { inRounds } from '../script/stage.ts'
 import { joinedWhileAlone, restartsAlone, upgradedAlone } from '../sessions/restarts-alone.ts'
+import { withReplicas } from './replicas.ts'
 import { withReservations } from './reservations.ts'
 
 /** An operator keeps changing the access file, while sessions move. A user who loses one lockspace must lose nothing in the others. */
@@ -88,6 +89,7 @@ export const forPrograms: readonly Schedule[] = [
   ...ticketsAlone,
   ...withReservations,
   ...withTasks,
+  ...withReplicas,
   holdLimits,
   lateCallbacks,
 ]

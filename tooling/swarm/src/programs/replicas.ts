@@ -1,0 +1,206 @@
+/**
+ * Programs that call the shipped `embed` on a store, at once or lazily. Their node's thread crashes or is
+ * terminated while they compute, or they exit with slow exit handlers. The next process starts the node again.
+ */
+import type { Cluster, ConnectOptions } from '@holdfast/client'
+import { createGuardedClock } from '@holdfast/client/internal'
+import { type EmbedOptions, embed, NodeError } from '@holdfast/node'
+import { type DaemonNode, Rpc, serveNode, type ToProgram } from '@holdfast/node/internal/embed'
+import type { Instant, Random } from '@holdfast/primitives'
+import type { WorldNode } from '../base/world-node.ts'
+import { Violation } from '../checkers/checker.ts'
+import { clocksOf } from '../faults/clock-faults.ts'
+import { withReplicas } from '../schedules/programs/replicas.ts'
+import type { World } from '../world/world.ts'
+import { holding, type Job, take } from './jobs.ts'
+import { createNodeInThread } from './node-in-thread.ts'
+import type { Clock } from './process.ts'
+import type { ProgramSetup } from './program.ts'
+import { type NodeWorker, OsProcess, ReplicaThread } from './replica-process.ts'
+import { delay } from './virtual-system.ts'
+
+const ENDS = ['thread throws', 'thread throws', 'thread is terminated', 'exits'] as const
+const DEATH_POLL_MS = 500
+const unused = async (): Promise<never> => Promise.reject(new Error('the world runs the register'))
+const STORE = {
+  description: 'the store of the world',
+  check: unused,
+  read: unused,
+  swap: unused,
+  close: unused,
+}
+
+/** The node that the program with this index embeds, if it is a replica. */
+export function nodeOfReplica({ options, nodes }: World, at: number): WorldNode | undefined {
+  return withReplicas.some(({ name }) => name === options.schedule) ? nodes[at] : undefined
+}
+
+export function asReplica(
+  setup: ProgramSetup,
+  world: World,
+  clock: Clock,
+  node: WorldNode,
+): ProgramSetup {
+  const replica = new Replica(setup.name, world, clock, node)
+  const fate = setup.random.pick(['stays', 'finishes', 'closes', 'stands-still'] as const)
+  const { start, connect, job } = replica
+  return {
+    ...setup,
+    fate,
+    isBusy: false,
+    jobs: [job],
+    start,
+    connect,
+    alwaysJobs: [job, setup.random.pick(setup.jobs)],
+  }
+}
+
+class Replica {
+  readonly #name: string
+  readonly #world: World
+  readonly #clock: Clock
+  readonly #node: WorldNode
+  readonly #random: Random
+  readonly #faultsUntil: Instant
+  #main: ReplicaThread | undefined
+  #worker: NodeWorker | undefined
+  #failedStarts = 0
+  /** Set while the node is down because of this replica. */
+  #endFault: (() => void) | undefined
+
+  constructor(name: string, world: World, clock: Clock, node: WorldNode) {
+    this.#name = name
+    this.#world = world
+    this.#clock = clock
+    this.#node = node
+    this.#random = world.simulation.random(`replica ${name}`)
+    this.#faultsUntil = clock.now() + world.options.faultMs
+    world.simulation.at(this.#faultsUntil, () => this.#startNode())
+  }
+
+  get #mayFail(): boolean {
+    return this.#clock.now() < this.#faultsUntil
+  }
+
+  readonly start = (): ReplicaThread => {
+    this.#main?.kill()
+    const main = new ReplicaThread(this.#name, new OsProcess(this.#world, this.#clock, this.#node))
+    main.onWorker = (worker) => worker.thread.after(0, () => this.#serve(main, worker))
+    main.onUncaught = (error) => {
+      if (!NodeError.is(error)) throw error
+      this.#exit(main)
+    }
+    // A process notices its death at its next event.
+    const poll = (): void => main.after(DEATH_POLL_MS, poll)
+    poll()
+    this.#main = main
+    return main
+  }
+
+  readonly connect = async (options: ConnectOptions): Promise<Cluster> => {
+    const { clocks } = clocksOf(this.#world, this.#node)
+    const mayBlockMs = this.#random.pick([0, 7_000, 7_000])
+    const connect = { ...options, mayBlockMs, clock: createGuardedClock(clocks, clocks.wall) }
+    const lazy = this.#random.chance(1, 2)
+    const given = { store: lazy ? () => STORE : STORE, lazy, connect, onEvent: () => undefined }
+    const cluster = await embed(given as unknown as EmbedOptions)
+    if (lazy) await this.#startByCalls(cluster)
+    return cluster
+  }
+
+  /** Several first calls share one start. If that fails, the next ones try again. */
+  async #startByCalls(cluster: Cluster): Promise<void> {
+    this.#world.counts.lazyStarts += 1
+    await delay(this.#random.below(1_000))
+    for (;;) {
+      const failures = this.#failedStarts
+      const first = cluster.lockspace('replicas').request(this.#name, () => undefined)
+      const ends = await Promise.allSettled([first, cluster.ready()])
+      const failed = ends.find((one) => one.status === 'rejected')
+      if (failed === undefined) return
+      if (!NodeError.is(failed.reason) || failed.reason.code !== 'store-unusable') return
+      if (this.#failedStarts === failures)
+        throw new Violation('programs', `${this.#name} did not try to start its node again`)
+    }
+  }
+
+  /** All replicas take turns at one lock, and some end while they hold it. */
+  readonly job: Job = async (context) => {
+    const { cluster, process, random } = context
+    const entry = await take(context, cluster.lockspace('replicas'), 'replicas/shared', {
+      mode: 'EX',
+    })
+    await holding(context, entry, async () => {
+      await delay(random.below(200))
+      const worker = this.#worker as NodeWorker
+      if (random.chance(1, 8))
+        worker.thread.after(0, () => this.#end(process as ReplicaThread, worker))
+      await delay(10 + random.below(200))
+    })
+  }
+
+  /** Does what `node-thread.ts` does. */
+  #serve(main: ReplicaThread, worker: NodeWorker): void {
+    const program: ToProgram = new Rpc(worker.port as never)
+    program.serve({
+      start: (request) => serveNode(program, () => this.#createNode(main, worker), request),
+    })
+    program.notify('loaded')
+  }
+
+  async #createNode(main: ReplicaThread, worker: NodeWorker): Promise<DaemonNode> {
+    const [world, random] = [this.#world, this.#random]
+    const { promiseMs } = world.options.timing
+    await delay(random.below(300))
+    if (this.#mayFail && random.chance(1, 6)) {
+      this.#failedStarts += 1
+      world.faultLog.add({ kind: 'severe', program: this.#name }, 0)
+      throw new NodeError('the store refuses the login', { code: 'store-unusable' })
+    }
+    this.#startNode()
+    this.#worker = worker
+    worker.thread.after(random.below(Math.ceil(16 * promiseMs)), () => this.#end(main, worker))
+    return createNodeInThread(world, worker.thread, random, () => this.#onDown())
+  }
+
+  #end(main: ReplicaThread, worker: NodeWorker): void {
+    const [{ counts, simulation }, how] = [this.#world, this.#random.pick(ENDS)]
+    if (!this.#mayFail || main.isExiting || this.#node.state !== 'running') return
+    counts[how === 'exits' ? 'replicaExits' : 'threadEnds'] += 1
+    simulation.trace.add(simulation.now, this.#name, how, undefined)
+    if (how === 'exits') main.after(0, () => this.#exit(main))
+    else this.#endThread(main, worker, how === 'thread throws')
+  }
+
+  #endThread(main: ReplicaThread, worker: NodeWorker, hasExitEvent: boolean): void {
+    const { promiseMs } = this.#world.options.timing
+    if (!main.isStalled) main.stall(this.#random.below(Math.ceil(2 * promiseMs)), true)
+    if (hasExitEvent) worker.thread.emitExit()
+    else main.os.outlive(() => this.#node.crash())
+    worker.thread.kill()
+    this.#onDown()
+    main.after(0, () => worker.emit('exit', 1))
+  }
+
+  #exit(main: ReplicaThread): void {
+    const handlersMs = this.#random.pick([1, this.#world.options.timing.promiseMs])
+    this.#world.faultLog.add({ kind: 'severe', program: this.#name }, handlersMs)
+    main.emitExit()
+    this.#clock.after(handlersMs, () => {
+      main.kill()
+      main.os.end()
+    })
+  }
+
+  #onDown(): void {
+    this.#endFault ??= this.#world.faultLog.add({ kind: 'severe' })
+    if (!this.#mayFail) this.#startNode()
+  }
+
+  #startNode(): void {
+    if (this.#endFault === undefined) return
+    this.#endFault()
+    this.#endFault = undefined
+    if (!this.#world.abandoned.has(this.#node.name)) this.#node.start()
+  }
+}

@@ -83,8 +83,8 @@ export interface Lockspace {
   /** Takes over an orphan with any flag, and returns at once, like `enqueue`. */
   adopt(options: AdoptOptions): LockHandle
   /**
-   * Frees the orphans of this lockspace, and resolves with their count. `node` selects those held by one
-   * member, by its numeric id in the status. Rejects with `CallRefusedError`. If the connection closes before
+   * Frees the orphans and tickets of this lockspace, but no marker of `runOnce`, and resolves with their count.
+   * `node` selects those held by one member, by its numeric id in the status. Rejects with `CallRefusedError`. If the connection closes before
    * the answer, rejects with a `SessionClosedError` that has `isInDoubt`.
    */
   purge(options?: PurgeOptions): Promise<number>

@@ -189,7 +189,7 @@ export type EngineCall =
       /** Also cancels the waiting calls below this lock. The completion names their locks in `also`. */
       readonly subtree?: boolean
     }
-  /** Frees orphans. Those in PW or EX invalidate their value blocks. Answered by `purged` or `refused`. */
+  /** Frees orphans, but no marker of `runOnce`. Those in PW or EX invalidate their value blocks. Answered by `purged` or `refused`. */
   | {
       readonly kind: 'purge'
       readonly call: number

@@ -10,6 +10,7 @@ import { isGrantedOrPending } from '../holder/subtree.ts'
 import type { Placeholders } from '../master/placeholders.ts'
 import { nameBytesMax } from '../model/limits.ts'
 import { type EngineCall, refusalOf } from '../model/messages.ts'
+import { isMarker } from '../model/reservation.ts'
 import type { QueryMessage } from '../protocol/query-messages.ts'
 import type { ClusterView, Services } from '../services/services.ts'
 
@@ -83,7 +84,9 @@ export class Purges {
   onAsk(from: NodeId, { ask, space }: PurgeRequest): void {
     const { left, count } = this.#calls.purge(space)
     for (const lock of left) this.#releasing.add(lock)
-    const reserved = this.#placeholders.purge(({ claim }) => (space ?? claim.space) === claim.space)
+    const reserved = this.#placeholders.purge(
+      ({ key, claim }) => (space ?? claim.space) === claim.space && !isMarker(key, claim.range),
+    )
     this.#answers.push({ to: from, reply: { kind: 'purge-told', ask, count: count + reserved } })
     this.answerIfGone()
   }

@@ -49,6 +49,8 @@ export interface Services {
    */
   hasRoute(session: number, to?: NodeId): boolean
   observe(fact: EngineFact): void
+  /** See `LockEngine.watchOrphans`. */
+  readonly onOrphanEnd?: ((session: number) => void) | undefined
 }
 
 /** What the tables read from the installed view and from the open lockspaces. */

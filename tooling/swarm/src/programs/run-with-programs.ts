@@ -91,6 +91,8 @@ export async function runWithPrograms(world: World): Promise<void> {
     await assertOrphans(cluster, checker)
     // The cluster refuses a purge that races with a view change.
     await cluster.purge().catch(() => cluster.purge())
+    for await (const { resource, node, session, lock } of cluster.locks({ scope: 'cluster' }))
+      if (resource.name.endsWith('/ran')) await cluster.revoke(`${node}/${session}#${lock}`)
   })
   await loop.run(simulation.now + EXIT_MS)
   await loop.until('all orphans are purged', options.boundMs, () => leftInTables(world.nodes))

@@ -54,5 +54,5 @@ export function fullReason(view: View): string {
   const cause = hasMemberBeforeTables(view)
     ? 'the room for tickets and runOnce markers is small while a node runs 0.3.0: upgrade all nodes, '
     : `this lockspace has used its share of the ${BYTES_MAX / 2 ** 20} MiB for tickets and runOnce markers: `
-  return `${cause}redeem or purge some, or give them shorter times`
+  return `${cause}redeem or purge tickets, or give them shorter times`
 }

@@ -172,7 +172,7 @@ test('a value is not valid when its writer does not come back', () => {
   expect(look(cluster, 'PR')?.value).toMatchObject({ bytes, valid: false })
 })
 
-test('K6: orphans come back however late the next start is, but not after a start that may have freed them', () => {
+test('K6: orphans come back however late the next start is, but not after a start that has freed them', () => {
   const { cluster, holder } = held()
   cluster.call('n1', leaveOrphans(cluster, 1), { kind: 'close' })
   stop(cluster)
@@ -180,6 +180,8 @@ test('K6: orphans come back however late the next start is, but not after a star
   startAgain(cluster, { timeOfDay: 3_600_000 })
   cluster.runUntil(() => hasRecovered(cluster))
   expect(orphansIn(cluster)).toBe(1)
+  cluster.call('n1', cluster.session('n1'), { kind: 'purge' })
+  cluster.run(10)
   startAgain(cluster)
   cluster.run(11_000)
   expect(orphansIn(cluster)).toBe(0)

@@ -375,6 +375,10 @@ class Engine implements LockEngine {
     return this.#tables.holders.registry.orphans.size > 0
   }
 
+  watchOrphans(listener: (session: number) => void): void {
+    this.#tables.onOrphanEnd = listener
+  }
+
   isOrphan(session: number, lock: number): boolean {
     if (session === reservedSession)
       return this.#tables.masters.placeholders.mastered().some((one) => one.lock === lock)

@@ -270,6 +270,11 @@ export interface LockEngine extends Machine<EngineInput, EngineOutput> {
   readonly hasOnlyOrphans?: boolean
   /** True when this node is the holder of an orphan. */
   readonly hasOrphans: boolean
+  /**
+   * Calls the listener with the session that left an orphan, before any event shows that it was freed or adopted.
+   * Only a single-node cluster reports every such end.
+   */
+  watchOrphans?(listener: (session: number) => void): void
   /** True when the session has left this lock as an orphan. Reads all orphans of the node, if the session has any. */
   isOrphan(session: number, lock: number): boolean
   /** True while the session leaves a lockspace. The engine carries out its later inputs after that. */

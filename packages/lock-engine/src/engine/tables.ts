@@ -75,6 +75,7 @@ export class Tables implements MasterServices, LockTables {
   readonly capacity: Capacity
   now: Instant = 0
   view: EngineView = noView
+  onOrphanEnd: ((session: number) => void) | undefined
   readonly masters: MasterTable
   readonly directory: Directory
   readonly holders: HolderTable

@@ -60,6 +60,7 @@ export class Adoptions {
   begin(former: MasterCopy, adopter: MasterCopy | undefined): void {
     const isDurable = isOrphan(former) || has(former.traits, flag.persistent)
     this.#link(former, { adopter, messages: [], isDurable })
+    this.#engine.onOrphanEnd?.(former.session)
   }
 
   #link(former: MasterCopy, adoption: Adoption): void {

@@ -55,27 +55,6 @@ const ofSingleNode: readonly Bug[] = [
     schedule: 'tickets-alone',
     note: 'a node that restarts alone forgets its tickets',
   },
-  {
-    name: 'saved-reservations-stay',
-    seed: 2,
-    file: 'apps/node/src/machine/restart/saved-record.ts',
-    find: '{ format: formatOf(saved),',
-    replace: '{ reservations: this.#saved?.reservations, format: formatOf(saved),',
-    also: [
-      {
-        file: 'apps/node/src/machine/restart/saved-sessions.ts',
-        find: 'record.forget()',
-        replace: 'void record',
-      },
-      {
-        file: 'apps/node/src/machine/restart/saved-record.ts',
-        find: 'sessions: [], ids, at }',
-        replace: 'sessions: [], ids, at, reservations: this.#saved?.reservations }',
-      },
-    ],
-    schedule: 'tickets-killed-alone',
-    note: 'a crash after a restart brings a redeemed ticket back',
-  },
 ]
 
 /** The mutations of the rules by which a lock goes from one program to another. */

@@ -60,6 +60,8 @@ export class Reservations {
   isSynced = false
   /** False from the first sign of a member without reservations, until a view without one has recovered. */
   isSupported = true
+  /** Called when a reservation begins to end. */
+  onEnd: ((id: string) => void) | undefined
   readonly #node: Context
   readonly #replica: Replica
   #store: AttachmentPort | undefined
@@ -230,6 +232,7 @@ export class Reservations {
   }
 
   #apply(change: Change, now: Instant): void {
+    if (change.kind !== 'reservation-put') this.onEnd?.(change.id)
     this.#replica.apply(change, now)
     this.#store?.update(this.#replica, now, this.#replica.toStore(change, now))
   }

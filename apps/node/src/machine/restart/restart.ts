@@ -7,16 +7,19 @@ import type { NodeInput } from '../model/inputs.ts'
 import type { NodeMachineOptions } from '../model/options.ts'
 import { isUnfinished, type Route } from '../routes/route-table.ts'
 import { type RestartParts, Restoring } from './restoring.ts'
-import { WRITE_THE_LIST, WRITE_TO_SAVE } from './saved-record.ts'
+import { WRITE_THE_LIST, WRITE_TO_SAVE, WRITE_TO_SHRINK } from './saved-record.ts'
 import { SavedSessions } from './saved-sessions.ts'
 import { Saving } from './saving.ts'
+import { WriteAhead } from './write-ahead.ts'
 
 export class Restart {
   readonly restoring: Restoring
   readonly list: SavedSessions
   readonly saving: Saving
+  readonly writeAhead: WriteAhead
   readonly #node: RestartParts
   readonly #isQuick: boolean
+  #expectsPeers: boolean
 
   constructor(node: RestartParts, options: NodeMachineOptions) {
     this.#node = node
@@ -24,15 +27,42 @@ export class Restart {
     this.restoring = new Restoring(node, options)
     this.list = new SavedSessions(node, this.restoring)
     this.saving = new Saving(node, this.restoring, this.list)
+    this.writeAhead = new WriteAhead(node.record)
+    this.#expectsPeers = options.membership.seeds.length > 0
+    const { carried } = node.record
+    node.engine.watchOrphans?.((session) => carried.dropProgram(session))
+    node.reservations.onEnd = (id): void => carried.dropReservation(id)
   }
 
-  /** Call this when any write of the record has ended. */
-  onStored(input: Extract<NodeInput, { kind: 'stored' | 'store-failed' }>, now: Instant): void {
+  onPacket(now: Instant): void {
+    this.#expectsPeers = true
+    this.list.onPacket(now)
+  }
+
+  /** Removes from the disk what this turn has outdated (K6). */
+  endTurn(): void {
+    const { record, engine, sessionManager } = this.#node
+    const { carried } = record
+    if (!carried.isEmpty && !this.restoring.holdsCalls) {
+      for (const id of engine.reserved.unwanted.keys()) carried.dropReservation(id)
+      const { isOver } = this.restoring
+      const hasOnlyValues = carried.programs.size + carried.reservations.size === 0
+      if (sessionManager.count > 0 || (isOver && hasOnlyValues)) carried.dropValues()
+      if (isOver && (this.#expectsPeers || carried.isBurden)) carried.dropAll() // K4
+    }
+    this.writeAhead.write()
+  }
+
+  /** Call this when any write of the record has ended. Returns true if the membership must learn of it. */
+  onStored(input: Extract<NodeInput, { kind: 'stored' | 'store-failed' }>, now: Instant): boolean {
     const isStored = input.kind === 'stored'
     if (isStored) this.#node.record.noteTime(input.timeOfDay, now)
     if (isStored) this.#node.record.isClean = false
     if (input.write === WRITE_THE_LIST) this.list.onStored(isStored, now)
+    if (input.write === WRITE_TO_SHRINK && isStored) this.writeAhead.onStored()
     if (input.write === WRITE_TO_SAVE) this.saving.end(isStored, now)
+    // The membership halts the node, which may tell no session of an end that is not on disk.
+    return input.write > WRITE_TO_SAVE || (input.write === WRITE_TO_SHRINK && !isStored)
   }
 
   /** Notes a clean shutdown, unless a client may rely on an extension of this or an earlier incarnation (T8). */

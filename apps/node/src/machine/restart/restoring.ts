@@ -7,25 +7,24 @@
  * without the wait a new client could be granted a lock whose holder is still reconnecting. If the saved
  * sessions are unknown, the node waits for the full lease duration.
  */
-import { asStale, type LockEngine, type SavedLock } from '@holdfast/lock-engine'
-import type { Instant, Millis } from '@holdfast/primitives'
+import type { LockEngine, SavedLock } from '@holdfast/lock-engine'
+import type { View } from '@holdfast/membership'
+import type { Instant, Millis, NodeName } from '@holdfast/primitives'
+import type { SessionCall } from '@holdfast/session'
+import { isAlone } from '../model/engine-view.ts'
 import type { SessionNumber } from '../model/inputs.ts'
 import type { NodeMachineOptions } from '../model/options.ts'
 import type { Reservations } from '../reservations/reservations.ts'
 import type { Route } from '../routes/route-table.ts'
 import type { Routes } from '../routes/routes.ts'
 import type { SessionManager } from '../sessions/session-manager.ts'
-import { type Saved, type SavedProgram, type SavedRecord, UNKNOWN } from './saved-record.ts'
-import { withoutValue } from './saved-reservations.ts'
-
-/**
- * Session numbers for restored orphans start here, far above any that an incarnation assigns in its first
- * seconds.
- */
-const FIRST_RESTORED: SessionNumber = 1_000_000_000
+import type { SavedLocks, SavedProgram } from './carried-state.ts'
+import { type Saved, type SavedRecord, UNKNOWN } from './saved-record.ts'
 
 /** A restart file that is newer than the record's save by more than this belongs to a different save. */
 const RESTART_FILE_LAG_MS: Millis = 5_000
+
+const TOUCH_NO_LOCK: readonly SessionCall['kind'][] = ['attach', 'confirm', 'ping', 'close']
 
 /** The parts of the node that a restart uses. */
 export interface RestartParts {
@@ -49,34 +48,44 @@ export class Restoring {
   /** The sessions that may still hold a lease from the previous incarnation. */
   readonly awaited: Set<string>
   readonly #node: RestartParts
+  readonly #self: NodeName
   readonly #keptMs: Millis
   /** True if the record does not say which sessions hold leases from the previous incarnation. */
   waitsFullLease: boolean
   /** What is left to restore, in this order. */
   #steps: Steps<unknown>[] = []
   /** Their persistent locks become orphans if these saved sessions do not return (K7). */
-  #sessionsWithPersistentLocks: readonly SavedProgram[] = []
-  #nextSession: SessionNumber = FIRST_RESTORED
+  readonly #withPersistentLocks = new Map<string, readonly [SessionNumber, SavedProgram]>()
   #keptUntil: Instant | undefined
 
-  constructor(node: RestartParts, { markedAt, timeOfDay }: NodeMachineOptions) {
-    const own = node.record.saved
+  constructor(node: RestartParts, { markedAt, timeOfDay, membership }: NodeMachineOptions) {
+    const own = node.record.saved && inFormat2(node.record.saved)
     const isOfOther =
       markedAt !== undefined && markedAt - (own?.at ?? -Infinity) > RESTART_FILE_LAG_MS
-    const saved = isOfOther ? UNKNOWN : own && inFormat2(own)
+    const saved = isOfOther ? UNKNOWN : own
     this.#node = node
+    this.#self = membership.self.node
     this.#keptMs = saved?.keptMs ?? 0
     this.awaited = new Set(saved?.ids)
     this.waitsFullLease = saved !== undefined && saved.ids === undefined
     if (saved === undefined) return
     const ageMs = timeOfDay === undefined || saved.at === undefined ? 0 : timeOfDay - saved.at
-    const { orphans = [], reservations = [] } = saved
     const isStale = Math.abs(ageMs) > saved.keptMs // K5
-    const kept = isStale ? orphans.map(withStaleLocks) : orphans
-    this.#sessionsWithPersistentLocks = kept.filter(({ bequests }) => bequests !== undefined)
-    this.#steps.push(this.#restore(kept, isStale ? {} : saved))
-    node.reservations.restore(isStale ? reservations.map(withoutValue) : reservations)
+    // The restart file may be that of another cluster, which has used this port since.
+    this.#load(own ?? {}, isStale || isOfOther)
     node.record.carryForward(saved)
+  }
+
+  #load(locks: SavedLocks, isStale: boolean): void {
+    const { carried } = this.#node.record
+    carried.load(locks)
+    if (isStale) carried.dropValues()
+    // No session has seen the values, so this needs no write of its own.
+    carried.hasShrunk = false
+    for (const [session, one] of carried.programs)
+      if (one.bequests !== undefined) this.#withPersistentLocks.set(one.id ?? '', [session, one])
+    this.#steps.push(this.#restore())
+    this.#node.reservations.restore([...carried.reservations.values()])
   }
 
   /** True while the calls of sessions must wait (K3). */
@@ -94,27 +103,24 @@ export class Restoring {
     if (this.#steps[0]?.next(now).done === true) this.#steps.shift()
   }
 
-  *#restore(
-    orphans: readonly SavedProgram[],
-    { values = [], hasAllValues }: Pick<Saved, 'values' | 'hasAllValues'>,
-  ): Steps {
+  *#restore(): Steps {
     const { engine, record, reservations } = this.#node
+    const { values = [], hasAllValues } = record.carried.values ?? {}
     if (hasAllValues === true) engine.expectAllValues()
     for (const value of values) {
       engine.restoreValue(value)
       yield
     }
-    const count = yield* this.#createOrphans(orphans)
+    const count = yield* this.#createOrphans([...record.carried.programs])
     record.observe('locks-restored', count + reservations.counts().all)
   }
 
   /** Returns the number of orphans. */
-  *#createOrphans(programs: readonly SavedProgram[]): Steps<number> {
+  *#createOrphans(programs: Iterable<readonly [SessionNumber, SavedProgram]>): Steps<number> {
     const { engine, sessionManager } = this.#node
     let count = 0
-    for (const { program, locks } of programs) {
+    for (const [session, { program, locks }] of programs) {
       if (locks.length === 0) continue
-      const session = this.#nextSession++
       engine.handle({ kind: 'session-opened', session, label: 'before the restart' }, yield)
       if (program !== undefined) sessionManager.remember(session, program)
       for (const lock of locks)
@@ -125,12 +131,25 @@ export class Restoring {
   }
 
   #orphanPersistentLocks(): void {
-    const { table } = this.#node.routes
-    const missing = this.#sessionsWithPersistentLocks
-      .filter(({ id = '' }) => this.awaited.has(id) && table.ofId(id).every(cannotReclaim))
-      .map((one) => ({ ...one, locks: one.bequests ?? [] }))
-    this.#sessionsWithPersistentLocks = []
-    if (missing.length > 0) this.#steps.push(this.#createOrphans(missing))
+    const { routes, record } = this.#node
+    const missing = new Map<SessionNumber, SavedProgram>()
+    for (const [id, [session, one]] of this.#withPersistentLocks) {
+      const carried = record.carried.programs.get(session)
+      const isAway = carried !== undefined || this.awaited.has(id)
+      if (!isAway || !routes.table.ofId(id).every(cannotReclaim)) continue
+      missing.set(session, asOrphans(one))
+      if (carried !== undefined) record.carried.programs.set(session, asOrphans(carried))
+    }
+    this.#withPersistentLocks.clear()
+    if (missing.size > 0) this.#steps.push(this.#createOrphans(missing))
+  }
+
+  /** A session that has returned may unlock its persistent locks, so they leave the disk (K6). */
+  onCall(session: SessionNumber, { kind }: SessionCall): void {
+    if (this.#withPersistentLocks.size === 0 || TOUCH_NO_LOCK.includes(kind)) return
+    const { routes, record } = this.#node
+    const [restored] = this.#withPersistentLocks.get(routes.table.get(session)?.id ?? '') ?? []
+    if (restored !== undefined) record.carried.dropProgram(restored)
   }
 
   /** Call this with each input. */
@@ -141,8 +160,11 @@ export class Restoring {
     this.#orphanPersistentLocks()
     this.waitsFullLease = false
     this.awaited.clear()
-    // Only a single-node cluster can restore saved state.
-    if (!this.#node.isAlone()) this.#steps = []
+    // Only a single-node cluster can restore saved state. After a slow start, only the record has a view yet.
+    const { record } = this.#node
+    if (isAlone((record.membership as { view?: View } | undefined)?.view, this.#self)) return
+    this.#steps = []
+    record.carried.dropAll()
   }
 
   /** How much longer a lease from the previous incarnation may be valid. */
@@ -160,12 +182,8 @@ function cannotReclaim({ hasStartedPoll, phase }: Route): boolean {
   return hasStartedPoll && phase !== 'reclaiming'
 }
 
-function withStaleLocks({ locks, bequests, ...whose }: SavedProgram): SavedProgram {
-  return {
-    ...whose,
-    locks: locks.map(asStale),
-    ...(bequests && { bequests: bequests.map(asStale) }),
-  }
+function asOrphans({ bequests = [], ...one }: SavedProgram): SavedProgram {
+  return { ...one, locks: bequests }
 }
 
 /**

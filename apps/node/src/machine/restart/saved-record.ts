@@ -7,6 +7,7 @@
  *                          ──► `closed` with `keptMs`
  *     `restoring.ts`       the next incarnation grants nothing until every saved session is serving,
  *                          or `keptMs` has elapsed
+ *     `carried-state.ts`   it keeps what it has restored on disk, until that ends or a new save replaces it
  *
  * Invariants:
  *
@@ -21,8 +22,9 @@
  *   leases.
  * - K5: Value blocks from a save older than `keptMs` are invalid, because another incarnation may have
  *   granted locks since.
- * - K6: A purged or adopted orphan never reappears. So the node accepts no lock calls after saving, and only
- *   a graceful shutdown writes orphans. The same holds for reservations.
+ * - K6: A purged or adopted orphan never reappears. So the node accepts no lock calls after saving, only a
+ *   graceful shutdown adds orphans to the disk, and a restored one leaves it before any session learns of its end.
+ *   The same holds for reservations.
  * - K7: A saved session's persistent locks become orphans only once `keptMs` has elapsed and no route can
  *   reclaim them.
  *
@@ -31,14 +33,8 @@
  * than 10 s old. That requires a file system with creation times. A node that listens beyond loopback has no
  * restart file, and cannot detect a stale copy of its data directory.
  */
-import {
-  isSavedSession,
-  isSavedValue,
-  type SavedSession,
-  type SavedValue,
-  savedLocksMax,
-} from '@holdfast/lock-engine'
-import { type AttachedItem, ORDERED_PROMISE_MAX } from '@holdfast/membership'
+import { isSavedSession, isSavedValue, savedLocksMax } from '@holdfast/lock-engine'
+import { ORDERED_PROMISE_MAX } from '@holdfast/membership'
 import { isAttachedItem } from '@holdfast/membership/internal'
 import type { Instant, Millis } from '@holdfast/primitives'
 import {
@@ -50,19 +46,12 @@ import {
   isText,
   isUint,
 } from '@holdfast/primitives/internal'
-import type { Program } from '@holdfast/session'
 import { isProgram } from '../peers/admin-rpc.ts'
 import type { Outbox } from '../peers/outbox.ts'
-
-/** A saved session and its client's identity. */
-export interface SavedProgram extends SavedSession {
-  readonly program?: Program
-  /** The id of a listed session. */
-  readonly id?: string
-}
+import { CarriedState, type SavedLocks, type SavedProgram } from './carried-state.ts'
 
 /** The field `saved` of the node's record. */
-export interface Saved {
+export interface Saved extends SavedLocks {
   /**
    * Absent in format 1, which stores the held locks in `sessions`. Format 3 adds saved persistent locks
    * (`bequests`) and hand-overs by orphans, and format 4 `reservations`.
@@ -75,15 +64,6 @@ export interface Saved {
    * The ids of the sessions that the next incarnation waits for. If absent, it waits for the full `keptMs`.
    */
   readonly ids?: readonly string[]
-  readonly orphans?: readonly SavedProgram[]
-  /** Tickets and markers, with the TTL that was left at the save. */
-  readonly reservations?: readonly AttachedItem[]
-  readonly values?: readonly SavedValue[]
-  /**
-   * True if every resource missing from `values` had an empty value block, so that a million plain locks take
-   * no space.
-   */
-  readonly hasAllValues?: boolean
   /** The wall-clock time of the save, in ms since 1970. */
   readonly at?: number
   /** In format 1: the locks may have changed since the save. */
@@ -132,15 +112,19 @@ const CLEAN: Saved = { format: 2, keptMs: 0, sessions: [], ids: [] }
 export const WRITE_TO_SAVE = 0
 const WRITE_TO_FORGET = -1
 export const WRITE_THE_LIST = -2
+export const WRITE_TO_SHRINK = -3
 
 /** The record of a node: that of the membership, and the saved locks. */
 export class SavedRecord {
   /** True while the disk may still note the last incarnation's clean shutdown. */
   isClean = false
+  readonly carried: CarriedState = new CarriedState()
   readonly #outbox: Outbox
   #membership: unknown
   /** The node adds this to each record that it writes. */
   #saved: Saved | undefined
+  /** What the disk had, while it is unreadable. A release that can read it may yet start. */
+  #unreadable: unknown
   /** Wall-clock time minus this incarnation's monotonic time. */
   #wallClockOffset: number | undefined
 
@@ -151,6 +135,7 @@ export class SavedRecord {
     const { saved, ...membership } = record
     this.#membership = membership
     if (saved !== undefined) this.#saved = isSaved(saved) ? (saved as Saved) : UNKNOWN
+    if (this.#saved === UNKNOWN) this.#unreadable = saved
     this.isClean = this.#saved?.keptMs === 0 && this.#saved.ids?.length === 0
     if (this.isClean) this.#saved = undefined
   }
@@ -172,27 +157,25 @@ export class SavedRecord {
     if (timeOfDay !== undefined) this.#wallClockOffset = timeOfDay - now
   }
 
-  /**
-   * Carries the previous incarnation's session list, but not its orphans, into every record that this one
-   * writes (K6).
-   */
+  /** Carries the previous incarnation's session list into every record that this one writes. */
   carryForward({ keptMs, ids, at }: Saved): void {
-    this.#saved = defined<Saved>({ format: 2, keptMs, sessions: [], ids, at })
+    this.#saved = defined<Saved>({ keptMs, sessions: [], ids, at })
   }
 
-  save(
-    saved: Pick<Saved, 'keptMs' | 'ids' | 'orphans' | 'reservations' | 'values' | 'hasAllValues'>,
-    write: number,
-    now: Instant,
-  ): void {
+  save(saved: Pick<Saved, 'keptMs' | 'ids'> & SavedLocks, write: number, now: Instant): void {
     const at =
       this.#wallClockOffset === undefined ? undefined : Math.round(this.#wallClockOffset + now)
-    this.#saved = defined<Saved>({ format: formatOf(saved), sessions: [], ...saved, at })
+    this.#saved = defined<Saved>({ sessions: [], ...saved, at })
+    this.#unreadable = undefined
     this.store(write)
   }
 
+  /** Removes the list of sessions, and with it the saved state unless some is carried. */
   forget(): void {
-    this.#saved = undefined
+    if (this.#saved === undefined || (this.#saved.ids?.length === 0 && !this.carried.isEmpty))
+      return
+    this.#saved = this.carried.isEmpty ? undefined : { ...this.#saved, ids: [] }
+    this.#unreadable = undefined
     this.store(WRITE_TO_FORGET)
   }
 
@@ -204,11 +187,15 @@ export class SavedRecord {
 
   /** Writes the record, for the membership or for the saved locks. */
   store(write: number, membership: unknown = this.#membership): void {
-    const saved = this.#saved
     this.#membership = membership
     if (membership === undefined) return
+    const whole = this.#saved && { ...this.#saved, ...this.carried.toWrite() }
+    const saved = this.#unreadable ?? (whole && { format: formatOf(whole), ...whole })
     const record = saved === undefined ? membership : { ...(membership as object), saved }
-    const mark = write > WRITE_TO_SAVE ? {} : { hasSaved: write !== WRITE_TO_FORGET }
+    const mark =
+      write > WRITE_TO_SAVE || write === WRITE_TO_SHRINK
+        ? {}
+        : { hasSaved: write !== WRITE_TO_FORGET }
     this.#outbox.put({ kind: 'store', write, record, ...mark })
   }
 

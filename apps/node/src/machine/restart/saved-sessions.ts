@@ -147,7 +147,7 @@ export class SavedSessions {
     if (this.#writing !== undefined) return
     if (this.#listed.size === 0) {
       this.#answer(now)
-      if (this.#restoring.isOver && record.saved !== undefined) record.forget()
+      if (this.#restoring.isOver) record.forget()
     } else if (this.#isChanged || now >= this.#triedAt + RESTART_FILE_SLACK_MS / 2) {
       this.#isChanged = false
       this.#triedAt = now

@@ -9,8 +9,9 @@
 import type { Instant, Millis } from '@holdfast/primitives'
 import { defined } from '@holdfast/primitives/internal'
 import type { NodeInput, SessionNumber } from '../model/inputs.ts'
+import type { SavedProgram } from './carried-state.ts'
 import type { RestartParts, Restoring } from './restoring.ts'
-import { type SavedProgram, WRITE_TO_SAVE } from './saved-record.ts'
+import { WRITE_TO_SAVE } from './saved-record.ts'
 import { thoseThatFit } from './saved-reservations.ts'
 import type { SavedSessions } from './saved-sessions.ts'
 
@@ -78,6 +79,7 @@ export class Saving {
     ].reduce((a, b) => a + b)
     this.phase = 'writing'
     this.#list.freeze()
+    record.carried.clear()
     record.save(reservations.length > 0 ? { ...rest, reservations } : rest, WRITE_TO_SAVE, now)
   }
 

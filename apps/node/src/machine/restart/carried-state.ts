@@ -1,0 +1,123 @@
+/**
+ * The orphans, reservations and value blocks that the previous incarnation has saved, as far as they are still true.
+ * Every write of the record carries them, so a start loses none, however it ends.
+ *
+ * Invariant (K6): whatever ends leaves this state in the same turn, and sessions get no event until the disk has that
+ * change. Otherwise a crash would bring back a ticket that a program has redeemed.
+ */
+import { asStale, type SavedSession, type SavedValue } from '@holdfast/lock-engine'
+import type { AttachedItem } from '@holdfast/membership'
+import type { Program } from '@holdfast/session'
+import type { SessionNumber } from '../model/inputs.ts'
+import { withoutValue } from './saved-reservations.ts'
+
+/**
+ * Session numbers for restored orphans start here, far above any that an incarnation assigns in its first
+ * seconds.
+ */
+const FIRST_RESTORED: SessionNumber = 1_000_000_000
+
+/** In locks and reservations: five writes of the largest state, or days of writes for a small one. */
+const REWRITES_MAX = 2 ** 18
+
+/** A saved session and its client's identity. */
+export interface SavedProgram extends SavedSession {
+  readonly program?: Program
+  /** The id of a listed session. */
+  readonly id?: string
+}
+
+/** What a graceful shutdown saves beside the list of sessions. */
+export interface SavedLocks {
+  readonly orphans?: readonly SavedProgram[]
+  /** Tickets and markers, with the TTL that was left at the save. */
+  readonly reservations?: readonly AttachedItem[]
+  readonly values?: readonly SavedValue[]
+  /**
+   * True if every resource missing from `values` had an empty value block, so that a million plain locks take
+   * no space.
+   */
+  readonly hasAllValues?: boolean
+}
+
+export class CarriedState {
+  /** By the session under which the engine gets them. Each has either `locks` or `bequests`. */
+  readonly programs: Map<SessionNumber, SavedProgram> = new Map()
+  readonly reservations: Map<string, AttachedItem> = new Map()
+  /** `undefined` once no value block here counts as valid. */
+  values: Pick<SavedLocks, 'values' | 'hasAllValues'> | undefined
+  /** True while something has ended, and no write has begun since. */
+  hasShrunk = false
+  #rewrites = 0
+
+  load({ orphans = [], reservations = [], values, hasAllValues }: SavedLocks): void {
+    const add = (one: SavedProgram): unknown =>
+      this.programs.set(FIRST_RESTORED + this.programs.size, one)
+    for (const { bequests, ...one } of orphans) {
+      if (one.locks.length > 0) add(one)
+      if (bequests !== undefined) add({ ...one, locks: [], bequests })
+    }
+    for (const item of reservations) this.reservations.set(item.id, item)
+    if (values === undefined && hasAllValues === undefined && this.isEmpty) return
+    this.values = { ...(values && { values }), ...(hasAllValues && { hasAllValues }) }
+  }
+
+  get isEmpty(): boolean {
+    return this.programs.size + this.reservations.size === 0 && this.values === undefined
+  }
+
+  /** True once writing it again and again has cost enough. The node serves programs by then, so its start is over. */
+  get isBurden(): boolean {
+    return this.#rewrites > REWRITES_MAX
+  }
+
+  toWrite(): SavedLocks {
+    if (this.values === undefined) {
+      this.#rewrites += this.reservations.size
+      for (const { locks } of this.programs.values()) this.#rewrites += locks.length
+    }
+    return {
+      ...(this.programs.size > 0 && { orphans: [...this.programs.values()] }),
+      ...(this.reservations.size > 0 && { reservations: [...this.reservations.values()] }),
+      ...this.values,
+    }
+  }
+
+  /** All orphans of a program go together, because they may depend on each other. */
+  dropProgram(session: SessionNumber): void {
+    if (this.programs.delete(session)) this.hasShrunk = true
+  }
+
+  dropReservation(id: string): void {
+    if (this.reservations.delete(id)) this.hasShrunk = true
+  }
+
+  /** Call this when others may have had these resources (K5). */
+  dropValues(): void {
+    if (this.values === undefined) return
+    this.values = undefined
+    this.hasShrunk = true
+    for (const [session, one] of this.programs) this.programs.set(session, withStaleLocks(one))
+    for (const [id, item] of this.reservations) this.reservations.set(id, withoutValue(item))
+  }
+
+  dropAll(): void {
+    this.hasShrunk ||= !this.isEmpty
+    this.clear()
+  }
+
+  /** Call this when newer state takes its place. */
+  clear(): void {
+    this.programs.clear()
+    this.reservations.clear()
+    this.values = undefined
+  }
+}
+
+function withStaleLocks({ locks, bequests, ...whose }: SavedProgram): SavedProgram {
+  return {
+    ...whose,
+    locks: locks.map(asStale),
+    ...(bequests && { bequests: bequests.map(asStale) }),
+  }
+}

@@ -18,6 +18,7 @@ import { registerPlants } from './register-plants.ts'
 import { reservationPlants } from './reservation-plants.ts'
 import { restartPlants } from './restart-plants.ts'
 import { rightsPlants } from './rights-plants.ts'
+import { savedStatePlants } from './saved-state-plants.ts'
 import { storeCopyPlants } from './store-copy-plants.ts'
 import { storeDeathPlants } from './store-death-plants.ts'
 import { storeFailoverPlants } from './store-failover-plants.ts'
@@ -39,7 +40,7 @@ const groups: Readonly<Record<string, readonly Bug[]>> = {
   timeout: timeoutPlants,
   library: libraryPlants,
   branches: branchPlants,
-  tickets: [...ticketPlants, ...reservationPlants],
+  tickets: [...ticketPlants, ...reservationPlants, ...savedStatePlants],
   rights: rightsPlants,
   agents: agentPlants,
 }

@@ -8,13 +8,15 @@ import { delay } from './virtual-system.ts'
 /** Longer than any world. */
 const LONG_MS = 3_600_000
 const SPACE = 'reserved'
+/** A purge of this lockspace meets only markers. */
+const MARKED = 'marked'
 
 function pause({ random, checker }: JobContext): Promise<void> {
   return delay(random.below(random.pick([50, Math.ceil(3 * checker.promiseMs)])))
 }
 
-async function isFree({ cluster }: JobContext, name: string): Promise<boolean> {
-  const lock = await cluster.lockspace(SPACE).tryAcquire(name)
+async function isFree({ cluster }: JobContext, name: string, space = SPACE): Promise<boolean> {
+  const lock = await cluster.lockspace(space).tryAcquire(name)
   lock?.release()
   return lock !== undefined
 }
@@ -93,22 +95,28 @@ const rivalRedeemers: Job = async (context) => {
     throw new Violation('programs', `the ticket for ${name} worked for two redeemers`)
 }
 
-/** The job goes on after the loss of its lock, and looks for its marker. */
+/** The job goes on after the loss of its lock, and looks for its marker, perhaps after a purge. */
 const markedRun: Job = async (context) => {
   const { cluster, checker, random } = context
   const [name, done] = [random.hex16(), new AbortController()]
   const look = async (): Promise<void> => {
     await pause(context)
-    if ((await isFree(context, `${name}/ran`)) && checker.keepsReservations)
+    // A view change or a failover interrupts a purge.
+    if (random.chance(1, 2))
+      await cluster
+        .lockspace(MARKED)
+        .purge()
+        .catch(() => undefined)
+    if ((await isFree(context, `${name}/ran`, MARKED)) && checker.keepsReservations)
       throw new Violation('programs', `the marker of ${name} was lost`)
   }
   // A simulated wall clock may step back to before 1970.
   const options = { dueAt: 2 ** 40, atLeastMs: LONG_MS, leaveMark: true, signal: done.signal }
-  await runOnce(cluster.lockspace(SPACE), name, () => look().finally(() => done.abort()), options)
+  await runOnce(cluster.lockspace(MARKED), name, () => look().finally(() => done.abort()), options)
 }
 
 /** Each ticket of one world's backlog is tried again and again, so also several restarts after its use. */
-export function createBacklogJob(): Job {
+function createTicketBacklogJob(): Job {
   const [backlog, used] = [[] as string[], new Set<string>()]
   return async (context) => {
     const { cluster, random } = context
@@ -120,6 +128,33 @@ export function createBacklogJob(): Job {
       used.add(ticket)
     }
   }
+}
+
+/** The same for orphans. */
+function createOrphanBacklogJob(): Job {
+  const [backlog, freed] = [[] as string[], new Set<string>()]
+  return async ({ cluster, random }) => {
+    const [space, name] = [cluster.lockspace(SPACE), random.hex16()]
+    const { handle } = await space.acquire(name)
+    await handle.unlock({ orphan: true })
+    backlog.push(name)
+    const chosen = random.pick(backlog)
+    const wasFreed = freed.has(chosen)
+    const lock = await space
+      .acquireOrphan(chosen, { persistent: false })
+      .catch((error: unknown) => {
+        if (!OrphanNotFoundError.is(error)) throw error
+      })
+    await lock?.unlock()
+    if (lock === undefined) return
+    if (wasFreed) throw new Violation('programs', `the orphan ${chosen} came back after its unlock`)
+    freed.add(chosen)
+  }
+}
+
+export function createBacklogJob(): Job {
+  const [tickets, orphans] = [createTicketBacklogJob(), createOrphanBacklogJob()]
+  return (context) => (context.random.chance(2, 3) ? tickets : orphans)(context)
 }
 
 export const reservationJobs: readonly Job[] = [lateRedeemer, backlog, rivalRedeemers, markedRun]

@@ -41,6 +41,10 @@ const WITH_TICKETS = [
   'ticket-table-lags',
   'ticket-table-repaired',
   'ticket-table-in-upgrades',
+  'early-ends-alone',
+  'early-ends',
+  'killed-in-removal-alone',
+  'two-clusters',
 ]
 
 /** So do these. */

@@ -50,6 +50,8 @@ export function createNodeProgram(
           ...(options.store && onStore(options.store, random)),
         }),
         timeOfDay: sinceBeginning(options, start),
+        // Another cluster has used the port, and left its restart file.
+        markedAt: options.sharesPort && random.fork('port').chance(1, 4) ? 1e12 : undefined,
         idOf,
         // Has an effect only where a script writes the node's last record.
         quickStart: true,

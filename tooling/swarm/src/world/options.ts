@@ -54,6 +54,8 @@ export interface StoreSetup {
   readonly latencyMs: Millis
   /** True when all nodes run on one machine, which proves their deaths. */
   readonly sharesMachine: boolean
+  /** True when a cluster in another table of the database runs on that machine, too. */
+  readonly hasNeighbour?: boolean
   /** True when a node restarts in its pod, which proves the death to that node alone. */
   readonly keepsPods: boolean
   /** The temporary directory of a container: new at each start, kept by its pod, or one volume for all. */
@@ -150,6 +152,8 @@ export interface SwarmOptions {
   readonly hasLeaders?: boolean
   /** Every client notices the crash of the only node at once. `near`: most clients run on its machine. */
   readonly crashesAlone?: 'near' | 'afar'
+  /** Between the starts of the only node, that of another cluster may use its port. */
+  readonly sharesPort?: boolean
   /** Each program is a user of an access file, whose rights change. */
   readonly hasAccessFile?: true
   /** The programs hand locks over by tickets. Otherwise the seed decides that. */

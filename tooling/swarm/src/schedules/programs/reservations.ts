@@ -7,6 +7,7 @@ import { rollingRestarts, withMovingClients } from '../failover/moves.ts'
 import type { Schedule } from '../script/schedule.ts'
 import { inRounds, type Stage } from '../script/stage.ts'
 import { stagedOnStore } from '../store/store-worlds.ts'
+import { earlyEnds } from './early-ends.ts'
 import { forbidOlderVersions, withTables } from './ticket-tables.ts'
 
 /** One node after the other is killed, frozen or partitioned, on voters or on a store. */
@@ -170,4 +171,5 @@ export const withReservations: readonly Schedule[] = [
   withLaggard,
   inRollbacks,
   ...withTables,
+  ...earlyEnds,
 ]

@@ -40,6 +40,7 @@ export class Registers {
   readonly #writes = new Map<string | undefined, Instant>()
   /** The secret of each cluster id. */
   readonly #secrets = new Map<string, string>()
+  #neighbour: SimHost | undefined
   #starts = 0
 
   constructor(site: Site) {
@@ -86,6 +87,25 @@ export class Registers {
     })
   }
 
+  /** The host of a process of another cluster on the shared machine. Its last process dies. */
+  startNeighbour(): SimHost {
+    this.#starts += 1
+    const setup = {
+      tmp: this.#directory('tmp of machine'),
+      pod: this.#directory('pod of machine'),
+      ...{ pid: this.#starts, pidNamespace: 'machine', clockId: 'machine' },
+      now: () => this.#site.simulation.now,
+      place: () => 'elsewhere',
+      mark: () => 'elsewhere',
+      tableSupport: { hasRows: true },
+    }
+    this.#neighbour = createHost(setup, this.#random, this.#living)
+    return this.#neighbour
+  }
+
+  readonly #living = (): readonly SimHost[] =>
+    Array.from(this.#processes.values(), (one) => one.host).concat(this.#neighbour ?? [])
+
   #storeOf({ name }: WorldNode): SimStore {
     return this.#site.otherStores.get(name) ?? this.#site.store
   }
@@ -113,14 +133,13 @@ export class Registers {
       ...{ pid: site.pid, pidNamespace: site.id, clockId: site.id },
       now: () => simulation.now + site.offsetMs,
       place: () => this.#storeOf(node).addressOf(name),
-      mark: options.seed % 7 < 3 ? undefined : (): string => 'own',
+      mark: options.store?.hasNeighbour || options.seed % 7 > 2 ? (): string => 'own' : undefined,
       tableSupport: {
         hasRows: (options.seed % 103) % 3 !== 2,
         writeLimit: options.store?.writeLimit,
       },
     }
-    const living = (): SimHost[] => Array.from(this.#processes.values(), (one) => one.host)
-    const host = createHost(setup, this.#random, living)
+    const host = createHost(setup, this.#random, this.#living)
     const register = new RegisterCore(CLUSTER, host, false)
     if (isNear && isOnLoopback) register.noteLoopback()
     return { host, register, isOnLoopback: isNear && isOnLoopback }

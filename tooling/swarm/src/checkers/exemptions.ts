@@ -89,6 +89,11 @@ export const EXEMPTIONS = {
     'When a lock is lost',
     ({ mayLose, exceedsStallTolerance }) => mayLose !== 'nothing' && exceedsStallTolerance,
   ),
+  /** The `redeem` of a ticket that is an orphan, or a query of web locks during a long recovery. */
+  'needed-each-node': when<Faults & { hadFailure: boolean }>(
+    'An orphan lives in the memory of one node, and dies with it',
+    ({ mayLose, hadFailure }) => mayLose !== 'nothing' && hadFailure,
+  ),
   'only-node-away': when<Faults & { triedAddresses: number }>(
     'No node accepted the program',
     ({ mayLose, triedAddresses }) => mayLose !== 'nothing' && triedAddresses === 1,
@@ -122,11 +127,11 @@ export const EXEMPTIONS = {
 
   // --- a request loses its queue position ---
   'place-lost-in-faults': when<
-    Faults & { failedBeforeQueued: boolean; exceedsStallTolerance: boolean }
+    Faults & { failedBeforeQueued: boolean; mayHaveLostSession: boolean }
   >(
     'before the client has learned its queue position',
-    ({ mayLose, failedBeforeQueued, exceedsStallTolerance }) =>
-      mayLose !== 'nothing' && (failedBeforeQueued || exceedsStallTolerance),
+    ({ mayLose, failedBeforeQueued, mayHaveLostSession }) =>
+      mayLose !== 'nothing' && (failedBeforeQueued || mayHaveLostSession),
   ),
   'moved-before-queued': when<{ hasMoved: boolean }>(
     'before the client has learned its queue position',

@@ -94,12 +94,12 @@ export class FaultLog {
       .some((outage) => outage.from <= until && from <= outage.recoveredAt)
   }
 
-  /** True when an operator has recently revoked something that may have been the program's. */
-  hadRevocation(program: string): boolean {
-    const since = this.#setup.now() - this.#setup.reachMs
+  /** True when an operator has revoked something that may have been the program's, shortly before `since` or later. */
+  hadRevocation(program: string, since: Instant): boolean {
+    const from = since - this.#setup.reachMs
     return this.#entries.some(
       (one) =>
-        one.kind === 'revocation' && (one.program ?? program) === program && since <= one.until,
+        one.kind === 'revocation' && (one.program ?? program) === program && from <= one.until,
     )
   }
 

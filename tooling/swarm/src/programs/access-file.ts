@@ -67,14 +67,14 @@ export class AccessFile {
     return this.#denialsOf(user, space).some((one) => lasts(one) && one.from + RELOAD_MS < since)
   }
 
-  /** True when a denial is so recent that a job may only now meet its effects. */
-  hasJustDenied(user: string, space: string): boolean {
-    return this.mayHaveDenied(user, space, this.#time.now - NOTICED_MS)
+  /** True when a denial is so recent that a job that began at `since` may only now meet its effects. */
+  hasJustDenied(user: string, space: string, since: Instant): boolean {
+    return this.mayHaveDenied(user, space, Math.min(since, this.#time.now - NOTICED_MS))
   }
 
   /** The same for the removal of the whole user. */
-  wasJustRemoved(user: string): boolean {
-    return this.hasJustDenied(user, '')
+  wasJustRemoved(user: string, since: Instant): boolean {
+    return this.hasJustDenied(user, '', since)
   }
 
   #denialsOf(user: string, space: string | undefined): readonly Denial[] {

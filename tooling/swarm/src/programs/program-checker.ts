@@ -65,6 +65,13 @@ export interface OpenTicket {
   evictionsAtRedemption?: number
 }
 
+interface FailedCall {
+  /** When its job began. A job may learn of a loss much later, as at the unlock of a parent lock. */
+  readonly since?: number | undefined
+  /** True if the manual lets the call fail with any one node. */
+  readonly needsEachNode?: boolean
+}
+
 /** A request in EX. Its owner is unique. */
 interface Request {
   readonly process: Process
@@ -172,20 +179,20 @@ export class ProgramChecker {
   }
 
   #exceeds({ program, host }: Process, timeoutMs: number, since = this.now): boolean {
-    if (this.access.wasJustRemoved(program)) return true
+    if (this.access.wasJustRemoved(program, since)) return true
     if (hasOtherTiming(this.#world)) return this.faults.hadFailure(program, -Infinity, this.now)
     return this.faults.exceeds({ program, timeoutMs, host: host?.name }, since)
   }
 
-  #isRevoked(program: string, error: unknown): boolean {
+  #isRevoked(program: string, error: unknown, since = this.now): boolean {
     const reason = LockLostError.is(error) || SessionClosedError.is(error) ? error.reason : ''
-    const hadRevocation = this.faults.hadRevocation(program)
+    const hadRevocation = this.faults.hadRevocation(program, since)
     return this.isExempt('revoked-by-operator', { reason, hadRevocation })
   }
 
-  #isLostWithRight(program: string, error: unknown): boolean {
+  #isLostWithRight(program: string, error: unknown, since = this.now): boolean {
     if (!LockLostError.is(error)) return false
-    const wasDenied = this.access.hasJustDenied(program, error.resource.space)
+    const wasDenied = this.access.hasJustDenied(program, error.resource.space, since)
     return this.isExempt('moved-without-right', { reason: error.reason, wasDenied })
   }
 
@@ -280,7 +287,8 @@ export class ProgramChecker {
     const facts = {
       failedBeforeQueued: this.faults.hadFailure(program, askedAt, observed.queuedAt.get(owner)),
       // The client then asks again, in a new session.
-      exceedsStallTolerance: this.#exceeds(process, 0, askedAt),
+      mayHaveLostSession:
+        this.#exceeds(process, 0, askedAt) || this.faults.hadRevocation(program, askedAt),
     }
     if (this.isExempt('place-lost-in-faults', facts)) return
     const faults = this.faults.describe(program, askedAt)
@@ -296,8 +304,8 @@ export class ProgramChecker {
   }
 
   /** A program has lost a lock or a session. Throws unless the log of faults explains that. */
-  assertExcused(process: Process, what: string, error: unknown): void {
-    const { program, isClosed, hasJustWoken, observed } = process
+  assertExcused(process: Process, what: string, error: unknown, call: FailedCall = {}): void {
+    const { program, isClosed } = process
     this.note(program, what, String(error))
     const isEnd = LockLostError.is(error) || SessionClosedError.is(error)
     if (isClosed && isEnd && error.reason === 'asked') return
@@ -307,15 +315,26 @@ export class ProgramChecker {
     }
     // The loss of a lock was judged when its signal aborted.
     if (this.#judged.has(LockLostError.find(error) ?? {})) return
-    if (this.#isLostWithRight(program, error) || this.#isRevoked(program, error)) return
-    // A session without locks has no extension, so its calls do not get the session timeout.
-    const exceedsStallTolerance = this.#exceeds(process, 0)
-    if (this.isExempt('call-failed-in-faults', { exceedsStallTolerance })) return
-    if (this.isExempt('only-node-away', { triedAddresses: addressesIn(error) })) return
-    const isOpening = observed.isOpening === true && SessionClosedError.is(error)
-    if (this.isExempt('stalled-while-opening', { hasJustWoken, isOpening })) return
-    const faults = this.faults.describe(program)
+    if (this.#isExplained(process, error, call)) return
+    const faults = this.faults.describe(program, call.since)
     throw new Violation('programs', `${program} ${what} after ${faults}: ${error}`)
+  }
+
+  #isExplained(process: Process, error: unknown, call: FailedCall): boolean {
+    const { since = this.now, needsEachNode = false } = call
+    const { program, hasJustWoken, observed } = process
+    // A session without locks has no extension, so its calls do not get the session timeout.
+    const exceedsStallTolerance = this.#exceeds(process, 0, since)
+    const hadFailure = needsEachNode && this.faults.hadFailure(program, since, this.now)
+    const isOpening = observed.isOpening === true && SessionClosedError.is(error)
+    return (
+      this.#isLostWithRight(program, error, since) ||
+      this.#isRevoked(program, error, since) ||
+      this.isExempt('call-failed-in-faults', { exceedsStallTolerance }) ||
+      this.isExempt('needed-each-node', { hadFailure }) ||
+      this.isExempt('only-node-away', { triedAddresses: addressesIn(error) }) ||
+      this.isExempt('stalled-while-opening', { hasJustWoken, isOpening })
+    )
   }
 }
 

@@ -82,7 +82,7 @@ export class Program {
     const cluster = await this.#setup.connect({
       name: process.program,
       detectDeadlocks: this.#setup.detectDeadlocks,
-      onCallbackError: this.#checkError,
+      onCallbackError: (error) => this.#checkError(error),
     })
     const mayCut = (): void => this.#setup.mayCut(process)
     const context = { process, cluster, checker, random, checkError: this.#checkError, mayCut }
@@ -131,22 +131,26 @@ export class Program {
       const entry = { job: first ?? random.pick(this.#jobs), since: performance.now() }
       first = undefined
       this.#running.add(entry)
-      await entry.job(context).catch(this.#checkError)
+      const since = context.checker.now
+      const checkError = (error: unknown): void => this.#checkError(error, since)
+      await entry.job({ ...context, checkError }).catch(checkError)
       this.#running.delete(entry)
       await delay(random.below(random.pick([10, 300])))
     }
   }
 
   /** A violation is thrown where the program cannot catch it, so that the world ends at once. */
-  readonly #checkError = (error: unknown): void => queueMicrotask(() => this.#assertExpected(error))
+  readonly #checkError = (error: unknown, since?: number): void =>
+    queueMicrotask(() => this.#assertExpected(error, since))
 
-  #assertExpected(error: unknown): void {
+  #assertExpected(error: unknown, since: number | undefined): void {
     const { name, checker } = this.#setup
     const kind = error instanceof Error ? error.name : ''
     if (error instanceof Violation) throw error
     if (error === ABORT_REASON || CONFLICTS.includes(kind)) checker.note(name, 'gives up', kind)
     else if (kind === 'LockQuotaError' && checker.hasQuota) checker.note(name, 'gives up', kind)
-    else if (LOSSES.includes(kind)) checker.assertExcused(currentProcess(), 'failed', error)
+    else if (LOSSES.includes(kind))
+      checker.assertExcused(currentProcess(), 'failed', error, { since })
     else throw new Violation('programs', `${name} got an error that no caller expects: ${error}`)
   }
 }

@@ -198,11 +198,15 @@ const web: Job = async (context) => {
       [`web/${name}`, heldBy(lock.mode === 'shared' ? 'PR' : 'EX', lock, () => lock.signal)],
     ])
     if (lock.signal.aborted || random.chance(3, 4)) return
+    const since = context.checker.now
     const { held } = await locks.query().catch((error: unknown) => {
       // A query gives up on a recovery that faults prolong.
       if (!CallRefusedError.is(error) || !error.message.includes('locks may be missing'))
         throw error
-      context.checker.assertExcused(process, 'failed to query', error)
+      context.checker.assertExcused(process, 'failed to query', error, {
+        since,
+        needsEachNode: true,
+      })
       return { held: undefined }
     })
     if (lock.signal.aborted || held === undefined || held.some((one) => one.name === name)) return

@@ -58,7 +58,9 @@ async function redeemed(context: JobContext, ticket: OpenTicket): Promise<Lock |
     if (!OrphanNotFoundError.is(error)) throw error
     ticket.misses += 1
     if (checker.now < ticket.goodUntil && ticket.misses === ticket.attempts)
-      checker.assertExcused(process, `missed ${ticket.key}`, error)
+      checker.assertExcused(process, `missed ${ticket.key}`, error, {
+        needsEachNode: isOrphan(ticket),
+      })
     return undefined
   }
 }

@@ -26,7 +26,7 @@ const ROUTINE: [string, History][] = [
   ['a rolling restart', [1, 2, 3].map((at) => [restart(`n${at}`), 20_000 + at * 3_000, 1_000])],
   ['the long stall of another program', [[{ ...stall, program: 'q' }, 20_000, 9_000]]],
   ['an outage that is long over', [[network, 0, 3_000]]],
-  ['the revocation of something', [[{ kind: 'revocation' }, 29_000, 0]]],
+  ['a revocation for another program', [[{ kind: 'revocation', program: 'q' }, 29_000, 0]]],
 ]
 const twoCrashes: History = ['n1', 'n2'].map((node) => [crash(node), 27_000, Infinity])
 const BEYOND: [string, History][] = [
@@ -59,8 +59,10 @@ function after(history: History, { sessionTimeoutMs = 0, host = '' } = {}) {
       const signal = AbortSignal.abort(new LockLostError(subject, undefined, { reason }))
       return passes(() => checker.enter({ process, key: 'a/r', lock: { held: false, signal } }))
     },
-    excusesCall: (error: unknown = new SessionClosedError({ reason: 'connection-lost' })) =>
-      passes(() => checker.assertExcused(process, 'failed', error)),
+    excusesCall: (
+      error: unknown = new SessionClosedError({ reason: 'connection-lost' }),
+      call = {},
+    ) => passes(() => checker.assertExcused(process, 'failed', error, call)),
     excusesOvertaking(askedAt: number, queuedAt: number): boolean {
       process.observed.queuedAt.set('first', queuedAt)
       checker.assertFifoOrder({ process, owner: 'second', askedAt: NOW }, ['first'])
@@ -111,9 +113,10 @@ test('an embedded program may lose its locks only with its own node', () => {
 })
 
 test('a revocation excuses only the losses of that program with that reason', () => {
-  const excuses = (program: string) =>
-    after([[{ kind: 'revocation', program }, 29_000, 0]]).excusesLoss('revoked')
-  expect(['p', 'q'].map(excuses)).toEqual([true, false])
+  const revoked = (program: string) => after([[{ kind: 'revocation', program }, 29_000, 0]])
+  expect(revoked('p').excusesLoss('revoked')).toBe(true)
+  expect(revoked('p').excusesLoss('connection-lost')).toBe(false)
+  expect(revoked('q').excusesLoss('revoked')).toBe(false)
 })
 
 test('a program that knows another node must be able to connect after a crash', () => {
@@ -134,4 +137,15 @@ test.each<[string, History, number | undefined, boolean]>([
   const { process, excusesLoss } = after(history, { sessionTimeoutMs: 10_000 })
   if (grantedAt !== undefined) process.observed.unregisteredGrants.set('secret', grantedAt)
   expect(excusesLoss()).toBe(mayBeLost)
+})
+
+test('a job may learn late of a loss, but only of one after its start', () => {
+  const { excusesCall } = after([[stall, 5_000, 7_000]])
+  expect([4_000, 29_000].map((since) => excusesCall(undefined, { since }))).toEqual([true, false])
+})
+
+test('a call that needs each node may fail after a crash, but not after a graceful restart', () => {
+  const excuses = (fault: LoggedFault) =>
+    after([[fault, 29_000, Infinity]]).excusesCall(undefined, { needsEachNode: true })
+  expect([crash('n1'), restart('n1')].map(excuses)).toEqual([true, false])
 })

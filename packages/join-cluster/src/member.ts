@@ -36,12 +36,14 @@ export interface MemberEnd {
  * member. Rejects with `TypeError` for invalid options, and with the error of an unusable store, directory or
  * port.
  */
-export async function joinCluster(settings: JoinOptions): Promise<Member> {
+export async function joinCluster(given: JoinOptions): Promise<Member> {
   checkNodeVersion(process.versions.node)
-  const given = checkOptions(settings)
-  const { store, name = defaultName(), cluster = 'holdfast' } = given
-  const options = { ...given, name, cluster }
-  const backing = await (store ? storeBacking(store, cluster, given) : voterBacking(name, given))
+  const checked = checkOptions(given)
+  const { store, name = defaultName(), cluster = 'holdfast' } = checked
+  const options = { ...checked, name, cluster }
+  const backing = await (store
+    ? storeBacking(store, cluster, checked)
+    : voterBacking(name, checked))
   try {
     return new RunningMember(options, backing, await startIncarnation(options, backing))
   } catch (error) {

@@ -28,8 +28,8 @@ const OF_AGENT = optionNames(
 )
 
 /** Creates an agent. It connects to a node when a program says hello. */
-export function createAgent(given: AgentOptions): Agent {
-  const options = plainOptions(given, OF_AGENT)
+export function createAgent(options: AgentOptions): Agent {
+  const plain = plainOptions(options, OF_AGENT)
   const counts = new SpaceCounts()
   const programs = new Map<ServedProgram, Promise<void>>()
   let isClosed = false
@@ -40,7 +40,7 @@ export function createAgent(given: AgentOptions): Agent {
   }
   const serve = async (input: Readable, output: Writable): Promise<void> => {
     const wire = new StreamWire(input, output)
-    const program = new ServedProgram(wire, options, counts)
+    const program = new ServedProgram(wire, plain, counts)
     programs.set(program, wire.closed)
     wire.serve(program)
     if (isClosed || programs.size > PROGRAMS_MAX) program.stop(isClosed ? STOPPED : FULL)

@@ -30,7 +30,7 @@ sleep: Callable[[float], None] = _original("time", "sleep")
 get_ident: Callable[[], int] = _original("_thread", "get_ident")
 _start_new_thread = _original("_thread", "start_new_thread")
 #: The function of `signal` is a wrapper, whose first line an interrupt can precede.
-_set_mask = _original("_signal", "pthread_sigmask")
+_set_mask = importlib.import_module("_signal").pthread_sigmask
 #: A fault of the thread itself must still reach `faulthandler`.
 _BLOCKED = signal.valid_signals() - {signal.SIGSEGV, signal.SIGBUS, signal.SIGFPE, signal.SIGILL}
 

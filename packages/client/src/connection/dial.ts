@@ -76,7 +76,7 @@ const OF_DIAL = optionNames('cluster token order patienceMs outliveMs', {
  */
 export function createPortOpener(
   addresses: readonly string[],
-  given: DialOptions & DeprecatedDialOptions = {},
+  options: DialOptions & DeprecatedDialOptions = {},
   dial: Dial = dialOnce,
 ): (
   signal: AbortSignal | undefined,
@@ -85,14 +85,14 @@ export function createPortOpener(
   isMoving?: boolean,
   seeker?: Seeker,
 ) => Promise<SessionPort> {
-  const options = plainOptions(given, OF_DIAL)
-  const { token: source, ...fixed } = options
+  const plain = plainOptions(options, OF_DIAL)
+  const { token: source, ...fixed } = plain
   const dialing = {
     ...fixed,
-    cluster: options.cluster ?? 'holdfast',
+    cluster: plain.cluster ?? 'holdfast',
   }
-  const { patienceMs = RETRY_BUDGET_MS } = options
-  const order = new DialOrder(options.order === 'random' ? shuffled(addresses) : addresses)
+  const { patienceMs = RETRY_BUDGET_MS } = plain
+  const order = new DialOrder(plain.order === 'random' ? shuffled(addresses) : addresses)
   let hasConnected = false
   return async (signal, tokens = new Map(), ...[onFailed, isMoving = false, seeker]) => {
     const retryOptions = { patienceMs, isUrgent: hasConnected || isMoving, signal, onFailed }

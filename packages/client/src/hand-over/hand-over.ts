@@ -82,14 +82,14 @@ const isRedeemOptions = isShape<RedeemOptions>(
  * Rejects like `unlock`. Rejects with `LockRefusedError` for a child lock, during a conversion, when the cluster
  * has no room for more tickets, and while any member runs a release without tickets. The program then still holds the lock.
  */
-export async function handOver(lock: Lock, given: HandOverOptions = {}): Promise<string> {
-  const options = checkedOptions(isHandOverOptions, given, '`handOver`')
+export async function handOver(lock: Lock, options: HandOverOptions = {}): Promise<string> {
+  const checked = checkedOptions(isHandOverOptions, options, '`handOver`')
   const record = lock?.handle
   if (!(record instanceof LockRecord)) throw new TypeError('`handOver` needs a lock from `acquire`')
   if (partsOf(lock).length > 1) throw new TypeError('a lock on several slots cannot be handed over')
   lock.assertHeld()
-  const forMs = Math.ceil(options.withinMs ?? WITHIN_MS)
-  const reserved = await withinLimits(record, options, async (signal) => {
+  const forMs = Math.ceil(checked.withinMs ?? WITHIN_MS)
+  const reserved = await withinLimits(record, checked, async (signal) => {
     const asking = abortable(ticketSupport(record.home, record.subject()), signal)
     // The end of the session shows as the loss of the lock.
     const support = await asking.finally(() => lock.assertHeld())
@@ -147,9 +147,9 @@ async function leaveReservation(
 export async function redeem(
   space: Lockspace,
   ticket: string,
-  given: RedeemOptions = {},
+  options: RedeemOptions = {},
 ): Promise<Lock> {
-  const options = checkedOptions(isRedeemOptions, given, '`redeem`')
+  const checked = checkedOptions(isRedeemOptions, options, '`redeem`')
   const { space: own, name, mode, ...params } = ticketOf(ticket)
   const internals = NamedLockspace.internalsOf(space)
   if (internals === undefined) throw new TypeError('`redeem` needs a lockspace of a cluster')
@@ -175,7 +175,7 @@ export async function redeem(
   try {
     // The lock keeps the owner that it has, so that of the lockspace does not count.
     const { owner: _, ...ownerless } = context
-    const terms = { ...options, mode, redeem: isReserved ? params.id + endedByClient : params.id }
+    const terms = { ...checked, mode, redeem: isReserved ? params.id + endedByClient : params.id }
     const lock = await acquire(ownerless, bytes, terms, { redemption: { params, prepare } })
     if (isReserved) await spend(lock, params.id)
     return lock

@@ -337,6 +337,7 @@ export class LockRecord implements LockHandle, LockListener {
 
   /** Notes the state of the lock after a call. The session reports separately when the lock is gone. */
   #applyCompletion(call: LockCall, event: CompletionEvent): void {
+    this.#extras?.notices?.onGrant()
     if (event.outcome === 'granted') this.#applyGrant(call, event)
     else if (this.#phase !== 'requested') this.#applyFailure(event)
     else if (call.kind === 'request' || call.kind === 'adopt') this.#extras?.treeNode?.leave()
@@ -359,7 +360,6 @@ export class LockRecord implements LockHandle, LockListener {
     if (this.#extras?.blockedMode && (demoted || forgetsWhatItBlocks(this.claim, { mode, range })))
       this.#extras.blockedMode = undefined
     if (this.#phase === 'requested') this.#phase = 'granted'
-    this.#extras?.notices?.onGrant()
     this.lastMode = mode
     this.#token = newerToken(this.#token, token)
     if (this.#extras !== undefined || range !== undefined) this.#ensureExtras().range = range

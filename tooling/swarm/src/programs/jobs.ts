@@ -14,6 +14,7 @@ import { webLocks } from '@holdfast/client/web-locks'
 import type { Millis, Random } from '@holdfast/primitives'
 import { Violation } from '../checkers/checker.ts'
 import { areCompatible } from '../checkers/lock-modes.ts'
+import { watchOrder } from './callback-order.ts'
 import type { Process } from './process.ts'
 import type { Entry, Held, ProgramChecker } from './program-checker.ts'
 import { delay, performance, setTimeout } from './virtual-system.ts'
@@ -132,6 +133,7 @@ function mayWrite({ mode, value }: Lock): boolean {
 async function convert(
   { checker, process, random }: JobContext,
   entry: Entry<Lock>,
+  convertInOrder: Lock['convert'],
 ): Promise<void> {
   const { key, lock } = entry
   const { program } = process
@@ -141,7 +143,7 @@ async function convert(
     (other) => areCompatible(lock.mode, other) && !areCompatible(mode, other),
   )
   const convertWith = (options: ConvertOptions): Promise<void> =>
-    inTime(process, options.timeoutMs, lock.convert(mode, options)).catch(async (error) => {
+    inTime(process, options.timeoutMs, convertInOrder(mode, options)).catch(async (error) => {
       if (!LockInDoubtError.is(error)) throw error
       const hasLimit = (options.timeoutMs ?? options.signal) !== undefined
       if (!checker.isExempt('conversion-in-doubt', { hasLimit })) throw error
@@ -167,10 +169,11 @@ async function work(
   const options = { mode: random.pick(MODES), useValue: true, ...(parent && { parent }) }
   const entry = await take(context, space, key, options)
   await holding(context, entry, async () => {
+    const convertInOrder = await watchOrder(entry.lock, context.process.program)
     do {
       await delay(drawHoldMs(random))
       const step = random.below(6)
-      if (step < 2) await convert(context, entry)
+      if (step < 2) await convert(context, entry, convertInOrder)
       if (step === 2 && parent === undefined) await work(context, space, `${key}/below`, entry.lock)
     } while (random.chance(1, 2))
   })

@@ -8,6 +8,7 @@ import { partsOf } from '../lock/joint-lock.ts'
 import type { Lock, WriteLock } from '../lock/lock.ts'
 import type { LockHandle } from '../lock/lock-handle.ts'
 import type { FirstCall } from '../lock/lock-record-parts.ts'
+import { lockOptions, OF_ACQUIRE, OF_ENQUEUE, OF_PURGE } from '../lock/option-names.ts'
 import type {
   AcquireOptions,
   AcquireOrphanOptions,
@@ -165,7 +166,7 @@ export class NamedLockspace implements Lockspace {
     return rejecting(() => {
       // The copy below would turn a wrong argument, such as `"PR"`, into an object.
       assertObject(options, 'a lock', 'mode: "PR"')
-      const once = Object.assign({}, options, ONCE)
+      const once = Object.assign({}, lockOptions(options, OF_ACQUIRE), ONCE)
       return this.acquire(name, once).catch(unlessDenied)
     })
   }
@@ -208,7 +209,8 @@ export class NamedLockspace implements Lockspace {
     return this.#enqueue('adopt', options)
   }
 
-  #enqueue(kind: FirstCall['kind'], options: EnqueueOptions): LockHandle {
+  #enqueue(kind: FirstCall['kind'], given: EnqueueOptions): LockHandle {
+    const options = lockOptions(given, OF_ENQUEUE)
     const context = this.#context
     context.assertOpen?.()
     assertObject(options, '`enqueue`', 'name: "order/42", mode: "EX"')
@@ -233,7 +235,7 @@ export class NamedLockspace implements Lockspace {
     assertOpen?.()
     // An earlier unlock on a branch may make an orphan.
     await manager.afterCalls({ space })
-    const { count } = await session.ask({ ...options, kind: 'purge', space })
+    const { count } = await session.ask({ ...lockOptions(options, OF_PURGE), kind: 'purge', space })
     return count
   }
 

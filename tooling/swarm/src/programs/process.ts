@@ -65,6 +65,8 @@ export class Process {
   timeoutMs: Millis
   /** True when the program has called `close`. */
   isClosed = false
+  /** Until when that call must leave the locks of running work alone. */
+  drainsUntil: Instant = -Infinity
   readonly #clock: Clock
   readonly #due: (() => void)[] = []
   readonly #start: Incarnation | undefined

@@ -4,7 +4,8 @@
  *
  * - A lock's signal has aborted before another program gets a conflicting lock. A stalled program finds
  *   `held` false by then. Fencing tokens increase, and no valid value is stale.
- * - No callback begins without its lock.
+ * - No callback begins without its lock, and no blocking callback overtakes a grant.
+ * - A drain unlocks nothing under running work before its time is up.
  * - A semaphore never has more slots in use than its size.
  * - A cached lock that blocks another one gets its blocking notice.
  * - Each call ends within its timeout, and only with an error that a logged fault or another program explains.
@@ -140,7 +141,7 @@ export class ProgramChecker {
   }
 
   enter(entry: Entry): void {
-    const { process, key, lock } = entry
+    const { lock } = entry
     this.#entries.add(entry)
     this.granted(entry)
     const onEnd = (): void => {
@@ -148,12 +149,21 @@ export class ProgramChecker {
       const error = lock.signal.reason
       if (entry.hasHoldLimit && this.isExempt('held-too-long', { message: error.message })) return
       this.#world.counts.lostLocks += 1
-      if (process.isClosed || error.reason === 'lockspace-left')
-        this.assertExcused(process, `lost ${key}`, error)
-      else this.#assertMayLose(entry, error)
+      this.#judgeLoss(entry, error)
     }
     if (lock.signal.aborted) onEnd()
     else lock.signal.addEventListener('abort', onEnd)
+  }
+
+  #judgeLoss(entry: Entry, error: LockLostError): void {
+    const { process, key, lock } = entry
+    // A lock in NL is no work.
+    const isDraining = this.now < process.drainsUntil && lock.mode !== 'NL'
+    if (isDraining && error.reason === 'asked')
+      throw new Violation('programs', `the drain of ${process.program} unlocked ${key} early`)
+    if ((process.isClosed && !isDraining) || error.reason === 'lockspace-left')
+      this.assertExcused(process, `lost ${key}`, error)
+    else this.#assertMayLose(entry, error)
   }
 
   #assertMayLose(entry: Entry, error: LockLostError): void {

@@ -6,6 +6,7 @@ import type { Random } from '@holdfast/primitives'
 import { Violation } from '../checkers/checker.ts'
 import { busyJobs, openingJobs } from './busy-jobs.ts'
 import { sessionClockOf } from './clock-steps.ts'
+import { closeOrDrain } from './drain.ts'
 import { ABORT_REASON, type Job, type JobContext } from './jobs.ts'
 import { currentProcess, type Process } from './process.ts'
 import type { ProgramChecker } from './program-checker.ts'
@@ -101,7 +102,7 @@ export class Program {
     checker.note(process.program, fate)
     if (fate === 'killed') return this.#setup.kill(process)
     process.isClosed = true
-    await cluster.close()
+    await closeOrDrain(context)
     await work
   }
 

@@ -217,6 +217,32 @@ const bugs: readonly Bug[] = [
     replace: 'false',
     note: 'a slot that ends without `unlock` keeps its permit, so the semaphore shrinks',
   },
+  {
+    name: 'thread-end-as-process-exit',
+    seed: 101_000_105,
+    file: 'apps/node/src/run/announce-exit.ts',
+    find: '!isConfirmed || ',
+    replace: '',
+    note: "the end of the node's thread tells the peers that no lease is left, while the program computes",
+    schedule: 'thread-ends',
+  },
+  {
+    name: 'exit-handlers-keep-locks',
+    seed: 101_000_104,
+    file: 'apps/node/src/thread/threaded-node.ts',
+    find: 'this.#ports.abandonAll()',
+    replace: '',
+    note: 'a process announces its exit, and its exit handlers still find their locks held',
+    schedule: 'thread-ends',
+  },
+  {
+    name: 'lazy-start-fails-for-good',
+    file: 'apps/node/src/embed/deferred-node.ts',
+    find: 'starting = undefined',
+    replace: '',
+    note: 'after one failed start, a lazy `embed` fails each later call',
+    schedule: 'thread-ends',
+  },
 ]
 
 /** Bugs of the client library around the session machine. */

@@ -30,17 +30,15 @@ const STORE = {
   close: unused,
 }
 
-/** The node that the program with this index embeds, if it is a replica. */
-export function nodeOfReplica({ options, nodes }: World, at: number): WorldNode | undefined {
-  return withReplicas.some(({ name }) => name === options.schedule) ? nodes[at] : undefined
-}
-
-export function asReplica(
+/** In the scripts with replicas, makes the program with this index one, if the world has a node for it. */
+export function withOwnNode(
   setup: ProgramSetup,
+  at: number,
   world: World,
   clock: Clock,
-  node: WorldNode,
 ): ProgramSetup {
+  const node = world.nodes[at]
+  if (!node || !withReplicas.some(({ name }) => name === world.options.schedule)) return setup
   const replica = new Replica(setup.name, world, clock, node)
   const fate = setup.random.pick(['stays', 'finishes', 'closes', 'stands-still'] as const)
   const { start, connect, job } = replica

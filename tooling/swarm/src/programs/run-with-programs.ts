@@ -30,6 +30,7 @@ import { connectTo, type Fate, Program, type ProgramSetup } from './program.ts'
 import { ProgramChecker } from './program-checker.ts'
 import { orphanAdopter, rareJobs } from './rare-jobs.ts'
 import { loadConnectionThread } from './replace-system.ts'
+import { withOwnNode } from './replicas.ts'
 import { createBacklogJob, reservationJobs } from './reservation-jobs.ts'
 import { teamMember } from './rights-jobs.ts'
 import { Sockets } from './sockets.ts'
@@ -146,7 +147,7 @@ function createPrograms(
   const haste = world.simulation.random('haste')
   const busyShare = haste.pick([0, 0, 0, 0, 1, 2])
   const asLeader = world.options.hasLeaders ? { jobs: [leader], alwaysJobs: [], isBusy: false } : {}
-  return Array.from({ length: 2 + shared.below(5) }, (_, at) => {
+  const setups = Array.from({ length: 2 + shared.below(5) }, (_, at): ProgramSetup => {
     const name = `p${at + 1}`
     const random = world.simulation.random(name)
     checker.access.addUser(name)
@@ -172,18 +173,19 @@ function createPrograms(
     }
     const setup = withOwnTimeout(usual, world)
     // Neither a thread nor an embedded node opens branches.
-    if (habit === 'none' || at === 1 || habits.chance(1, 3)) return new Program(setup)
-    if (habit === 'threads') return new Program(withThread(setup, world, habits))
+    if (habit === 'none' || at === 1 || habits.chance(1, 3)) return setup
+    if (habit === 'threads') return withThread(setup, world, habits)
     // An embedded program loses its locks with its node, and is no user.
-    if (mayLose !== undefined || hasAccessFile) return new Program(setup)
+    if (mayLose !== undefined || hasAccessFile) return setup
     const node = world.simulation.node(habits.pick(members))
-    return new Program({
+    return {
       ...setup,
       fate: habits.pick(['finishes', 'closes']),
       start: () => new Process(name, [], clock, node),
       connect: (options) => connectEmbedded(world, node, options),
-    })
+    }
   })
+  return setups.map((setup, at) => new Program(withOwnNode(setup, at, world, clock)))
 }
 
 /** Every other program uses semaphores, unless the world is about a single job. */

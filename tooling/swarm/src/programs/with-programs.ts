@@ -57,6 +57,9 @@ const WITH_OUTAGES = [
   'restarts-in-pause',
 ]
 
+/** And these. */
+const WITH_REPLICAS = ['upgraded-alone', 'thread-ends', 'threads-in-faults']
+
 /** These share the turns of random faults. */
 const WITH_TASKS = [undefined, undefined, undefined, 'tasks-in-faults', 'tasks-in-restarts']
 
@@ -65,6 +68,8 @@ export function scriptForPrograms(seed: number): string | undefined {
   if (script === undefined) return WITH_TASKS[Math.floor(seed / SCRIPTS.length) % WITH_TASKS.length]
   if (script === WITH_OUTAGES[0])
     return WITH_OUTAGES[Math.floor(seed / SCRIPTS.length) % WITH_OUTAGES.length]
+  if (script === WITH_REPLICAS[0])
+    return WITH_REPLICAS[Math.floor(seed / SCRIPTS.length) % WITH_REPLICAS.length]
   if (script !== WITH_TICKETS[0]) return script
   return WITH_TICKETS[Math.floor(seed / SCRIPTS.length) % WITH_TICKETS.length]
 }

@@ -243,6 +243,41 @@ const bugs: readonly Bug[] = [
     note: 'after one failed start, a lazy `embed` fails each later call',
     schedule: 'thread-ends',
   },
+  {
+    name: 'blocking-overtakes-grant',
+    file: 'packages/client/src/lock/lock-record.ts',
+    find: 'this.#extras?.notices?.onGrant()',
+    replace: '',
+    note: 'a blocking callback runs before the conversion that it follows has returned',
+  },
+  {
+    name: 'blocking-overtakes-wrapper',
+    file: 'packages/client/src/lock/blocking-notices.ts',
+    find: 'this.onGrant()\n    if (wanted',
+    replace: 'if (wanted',
+    note: 'a new blocking callback runs before its wrapper has passed the grant on',
+  },
+  {
+    name: 'waiting-notice-dropped',
+    file: 'packages/client/src/lock/blocking-notices.ts',
+    find: 'of this.#due.splice(0))',
+    replace: 'of this.#due.splice(0).slice(0, 0))',
+    note: 'a blocking notice that has waited for its grant is lost',
+  },
+  {
+    name: 'drain-needs-a-literal',
+    file: 'packages/client/src/cluster/cluster.ts',
+    find: 'isLiteral ? given : { drainMs }',
+    replace: 'isLiteral ? given : {}',
+    note: '`close` ignores `drainMs` in an instance of a class, and unlocks under running work',
+  },
+  {
+    name: 'drain-overlooks-locks',
+    file: 'packages/client/src/manager/drain.ts',
+    find: ' && this.#locks().next().done',
+    replace: '',
+    note: 'a drain waits for callbacks only, and not for a lock from `acquire`',
+  },
 ]
 
 /** Bugs of the client library around the session machine. */

@@ -249,6 +249,7 @@ const bugs: readonly Bug[] = [
     find: 'this.#extras?.notices?.onGrant()',
     replace: '',
     note: 'a blocking callback runs before the conversion that it follows has returned',
+    schedule: 'cached-locks',
   },
   {
     name: 'blocking-overtakes-wrapper',
@@ -256,6 +257,7 @@ const bugs: readonly Bug[] = [
     find: 'this.onGrant()\n    if (wanted',
     replace: 'if (wanted',
     note: 'a new blocking callback runs before its wrapper has passed the grant on',
+    schedule: 'cached-locks',
   },
   {
     name: 'waiting-notice-dropped',
@@ -263,6 +265,7 @@ const bugs: readonly Bug[] = [
     find: 'of this.#due.splice(0))',
     replace: 'of this.#due.splice(0).slice(0, 0))',
     note: 'a blocking notice that has waited for its grant is lost',
+    schedule: 'cached-locks',
   },
   {
     name: 'drain-needs-a-literal',

@@ -12,6 +12,7 @@ import { type Lock as WebLock, webLocks } from '@holdfast/client/web-locks'
 import type { Random } from '@holdfast/primitives'
 import { Violation } from '../checkers/checker.ts'
 import { areCompatible } from '../checkers/lock-modes.ts'
+import { watchOrder } from './callback-order.ts'
 import {
   drawHoldMs,
   drawLimit,
@@ -34,7 +35,7 @@ function drawRange(random: Random): { readonly start: number; readonly end: numb
 }
 
 /** Keeps a lock until it blocks another one. A notice that never comes lets the job run for ever. */
-const cached: Job = async (context) => {
+export const cached: Job = async (context) => {
   const { cluster, checker, random } = context
   const name = random.pick(NAMES)
   const key = `cached/${name}`
@@ -56,6 +57,7 @@ const cached: Job = async (context) => {
     return false
   }
   await holding(context, entry, async () => {
+    const convertInOrder = await watchOrder(lock, context.process.program)
     for (;;) {
       givingWay = undefined
       const stop = lock.onBlocking(() => {
@@ -70,7 +72,7 @@ const cached: Job = async (context) => {
         await givingWay
       }
       if (givingWay === undefined || random.chance(1, 5)) return
-      await lock.convert(random.pick(['PR', 'EX']))
+      await convertInOrder(random.pick(['PR', 'EX']))
       checker.granted(entry)
       if (lock.mode === 'EX') checker.assertNewest(entry)
     }

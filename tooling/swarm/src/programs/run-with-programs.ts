@@ -28,7 +28,7 @@ import { convertThenRelease, pruner } from './overlapping-jobs.ts'
 import { type Clock, Process } from './process.ts'
 import { connectTo, type Fate, Program, type ProgramSetup } from './program.ts'
 import { ProgramChecker } from './program-checker.ts'
-import { orphanAdopter, rareJobs } from './rare-jobs.ts'
+import { cached, orphanAdopter, rareJobs } from './rare-jobs.ts'
 import { loadConnectionThread } from './replace-system.ts'
 import { withOwnNode } from './replicas.ts'
 import { createBacklogJob, reservationJobs } from './reservation-jobs.ts'
@@ -205,6 +205,7 @@ function drawJobs({ simulation, options }: World, random: Random): readonly Job[
   }
   if (options.reservations) return [...reservationJobs, ...reservationJobs, ...ticketJobs]
   if (options.hasAccessFile) return jobs.flatMap((job) => [job, teamMember, teamMember])
+  if (options.schedule === 'cached-locks') return [cached]
   if (options.schedule === 'late-callbacks') return [lateCallbacks]
   if (options.limitsHolds) return jobs.flatMap((job) => [job, overstayer])
   return options.handsOver || simulation.random('tickets').chance(1, 6) ? ticketJobs : menu

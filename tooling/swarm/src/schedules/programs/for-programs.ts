@@ -82,6 +82,9 @@ const lateCallbacks: Schedule = {
   prepare: (options) => options,
 }
 
+/** The programs run only the job `cached`, so a blocking notice often follows a grant at once. */
+const cachedLocks: Schedule = { ...lateCallbacks, name: 'cached-locks' }
+
 export const forPrograms: readonly Schedule[] = [
   inRestarts,
   inFaults,
@@ -92,4 +95,5 @@ export const forPrograms: readonly Schedule[] = [
   ...withReplicas,
   holdLimits,
   lateCallbacks,
+  cachedLocks,
 ]

@@ -1,4 +1,5 @@
 /** What the command shares with the console. It may change in any release. */
+export { busiestFirst, MANY_LOCKS } from './waits/busiest.ts'
 export { CIRCLE_MS, type Circle, isOwn, WaitGraph } from './waits/cycles.ts'
 export {
   keyOf,

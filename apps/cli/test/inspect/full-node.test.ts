@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { connect } from '@holdfast/client'
 import { createNode } from '@holdfast/node'
 import { expect, onTestFinished, test } from 'vitest'
+import { describeLargest } from '../../src/commands/inspect/status.ts'
 import { folderOfTest } from '../support/folder.ts'
 import { holdfast } from '../support/in-process.ts'
 
@@ -52,4 +53,19 @@ test('a user who is no administrator gets no such room', async () => {
   await fullNode(OPS, { sessionsMax: 2 }, {})
   process.env.HOLDFAST_CLIENT_TOKEN = READER
   expect((await holdfast('status')).stderr).toContain('serves 2 sessions already')
+})
+
+test('status adds up the sessions of each program', () => {
+  const of = (name: string, pid: number, helds: readonly number[]) =>
+    helds.map((held, at) => {
+      const program = { name, host: 'h1', pid }
+      return { node: 'n1', session: `${pid}${at}`, program, held, waiting: 0 }
+    })
+  const modest = of('modest', 1, [100])
+  expect(describeLargest(modest)).toEqual([])
+  const leakers = [...of('locker', 2, [60, 70]), ...of('dialer', 3, Array(11).fill(0))]
+  expect(describeLargest([...modest, ...leakers])).toEqual([
+    'Most locks: locker on h1 (pid 2) holds 130 and waits for 0; session n1/21.',
+    'Most sessions: dialer on h1 (pid 3) has 11.',
+  ])
 })

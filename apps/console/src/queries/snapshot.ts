@@ -1,6 +1,7 @@
 /** Reads the sessions and the waits of the cluster. */
 import type { Cluster, SessionReport } from '@holdfast/client'
 import type { Part, Usage } from '../model/responses.ts'
+import { busiestFirst } from '../waits/busiest.ts'
 import type { Circle } from '../waits/cycles.ts'
 import { keyOfSession } from '../waits/keys.ts'
 import { hasStandbys } from '../waits/summary.ts'
@@ -24,9 +25,9 @@ export async function takeSnapshot(cluster: Cluster): Promise<Snapshot> {
   const onPartial = (): void => {
     isPartial = true
   }
-  const sessions: SessionReport[] = []
-  for await (const session of cluster.sessions({ onPartial })) sessions.push(session)
-  sessions.sort((a, b) => b.waiting - a.waiting || b.held - a.held)
+  const found: SessionReport[] = []
+  for await (const session of cluster.sessions({ onPartial })) found.push(session)
+  const sessions = busiestFirst(found)
   const surveyor = new Surveyor(CONTENDED_MAX)
   await surveyor.read((filter) => listLocks(cluster, filter, onPartial))
   const survey = surveyor.finish(sessions)

@@ -1,6 +1,6 @@
 /** Answers queries of other members for the locks that this node masters. */
 import type { Instant, NodeId } from '@holdfast/primitives'
-import type { MasterCopy, Resource } from '../master/resource.ts'
+import type { MasterCopy } from '../master/resource.ts'
 import { internalSession } from '../model/lock-id.ts'
 import {
   type LockInfo,
@@ -11,6 +11,7 @@ import {
 import type { ClusterView, Services } from '../services/services.ts'
 import { describeLock, marked, sizeOf } from './lock-info.ts'
 import { isChosen, type MasteredLocks } from './mastered-locks.ts'
+import { QueuePositions } from './queue-positions.ts'
 import { Scan, Scans } from './scans.ts'
 
 type QueryRequest = Extract<QueryMessage, { readonly kind: 'query-ask' }>
@@ -28,6 +29,7 @@ export class QueryResponder {
   readonly #engine: Services & ClusterView
   readonly #locks: MasteredLocks
   readonly #scans: Scans
+  readonly #positions = new QueuePositions()
   #requests: { readonly from: NodeId; readonly ask: QueryRequest }[] = []
   #left = 0
 
@@ -82,6 +84,7 @@ export class QueryResponder {
       return
     }
     const { locks, isOver } = this.#collectPage(scan, ask)
+    this.#positions.endPage()
     // Charged only now, so that a reply, once started, is as full as possible.
     for (const info of locks) this.#left -= sizeOf(info) / bytesPerVisit
     this.#engine.send(to, {
@@ -98,7 +101,6 @@ export class QueryResponder {
     { limit: locksMax, marks }: QueryRequest,
   ): { readonly locks: readonly LockInfo[]; readonly isOver: boolean } {
     const locks: LockInfo[] = []
-    const positions = new QueuePositions()
     let bytes = 0
     while (locks.length < locksMax && this.#left > 0) {
       const { value: found, done } = scan.next()
@@ -106,7 +108,7 @@ export class QueryResponder {
       this.#left -= 1
       const copy = found === undefined ? undefined : this.#locks.findAgain(found)
       if (copy === undefined || !isAskedFor(copy, scan.filter)) continue
-      const info = this.#describeOne(copy, scan.filter, positions)
+      const info = this.#describeOne(copy, scan.filter)
       bytes += sizeOf(info)
       if (locks.length > 0 && bytes > replyBytesMax) {
         scan.putBack(copy)
@@ -117,9 +119,9 @@ export class QueryResponder {
     return { locks, isOver: false }
   }
 
-  #describeOne(copy: MasterCopy, { details }: QueryFilter, positions: QueuePositions): LockInfo {
+  #describeOne(copy: MasterCopy, { details }: QueryFilter): LockInfo {
     const { now } = this.#engine
-    const position = positions.of(copy)
+    const position = this.#positions.of(copy, now)
     if (!details) return describeLock(copy, { now, position })
     // The details of a lock cost up to one visit per lock on its resource.
     this.#left -= copy.resource.size
@@ -133,29 +135,4 @@ function isAskedFor(copy: MasterCopy, filter: QueryFilter): boolean {
   if (holder !== undefined && copy.holder !== holder) return false
   if (session !== undefined && copy.session !== session) return false
   return lock === undefined || copy.sessionLock === lock
-}
-
-/** The positions of locks in their queues. Counts a resource once, because nothing changes during an answer. */
-class QueuePositions {
-  readonly #known = new Map<Resource, ReadonlyMap<MasterCopy, number>>()
-
-  of(copy: MasterCopy): number | undefined {
-    if (copy.queue === 'granted') return undefined
-    const { resource } = copy
-    const known = this.#known.get(resource) ?? positionsIn(resource)
-    this.#known.set(resource, known)
-    return known.get(copy)
-  }
-}
-
-function positionsIn({ converting, waiting }: Resource): ReadonlyMap<MasterCopy, number> {
-  const positions = new Map<MasterCopy, number>()
-  for (const queue of [converting, waiting]) {
-    let position = 0
-    for (const copy of queue) {
-      positions.set(copy, position)
-      position += 1
-    }
-  }
-  return positions
 }

@@ -3,6 +3,7 @@ import { createRandom } from '@holdfast/primitives'
 import { describe, expect, test } from 'vitest'
 import type { LockFilter, LockReport } from '../../src/model/messages.ts'
 import { nameIndexedBy } from '../harness/directory-node.ts'
+import { visitsOf } from '../harness/visits.ts'
 import { type Answer, type Held, type Session, World } from '../harness/world.ts'
 
 type Report = Extract<Answer, { kind: 'report' }>
@@ -365,4 +366,18 @@ test('a lone lock that had no room in a page comes in the next one, also when it
     for (const lock of toUnfold.shift() ?? []) world.convert(lock, 'PR')
   })
   expect([pages.length > 1, pages.flat().length]).toEqual([true, 400])
+})
+
+test('the pages of a long queue have its positions, and do not each count it', () => {
+  const world = new World()
+  const session = world.session(1)
+  const count = 5_000
+  for (let at = 0; at <= count; at += 1) world.request(session, 'crowded', 'EX', { alone: true })
+  world.settle()
+  let locks: readonly LockReport[] = []
+  const visits = visitsOf(() => {
+    locks = pagesOf(world, session, { limit: 50 }).flat()
+  })
+  expect(locks.slice(1).map(({ position }) => position)).toEqual([...Array(count).keys()])
+  expect(visits).toBeLessThan(10 * count)
 })

@@ -1,6 +1,6 @@
 import { hostname } from 'node:os'
 import type { Cluster, SessionReport } from '@holdfast/client'
-import { nameOfSession } from '@holdfast/console/internal'
+import { busiestFirst, nameOfSession } from '@holdfast/console/internal'
 import { visible } from '@holdfast/session/internal'
 import { EXIT } from '../../io/exit-code.ts'
 import { type Column, cutTable, fitTable } from '../../io/fit-table.ts'
@@ -33,16 +33,6 @@ export function sessionTable(
   terminal: Pick<Terminal, 'screen' | 'paint'>,
 ): readonly string[] {
   return fitTable(COLUMNS, busiestFirst(found), terminal)
-}
-
-/** From so many locks and requests on, a program may be what fills the nodes. */
-export const MANY_LOCKS = 100
-
-/** The sessions with many locks come first, then those that wait, and then the rest by their locks. */
-export function busiestFirst(found: readonly SessionReport[]): readonly SessionReport[] {
-  const excess = ({ held, waiting }: SessionReport): number =>
-    Math.max(0, held + waiting - MANY_LOCKS)
-  return found.toSorted((a, b) => excess(b) - excess(a) || b.waiting - a.waiting || b.held - a.held)
 }
 
 export function moreSessions(count: number): string {

@@ -1,7 +1,14 @@
 /** `holdfast status`: summarizes the cluster's health and lock contention, with advice on any problem. */
 import { hostname } from 'node:os'
 import type { Cluster, NodeStatus, SessionReport } from '@holdfast/client'
-import { isOwn, isSlow, nameOfSession, type Survey } from '@holdfast/console/internal'
+import {
+  busiestFirst,
+  isOwn,
+  isSlow,
+  MANY_LOCKS,
+  nameOfSession,
+  type Survey,
+} from '@holdfast/console/internal'
 import { EXIT } from '../../io/exit-code.ts'
 import { fitTable } from '../../io/fit-table.ts'
 import { wrap } from '../../io/fit-text.ts'
@@ -12,7 +19,6 @@ import { type Paint, type Terminal, toJson } from '../../io/terminal.ts'
 import { sessionsIfKnown } from '../queries/find-sessions.ts'
 import { describeCycles, waitsIfKnown } from '../queries/find-waits.ts'
 import { isGranting } from './members.ts'
-import { busiestFirst, MANY_LOCKS } from './sessions.ts'
 import { whose } from './show.ts'
 import { moreLocks, SUMMARY_COLUMNS, summariesInJson } from './summary-table.ts'
 
@@ -74,7 +80,7 @@ function usageOf(sessions: readonly SessionReport[]): Usage {
 }
 
 /** Names the programs with the most locks and the most sessions, if they have many. */
-function describeLargest(sessions: readonly SessionReport[]): readonly string[] {
+export function describeLargest(sessions: readonly SessionReport[]): readonly string[] {
   const programs = byProgram(sessions).map((own) => ({ own, ...usageOf(own) }))
   const [byLocks] = programs.toSorted((a, b) => b.held + b.waiting - a.held - a.waiting)
   const [bySessions] = programs.toSorted((a, b) => b.own.length - a.own.length)

@@ -7,7 +7,7 @@ import {
   SessionClosedError,
   type SessionReport,
 } from '@holdfast/client'
-import { type Survey, sessionOf } from '@holdfast/console/internal'
+import { busiestFirst, type Survey, sessionOf } from '@holdfast/console/internal'
 import { parseDuration } from '../../io/duration.ts'
 import { EXIT, ExitError, usageError } from '../../io/exit-code.ts'
 import { cutTable, fitTable, heightOf } from '../../io/fit-table.ts'
@@ -20,7 +20,7 @@ import { findLocks } from '../queries/find-locks.ts'
 import { readSessions } from '../queries/find-sessions.ts'
 import { describeCycles, readWaits, waitsIfKnown } from '../queries/find-waits.ts'
 import { addressOf } from '../queries/named-lock.ts'
-import { busiestFirst, moreSessions, sessionTable } from './sessions.ts'
+import { moreSessions, sessionTable } from './sessions.ts'
 import { membersOf, verdictOf } from './status.ts'
 import { moreLocks, SUMMARY_COLUMNS, summariesInJson } from './summary-table.ts'
 

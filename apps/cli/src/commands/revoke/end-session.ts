@@ -40,6 +40,9 @@ import {
   whileHeld,
 } from './revoked-locks.ts'
 
+/** How many other sessions of the program are named. */
+const SIBLINGS_MAX = 5
+
 /** A session, or one of its locks. */
 type Target = OfSession & Pick<LockReport, 'program'> & Pick<SessionReport, 'branches'>
 
@@ -64,7 +67,7 @@ export async function endSession(
   if (open !== undefined) {
     const loses = held.length === 0 ? 'which holds no lock' : `which loses ${namesOf(held)}`
     const question = `This ends session ${session} of ${whose(open)}, ${loses}.`
-    terminal.tell([question, ...others.map(describeSibling)].join('\n'), { event: 'asked' })
+    terminal.tell([question, ...describeSiblings(others)].join('\n'), { event: 'asked' })
     if (yes !== true) await confirm(terminal)
     await revoke(cluster, open, reason)
   } else if (held.length > 0) {
@@ -115,6 +118,9 @@ async function awaitEnd(
     // An ended session is not listed, so this is the only way to find its direct sessions (branches).
     for (const session of own) found.push(...(await findLocks(cluster, { session })))
     for (const sibling of siblingsOf(target, await findSessions(cluster))) {
+      // A program may have thousands of sessions, and a lock stays in one with the same id.
+      if (lastingIdOf(target) !== undefined && keyOfSession(sibling) !== keyOfSession(target))
+        continue
       found.push(...(await findLocks(cluster, { session: sessionOf(sibling) })))
     }
     return found
@@ -133,6 +139,13 @@ function siblingsOf(target: Target, all: readonly SessionReport[]): readonly Ses
   return all.filter((one) => sessionOf(one) !== sessionOf(target) && isSameProgram(one, target))
 }
 
+function describeSiblings(siblings: readonly SessionReport[]): readonly string[] {
+  const more = siblings.length - SIBLINGS_MAX
+  const rest =
+    more > 0 ? [`It has ${more} more sessions with locks. To end all, stop its process.`] : []
+  return [...siblings.slice(0, SIBLINGS_MAX).map(describeSibling), ...rest]
+}
+
 function describeSibling(sibling: SessionReport): string {
   const id = nameOfSession(sibling)
   const use = `locks held: ${sibling.held}, waited for: ${sibling.waiting}`
@@ -141,8 +154,8 @@ function describeSibling(sibling: SessionReport): string {
 
 function describeRemaining(siblings: readonly string[], orphans: readonly LockReport[]): string {
   const rest: string[] = []
-  if (siblings.length > 0)
-    rest.push(`the program keeps the locks and requests of ${siblings.join(', ')}`)
+  const named = siblings.length > SIBLINGS_MAX ? `${siblings.length} sessions` : siblings.join(', ')
+  if (siblings.length > 0) rest.push(`the program keeps the locks and requests of ${named}`)
   if (orphans.length > 0) rest.push(`its persistent locks stay as ${describeOrphans(orphans)}`)
   return rest.length === 0 ? 'and its locks are free' : `but ${rest.join(', and ')}`
 }

@@ -10,6 +10,15 @@ const masterRoutes = 'packages/lock-engine/src/master/routes.ts'
 /** Bugs in session failover, from the attach to the last reclaim. */
 export const movePlants: readonly Bug[] = [
   {
+    name: 'no-room-for-failovers',
+    file: 'packages/lock-engine/src/services/capacity.ts',
+    find: 'return size <= FEW_LOCKS || size <= Math.min(reserveEnd, this.#shortReserveEnd) - locks',
+    replace: 'return size === 0 || locks <= this.#locksMax',
+    note: 'the limit for new locks also refuses those that fail over',
+    schedule: 'full-nodes-fail',
+    programs: true,
+  },
+  {
     name: 'loop-bridges-a-gap',
     seed: 219,
     file: 'packages/session/src/route/failover.ts',

@@ -55,6 +55,8 @@ const WITH_OUTAGES = [
   'network-down',
   'node-dies-in-pause',
   'restarts-in-pause',
+  'call-in-failover',
+  'crash-loop',
 ]
 
 /** And these. */

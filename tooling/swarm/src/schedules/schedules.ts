@@ -27,6 +27,7 @@ import {
   estatesComeLate,
   estatesLag,
   estatesMove,
+  fullNodesFail,
   lateConversions,
   masterDiesUnheard,
   movesInFaults,
@@ -60,7 +61,7 @@ import { linkLags } from './recovery/link-lags.ts'
 import { longSteps, longStepsInFaults } from './recovery/long-steps.ts'
 import { rangesLoseMasters } from './recovery/ranges-lose-masters.ts'
 import { restartUnnoticed } from './recovery/restart-unnoticed.ts'
-import { fullNodesFail, shortMemory } from './recovery/short-memory.ts'
+import { shortMemory } from './recovery/short-memory.ts'
 import { skippedView } from './recovery/skipped-view.ts'
 import type { Schedule } from './script/schedule.ts'
 import { crashLoops } from './sessions/crash-loops.ts'

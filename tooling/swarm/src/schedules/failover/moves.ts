@@ -260,3 +260,22 @@ function whenDrained(stage: Stage, leader: WorldNode, action: (drained: WorldNod
     () => action(stage.node(drained() ?? '')),
   )
 }
+
+/** All nodes refuse new locks and sessions, and one of them dies or leaves. No lock may be lost. */
+export const fullNodesFail: Schedule = inRounds({
+  name: 'full-nodes-fail',
+  prepare: (options) => ({ ...oneNodeFails.prepare(options), locksMax: 8 }),
+  lengthInLeases: 8,
+  round(stage) {
+    const { promiseMs, random } = stage
+    const failing = random.pick(stage.others())
+    stage.after(5 * promiseMs, () => {
+      for (const node of stage.others(failing)) {
+        node.give({ kind: 'memory', isShort: true })
+        stage.atEnd(() => node.give({ kind: 'memory', isShort: false }))
+      }
+      if (random.chance(2, 3)) failing.crash()
+      else failing.give({ kind: 'leave' })
+    })
+  },
+})

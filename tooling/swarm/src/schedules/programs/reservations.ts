@@ -149,10 +149,9 @@ const withLaggard = inRounds({
   },
 })
 
-/** One node is rolled back to a release without reservations, and upgraded again (V6). */
+/** One node is rolled back to a release without reservations, and upgraded again. That voids all tickets (V6). */
 const inRollbacks = inRounds({
   name: 'tickets-in-rollbacks',
-  logsFaults: true,
   prepare: (options) => ({
     ...stagedOnStore(options, 3),
     reservations: 'may be lost',

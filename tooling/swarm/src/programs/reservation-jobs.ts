@@ -110,8 +110,8 @@ const markedRun: Job = async (context) => {
     if ((await isFree(context, `${name}/ran`, MARKED)) && checker.keepsReservations)
       throw new Violation('programs', `the marker of ${name} was lost`)
   }
-  // A simulated wall clock may step back to before 1970.
-  const options = { dueAt: 2 ** 40, atLeastMs: LONG_MS, leaveMark: true, signal: done.signal }
+  // A simulated wall clock begins in 1970, and may step back. `runOnce` must not take this for a time of the real `Date`.
+  const options = { dueAt: 2 ** 32, atLeastMs: LONG_MS, leaveMark: true, signal: done.signal }
   await runOnce(cluster.lockspace(MARKED), name, () => look().finally(() => done.abort()), options)
 }
 

@@ -40,7 +40,7 @@ export const cached: Job = async (context) => {
   const name = random.pick(NAMES)
   const key = `cached/${name}`
   const entry = await take(context, cluster.lockspace('cached'), key, {
-    mode: 'PR',
+    mode: random.pick(['PR', 'EX']),
     useValue: true,
   })
   const { lock } = entry

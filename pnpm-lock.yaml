@@ -872,12 +872,6 @@ importers:
         specifier: ^6.0.3
         version: 6.0.3
 
-  tooling/releases:
-    devDependencies:
-      typescript:
-        specifier: ^6.0.3
-        version: 6.0.3
-
   tooling/servers:
     dependencies:
       get-port:

@@ -19,7 +19,7 @@ const CONTENT = './node_modules/holdfast/tooling/publish/dist/holdfast'
 const isBetweenReleases = waitingChanges(CHECKOUT).length > 0
 
 beforeAll(async () => {
-  const script = isBetweenReleases ? 'tarballs "$PWD/all/npm"' : 'release "$PWD/all" --no-record'
+  const script = isBetweenReleases ? 'tarballs "$PWD/all/npm"' : 'release "$PWD/all"'
   await shell(`npx -y pnpm@12 --dir "$CHECKOUT" ${script}
     npm install --offline ./all/npm/holdfast.tgz`)
   await addProgramsOfRoot(consumer)

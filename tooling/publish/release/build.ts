@@ -1,7 +1,4 @@
-/**
- * `pnpm release [FOLDER] [--no-record]` builds all that a release consists of, and publishes nothing.
- * For a new version it also writes the record against which `tooling/releases` checks all later code.
- */
+/** `pnpm release [FOLDER]` builds all that a release consists of, and publishes nothing. */
 import { execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import * as fs from 'node:fs'
@@ -50,10 +47,7 @@ function writeChecksums(folder: string): readonly string[] {
   return [...files, 'SHA256SUMS']
 }
 
-const { values, positionals } = parseArgs({
-  options: { 'no-record': { type: 'boolean' } },
-  allowPositionals: true,
-})
+const { positionals } = parseArgs({ allowPositionals: true })
 const folder = resolve(process.env['INIT_CWD'] ?? '', positionals[0] ?? DEFAULT_FOLDER)
 const version = versionOf(CHECKOUT)
 if (waitingChanges(CHECKOUT).length > 0) {
@@ -68,9 +62,3 @@ const notBuilt = [...buildOtherParts(folder, version), ...buildStandalone(folder
 fs.copyFileSync(join(CHECKOUT, CHANGELOG), join(folder, 'CHANGELOG.md'))
 const files = writeChecksums(folder).map((file) => `  ${file}`)
 console.log([`Holdfast ${version} is in ${folder}:`, ...files, ...notBuilt].join('\n'))
-
-const record = `tooling/releases/records/${version}`
-if (values['no-record'] !== true && !fs.existsSync(join(CHECKOUT, record))) {
-  runScript('tooling/releases/src/main.ts', version)
-  console.log(`Commit the new record ${record}.`)
-}

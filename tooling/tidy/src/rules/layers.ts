@@ -97,7 +97,6 @@ export const layouts: Readonly<Record<string, Layers>> = {
     ['alerts'],
   ],
   'tooling/bench': [['measure'], ['peers'], ['sides'], ['rows']],
-  'tooling/releases/src': [['checkout'], ['names', 'declarations']],
   'tooling/tidy/src': [['read'], ['rules']],
 }
 

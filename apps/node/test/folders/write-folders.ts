@@ -2,7 +2,7 @@
  * Lets a release write the data folders that `old-folders.test.ts` opens. Run it once for each release, on Linux:
  *
  *     unshare --map-root-user --net --uts sh -c \
- *       'ip link set lo up && hostname host && node write-folders.ts BUILT_CHECKOUT NAME_OF_RELEASE'
+ *       'ip link set lo up && hostname host && node -C @holdfast/source write-folders.ts CHECKOUT COMMIT'
  *
  * The namespaces free the usual ports, and keep the name of the machine out of the folders.
  */
@@ -14,11 +14,11 @@ import { setTimeout as delay } from 'node:timers/promises'
 import type * as Client from '@holdfast/client'
 
 const [checkout = '', release = ''] = process.argv.slice(2)
-const main = resolve(checkout, 'apps/cli/dist/main.js')
-const { connect }: typeof Client = await import(resolve(checkout, 'packages/client/dist/index.js'))
+const main = resolve(checkout, 'apps/cli/src/main.ts')
+const { connect }: typeof Client = await import(resolve(checkout, 'packages/client/src/index.ts'))
 
 function holdfast(...words: string[]): ChildProcess {
-  return spawn(process.execPath, [main, ...words], { detached: true, stdio: 'ignore' })
+  return spawn(process.execPath, [...process.execArgv, main, ...words], { detached: true, stdio: 'ignore' })
 }
 
 function nodes(folder: string, names: readonly string[]): ChildProcess[] {

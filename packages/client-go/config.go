@@ -57,12 +57,11 @@ func (c Config) resolve() (_ Config, err error) {
 	if c.Name == "" && len(os.Args) > 0 {
 		c.Name = filepath.Base(os.Args[0])
 	}
-	if c.Token == "" {
-		c.Token, err = tokenIn("HOLDFAST_ACCESS_TOKEN")
-	}
-	// A child reads this one by itself. One of 0.2.0 does not know the other.
-	if c.Token == "" && err == nil && c.socket() != "" {
-		c.Token, err = tokenIn("HOLDFAST_CLIENT_TOKEN")
+	// A child agent inherits the variables.
+	for _, variable := range []string{"HOLDFAST_ACCESS_TOKEN", "HOLDFAST_CLIENT_TOKEN"} {
+		if c.Token == "" && err == nil && c.socket() != "" {
+			c.Token, err = tokenIn(variable)
+		}
 	}
 	return c, err
 }

@@ -80,7 +80,7 @@ func TestARequestPollsWhileTheAgentIsFull(t *testing.T) {
 	s := newScript(t, Config{})
 	ask(background, s.client, "a", nil)
 	s.accept()
-	s.say(`"kind":"hello","version":1,"callsMax":2`)
+	s.say(`"kind":"hello","version":1,"revision":3,"callsMax":2`)
 	first := s.expect("request")
 	ask(background, s.client, "a", nil)
 	second := s.expect("request")

@@ -24,7 +24,6 @@ type connection struct {
 
 	greeted  chan struct{} // closed by the agent's hello, or by the end before it
 	refusal  error         // why no hello came
-	revision int
 	callsMax int
 
 	isActive     atomic.Bool // there are locks or calls
@@ -143,11 +142,23 @@ func (c *connection) handle(line string) {
 	}
 }
 
+func olderAgent(revision int) string {
+	release := "0.2.0"
+	if revision == 2 {
+		release = "0.3.0"
+	}
+	return "the agent runs Holdfast " + release + ", which is too old: upgrade all nodes, programs and agents to 0.4.0 first"
+}
+
 var handlers = map[string]func(*connection, *reply){
 	"pong":   (*connection).onPong,
 	"closed": func(c *connection, r *reply) { c.end(&LostError{r.Reason, r.Detail}) },
 	"hello": func(c *connection, r *reply) {
-		if c.revision = r.Revision; r.CallsMax > 0 {
+		if r.Revision < 3 {
+			c.end(&LostError{"refused", olderAgent(r.Revision)})
+			return
+		}
+		if r.CallsMax > 0 {
 			c.callsMax = r.CallsMax
 		}
 		c.greet(nil)

@@ -86,8 +86,8 @@ func locksOf(ctx context.Context) []*Lock {
 	return locks
 }
 
-// onlyInWork hides the locks of a context that no [Work] was given. Programs for
-// 0.2.0 give a lock's context to goroutines for which the holder does not wait.
+// onlyInWork hides the locks of a context that no [Work] was given. A lock's own
+// context may have gone to a goroutine for which the holder does not wait.
 func onlyInWork(ctx context.Context) context.Context {
 	if ctx.Value(locksKey{}) == nil || ctx.Value(workKey{}) != nil {
 		return ctx
@@ -100,11 +100,11 @@ func onlyInWork(ctx context.Context) context.Context {
 func (l *Lock) holds(ctx context.Context) (holds string, inferred bool) {
 	var numbers []string
 	for _, outer := range locksOf(ctx) {
-		if outer != l && outer.conn == l.conn && l.conn.revision >= 2 && len(numbers) < holdsMax {
+		if outer != l && outer.conn == l.conn && len(numbers) < holdsMax {
 			numbers = append(numbers, strconv.FormatInt(outer.id, 10))
 		}
 	}
-	return strings.Join(numbers, ","), len(numbers) > 0 && l.conn.revision >= 3
+	return strings.Join(numbers, ","), len(numbers) > 0
 }
 
 // A fixedDone has a Done that takes no mutex. A context calls that of its

@@ -32,7 +32,6 @@ type message struct {
 	Notify     bool    `json:"notify,omitempty"`
 	Alone      bool    `json:"alone,omitempty"`
 
-	// These need revision 2.
 	Holds       string  `json:"holds,omitempty"`
 	Slots       *int    `json:"slots,omitempty"`
 	Weight      *int    `json:"weight,omitempty"`
@@ -45,7 +44,6 @@ type message struct {
 	ReturnEarly bool    `json:"returnEarly,omitempty"`
 	Done        bool    `json:"done,omitempty"`
 
-	// This needs revision 3.
 	Inferred bool `json:"inferred,omitempty"`
 }
 

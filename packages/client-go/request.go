@@ -13,9 +13,6 @@ var errCrowded = errors.New("crowded")
 // acquire makes a call that ends with a lock.
 func (c *Client) acquire(ctx context.Context, name string, m message) (lock *Lock, err error) {
 	err = c.retry(ctx, func(conn *connection) (err error) {
-		if err := conn.supports(m.Kind); err != nil {
-			return err
-		}
 		for failures := 0; ; failures++ {
 			if lock, err = conn.request(ctx, name, m); err != errCrowded {
 				return err
@@ -31,22 +28,10 @@ func (c *Client) acquire(ctx context.Context, name string, m message) (lock *Loc
 // query makes a call that ends with an answer.
 func (c *Client) query(ctx context.Context, m message) (answer *reply, err error) {
 	err = c.retry(ctx, func(conn *connection) (err error) {
-		if err = conn.supports(m.Kind); err == nil {
-			answer, err = conn.query(ctx, m)
-		}
+		answer, err = conn.query(ctx, m)
 		return err
 	})
 	return answer, err
-}
-
-func (c *connection) supports(kind string) error {
-	if kind == "in-use" && c.revision < 3 {
-		return fmt.Errorf("%w: this call needs an agent newer than 0.3.0", ErrRefused)
-	}
-	if kind == "request" || c.revision >= 2 {
-		return nil
-	}
-	return fmt.Errorf("%w: this call needs an agent newer than 0.2.0", ErrRefused)
 }
 
 func (c *connection) request(ctx context.Context, name string, m message) (*Lock, error) {

@@ -35,7 +35,7 @@ describe('under strace', () => {
     const trace = join(state, 'trace')
     // Without a proof of death, the second node would wait for ten minutes.
     const flags = words(`node --host 0.0.0.0 --data-dir ${state}/n1 --socket-path ${state}/sock
-      --store sqlite:${state}/store.db --outage-ms 600000 --alone-ms 600000`)
+      --store sqlite:${state}/store.db --outage-ms 600000 --single-node-outage-ms 600000`)
     const holdfast = [
       process.execPath,
       '--conditions=@holdfast/source',

@@ -44,7 +44,7 @@ test.each([
   [[{ name: 'HOLDFAST_LEAVE_MS', value: '7s' }], '7s'],
 ])('with the extraEnv %j, a pod has one time limit for its shutdown', async (extraEnv, value) => {
   const [{ env }] = (await render({ extraEnv })).StatefulSet.spec.template.spec.containers
-  expect(env.filter(({ name }) => name === 'HOLDFAST_LEAVE_MS')).toMatchObject([{ value }])
+  expect(env.filter(({ name }) => /LEAVE|SHUTDOWN/.test(name))).toMatchObject([{ value }])
 })
 
 test('OpenShift may choose all ids', async () => {

@@ -3,5 +3,4 @@
  * `@holdfast/node` do the work.
  */
 
-export { createProgram } from './deprecated.ts'
-export type { ProgramOptions } from './program.ts'
+export { createProgram, type ProgramOptions } from './program.ts'

@@ -14,7 +14,6 @@ import { addUserCommands } from './commands/users/user-commands.ts'
 import { addCompletion } from './completion.ts'
 import { groupCommands, helpLayout } from './help.ts'
 import { EXIT, ExitError, exitCodeHelp } from './io/exit-code.ts'
-import { addOldNames } from './io/old-names.ts'
 import { safeOutput } from './io/terminal.ts'
 import { printExitError, warnOn } from './io/warning.ts'
 import { wholeNumber } from './io/whole-number.ts'
@@ -27,8 +26,6 @@ export interface ProgramOptions {
   readonly onExitCode: (code: number) => void
   /** The name of the command that will run, such as `status`. With it, most commands start sooner. Default: not known. */
   readonly chosen?: string | undefined
-  /** @deprecated The command sees `--json` by itself. With this option, `createProgram` returns no promise, and `true` hides the parser's errors. */
-  readonly json?: boolean
 }
 
 /** The commands that need the flags of `holdfast node`. Those flags come with their schemas, which take long to load. */
@@ -62,7 +59,7 @@ export async function runProgram(typed: readonly string[], command: string): Pro
 }
 
 /** All commands. `node` still lacks its flags. */
-export function buildProgram({ command, onExitCode, json }: ProgramOptions): {
+function buildProgram({ command, onExitCode }: ProgramOptions): {
   program: Command
   node: Command
 } {
@@ -76,7 +73,7 @@ export function buildProgram({ command, onExitCode, json }: ProgramOptions): {
   // `runProgram` reports errors to programs as objects.
   program.configureOutput({
     outputError: (text, write) => {
-      if (json !== true && !wantsJson(program)) write(safeOutput(withoutValue(text)))
+      if (!wantsJson(program)) write(safeOutput(withoutValue(text)))
     },
   })
   addRun(program, onExitCode)
@@ -92,7 +89,6 @@ export function buildProgram({ command, onExitCode, json }: ProgramOptions): {
   addDemo(program, command, onExitCode)
   addCertify(program, onExitCode)
   addCompletion(program)
-  program.commands.forEach(addOldNames)
   groupCommands(program)
   return { program, node }
 }
@@ -202,13 +198,14 @@ function addNode(program: Command, onExitCode: OnExitCode): Command {
     })
 }
 
-export function addFlags(
+function addFlags(
   command: Command,
-  { settingFlags }: typeof import('@holdfast/node/internal/settings'),
+  { settingFlags, removedFlags }: typeof import('@holdfast/node/internal/settings'),
 ): void {
-  for (const { flag, about, isSwitch, isHidden = false } of settingFlags) {
-    command.addOption(new Option(isSwitch ? flag : `${flag} <value>`, about).hideHelp(isHidden))
-  }
+  for (const { flag, about, isSwitch } of settingFlags)
+    command.option(isSwitch ? flag : `${flag} <value>`, about)
+  // The node refuses these, and names their successors.
+  for (const flag of removedFlags) command.addOption(new Option(`${flag} [value]`).hideHelp())
 }
 
 function addForceNewCluster(program: Command, onExitCode: OnExitCode): void {

@@ -34,7 +34,6 @@ export {
   textOfName,
   type ValueBlock,
 } from '@holdfast/session'
-export type { ValueCopy } from './base/deprecated.ts'
 export {
   CallRefusedError,
   type ConnectAttempt,
@@ -56,15 +55,12 @@ export {
   SessionClosedError,
   ValueFormatError,
 } from './base/errors.ts'
+export type { SessionClock } from './base/guarded-clock.ts'
 export type { Name, RangeLike, ResourceAddress } from './base/name.ts'
 export { type CloseOptions, type Cluster, createCluster } from './cluster/cluster.ts'
 export { connect, createClient } from './cluster/connect.ts'
 export type { ClientOptions, ConnectOptions } from './cluster/connect-options.ts'
 export type { LockQuery, LockQueryFilter } from './cluster/lock-list.ts'
-// Only for programs of earlier releases.
-export {
-  /** @deprecated Internal to Holdfast. */ readAddresses,
-} from './connection/addresses.ts'
 export { createPortOpener } from './connection/dial.ts'
 export type { Seeker } from './connection/dial-order.ts'
 export {
@@ -108,4 +104,3 @@ export {
   type RawSessionOptions,
 } from './session/raw-session.ts'
 export { asRunningWork } from './session/running-tasks.ts'
-export type { SessionClock } from './session/session-driver.ts'

@@ -87,7 +87,6 @@ export class Peer {
     channel.receive({
       onFrame: (frame) => this.#onFrame(channel, frame),
       onWritable: () => this.#onWritable(channel),
-      onDrain: () => this.#onWritable(channel),
       onClose: (reason) => this.#onClose(channel, reason),
     })
     onUp(channel.remote)

@@ -1,6 +1,5 @@
 /** The lock tables of one node, as a pure state machine. */
 export type { SearchLimits } from './deadlock/search-limits.ts'
-export type { PlainCall } from './deprecated.ts'
 export { createLockEngine, type LockEngineOptions } from './engine/engine.ts'
 export type { EngineInput, EngineOutput, LockEngine, Portion, Rest } from './engine/lock-engine.ts'
 export {
@@ -15,16 +14,6 @@ export {
 export { isSavedValue } from './engine/saved/values.ts'
 export type { Census, SpaceCensus } from './inspect/census.ts'
 export type { EngineLockReport, HeldReport } from './inspect/reports.ts'
-// Only for programs of earlier releases.
-export {
-  /** @deprecated Internal to Holdfast. */ counterMax,
-  /** @deprecated Internal to Holdfast. */ flagsMax,
-  /** @deprecated Internal to Holdfast. */ isKey,
-  /** @deprecated Internal to Holdfast. */ keyLengthMax,
-  /** @deprecated Internal to Holdfast. */ showKey,
-  /** @deprecated Internal to Holdfast. */ type ValueMove,
-  /** @deprecated Internal to Holdfast. */ valueMove,
-} from './internal.ts'
 export { defaultLimits, type EngineLimits, nameBytesMax, valueBytesMax } from './model/limits.ts'
 export {
   canWrite,
@@ -34,7 +23,7 @@ export {
   lockModes,
 } from './model/lock-mode.ts'
 export type { EngineCall, LockCall } from './model/messages.ts'
-export type { EngineMember, GivenView as EngineView } from './model/view.ts'
+export type { EngineMember, EngineView } from './model/view.ts'
 export { isLockMessage, type LockMessage } from './protocol/lock-messages.ts'
 export { isTransferRecord, type Transfer, type TransferRecord } from './protocol/transfer.ts'
 export type { MasteryTuning } from './remastering/activity.ts'

@@ -1,18 +1,5 @@
 /** The calls and events of the engine, without the engine. */
 export type {
-  LossReason,
-  MemberReport,
-  NodeStatus,
-  PlainCall,
-  SessionCall,
-  SessionEvent,
-  ValueCopy,
-} from './deprecated.ts'
-// Only for programs of earlier releases.
-export {
-  /** @deprecated Internal to Holdfast. */ refusalOf,
-} from './internal.ts'
-export type {
   EngineCall,
   GrantTerms,
   LockCall,

@@ -7,16 +7,6 @@
  * may do.
  */
 export { type FoundAnewOptions, type FoundedAnew, foundAnew } from './by-voters/found-anew.ts'
-// Kept for backward compatibility.
-export {
-  /** @deprecated Internal to Holdfast. */ type Electorate,
-  /** @deprecated Internal to Holdfast. */ formatRefusal,
-  /** @deprecated Internal to Holdfast. */ isNewcomer,
-  /** @deprecated Internal to Holdfast. */ isQuorum,
-  /** @deprecated Internal to Holdfast. */ nameTiming,
-  /** @deprecated Internal to Holdfast. */ sharedRecordRefusal,
-  /** @deprecated Internal to Holdfast. */ TIMINGS,
-} from './internal.ts'
 export { createMembership, type Membership } from './membership.ts'
 export type {
   AttachedItem,

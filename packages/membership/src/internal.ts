@@ -21,4 +21,3 @@ export type { Call, Calls, Directory, Host, Steps, StoredText } from './register
 export { RegisterCore } from './register/register.ts'
 export { StoredJournal } from './register/stored-journal.ts'
 export { waitOutMs } from './rules/agreed-timing.ts'
-export { hasMemberBeforeTables } from './rules/protocol.ts'

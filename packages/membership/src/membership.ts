@@ -26,7 +26,6 @@ import { invariant } from '@holdfast/primitives/internal'
 import { startByStore } from './by-store/by-store.ts'
 import { startByVoters } from './by-voters/start.ts'
 import type { AttachmentPort } from './model/attachment.ts'
-import { type DeprecatedMembership, withSettled } from './model/deprecated.ts'
 import { initialTiming } from './model/given-timing.ts'
 import type { MembershipInput } from './model/inputs.ts'
 import type { MembershipOptions } from './model/options.ts'
@@ -54,15 +53,13 @@ import { compareProtocol } from './rules/protocol.ts'
 import { explainQuorum, type QuorumReport } from './rules/quorum-report.ts'
 import { onReceived } from './rules/receive.ts'
 import { epochOf, isSelfMember, isWitness, type State } from './rules/state.ts'
-import { describeStatus, type MembershipStatus, statusOf } from './rules/status.ts'
+import { type MembershipStatus, statusOf } from './rules/status.ts'
 
 /**
  * The membership state machine of one process: determines which nodes are in the cluster, and whether this
  * one may act.
  */
-export interface Membership
-  extends Machine<MembershipInput, MembershipOutput>,
-    DeprecatedMembership {
+export interface Membership extends Machine<MembershipInput, MembershipOutput> {
   /** The installed view; `undefined` while this process is neither a member nor a witness. */
   readonly view: View | undefined
   /** The newest epoch known to be active. */
@@ -121,7 +118,7 @@ class MembershipMachine implements Membership {
     const started = this.#state
     if (started === undefined) return undefined
     const { view } = started.memory
-    return view && (isSelfMember(started) || isWitness(started)) ? withSettled(view) : undefined
+    return view && (isSelfMember(started) || isWitness(started)) ? view : undefined
   }
 
   get activeEpoch(): Epoch {
@@ -163,10 +160,6 @@ class MembershipMachine implements Membership {
 
   attachment(): AttachmentPort | undefined {
     return this.#state?.agreement.attachment?.(this.#state)
-  }
-
-  describe(now: Instant): string {
-    return describeStatus(this.status(now), this.leaseRemaining(now))
   }
 }
 

@@ -19,7 +19,6 @@ export {
   isVariantOf,
 } from './check.ts'
 export { type Draft, defined } from './defined.ts'
-export type { Unchecked } from './deprecated.ts'
 export { visible, visibleJson } from './escape-text.ts'
 export { Fifo } from './fifo.ts'
 export { Inbox, type InboxLimits } from './inbox.ts'
@@ -28,12 +27,12 @@ export { nearestName } from './nearest-name.ts'
 export { isIncarnation, isNodeName } from './node-id.ts'
 export { checkNodeVersion } from './node-version.ts'
 export { NumberMap } from './number-map.ts'
+export { olderPeer } from './older-peer.ts'
 export { option } from './option-checks.ts'
 export { PlainError } from './plain-error.ts'
 export { type OptionNames, optionNames, optionNamesOf, plainOptions } from './plain-options.ts'
 export { Queue, type Queued } from './queue.ts'
 export { isError, isUint8Array, messageOf } from './realms.ts'
-export { isSameSecret } from './same-secret.ts'
 export { Schedule } from './schedule.ts'
 export {
   hasShape,

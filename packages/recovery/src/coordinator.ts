@@ -39,7 +39,6 @@
 
 import type { Epoch, Instant, Machine, NodeId } from '@holdfast/primitives'
 import { invariant, unreachable } from '@holdfast/primitives/internal'
-import { inSteps, type Tables } from './deprecated.ts'
 import type { RecoveryMessage } from './messages.ts'
 import { decodeRecoveryMessage, transferRecordsMax } from './messages.ts'
 import type { LockTables, RecoveryView, TableTransfer } from './tables.ts'
@@ -91,7 +90,7 @@ interface Round {
 
 /** The parts that every step uses. */
 interface Context {
-  readonly tables: Tables
+  readonly tables: LockTables
   readonly emit: (output: RecoveryOutput) => void
   /** The time of the current input. */
   now: Instant
@@ -106,7 +105,7 @@ export function createRecovery(tables: LockTables): Recovery {
   let script: Script | undefined
   let outputs: RecoveryOutput[] = []
   const context: Context = {
-    tables: inSteps(tables),
+    tables,
     emit: (output) => void outputs.push(output),
     now: 0,
   }
@@ -246,7 +245,7 @@ function* onReceived(round: Round, from: NodeId, received: unknown, context: Con
 function* tryOpen(round: Round, context: Context): Script {
   if (round.open) return
   if (!hasAllTransfers(round)) return // R1
-  context.tables.transfersDone()
+  context.tables.transfersDone?.()
   if (!round.active) return // R2
   yield* context.tables.open(context.now) ?? []
   round.open = true

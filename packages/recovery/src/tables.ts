@@ -1,6 +1,5 @@
 /** The interface through which recovery rebuilds a node's lock tables after a view change. */
 import type { Epoch, Instant, NodeId, NodeName } from '@holdfast/primitives'
-import type { Unchecked } from '@holdfast/primitives/internal'
 
 /**
  * The part of a view that recovery needs.
@@ -10,10 +9,8 @@ export interface RecoveryView {
   readonly epoch: Epoch
   /** The bootstrap timestamp: higher in a cluster that was bootstrapped later. Only the tables use it. */
   readonly founded?: number
-  /** The newest epoch that was known to be active when this view was proposed. Always give it. */
-  readonly lastActive?: Unchecked<Epoch>
-  /** @deprecated Use `lastActive`. Recovery takes either name, and gives the tables both. */
-  readonly settled?: Unchecked<Epoch>
+  /** The newest epoch that was known to be active when this view was proposed. */
+  readonly lastActive: Epoch
   readonly self: NodeId
   readonly members: readonly RecoveryMember[]
   /** Opaque strings from higher layers, agreed along with the view. Only the tables use them. */
@@ -65,24 +62,24 @@ export type Rest = Iterable<void, void, Instant> | undefined
  */
 export interface LockTables {
   /** Installs the view: stops the resources that the change touches, and no others. Sends nothing. */
-  install(view: RecoveryView, now: Instant): Unchecked<Rest>
+  install(view: RecoveryView, now: Instant): Rest
   /**
    * The records that other nodes, or this one, need in the installed view. The caller fetches one chunk per
    * turn until `isOver`, so tables can send millions of names. Records of calls and locks that `resume` may
    * resend come first: see `hasMoreLocks`.
    */
-  transfers(): Unchecked<Portion>
+  transfers(): Portion
   /** Resends pending calls, each to the node now responsible for it. */
-  resume(): Unchecked<Rest>
+  resume(): Rest
   /** Takes one record, once. The record may be from an older view (R5). */
   accept(from: NodeId, record: unknown): void
   /** Every member has sent its transfers for the installed view. May come more than once. */
   transfersDone?(): void
   /** The view is active: frees the locks of lost members on resources that did not move. */
-  activate(now: Instant): Unchecked<Rest>
+  activate(now: Instant): Rest
   /**
    * The view is active and every member has sent its transfers: opens the resources that this node took
    * over.
    */
-  open(now: Instant): Unchecked<Rest>
+  open(now: Instant): Rest
 }

@@ -4,7 +4,6 @@
  * own. The subpath `wire` encodes calls and events for a connection.
  */
 
-export type { BackupState, FormerSession, Trusted } from './contract/deprecated-members.ts'
 export type { SessionInput, SessionOutput } from './contract/inputs-outputs.ts'
 export type { PlainRequest, SessionPort, SessionPortEvents } from './contract/port.ts'
 export type {
@@ -17,29 +16,6 @@ export type {
   RecoveryEvent,
   StandInNews,
 } from './contract/session-types.ts'
-// Only for programs of earlier releases.
-export {
-  /** @deprecated Internal to Holdfast. */ type AnswerKinds,
-  /** @deprecated Internal to Holdfast. */ type AnswerTo,
-  /** @deprecated Internal to Holdfast. */ callFault,
-  /** @deprecated Internal to Holdfast. */ clientLimits,
-  /** @deprecated Internal to Holdfast. */ createLastingSession,
-  /** @deprecated Internal to Holdfast. */ isClientLimits,
-  /** @deprecated Internal to Holdfast. */ isForStandIn,
-  /** @deprecated Internal to Holdfast. */ KeptUses,
-  /** @deprecated Internal to Holdfast. */ type LastingInput,
-  /** @deprecated Internal to Holdfast. */ type LastingOutput,
-  /** @deprecated Internal to Holdfast. */ type LastingSession,
-  /** @deprecated Internal to Holdfast. */ offerIn,
-  /** @deprecated Internal to Holdfast. */ REVOKED_MAX,
-  /** @deprecated Internal to Holdfast. */ refusalOf,
-  /** @deprecated Internal to Holdfast. */ STAND_IN_CALL,
-  /** @deprecated Internal to Holdfast. */ StandIn,
-  /** @deprecated Internal to Holdfast. */ type StandInLimits,
-  /** @deprecated Internal to Holdfast. */ textOfOffer as ticketOf,
-  /** @deprecated Internal to Holdfast. */ visible,
-  /** @deprecated Internal to Holdfast. */ wordsOfProgram,
-} from './internal.ts'
 export type { SessionMachine, SessionMachineOptions } from './machine/machine-interface.ts'
 export { createSessionMachine } from './machine/session-machine.ts'
 export type { EndReason, LockEnd, SessionEnd } from './model/end-reasons.ts'

@@ -20,10 +20,8 @@ import {
 import { isSessionCall } from './checks/check-call.ts'
 import { isSessionEvent } from './checks/check-event.ts'
 import { fragmentsOf, listOf, Reassembler } from './frames/fragments.ts'
-import { hotCalls } from './frames/hot-calls.ts'
-import { hotEvents } from './frames/hot-events.ts'
 import { hotCallsWithOptions } from './frames/hot-options.ts'
-import { hotCallsWithRanges, hotEventsWithRanges } from './frames/hot-ranges.ts'
+import { hotEventsWithRanges } from './frames/hot-ranges.ts'
 import type { PeerVersion } from './frames/wire-version.ts'
 import type { SessionCall, SessionEvent } from './model/messages.ts'
 
@@ -57,7 +55,7 @@ export interface WireReader<Item> {
 export interface WireOptions {
   /** The largest frame that the channel carries, in bytes. */
   readonly frameBytesMax: number
-  /** Adapts the items to the other end. Default: they go as they are, in the forms of version 1. */
+  /** Exchanges protocol versions with the other end. Default: the items go as they are. */
   readonly peer?: PeerVersion
 }
 
@@ -68,23 +66,12 @@ export interface WireOptions {
 const codec = createCodec({
   limits: { frameBytesMax: Number.MAX_SAFE_INTEGER, stringBytesMax: 3 * REASON_MAX },
 })
-const callCodecs: Codecs<SessionCall> = {
-  1: createItemCodec({ codec, forms: hotCalls, isItem: isSessionCall }),
-  2: createItemCodec({ codec, forms: hotCallsWithRanges, isItem: isSessionCall }),
-  3: createItemCodec({ codec, forms: hotCallsWithOptions, isItem: isSessionCall }),
-}
-const eventCodecs: Codecs<SessionEvent> = {
-  1: createItemCodec({ codec, forms: hotEvents, isItem: isSessionEvent }),
-  2: createItemCodec({ codec, forms: hotEventsWithRanges, isItem: isSessionEvent }),
-  3: createItemCodec({ codec, forms: hotEventsWithRanges, isItem: isSessionEvent }),
-}
-
-/** With the fixed forms of each version. */
-type Codecs<Item> = Readonly<Record<PeerVersion['version'], ItemCodec<Item>>>
+const callCodec = createItemCodec({ codec, forms: hotCallsWithOptions, isItem: isSessionCall })
+const eventCodec = createItemCodec({ codec, forms: hotEventsWithRanges, isItem: isSessionEvent })
 
 /** Writes the frames of a client. */
 export function createCallWriter(options: WireOptions): WireWriter<SessionCall> {
-  return createWriter(options, callCodecs, (call) => {
+  return createWriter(options, callCodec, (call) => {
     const adapted = options.peer?.callFor(call) ?? call
     return adapted === call ? undefined : [adapted]
   })
@@ -94,16 +81,17 @@ export function createCallWriter(options: WireOptions): WireWriter<SessionCall> 
 export function createEventWriter(options: WireOptions): WireWriter<SessionEvent> {
   const lengthMax = options.frameBytesMax - AROUND_ITEM_MAX
   const fits = (event: SessionEvent): boolean => codec.encode(event).length <= lengthMax
-  return createWriter(options, eventCodecs, (event) => {
-    const short = bounded(options.peer?.eventFor(event) ?? event)
+  const writer = createWriter(options, eventCodec, (event) => {
+    const short = bounded(event)
     const isWhole = short === event && event.kind !== 'report' && listOf(event) === undefined
     return isWhole ? undefined : fragmentsOf(short, fits)
   })
+  return { encode: (events) => writer.encode(options.peer?.eventsFor(events) ?? events) }
 }
 
 /** Reads the frames of a client. */
 export function createCallReader(options: WireOptions): WireReader<SessionCall> {
-  return createReader(options, callCodecs[3], (call, isPiece) => {
+  return createReader(options, callCodec, (call, isPiece) => {
     options.peer?.heardCall(call)
     if (isPiece) from.refuse('shape-refused')
     return call
@@ -113,7 +101,7 @@ export function createCallReader(options: WireOptions): WireReader<SessionCall> 
 /** Reads the frames of a node. */
 export function createEventReader(options: WireOptions): WireReader<SessionEvent> {
   const reassembler = new Reassembler()
-  return createReader(options, eventCodecs[3], (event, isPiece) => {
+  return createReader(options, eventCodec, (event, isPiece) => {
     options.peer?.heardEvent(event)
     const whole = isPiece ? undefined : reassembler.end(event)
     if (isPiece ? !reassembler.add(event) : whole === undefined) from.refuse('shape-refused')
@@ -130,10 +118,10 @@ function bounded(event: SessionEvent): SessionEvent {
   return event
 }
 
-/** `cut` returns the pieces that replace an item, because it is too long for a frame or too new for the other end. */
+/** `cut` returns the pieces that replace an item, or the changed item. */
 function createWriter<Item>(
-  { frameBytesMax, peer }: WireOptions,
-  codecs: Codecs<Item>,
+  { frameBytesMax }: WireOptions,
+  items: ItemCodec<Item>,
   cut: (item: Item) => readonly Item[] | undefined,
 ): WireWriter<Item> {
   let next = 1
@@ -141,7 +129,7 @@ function createWriter<Item>(
     frameBytesMax,
     itemsMax: ITEMS_MAX,
     begin: (to) => to.uint(next),
-    write: (to, item, isPiece) => codecs[peer?.version ?? 1].write(to, item, isPiece),
+    write: (to, item, isPiece) => items.write(to, item, isPiece),
   }
   return {
     encode(all) {

@@ -6,7 +6,6 @@
  * or an exit. An {@link Observer} checks the run. The simulator does not measure performance. It has no
  * threads, so even simultaneous actions are totally ordered.
  */
-export type { DiskCounts, NetworkCounts } from './deprecated.ts'
 export type { Latency } from './latency.ts'
 export { drawExponential, drawLatency, drawWithin } from './latency.ts'
 export type { Observer } from './observer.ts'

@@ -159,7 +159,6 @@ class Node<Input, Output, Packet, Subject extends Machine<Input, Output>>
 
   arrive(incarnation: Incarnation, from: Sender, packet: Packet): void {
     if (this.incarnation !== incarnation) return
-    this.#context.network.delivered()
     for (const input of this.#context.program.received(from, packet, this.name)) this.give(input)
   }
 

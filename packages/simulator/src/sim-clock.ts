@@ -1,12 +1,11 @@
 import type { Instant, Millis } from '@holdfast/primitives'
 import { invariant } from '@holdfast/primitives/internal'
-import type { DeprecatedClock } from './deprecated.ts'
 
 /**
  * The monotonic clock of one host: `offset + rate * virtual time`. Hosts differ in both values, which exposes
  * code that uses another host's timestamp.
  */
-export interface SimClock extends DeprecatedClock {
+export interface SimClock {
   /** What this clock shows at that virtual time. */
   local(virtual: Instant): Instant
   /** The virtual time at which this clock shows `local`. */
@@ -21,7 +20,6 @@ export function createSimClock(options: { rate: number; offsetMs: Millis }): Sim
   const { rate } = options
   let offset = options.offsetMs
   return {
-    rate,
     local: (virtual) => offset + rate * virtual,
     virtual: (local) => (local - offset) / rate,
     stoodStill(length) {

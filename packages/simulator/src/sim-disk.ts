@@ -1,6 +1,5 @@
 /** A simulated disk that holds one record, with write latency, failures and writes lost in a crash. */
 import type { Instant, Millis, Random } from '@holdfast/primitives'
-import type { DeprecatedDisk } from './deprecated.ts'
 import { drawLatency, type Latency } from './latency.ts'
 
 /** The latency and failure rate of a disk. */
@@ -15,7 +14,7 @@ export interface DiskBehaviour {
  * The record of one node. A write replaces the whole record at once. (A torn record has a wrong checksum and
  * counts as missing.) When the process dies, each unfinished write reaches the disk or is lost.
  */
-export interface SimDisk extends DeprecatedDisk {
+export interface SimDisk {
   /**
    * The record that the next start of the process reads. `undefined` on an empty, lost or torn disk. A test may
    * replace it.
@@ -46,7 +45,6 @@ export const defaultDisk: DiskBehaviour = {
 }
 
 export function createDisk(random: Random): DiskPort {
-  const counts = { writes: 0, failures: 0, lostAtCrash: 0 }
   let inFlight: DiskWrite[] = []
   let behaviour = defaultDisk
   let record: unknown
@@ -59,10 +57,6 @@ export function createDisk(random: Random): DiskPort {
     set record(next: unknown) {
       record = next
     },
-    counts,
-    lose() {
-      record = undefined
-    },
     setBehaviour(next) {
       behaviour = next
     },
@@ -71,7 +65,6 @@ export function createDisk(random: Random): DiskPort {
       const ok = !random.chance(behaviour.failurePerMille, 1_000)
       // A disk writes one record after the other, as a journal does.
       busyUntil = Math.max(busyUntil, now) + length
-      counts.writes += 1
       inFlight.push(write)
       return { at: busyUntil, ok }
     },
@@ -79,13 +72,11 @@ export function createDisk(random: Random): DiskPort {
       if (!inFlight.includes(write)) return false
       inFlight = inFlight.filter((other) => other !== write)
       if (ok) record = write.record
-      else counts.failures += 1
       return true
     },
     cut() {
       for (const write of inFlight) {
         if (random.chance(1, 2)) record = write.record
-        else counts.lostAtCrash += 1
       }
       inFlight = []
       busyUntil = 0

@@ -1,6 +1,5 @@
 /** A simulated network that delays, drops, duplicates and reorders packets. */
 import type { Instant, Millis, NodeName, Random } from '@holdfast/primitives'
-import type { DeprecatedNetwork } from './deprecated.ts'
 import { drawLatency, type Latency } from './latency.ts'
 import type { Flight, Rule, Verdict } from './rule.ts'
 
@@ -16,7 +15,7 @@ export interface Path {
 }
 
 /** The network between the nodes of a simulation. */
-export interface SimNetwork<Packet> extends DeprecatedNetwork {
+export interface SimNetwork<Packet> {
   /** Appends a rule to the existing ones. Returns a function that removes it. */
   install(rule: Rule<Packet>): () => void
   /** Sets the path of one direction. Other directions use the default path. */
@@ -28,8 +27,6 @@ export interface SimNetwork<Packet> extends DeprecatedNetwork {
 export interface Router<Packet> extends SimNetwork<Packet> {
   /** The arrival times of a packet; empty when it is lost. */
   route(flight: Flight<Packet>): readonly Instant[]
-  /** Counts a packet that has arrived. */
-  delivered(): void
 }
 
 /** A path that takes 0.2 to 1 ms, loses nothing, and may change the order. */
@@ -44,7 +41,6 @@ export function createNetwork<Packet>(random: Random): Router<Packet> {
   const rules = new Set<{ readonly rule: Rule<Packet> }>()
   const paths = new Map<string, Path>()
   const lastArrivals = new Map<string, Instant>()
-  const counts = { sent: 0, dropped: 0, repeated: 0, delivered: 0 }
   let fallback = defaultPath
 
   const decide = (flight: Flight<Packet>): Verdict => {
@@ -78,17 +74,10 @@ export function createNetwork<Packet>(random: Random): Router<Packet> {
     setDefaultPath(path) {
       fallback = path
     },
-    counts,
-    delivered() {
-      counts.delivered += 1
-    },
     route(flight) {
       const key = `${flight.from}>${flight.to}`
       const path = paths.get(key) ?? fallback
       const arrivals = delaysOf(decide(flight), path).map((delay) => flight.sentAt + delay)
-      counts.sent += 1
-      if (arrivals.length === 0) counts.dropped += 1
-      if (arrivals.length > 1) counts.repeated += 1
       return path.ordered ? arrivals.map((arrival) => inOrder(key, arrival)) : arrivals
     },
   }

@@ -11,8 +11,3 @@ import { tcpProtocol } from './internal.ts'
 export function tcpTransport(options: SocketTransportOptions): RenewableTransport {
   return socketTransport(options, [tcpProtocol])
 }
-
-// Only for programs of earlier releases.
-export {
-  /** @deprecated Internal to Holdfast. */ tcpProtocol,
-} from './internal.ts'

@@ -17,8 +17,7 @@ import { FrameReader, framed } from './frames.ts'
 import { type Handshake, REFUSED, runHandshake, textFrame, textOf } from './handshake.ts'
 import { createTcpChannel } from './tcp-channel.ts'
 
-const WRONG_PROTOCOL =
-  'the other side speaks another protocol: a proxy or an older node needs ws:// or wss://'
+const WRONG_PROTOCOL = 'the other side speaks another protocol: a proxy needs ws:// or wss://'
 
 /** All dialed sockets read into this buffer. Otherwise Node.js allocates one for each read, and passes it through a stream. */
 let shared: Buffer | undefined

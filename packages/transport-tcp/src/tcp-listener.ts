@@ -35,7 +35,7 @@ function* admit(socket: Socket, reader: FrameReader, acceptor: Door, side: Side)
   }
   const role = roleOf(textOf(yield))
   if (role === undefined) return refuse(400, 'no known subprotocol was asked for')
-  socket.write(textFrame(acceptor.challenges.issue(socket)))
+  socket.write(textFrame(acceptor.challenges.issue()))
   const verdict = acceptor.admit(socket, role, textOf(yield))
   if (!verdict.ok) return refuse(verdict.status, verdict.reason)
   const { reply, remote } = acceptor.greet(socket, yield, verdict)

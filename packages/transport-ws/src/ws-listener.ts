@@ -46,7 +46,7 @@ export function serveWebSockets(acceptor: Door, side: Side): (socket: Socket) =>
 
   const server = http().createServer(HTTP_SETTINGS, ({ headers, socket }, response) => {
     if (headers.authorization === SCHEME) {
-      response.writeHead(401, { 'www-authenticate': acceptor.challenges.issue(socket) })
+      response.writeHead(401, { 'www-authenticate': acceptor.challenges.issue() })
     } else response.writeHead(426, { connection: 'close', upgrade: 'websocket' })
     response.end()
   })

@@ -25,24 +25,6 @@ export {
 } from './codec/packet.ts'
 export type { RefusedReason } from './codec/scan.ts'
 export { TransportError, type TransportErrorCode } from './errors.ts'
-// Only for programs of earlier releases.
-export {
-  /** @deprecated Internal to Holdfast. */ ByteReader,
-  /** @deprecated Internal to Holdfast. */ ByteWriter,
-  /** @deprecated Internal to Holdfast. */ type Codec,
-  /** @deprecated Internal to Holdfast. */ countFields,
-  /** @deprecated Internal to Holdfast. */ createCodec,
-  /** @deprecated Internal to Holdfast. */ createItemCodec,
-  /** @deprecated Internal to Holdfast. */ type FixedForms,
-  /** @deprecated Internal to Holdfast. */ FrameCutter,
-  /** @deprecated Internal to Holdfast. */ type FrameLayout,
-  /** @deprecated Internal to Holdfast. */ HEAD,
-  /** @deprecated Internal to Holdfast. */ type ItemCodec,
-  /** @deprecated Internal to Holdfast. */ type ItemCodecOptions,
-  /** @deprecated Internal to Holdfast. */ readItems,
-  /** @deprecated Internal to Holdfast. */ SHARED_FRAME_BYTES,
-  /** @deprecated Internal to Holdfast. */ waitByTimer,
-} from './internal.ts'
 export { TRANSPORT_LIMITS, transportLimits } from './limits.ts'
 export type {
   Channel,

@@ -19,8 +19,6 @@
  *    of the three. All adapters of Holdfast have them.
  */
 import type { Incarnation, Millis, NodeName } from '@holdfast/primitives'
-import type { Unchecked } from '@holdfast/primitives/internal'
-import type { DeprecatedChannelEvents } from './deprecated.ts'
 
 /**
  * The role of a process. A *peer* takes part in the cluster. A *client* only uses it: it dials and never
@@ -113,14 +111,14 @@ export interface Channel {
    */
   receive(events: ChannelEvents): void
   /** How many bytes `send` has taken that are still in this process. */
-  readonly queuedBytes?: Unchecked<number>
+  readonly queuedBytes?: number
   /**
    * Stops reading, so no `onFrame` comes before `resume`. Frames wait, or are lost on a path that may lose
    * them. `onWritable` still comes. The end of the channel may come only after `resume`. Idempotent.
    */
-  pause?: Unchecked<() => void>
+  pause?: () => void
   /** Resumes reading. `close` does that, too. Idempotent. */
-  resume?: Unchecked<() => void>
+  resume?: () => void
   /**
    * Ends the channel now. Frames in flight may be lost. `onClose` follows exactly once on both sides, if the
    * other side lives. Idempotent.
@@ -129,7 +127,7 @@ export interface Channel {
 }
 
 /** The events that a channel delivers to its owner. */
-export interface ChannelEvents extends DeprecatedChannelEvents {
+export interface ChannelEvents {
   /**
    * A frame has arrived. It is a plain `Uint8Array`, not a `Buffer`, and its bytes belong to the receiver.
    * Never called after `onClose`.

@@ -13,10 +13,9 @@ const tokens = { client: 'the-token-of-all-clients' }
 function listener() {
   const challenges = new Challenges(3_000)
   return {
-    ask: (socket = {}) =>
-      answerChallenge(challenges.issue(socket as never), tokens.client)?.authorization ?? '',
+    ask: (socket = {}) => answerChallenge(challenges.issue(), tokens.client)?.authorization ?? '',
     judge: (authorization: string, socket = {}) =>
-      challenges.answer(socket as never, authorization, [tokens.client]),
+      challenges.answer(authorization, [tokens.client]),
   }
 }
 const right = { proof: expect.any(String), token: expect.any(String) }

@@ -1,7 +1,7 @@
 /** The price of an access file, for a user with patterns and a quota among a hundred users. */
 import { join } from 'node:path'
 import { connect } from '@holdfast/client'
-import { accessFileAt } from '@holdfast/node/daemon'
+import { accessFileAt } from '@holdfast/node/internal/daemon'
 import { type Compared, compared, medians, WARM_UP_MS } from '../measure/compare.ts'
 import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
 import { makeTempDir } from '../peers/temp-dir.ts'

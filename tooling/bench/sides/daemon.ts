@@ -1,6 +1,6 @@
 /** A daemon in its own process, as operators start it. Arguments: the port and the data directory. */
-import { runDaemon } from '@holdfast/node/daemon'
-import { readConfiguration } from '@holdfast/node/settings'
+import { runDaemon } from '@holdfast/node/internal/daemon'
+import { readConfiguration } from '@holdfast/node/internal/settings'
 import './this-side.ts'
 import { CLIENT_TOKEN } from './tokens.ts'
 

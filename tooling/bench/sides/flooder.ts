@@ -3,7 +3,7 @@
  * second one with its number of grants. Argument: the address.
  */
 import { connect, type Lock } from '@holdfast/client'
-import { Fifo } from '@holdfast/primitives'
+import { Fifo } from '@holdfast/primitives/internal'
 import { receive, report } from './this-side.ts'
 import { CLIENT_TOKEN } from './tokens.ts'
 

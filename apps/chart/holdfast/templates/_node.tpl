@@ -52,7 +52,7 @@
     {{- end }}
     {{- if not (regexMatch "\"HOLDFAST_(LEAVE|SHUTDOWN_TIMEOUT)_MS\"" (toJson .Values.extraEnv)) }}
     # A stopping node waits for its programs, whose DNS caches may have old addresses of the other pods.
-    - name: HOLDFAST_LEAVE_MS
+    - name: HOLDFAST_SHUTDOWN_TIMEOUT_MS
       value: '45000'
     {{- end }}
     - name: HOLDFAST_TLS_CERT

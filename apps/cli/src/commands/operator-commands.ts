@@ -4,8 +4,8 @@ import type { Command } from 'commander'
 import { readAccess } from '../access/access.ts'
 import { type GlobalOptions, terminalFor, withAccess } from '../access/global-options.ts'
 import { EXIT, exitCodeHelp } from '../io/exit-code.ts'
-import { OLD_TIMING_FIELDS } from '../io/old-names.ts'
 import type { Terminal } from '../io/terminal.ts'
+import { TIMING_FIELDS } from '../io/timing-fields.ts'
 import { wholeNumber } from '../io/whole-number.ts'
 import type { WatchFlags } from './inspect/watch.ts'
 import type { ReleaseFlags } from './revoke/release.ts'
@@ -38,7 +38,7 @@ const timingHelp = `
 The fields are sessionTimeoutMs, graceMs, heartbeatMs, electionMs, batchMs,
 installMs, retryMs, and these, which nodes report under another name:
 
-${[...OLD_TIMING_FIELDS].map(([name, old]) => `- ${name} (reported as ${old})`).join('\n')}`
+${[...TIMING_FIELDS].map(([name, old]) => `- ${name} (reported as ${old})`).join('\n')}`
 
 function onCluster(onExitCode: OnExitCode, discovery: GlobalOptions['discovery']): On {
   return async (flags, run) => {

@@ -120,7 +120,6 @@ const UNNAMED: LockName = {
 
 const leaving: EventFields<FieldsOf<'leaving'>> = {
   forMs: named('for', timeKind, 'how long the node keeps the locks of the session'),
-  saves: switchWord('saves', 'the node saves the session for its next start'),
 }
 
 const closed: EventFields<FieldsOf<'closed'>> = {

@@ -21,7 +21,7 @@ async function embedded(file: string) {
 
 async function daemon(file: string) {
   const { child, said, stdout, ended } = startCommand(
-    ['node', '--store', `sqlite:${file}`, '--port', '0', '--leave-ms', '600000'],
+    ['node', '--store', `sqlite:${file}`, '--port', '0', '--shutdown-timeout-ms', '600000'],
     { HOLDFAST_CLIENT_TOKEN: clientToken },
   )
   onTestFinished(() => void child.kill('SIGKILL'))

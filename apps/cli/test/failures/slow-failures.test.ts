@@ -180,7 +180,12 @@ async function grant(): Promise<bigint> {
 }
 
 function foundAnew(name: string, ...flags: readonly string[]) {
-  const running = cluster.holdfast(['found-anew', '--data-dir', cluster.dataDir(name), ...flags])
+  const running = cluster.holdfast([
+    'force-new-cluster',
+    '--data-dir',
+    cluster.dataDir(name),
+    ...flags,
+  ])
   running.child.stdin?.end()
   return running.ended
 }

@@ -108,7 +108,7 @@ describe('a lock', () => {
     expect([refused.code, refused.stderr]).toEqual([64, expect.stringContaining('add --force')])
     const before = JSON.parse((await holdfast('show', 'nightly', '--json')).stdout).locks[0]
     const next = other.lockspace('default').acquire('nightly')
-    const taken = await holdfast('release', 'nightly', '--force', '--yes', '--why', 'it hangs')
+    const taken = await holdfast('release', 'nightly', '--force', '--yes', '--reason', 'it hangs')
     expect([taken.code, taken.stderr]).toEqual([
       0,
       expect.stringContaining('have lost default/nightly'),
@@ -353,7 +353,7 @@ test('without a majority each command says so, and what helps', async () => {
 })
 
 onDemand('watch goes on while no node answers', async () => {
-  const { child, ended, said } = cluster.holdfast(['watch', '--every', '100ms'])
+  const { child, ended, said } = cluster.holdfast(['watch', '--interval', '100ms'])
   await said('1 of 3 votes')
   await cluster.endNode('n1', 'SIGKILL')
   await said('Nothing can be shown now: no node could be reached')

@@ -39,7 +39,7 @@ async function startNode(checkout: string, flags: readonly string[], at = Date.n
   const clock = `const { now } = Date; Date.now = () => now() - ${Date.now() - at}`
   const main = [`--import=data:text/javascript,${clock}`, join(checkout, 'apps/cli/src/main.ts')]
   const ports = [`--port=${port}`, `--http-port=${httpPort}`]
-  const node = start([...main, 'node', '--skip-rehearsal', ...ports, ...flags])
+  const node = start([...main, 'node', ...ports, ...flags])
   await node.said('has recovered').catch(async () => expect.fail((await node.ended).stdout))
   return { ...node, address: `ws://127.0.0.1:${port}` }
 }
@@ -50,7 +50,12 @@ async function write(name: string, end: string, flags: readonly string[]): Promi
   fs.rmSync(folder, { recursive: true, force: true })
   fs.mkdirSync(folder, { recursive: true })
   const node = await startNode(released, flags)
-  const program = start([join(import.meta.dirname, 'leave-locks.ts'), released, node.address, token])
+  const program = start([
+    join(import.meta.dirname, 'leave-locks.ts'),
+    released,
+    node.address,
+    token,
+  ])
   await program.said('\n')
   node.child.kill(ENDS[end])
   await node.ended
@@ -136,7 +141,8 @@ test('the saved sessions, orphans, values, tickets and markers of a single node'
     const { value, last } = orphan.read(counter)
     expect(value ?? last).toBe(42n)
     await expectTickets(space, left)
-    expect(await isMarked(space, left)).toBe(true)
+    // 290adb28 saved no lock of a running program, which its marker was.
+    expect(await isMarked(space, left)).toBe(release !== '290adb28')
   })
 })
 
@@ -148,7 +154,8 @@ test('an access file, with comments and a trailing comma', async () => {
     fs.writeFileSync(file, '// Our teams\n{ "users": [], }\n', { mode: 0o600 })
     for (const [user, rights] of Object.entries(USERS)) {
       const add = ['add-user', user, '--access-file', file, ...rights]
-      const { code, stdout, stderr } = await start([`${released}/apps/cli/src/main.ts`, ...add]).ended
+      const { code, stdout, stderr } = await start([`${released}/apps/cli/src/main.ts`, ...add])
+        .ended
       expect(code, stderr).toBe(0)
       tokens[user] = stdout.trim()
     }
@@ -170,14 +177,21 @@ test('an access file, with comments and a trailing comma', async () => {
           .catch((error) => (error instanceof ForbiddenError ? [] : Promise.reject(error)))
       mayLock[user] = [await tryIn('billing-eu'), await tryIn('payroll')].flat()
     }
-    expect(mayLock).toEqual({ billing: ['billing-eu'], dashboard: [], ops: ['billing-eu', 'payroll'] })
+    expect(mayLock).toEqual({
+      billing: ['billing-eu'],
+      dashboard: [],
+      ops: ['billing-eu', 'payroll'],
+    })
   })
 })
 
 test('the file of a former member, which makes it wait when the record is gone', async () => {
   const member = (checkout: string, TMPDIR: string) =>
     start([join(import.meta.dirname, 'member.ts'), checkout, join(newFolder(), 'db')], { TMPDIR })
-  if (released && fs.existsSync(`${released}/packages/membership/src/register/former-membership.ts`)) {
+  if (
+    released &&
+    fs.existsSync(`${released}/packages/membership/src/register/former-membership.ts`)
+  ) {
     const directory = newFolder()
     const { said, child, ended } = member(released, directory)
     await said('\n')
@@ -185,7 +199,10 @@ test('the file of a former member, which makes it wait when the record is gone',
     await ended
     // The other files name processes of this machine.
     const [file] = fs.globSync('*/*/membership.*', { cwd: directory })
-    fs.cpSync(join(directory, file), join(FIXTURES, writer, 'member-killed', file.replace(/^.*?\//, '')))
+    fs.cpSync(
+      join(directory, file),
+      join(FIXTURES, writer, 'member-killed', file.replace(/^.*?\//, '')),
+    )
   }
   await forEach('member', async (folder: string) => {
     const directory = newFolder()

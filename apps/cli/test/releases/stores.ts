@@ -32,7 +32,10 @@ async function postgres() {
     return {
       url,
       dump: (file: string) =>
-        writeFileSync(file, run('pg_dump', '--inserts', url).replace(/^(SET |--|\\).*\n?|^\n/gm, '')),
+        writeFileSync(
+          file,
+          run('pg_dump', '--inserts', url).replace(/^(SET |--|\\).*\n?|^\n/gm, ''),
+        ),
       load: (file: string) => sql(read(file), url),
     }
   }

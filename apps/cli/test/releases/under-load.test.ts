@@ -69,7 +69,7 @@ const NODES = {
     }).map(([key, value]) => `--${key.replace(/[A-Z]/, '-$&').toLowerCase()}=${value}`)
     const main = join(checkout, 'apps/cli/src/main.ts')
     const variables = peers && { HOLDFAST_PEER_TOKEN: peerToken }
-    const { child, said, ended } = start(main, ['node', '--skip-rehearsal', ...flags], variables)
+    const { child, said, ended } = start(main, ['node', ...flags], variables)
     child.stdout.on('data', (lines) => trial?.note(String(lines).trim()))
     await said('has recovered').catch(async (cause) => {
       throw new Error((await ended).stdout, { cause })

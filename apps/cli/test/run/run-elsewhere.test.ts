@@ -54,7 +54,7 @@ onDemand(
   },
 )
 
-onDemand.each(['up', 'story'])('on Windows `%s` says what it needs', async (name) => {
+onDemand.each(['up', 'demo'])('on Windows `%s` says what it needs', async (name) => {
   const { code, stderr } = await cluster.holdfast([name], on('win32')).ended
   expect([code, stderr]).toEqual([69, expect.stringContaining('run it in WSL')])
 })

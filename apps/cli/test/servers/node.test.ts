@@ -56,7 +56,7 @@ test('takes its settings and its token from files of Windows, and leaves in orde
 })
 
 test('keeps its locks at SIGHUP without TLS, and when the reader of its log has gone', async () => {
-  const { child, ended, said, stdout } = daemon(['--name', 'n1', '--skip-rehearsal'])
+  const { child, ended, said, stdout } = daemon(['--name', 'n1'])
   await said('is active')
   const address = /listens at (\S+)/.exec(stdout())?.[1] ?? ''
   await using holder = await connect(address)
@@ -86,7 +86,7 @@ onDemand.each([
 })
 
 onDemand('a leave that finds nobody to hand over to is bounded', async () => {
-  const { child, ended, said, stdout } = daemon([...lonely, '--leave-ms', '300'], secret)
+  const { child, ended, said, stdout } = daemon([...lonely, '--shutdown-timeout-ms', '300'], secret)
   await said('listens at')
   child.kill('SIGINT')
   expect((await ended).code).toBe(0)
@@ -94,7 +94,7 @@ onDemand('a leave that finds nobody to hand over to is bounded', async () => {
 })
 
 onDemand('a second signal ends it now', async () => {
-  const { child, ended, said, stdout } = daemon(['--name', 'n1', '--leave-ms', '600000'])
+  const { child, ended, said, stdout } = daemon(['--name', 'n1', '--shutdown-timeout-ms', '600000'])
   await said('is active')
   // Somebody holds a lock, so the node would wait before it goes.
   const address = /listens at (\S+)/.exec(stdout())?.[1] ?? ''
@@ -117,7 +117,7 @@ onDemand(
     const peers = names.map((name, at) => `${name}=ws://127.0.0.1:${ports[at]}`)
     const start = (at: number, ...flags: readonly string[]): Running => {
       const own = ['--name', `${names[at]}`, '--port', `${ports[at]}`]
-      const shared = ['--timing', 'fast', '--tie-breaker', 'n3', '--leave-ms', '600000']
+      const shared = ['--timing', 'fast', '--tie-breaker', 'n3', '--shutdown-timeout-ms', '600000']
       const all = [...own, '--peers', peers.toSpliced(at, 1).join(), ...shared, ...flags]
       return daemon(all, { ...secret, HOLDFAST_CLIENT_TOKEN: token })
     }

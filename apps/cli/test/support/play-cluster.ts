@@ -113,7 +113,7 @@ export async function launchPlayCluster(options: PlayOptions) {
     /** The lines of the logs of all nodes. */
     log,
     startNode(name: string): NodeProcess {
-      moreFlags.splice(0, moreFlags.length, '--skip-rehearsal', ...flags, ...roleOf(name))
+      moreFlags.splice(0, moreFlags.length, ...flags, ...roleOf(name))
       const node = local.start(name, (news) => void log.push(news))
       started.set(name, node)
       void node.gone.then((how) => {

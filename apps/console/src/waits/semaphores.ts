@@ -47,7 +47,7 @@ interface Family extends ResourceName {
   readonly seen: Set<string>
 }
 
-/** The semaphores in a list. A slot of a 0.2.0 client has no label, so only the other locks show that it is one. */
+/** The semaphores in a list. A slot that is a ticket has no label, so only the other locks show that it is one. */
 export class Semaphores {
   readonly #families = new Map<string, Family>()
 
@@ -89,11 +89,8 @@ export class Semaphores {
   }
 }
 
-function namesOf({ name, sizes, seen }: Family): readonly string[] {
-  // The only waiting caller of 0.2.0 asks for all slots, and nobody waits for its turnstile.
-  const mayBeOne = sizes.size === 0 && seen.has(`${name}/1`) && seen.has(`${name}/${seen.size}`)
+function namesOf({ name, sizes }: Family): readonly string[] {
   return [
-    ...[...(mayBeOne ? [seen.size] : sizes)].map((size) => `${name}/turn-of-${size}`),
     ...[...sizes].map((size) => `${name}/queue-of-${size}`),
     ...Array.from({ length: Math.max(0, ...sizes) }, (_, at) => `${name}/${at + 1}`),
   ].filter(({ length }) => length <= 255)

@@ -122,7 +122,7 @@ spec:
                 holdfast-1=wss://holdfast-1.holdfast.$(NAMESPACE).svc:7400,
                 holdfast-2=wss://holdfast-2.holdfast.$(NAMESPACE).svc:7400
             # A stopping node waits for its programs, whose DNS caches may have old addresses of the other pods.
-            - name: HOLDFAST_LEAVE_MS
+            - name: HOLDFAST_SHUTDOWN_TIMEOUT_MS
               value: '45000'
             - name: HOLDFAST_TLS_CERT
               value: /etc/holdfast/tls/tls.crt

@@ -7,8 +7,7 @@ import { missingOptions, storeOptionErrors } from '../options/check-options.ts'
 import { validationErrors } from '../options/validation-errors.ts'
 import { type Diagnostics, type Entry, normalizeKey, readEntries } from './config-file.ts'
 import type { NodeSettings } from './node-settings.ts'
-import { fieldOf, namesOf, withStandardNames } from './old-names.ts'
-import { flagOf, type Setting, settingFlags, settings, variableOf } from './setting.ts'
+import { flagOf, REMOVED_SETTINGS, type Setting, settings, variableOf } from './setting.ts'
 
 /** The sources of settings, highest precedence first: flags, environment, file, defaults. */
 export interface ConfigurationSources {
@@ -47,18 +46,20 @@ export function readConfiguration({
   const { faults, warnings } = diagnostics
   const entries = file === undefined ? [] : readEntries(file, diagnostics)
   if (entries === undefined) return { ok: false, faults }
-  const variables = readVariables(environment)
-  faults.push(...unknownKeys(entries))
+  // The chart and the manifests of 0.4.0 set this variable.
+  const { HOLDFAST_LEAVE_MS: ofManifest, ...others } = readVariables(environment)
+  const variables = { ...(ofManifest && { HOLDFAST_SHUTDOWN_TIMEOUT_MS: ofManifest }), ...others }
+  const sources = { flags, environment: variables }
+  faults.push(...removedSettings(sources, entries), ...unknownKeys(entries))
   checkVariables(Object.keys(variables), diagnostics)
   const values: Record<string, unknown> = {}
   const absent = new Set<string>()
   const firstOfSettings = faults.length
   for (const setting of settings) {
-    const given = find(setting, { flags, environment: variables }, entries)
-    const value =
-      given.length === 0 ? setting.defaultValue : agreedValue(given, setting, diagnostics)
-    if (value !== undefined) values[fieldOf(setting.key)] = value
-    if (given.length === 0) absent.add(setting.key)
+    const given = find(setting.key, sources, entries)
+    const value = given === undefined ? setting.defaultValue : valueIn(given, setting, diagnostics)
+    if (value !== undefined) values[setting.key] = value
+    if (given === undefined) absent.add(setting.key)
   }
   if (absent.has('name') && (absent.has('store') || values['exclusiveName'] === true)) {
     faults.splice(
@@ -84,53 +85,38 @@ function defaultsOnStore(absent: ReadonlySet<string>): Partial<NodeSettings> {
   }
 }
 
-/** The entries of the first source that has the setting: one for each name under which it is given there. */
+/** The entry of the first source that has the setting. */
 function find(
-  setting: Setting,
+  key: string,
   { flags, environment }: ConfigurationSources,
   entries: readonly Entry[],
-): readonly Entry[] {
-  const inFlags = (key: string): Entry => {
-    const value = setting.isSwitch && flags[key] === '' ? true : flags[key]
-    return { key, value, location: `the flag ${flagOf(key)}` }
-  }
-  const inVariables = (key: string): Entry => {
-    const variable = variableOf(key)
-    return { key, value: environment[variable], location: `the variable ${variable}` }
-  }
-  const inFile = (key: string): Entry => {
-    const found = entries.findLast((entry) => normalizeKey(entry.key) === normalizeKey(key))
-    return { key, value: found?.value, location: found?.location ?? '' }
-  }
-  const bySource = [inFlags, inVariables, inFile].map((source) =>
-    namesOf(setting.key)
-      .map(source)
-      .filter(({ value }) => value !== undefined),
-  )
-  return bySource.find((given) => given.length > 0) ?? []
+): Entry | undefined {
+  const inFile = entries.findLast((entry) => normalizeKey(entry.key) === normalizeKey(key))
+  return [
+    { key, value: flags[key], location: `the flag ${flagOf(key)}` },
+    { key, value: environment[variableOf(key)], location: `the variable ${variableOf(key)}` },
+    { key, value: inFile?.value, location: inFile?.location ?? '' },
+  ].find(({ value }) => value !== undefined)
 }
 
-/** The error for two different values shows neither, because they may be secrets. */
-function agreedValue(given: readonly Entry[], setting: Setting, diagnostics: Diagnostics): unknown {
-  const values = given
-    .map((entry) => valueIn(entry, setting, diagnostics))
-    .filter((value) => value !== undefined)
-  if (new Set(values).size > 1) {
-    const where = given.map(({ location }) => location).join(' and ')
-    diagnostics.faults.push(
-      `${setting.key} and its old name ${fieldOf(setting.key)} differ in ${where}; give only one`,
-    )
-  }
-  return values[0]
+function removedSettings(sources: ConfigurationSources, entries: readonly Entry[]): string[] {
+  return [...REMOVED_SETTINGS].flatMap(([key, next]) => {
+    const location = find(key, sources, entries)?.location
+    const step = next ? `use ${flagOf(next)}, ${variableOf(next)} or "${next}"` : 'remove it'
+    return location === undefined
+      ? []
+      : `${key}: no longer a setting, but given in ${location}; ${step}`
+  })
 }
 
 /** Returns `undefined` after recording a validation error. */
 function valueIn(
-  { key, value, location }: Entry,
+  { key, value: given, location }: Entry,
   setting: Setting,
   { faults }: Diagnostics,
 ): unknown {
   const { schema, read, isSwitch } = setting
+  const value = isSwitch && given === '' && location.startsWith('the flag') ? true : given
   const isListOfTexts = key === 'peers' && [value].flat().every((peer) => typeof peer === 'string')
   const isTyped =
     typeof value === 'string' || isListOfTexts || (isSwitch && typeof value === 'number')
@@ -152,7 +138,9 @@ function unknownKeys(entries: readonly Entry[]): readonly string[] {
   const keys = settings.map(({ key }) => key)
   return entries
     .filter((entry) =>
-      settingFlags.every(({ key }) => normalizeKey(key) !== normalizeKey(entry.key)),
+      [...keys, ...REMOVED_SETTINGS.keys()].every(
+        (key) => normalizeKey(key) !== normalizeKey(entry.key),
+      ),
     )
     .map(({ key, location }) => `${key}: unknown in ${location}${hint(key, keys)}`)
 }
@@ -160,7 +148,7 @@ function unknownKeys(entries: readonly Entry[]): readonly string[] {
 /** A misspelt name is an error, because the node would otherwise start without its data directory or CA. */
 function checkVariables(names: readonly string[], { faults, warnings }: Diagnostics): void {
   const known = [...settings.map(({ key }) => variableOf(key)), 'HOLDFAST_CONFIG']
-  const accepted = [...known, ...settingFlags.map(({ key }) => variableOf(key))]
+  const accepted = [...known, ...[...REMOVED_SETTINGS.keys()].map(variableOf)]
   const isUnderRun = names.includes('HOLDFAST_LOCK')
   for (const name of names) {
     if (accepted.includes(name) || (isUnderRun && RUN_VARIABLES.includes(name))) continue
@@ -183,8 +171,11 @@ function checkTogether(given: NodeSettings, { faults, warnings }: Diagnostics): 
   const hasPeerToken = (given.peerToken ?? given.peerTokenFile) !== undefined
   const tls = `${flagOf('tlsCert')} FILE and ${flagOf('tlsKey')} FILE`
   const hasStore = given.store !== undefined
+  const aloneMs = given.singleNodeOutageMs
   faults.push(
-    ...storeOptionErrors(given).map(withStandardNames),
+    ...storeOptionErrors({ ...given, ...(aloneMs !== undefined && { aloneMs }) }).map((error) =>
+      error.replaceAll('aloneMs', 'singleNodeOutageMs'),
+    ),
     ...missingOptions(
       { ...given, hasTls: hasTls || hasStore, hasPeerToken: hasPeerToken || hasStore },
       { peerToken: variableOf('peerToken'), tls },

@@ -9,7 +9,6 @@ import type { NodeOptions } from '../options/options.ts'
 import { createDaemonNode, type DaemonNode } from '../run/create-node.ts'
 import { storeAt } from './adapters.ts'
 import { renewCertificates, tlsOf, watchCertificates } from './certificates.ts'
-import { type GivenSettings, withDefaults } from './deprecated.ts'
 import { createLog, type Log } from './log.ts'
 import type { NodeSettings } from './node-settings.ts'
 import { readSettingFile } from './setting-file.ts'
@@ -18,18 +17,17 @@ import { watchTrouble } from './trouble-watch.ts'
 
 /** How `runDaemon` runs a node. */
 export interface DaemonOptions {
-  readonly settings: GivenSettings
+  readonly settings: NodeSettings
   /** Stops the node when standard input ends, so that a parent leaves no process behind. */
   readonly endWithStdin: boolean
 }
 
 /**
  * Runs one node until it is stopped, and resolves with the exit code. The first SIGTERM or SIGINT starts a
- * graceful shutdown, limited to `leaveMs` unless many locks are still migrating. A second one stops the node
+ * graceful shutdown, limited to `shutdownTimeoutMs` unless many locks are still migrating. A second one stops the node
  * immediately.
  */
-export async function runDaemon({ settings: given, endWithStdin }: DaemonOptions): Promise<number> {
-  const settings = withDefaults(given)
+export async function runDaemon({ settings, endWithStdin }: DaemonOptions): Promise<number> {
   const log = createLog({
     format: settings.log,
     level: settings.logLevel,
@@ -64,7 +62,7 @@ export async function runDaemon({ settings: given, endWithStdin }: DaemonOptions
   endWatch()
   unwatch()
   if (first === 'leave') {
-    const { leaveMs: withinMs } = settings
+    const { shutdownTimeoutMs: withinMs } = settings
     const message = `hands over its work and leaves, within ${withinMs} ms`
     log.write('info', 'leaving', { message, fields: { withinMs } })
     // `leave` rejects only if the node stopped for another reason, which the last log line reports.
@@ -179,7 +177,7 @@ async function optionsOf(settings: NodeSettings): Promise<NodeOptions> {
     },
     store: store === undefined ? undefined : await storeAt(store),
     outageMs: settings.outageMs,
-    aloneMs: settings.aloneMs,
+    aloneMs: settings.singleNodeOutageMs,
     exclusiveName: settings.exclusiveName,
     peers,
     votes,
@@ -202,8 +200,8 @@ async function optionsOf(settings: NodeSettings): Promise<NodeOptions> {
     advertise: settings.advertise,
     clientToken: isOwnFile ? settings.clientToken : await tokenOf('clientToken', settings),
     peerToken: await tokenOf('peerToken', settings),
-    spareClientToken: settings.spareClientToken,
-    sparePeerToken: settings.sparePeerToken,
+    spareClientToken: settings.secondaryClientToken,
+    sparePeerToken: settings.secondaryPeerToken,
     accessFile: settings.accessFile,
     tls: await tlsOf(settings),
   })

@@ -20,8 +20,6 @@ interface StartSettings {
   readonly httpPort?: number
   readonly dataDir?: string
   readonly peers: readonly PeerSetting[]
-  /** @deprecated Has no effect. */
-  readonly skipRehearsal: boolean
 }
 
 /** Bootstrapping or joining a cluster. */
@@ -43,7 +41,7 @@ interface StoreSettings {
   /** A URL, which may hold a password. */
   readonly store?: string
   readonly outageMs?: number
-  readonly aloneMs?: number
+  readonly singleNodeOutageMs?: number
   readonly exclusiveName?: boolean
   /** Settings left unset, which the node chooses itself. Their values in this object are ignored. */
   readonly chosenByNode?: readonly ('host' | 'port')[]
@@ -57,8 +55,8 @@ interface TokenSettings {
   readonly clientTokenFile?: string
   /** Ignored if `peerToken` is set. */
   readonly peerTokenFile?: string
-  readonly spareClientToken?: string
-  readonly sparePeerToken?: string
+  readonly secondaryClientToken?: string
+  readonly secondaryPeerToken?: string
   /** The node reads this file at its start, when it changes, and at each SIGHUP. */
   readonly accessFile?: string
 }
@@ -81,7 +79,7 @@ interface RunSettings {
 
 /** Graceful shutdown. */
 interface StopSettings {
-  readonly leaveMs: number
+  readonly shutdownTimeoutMs: number
   readonly permanent: boolean
 }
 

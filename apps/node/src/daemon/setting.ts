@@ -24,11 +24,11 @@ import {
   whole,
 } from '../options/option-schema.ts'
 import { levels } from './log-messages.ts'
-import { namesOf, type SettingKey } from './old-names.ts'
+import type { NodeSettings } from './node-settings.ts'
 
 /** A setting of the node. Its flag and its variable have the same name as its key. */
 export interface Setting {
-  readonly key: SettingKey
+  readonly key: keyof NodeSettings
   /** The description for `--help`. */
   readonly about: string
   /** The schema of the option of `createNode`, or a narrower one. Its description has the allowed values. */
@@ -184,11 +184,6 @@ export const settings: readonly Setting[] = [
     ...isOn,
   },
   {
-    key: 'skipRehearsal',
-    about: 'deprecated: has no effect',
-    ...isOn,
-  },
-  {
     key: 'dataDir',
     about: 'the folder of this node alone (default .holdfast/NAME; a node with a store needs none)',
     ...path('a folder'),
@@ -327,17 +322,24 @@ export interface SettingFlag {
   readonly flag: string
   readonly about: string
   readonly isSwitch: boolean
-  /** True for an old name, which the help leaves out. */
-  readonly isHidden?: boolean
 }
 
 /** The settings of a node as flags, for a command line of another program. */
-export const settingFlags: readonly SettingFlag[] = settings.flatMap(({ key, about, isSwitch }) =>
-  namesOf(key).map((each) => ({
-    key: each,
-    about,
-    flag: flagOf(each),
-    isSwitch: isSwitch === true,
-    isHidden: each !== key,
-  })),
-)
+export const settingFlags: readonly SettingFlag[] = settings.map(({ key, about, isSwitch }) => ({
+  key,
+  about,
+  flag: flagOf(key),
+  isSwitch: isSwitch === true,
+}))
+
+/** The settings that stop a node, each with its successor. */
+export const REMOVED_SETTINGS: ReadonlyMap<string, keyof NodeSettings | undefined> = new Map([
+  ['leaveMs', 'shutdownTimeoutMs'],
+  ['aloneMs', 'singleNodeOutageMs'],
+  ['spareClientToken', 'secondaryClientToken'],
+  ['sparePeerToken', 'secondaryPeerToken'],
+  ['skipRehearsal', undefined],
+])
+
+/** The flags of the removed settings. */
+export const removedFlags: readonly string[] = [...REMOVED_SETTINGS.keys()].map(flagOf)

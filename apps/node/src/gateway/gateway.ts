@@ -6,7 +6,6 @@ import type { Channel } from '@holdfast/transport'
 import { setTimeout } from '@holdfast/transport/timers'
 import { FlushScheduler } from './flush-scheduler.ts'
 import { type Pausable, pausable } from './pausable.ts'
-import { forProtocolV1 } from './protocol-v1.ts'
 import type { ClientDispatcher } from './session-dispatcher.ts'
 import { type SessionLifecycleEvent, SessionWatch } from './session-watch.ts'
 import { type Reader, SlowReaders, type UnreadLimits } from './slow-readers.ts'
@@ -152,11 +151,17 @@ class ClientChannel implements Reader {
   #onFrame(frame: Uint8Array): void {
     if (this.#ended) return
     const read = this.#reader.decode(frame)
-    if (!read.ok) {
-      this.turnAway(read.reason)
-      return
-    }
-    for (const call of read.items) this.#onCall(call)
+    const { refusal } = this.#peer
+    if (refusal !== undefined) this.#refuse(refusal)
+    else if (!read.ok) this.turnAway(read.reason)
+    else for (const call of read.items) this.#onCall(call)
+  }
+
+  /** Unlike the reason of a channel's end, this event reaches the program in every release and transport. */
+  #refuse(detail: string): void {
+    this.#events.push({ kind: 'closed', reason: 'refused', detail })
+    this.#flush()
+    this.turnAway(detail)
   }
 
   #onCall(call: SessionCall): void {
@@ -184,10 +189,8 @@ class ClientChannel implements Reader {
     this.#watch.onEvent(event)
     if (this.#ended || this.#stuck) return
     if (endsCall(event)) this.#unansweredCalls -= 1
-
-    const known = this.#peer.isNew ? event : forProtocolV1(event)
-    this.#events.push(known)
-    this.#flushScheduler.plan(known)
+    this.#events.push(event)
+    this.#flushScheduler.plan(event)
     // The client closes the channel when it has read that event. The node does not wait for longer than
     // `CLOSING_MS`.
     if (event.kind === 'closed') setTimeout(() => this.#end('session closed'), CLOSING_MS).unref()

@@ -66,7 +66,6 @@ class BufferingChannel implements Pausable {
         else this.#onFlood()
       },
       onWritable,
-      onDrain: onWritable,
       onClose: (reason) => {
         onWritable()
         this.#mailbox.close(reason)

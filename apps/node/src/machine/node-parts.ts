@@ -80,7 +80,6 @@ export class NodeParts {
       sessionManager: this.sessionManager,
       routes: this.routes.table,
       directory: () => this.#directory(options),
-      reserves: () => this.locks.reservations.isSupported,
       outbox: this.outbox,
       adminCommands: this.adminCommands,
       view: () => this.membership.view,
@@ -97,11 +96,10 @@ export class NodeParts {
    * The directory that clients use to open direct sessions (branches). Empty under a per-session lock limit,
    * which branches would multiply.
    */
-  #directory({ engineLimits }: NodeMachineOptions): ReturnType<typeof directoryOf> {
+  #directory({ engineLimits }: NodeMachineOptions): NonNullable<ReturnType<typeof directoryOf>> {
     const isFit =
       engineLimits?.locksPerSessionMax === undefined && this.sessionManager.hasRoomForBranches
     const { view } = this.membership
-    if (this.operators.releases.splitsPrograms(view)) return undefined
     return (isFit ? directoryOf(view, this.self.node) : undefined) ?? []
   }
 
@@ -109,7 +107,6 @@ export class NodeParts {
     const { phase = 'serving' } = this.routes.table.get(session) ?? {}
     return {
       session,
-      view: this.membership.view,
       isReady: this.takesCalls && phase === 'serving',
       notify: (event, now) => this.sessionManager.notify(session, event, now),
     }
@@ -122,7 +119,6 @@ export class NodeParts {
       awaitsClients: () => !this.restart.restoring.isOver,
       send: (to, message, now) => this.locks.send(to, message, now),
       observe: (fact) => this.outbox.observe(fact),
-      takesProgress: (member) => this.locks.engine.takesBatches(member),
       replace: (session) => this.sessionManager.lifetimes.replace(session),
       free: (session) => this.sessionManager.free(session),
       revoke: (session, detail, now) => this.sessionManager.lifetimes.revoke(session, detail, now),

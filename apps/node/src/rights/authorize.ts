@@ -61,7 +61,6 @@ const rules: { readonly [Kind in SessionCall['kind']]: Rule<CallOf<Kind>> } = {
     entries.map(({ resource }) => toLock(user, resource.space)).find(Boolean),
   'reclaims-end': anybody,
   // Only the program of the earlier session knows its secret.
-  continue: anybody,
 }
 
 const ruleOfKind = new Map(Object.entries(rules)) as ReadonlyMap<string, Rule<SessionCall>>

@@ -56,8 +56,7 @@ export function applyUsers(guard: Guard): void {
 const NO_SESSION: SessionNumber = 0
 const NO_TOKEN = 'the access file does not have this token any more'
 /**
- * When the user is at its quota, a connection has this long to show that it needs no session. A client from
- * before 0.2.0 may wait for the node to speak first.
+ * When the user is at its quota, a connection has this long to show that it needs no session.
  */
 const FIRST_CALL_MS: Millis = 2_000
 

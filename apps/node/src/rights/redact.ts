@@ -7,7 +7,7 @@ import type { User } from './user.ts'
 /** These concern only the session's own locks and lockspaces, or nodes. A new kind must be listed, or redacted. */
 type Unredacted =
   | ('opened' | 'pong' | 'leaving' | 'closed' | 'revoking' | 'recovery')
-  | ('blocking' | 'queued' | 'lost' | 'inherited' | 'continued')
+  | ('blocking' | 'queued' | 'lost')
   | ('purged' | 'space' | 'refused' | 'revoked' | 'saved' | 'reserved' | 'ordered')
   | ('attached' | 'registered' | 'replay' | 'resumed' | 'moving' | 'moved')
 

@@ -66,7 +66,7 @@ class ThreadSession {
       this.#flushes.plan(event)
     }
     const onEvents = (events: readonly SessionEvent[]): void => events.forEach(onEvent)
-    this.#port.receive({ onEvent, onEvents, onClose: () => undefined })
+    this.#port.receive({ onEvents, onClose: () => undefined })
   }
 
   /** Returns the reason if the frame is invalid. */

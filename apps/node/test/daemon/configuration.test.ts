@@ -42,7 +42,6 @@ describe('configuration', () => {
         permanent: false,
         join: false,
         quickStart: false,
-        skipRehearsal: false,
         restartMs: 10_000,
         sessionLeaseMs: 10_000,
         leaveMs: 5_000,
@@ -166,7 +165,7 @@ describe('as people write it', () => {
 
   test('a file with comments, a last comma, quoted numbers and other spellings of keys', () => {
     const text = `// ours
-      { "Name": "N1", "port": "7401", /* soon */ "leave-ms": "1.1s", "quick_start": 1, "witness": "No", }`
+      { "Name": "N1", "port": "7401", /* soon */ "shutdown-timeout-ms": "1.1s", "quick_start": 1, "witness": "No", }`
     expect(readConfiguration({ ...empty, file: file(text) })).toMatchObject({
       settings: { name: 'N1', port: 7_401, leaveMs: 1_100, quickStart: true, witness: false },
     })

@@ -1,6 +1,5 @@
 /** A request of a lost session stays queued until the node notices the loss, and the client repeats it meanwhile. */
-import { createCluster } from '@holdfast/client'
-import { createPortOpener } from '@holdfast/client/raw-session'
+import { createCluster, createPortOpener } from '@holdfast/client'
 import { expect, test } from 'vitest'
 import { createNode } from '../../src/index.ts'
 import { patient } from '../support/memory-nodes.ts'

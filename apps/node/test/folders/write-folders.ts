@@ -18,7 +18,10 @@ const main = resolve(checkout, 'apps/cli/src/main.ts')
 const { connect }: typeof Client = await import(resolve(checkout, 'packages/client/src/index.ts'))
 
 function holdfast(...words: string[]): ChildProcess {
-  return spawn(process.execPath, [...process.execArgv, main, ...words], { detached: true, stdio: 'ignore' })
+  return spawn(process.execPath, [...process.execArgv, main, ...words], {
+    detached: true,
+    stdio: 'ignore',
+  })
 }
 
 function nodes(folder: string, names: readonly string[]): ChildProcess[] {

@@ -19,7 +19,7 @@ from ._held import UNLOCK_WITHIN, AsyncHeld, Grant, Held, Receipt, end_of_wait
 from ._native import guarded
 from ._notices import Notify, in_loop, in_threads
 from ._place import OwnExit, Place, place_of
-from ._program import ready_connection
+from ._program import open_connection, ready_connection
 from ._retry import Retry
 from ._suspended import FIRST_LOOK, Suspended, is_work_of, watch_wait
 from ._terms import WHOLE, Fields, Rights, resource_json, wait_json
@@ -35,8 +35,7 @@ _DROPPED = {"reason": "dropped", "detail": "its block was abandoned, as by a clo
 class Block:
     """Serves one `with` or `async with` block, or each call of a decorated function."""
 
-    #: The revision of the protocol that the request needs.
-    _revision = 2
+    _is_recipe = True
     #: The class that serves many blocks.
     _reusable = ""
     _mode = "EX"
@@ -131,7 +130,7 @@ class Block:
 
     def _is_wanted_here(self) -> bool:
         """Whether this program holds the lock, or waits for it."""
-        connection, resource = ready_connection(0), resource_json(self._name, self._space)
+        connection, resource = open_connection(), resource_json(self._name, self._space)
         claims = list(connection.claims.values()) if connection else []
         return any(claim.resource == resource for claim in claims)
 
@@ -169,12 +168,10 @@ class Block:
             other = f", or use `{self._reusable}`" if self._reusable else ""
             raise RuntimeError(f"{what} is used: make one for each block{other}") from None
         while True:
-            connection = ready_connection(self._revision) or (
-                yield from retry.connect(self._revision)
-            )
+            connection = ready_connection() or (yield from retry.connect())
             held = self._requested = kind(self._name)
             held._uses_value, held._claim.resource = self._use_value, self._resource
-            held._is_recipe, held._receipt = self._revision > 1, receipt
+            held._is_recipe, held._receipt = self._is_recipe, receipt
             if notify is not None:
                 held._claim.on_blocking = functools.partial(notify, held)
                 connection.has_callbacks = True

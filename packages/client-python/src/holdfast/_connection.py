@@ -133,7 +133,7 @@ class Connection:
         "next_number",
         "owners",
         "pid",
-        "revision",
+        "is_greeted",
         "suspended",
         "waiters",
         "waiting_tasks",
@@ -153,8 +153,7 @@ class Connection:
         self.waiting_tasks: dict[Grant, object] = {}
         #: The waiting calls whose callers may hold other locks.
         self.waiters: dict[weakref.ref[Waiter], None] = {}
-        #: That of the agent's protocol. It is 0 before the greeting.
-        self.revision = 0
+        self.is_greeted = False
         #: The agent's `hello`, or `end`.
         self.greeting = Answer()
         #: Why the connection has ended, as a line `closed`.
@@ -209,7 +208,7 @@ class Connection:
 
     def pause(self) -> None:
         """Ends the keepalive thread until `resume`, or the next call."""
-        if not self.revision or self.end is not None or self.pid != os.getpid():
+        if not self.is_greeted or self.end is not None or self.pid != os.getpid():
             return
         if not guarded(self.guard, self._ask_to_pause):
             return
@@ -458,7 +457,7 @@ class Connection:
 
     def _on_end(self) -> None:
         # A child that a signal has killed during its start is replaced, but not one that fails.
-        status = self.child.reap() if self.child and not self.revision else None
+        status = self.child.reap() if self.child and not self.is_greeted else None
         if status and os.WIFEXITED(status):
             code = os.WEXITSTATUS(status)
             self.close("refused", f"the agent has ended with code {code}: see its standard error")
@@ -473,14 +472,23 @@ class Connection:
                 self._judge()  # No pong hides that the deadline had passed.
             self._lease.on_pong(fields["sent"], fields["trustMs"])
         elif kind == "hello":
-            self.revision = fields.get("revision") or 1
-            self.greeting.give(fields)
+            self._greet(fields)
         elif kind == "recall":
             self._send_first(json.dumps({"kind": "heard", "recall": fields["recall"]}))
         elif kind == "closed":
             self.close(fields["reason"], fields.get("detail") or fields["reason"])
         else:
             self._pass_on(kind, fields)
+
+    def _greet(self, hello: Fields) -> None:
+        revision = hello.get("revision", 1)
+        if revision < 3:
+            step = "upgrade all nodes, programs and agents to 0.4.0 first"
+            release = f"0.{revision + 1}.0"
+            self.close("refused", f"the agent runs Holdfast {release}, which is too old: {step}")
+            return
+        self.is_greeted = True
+        self.greeting.give(hello)
 
     def _pass_on(self, kind: str, fields: Fields) -> None:
         if kind == "holder" and (call := self._calls.get(fields["call"])):

@@ -62,7 +62,7 @@ class Waiter:
         self._in_the_way = Grants(filter(self._is_blocked_by, held))
         self._others = Grants(one for one in held if one not in self._in_the_way)
         numbers = ",".join(str(one._number) for one in islice(self._others, HOLDS_MAX))
-        self.reports_holds = reports_holds and connection.revision > 1
+        self.reports_holds = reports_holds
         #: The field with which the cluster finds longer cycles.
         self.holds = f',"holds":"{numbers}"' if numbers and self.reports_holds else ""
 

@@ -36,7 +36,7 @@ class CommandNotFound(LockError, FileNotFoundError):
 
 
 class TimedDeadlock(LockDeadlock, LockBusy):
-    """A deadlock of a call with a timeout. Programs for 0.2.0 catch it as `LockBusy`."""
+    """A deadlock of a call with a timeout. It is also a `LockBusy`."""
 
 
 TimedDeadlock.__name__ = "LockDeadlock"  # Logs show the public name.

@@ -18,7 +18,7 @@ class lock(Block):
     ends with `LockLost`. Threads and tasks wait for each other like programs.
     """
 
-    _revision = 1
+    _is_recipe = False
     _reusable = "Lock"
 
     def __init__(

@@ -75,11 +75,16 @@ def _retire_all() -> None:
         connection.resume()
 
 
-def ready_connection(revision: int) -> Connection | None:
-    """The connection for a new lock, if it exists and its agent has that revision."""
+def ready_connection() -> Connection | None:
+    """The connection for a new lock, if it exists and its agent has greeted."""
+    last = open_connection()
+    return last if last and last.is_greeted else None
+
+
+def open_connection() -> Connection | None:
     for last in connections[-1:]:
         is_open = last.end is None and not last.is_retired and last.pid == os.getpid()
-        if is_open and last.revision >= revision and not sys.is_finalizing():
+        if is_open and not sys.is_finalizing():
             return last
     return None
 
@@ -116,7 +121,7 @@ class _ChildStart(NamedTuple):
 def _find_or_open(unstarted: list[_ChildStart]) -> Connection:
     if connections and connections[-1].pid != os.getpid():
         _leave_all_to_parent()  # A fork in C code runs no hook.
-    if last := ready_connection(0):
+    if last := open_connection():
         return last
     settings = _settings
     if _test_agent:

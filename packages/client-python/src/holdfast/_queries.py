@@ -97,7 +97,7 @@ def _ask(
 ) -> Steps[Call]:
     body, retry = f'"kind":"{kind}"{resource_json(name, space)}{more}', Retry(name, timeout, "read")
     while True:
-        connection = yield from retry.connect(3 if kind == "in-use" else 2)
+        connection = yield from retry.connect()
         number, call = connection.next_number(), None
         try:
             call = connection.call(f'{body},"lock":{number}')

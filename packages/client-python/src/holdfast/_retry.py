@@ -35,8 +35,8 @@ class Retry:
     def left(self) -> float | None:
         return None if self._end == math.inf else max(0, self._end - now())
 
-    def connect(self, revision: int) -> Steps[Connection]:
-        """Returns a connection whose agent has greeted, and has that revision of the protocol."""
+    def connect(self) -> Steps[Connection]:
+        """Returns a connection whose agent has greeted."""
         while True:
             try:
                 connection = present_connection()
@@ -47,21 +47,16 @@ class Retry:
                     raise
                 yield from self.pause({"reason": error.reason, "detail": str(error)})
                 continue
-            if connection.revision >= revision:
+            if connection.is_greeted:
                 return connection
             least = GREETS_WITHIN if connection.child is None else STARTS_WITHIN
             yield from connection.wait_for(connection.greeting, max(self._end, now() + least))
             greeting = connection.greeting.fields
             if greeting is None:
                 raise failure(self._name, None, self._verb)
-            if greeting["kind"] != "hello":
-                yield from self.pause(greeting)
-            elif connection.revision >= revision:
+            if greeting["kind"] == "hello":
                 return connection
-            else:
-                detail = f"this call needs an agent newer than 0.{revision}.0"
-                why = {"reason": "refused", "detail": detail}
-                raise failure(self._name, why, self._verb)
+            yield from self.pause(greeting)
 
     def pause(self, closed: Fields) -> Steps[None]:
         """Waits until the next attempt is due, or raises if there is none."""

@@ -42,8 +42,8 @@ class Settings(NamedTuple):
 
     def _token_of_environment(self) -> str | None:
         variable = next(filter(os.environ.get, TOKEN_VARIABLES), None)
-        # A child agent inherits the variables, but that of 0.2.0 knows only the last two.
-        if variable is None or (not self.socket_path() and variable in TOKEN_VARIABLES[2:]):
+        # A child agent inherits the variables.
+        if variable is None or not self.socket_path():
             return None
         token = os.environ[variable]
         if variable.endswith("_FILE"):

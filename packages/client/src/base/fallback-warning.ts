@@ -2,48 +2,22 @@
 import { visible } from '@holdfast/session/internal'
 import { sharedValue } from './copies.ts'
 
-const UPGRADE = `A node runs 0.2.0, or runs 0.3.0 alone or for a user who is no administrator.
-Upgrade all nodes.`
-
-type Fallback =
-  | 'ticket'
-  | 'marker'
-  | 'redeem'
-  | 'noMarker'
-  | 'backUp'
-  | 'deadlocks'
-  | 'discovery'
-  | 'thread'
-  | 'loop'
+type Fallback = 'noMarker' | 'backUp' | 'discovery' | 'thread'
 
 /** Node.js puts up to 40 characters before the first line. */
 const WARNINGS: Readonly<Record<Fallback, string>> = {
-  ticket: `a ticket is not replicated.
-It is void when its node dies.
-${UPGRADE}`,
-  marker: `a runOnce marker is not replicated.
-The job may be repeated when its node dies.
-${UPGRADE}`,
-  redeem: `redeem may outlast its timeout.
-It cannot check first that all members and the store answer.
-${UPGRADE}`,
   noMarker: `runOnce could not store a marker.
 The job may run again within atLeastMs if this program or its node ends.
 Keep the job idempotent, and remove this cause:`,
   backUp: `backUpFirst got no backup in time.
 A crash of the node may cost this program its locks. Give a single node a data
 directory, or the program a second address. lock.backUp() checks one lock.`,
-  deadlocks: `detectDeadlocks may miss deadlocks.
-${UPGRADE}`,
   discovery: `this program knows no other node.
 Until a later query for them succeeds, it loses its locks when its node stops.
 Give it several addresses, or remove this cause:`,
   thread: `the client cannot start a thread.
 A long loop of lock calls may then cost this program its locks.
 Await the calls in batches, or remove this cause:`,
-  loop: `a long loop of calls may lose locks.
-The node runs 0.2.0, which renews no lease over a second connection.
-Await the calls in batches, or upgrade all nodes.`,
 }
 
 export const warned: Set<string> = sharedValue('warned', new Set())

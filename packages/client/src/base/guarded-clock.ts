@@ -1,13 +1,33 @@
 import { type Clock, createClockGuard, createSystemClock } from '@holdfast/driver'
-import type { Millis } from '@holdfast/primitives'
+import type { Instant, Millis } from '@holdfast/primitives'
 import { timeOfDay } from '@holdfast/transport/timers'
-import type { CountingClock } from './deprecated.ts'
+
+/** The clock of a session. */
+export interface SessionClock {
+  /** The monotonic clock, ms. */
+  now(): Instant
+  /**
+   * The number of clock jumps (suspends or steps) that the monotonic clock does not show. Several sessions
+   * share a clock, and each compares the count with the last one that it saw.
+   */
+  jumps(): number
+  /**
+   * The total length of all counted jumps, in ms, which is treated as elapsed time. Without it, any jump
+   * loses all locks.
+   */
+  lostMs?(): number
+  /**
+   * Fast path: true if `jumps` was called less than a millisecond ago and still returns this count. Default:
+   * never.
+   */
+  stands?(jumps: number): boolean
+}
 
 /** A monotonic clock that counts and measures suspends and forward steps of the wall clock. */
 export function createGuardedClock(
   clock: Pick<Clock, 'now' | 'readings'>,
   readWall: () => Millis = timeOfDay,
-): Required<CountingClock> {
+): Required<SessionClock> {
   const guard = createClockGuard(clock)
   let last = 0
   let wall = 0
@@ -32,10 +52,10 @@ export function createGuardedClock(
   }
 }
 
-let shared: Required<CountingClock> | undefined
+let shared: Required<SessionClock> | undefined
 
 /** The clocks of this machine. All sessions of the process share them, because the guard makes system calls. */
-export function systemClock(): Required<CountingClock> {
+export function systemClock(): Required<SessionClock> {
   shared ??= createGuardedClock(createSystemClock())
   return shared
 }

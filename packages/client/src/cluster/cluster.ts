@@ -10,7 +10,6 @@ import {
 import type { LockReport, NodeStatus, SessionEnd, SessionReport } from '@holdfast/session'
 import { inContext } from '../base/callbacks.ts'
 import { checkedOptions } from '../base/check-options.ts'
-import { CallRefusedError } from '../base/errors.ts'
 import { type Name, nameOf } from '../base/name.ts'
 import type { DialBranch } from '../connection/direct.ts'
 import { lockOptions, OF_PURGE } from '../lock/option-names.ts'
@@ -181,14 +180,8 @@ class ConnectedCluster implements Cluster {
   }
 
   async status({ counts = false } = {}): Promise<NodeStatus> {
-    const ask = (more?: { readonly scope: 'cluster' }): Promise<NodeStatus> =>
-      repeatInAnySession(this.#manager.any, (session) => session.status(more))
-    if (!counts) return await ask()
-    return await ask({ scope: 'cluster' }).catch((error: unknown) => {
-      // A node of an older release has no counts.
-      if (CallRefusedError.is(error)) return ask()
-      throw error
-    })
+    const scope = counts ? ({ scope: 'cluster' } as const) : undefined
+    return await repeatInAnySession(this.#manager.any, (session) => session.status(scope))
   }
 
   locks(): Promise<readonly LockReport[]>

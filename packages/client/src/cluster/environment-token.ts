@@ -4,7 +4,6 @@
  */
 import { readClientSettings, TOKEN_VARIABLES, tokenSourceOf } from '@holdfast/driver/internal'
 import { readPlain, readVariables } from '@holdfast/primitives/internal'
-import { readLoopbackToken } from '@holdfast/transport-ws/internal'
 import { ConnectError } from '../base/errors.ts'
 import { isAddress, isLocalAddress, readAddresses } from '../connection/addresses.ts'
 import type { ConnectOptions } from './connect-options.ts'
@@ -33,15 +32,8 @@ export async function withEnvironmentToken<Result>(
   const other = otherPurpose(addresses, options, variables)
   if (other !== undefined)
     return await openWithout(`${name} is not used, as ${other}`, options, open)
-  try {
-    const own = await withToken(options, variables)
-    return await open(own).catch(noting(`the token is that of ${name}`))
-  } catch (error) {
-    // Earlier releases did not read this variable, and a program with a stale one still got in.
-    const mayBeStale = name.startsWith('HOLDFAST_CLIENT_TOKEN')
-    if (!mayBeStale || !(await mayGetInWithout(addresses, error))) throw error
-    return await openWithout(`${name} is not used, as ${(error as Error).message}`, options, open)
-  }
+  const own = await withToken(options, variables)
+  return await open(own).catch(noting(`the token is that of ${name}`))
 }
 
 /** Why the token is not for these nodes. `undefined` when the environment names no others. */
@@ -76,15 +68,6 @@ async function withToken(options: ConnectOptions, variables: Variables): Promise
   })
   const token = tokenSourceOf(settings) ?? ''
   return { ...options, token, ...(ca && caFile && { tls: { ...tls, ca, caFile } }) }
-}
-
-/** True if the token failed at a node that has published a loopback token for this account. */
-async function mayGetInWithout(addresses: readonly string[], error: unknown): Promise<boolean> {
-  const isUnread = (error as Error | undefined)?.name === 'TypeError'
-  const attempts = ConnectError.is(error) ? error.attempts : []
-  const refused = attempts.filter(({ code }) => code === 'refused' || code === 'failed')
-  const failed = isUnread ? addresses : refused.map(({ address }) => address)
-  return (await Promise.all(failed.map(readLoopbackToken))).some((left) => left !== undefined)
 }
 
 async function openWithout<Result>(

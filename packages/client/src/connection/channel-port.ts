@@ -12,7 +12,6 @@ import {
 } from '@holdfast/session/wire'
 import type { Channel } from '@holdfast/transport'
 import { setImmediate } from '@holdfast/transport/timers'
-import { deliverEvents } from '../base/deprecated.ts'
 
 /** How many calls the port writes before it checks again whether the channel is full. */
 const CALLS_AT_ONCE = 1_024
@@ -62,10 +61,10 @@ export function createChannelPort(
           if (closed) return
           const read = reader.decode(frame)
           if (!read.ok) return fail(read.reason)
-          deliverEvents(given, read.items)
+          const { refusal: detail } = wire.peer
+          given.onEvents(detail ? [{ kind: 'closed', reason: 'refused', detail }] : read.items)
         },
         onWritable: () => calls.resume(),
-        onDrain: () => calls.resume(),
         onClose(reason) {
           if (closed) return
           closed = true

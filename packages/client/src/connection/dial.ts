@@ -10,7 +10,6 @@ import { delay, performance } from '@holdfast/transport/timers'
 import { tcpTransport } from '@holdfast/transport-tcp'
 import { type TlsSettings, webSocketTransport } from '@holdfast/transport-ws'
 import { readLoopbackToken } from '@holdfast/transport-ws/internal'
-import type { DeprecatedDialOptions } from '../base/deprecated.ts'
 import { type ConnectAttempt, ConnectError } from '../base/errors.ts'
 import { JobQueue } from '../base/job-queue.ts'
 import { backoffMs } from '../base/retry.ts'
@@ -76,7 +75,7 @@ const OF_DIAL = optionNames('cluster token order patienceMs outliveMs', {
  */
 export function createPortOpener(
   addresses: readonly string[],
-  options: DialOptions & DeprecatedDialOptions = {},
+  options: DialOptions = {},
   dial: Dial = dialOnce,
 ): (
   signal: AbortSignal | undefined,

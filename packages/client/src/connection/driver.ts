@@ -3,11 +3,12 @@
  * time, sends its calls, opens and closes connections, and sets its timer. A subclass handles the other
  * outputs, in order.
  */
+
 import type { Instant, Machine, Millis } from '@holdfast/primitives'
 import type { SessionEvent, SessionPort, SessionPortEvents } from '@holdfast/session'
 import type { Connection, ConnectionInput, ConnectionOutput } from '@holdfast/session/internal'
 import { type Alarm, createAlarm } from '../base/alarm.ts'
-import type { CountingClock } from '../base/deprecated.ts'
+import type { SessionClock } from '../base/guarded-clock.ts'
 import type { Seeker } from './dial-order.ts'
 
 /** Opens a port to the next node. If it retries internally, it calls `onFailed` after each failed round. */
@@ -20,7 +21,7 @@ export type DialNext = (
 export interface DriverOptions {
   /** The first connection. */
   readonly port: SessionPort
-  readonly clock: CountingClock
+  readonly clock: SessionClock
   /** Absent for a session without failover. */
   readonly dial?: DialNext | undefined
 }
@@ -36,7 +37,7 @@ export function connectionOf(
 }
 
 export abstract class Driver<Input, Output extends { readonly kind: string }> {
-  protected readonly clock: CountingClock
+  protected readonly clock: SessionClock
   /** The number of clock jumps reported to the state machine so far. */
   protected jumps: number
   /** The total length of those jumps. */
@@ -146,7 +147,6 @@ export abstract class Driver<Input, Output extends { readonly kind: string }> {
     this.#ports.get(connection)?.receive({
       ...more,
       onEvents,
-      onEvent: (event: SessionEvent) => onEvents([event]),
       onClose: (reason, isOwn = false) => {
         this.#hangUp(connection)
         this.put({ kind: 'disconnected', connection, reason, isOwn })

@@ -4,7 +4,6 @@
  */
 import { createHash } from 'node:crypto'
 import type { SessionEvent } from '@holdfast/session'
-import { deliverEvents } from '../base/deprecated.ts'
 import { freshToken, type TokenSource } from './fresh-token.ts'
 import type { PortWithSide } from './side-connection.ts'
 
@@ -32,7 +31,7 @@ export function withTokenReporting(
       const onEvents = (events: readonly SessionEvent[]): void => {
         // When the function fails, the node asks again.
         if (events.some(wantsToken)) freshToken(source, undefined).then(note, () => undefined)
-        deliverEvents(given, events)
+        given.onEvents(events)
       }
       port.receive({ onEvents, onClose: (reason, isOwn) => given.onClose(reason, isOwn) })
     },

@@ -11,13 +11,7 @@ import { isFlag, isShape, worded } from '@holdfast/primitives/internal'
 import { textOfName } from '@holdfast/session'
 import { abortable } from '../base/abortable.ts'
 import { checkedOptions, isSignal, isTimeLeft } from '../base/check-options.ts'
-import {
-  LockLostError,
-  LockRefusedError,
-  type LockSubject,
-  OrphanNotFoundError,
-} from '../base/errors.ts'
-import { warnOfFallback } from '../base/fallback-warning.ts'
+import { LockLostError, LockRefusedError, OrphanNotFoundError } from '../base/errors.ts'
 import type { UnlockOptions } from '../lock/granted-lock-options.ts'
 import { isHoldLimit } from '../lock/hold-limit.ts'
 import { partsOf } from '../lock/joint-lock.ts'
@@ -27,9 +21,6 @@ import type { AcquireOptions } from '../lock/request-options.ts'
 import { cancel, probeCommit, reserve, unreserve, withinLimits } from '../lock/reservation.ts'
 import { type Lockspace, NamedLockspace } from '../lockspace/lockspace.ts'
 import { repeatInAnySession } from '../session/query-any.ts'
-import type { Session } from '../session/session.ts'
-import { askSupport, type Support } from '../session/support.ts'
-import { leaveOrphan } from './by-orphan.ts'
 import { textOfTicket, ticketOf } from './ticket.ts'
 
 /** How long a ticket lasts, and how long the call waits for it. */
@@ -79,8 +70,8 @@ const isRedeemOptions = isShape<RedeemOptions>(
  * it or the ticket expires. The program may exit meanwhile. The ticket survives the failure of any one node of
  * several, and on a store the restart of all.
  *
- * Rejects like `unlock`. Rejects with `LockRefusedError` for a child lock, during a conversion, when the cluster
- * has no room for more tickets, and while any member runs a release without tickets. The program then still holds the lock.
+ * Rejects like `unlock`. Rejects with `LockRefusedError` for a child lock, during a conversion, and when the cluster
+ * has no room for more tickets. The program then still holds the lock.
  */
 export async function handOver(lock: Lock, options: HandOverOptions = {}): Promise<string> {
   const checked = checkedOptions(isHandOverOptions, options, '`handOver`')
@@ -89,39 +80,32 @@ export async function handOver(lock: Lock, options: HandOverOptions = {}): Promi
   if (partsOf(lock).length > 1) throw new TypeError('a lock on several slots cannot be handed over')
   lock.assertHeld()
   const forMs = Math.ceil(checked.withinMs ?? WITHIN_MS)
-  const reserved = await withinLimits(record, checked, async (signal) => {
-    const asking = abortable(ticketSupport(record.home, record.subject()), signal)
-    // The end of the session shows as the loss of the lock.
-    const support = await asking.finally(() => lock.assertHeld())
-    const id = support.reserves ? await leaveReservation(lock, record, forMs, signal) : undefined
-    if (id === undefined && lock.held) warnOfFallback('ticket')
-    return id
-  })
-  const terms = { ...record.resource, mode: record.lastMode, forMs }
-  if (reserved !== undefined) return textOfTicket({ ...terms, id: reserved })
-  assertAtRest(lock, record)
-  const left = await leaveOrphan(lock, record, forMs)
-  if (typeof left === 'string') return textOfTicket({ ...terms, id: left })
-  return await handOver(left, { withinMs: forMs }).finally(() => left.release())
+  const id = await withinLimits(record, checked, (signal) =>
+    leaveReservation(lock, record, forMs, signal),
+  )
+  return textOfTicket({ ...record.resource, mode: record.lastMode, forMs, id })
 }
 
 /**
  * Unlocks only after the reservation is safe, so a failure at any moment leaves the lock or a valid ticket.
- * Returns the id, or `undefined` if nothing was reserved.
+ * Returns the id.
  */
 async function leaveReservation(
   lock: Lock,
   record: LockRecord,
   forMs: Millis,
   signal: AbortSignal,
-): Promise<string | undefined> {
+): Promise<string> {
   assertAtRest(lock, record)
   const { mode, range } = lock
   const id = await reserve(record, { forMs, isMarker: false }, signal).catch((error: unknown) => {
     lock.assertHeld()
     throw error
   })
-  if (id === undefined) return undefined
+  if (id === undefined) {
+    assertAtRest(lock, record)
+    throw new LockRefusedError(record.subject(), 'the node no longer has the lock')
+  }
   try {
     // The lock has lasted until every master had the reservation, so nobody was granted in between.
     assertAtRest(lock, record)
@@ -156,20 +140,16 @@ export async function redeem(
   const { context, acquire } = internals
   if (context.space !== own)
     throw new TypeError(`the ticket is of the lockspace ${textOfName(own)}, not ${space.name}`)
-  const subject = { resource: { space: own, name }, mode }
+  // Saved locks may have tickets that are orphans.
   const isReserved = params.id.startsWith(reservationPrefix)
+  // `spend` cannot be undone, so a call that may give up waits out an outage here.
   const prepare = async (signal: AbortSignal | undefined): Promise<void> => {
-    const asking = repeatInAnySession(
+    if (!isReserved || signal === undefined) return
+    const probe = repeatInAnySession(
       () => context.manager.next(signal),
-      async (one) => {
-        const { reserves, isSingle } = await ticketSupport(one, subject)
-        if (!isReserved || signal === undefined) return
-        // `spend` cannot be undone, so a call that may give up waits out an outage here.
-        if (reserves) await probeCommit(one, own, signal)
-        else if (!isSingle) warnOfFallback('redeem')
-      },
+      (session) => probeCommit(session, own, signal),
     )
-    await abortable(asking, signal)
+    await abortable(probe, signal)
   }
   const bytes = Uint8Array.from(Buffer.from(name, 'latin1'))
   try {
@@ -205,11 +185,4 @@ function assertAtRest(lock: Lock, record: LockRecord): void {
   if (record.resource.path !== undefined)
     throw new LockRefusedError(record.subject(), 'a lock below a parent cannot be handed over')
   if (record.pendingConversions > 0) throw new LockRefusedError(record.subject(), CONVERTING)
-}
-
-/** Rejects if a node has no tickets at all, because it would end the session at such a call, or keep the orphan for ever. */
-async function ticketSupport(session: Session, subject: LockSubject): Promise<Support> {
-  const support = await askSupport(session)
-  if (support.hasTickets) return support
-  throw new LockRefusedError(subject, 'a node is of a release without tickets: upgrade all nodes')
 }

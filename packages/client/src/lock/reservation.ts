@@ -5,6 +5,7 @@
 import { randomBytes } from 'node:crypto'
 import { reservationPrefix } from '@holdfast/lock-engine/internal'
 import type { Millis } from '@holdfast/primitives'
+import { olderPeer } from '@holdfast/primitives/internal'
 import type { SessionEvent } from '@holdfast/session'
 import { delay } from '@holdfast/transport/timers'
 import { abortable } from '../base/abortable.ts'
@@ -16,7 +17,9 @@ import type { LockRecord } from './lock-record.ts'
 
 type Answer = Extract<SessionEvent, { readonly kind: 'reserved' }>
 
-export function randomId(): string {
+const OLDER_MEMBER = olderPeer('a node', '0.2.0')
+
+function randomId(): string {
   return randomBytes(16).toString('base64url')
 }
 
@@ -31,7 +34,7 @@ export async function withinLimits<Result>(
 }
 
 /**
- * Returns the id of a new reservation. `undefined` if the lock is gone, or a member has no reservations.
+ * Returns the id of a new reservation. `undefined` if the lock is gone.
  * Rejects with `LockRefusedError` when the cluster has no room.
  */
 export async function reserve(
@@ -95,6 +98,7 @@ async function succeeds(ask: () => Promise<Answer>, signal?: AbortSignal): Promi
   for (let tries = 0; ; tries += 1) {
     signal?.throwIfAborted()
     const { outcome } = await abortable(ask(), signal)
+    if (outcome === 'unsupported') throw new CallRefusedError('reserve', OLDER_MEMBER)
     if (outcome !== 'retry') return outcome === 'done'
     await delay(backoffMs(5, tries, 5))
   }

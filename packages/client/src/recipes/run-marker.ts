@@ -2,13 +2,12 @@
  * The marker of `runOnce` with `leaveMark`: a reservation on `nightly/ran`, whose range is the wall-clock
  * interval of the run. It blocks only calls for the same interval, and expires after `atLeastMs`.
  *
- * Where the cluster has no reservations, the marker is a persistent lock. If the program dies before it unlocks
- * that, it remains as an orphan, and the next run removes it.
+ * Until the reservation is safe, the marker is a persistent lock. If the program dies meanwhile, that remains as an
+ * orphan, and the next run removes it.
  *
  * Each machine takes the time from the same clock that fires its timer, so clock skew does not matter.
  */
 
-import { abortable } from '../base/abortable.ts'
 import { deadline, type WaitOptions } from '../base/deadline.ts'
 import { warnOfFallback } from '../base/fallback-warning.ts'
 import type { Name, RangeLike } from '../base/name.ts'
@@ -19,7 +18,6 @@ import { cancel, reserve, withinLimits } from '../lock/reservation.ts'
 import { INNER_TRY } from '../lock/traces.ts'
 import type { Lockspace } from '../lockspace/lockspace.ts'
 import { DESPITE_DRAIN } from '../manager/drain.ts'
-import { askSupport } from '../session/support.ts'
 import { derivedName } from './derived-name.ts'
 
 /** The other programs skip a job once it has its lock, so it must go on. */
@@ -108,7 +106,7 @@ export class RunMarker implements AsyncDisposable {
   }
 }
 
-/** `undefined` where the cluster has no reservations. Rejects when the limits end the wait. */
+/** `undefined` if nothing was reserved. Rejects when the limits end the wait. */
 async function reserveWithin(
   lock: Lock,
   forMs: number,
@@ -119,15 +117,11 @@ async function reserveWithin(
     warnOfFallback('noMarker', 'the lockspace is not from this release of the client')
     return undefined
   }
-  return await withinLimits(record, limits, async (signal) => {
-    const support = await abortable(askSupport(record.home), signal)
-    const id = support.reserves
-      ? await reserve(record, { forMs, isMarker: true }, signal)
-      : undefined
-    if (id === undefined) warnOfFallback('marker')
-    return id
-  }).catch((error: unknown) => {
-    lock.assertHeld()
-    throw error
-  })
+  const terms = { forMs, isMarker: true }
+  return await withinLimits(record, limits, (signal) => reserve(record, terms, signal)).catch(
+    (error: unknown) => {
+      lock.assertHeld()
+      throw error
+    },
+  )
 }

@@ -2,12 +2,11 @@
  * A caller's way from its permit to its slots.
  *
  * Unit i of the queue permits a request for slot i, which is then free as a rule. It is busy if its holder has no
- * permit: an older client, a program with another size, or a ticket. The caller then keeps that unit and asks for
+ * permit: a program with another size, or a ticket. The caller then keeps that unit and asks for
  * another one, ahead of the queue. It never takes a slot whose unit another caller has, which would pass the
- * mismatch on for ever. Only if the master names no units does it ask for all slots.
+ * mismatch on for ever.
  */
 
-import { randomInt } from 'node:crypto'
 import { endOf, isSameRange, permitTurn, startOf } from '@holdfast/lock-engine/internal'
 import { TIME_IS_UP, type WaitOptions } from '../base/deadline.ts'
 import { abortWith, eitherSignal } from '../base/on-abort.ts'
@@ -70,12 +69,9 @@ export class Entry {
   }
 
   #add(permit: Lock): void {
-    const { size } = this.#slots
     const [start, end] = [Number(startOf(permit.range)), Number(endOf(permit.range))]
-    const isTurnstile = end > size
-    const from = isTurnstile ? randomInt(size) : start - 1
-    const named = times(isTurnstile ? size : end - from, (at) => ((from + at) % size) + 1)
-    this.#permits.set(permit, isTurnstile ? [] : named)
+    const named = times(end - start + 1, (at) => start + at)
+    this.#permits.set(permit, named)
     for (const slot of named) {
       if (!this.#known.has(slot)) this.#untried.push(slot)
       this.#known.add(slot)
@@ -155,7 +151,7 @@ export class Entry {
 
   /**
    * Invariant: only the holder of `exports/several` holds slots or permits while it waits for more slots. So two such
-   * callers never deadlock, whatever their releases and sizes.
+   * callers never deadlock, whatever their sizes.
    */
   async #takeGuard(): Promise<Lock> {
     const name = derivedName(this.#slots.name, 'several')
@@ -169,7 +165,7 @@ export class Entry {
   #admit(): Admission {
     const permits: Lock[] = []
     for (const [permit, named] of this.#permits)
-      if (named.length > 0 && named.every((slot) => this.#held.has(slot))) permits.push(permit)
+      if (named.every((slot) => this.#held.has(slot))) permits.push(permit)
     for (const permit of permits) this.#permits.delete(permit)
     const locks = [...this.#held.values()]
     this.#held.clear()

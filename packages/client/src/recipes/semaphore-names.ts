@@ -19,10 +19,7 @@ export interface SemaphorePart {
   readonly waiting: number
 }
 
-/**
- * `undefined` for a lock that is no part of a semaphore. The slots of a 0.2.0 client have no label, so they look like
- * any `order/1`: only its waiting callers are recognized.
- */
+/** `undefined` for a lock that is no part of a semaphore. A slot that is a ticket has no label, and looks like any `order/1`. */
 export function semaphorePartOf(lock: LockReport): SemaphorePart | undefined {
   const { resource, label, granted, range } = lock
   if (resource.path !== undefined) return undefined
@@ -36,6 +33,5 @@ export function semaphorePartOf(lock: LockReport): SemaphorePart | undefined {
   return { name, slots, inUse, waiting: hasUnits ? 0 : 1 }
 }
 
-/** `turn-of` and `barging` are locks of clients up to 0.3.0. */
-const NAME = /^(.*)\/(?:([1-9]\d*)|(queue|turn)-of-([1-9]\d*)|several|barging)$/s
+const NAME = /^(.*)\/(?:([1-9]\d*)|(queue)-of-([1-9]\d*)|several)$/s
 const LABEL = /^semaphore of ([1-9]\d*)$/

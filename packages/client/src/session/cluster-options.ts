@@ -2,9 +2,9 @@
 import type { Millis, NodeName } from '@holdfast/primitives'
 import type { ClientLimits, SessionPort } from '@holdfast/session'
 import type { ConnectError } from '../base/errors.ts'
+import type { SessionClock } from '../base/guarded-clock.ts'
 import type { Seeker } from '../connection/dial-order.ts'
 import type { OtherNodes } from './node-discovery.ts'
-import type { SessionClock } from './session-driver.ts'
 
 /** How a cluster object opens its sessions. */
 export interface ClusterOptions {

@@ -19,9 +19,10 @@ import type {
 import { CLIENT_LIMITS } from '@holdfast/session'
 import { createRoutedSession, type RoutedSession } from '@holdfast/session/internal'
 import { queueMicrotask } from '@holdfast/transport/timers'
+import type { SessionClock } from '../base/guarded-clock.ts'
 import { systemClock } from '../base/guarded-clock.ts'
 import type { ClusterOptions } from './cluster-options.ts'
-import { type SessionClock, SessionDriver } from './session-driver.ts'
+import { SessionDriver } from './session-driver.ts'
 
 /** The calls that a tool can make. The session makes the others itself. */
 export type RawCall = Exclude<SessionCall, OwnCall | { kind: 'save' | 'reserve' | 'unreserve' }>
@@ -41,8 +42,6 @@ export type RawEvent = Exclude<
       | 'opened'
       | 'pong'
       | 'closed'
-      | 'inherited'
-      | 'continued'
       | 'moving'
       | 'revoking'
       | 'saved'

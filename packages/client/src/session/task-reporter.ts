@@ -7,7 +7,6 @@ import type { Instant, Millis } from '@holdfast/primitives'
 import type { AskedOfLock } from '@holdfast/session'
 import type { Member } from '@holdfast/session/internal'
 import { clearTimeout, setTimeout } from '@holdfast/transport/timers'
-import { warnOfFallback } from '../base/fallback-warning.ts'
 import type { ClusterOptions } from './cluster-options.ts'
 import {
   asDependencyOf,
@@ -17,7 +16,6 @@ import {
   type RunningTasks,
   type Task,
 } from './running-tasks.ts'
-import { askSupport, isOldNode, type StatusSource } from './support.ts'
 
 /** Who waits for a call: the tasks that await this promise, or a thread of an agent's program. */
 export type Waiter = Resolve | Thread
@@ -29,7 +27,7 @@ interface Thread extends Pick<Task, 'inferredSince'> {
 
 interface Host {
   readonly tasks: RunningTasks
-  readonly sessions: readonly (StatusSource & { readonly machine: Member })[]
+  readonly sessions: readonly { readonly machine: Member }[]
   step(input: (now: Instant) => void): void
 }
 
@@ -59,7 +57,6 @@ interface SessionState extends Plan {
 
 const POLL_MS: Millis = 250
 const POLLS_PER_REPEAT = 3
-const POLLS_PER_RELEASE_CHECK = 40
 /** Besides the reported calls, a poll traces this many of a session's newest ones, and as many of the others in turn. */
 const TRACES_MAX = 256
 /** Beyond so many newer reports, a call is reported only if its task is known to block another call. */
@@ -74,7 +71,6 @@ export class TaskReporter {
   readonly #locks = new Map<Task, readonly Held[]>()
   #timer: NodeJS.Timeout | undefined
   #polls = 0
-  #nextReleaseCheck = 0
 
   constructor(host: Host, { detectDeadlocks = false, trackWork = false }: ClusterOptions) {
     this.#host = host
@@ -107,21 +103,10 @@ export class TaskReporter {
     const all = await Promise.all(this.#host.sessions.map(({ machine }) => this.#read(machine)))
     this.#locks.clear()
     if (all.every(({ news }) => news.length === 0)) return
-    if (this.#mayFail && this.#polls >= this.#nextReleaseCheck) void this.#checkReleases()
     // The locks may be in any session, so each one tells its node.
     this.#host.step((now) => {
       for (const { session, news } of all) session.reportTasks(news, now)
     })
-  }
-
-  /** A member of 0.2.0 knows no tasks. Other nodes show it only by offering no reservations. */
-  async #checkReleases(): Promise<void> {
-    this.#nextReleaseCheck = this.#polls + POLLS_PER_RELEASE_CHECK
-    const [session] = this.#host.sessions
-    if (session === undefined) return
-    if (isOldNode(session.machine)) return warnOfFallback('deadlocks')
-    const support = await askSupport(session).catch(() => undefined)
-    if (support?.reserves === false && !support.isSingle) warnOfFallback('deadlocks')
   }
 
   async #read(session: Member): Promise<{ session: Member; news: readonly TaskWait[] }> {

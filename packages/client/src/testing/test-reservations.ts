@@ -36,7 +36,7 @@ export class TestReservations {
   /** Ends those that are purged or expired. */
   sweep(now: Instant): void {
     const reserved = this.#reserved
-    for (const [id, why] of reserved.unwanted) reserved.remove(id, why === 'purged', now)
+    for (const id of reserved.unwanted) reserved.remove(id, true, now)
     for (let due = this.#expiries.takeDue(now); due; due = this.#expiries.takeDue(now))
       reserved.remove(due.id, true, now)
   }

@@ -14,8 +14,6 @@ import { showKey, spaceOf } from '../model/resource-key.ts'
 import { partyLengthMax, unknownCycle, waitTextMax } from '../protocol/deadlock-messages.ts'
 import { reasonLengthMax } from '../protocol/lock-messages.ts'
 import type { LockVersion, Party, QueuedCall, Wait } from '../protocol/waits.ts'
-import { iterateBounded } from '../services/bounded-iteration.ts'
-import type { Job } from '../services/long-work.ts'
 import type { ClusterView, Services } from '../services/services.ts'
 import { BlockerGroups } from './blocker-groups.ts'
 import { countsAsWaiter, partyOf } from './edge-rules.ts'
@@ -78,22 +76,6 @@ export class TablesGraph implements WaitGraph {
     if (entry === undefined || entry.joint !== undefined) return
     entry.joint = `${jointPrefix}${program}`.slice(0, partyLengthMax)
     this.#joined.add({ party: entry.joint, isNew: false }, this.#engine.now)
-  }
-
-  /**
-   * A searcher before 0.2.0 may have missed a cycle through a joint party, so each view searches them again.
-   */
-  *onView(): Job {
-    const seen = new Set<Party>()
-    for (const { joint: party } of iterateBounded(
-      this.#registry.sessions.values(),
-      this.#registry.sessions.size,
-    )) {
-      yield
-      if (party === undefined || seen.has(party)) continue
-      seen.add(party)
-      this.dueAgain([{ party, isNew: false }])
-    }
   }
 
   due(now: Instant, limit: number): readonly Suspect[] {

@@ -73,12 +73,11 @@ import { lockModes } from '../model/lock-mode.ts'
 import { tokenOfLone } from '../model/lone-lock.ts'
 import type { EngineEvent, LockCall, ResourceName } from '../model/messages.ts'
 import { isPlainLabel } from '../model/plain-calls.ts'
-import type { GivenView } from '../model/view.ts'
+import type { EngineView } from '../model/view.ts'
 import { isDeadlockMessage } from '../protocol/deadlock-messages.ts'
 import { isLockMessage } from '../protocol/lock-messages.ts'
 import { isQueryMessage } from '../protocol/query-messages.ts'
 import { isRouteMessage } from '../protocol/route-messages.ts'
-import type { Transfer } from '../protocol/transfer.ts'
 import type { MasteryTuning } from '../remastering/activity.ts'
 import { interestIn } from '../remastering/interest.ts'
 import type { LockTimes } from '../services/lock-times.ts'
@@ -91,7 +90,7 @@ import type { SavedLock, SavedRequest, SavedSession, SavedValue } from './saved/
 import { restoreValue, saveValues } from './saved/values.ts'
 import { SessionInputs } from './session-inputs.ts'
 import { noView, Tables } from './tables.ts'
-import { UnchunkedSteps } from './unchunked-steps.ts'
+import { TakeoverSteps } from './takeover-steps.ts'
 
 /** The settings of one engine. */
 export interface LockEngineOptions {
@@ -115,13 +114,13 @@ export function createLockEngine(options: LockEngineOptions = {}): LockEngine {
 class Engine implements LockEngine {
   readonly #tables: Tables
   readonly #sessions: SessionInputs
-  readonly #steps: UnchunkedSteps
+  readonly #steps: TakeoverSteps
   readonly #sizeWarning = new SizeWarning()
 
   constructor(tables: Tables) {
     this.#tables = tables
     this.#sessions = new SessionInputs(tables)
-    this.#steps = new UnchunkedSteps(tables)
+    this.#steps = new TakeoverSteps(tables)
   }
 
   // --- the state machine -----------------------------------------------------------------------
@@ -240,10 +239,6 @@ class Engine implements LockEngine {
     return lone && (tokenOfLone(lone) ?? 'no-token')
   }
 
-  overtake(): boolean {
-    return false
-  }
-
   completeNow(session: number, call: LockCall, now: Instant): EngineEvent | undefined {
     invariant(!this.#steps.isPaused, 'no call completes during a step of recovery') // S1
     this.#tables.now = now
@@ -258,11 +253,11 @@ class Engine implements LockEngine {
 
   // --- the tables, as recovery drives them ----------------------------------------------------------
 
-  install(view: GivenView, now: Instant): Rest {
+  install(view: EngineView, now: Instant): Rest {
     return this.#steps.begin(this.#steps.install(view), now)
   }
 
-  transfers(): Portion & readonly Transfer[] {
+  transfers(): Portion {
     return this.#steps.transfers()
   }
 
@@ -320,14 +315,6 @@ class Engine implements LockEngine {
 
   get workDone(): number {
     return this.#tables.longWork.done
-  }
-
-  noteTakesBatches(member: NodeId): void {
-    this.#tables.reclaims.holder.takeBatches.add(member)
-  }
-
-  takesBatches(member: NodeId): boolean {
-    return this.#tables.reclaims.holder.takeBatches.has(member)
   }
 
   sizeOf(session: number): number {

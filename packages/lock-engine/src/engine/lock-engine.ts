@@ -10,7 +10,7 @@ import type { EngineLockReport, HeldReport, SessionCounts } from '../inspect/rep
 import type { EngineCall, EngineEvent, LockCall, ResourceName } from '../model/messages.ts'
 import type { LedgerEntry, LedgerPlace, Route } from '../model/route.ts'
 import type { TaskWait } from '../model/task-wait.ts'
-import type { GivenView } from '../model/view.ts'
+import type { EngineView } from '../model/view.ts'
 import type { Transfer } from '../protocol/transfer.ts'
 import type { RouteStep } from '../reclaim/tables.ts'
 import type { LockTimes } from '../services/lock-times.ts'
@@ -80,8 +80,6 @@ export type EngineInput =
       readonly kind: 'locks-revoked'
       readonly session: number
       readonly locks: readonly number[]
-      /** @deprecated The engine does not read it. */
-      readonly lost?: readonly number[]
     }
   /** Frees one orphan that the session has left, and the orphans below it, as a purge does. */
   | { readonly kind: 'orphan-revoked'; readonly session: number; readonly lock: number }
@@ -153,8 +151,6 @@ export interface LockEngine extends Machine<EngineInput, EngineOutput> {
     request: Pick<Request, 'lock' | 'resource' | 'mode' | 'notify' | 'label'>,
     now: Instant,
   ): bigint | 'no-token' | undefined
-  /** @deprecated Always false: give the input to `handle` in its turn. */
-  overtake(input: Extract<EngineInput, { kind: 'call' | 'received' }>, now: Instant): boolean
   /** Fast path for an unlock. Returns false if the caller must make an ordinary unlock call. */
   freeNow(session: number, lock: number, now: Instant): boolean
   /**
@@ -173,12 +169,12 @@ export interface LockEngine extends Machine<EngineInput, EngineOutput> {
    * Installs a view. Trees that change master stop granting. `install`, `resume`, `activate` and `open`
    * return a continuation (`Rest`) if one chunk is not enough. Run it to completion before the next `handle`.
    */
-  install(view: GivenView, now: Instant): Rest
+  install(view: EngineView, now: Instant): Rest
   /**
    * The next chunk of records that other nodes need in this view. Call until `isOver`. The result is an array
    * only if the view had `settled` without `lastActive`.
    */
-  transfers(): Portion & readonly Transfer[]
+  transfers(): Portion
   /** Resends pending calls, each to the node now responsible for it. */
   resume(): Rest
   /** Takes a transfer, from another node or from this one. Give each transfer once. */
@@ -224,7 +220,7 @@ export interface LockEngine extends Machine<EngineInput, EngineOutput> {
    */
   readonly reserved: {
     /** The reservations that the caller has to end. */
-    readonly unwanted: ReadonlyMap<string, 'purged' | 'redeemed'>
+    readonly unwanted: ReadonlySet<string>
     /** The claim of a session's lock as text. `undefined` unless it is a granted root lock of that lockspace. */
     claimOf(session: number, lock: number, space: string): string | undefined
     /** The lockspace of a reservation. */
@@ -243,13 +239,6 @@ export interface LockEngine extends Machine<EngineInput, EngineOutput> {
   readonly isSpent: boolean
   /** The steps of work since the last `drain`, in the unit of the limit `portion`. */
   readonly workDone: number
-  /**
-   * This member of the installed view has announced `batches`. The engine then reclaims plain locks there in
-   * batches, and keeps them compact.
-   */
-  noteTakesBatches(member: NodeId): void
-  /** True from `noteTakesBatches` until that member's process is lost. */
-  takesBatches(member: NodeId): boolean
   /** How many locks a session has, in any state. Unlike `countsOf`, this reads none of them. */
   sizeOf(session: number): number
   /** True when the end of the session may leave orphans. */

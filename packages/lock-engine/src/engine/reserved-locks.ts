@@ -22,7 +22,7 @@ export class ReservedLocks {
     this.#tables = tables
   }
 
-  get unwanted(): ReadonlyMap<string, 'purged' | 'redeemed'> {
+  get unwanted(): ReadonlySet<string> {
     return this.#tables.masters.placeholders.unwanted
   }
 

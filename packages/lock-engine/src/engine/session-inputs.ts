@@ -112,9 +112,7 @@ export class SessionInputs {
       const completion = lone.call(session, call)
       if (completion !== undefined) this.#tables.event(session, completion)
       else if (reclaims.holder.mayRepeat(session, call)) holders.calls.call(session, call)
-    } else if (call.kind === 'continue')
-      this.#tables.event(session, { kind: 'continued', call: call.call, isKnown: false })
-    else if (call.kind === 'open-space') spaces.open(session, call)
+    } else if (call.kind === 'open-space') spaces.open(session, call)
     else queries.call(session, call)
   }
 

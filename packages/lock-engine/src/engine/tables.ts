@@ -120,7 +120,7 @@ export class Tables implements MasterServices, LockTables {
       master: new MasterTakeover(this, this.masters),
       holder: new HolderTakeover(this, this.holders),
       directory: new DirectoryTakeover(this, this.directory, this.lone),
-      lone: new LoneTakeover(this, this.reclaims.holder.takeBatches),
+      lone: new LoneTakeover(this),
       orphans: new InheritedOrphans(this),
     }
     this.graph = new TablesGraph(this, this.masters, this.holders.registry)

@@ -62,7 +62,6 @@ export class TakeoverSteps {
     tables.activity.install(view, tables.now)
     yield* takeover.directory.install(change)
     tables.search.install(view)
-    yield* tables.graph.onView()
     yield* tables.reclaims.install(change.lost)
     tables.queries.install()
 

@@ -39,8 +39,8 @@ export interface Reserved {
 
 export class Placeholders {
   readonly byId: Map<string, Reserved> = new Map()
-  /** The reservations that this node wants the cluster to end, and why. They can no longer be redeemed here. */
-  readonly unwanted: Map<string, 'purged' | 'redeemed'> = new Map()
+  /** The reservations that this node wants the cluster to end. They can no longer be redeemed here. */
+  readonly unwanted: Set<string> = new Set()
   readonly #byKey = new Map<ResourceKey, Set<Reserved>>()
   readonly #master: MasterServices
 
@@ -108,16 +108,16 @@ export class Placeholders {
 
   /** The reservation that an adoption asks for, if it can be redeemed. */
   find({ resource, wanted }: MasterCopy, redeem: string): Reserved | undefined {
-    const reserved = this.byId.get(redeem.replace(endedByClient, ''))
+    const reserved = redeem.endsWith(endedByClient) ? this.byId.get(redeem.slice(0, -1)) : undefined
     const fits = reserved?.key === resource.key && reserved.claim.mode === wanted?.mode
     return fits && !this.unwanted.has(reserved.id) ? reserved : undefined
   }
 
   /** Grants the reserved lock ahead of all who wait. The placeholder stays until the reservation has ended. */
-  redeem(request: MasterCopy, reserved: Reserved, redeem: string): MasterCopy | undefined {
+  redeem(request: MasterCopy, reserved: Reserved): MasterCopy | undefined {
     const master = this.#master
     const { resource } = request
-    const { id, claim, copy, redeemer } = reserved
+    const { claim, copy, redeemer } = reserved
     const isBeingRedeemed = redeemer?.resource === resource && redeemer.placed
     if (copy === undefined || isBeingRedeemed || isHeld(copy)) {
       deny(master, request, { why: 'no-orphan', words: orphanNotReady })
@@ -129,7 +129,6 @@ export class Placeholders {
     }
     const bytes = resource.value.valid ? undefined : bytesOf(claim)
     if (bytes !== undefined) resource.value = written(resource.value, bytes)
-    if (!redeem.endsWith(endedByClient)) this.unwanted.set(id, 'redeemed')
     request.token = canWrite(claim.mode) ? nextToken(master, resource, request.traits) : undefined
     reserved.redeemer = grantInPlaceOf(master, request, copy, claim.mode)
     return reserved.redeemer
@@ -143,7 +142,7 @@ export class Placeholders {
   /** Asks to end the chosen ones of `mastered`, and returns how many are new. */
   purge(isChosen: (reserved: Reserved) => boolean): number {
     const chosen = this.mastered().filter((one) => isChosen(one) && !this.unwanted.has(one.id))
-    for (const { id } of chosen) this.unwanted.set(id, 'purged')
+    for (const { id } of chosen) this.unwanted.add(id)
     return chosen.length
   }
 }

@@ -228,20 +228,10 @@ export type EngineCall =
       readonly space: string
       readonly force: 'unused' | 'idle' | 'discard'
     }
-  /** Obsolete: sent by clients of protocol version 1. The reply is `continued`, and restores no lock. */
-  | {
-      readonly kind: 'continue'
-      readonly call: number
-      readonly session: string
-      readonly ticket: string
-      readonly locks?: readonly number[]
-    }
   /** Queries locks. Answered by `report` or `refused`. */
   | {
       readonly kind: 'query'
       readonly call: number
-      /** @deprecated The engine ignores it, and always reports locks. */
-      readonly what?: 'status' | 'locks' | 'sessions'
       /**
        * `node`: the locks that this node masters. `cluster`: all locks. The locks that keep lockspaces open are
        * left out. Default `node`.

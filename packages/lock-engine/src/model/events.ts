@@ -140,18 +140,6 @@ export type EngineEvent =
    * them.
    */
   | { readonly kind: 'purged'; readonly call: number; readonly count: number }
-  /** Obsolete: no engine sends this. */
-  | {
-      readonly kind: 'inherited'
-      readonly lock: number
-      readonly mode: LockMode
-      readonly token?: bigint
-      readonly range?: LockRange
-      /** Present when the lock has used the value block. */
-      readonly value?: ValueBlock
-    }
-  /** Obsolete: the reply to `continue`. `isKnown` is always false. */
-  | { readonly kind: 'continued'; readonly call: number; readonly isKnown: boolean }
   /** Answers `open-space` and `leave-space`. */
   | {
       readonly kind: 'space'

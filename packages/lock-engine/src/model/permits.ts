@@ -6,8 +6,6 @@
  *
  * - `count` adjacent units.
  * - `permitTurn`: enough units are free, but scattered. The queue pauses while the holder takes them with `anyOrder`.
- * - The requested range, from a master of 0.3.0 or older. It overlaps all waiting requests and no unit, so it works
- *   as a turnstile, even while units of a newer master are held.
  */
 import type { LockRange } from './messages.ts'
 
@@ -20,7 +18,7 @@ export const permitsMax = 1_000
 /** The grant that lets its holder collect scattered units. */
 export const permitTurn: LockRange = { start: 0n, end: 0n }
 
-/** A caller that only tries asks for CR, this far from the turnstile. So an older master always lets it try the slots. */
+/** A caller that only tries asks for CR, this far from the range of those that wait. */
 const tryOffset = 10_000
 
 /** The range of a permit request: as many units as it wants, right after the last real one. */

@@ -13,8 +13,5 @@ export function isMarker(key: ResourceKey, range: unknown): boolean {
 /** No id of a hand-over by orphan has this prefix. */
 export const reservationPrefix = 'r.'
 
-/**
- * A client appends this to the id in `redeem` when it ends the reservation itself. For a client of 0.2.0 the
- * master does that.
- */
+/** A client appends this to the id in `redeem`, to say that it will end the reservation itself. */
 export const endedByClient = '!'

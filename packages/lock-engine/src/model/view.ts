@@ -1,5 +1,4 @@
 import type { Epoch, NodeId, NodeName } from '@holdfast/primitives'
-import type { Unchecked } from '@holdfast/primitives/internal'
 
 /** An agreed view, as far as the lock tables need it. */
 export interface EngineView {
@@ -23,14 +22,6 @@ export interface EngineView {
    * were handing over need this: all other missing members count as lost anyway.
    */
   readonly evicted?: readonly NodeId[]
-}
-
-/** An agreed view, as far as the lock tables need it. */
-export interface GivenView extends Omit<EngineView, 'lastActive'> {
-  /** `epoch - 1` when that view was known to be active, otherwise the `lastActive` of that view. Always give it. */
-  readonly lastActive?: Unchecked<Epoch>
-  /** @deprecated Use `lastActive`. With only this name, each step of recovery is done at once, and `transfers` returns a list. */
-  readonly settled?: Unchecked<Epoch>
 }
 
 /** A node of the view, as the lock engine needs it. */

@@ -1,6 +1,6 @@
 /**
  * The transfer of compact locks to their new master. It abbreviates the records `lock` and `value` of
- * `transfer.ts`, and goes only to members that take batches.
+ * `transfer.ts`.
  */
 import type { Epoch, NodeId } from '@holdfast/primitives'
 import { isFlag, isListOf, isOpenUnion, isText, isUint } from '@holdfast/primitives/internal'

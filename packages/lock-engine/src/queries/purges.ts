@@ -99,7 +99,7 @@ export class Purges {
 
   answerIfGone(): void {
     if (this.#releasing.size > 0) return
-    for (const why of this.#placeholders.unwanted.values()) if (why === 'purged') return
+    if (this.#placeholders.unwanted.size > 0) return
     for (const { to, reply } of this.#answers.splice(0)) this.#engine.send(to, reply)
   }
 

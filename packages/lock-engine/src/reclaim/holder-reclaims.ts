@@ -52,8 +52,6 @@ interface Move {
 const WINDOW_MIN = 8
 
 export class HolderReclaims {
-  /** The members that understand `reclaim-batch`. */
-  readonly takeBatches: Set<NodeId> = new Set()
   readonly #tables: ReclaimTables
   readonly #moves = new Map<number, Move>()
   readonly #formerOrphans = new WeakSet<HeldLock>()
@@ -64,7 +62,7 @@ export class HolderReclaims {
   }
 
   begin(session: number): void {
-    const claims = new LoneClaims(this.#tables, session, this.takeBatches)
+    const claims = new LoneClaims(this.#tables, session)
     this.#moves.set(session, { claims, unanswered: new Set(), unsent: undefined })
   }
 
@@ -194,9 +192,8 @@ export class HolderReclaims {
   /**
    * Resends unanswered reclaims: masters drop those of the previous view, and this node drops their replies.
    */
-  *install(lost: ReadonlySet<NodeId>): Job {
+  *install(): Job {
     this.#hasTransfers = false
-    for (const node of lost) this.takeBatches.delete(node)
     for (const [session, move] of this.#moves) {
       move.claims.install()
       move.unanswered.clear()

@@ -38,15 +38,13 @@ interface Batch {
 export class LoneClaims {
   readonly #tables: ReclaimTables
   readonly #session: number
-  readonly #takeBatches: ReadonlySet<NodeId>
   readonly #unsent = new Fifo<LoneLock>()
   /** By the number of the first lock. */
   readonly #sent = new Map<number, Batch>()
 
-  constructor(tables: ReclaimTables, session: number, takeBatches: ReadonlySet<NodeId>) {
+  constructor(tables: ReclaimTables, session: number) {
     this.#tables = tables
     this.#session = session
-    this.#takeBatches = takeBatches
   }
 
   get isDone(): boolean {
@@ -89,7 +87,7 @@ export class LoneClaims {
     const { to, claims, keys } = batch
     const session = this.#session
     const own = holders.registry.routes.get(session)
-    if (own === undefined || (to !== view.self && !this.#takeBatches.has(to))) {
+    if (own === undefined) {
       for (const claim of claims) this.#unfold(claim)
       return
     }

@@ -144,6 +144,6 @@ export class Reclaims {
       yield
     }
     this.master.install()
-    yield* this.holder.install(lost)
+    yield* this.holder.install()
   }
 }

@@ -17,7 +17,7 @@ import {
 } from './value-types.ts'
 
 /** The calls that a script line can express. */
-export type CallKind = Exclude<EngineCall['kind'], 'query' | 'continue'>
+export type CallKind = Exclude<EngineCall['kind'], 'query'>
 
 /** The fields of a call, without its number and those used only by replays and hand-overs. */
 type FieldsOf<Name extends CallKind> = Omit<

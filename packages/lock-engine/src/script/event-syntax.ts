@@ -17,7 +17,7 @@ import {
   wholeKind,
 } from './value-types.ts'
 
-type EventKind = Exclude<EngineEvent['kind'], 'report' | 'inherited' | 'continued' | 'queued'>
+type EventKind = Exclude<EngineEvent['kind'], 'report' | 'queued'>
 
 /** The fields that tell which lock or call an event is about, and its outcome. */
 type Address = 'kind' | 'call' | 'lock' | 'outcome'

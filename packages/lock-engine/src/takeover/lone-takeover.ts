@@ -5,7 +5,6 @@
  * nodes.
  */
 
-import type { NodeId } from '@holdfast/primitives'
 import type { HolderHalf } from '../lone/holder-halves.ts'
 import type { LoneLocks } from '../lone/lone-locks.ts'
 import { type HalfGroup, isMasterHalf } from '../lone/master-halves.ts'
@@ -21,17 +20,15 @@ export class LoneTakeover {
   readonly batches: LoneBatches
   readonly #tables: LockTables
   readonly #table: LoneLocks
-  readonly #takeBatches: ReadonlySet<NodeId>
   /** True when the entries for the view before were not all sent. */
   #isBehind = false
   /** Entries of locks that were unfolded before the scan reached them. */
   #early: Transfer[] = []
 
-  constructor(tables: LockTables & { readonly lone: LoneLocks }, takeBatches: ReadonlySet<NodeId>) {
+  constructor(tables: LockTables & { readonly lone: LoneLocks }) {
     this.batches = new LoneBatches(tables)
     this.#tables = tables
     this.#table = tables.lone
-    this.#takeBatches = takeBatches
   }
 
   /** Call this before the other tables install the view. */
@@ -60,15 +57,10 @@ export class LoneTakeover {
     }
   }
 
-  /** Returns nothing if the name needs full records: for a member of 0.2.0, or where a note chooses the master. */
-  #shipmentFor(
-    key: ResourceKey,
-    { view, lost, newMaster, directory }: ViewChange,
-  ): Shipment | undefined {
+  /** Returns nothing if the name needs full records, because a note chooses the master. */
+  #shipmentFor(key: ResourceKey, { view, newMaster, directory }: ViewChange): Shipment | undefined {
     const master = directory(key)
-    const takesBatches =
-      master === view.self || (this.#takeBatches.has(master) && !lost.has(master))
-    if (!takesBatches || (view.notes.length > 0 && newMaster(key) !== master)) return undefined
+    if (view.notes.length > 0 && newMaster(key) !== master) return undefined
     return this.batches.shipmentTo({ master, takenOver: view.epoch })
   }
 

@@ -15,7 +15,6 @@ import { epochOf, halt, isSelfMember, learnAddress, peersOf } from '../rules/sta
 import { noteAnswer } from './attachment/state.ts'
 import { forgetCluster, isVacant } from './bootstrap.ts'
 import { noteDeaths } from './dead-processes.ts'
-import { nearbyIn } from './deprecated.ts'
 import { noteWrite, outageOf } from './outage.ts'
 import { isRival, mustYieldTo } from './rival-record.ts'
 import { noteEvent, pruneEvents } from './shared-waits.ts'
@@ -49,7 +48,7 @@ export function onResponse(state: StoreState, answer: RegisterAnswer): void {
   noteAnswer(state.attachment, answer, open.sentAt, state.now)
   const knownEvents = state.events.size
   if (answer.nearby !== undefined || answer.outcome === 'found')
-    noteDeaths(state, nearbyIn(state, answer))
+    noteDeaths(state, answer.nearby ?? { dead: [], era: 0 })
   if (answer.outcome === 'unknown') {
     onFailure(state, open, answer.reason)
     return

@@ -82,7 +82,7 @@ export function adoptTimeline(state: StoreState, view: View): void {
 }
 
 /**
- * The timeline for the view after `base`. A member that tracks none, as one of release 0.2.0, would write on any timeline
+ * The timeline for the view after `base`. A member that tracks none, because its store reports none, would write on any timeline
  * and confirm nothing. So a view names its timeline only while all members track it.
  */
 export function nextTimeline({ timeline }: StoreState, base: View): string | undefined {

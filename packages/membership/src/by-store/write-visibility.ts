@@ -63,13 +63,7 @@ export function noteVisibility(
   const serial = serialOf(record)
   visibility.seesWrites ||=
     before?.view.clusterId === record.view.clusterId && before.stamp !== record.stamp
-  // A writer without sequence numbers (before 0.2.0) answers no probes. Its next write must serve as the
-  // proof.
-  const isFresh =
-    serial === undefined
-      ? visibility.seesWrites
-      : serial >= (visibility.awaited?.serial ?? Number.POSITIVE_INFINITY)
-  visibility.isProven ||= isFresh
+  visibility.isProven ||= serial !== undefined && serial >= (visibility.awaited?.serial ?? Infinity)
 }
 
 /**

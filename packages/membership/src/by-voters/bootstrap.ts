@@ -7,7 +7,6 @@
  */
 import type { NodeName } from '@holdfast/primitives'
 import { REPLACED_MAX } from '../model/limits.ts'
-import { withSessionTimeout } from '../model/timing.ts'
 import {
   byNode,
   isMember,
@@ -17,7 +16,7 @@ import {
   type ViewVoter,
 } from '../model/view.ts'
 import { eraNow } from '../rules/era.ts'
-import { protocolFor, SESSION_TIMEOUT_PROTOCOL } from '../rules/protocol.ts'
+import { protocolFor } from '../rules/protocol.ts'
 import { newestAccepted } from './paxos/proposer.ts'
 import { successorOf } from './substitutes.ts'
 import type { Reply, VoterState } from './voter-state.ts'
@@ -103,10 +102,7 @@ function bootstrapView(state: VoterState, latest: ReadonlyMap<NodeName, Reply>):
     members.push({ ...member, leaving: false })
   }
   const { tieBreaker, votersMax } = state.options
-  // A witness counts here, because a first view that it cannot speak would halt it.
-  const oldest = Math.min(...[...latest.values()].map((one) => one.introduction?.speaks ?? 1))
-  const timing =
-    oldest < SESSION_TIMEOUT_PROTOCOL ? withSessionTimeout(state.timing, 0) : state.timing
+  const { timing } = state
   return {
     clusterId: newClusterId(state),
     epoch: 1,

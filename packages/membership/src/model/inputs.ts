@@ -36,8 +36,6 @@ export interface Nearby {
    * known the record, and has watched it without interruption.
    */
   readonly formerWatch?: { readonly knownMs: Millis; readonly watchedMs: Millis }
-  /** @deprecated Use `lacksWrites`. */
-  readonly hasOtherCluster?: boolean
   /** For how long non-members on this machine have found the record in this answer, without a break. */
   readonly watchedMs?: Millis
 }
@@ -65,8 +63,6 @@ export type RegisterAnswer = {
       readonly record: unknown
       /** True when the writer of the record knew the store by another address, as after a copy. */
       readonly isForeign?: boolean
-      /** @deprecated Use `formerCluster` and `lacksWrites` of `nearby`. */
-      readonly isRival?: boolean
       /**
        * The store's timeline, queried after the read: up to 64 characters that change whenever it may have
        * lost writes.

@@ -1,7 +1,6 @@
 /** The agreed view: its members, voters, notes, and evicted members whose leases may still run (ghosts). */
 
 import type { Epoch, Incarnation, Millis, NodeId, NodeName } from '@holdfast/primitives'
-import type { DeprecatedView } from './deprecated.ts'
 import type { StoreTiming } from './store-timing.ts'
 import type { MembershipTiming } from './timing.ts'
 
@@ -91,7 +90,7 @@ export interface FormerTiming {
  * An agreed state of the cluster. At most one view is decided for each epoch, and a decided view never
  * changes. All lists are sorted by node name.
  */
-export interface View extends DeprecatedView {
+export interface View {
   readonly clusterId: string
   readonly epoch: Epoch
   /**

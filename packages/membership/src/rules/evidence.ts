@@ -2,6 +2,7 @@ import type { NodeName } from '@holdfast/primitives'
 import { isQuorum } from '../model/quorum.ts'
 import { isSameProcess, type View, type ViewMember } from '../model/view.ts'
 import { lateMembers } from './activation.ts'
+import { isTooOld } from './protocol.ts'
 import { electorateOf, passesRateLimit, type State } from './state.ts'
 import { type BadLink, minimumVertexCover } from './vertex-cover.ts'
 
@@ -11,6 +12,7 @@ import { type BadLink, minimumVertexCover } from './vertex-cover.ts'
  */
 export function membersToEvict(state: State, view: View): ReadonlyMap<NodeName, string> {
   const evict = new Map<NodeName, string>()
+  for (const one of view.members) if (isTooOld(state, one)) evict.set(one.node, 'too old')
   if (state.now < Math.max(state.evidence.judgeFrom, state.evidence.evictFrom)) return evict
   for (const { node } of lateMembers(state)) evict.set(node, 'did not install the view in time')
   for (const { node } of view.members) {

@@ -1,6 +1,5 @@
 /** Installs a decided view in this process. The process ends when the view has evicted it. */
 
-import { withSettled } from '../model/deprecated.ts'
 import { memberOf, processKey, type View } from '../model/view.ts'
 import { noteActive, reportActivated } from './active-epoch.ts'
 import { answerCommands } from './admin-commands/forward-commands.ts'
@@ -91,7 +90,7 @@ function applyMembership(state: State, view: View): void {
   if (isListed) state.life.joined = slot.joined
   if (!isSelfMember(state) && !isWitness(state)) return
   state.life.joining = undefined
-  state.out.emit({ kind: 'installed', view: withSettled(view) })
+  state.out.emit({ kind: 'installed', view })
   if (state.activeEpoch === view.epoch) reportActivated(state)
 }
 

@@ -2,13 +2,13 @@
  * Negotiates the cluster's protocol version for rolling upgrades, and halts a node that does not support it.
  */
 import type { NodeName } from '@holdfast/primitives'
+import { olderPeer } from '@holdfast/primitives/internal'
 import type { Protocols } from '../model/options.ts'
-import { isMember, type View } from '../model/view.ts'
+import { isMember, memberOf, type ProcessId, type View } from '../model/view.ts'
 import { halt, type State } from './state.ts'
 
 /**
- * The versions of the protocol that this release speaks. A master of this release must not meet the backups of
- * version 1.
+ * The versions of the protocol that this release speaks.
  *
  * A version covers the messages between nodes and their meaning. The view names the version in use: the
  * newest that every member speaks. The version rises by itself once all members are upgraded, and never
@@ -20,15 +20,13 @@ import { halt, type State } from './state.ts'
 const PROTOCOLS: Protocols = { oldest: 2, newest: 3 }
 
 /**
- * This version adds only the session timeout, which an older member would not wait for. It is the exception: a
- * view names it only while a lease may rest on a timeout, so that a cluster without one can roll back.
+ * This version adds only the session timeout. It is the exception: a view names it only while a lease may rest on a
+ * timeout, as a leader of 0.4.0 does.
  */
-export const SESSION_TIMEOUT_PROTOCOL = 3
+const SESSION_TIMEOUT_PROTOCOL = 3
 
-/**
- * The intermediate release for a rolling upgrade: it speaks the oldest of these versions and the one before.
- */
-const BRIDGE = 'the bridge release (see versions.md)'
+/** What 0.4.0 speaks. No process works with a peer that speaks less. */
+const SPEAKS_MIN = 3
 
 export function protocolsOf(state: State): Protocols {
   return state.options.protocols ?? PROTOCOLS
@@ -38,9 +36,20 @@ export function hasSessionTimeout({ timing, former }: Pick<View, 'timing' | 'for
   return Boolean(timing.sessionTimeoutMs || former?.sessionTimeoutMs)
 }
 
-/** True while a member runs a release that keeps the attachment's items in the record, and knows no table. */
-export function hasMemberBeforeTables({ members }: View): boolean {
-  return members.some(({ speaks }) => speaks < 3)
+export function isTooOld(state: State, { speaks }: { readonly speaks: number }): boolean {
+  return speaks < Math.min(SPEAKS_MIN, protocolsOf(state).newest)
+}
+
+export function tooOldReason(node: NodeName): string {
+  return olderPeer(node, '0.3.0 or earlier')
+}
+
+/** Stored views may list older members, which are dead. A message shows that one lives. */
+export function haltBesideOlder(state: State, from: ProcessId): void {
+  const { view } = state.memory
+  const member = memberOf(view, from.node)
+  if (member?.incarnation === from.incarnation && isTooOld(state, member))
+    halt(state, tooOldReason(from.node))
 }
 
 /** The version of a view whose members all speak `shared`. */
@@ -57,29 +66,17 @@ function absentVoters({ members, voters, names }: View): readonly NodeName[] {
 }
 
 function sharedProtocol(view: View): number {
-  if (view.members.length === 0 || absentVoters(view).length > 0) return view.protocol
-  return Math.max(view.protocol, Math.min(...view.members.map(({ speaks }) => speaks)))
+  if (view.members.length === 0) return view.protocol
+  const ofAbsent = absentVoters(view).length > 0 ? [SPEAKS_MIN] : []
+  return Math.max(view.protocol, Math.min(...ofAbsent, ...view.members.map(({ speaks }) => speaks)))
 }
 
-/**
- * The view with the version that its members should use. Adds a change to the reasons. This also reverts the
- * rise that a leader of 0.3.0 writes when it leaves only newer members behind.
- */
+/** The view with the version that its members should use. Adds a change to the reasons. */
 export function inSharedProtocol(view: View, reasons: string[]): View {
   const protocol = protocolFor(view, sharedProtocol(view))
   if (protocol === view.protocol) return view
   reasons.push(`protocol ${protocol}`)
   return { ...view, protocol }
-}
-
-/** Why the cluster cannot adopt a session timeout in this view; `undefined` if it can. */
-export function sessionTimeoutRefusal(view: View): string | undefined {
-  const old = view.members.find(({ speaks }) => speaks < SESSION_TIMEOUT_PROTOCOL)
-  if (old !== undefined)
-    return `${old.node} runs a release without sessionTimeoutMs: upgrade it first`
-  if (sharedProtocol(view) >= SESSION_TIMEOUT_PROTOCOL) return undefined
-  const [absent = 'every node'] = absentVoters(view)
-  return `${absent} is down, and may not know sessionTimeoutMs: start or remove it first`
 }
 
 /** Lets a fully stopped cluster restart on a release that no longer speaks its protocol version. */
@@ -94,7 +91,7 @@ export function inSpokenProtocol(state: State, view: View): View {
  * others.
  */
 export function compareProtocol(state: State, view: View): void {
-  const { oldest, newest } = protocolsOf(state)
+  const { newest } = protocolsOf(state)
   const inUse = view.protocol
   if (newest < inUse) {
     halt(
@@ -103,13 +100,7 @@ export function compareProtocol(state: State, view: View): void {
         'install the release that the other nodes run',
     )
   }
-  // The view may be from before a stop of all nodes. Then its leader is a new process, or the view never becomes active.
-  const { node = '', incarnation = '' } = state.leader ?? {}
-  if (oldest > inUse && isMember(view, { node, incarnation }) && state.activeEpoch >= view.epoch) {
-    halt(
-      state,
-      `the cluster speaks version ${inUse} of the protocol, and this release only from ${oldest} on: ` +
-        `upgrade all nodes to ${BRIDGE} first, or stop them all and start them with this one`,
-    )
-  }
+  // Invariant: no older process is a member beside this one, because it would not enforce all that this one promises.
+  const older = view.members.find((member) => isTooOld(state, member))
+  if (older !== undefined && isMember(view, state.self)) halt(state, tooOldReason(older.node))
 }

@@ -11,7 +11,8 @@ import { onLeaveRequest } from './departure.ts'
 import { onHeartbeat, onSupport } from './heartbeat.ts'
 import { judgePeers } from './local-health.ts'
 import { onNotes } from './notes.ts'
-import { learnAddress, passesRateLimit, type State } from './state.ts'
+import { haltBesideOlder, isTooOld, tooOldReason } from './protocol.ts'
+import { isLeader, learnAddress, passesRateLimit, type State, send } from './state.ts'
 
 /** Handles a message of a peer. A message that is wrong in any way is reported and ignored. */
 export function onReceived(state: State, from: ProcessId, value: unknown): void {
@@ -34,6 +35,8 @@ export function onReceived(state: State, from: ProcessId, value: unknown): void 
     state.agreement.onSameNameCluster(state, from, message)
     return
   }
+  haltBesideOlder(state, from)
+  if (state.life.ended || refusesOlder(state, from, message)) return
   if (state.agreement.screen?.(state, from, message) === true) return
   learnAddress(state, from.node, message.address)
   noteAlive(state, from, message)
@@ -41,6 +44,18 @@ export function onReceived(state: State, from: ProcessId, value: unknown): void 
   catchUp(state, from.node, message)
   dispatch(state, from, message)
   if (!state.life.ended) state.agreement.receive(state, from, message)
+}
+
+/** Followers stay silent: a leader of 0.4.0 admits no process that has not heard from all members. */
+function refusesOlder(state: State, from: ProcessId, message: MembershipMessage): boolean {
+  const sender = message.kind === 'promise' ? message.introduction : message
+  if (!('speaks' in sender) || !isTooOld(state, sender)) return false
+  const reason = tooOldReason(from.node)
+  reject(state, from, reason)
+  if (message.kind !== 'join' || !isLeader(state)) return true
+  learnAddress(state, from.node, message.address)
+  send(state, from.node, { kind: 'join-answer', outcome: 'refused', reason })
+  return true
 }
 
 /** True for a message of a newer release that this one does not know. Such messages need no answer. */

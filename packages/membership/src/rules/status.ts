@@ -1,6 +1,5 @@
 /** Builds and formats a snapshot of the membership as this node sees it, for status displays. */
 import type { Epoch, Incarnation, Millis, NodeId, NodeName } from '@holdfast/primitives'
-import type { DeprecatedStatus } from '../model/deprecated.ts'
 import { votesOf } from '../model/quorum.ts'
 import { isSameProcess } from '../model/view.ts'
 import { unheard } from './admission.ts'
@@ -30,7 +29,7 @@ export interface MemberStatus {
 }
 
 /** The members as this process sees them, for command lines and status pages. */
-export interface MembershipStatus extends DeprecatedStatus {
+export interface MembershipStatus {
   readonly self: ProcessEndpoint
   readonly seat: Seat
   readonly clusterId: string | undefined
@@ -75,7 +74,6 @@ export function statusOf(state: State, now: number): MembershipStatus {
     leader: state.leader?.node,
     role: state.life.ended ? 'follower' : state.agreement.role(state),
     lateness: state.condition.lateness,
-    health: state.condition.lateness,
     isDiskHung: state.condition.isDiskHung,
     members: (view?.members ?? []).map((member) => ({
       node: member.node,
@@ -103,18 +101,4 @@ function membershipStateOf(state: State): Seat {
   if (state.life.ended) return 'ended'
   if (isSelfMember(state)) return state.life.leaving === undefined ? 'member' : 'leaving'
   return state.life.joining === undefined ? 'outside' : 'joining'
-}
-
-/** One line on this process, and one on each member. */
-export function describeStatus(status: MembershipStatus, leaseMs: Millis): string {
-  const { self, seat, role, epoch, activeEpoch, leader = '-' } = status
-  const head =
-    `${self.node}/${self.incarnation} ${seat} ${role} epoch ${epoch} ` +
-    `active ${activeEpoch} leader ${leader} lease ${Math.round(leaseMs)} ms`
-  const members = status.members.map(({ node, joined, votes, isSelf, isSuspect, isLeaving }) => {
-    const marks = [isSelf && 'self', isSuspect && 'suspect', isLeaving && 'leaving']
-    return [`  ${node}#${joined} votes ${votes}`, ...marks.filter(Boolean)].join(' ')
-  })
-  const ghosts = status.ghosts.map(({ node, incarnation }) => `  ghost ${node}/${incarnation}`)
-  return [head, ...members, ...ghosts].join('\n')
 }

@@ -181,10 +181,7 @@ const calls: Shapes<SessionCall> = {
     { host: isHost, pid: isCount },
   ],
   revoke: [{ call: isCount, target: isTarget }, { why: isWhy }],
-  'give-up': [
-    { call: isCount, locks: isListOf(isCount, REVOKED_MAX) },
-    { lost: isListOf(isCount, REVOKED_MAX) },
-  ],
+  'give-up': [{ call: isCount, locks: isListOf(isCount, REVOKED_MAX) }, {}],
   ping: [
     { call: isCount, sent: isCount },
     {
@@ -229,10 +226,6 @@ const calls: Shapes<SessionCall> = {
     {},
   ],
   'reclaims-end': [{ call: isCount }, {}],
-  continue: [
-    { call: isCount, session: isName, ticket: isSecret },
-    { locks: isListOf(isCount, RECLAIMS_MAX) },
-  ],
   query: [
     {
       call: isCount,

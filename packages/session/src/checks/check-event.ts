@@ -100,8 +100,6 @@ const isStatus = isShape<NodeStatus>(
       member: true,
       frozen: true,
       witness: true,
-      left: true,
-      evicted: true,
       leaving: true,
     }),
     epoch: isUint(),
@@ -252,7 +250,7 @@ const isNodeList = isListOf(isUint(), 1_024)
 const isLease: Check<number> = (value) => isMillis(value) && (value as number) >= 1
 
 const check = isUnion<SessionEvent>({
-  opened: [{ session: isName, leaseMs: isLease, node: isName }, { saves: isFlag }],
+  opened: [{ session: isName, leaseMs: isLease, node: isName }, {}],
   completion: [
     { call: isUint(), lock: isUint(), outcome: isOutcome },
     {
@@ -273,11 +271,6 @@ const check = isUnion<SessionEvent>({
   blocking: [{ lock: isUint(), mode: isMode }, {}],
   queued: [{ call: isUint(), lock: isUint() }, { place: isUint() }],
   lost: [{ lock: isUint() }, {}],
-  inherited: [
-    { lock: isUint(), mode: isMode },
-    { token: isToken, range: isRange, value: isValueBlock },
-  ],
-  continued: [{ call: isUint(), isKnown: isFlag }, {}],
   purged: [{ call: isUint(), count: isUint() }, {}],
   ordered: [{ call: isUint() }, {}],
   revoked: [{ call: isUint() }, {}],
@@ -330,7 +323,7 @@ const check = isUnion<SessionEvent>({
       partial: isFlag,
     },
   ],
-  leaving: [{ forMs: isMillis }, { saves: isFlag }],
+  leaving: [{ forMs: isMillis }, {}],
   closed: [{ reason: isEnding }, { detail: isReason, keptMs: isMillis }],
 })
 

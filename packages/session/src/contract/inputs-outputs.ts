@@ -2,7 +2,6 @@
 import type { Millis } from '@holdfast/primitives'
 import type { LockEnd, SessionEnd } from '../model/end-reasons.ts'
 import type { LockMode, SessionCall, SessionEvent } from '../model/messages.ts'
-import type { DeprecatedInput, DeprecatedOutput } from './deprecated-members.ts'
 import type {
   Answer,
   AskedOfLock,
@@ -27,7 +26,6 @@ export type SessionInput =
   | { readonly kind: 'close' }
   /** A lease update from the port. Must precede all other inputs, because the program may have stalled. */
   | { readonly kind: 'heard'; readonly news: StandInNews }
-  | DeprecatedInput
 
 /** An action for the caller to perform, or an event for the program. */
 export type SessionOutput =
@@ -41,7 +39,6 @@ export type SessionOutput =
   | { readonly kind: 'authority' }
   /** The session has resumed on this node, under this name. */
   | { readonly kind: 'rerouted'; readonly opened: Opened }
-  | DeprecatedOutput
   /** The node leaves the cluster. It grants no new locks, and may end the session after `forMs`. */
   | { readonly kind: 'leaving'; readonly forMs: Millis }
   /** Backpressure has cleared: the node has read enough calls, so the program may request new locks. */

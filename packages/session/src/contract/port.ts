@@ -2,7 +2,6 @@
  * The interface between a client session and its node, with an in-process fast path for uncontended locks.
  */
 import type { Instant, Millis } from '@holdfast/primitives'
-import type { OrOneByOne } from '../model/deprecated-types.ts'
 import type { SessionCall, SessionEvent } from '../model/messages.ts'
 import type { StandInNews } from './session-types.ts'
 
@@ -76,9 +75,7 @@ export interface SessionPort {
 }
 
 /** The callbacks through which a port notifies its session. */
-export type SessionPortEvents = OrOneByOne<PortReceiver, SessionEvent>
-
-interface PortReceiver {
+export interface SessionPortEvents {
   /** The node has sent events, in their order. */
   onEvents(events: readonly SessionEvent[]): void
   /** A lease update from a port with `lasts`. A port with `readNews` does not call this. */

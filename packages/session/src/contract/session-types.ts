@@ -1,6 +1,5 @@
 /** The types of calls, events and lease updates of the session state machine. */
 
-import type { Claim } from '@holdfast/lock-engine/internal'
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { LockEnd, SessionEnd } from '../model/end-reasons.ts'
 import type { LockCall, LockMode, PlainCall, SessionEvent } from '../model/messages.ts'
@@ -26,8 +25,6 @@ export interface LockListener {
   readonly resource?: { readonly space: string; readonly name: string }
   /** The id of the parent lock. Used for a lock that is added by `hold`. */
   readonly parentNumber?: number | undefined
-  /** @deprecated The machine does not read it. */
-  readonly claim?: Claim
   /** The lock blocks a request in this mode. */
   heardBlocking(wanted: LockMode): void
   /** The program has unlocked the lock, or a lock above it. */

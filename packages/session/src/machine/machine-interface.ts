@@ -1,7 +1,6 @@
 /** The interface of the session state machine. */
 
 import type { Instant, Machine, Millis } from '@holdfast/primitives'
-import type { DeprecatedMembers, DeprecatedOptions } from '../contract/deprecated-members.ts'
 import type { SessionInput, SessionOutput } from '../contract/inputs-outputs.ts'
 import type { LockListener } from '../contract/session-types.ts'
 import type { SessionEnd } from '../model/end-reasons.ts'
@@ -9,7 +8,7 @@ import type { SessionCall } from '../model/messages.ts'
 import type { ConnectionInput, ConnectionOutput, FailoverOptions } from '../route/types.ts'
 
 /** A session as its program sees it. */
-export interface SessionMachine extends Machine<SessionInput, SessionOutput>, DeprecatedMembers {
+export interface SessionMachine extends Machine<SessionInput, SessionOutput> {
   /** A number for the next call or lock. Numbers rise and are never used again. */
   nextNumber(): number
   /**
@@ -38,7 +37,7 @@ export interface SessionMachine extends Machine<SessionInput, SessionOutput>, De
 }
 
 /** The options of a session machine. */
-export interface SessionMachineOptions extends DeprecatedOptions {
+export interface SessionMachineOptions {
   /** Lets several sessions share one counter for call and lock ids. */
   readonly numbers?: { last: number }
 }

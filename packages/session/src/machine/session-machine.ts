@@ -21,7 +21,6 @@
 import { taskLimits } from '@holdfast/lock-engine/internal'
 import type { TaskWait } from '@holdfast/lock-engine/messages'
 import { earliestOf, type Instant, type Millis } from '@holdfast/primitives'
-import { DeprecatedMembers } from '../contract/deprecated-members.ts'
 import type { SessionOutput } from '../contract/inputs-outputs.ts'
 import type { Asked, Event, LockListener, Opened } from '../contract/session-types.ts'
 import { endedLost, endedRefused, toEnd, whyRefused } from '../ledger/completions.ts'
@@ -69,7 +68,7 @@ export function createRoutedSession(options: RoutedOptions): RoutedSession {
 }
 
 /** A `SessionMachine` that also manages its connections. */
-export class RoutedSession extends DeprecatedMembers {
+export class RoutedSession {
   readonly options: RoutedOptions
   readonly #put = (output: RoutedOutput): void => void this.outputs.push(output)
   readonly failover: FailoverManager
@@ -98,7 +97,6 @@ export class RoutedSession extends DeprecatedMembers {
   #openedAt: Instant | undefined
 
   constructor(options: RoutedOptions) {
-    super()
     const putPlain = (output: ConnectionOutput): void => {
       if (output.kind === 'send') this.#put({ kind: 'send', call: output.call })
     }
@@ -307,8 +305,6 @@ export class RoutedSession extends DeprecatedMembers {
   #onOpened(now: Instant): void {
     if (this.#openedAt !== undefined) return
     this.#openedAt = now
-    const { survival } = this.options
-    if (survival) this.failover.conn.send({ kind: 'ticket', call: this.nextNumber(), ...survival })
     this.#ping(now)
   }
 

@@ -32,8 +32,6 @@ export interface ClientLimits {
   readonly backUpAfterMs: Millis
   /** Lowers the cluster's session timeout for this session, in ms. With 0 it has only its node's lease. */
   readonly sessionTimeoutMs?: Millis
-  /** @deprecated Limits nothing. */
-  readonly backupsMax: number
 }
 
 /** The default of each limit. */
@@ -43,7 +41,6 @@ export const CLIENT_LIMITS: ClientLimits = {
   guardMs: 50,
   openMs: 5_000,
   backUpAfterMs: 20,
-  backupsMax: 10_000,
 }
 
 /** The given limits, and the default for each that is absent or `undefined`. */
@@ -61,7 +58,6 @@ export const isClientLimits: Check<Partial<ClientLimits>> = isShape<Partial<Clie
     openMs: option.millis,
     backUpAfterMs: option.millis,
     sessionTimeoutMs: option.millis,
-    backupsMax: option.limit,
   },
 )
 

@@ -103,8 +103,6 @@ export type SessionCall =
       readonly kind: 'give-up'
       readonly call: number
       readonly locks: readonly number[]
-      /** @deprecated Only clients of version 1 send it. */
-      readonly lost?: readonly number[]
     }
   /**
    * An admin command that changes the cluster, such as `remove n3`. The answer is `ordered` once an agreed
@@ -187,14 +185,7 @@ export type SessionCall =
 export type OwnCall = Extract<
   SessionCall,
   {
-    readonly kind:
-      | 'ping'
-      | 'close'
-      | 'ticket'
-      | 'continue'
-      | 'introduce'
-      | 'give-up'
-      | RouteCall['kind']
+    readonly kind: 'ping' | 'close' | 'ticket' | 'introduce' | 'give-up' | RouteCall['kind']
   }
 >
 
@@ -224,8 +215,6 @@ export type SessionEvent =
       /** How long the client may be silent. */
       readonly leaseMs: Millis
       readonly node: NodeName
-      /** @deprecated Only nodes of version 1 send it. */
-      readonly saves?: boolean
     }
   | Exclude<EngineEvent, EngineReport>
   | ({
@@ -254,8 +243,6 @@ export type SessionEvent =
       readonly kind: 'saved'
       readonly call: number
       readonly keptMs: Millis
-      /** @deprecated Only nodes of version 1 send it. */
-      readonly outlives?: boolean
     }
   /**
    * Answers `reserve` and `unreserve`. `gone`: there is no such lock or reservation. `retry`: the outcome is
@@ -292,7 +279,7 @@ export type SessionEvent =
    * its own. It may end the session after `forMs`: migrate the session, or finish and unlock. Only nodes of
    * version 1 send `saves`.
    */
-  | { readonly kind: 'leaving'; readonly forMs: Millis; readonly saves?: boolean }
+  | { readonly kind: 'leaving'; readonly forMs: Millis }
   /**
    * The last event of a session. All its pending calls complete as `lost`, and its locks must no longer be
    * relied on. The event comes before the cluster can grant any of them again.

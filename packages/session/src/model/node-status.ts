@@ -1,7 +1,6 @@
 /** The state of a node and of its cluster, as that node sees it. */
 
 import type { Epoch, Millis, NodeName } from '@holdfast/primitives'
-import type { DeprecatedState } from './deprecated-types.ts'
 import type { Program } from './session-report.ts'
 
 /** What a node knows of itself and of the cluster. */
@@ -10,7 +9,7 @@ export interface NodeStatus {
   /** The version of `@holdfast/node` that this node runs; `unknown` in a bundled program. Older nodes do not send this. */
   readonly release?: string
   /** `frozen`: the node is in the view but may not act, because no quorum supports it. A `witness` only votes. */
-  readonly state: 'joining' | 'member' | 'frozen' | 'leaving' | 'witness' | DeprecatedState
+  readonly state: 'joining' | 'member' | 'frozen' | 'leaving' | 'witness'
   /** The epoch of the node's view; 0 while it is in none. */
   readonly epoch: Epoch
   /** True when every process of an earlier view has provably stopped. */

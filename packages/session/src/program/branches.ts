@@ -8,10 +8,9 @@
  */
 import { directoryNode, keyOf } from '@holdfast/lock-engine/internal'
 import type { Instant, Millis, NodeName } from '@holdfast/primitives'
-import type { OpenCall } from '../ledger/ledger.ts'
 import type { NodeStatus, ResourceName } from '../model/messages.ts'
 import { isFit, type NodeSearch } from '../route/node-search.ts'
-import { beforeChildCall, endLongWaits } from './deadlock-party.ts'
+import { beforeChildCall } from './deadlock-party.ts'
 import { Demand } from './demand.ts'
 import type { Member, Report } from './member.ts'
 
@@ -44,7 +43,6 @@ export class Branches {
   #targets = new Map<number, BranchTarget>()
   /** The last contended resource, whose branch opens as soon as the directory is known. */
   #contended: ResourceName | undefined
-  #longWaits: ReadonlySet<OpenCall> = new Set()
 
   constructor(primary: Member, search: NodeSearch, dial: (target: BranchTarget) => void) {
     this.primary = primary
@@ -115,8 +113,8 @@ export class Branches {
   /** `report` is the answer to a status query in that session. Both are absent when the dial has failed. */
   onCandidate(target: BranchTarget, now: Instant, branch?: Member, report?: Report): void {
     const { node, status } = target
-    // A node offers no directory if it runs an earlier release, is short of capacity, or has a quota for this user.
-    const isOffered = directoryIn(report).length > 0 && isOneCluster(status, report?.status)
+    // A node offers no directory if it is short of capacity, or has a quota for this user.
+    const isOffered = Boolean(report?.directory?.length) && isOneCluster(status, report?.status)
     this.#search.of(target).isDialing = false
     if (!isOffered || !branch || !isFit(branch, { at: node }) || this.primary.ended) {
       this.#search.onFailed(target, 'branch', now)
@@ -150,17 +148,15 @@ export class Branches {
       if (!isWanted && branch.isIdle) branch.stop({ reason: 'asked' })
     }
     if (!isBusy) this.#directory = []
-    if (!isBusy && !branches.some(({ isJoint }) => isJoint)) return
-    this.primary.askStatus(now, (report, at) => {
-      if (report && !report.directory)
-        this.#longWaits = endLongWaits(this.#sessions, this.#longWaits, at)
-      if (report?.status && isBusy) this.#learn(report, report.status, at)
-    })
+    else
+      this.primary.askStatus(now, (report, at) => {
+        if (report?.status) this.#learn(report, report.status, at)
+      })
   }
 
   #learn(report: Report, status: NodeStatus, now: Instant): void {
     const known = this.#targets
-    this.#directory = directoryIn(report)
+    this.#directory = report.directory ?? []
     this.#targets = new Map()
     for (const { id, node } of status.members) {
       const old = known.get(id)
@@ -169,11 +165,6 @@ export class Branches {
     }
     if (this.#contended && this.#directory.length > 0) this.#seek(this.#contended, now)
   }
-}
-
-/** Without reservations a ticket is lost with its node, and that must not be one which only routing has chosen. */
-function directoryIn(report: Report | undefined): NonNullable<Report['directory']> {
-  return report?.reserves === true ? (report.directory ?? []) : []
 }
 
 /** A later process at a member's address may belong to another cluster. That one does not count the first node as its member. */

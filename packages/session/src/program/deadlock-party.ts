@@ -7,7 +7,6 @@
  * - J1: A session with such a lock has notified its node, so deadlock detection merges the sessions.
  * - J2: A call that would wait for such a lock in another session fails with `deadlock` at once. A master sees that
  *   only within one session, and a lockspace with `deadlockMs: 0` has no search that would end the wait.
- * - J3: Nodes before 0.2.0 miss deadlocks across branches. While one runs, the client fails such waits within 10 s.
  */
 import { type Claim, isCompatible, overlaps, showKey } from '@holdfast/lock-engine/internal'
 import type { Instant } from '@holdfast/primitives'
@@ -18,8 +17,6 @@ import type { Member } from './member.ts'
 
 /** How many locks per resource and session are checked for one call. The cluster's deadlock detection checks all. */
 const SCAN_MAX = 1_000
-const UNSEARCHED =
-  'the call has waited for long, and a node of an earlier release cannot tell whether on a cycle: unlock its parents, and begin again'
 
 /** Call this just before a call below a parent is sent. The primary session is the first of `all`. */
 export function beforeChildCall(
@@ -42,31 +39,6 @@ export function beforeChildCall(
     // The master denies this call instead of queuing it. It may still get an alternate mode.
     open.asked = { ...(asked as AskedOfLock), call: { ...call, noQueue: true } }
   }
-}
-
-/** Call this periodically for J3, with its last result. A call that still waits at the second check fails. */
-export function endLongWaits(
-  all: readonly Member[],
-  earlier: ReadonlySet<OpenCall>,
-  now: Instant,
-): ReadonlySet<OpenCall> {
-  const waitsOf = ({ ledger }: Member): readonly OpenCall[] =>
-    ledger.calls.values().filter((open) => open.state === 'queued' && isPartyCall(open))
-  const holds = ({ ledger }: Member): boolean =>
-    ledger.locks.each().some((lock) => lock.state === 'held' && isOfParty(lock))
-  const active = all.filter((one) => one.isJoint && (holds(one) || waitsOf(one).length > 0))
-  if (active.length < 2) return new Set()
-  for (const member of active) {
-    for (const open of waitsOf(member).filter((one) => earlier.has(one))) {
-      const { lock } = open.asked.call as Convert
-      open.deadlock = UNSEARCHED
-      member.handle(
-        { kind: 'call', call: { kind: 'cancel', call: member.nextNumber(), lock } },
-        now,
-      )
-    }
-  }
-  return new Set(active.flatMap(waitsOf).filter(mayWait))
 }
 
 function isPartyCall({ asked: { call }, lock }: OpenCall): boolean {

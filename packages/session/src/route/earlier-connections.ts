@@ -1,6 +1,6 @@
 /**
- * The connections of a session's earlier routes. With `outliveMs` 0 a node before 0.2.0 frees the locks on
- * disconnect, so such a connection stays open until `closed` (C3).
+ * The connections of a session's earlier routes. With `outliveMs` 0 a disconnect ends the extension of the
+ * lease (T5), so such a connection stays open until `closed` (C3).
  */
 import type { Instant } from '@holdfast/primitives'
 import type { NodeConnection } from './node-connection.ts'

@@ -37,8 +37,6 @@ interface LoopHost {
   afterRead(action: () => void): void
 }
 
-/** The first protocol version with `renews`. */
-const VERSION_MIN = 6
 /** The interval of pings as a fraction of the lease. A shorter loop starts no thread. */
 const PING_PART = 1 / 10
 /** After so many loops without a pong on the route's own connection, renewals would only hide its failure. */
@@ -74,11 +72,11 @@ export class LoopRenewals {
   }
 
   #beginLoop(since: Instant): void {
-    const { opened, version, lease } = this.conn
+    const { opened, lease } = this.conn
     const [secret, loop] = [this.#host.secret, { since, ackedPingAt: lease.ackedPingAt }]
     this.#silentLoops = loop.ackedPingAt === this.#loop?.ackedPingAt ? this.#silentLoops + 1 : 0
     this.#loop = loop
-    if (opened === undefined || secret === undefined || version < VERSION_MIN) return
+    if (opened === undefined || secret === undefined) return
     this.#side ??= this.#host.openSide({ node: opened.node, session: opened.session, secret })
     // A loop in the next turn takes the connection over.
     this.#host.afterRead(() => this.#loop === loop && this.#close())

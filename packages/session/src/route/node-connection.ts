@@ -29,8 +29,6 @@ export class NodeConnection {
   /** Absent when the session cannot fail over from this connection. */
   attached: Event<'attached'> | undefined
   isLeaving = false
-  /** The node's protocol version, once a pong has named it. */
-  version = 1
   /** True when the last pong has granted a lease. */
   canGrant = false
   /** The session timeout that pings ask for, if any. */
@@ -88,7 +86,6 @@ export class NodeConnection {
 
   /** Returns when the ping was sent, or `undefined` for a pong that answers none. */
   onPong(pong: Event<'pong'>, now: Instant, hasFixedWindow = false): Instant | undefined {
-    this.version = pong.version ?? this.version
     const ping = this.lease.answered(pong, now)
     if (ping === undefined) return undefined
     this.#read = Math.max(this.#read, ping.after)

@@ -9,8 +9,6 @@ import type { SessionEvent } from '../model/messages.ts'
 import type { NodeConnection } from './node-connection.ts'
 import { type FailoverOptions, type FailoverOwner, STAND_IN_CALL } from './types.ts'
 
-/** The first protocol version with `timeoutMs`. */
-const VERSION_MIN = 7
 /** No cluster has a longer session timeout. */
 const TIMEOUT_MS_MAX: Millis = 10_000
 /** A session asks for so long after its last lock call. Later, its next one costs a ping. */
@@ -48,16 +46,13 @@ export class SessionTimeout {
     conn.timeoutMs = this.#mayAsk(conn) && call !== STAND_IN_CALL ? this.#wantedMs(now) : undefined
   }
 
-  /**
-   * The next node has not named its version yet. But while an offer lasts, all nodes know the session timeout.
-   * Afterwards the cluster may have turned it off, and rolled back.
-   */
+  /** While an offer lasts, the next node must continue it. */
   beforeAttach(next: NodeConnection, last: NodeConnection, now: Instant): void {
     next.timeoutMs = now < last.lease.offer.until ? this.#wantedMs(now) : undefined
   }
 
-  #mayAsk({ version, attached }: NodeConnection): boolean {
-    return this.#timeoutMs > 0 && version >= VERSION_MIN && attached !== undefined
+  #mayAsk({ attached }: NodeConnection): boolean {
+    return this.#timeoutMs > 0 && attached !== undefined
   }
 
   #wantedMs(now: Instant): Millis | undefined {

@@ -1,12 +1,11 @@
 import { invariant } from '@holdfast/primitives/internal'
-import type { DeprecatedMailbox } from '../deprecated.ts'
 import type { ChannelEvents } from '../transport.ts'
 
 /**
  * The receiving end of a channel, for adapters. It keeps events until `receive` is called, and delivers them in
  * order. `onClose` comes exactly once, and no event follows it.
  */
-export interface Mailbox extends DeprecatedMailbox {
+export interface Mailbox {
   /** Implements `Channel.receive`. */
   receive(events: ChannelEvents): void
   /**
@@ -45,7 +44,7 @@ export function createMailbox(keptBytesMax: number): Mailbox {
   let flushing = false
   let closed = false
 
-  const notifyWritable = (): void => (receiver?.onWritable ?? receiver?.onDrain)?.call(receiver)
+  const notifyWritable = (): void => receiver?.onWritable?.()
   const deliver = (event: Queued): void => {
     if (event.kind === 'frame') receiver?.onFrame(event.frame)
     else if (event.kind === 'writable') notifyWritable()
@@ -87,7 +86,6 @@ export function createMailbox(keptBytesMax: number): Mailbox {
       return true
     },
     writable,
-    drain: writable,
     close(reason) {
       if (closed) return
       closed = true

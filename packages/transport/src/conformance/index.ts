@@ -44,14 +44,3 @@ export function describeTransport(name: string, fixture: TransportFixture): void
     describe('a link on top', () => describeLinkOnTop(current))
   })
 }
-
-// Only for programs of earlier releases.
-export {
-  /** @deprecated Internal to Holdfast. */ type Draw,
-  /** @deprecated Internal to Holdfast. */ type Draws,
-  /** @deprecated Internal to Holdfast. */ describeFixedForms,
-  /** @deprecated Internal to Holdfast. */ type FixedFormsFixture,
-  /** @deprecated Internal to Holdfast. */ mostly,
-  /** @deprecated Internal to Holdfast. */ rarely,
-  /** @deprecated Internal to Holdfast. */ recordOf,
-} from './fixed-forms.ts'

@@ -47,7 +47,6 @@ export function probe(channel: Channel): Probe {
       note()
     },
     onWritable,
-    onDrain: onWritable,
     onClose(reason) {
       closes.push(reason)
       note()
@@ -72,8 +71,8 @@ export function probe(channel: Channel): Probe {
     },
     send: (frame) => within(() => channel.send(frame)),
     close: () => within(() => channel.close()),
-    pause: () => within(() => channel.pause()),
-    resume: () => within(() => channel.resume()),
+    pause: () => within(() => channel.pause?.()),
+    resume: () => within(() => channel.resume?.()),
     until(what, condition) {
       const { promise, resolve } = Promise.withResolvers<void>()
       const watcher = (): void => {

@@ -90,7 +90,9 @@ export function createMemoryEnd(options: MemoryEndOptions): MemoryEnd {
   return { channel, mailbox, local, whenReading: reading.whenReading, close }
 }
 
-interface Reading extends Pick<Channel, 'pause' | 'resume'>, Pick<MemoryEnd, 'whenReading'> {}
+interface Reading
+  extends Required<Pick<Channel, 'pause' | 'resume'>>,
+    Pick<MemoryEnd, 'whenReading'> {}
 
 function createReading(mailbox: Mailbox, wires: MemoryWires): Reading {
   let paused = false

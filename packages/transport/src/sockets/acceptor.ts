@@ -1,5 +1,6 @@
 import type { Socket } from 'node:net'
 import { TLSSocket } from 'node:tls'
+import { olderPeer } from '@holdfast/primitives/internal'
 import { answerHello } from '../adapter/handshake.ts'
 import type { PeerIdentity, PeerRole, TransportLimits } from '../transport.ts'
 import type { AdmissionLimits } from './admission.ts'
@@ -44,7 +45,6 @@ export class Door {
     this.challenges = new Challenges(limits.handshakeMs)
     this.strangers = new Strangers({
       strangersMax: admission.strangersMax,
-      perNetworkMax: admission.strangersPerAddressMax,
       patienceMs: limits.handshakeMs,
       onRefusal: (from, reason) => options.onRefusal?.({ from, reason }),
     })
@@ -95,7 +95,8 @@ export class Door {
     const { tokens: all, tls } = this.#options
     const named = role === 'client' ? all.namedClients?.() : undefined
     const tokens = [...tokensOf(all, role), ...(named?.keys() ?? [])]
-    const answer = this.challenges.answer(socket, authorization, tokens)
+    const answer = this.challenges.answer(authorization, tokens)
+    if (answer === 'old') return refusal(401, olderPeer('the dialer', '0.1.0'))
     if (answer === 'stale') {
       return refusal(503, 'the challenge is old or of another node: through a balancer, use wss://')
     }

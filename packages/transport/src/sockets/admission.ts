@@ -1,8 +1,7 @@
-import type { DeprecatedLimits } from '../deprecated.ts'
 import { openFilesMax } from './open-files.ts'
 
 /** Limits on concurrent connections. Those of other nodes do not count, so they are always admitted. */
-export interface AdmissionLimits extends DeprecatedLimits {
+export interface AdmissionLimits {
   /**
    * The limit on unauthenticated connections. Beyond it, the listener closes the oldest one of the address
    * that has the most. Default 1,024.

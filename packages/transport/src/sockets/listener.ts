@@ -42,7 +42,6 @@ export class Listener {
     )
     this.#port = createPortServer(options)
     for (const server of [this.#port, this.#local]) {
-      if (admission.connectionsMax !== undefined) server.maxConnections = admission.connectionsMax
       // A failed `accept`, as in a flood of connections, must not end the process. `start` reports a failure to listen.
       server.on('error', () => undefined)
       server.on('connection', (socket) => this.#acceptor.strangers.admit(socket))

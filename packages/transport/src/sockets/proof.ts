@@ -12,15 +12,18 @@
  * through a proxy.
  */
 import { createHash, createHmac, randomBytes, timingSafeEqual } from 'node:crypto'
-import type { Socket } from 'node:net'
 import type { Instant, Millis } from '@holdfast/primitives'
 import { performance } from '../timers.ts'
 
 /** The first word of a challenge and of its answer. */
 export const SCHEME = 'Holdfast'
 
-/** `stale`: the dialer knows a token, but its challenge is too old, or is that of another listener. */
-type ChallengeResult = 'wrong' | 'stale' | { readonly proof: string; readonly token: string }
+/** `stale`: the dialer knows a token, but its challenge is too old, or is that of another listener. `old`: it does not repeat the challenge. */
+type ChallengeResult =
+  | 'wrong'
+  | 'stale'
+  | 'old'
+  | { readonly proof: string; readonly token: string }
 
 /**
  * A listener's challenges. Each carries its own expiry and a MAC, so the listener keeps no state for an
@@ -30,8 +33,6 @@ type ChallengeResult = 'wrong' | 'stale' | { readonly proof: string; readonly to
 export class Challenges {
   readonly #lifeMs: Millis
   readonly #key = newNonce()
-  /** A dialer of an earlier release does not repeat the challenge, and answers on the same connection. */
-  readonly #lastOn = new WeakMap<Socket, string>()
   /** The used challenges with their expiry, to prevent replay. */
   readonly #used = new Map<string, Instant>()
 
@@ -39,17 +40,15 @@ export class Challenges {
     this.#lifeMs = lifeMs
   }
 
-  /** A new challenge for the dialer on this socket. */
-  issue(socket: Socket): string {
-    const challenge = this.#sealed(Math.ceil(performance.now() + this.#lifeMs), newNonce())
-    this.#lastOn.set(socket, challenge)
-    return `${SCHEME} ${challenge}`
+  issue(): string {
+    return `${SCHEME} ${this.#sealed(Math.ceil(performance.now() + this.#lifeMs), newNonce())}`
   }
 
   /** Verifies the dialer's answer. If it is correct, returns the listener's own proof, and the token. */
-  answer(socket: Socket, authorization: string, tokens: readonly string[]): ChallengeResult {
+  answer(authorization: string, tokens: readonly string[]): ChallengeResult {
     const parts = authorization.split(' ')
-    const [scheme, nonce = '', proof = '', challenge = this.#lastOn.get(socket)] = parts
+    const [scheme, nonce = '', proof = '', challenge] = parts
+    if (scheme === SCHEME && parts.length === 3) return 'old'
     if (scheme !== SCHEME || challenge === undefined || this.#used.has(challenge)) return 'wrong'
     const token = tokens.find((one) => isSame(proof, proofOf(one, ['dialer', challenge, nonce])))
     if (token === undefined) return 'wrong'

@@ -6,7 +6,6 @@ import { networkOf } from './network.ts'
 
 export interface StrangersOptions {
   readonly strangersMax: number
-  readonly perNetworkMax?: number | undefined
   readonly patienceMs: Millis
   readonly onRefusal: (from: string, reason: string) => void
 }
@@ -51,13 +50,9 @@ export class Strangers {
   }
 
   admit(socket: Socket): void {
-    const { strangersMax, perNetworkMax = Number.POSITIVE_INFINITY, patienceMs } = this.#options
+    const { strangersMax, patienceMs } = this.#options
     const key = keyOf(socket)
     const network = networkOf(addressOf(socket))
-    if ((this.#byNetwork.get(network)?.size ?? 0) >= perNetworkMax) {
-      this.#refuse(socket, 'too many connections without a handshake from this address')
-      return
-    }
     const stopWaiting = waitByTimer(patienceMs, () =>
       this.#refuse(socket, `no handshake within ${patienceMs} ms`),
     )

@@ -153,11 +153,6 @@ export const EXEMPTIONS = {
     'Two writers share a resource',
     ({ hadSeveralWriters }) => hadSeveralWriters,
   ),
-  'redeemer-node-lost': when<Faults & { evictionsSince: number; isOrphan: boolean }>(
-    'The ticket may work a second time',
-    ({ mayLose, evictionsSince, isOrphan }) =>
-      isOrphan && mayLose !== 'nothing' && evictionsSince > 0,
-  ),
   'ended-in-move': when<{ hasEndedInMove: boolean; isKilled: boolean }>(
     'There may be no orphan, or one in the mode from before the last conversion',
     ({ hasEndedInMove, isKilled }) => hasEndedInMove && isKilled,

@@ -1,5 +1,5 @@
 /** The connections of one session of a virtual client. In the client library, `Driver` has this role. */
-import type { SessionCall, SessionEvent } from '@holdfast/session'
+import type { SessionCall } from '@holdfast/session'
 import type {
   ConnectionInput,
   ConnectionOutput,
@@ -85,8 +85,7 @@ export class SessionTransport {
     this.#lastConnection += 1
     const number = this.#lastConnection
     const connection = connect(`${name}.${life}`, {
-      onEvent: (event) =>
-        this.hear({ kind: 'event', connection: number, event: withVersion(event) }),
+      onEvent: (event) => this.hear({ kind: 'event', connection: number, event: event }),
       onExpired: () => this.connection === connection && onExpired(),
       onStopped: () => this.connection === connection && this.#setup.onStopped(),
       onCut: () =>
@@ -180,7 +179,7 @@ export class SessionTransport {
     else write()
     if (call.kind !== 'confirm' || this.isClosing) return
     this.moves.onConfirm(connection, call, process.now())
-    // A client before 0.2.0 may close its previous connection, whether or not that node knows of the
+    // A careless client may close its previous connection, whether or not that node knows of the
     // failover. One with an extension relies on that connection (T5).
     const mayHangUp = outliveMs !== 0 || !limits.sessionTimeoutMs
     if (random.chance(1, 2) && mayHangUp) this.#hangUp(this.#route)
@@ -190,9 +189,4 @@ export class SessionTransport {
     if (this.connection?.isOpen === false) this.#setup.onRouteCut()
     if (this.breaksMoves) this.cutRoute()
   }
-}
-
-/** Only the gateway names the node's version, and these connections have none. */
-function withVersion(event: SessionEvent): SessionEvent {
-  return event.kind === 'pong' ? { ...event, version: Number.POSITIVE_INFINITY } : event
 }

@@ -94,14 +94,6 @@ export const loneMovePlants: readonly Bug[] = [
     schedule: 'lone-views-overtake-records',
   },
   {
-    name: 'batch-to-older-release',
-    file: 'packages/lock-engine/src/takeover/lone-takeover.ts',
-    find: '!takesBatches ||',
-    replace: '',
-    note: 'a member of 0.2.0 gets a batch, and drops its locks',
-    schedule: 'lone-rollbacks',
-  },
-  {
     name: 'replay-before-the-round',
     file: 'apps/node/src/machine/sessions/route-calls.ts',
     find: 'if (replays) gate.close(session)',

@@ -104,14 +104,6 @@ const bugs: readonly Bug[] = [
     note: 'a node asks for names, and may master them, before it has the reservations',
   },
   {
-    name: 'reservations-beside-older-member',
-    file: 'apps/node/src/machine/reservations/reservations.ts',
-    find: 'round.hasOlderRelease ||= reserves !== true',
-    replace: 'void reserves',
-    schedule: 'tickets-in-rollbacks',
-    note: 'nodes rely on a member that neither acknowledges nor enforces reservations',
-  },
-  {
     name: 'stored-version-falls',
     file: `${attachment}/in-record.ts`,
     find: '(found !== undefined && isBefore(source, found))',

@@ -62,8 +62,7 @@ export interface OpenTicket {
   /** How many calls of `redeem` have begun, and how many of them have found nothing. */
   attempts: number
   misses: number
-  /** The count of views with evicted members when the call that redeemed it began. */
-  evictionsAtRedemption?: number
+  isRedeemed?: boolean
 }
 
 interface FailedCall {

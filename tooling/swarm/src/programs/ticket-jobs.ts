@@ -3,7 +3,6 @@
  * never expires blocks the next job.
  */
 import { handOver, type Lock, LockLostError, OrphanNotFoundError, redeem } from '@holdfast/client'
-import { reservationPrefix } from '@holdfast/lock-engine/internal'
 import { Violation } from '../checkers/checker.ts'
 import { drawHoldMs, drawSignal, holding, type Job, type JobContext, take } from './jobs.ts'
 import type { Entry, OpenTicket } from './program-checker.ts'
@@ -58,45 +57,29 @@ async function redeemed(context: JobContext, ticket: OpenTicket): Promise<Lock |
     if (!OrphanNotFoundError.is(error)) throw error
     ticket.misses += 1
     if (checker.now < ticket.goodUntil && ticket.misses === ticket.attempts)
-      checker.assertExcused(process, `missed ${ticket.key}`, error, {
-        needsEachNode: isOrphan(ticket),
-      })
+      checker.assertExcused(process, `missed ${ticket.key}`, error)
     return undefined
   }
 }
 
-/** True for a ticket that was made beside an older release. */
-function isOrphan({ text }: OpenTicket): boolean {
-  return !Buffer.from(text.slice('hf1_'.length), 'base64url').includes(`"${reservationPrefix}`)
-}
-
 /** A ticket works once, and nobody has its lock in between. */
-function assertFirst(
-  { checker, process }: JobContext,
-  ticket: OpenTicket,
-  evictions: number,
-): void {
-  const { key, token, evictionsAtRedemption } = ticket
-  ticket.evictionsAtRedemption = evictions
+function assertFirst({ checker, process }: JobContext, ticket: OpenTicket): void {
+  const { key, token, isRedeemed } = ticket
+  ticket.isRedeemed = true
   checker.counts.redemptions += 1
-  if (evictionsAtRedemption !== undefined) {
-    const evictionsSince = checker.counts.evictions - evictionsAtRedemption
-    if (checker.isExempt('redeemer-node-lost', { evictionsSince, isOrphan: isOrphan(ticket) }))
-      return
-
+  if (isRedeemed)
     throw new Violation('programs', `${process.program} redeemed a used ticket for ${key}`)
-  }
   if (checker.lastTokenOf(key) !== token)
     throw new Violation('programs', `${process.program} redeemed ${key} after another holder`)
 }
 
 const taker: Job = async (context) => {
   const { checker, process, random } = context
-  const [ticket, evictions] = [checker.tickets.pop(), checker.counts.evictions]
+  const ticket = checker.tickets.pop()
   const lock = ticket && (await redeemed(context, ticket))
   if (ticket === undefined || lock === undefined) return
   const entry = { process, key: ticket.key, lock }
-  if (lock.held) assertFirst(context, ticket, evictions)
+  if (lock.held) assertFirst(context, ticket)
   checker.enter(entry)
   checker.assertNewest(entry)
   if (random.chance(1, 3)) await give(context, entry)

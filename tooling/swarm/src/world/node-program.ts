@@ -36,11 +36,10 @@ export function createNodeProgram(
       const timing = givenTimings.get(node) ?? (isBootstrapped ? undefined : options.timing)
       givenTimings.delete(node)
       addresses.started({ node, incarnation })
-      releases.start(node, random, isBootstrapped)
+      releases.start(node, random)
       return createNodeMachine({
         membership: defined<MembershipOptions>({
           ...identityOf({ ...start, record }, options, addresses),
-          protocols: releases.protocolsOf(node, random),
           genesis:
             options.joinsLater && isBootstrapped && viewIn(record) === undefined
               ? []
@@ -69,7 +68,7 @@ export function createNodeProgram(
       if (output.kind === 'stopped' && output.why === 'evicted') evicted.add(node)
       if (output.kind !== 'send') return effectOf(output, path)
       if (!addresses.isReachable(node, output.to)) return { kind: 'none' }
-      const packet = releases.translate(node, output.to.node, output.packet)
+      const packet = releases.translate(node, output.packet)
       return effectOf({ ...output, packet }, path)
     },
     tick: () => ({ kind: 'tick' }),

@@ -74,8 +74,6 @@ export interface StoreSetup {
 export interface SwarmOptions {
   /** Present when a store decides the views. No node has a vote or a record then. */
   readonly store?: StoreSetup
-  /** The node that announces the protocol of 0.3.0 at half of its starts. */
-  readonly lacksTables?: string
   readonly seed: number
   readonly nodes: readonly NodeSetup[]
   readonly genesis: readonly { readonly node: NodeName; readonly votes: number }[]
@@ -164,8 +162,6 @@ export interface SwarmOptions {
   readonly nestsCalls?: boolean
   /** The programs make long-lived tickets and markers, and the faults may or may not cost some. */
   readonly reservations?: 'kept' | 'may be lost'
-  /** Every second start of this node is one of a release without reservations. */
-  readonly downgrades?: NodeName
   /** The hand-written script that runs instead of the drawn faults. */
   readonly schedule: string | undefined
   /** The time within which the service must come back after the faults have ended. */

@@ -36,7 +36,7 @@ export const layouts: Readonly<Record<string, Layers>> = {
     ['manager'],
     ['lockspace'],
     ['cluster'],
-    ['hand-over', 'recipes', 'web-locks', 'files', 'testing', 'deprecated-subpaths'],
+    ['hand-over', 'recipes', 'web-locks', 'files', 'testing'],
   ],
   'packages/agent/src': [['lines'], ['rules'], ['serve']],
   'apps/node/src': [
@@ -49,7 +49,7 @@ export const layouts: Readonly<Record<string, Layers>> = {
     ['run'],
     ['daemon'],
     ['thread'],
-    ['embed', 'deprecated-subpaths'],
+    ['embed'],
   ],
   'apps/node/src/machine': [
     ['model'],

@@ -1,8 +1,8 @@
 /** `holdfast timing`: shows or changes the timing of the whole cluster. */
 import type { Cluster, NodeStatus } from '@holdfast/client'
-import { EXIT, ExitError, usageError } from '../../io/exit-code.ts'
-import { withOldFields, withTypedFields } from '../../io/old-names.ts'
+import { EXIT, ExitError } from '../../io/exit-code.ts'
 import { type Terminal, toJson } from '../../io/terminal.ts'
+import { withNodeFields, withTypedFields } from '../../io/timing-fields.ts'
 import { awaitMembers } from '../../io/trouble.ts'
 import { runAdminCommand } from './admin-command.ts'
 
@@ -12,7 +12,7 @@ export async function timing(
   typed: readonly string[],
   terminal: Terminal,
 ): Promise<number> {
-  const words = withOldFields(typed)
+  const words = withNodeFields(typed)
   const [first] = words
   if (first === undefined) {
     const current = await currentTiming(cluster)
@@ -26,20 +26,11 @@ export async function timing(
   const before = await cluster.status()
   await runAdminCommand(cluster, order, terminal).catch((error: unknown) => {
     if (ExitError.is(error)) error.message = withTypedFields(error.message, typed)
-    throw explainOldNode(error, before, text)
+    throw error
   })
   const done = `all nodes use the timing ${withTypedFields(text, typed)}; nodes that are started with another one stop`
   terminal.tell([done, ...noteOnTimeout(before, text)].join('\n'), { order })
   return EXIT.ok
-}
-
-/** A node of 0.3.0 takes the field for a syntax error. Its version alone does not tell, in a bundled program. */
-function explainOldNode(error: unknown, { node }: NodeStatus, text: string): unknown {
-  const isUnknown = error instanceof Error && error.message.endsWith('"timing default|fast|wan"')
-  if (!isUnknown || !text.includes('sessionTimeoutMs=')) return error
-  return usageError(`${node} runs a release without sessionTimeoutMs: upgrade it first`, {
-    cause: error,
-  })
 }
 
 /** A profile names a whole timing, and so turns the session timeout off. */
@@ -55,8 +46,5 @@ function fieldOf(word: string): string | undefined {
 
 async function currentTiming(cluster: Cluster): Promise<readonly string[]> {
   await awaitMembers(cluster)
-  const { node, timing: words } = await cluster.status()
-  if (words !== undefined) return words.split(' ')
-  const sentence = `${node} runs an older release, and does not tell its timing: name a whole one, as in holdfast timing wan`
-  throw new ExitError(sentence, { exitCode: EXIT.unavailable })
+  return (await cluster.status()).timing?.split(' ') ?? []
 }

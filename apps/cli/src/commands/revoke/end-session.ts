@@ -30,7 +30,6 @@ import {
   ACK_TIMEOUT_MS,
   assertReason,
   describeOrphans,
-  findLookalikes,
   listTargets,
   namesOf,
   REVOKE_TIMEOUT_MS,
@@ -131,7 +130,7 @@ async function awaitEnd(
     if (stillHeld.length === 0 || waitedMs >= (hasMoved ? ACK_TIMEOUT_MS : REVOKE_TIMEOUT_MS))
       return left
   }
-  return await findLookalikes(taken, find)
+  return []
 }
 
 /** The other sessions of the same program, including this one after a failover. */

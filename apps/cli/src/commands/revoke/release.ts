@@ -14,7 +14,6 @@ import {
   ACK_TIMEOUT_MS,
   assertReason,
   describeOrphans,
-  findLookalikes,
   listTargets,
   namesOf,
   REVOKE_TIMEOUT_MS,
@@ -57,12 +56,6 @@ export async function release(
       return reportStillHeld(terminal, `${name} is still held.`, left)
     for (const lock of left) await revoker.revoke(lock)
     for (const locks of Map.groupBy(left, sessionOf).values()) await revoker.endIfSilent(locks)
-  }
-  const lookalikes = await findLookalikes(taken, find)
-  if (lookalikes.length > 0) {
-    const sentence = `The same program holds ${name} in another session now. To take that lock, repeat this command.`
-    terminal.tell(sentence, { event: 'held', sessions: lookalikes.map(sessionOf) })
-    return EXIT.busy
   }
   // After an adoption, the orphans below this lock no longer depend on it, so they may remain.
   const orphans = (await findLocks(cluster, { resource, below: true })).filter(

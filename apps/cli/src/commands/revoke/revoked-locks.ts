@@ -9,8 +9,7 @@ import { lastingIdOf, nameOfSession, sessionOf, shownName } from '@holdfast/cons
 import { EXIT, usageError } from '../../io/exit-code.ts'
 import { releaseCommand } from '../../io/format-lock.ts'
 import type { Terminal } from '../../io/terminal.ts'
-import { idOf } from '../inspect/locks-table.ts'
-import { isOtherProgram, isSameProgram } from '../queries/find-sessions.ts'
+import { isOtherProgram } from '../queries/find-sessions.ts'
 
 /** How long a command waits for the locks, in ms. */
 export const REVOKE_TIMEOUT_MS = 30_000
@@ -32,21 +31,15 @@ type Find = () => Promise<readonly LockReport[]>
 /** The granted locks that the operator has seen. */
 export interface RevocationTargets {
   readonly locks: readonly LockReport[]
-  /** The requests that waited at that time. */
-  readonly waiting: readonly LockReport[]
-  /** When the command asked for the list. */
-  readonly listedAt: number
 }
 
 export async function listTargets(find: Find): Promise<RevocationTargets> {
-  const listedAt = performance.now()
-  const all = await find()
-  return { locks: all.filter(isGranted), waiting: all.filter((one) => !isGranted(one)), listedAt }
+  return { locks: (await find()).filter(isGranted) }
 }
 
 /** Polls `find`, and yields the revoked locks that are still held until none is left. */
 export async function* whileHeld(
-  { locks, listedAt }: RevocationTargets,
+  { locks }: RevocationTargets,
   find: Find,
 ): AsyncIterable<{ readonly left: readonly LockReport[]; readonly waitedMs: number }> {
   const byNumber = Map.groupBy(locks, ({ lock }) => lock)
@@ -55,7 +48,7 @@ export async function* whileHeld(
     const found = (await find()).filter(isGranted)
     const now = performance.now()
     const left = found.filter((lock) =>
-      byNumber.get(lock.lock)?.some((taken) => isSameLock(lock, taken, now - listedAt)),
+      byNumber.get(lock.lock)?.some((taken) => isSameLock(lock, taken)),
     )
     if (left.length === 0) return
     yield { left, waitedMs: now - since }
@@ -67,41 +60,10 @@ function isGranted({ granted }: LockReport): boolean {
   return granted !== undefined
 }
 
-/**
- * Compares two locks with the same number. A lock keeps its number across failover, so the session id
- * decides. Older clients have no such id, and a later grant on another connection may reuse the number; but
- * that grant has a new fencing token, and is newer than the operator's list.
- */
-function isSameLock(lock: LockReport, taken: LockReport, listAgeMs: number): boolean {
+/** Compares two locks with the same number. A lock keeps its number across failover, so the session id decides. */
+function isSameLock(lock: LockReport, taken: LockReport): boolean {
   if (sessionOf(lock) === sessionOf(taken)) return !isOtherProgram(lock, taken)
-  if (haveIds(lock, taken)) return lock.sessionId === taken.sessionId
-  if (!isAlike(lock, taken)) return false
-  return lock.forMs > listAgeMs || (lock.token !== undefined && lock.token === taken.token)
-}
-
-function haveIds(...locks: readonly LockReport[]): boolean {
-  return locks.every((lock) => lastingIdOf(lock) !== undefined)
-}
-
-function isAlike(lock: LockReport, taken: LockReport): boolean {
-  return (
-    lock.lock === taken.lock && isSameProgram(lock, taken) && namesOf([lock]) === namesOf([taken])
-  )
-}
-
-/**
- * Locks of older clients that match a revoked lock in program, name and number. Each is either a new grant or
- * has failed over: the operator must decide.
- */
-export async function findLookalikes(
-  { locks, waiting }: RevocationTargets,
-  find: Find,
-): Promise<readonly LockReport[]> {
-  const waited = new Set(waiting.map(idOf))
-  const granted = (await find()).filter((lock) => isGranted(lock) && !waited.has(idOf(lock)))
-  return granted.filter((lock) =>
-    locks.some((taken) => !haveIds(lock, taken) && isAlike(lock, taken)),
-  )
+  return lastingIdOf(lock) !== undefined && lastingIdOf(lock) === lastingIdOf(taken)
 }
 
 export function assertReason(reason = ''): void {

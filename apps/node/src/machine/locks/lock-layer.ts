@@ -269,7 +269,6 @@ export class LockLayer {
     const { from, epoch, message } = next
     if (isForRecovery(message)) {
       this.#budgetLeft -= TRANSFER_COST
-      if ((message as { batches?: unknown }).batches === true) this.engine.noteTakesBatches(from)
       this.reservations.onRecoveryMessage(from, message, now)
       this.recovery.handle({ kind: 'received', from, message }, now)
     } else if (isRouteMessage(message)) this.#node.routes.receive(from, epoch, message, now)
@@ -295,6 +294,7 @@ export class LockLayer {
     const { outbox, membership } = this.#node
     switch (output.kind) {
       case 'send':
+        // Without these flags, a member of 0.4.0 drops all reservations, and sends no compact locks.
         this.send(
           output.to,
           { ...output.message, reserves: true, batches: true },

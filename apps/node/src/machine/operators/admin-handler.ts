@@ -70,9 +70,7 @@ export interface AdminHandlerContext {
    * Empty if clients should open no direct sessions (branches); `undefined` if a member does not support
    * them.
    */
-  directory(): Report['directory']
-  /** True when clients should keep tickets and markers as reservations. */
-  reserves(): boolean
+  directory(): NonNullable<Report['directory']>
   view(): View | undefined
   isActing(): boolean
   send(to: NodeId, message: AdminMessage, now: Instant): void
@@ -139,15 +137,13 @@ export class AdminHandler {
   }
 
   #status(session: SessionNumber, { call, scope }: SessionQuery, now: Instant): void {
-    const directory = this.#knowsIds(session) ? this.#context.directory() : undefined
-    const offers = directory && { directory, ...(this.#context.reserves() && { reserves: true }) }
+    // A client of 0.4.0 makes no reservation without `reserves`.
+    const offers = { directory: this.#context.directory(), reserves: true }
     const notify = (status: NodeStatus): void =>
       this.#notify(session, { kind: 'report', call, status, ...offers })
     const ask: Parameters<typeof addCounts>[1] = (node, onCounts) =>
       this.#ask(node, { kind: 'counts' }, now, (answer) => onCounts(answer?.counts))
-    const wantsCounts =
-      scope === 'cluster' && this.#context.sessionManager.get(session)?.version === 2
-    if (wantsCounts) addCounts(this.#context.status(now), ask, notify)
+    if (scope === 'cluster') addCounts(this.#context.status(now), ask, notify)
     else notify(this.#context.status(now))
   }
 
@@ -181,7 +177,7 @@ export class AdminHandler {
       const last = sessions.length < SESSIONS_PER_MESSAGE ? undefined : sessions.at(-1)
       const nextCursor =
         last === undefined ? next && `${next.id}-0` : `${member.id}-${last.session}`
-      const reports = sessions.map((facts) => reportOf(member.node, facts, this.#knowsIds(session)))
+      const reports = sessions.map((facts) => reportOf(member.node, facts))
       this.#withBranches(reports, now, (whole, lacksBranches) =>
         this.#notify(session, {
           kind: 'report',
@@ -225,7 +221,7 @@ export class AdminHandler {
           taskHolds.set(`${node}/${one.session}#${one.lock}`, answer?.taskHolds?.[index])
         })
         for (const one of answer?.programs ?? []) {
-          const sessionId = this.#knowsIds(session) ? one.id : undefined
+          const sessionId = one.id
           programs.set(`${node}/${one.session}`, {
             program: knownFieldsOf(one.program),
             ...(sessionId && { sessionId }),
@@ -267,10 +263,6 @@ export class AdminHandler {
     if (node === this.#context.self) onAnswer(this.#answer(question, now))
     else if (to === undefined) onAnswer(undefined)
     else this.rpc.ask(to, question, onAnswer, now)
-  }
-
-  #knowsIds(session: SessionNumber): boolean {
-    return this.#context.sessionManager.get(session)?.version === 2
   }
 
   #notify(session: SessionNumber, event: SessionEvent): void {
@@ -386,11 +378,11 @@ function parseCursor(after = '0-0'): Cursor | undefined {
   return member === undefined ? undefined : { member: Number(member), session: Number(session) }
 }
 
-function reportOf(node: NodeName, facts: SessionFacts, withId: boolean): SessionReport {
+function reportOf(node: NodeName, facts: SessionFacts): SessionReport {
   const { id, session, program, forMs, silentMs, held, waiting, isTokenRemoved } = facts
   const known = { program: knownFieldsOf(program), forMs, silentMs, held, waiting }
   return {
-    ...(withId && id && { id }),
+    ...(id && { id }),
     node,
     session: String(session),
     ...known,

@@ -53,7 +53,7 @@ export type AdminRequest =
       readonly release: string
       readonly joined: Epoch
       readonly access?: string
-      /** True if the sender's deadlock detection treats a client's branches as one party. */
+      /** Without it, a member of 0.4.0 lets no client open branches. */
       readonly knowsJoints?: boolean
     }
   /** Revokes a session, or one of its locks. */

@@ -53,8 +53,6 @@ export type ReservationMessage =
   | Request
   | Change
   | { readonly kind: 'reservation-rows'; readonly rows: readonly Row[] }
-  /** 0.3.0 knows no batches. */
-  | ({ readonly kind: 'reservation-row' } & Row)
   | Ack
   | { readonly kind: 'reservation-answer'; readonly ask: number; readonly outcome: Outcome }
 
@@ -66,7 +64,6 @@ const isMessage = isOpenUnion<ReservationMessage>({
   'reservation-put': [{ item }, {}],
   'reservation-end': [{ id, nonce }, {}],
   'reservation-drop': [{ id }, {}],
-  'reservation-row': [{ item }, { nonce }],
   'reservation-rows': [{ rows: isListOf(hasShape<Row>({ item }, { nonce }), 1_024) }, {}],
   'reservation-ack': [{ applied: isUint(), stored: isUint() }, {}],
   'reservation-answer': [{ ask, outcome: isOneOf(['done', 'gone', 'retry', 'full']) }, {}],

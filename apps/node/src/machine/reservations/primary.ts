@@ -12,7 +12,6 @@ type Then = (now: Instant) => void
 type Answer = (outcome: Outcome, now: Instant) => void
 
 export class Primary {
-  readonly #view: View
   readonly #replica: Replica
   readonly #broadcast: (change: Change, now: Instant) => void
   readonly #applied: Map<NodeId, number>
@@ -30,7 +29,6 @@ export class Primary {
     store?: AttachmentPort,
   ) {
     this.#store = store
-    this.#view = view
     this.#replica = replica
     this.#broadcast = broadcast
     this.#applied = new Map(view.members.map(({ id }) => [id, 0]))
@@ -50,7 +48,7 @@ export class Primary {
     const { entries, quota } = this.#replica
     const isNew = !entries.has(item.id)
     const capacity = this.#store?.capacity?.() ?? Number.POSITIVE_INFINITY
-    const kept = isNew ? quota.admit(item, this.#view, capacity) : item
+    const kept = isNew ? quota.admit(item, capacity) : item
     // A repeated call must not revive a reservation that has expired since.
     if (this.#replica.nonceOf(item.id) !== undefined) answer('done', now)
     else if (kept === undefined) answer('full', now)

@@ -1,10 +1,5 @@
 /** Counts the room that reservations take, and decides where a new one fits (V8). */
-import type { View } from '@holdfast/membership'
-import {
-  hasMemberBeforeTables,
-  RECORD_ITEM_BYTES_MAX,
-  sizeOfItem,
-} from '@holdfast/membership/internal'
+import { sizeOfItem } from '@holdfast/membership/internal'
 import type { Reservation } from './messages.ts'
 
 /** Every member has all reservations, and gets them again in each view. */
@@ -30,12 +25,11 @@ export class Quota {
   }
 
   /** The reservation as it will be kept, or `undefined` without room. `capacity`: that of the store. */
-  admit(item: Reservation, view: View, capacity: number): Reservation | undefined {
+  admit(item: Reservation, capacity: number): Reservation | undefined {
     const [size, share] = [sizeOfItem(item), item.mayReappear ? 1 : TICKET_SHARE]
     const used = this.#byAccount.get(accountOf(item)) ?? 0
     // A dynamic threshold: no account takes more than it leaves free.
     if (used + size > BYTES_MAX - this.#bytes - size) return undefined
-    if (isInRecord(view) && this.#bytes + size > share * RECORD_ITEM_BYTES_MAX) return undefined
     return this.#storedBytes + size > share * capacity ? { ...item, isVolatile: true } : item
   }
 }
@@ -45,14 +39,6 @@ function accountOf({ text, mayReappear }: Reservation): string {
   return `${mayReappear} ${/"space":"((?:[^"\\]|\\.)*)"/.exec(text)?.[1]}`
 }
 
-/** A member of 0.3.0 writes all reservations into the record. */
-function isInRecord(view: View): boolean {
-  return view.store !== undefined && hasMemberBeforeTables(view)
-}
-
-export function fullReason(view: View): string {
-  const cause = hasMemberBeforeTables(view)
-    ? 'the room for tickets and runOnce markers is small while a node runs 0.3.0: upgrade all nodes, '
-    : `this lockspace has used its share of the ${BYTES_MAX / 2 ** 20} MiB for tickets and runOnce markers: `
-  return `${cause}redeem or purge tickets, or give them shorter times`
-}
+export const FULL: string =
+  `this lockspace has used its share of the ${BYTES_MAX / 2 ** 20} MiB for tickets and runOnce markers: ` +
+  'redeem or purge tickets, or give them shorter times'

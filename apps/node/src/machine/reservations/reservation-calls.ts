@@ -1,12 +1,11 @@
 /** Answers the calls `reserve` and `unreserve` of a session. */
 
 import type { LockEngine } from '@holdfast/lock-engine'
-import type { View } from '@holdfast/membership'
 import type { Instant } from '@holdfast/primitives'
 import type { SessionCall, SessionEvent } from '@holdfast/session'
 import { refusalOf } from '@holdfast/session/internal'
 import type { Outcome } from './messages.ts'
-import { fullReason } from './quota.ts'
+import { FULL } from './quota.ts'
 import type { Reservations } from './reservations.ts'
 
 /** Beyond this many unanswered requests of one node, its clients have to retry. */
@@ -14,7 +13,6 @@ const PENDING_MAX = 1_024
 
 interface Caller {
   readonly session: number
-  readonly view: View | undefined
   /** False while the engine takes no calls, or the session is failing over. */
   readonly isReady: boolean
   notify(event: SessionEvent, now: Instant): void
@@ -22,17 +20,16 @@ interface Caller {
 
 export function takeReservationCall(
   { engine, reservations }: { readonly engine: LockEngine; readonly reservations: Reservations },
-  { session, view, isReady, notify }: Caller,
+  { session, isReady, notify }: Caller,
   call: Extract<SessionCall, { readonly kind: 'reserve' | 'unreserve' }>,
   now: Instant,
 ): void {
-  const answer = (outcome: Outcome | 'unsupported', at: Instant): void => {
+  const answer = (outcome: Outcome, at: Instant): void => {
     if (outcome !== 'full') notify({ kind: 'reserved', call: call.call, outcome }, at)
-    else if (view !== undefined) notify(refusalOf(call, fullReason(view), 'quota'), at)
+    else notify(refusalOf(call, FULL, 'quota'), at)
   }
   const { id, space } = call
-  if (!reservations.isSupported) answer('unsupported', now)
-  else if (!isReady || reservations.pending >= PENDING_MAX) answer('retry', now)
+  if (!isReady || reservations.pending >= PENDING_MAX) answer('retry', now)
   // The user's rights were checked for `space`.
   else if ((engine.reserved.spaceOf(id) ?? space) !== space) answer('gone', now)
   else if (call.kind === 'unreserve') reservations.end(id, call.nonce, answer, now)

@@ -43,7 +43,6 @@ interface Round {
   readonly primaryId: NodeId
   /** The rows so far, until the snapshot is complete. */
   snapshot: Row[] | undefined
-  hasOlderRelease: boolean
   isOpen: boolean
   /** Present on the primary, once it has recovered. */
   primary?: Primary
@@ -58,8 +57,6 @@ interface Round {
 export class Reservations {
   /** False until this incarnation has its first snapshot (V5). */
   isSynced = false
-  /** False from the first sign of a member without reservations, until a view without one has recovered. */
-  isSupported = true
   /** Called when a reservation begins to end. */
   onEnd: ((id: string) => void) | undefined
   readonly #node: Context
@@ -113,7 +110,6 @@ export class Reservations {
       self,
       primaryId,
       snapshot: [],
-      hasOlderRelease: false,
       isOpen: false,
       inbox: [],
       acked: { applied: 0, stored: 0 },
@@ -129,20 +125,15 @@ export class Reservations {
     const stored = this.isSynced ? undefined : this.#store?.load(view.epoch, now)
     const rows = stored?.map((item) => ({ item })) ?? this.#replica.rows(now)
     this.#reset(round, rows, now)
-    for (const part of snapshotMessages(view, rows)) this.#sendToOthers(round, part, now) // V4
+    for (const part of snapshotMessages(rows)) this.#sendToOthers(round, part, now) // V4
   }
 
-  /** The primary's `transfers-done` ends its snapshot. That of 0.2.0 lacks `reserves`. */
+  /** The primary's `transfers-done` ends its snapshot. */
   onRecoveryMessage(from: NodeId, message: unknown, now: Instant): void {
-    const { kind, epoch, reserves } = message as Record<string, unknown>
+    const { kind, epoch } = message as Record<string, unknown>
     const round = this.#round
     if (round === undefined || kind !== 'transfers-done' || epoch !== round.view.epoch) return
-    round.hasOlderRelease ||= reserves !== true
     if (from === round.primaryId && round.snapshot) this.#reset(round, round.snapshot, now)
-    if (!round.hasOlderRelease) return
-    this.isSupported = false
-    for (const id of this.#replica.entries.keys())
-      this.#apply({ kind: 'reservation-drop', id }, now) // V6
   }
 
   #reset(round: Round, rows: readonly Row[], now: Instant): void {
@@ -155,8 +146,7 @@ export class Reservations {
   /** No master outside the view acts any more. */
   onRecovered(epoch: Epoch): void {
     const round = this.#round
-    if (round?.view.epoch !== epoch || round.hasOlderRelease) return
-    this.isSupported = true
+    if (round?.view.epoch !== epoch) return
     round.isOpen = true
     if (round.self !== round.primaryId) return
     round.primary = new Primary(
@@ -218,9 +208,6 @@ export class Reservations {
         round.asked.get(message.ask)?.(message.outcome, now)
         round.asked.delete(message.ask)
         break
-      case 'reservation-row':
-        round.snapshot?.push(message)
-        break
       case 'reservation-rows':
         round.snapshot?.push(...message.rows)
         // A joining node has all to learn, which would take too long for one turn.
@@ -258,7 +245,7 @@ export class Reservations {
   /** Call this after each batch of inputs, while the engine takes messages. */
   work(now: Instant): void {
     const round = this.#round
-    if (round === undefined || round.snapshot !== undefined || round.hasOlderRelease) return
+    if (round === undefined || round.snapshot !== undefined) return
     if (round.isOpen) this.#endUnwanted(round, now)
     if (round.primary !== undefined) this.#serve(round, round.primary, now)
     // The primary's own acknowledgement may commit a change, and cause the next one.
@@ -269,11 +256,11 @@ export class Reservations {
   }
 
   #endUnwanted({ ending }: Round, now: Instant): void {
-    for (const [id, why] of this.#node.engine.reserved.unwanted) {
+    for (const id of this.#node.engine.reserved.unwanted) {
       if (ending.size >= ENDING_MAX) return
       if (ending.has(id)) continue
       ending.add(id)
-      this.end(id, why === 'purged' ? ABANDONED : why, () => ending.delete(id), now)
+      this.end(id, ABANDONED, () => ending.delete(id), now)
     }
   }
 

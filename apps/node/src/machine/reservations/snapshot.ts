@@ -1,17 +1,11 @@
 /** Cuts the primary's snapshot into messages. */
-import type { View } from '@holdfast/membership'
-import { hasMemberBeforeTables } from '@holdfast/membership/internal'
 import type { ReservationMessage, Row } from './messages.ts'
 
 const BATCH_BYTES = 16 * 1_024
 /** A row without its text. */
 const ROW_BYTES = 80
 
-export function* snapshotMessages(view: View, all: readonly Row[]): Iterable<ReservationMessage> {
-  if (hasMemberBeforeTables(view)) {
-    for (const row of all) yield { kind: 'reservation-row', ...row }
-    return
-  }
+export function* snapshotMessages(all: readonly Row[]): Iterable<ReservationMessage> {
   let [start, bytes] = [0, 0]
   for (const [index, { item }] of all.entries()) {
     bytes += item.text.length + ROW_BYTES

@@ -44,7 +44,7 @@ export class Restart {
     const { record, engine, sessionManager } = this.#node
     const { carried } = record
     if (!carried.isEmpty && !this.restoring.holdsCalls) {
-      for (const id of engine.reserved.unwanted.keys()) carried.dropReservation(id)
+      for (const id of engine.reserved.unwanted) carried.dropReservation(id)
       const { isOver } = this.restoring
       const hasOnlyValues = carried.programs.size + carried.reservations.size === 0
       if (sessionManager.count > 0 || (isOver && hasOnlyValues)) carried.dropValues()

@@ -36,8 +36,6 @@ export interface RoutesContext extends ReclaimBarrierContext {
   readonly self: string
   send(to: NodeId, message: RouteMessage, now: Instant): void
   observe(fact: NodeFact): void
-  /** False for a member of 0.2.0, which would reject `route-progress`. */
-  takesProgress(member: NodeId): boolean
   /** Ends the session here, and has the engine forget its locks. */
   replace(session: SessionNumber): void
   /** Has the engine free the locks of the session. */
@@ -271,15 +269,10 @@ export class Routes {
     for (; sent < BATCH_SIZE && this.#outgoing.length > 0; sent += 1) {
       const [to, message] = this.#outgoing.take() as readonly [NodeId, RouteMessage]
       if (to === view.self) this.receive(to, view.epoch, message, now)
-      else this.#send(to, message, now)
+      else this.#node.send(to, message, now)
     }
     this.#hasUnwatchedChange = sent > 0 && !this.barrier.hasGraceElapsed
     return steps + sent
-  }
-
-  #send(to: NodeId, message: RouteMessage, now: Instant): void {
-    if (message.kind !== 'route-progress' || this.#node.takesProgress(to))
-      this.#node.send(to, message, now)
   }
 
   receive(from: NodeId, epoch: Epoch, message: RouteMessage, now: Instant): void {

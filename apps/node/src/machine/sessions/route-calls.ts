@@ -65,13 +65,7 @@ export class RouteCalls {
     const { session } = open
     const offer = offerIn(ticket)
     open.outliveMs = outliveMs
-    if (offer === undefined) {
-      open.expectsV1Failover = ticket !== undefined
-
-      return
-    }
-    open.version = 2
-    if (idOf === undefined || open.id !== undefined || open.hasCalled) return
+    if (offer === undefined || idOf === undefined || open.id !== undefined || open.hasCalled) return
     open.id = idOf(offer.secret)
     if (!offer.lasts) return
     open.branchOf = this.#firstIdIn(offer.secret)
@@ -100,7 +94,6 @@ export class RouteCalls {
   ): string | undefined {
     const { self, engine, routes, idOf, takesSessions } = this.#sessionManager
     const { session } = open
-    open.version = 2
     if (idOf === undefined || open.id !== undefined || open.hasCalled || number < 2)
       return 'attach came out of turn'
     const id = idOf(secret)

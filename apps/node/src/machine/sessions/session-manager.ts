@@ -72,18 +72,10 @@ export class SessionManager {
       lasts: (session) => context.routes.table.get(session) !== undefined,
       isReady: (session, now) =>
         !context.awaitsSessions() &&
-        (context.routes.table.get(session) === undefined
-          ? !this.#wouldGiveUp(session)
-          : context.mayMove(now)),
+        (context.routes.table.get(session) === undefined || context.mayMove(now)),
       notify: (session, now) =>
         this.notify(session, { kind: 'leaving', forMs: this.#leavesIn(now) ?? 0 }, now),
     })
-  }
-
-  /** A client of protocol version 1 drops its locks on `leaving`, because no node can resume its session. */
-  #wouldGiveUp(session: SessionNumber): boolean {
-    const { engine } = this.#context
-    return this.#sessions.get(session)?.expectsV1Failover === true && engine.holds(session)
   }
 
   #createRouteCalls(): RouteCalls {

@@ -21,7 +21,7 @@ export interface OpenSession {
   readonly heardAt: Instant
   /** How long the locks may outlive the connection. 0: the program ends with its connection. */
   outliveMs: Millis
-  /** Stable for the session's lifetime. Absent for a client of protocol version 1. */
+  /** Stable for the session's lifetime. Absent until the handshake. */
   id: string | undefined
   /** For a direct session (branch): the id of the client's primary session. Operators see only that id. */
   branchOf: string | undefined
@@ -37,13 +37,6 @@ export interface OpenSession {
   isTokenRemoved?: boolean
   /** True once the engine has got a call. */
   hasCalled: boolean
-  /** True for a client of version 1 that would try to continue its session elsewhere. */
-  expectsV1Failover: boolean
-  /**
-   * The client's protocol version. Version 1 validates events strictly, so it must get no new field, kind or
-   * enum value.
-   */
-  version: 1 | 2
 }
 
 interface Entry extends OpenSession, Queued<Entry> {
@@ -83,12 +76,10 @@ export class Sessions {
       openedAt: now,
       heardAt: now,
       outliveMs: 0,
-      version: 1,
       id: undefined,
       branchOf: undefined,
       isStandby: false,
       hasCalled: false,
-      expectsV1Failover: false,
       ...links,
     }
     this.#sessions.set(session, entry)

@@ -51,17 +51,6 @@ export class Releases {
     })
   }
 
-  /**
-   * True if a member runs a release whose deadlock detection cannot treat a client's direct sessions
-   * (branches) as one party.
-   */
-  splitsPrograms(view: View | undefined): boolean {
-    return (view?.members ?? []).some(({ id, joined }) => {
-      const notice = this.#notices.get(id)
-      return notice?.joined === joined && notice.knowsJoints !== true
-    })
-  }
-
   note(from: NodeId, notice: ReleaseNotice): void {
     this.#notices.set(from, notice)
   }

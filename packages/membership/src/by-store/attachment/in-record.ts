@@ -10,7 +10,6 @@ import { toAsciiJson } from '../../model/json.ts'
 import { precedes } from '../../model/shared-record.ts'
 import { NO_VERSION } from '../../model/table.ts'
 import type { View } from '../../model/view.ts'
-import { hasMemberBeforeTables } from '../../rules/protocol.ts'
 import { isLeader } from '../../rules/state.ts'
 import { isOutdated } from '../dead-processes.ts'
 import { lostBefore } from '../failover.ts'
@@ -18,8 +17,8 @@ import type { StoreState } from '../store-state.ts'
 import { isOffTimeline } from '../timeline.ts'
 import { chargeWrite, fitting, writeAllowedAt } from './store-limits.ts'
 
-export function mayUseTable({ attachment }: StoreState, view: View): boolean {
-  return attachment.support !== undefined && !hasMemberBeforeTables(view)
+export function mayUseTable({ attachment }: StoreState): boolean {
+  return attachment.support !== undefined
 }
 
 /** When the record must be written for the attachment. Only the leader does so, and thus never competes with a view. */
@@ -27,12 +26,11 @@ export function attachmentDueAt(state: StoreState): Instant {
   const [{ view }, { failure, inRecord, wanted }] = [state.memory, state.attachment]
   if (view === undefined || !isLeader(state)) return Number.POSITIVE_INFINITY
   const found = foundAttachment(state, view)
-  if (refersToTable(state, view, found))
+  if (refersToTable(state, found))
     return found?.table === 'required' ? Number.POSITIVE_INFINITY : state.now
-  const awaitsTable = mayUseTable(state, view) && failure === undefined
+  const awaitsTable = mayUseTable(state) && failure === undefined
   const own = awaitsTable ? undefined : ownUnlessOlder(state, found)
-  // A primary of 0.3.0 waits for the write of any change.
-  const due = own && (hasMemberBeforeTables(view) ? own : wanted)
+  const due = own && wanted
   const isDue = due !== undefined && (isBefore(inRecord, due) || isBefore(found, due))
   return isDue ? writeAllowedAt(state) : Number.POSITIVE_INFINITY
 }
@@ -44,13 +42,13 @@ export function nextAttachment(state: StoreState, view: View): Attachment | unde
     now,
   } = state
   const found = foundAttachment(state, view)
-  if (refersToTable(state, view, found)) return referenceToTable(state, view, found)
+  if (refersToTable(state, found)) return referenceToTable(state, view, found)
   // The store may have refused the record for its size. That must not stop views and keepalive writes.
   const own = state.register.failure?.isOfWrite ? undefined : ownUnlessOlder(state, found)
   if (own !== undefined) {
     const next = attachmentOf(own, clock.dateOf(now), fitting(state, own.items(now)))
     if (writeAllowedAt(state) <= now) chargeWrite(state, [toAsciiJson(next)])
-    return mayUseTable(state, view) ? { ...next, table: 'optional' } : next
+    return mayUseTable(state) ? { ...next, table: 'optional' } : next
   }
   if (found === undefined || source !== undefined) return found
   // What has expired during the downtime goes with the first view, so that it denies no call.
@@ -59,8 +57,8 @@ export function nextAttachment(state: StoreState, view: View): Attachment | unde
 }
 
 /** The record gives its items up only once the table has them. */
-function refersToTable(state: StoreState, view: View, found: Attachment | undefined): boolean {
-  if (!mayUseTable(state, view)) return false
+function refersToTable(state: StoreState, found: Attachment | undefined): boolean {
+  if (!mayUseTable(state)) return false
   return found?.table === 'required' || !isBefore(state.attachment.inTable, found ?? NO_VERSION)
 }
 

@@ -45,7 +45,7 @@ function nextStep(state: StoreState): Step | undefined {
     memory: { view },
     now,
   } = state
-  if (view === undefined || !usesTable(state, view)) {
+  if (view === undefined || !usesTable(state)) {
     attachment.table = undefined
     attachment.inTable = undefined
     return undefined
@@ -66,11 +66,11 @@ function nextStep(state: StoreState): Step | undefined {
 }
 
 /** A store that lacks writes may be a copy, so the record's repair comes first. */
-function usesTable(state: StoreState, view: View): boolean {
+function usesTable(state: StoreState): boolean {
   const { loading } = state.attachment
   if (!isSelfMember(state) || state.visibility.behind !== undefined || isFailingOver(state))
     return false
-  return loading ? loading.items === undefined : isLeader(state) && mayUseTable(state, view)
+  return loading ? loading.items === undefined : isLeader(state) && mayUseTable(state)
 }
 
 function readStep(at: Instant, from: number, count: number): Step {

@@ -8,7 +8,6 @@ import {
 } from '../../model/timing.ts'
 import { parseTiming } from '../../model/timing-profiles.ts'
 import { withTiming } from '../agreed-timing.ts'
-import { sessionTimeoutRefusal } from '../protocol.ts'
 import type { CommandParser } from './command.ts'
 
 /** Changes the timing of the whole cluster. `agreed-timing.ts` says why that is safe. */
@@ -20,8 +19,7 @@ export const changeTiming: CommandParser = (tokens) => {
     errorOf(view) {
       const broken = checkTiming(timing)
       const errors = broken.length > 0 ? broken : risksOf(timing, view.timing)
-      if (errors.length > 0) return errors.join('; ')
-      return timing.sessionTimeoutMs ? sessionTimeoutRefusal(view) : undefined
+      return errors.length > 0 ? errors.join('; ') : undefined
     },
     execute(view) {
       // Leases may still be running under the previous timing, and at most two timings may be in use.
@@ -45,7 +43,6 @@ function risksOf(timing: MembershipTiming, current: MembershipTiming): readonly 
   if (timing.electionMs < 2 * timing.heartbeatMs)
     risks.push('electionMs must be at least 2 heartbeatMs')
   if (timing.batchMs > timing.heartbeatMs) risks.push('batchMs must not exceed heartbeatMs')
-  // A member of 0.2.0 would refuse such a view.
   risks.push(...leaseErrors(timing))
   const longest = Math.max(ORDERED_PROMISE_MAX, current.promiseMs)
   const tooLong = CAPPED.filter((field) => timing[field] > Math.max(longest, current[field]))

@@ -44,13 +44,6 @@ function withLoneLocks(schedule: Schedule): Schedule {
   }
 }
 
-/** After every other restart one node takes no batches, like one of 0.2.0. */
-const rollbacks: Schedule = {
-  ...rollingRestarts,
-  name: 'rollbacks',
-  prepare: (options) => ({ ...rollingRestarts.prepare(options), downgrades: 'n3' }),
-}
-
 /** A master leaves before it has heard of some unlocks. So it hands over locks that no holder reports. */
 const unlocksMissTheLeaver: Schedule = inRounds({
   name: 'unlocks-miss-the-leaver',
@@ -78,6 +71,5 @@ export const loneMoves: readonly Schedule[] = [
   clientsCloseInMoves,
   recordsComeLate,
   viewsOvertakeRecords,
-  rollbacks,
   unlocksMissTheLeaver,
 ].map(withLoneLocks)

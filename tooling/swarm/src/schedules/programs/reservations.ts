@@ -2,7 +2,6 @@
 
 import type { WorldNode } from '../../base/world-node.ts'
 import { Violation } from '../../checkers/checker.ts'
-import { restartGracefully } from '../../faults/absences.ts'
 import { rollingRestarts, withMovingClients } from '../failover/moves.ts'
 import type { Schedule } from '../script/schedule.ts'
 import { inRounds, type Stage } from '../script/stage.ts'
@@ -149,18 +148,6 @@ const withLaggard = inRounds({
   },
 })
 
-/** One node is rolled back to a release without reservations, and upgraded again. That voids all tickets (V6). */
-const inRollbacks = inRounds({
-  name: 'tickets-in-rollbacks',
-  prepare: (options) => ({
-    ...stagedOnStore(options, 3),
-    reservations: 'may be lost',
-    downgrades: 'n3',
-  }),
-  lengthInLeases: 2,
-  round: (stage) => restartGracefully(stage.world, stage.node('n3')),
-})
-
 export const withReservations: readonly Schedule[] = [
   inFailures,
   inOutages,
@@ -168,7 +155,6 @@ export const withReservations: readonly Schedule[] = [
   inUpgrades,
   withJoiner,
   withLaggard,
-  inRollbacks,
   ...withTables,
   ...earlyEnds,
 ]

@@ -160,31 +160,4 @@ const isRepaired = inRounds({
   },
 })
 
-/** `n2` may start as 0.3.0, so the items move between record and table, while all crash. */
-const inUpgrades = inRounds({
-  name: 'ticket-table-in-upgrades',
-  logsFaults: true,
-  prepare(options) {
-    const staged = stagedOnStore(options, 2)
-    return {
-      ...staged,
-      timing: { ...staged.timing, sessionTimeoutMs: 0 },
-      reservations: 'kept',
-      lacksTables: 'n2',
-    }
-  },
-  lengthInLeases: 4,
-  round(stage) {
-    const { promiseMs, random } = stage
-    stage.after(promiseMs, () => stage.restart(stage.node('n2')))
-    stage.after(promiseMs + random.below(Math.floor(5 * promiseMs)), () => crashAll(stage))
-  },
-})
-
-export const withTables: readonly Schedule[] = [
-  inFaults,
-  withLimit,
-  lagsBehind,
-  isRepaired,
-  inUpgrades,
-]
+export const withTables: readonly Schedule[] = [inFaults, withLimit, lagsBehind, isRepaired]

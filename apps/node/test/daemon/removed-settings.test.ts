@@ -1,0 +1,41 @@
+import { describe, expect, test } from 'vitest'
+import { flagOf, readConfiguration, variableOf } from '../../src/daemon/settings.ts'
+
+const read = ({ flags = {}, ...others }) =>
+  readConfiguration({ flags: { store: 'sqlite:unused', ...flags }, environment: {}, ...others })
+const asTexts = (values, nameOf = String) =>
+  Object.fromEntries(Object.entries(values).map(([key, value]) => [nameOf(key), String(value)]))
+const sources = {
+  flags: (values) => ({ flags: asTexts(values) }),
+  variables: (values) => ({ environment: asTexts(values, variableOf) }),
+  file: (values) => ({ file: { name: 'n.json', text: JSON.stringify(values) } }),
+}
+
+describe.each(Object.entries(sources))('in the %s', (kind, source) => {
+  test.each([
+    ['aloneMs', 'singleNodeOutageMs'],
+    ['spareClientToken', 'secondaryClientToken'],
+    ['sparePeerToken', 'secondaryPeerToken'],
+    ...(kind === 'variables' ? [] : [['leaveMs', 'shutdownTimeoutMs']]),
+  ])('%s stops the node, and the error names %s', (old, key) => {
+    const { faults } = read(source({ [old]: 'the-value-may-be-secret' }))
+    expect(faults).toEqual([expect.stringContaining(`use ${flagOf(key)}, ${variableOf(key)} or`)])
+    expect(faults[0]).not.toContain('secret')
+  })
+
+  test('skipRehearsal stops the node', () => {
+    const { faults } = read(source({ skipRehearsal: true }))
+    expect(faults).toEqual([expect.stringMatching(/^skipRehearsal: .*remove it$/)])
+  })
+})
+
+test('the variable of the manifests of 0.4.0 works, and yields to its successor', () => {
+  const timeoutOf = (environment) => read({ environment }).settings.shutdownTimeoutMs
+  expect(timeoutOf({ HOLDFAST_LEAVE_MS: '45000' })).toBe(45_000)
+  expect(timeoutOf({ HOLDFAST_LEAVE_MS: '45000', HOLDFAST_SHUTDOWN_TIMEOUT_MS: '7s' })).toBe(7_000)
+})
+
+test('an error about two settings has their standard names', () => {
+  const { faults } = read({ flags: { singleNodeOutageMs: '2m' } })
+  expect(faults).toEqual([expect.stringContaining('singleNodeOutageMs must not exceed')])
+})

@@ -30,6 +30,7 @@ catalog:
   lit-html: 3.3.3
   markdown-table: 3.1.0
   node-zookeeper-client: 1.1.3
+  leven: 4.1.0
   pg: 8.23.1
   picocolors: 1.1.1
   playwright-core: 1.66.1

@@ -1,10 +1,7 @@
-/**
- * Reads hand-written text files, in the encodings that editors and Windows produce. Each error message states
- * its cause.
- */
+/** Reads hand-written text files in UTF-8. Each error message states its cause. */
 import { createReadStream, existsSync, readFileSync, statSync } from 'node:fs'
 import { homedir } from 'node:os'
-import { encodingOf, readPlain } from '@holdfast/primitives/internal'
+import { readPlain } from '@holdfast/primitives/internal'
 
 const KIB = 1_024
 const MIB = KIB * KIB
@@ -22,7 +19,7 @@ export function readPath(text: string): string {
 }
 
 /**
- * Reads UTF-8 or UTF-16, and ends each line with LF. Other bytes become U+FFFD: they do no harm in a comment, and
+ * Reads UTF-8, and ends each line with LF. Other bytes become U+FFFD: they do no harm in a comment, and
  * `encodingFault` finds them in a value.
  */
 export async function readTextFile(path: string, options: TextFileOptions = {}): Promise<string> {
@@ -30,9 +27,8 @@ export async function readTextFile(path: string, options: TextFileOptions = {}):
 }
 
 function decode(bytes: Buffer, path: string): string {
-  const text = new TextDecoder(encodingOf(bytes)).decode(bytes)
-  if (text.includes('\0'))
-    throw new Error(`${path} is no text in UTF-8 or UTF-16: save it as UTF-8`)
+  const text = new TextDecoder().decode(bytes)
+  if (text.includes('\0')) throw new Error(`${path} is no text in UTF-8: save it as UTF-8`)
   // Files that were joined have a byte order mark in the middle, and `copy` of Windows adds Ctrl-Z at their end.
   const whole = text.endsWith('\x1a') ? text.slice(0, -1) : text
   return whole.replace(/\r\n?/g, '\n').replace(/^\ufeff+/gm, '')
@@ -51,18 +47,11 @@ function sizeOf(bytes: number): string {
   return bytes % KIB === 0 ? `${bytes / KIB} KiB` : `${bytes} bytes`
 }
 
-/** Decodes a stream, such as standard input, in the same encodings. */
+/** Decodes standard input, or another stream. */
 export async function* readTextStream(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
-  let decoder: InstanceType<typeof TextDecoder> | undefined
-  let unread = Buffer.alloc(0)
-  for await (const chunk of chunks) {
-    unread = Buffer.concat([unread, chunk])
-    if (decoder === undefined && unread.length < 2) continue
-    decoder ??= new TextDecoder(encodingOf(unread))
-    yield decoder.decode(unread, { stream: true })
-    unread = Buffer.alloc(0)
-  }
-  yield (decoder ?? new TextDecoder()).decode(unread)
+  const decoder = new TextDecoder()
+  for await (const chunk of chunks) yield decoder.decode(chunk, { stream: true })
+  yield decoder.decode()
 }
 
 /** Reads a file that has one token, of at most 64 KiB. No error shows its content. */

@@ -1,6 +1,6 @@
 /**
  * The basics that all Holdfast packages share: ids, instants, seeded randomness, named timers, validators,
- * the `Machine` contract for state machines, and their inbox. The package has no dependencies, no I/O and no
+ * the `Machine` contract for state machines, and their inbox. The package has no I/O and no
  * state of its own.
  */
 export type { LaneRules } from './inbox.ts'

@@ -50,7 +50,6 @@ export { faultIn, optionFaults } from './shape-errors.ts'
 export { ShardedMap } from './sharded-map.ts'
 export {
   encodingFault,
-  encodingOf,
   readList,
   readMillis,
   readPlain,

@@ -86,12 +86,6 @@ export function readVariables(
   return Object.fromEntries(Object.entries(environment).filter(isOwn))
 }
 
-/** The encoding of a text, by its byte order mark. Without one, UTF-16 shows by the zero beside its first letter. */
-export function encodingOf([first, second]: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' {
-  if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return 'utf-16le'
-  return (first === 0xfe && second === 0xff) || first === 0 ? 'utf-16be' : 'utf-8'
-}
-
 /**
  * The error for a value that was not valid UTF-8, phrased to follow its name. Node.js replaces such bytes
  * with U+FFFD, so two different names could become one.

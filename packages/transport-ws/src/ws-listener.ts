@@ -44,7 +44,7 @@ export function serveWebSockets(acceptor: Door, side: Side): (socket: Socket) =>
     if (proof !== undefined) headers.push(`${PROOF_HEADER}: ${proof}`)
   })
 
-  const server = http().createServer(HTTP_SETTINGS, ({ headers, socket }, response) => {
+  const server = http().createServer(HTTP_SETTINGS, ({ headers }, response) => {
     if (headers.authorization === SCHEME) {
       response.writeHead(401, { 'www-authenticate': acceptor.challenges.issue() })
     } else response.writeHead(426, { connection: 'close', upgrade: 'websocket' })

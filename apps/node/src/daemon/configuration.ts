@@ -46,9 +46,7 @@ export function readConfiguration({
   const { faults, warnings } = diagnostics
   const entries = file === undefined ? [] : readEntries(file, diagnostics)
   if (entries === undefined) return { ok: false, faults }
-  // The chart and the manifests of 0.4.0 set this variable.
-  const { HOLDFAST_LEAVE_MS: ofManifest, ...others } = readVariables(environment)
-  const variables = { ...(ofManifest && { HOLDFAST_SHUTDOWN_TIMEOUT_MS: ofManifest }), ...others }
+  const variables = variablesOf(environment)
   const sources = { flags, environment: variables }
   faults.push(...removedSettings(sources, entries), ...unknownKeys(entries))
   checkVariables(Object.keys(variables), diagnostics)
@@ -75,6 +73,12 @@ export function readConfiguration({
   checkTogether(complete, diagnostics)
   if (faults.length > 0) return { ok: false, faults }
   return { ok: true, settings: complete, ...(warnings.length === 0 ? {} : { warnings }) }
+}
+
+/** The chart and the manifests of 0.4.0 set `HOLDFAST_LEAVE_MS`. */
+function variablesOf(environment: ConfigurationSources['environment']): Record<string, string> {
+  const { HOLDFAST_LEAVE_MS: ofManifest, ...others } = readVariables(environment)
+  return { ...(ofManifest && { HOLDFAST_SHUTDOWN_TIMEOUT_MS: ofManifest }), ...others }
 }
 
 function defaultsOnStore(absent: ReadonlySet<string>): Partial<NodeSettings> {

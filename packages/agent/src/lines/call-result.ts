@@ -1,6 +1,5 @@
 import { messageOf } from '@holdfast/primitives/internal'
 import type { CompletionEvent } from '@holdfast/session'
-import { hexOfBytes } from './hex.ts'
 import type { CallResult } from './types.ts'
 
 /** By the `code` of the client's errors. */
@@ -28,7 +27,7 @@ export function callResultOf(completion: CompletionEvent): CallResult {
     token: token?.toString(),
     start: range?.start.toString(),
     end: range?.end.toString(),
-    value: value && hexOfBytes(value.bytes),
+    value: value && Buffer.from(value.bytes).toString('hex'),
     valid: value?.valid,
     demoted,
     alternate,

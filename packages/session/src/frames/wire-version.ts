@@ -62,7 +62,8 @@ export class PeerVersion {
   }
 
   #refuse(peer: Peer, version: number): void {
-    const release = version >= 5 ? '0.3.0' : version >= 3 ? '0.2.0' : '0.1.0'
+    // Each release has added two versions.
+    const release = `0.${Math.ceil(version / 2)}.0`
     this.refusal ??= olderPeer(`the ${peer}`, release)
   }
 }

@@ -74,15 +74,6 @@ export const EXEMPTIONS = {
     ({ detail, awaitsLostView }) =>
       detail.startsWith('no master has') && awaitsLostView?.() === true,
   ),
-  'hand-over-unanswered': when<{
-    isSessionLost: boolean
-    message: string
-    keepsReservations: boolean
-  }>(
-    'cannot get the lock back for a second attempt',
-    ({ isSessionLost, message, keepsReservations }) =>
-      !keepsReservations && !isSessionLost && message.includes('moved during the hand-over'),
-  ),
 
   // --- a call fails, or its outcome is unknown ---
   'call-failed-in-faults': when<Faults & { exceedsStallTolerance: boolean }>(

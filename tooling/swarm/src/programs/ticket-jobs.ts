@@ -23,13 +23,6 @@ async function give({ checker, random }: JobContext, entry: Entry<Lock>): Promis
     checker.tickets.push(ticket)
     // The second delivery comes at once, or after some later tickets.
     if (random.chance(1, 2)) checker.tickets.push(ticket)
-  } catch (error) {
-    const facts = {
-      isSessionLost: lock.signal.aborted,
-      message: String(error),
-      keepsReservations: checker.keepsReservations,
-    }
-    if (!LockLostError.is(error) || !checker.isExempt('hand-over-unanswered', facts)) throw error
   } finally {
     lock.release()
   }

@@ -38,7 +38,7 @@ const everyPackage = [
  * exceptions are written down here: `client` opens a socket for its `connect(url)`, and so does `join-cluster`.
  */
 export const matrix: Readonly<Record<string, Allowance>> = {
-  'packages/primitives': { workspace: [], registry: [] },
+  'packages/primitives': { workspace: [], registry: ['leven'] },
   'packages/membership': {
     workspace: ['primitives'],
     registry: [],

@@ -10,30 +10,27 @@
  * `held` and `assertHeld` report the loss before the cluster can grant the lock again, even after this
  * process has stalled.
  */
-export {
-  CLIENT_LIMITS,
-  type ClientLimits,
-  type EndReason,
-  type LockEnd,
-  type LockMode,
-  type LockName,
-  type LockRange,
-  type LockReport,
-  type NodeStatus,
-  nameOfBytes,
-  nameOfText,
-  type Outcome,
-  type Program,
-  type RefusalCode,
-  type ResourceName,
-  type SessionEnd,
-  type SessionPort,
-  type SessionPortEvents,
-  type SessionReport,
-  type SpaceAttributes,
-  textOfName,
-  type ValueBlock,
-} from '@holdfast/session'
+export { CLIENT_LIMITS, nameOfBytes, nameOfText, textOfName } from '@holdfast/session'
+export type {
+  ClientLimits,
+  EndReason,
+  LockEnd,
+  LockMode,
+  LockName,
+  LockRange,
+  LockReport,
+  NodeStatus,
+  Outcome,
+  Program,
+  RefusalCode,
+  ResourceName,
+  SessionEnd,
+  SessionPort,
+  SessionPortEvents,
+  SessionReport,
+  SpaceAttributes,
+  ValueBlock,
+} from '@holdfast/session/internal'
 export {
   CallRefusedError,
   type ConnectAttempt,
@@ -55,14 +52,12 @@ export {
   SessionClosedError,
   ValueFormatError,
 } from './base/errors.ts'
-export type { SessionClock } from './base/guarded-clock.ts'
 export type { Name, RangeLike, ResourceAddress } from './base/name.ts'
 export { type CloseOptions, type Cluster, createCluster } from './cluster/cluster.ts'
 export { connect, createClient } from './cluster/connect.ts'
 export type { ClientOptions, ConnectOptions } from './cluster/connect-options.ts'
 export type { LockQuery, LockQueryFilter } from './cluster/lock-list.ts'
 export { createPortOpener } from './connection/dial.ts'
-export type { Seeker } from './connection/dial-order.ts'
 export {
   type HandOverOptions,
   handOver,
@@ -95,9 +90,7 @@ export type {
   RecoveryNews,
 } from './lockspace/open-lockspace.ts'
 export type { ClusterOptions, LeavingNode } from './session/cluster-options.ts'
-export type { OtherNodes } from './session/node-discovery.ts'
 export {
-  type NumberlessCall,
   openRawSession,
   type RawEvent,
   type RawSession,

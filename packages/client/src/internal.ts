@@ -2,18 +2,23 @@
  * What only the sibling packages need. It may change with any release.
  * @module
  */
-export { type Alarm, createAlarm } from './base/alarm.ts'
+
+export type { SessionClock } from './base/guarded-clock.ts'
 export { createGuardedClock, systemClock } from './base/guarded-clock.ts'
-export { timeoutClock } from './base/timeout-clock.ts'
+export { type Alarm, createAlarm, timeoutClock } from './base/waiting.ts'
 export { createLazyCluster } from './cluster/cluster.ts'
 export { connectAsAdmin, connectOnBehalf, type Sessions } from './cluster/connect.ts'
+export { TUNING } from './cluster/connect-options.ts'
 export { readAddresses } from './connection/addresses.ts'
 export { createChannelPort } from './connection/channel-port.ts'
+export type { Seeker } from './connection/dial-order.ts'
 export { threadFlags } from './connection/thread/thread-flags.ts'
 export { readLeaseUpdates } from './connection/thread/threaded-port.ts'
 export { partsOf } from './lock/joint-lock.ts'
 export { enclosingLocks, runInsideRecipe } from './recipes/nested-calls.ts'
 export { type SemaphorePart, semaphorePartOf } from './recipes/semaphore-names.ts'
+export type { OtherNodes } from './session/node-discovery.ts'
+export type { NumberlessCall } from './session/raw-session.ts'
 export { reservedFor } from './session/reserved-for.ts'
 export { beginTask, runTask, type TaskLock } from './session/running-tasks.ts'
 export type { Session } from './session/session.ts'

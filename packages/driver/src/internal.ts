@@ -12,7 +12,15 @@ export {
   TOKEN_VARIABLES,
   tokenSourceOf,
 } from './client-settings.ts'
+export type { Cancel, ClockReadings } from './clock.ts'
+export type { ClockGuard } from './clock-guard.ts'
+export type { Driver } from './drive.ts'
+export type { FileStore, FileStoreOptions, LoadedValue } from './file-store.ts'
 export { type FolderLock, lockFolder } from './folder-lock.ts'
+export type { PeerAddress, PeerDirectory } from './peer-directory.ts'
+export type { PeerLimits } from './peer-limits.ts'
+export type { PeerDirectoryOptions, PeerFact } from './peer-options.ts'
+export type { StoreErrorCode } from './store-error.ts'
 export {
   readPath,
   readPemFile,

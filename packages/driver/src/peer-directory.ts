@@ -1,5 +1,6 @@
 import type { Instant, NodeName } from '@holdfast/primitives'
-import type { Channel, Packet } from '@holdfast/transport'
+import type { Channel } from '@holdfast/transport'
+import type { Packet } from '@holdfast/transport/internal'
 import type { Cancel } from './clock.ts'
 import { Peer } from './peer.ts'
 import { IDLE_SWEEP_MS, PEER_LIMITS, type PeerLimits, SWEEP_MS } from './peer-limits.ts'

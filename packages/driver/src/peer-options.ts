@@ -1,5 +1,6 @@
 import type { NodeName } from '@holdfast/primitives'
-import type { Packet, PacketCodec, PeerIdentity, Transport } from '@holdfast/transport'
+import type { PeerIdentity, Transport } from '@holdfast/transport'
+import type { Packet, PacketCodec } from '@holdfast/transport/internal'
 import type { Clock } from './clock.ts'
 import type { PeerLimits } from './peer-limits.ts'
 

@@ -1,6 +1,7 @@
 import type { Instant, NodeName } from '@holdfast/primitives'
 import { messageOf } from '@holdfast/primitives/internal'
-import { type Channel, type Packet, TransportError } from '@holdfast/transport'
+import { type Channel, TransportError } from '@holdfast/transport'
+import type { Packet } from '@holdfast/transport/internal'
 import { createPeerChannels, type PeerChannels } from './peer-channels.ts'
 import type { PeerLimits } from './peer-limits.ts'
 import type { PeerDirectoryOptions, PeerFact } from './peer-options.ts'

@@ -1,9 +1,5 @@
-import {
-  type ClockReadings,
-  createClockGuard,
-  createSystemClock,
-  UNNOTICED_MS_MAX,
-} from '@holdfast/driver'
+import { createClockGuard, createSystemClock, UNNOTICED_MS_MAX } from '@holdfast/driver'
+import type { ClockReadings } from '@holdfast/driver/internal'
 import { describe, expect, it } from 'vitest'
 import { createFakeClock, type FakeClock } from './fake-clock.ts'
 

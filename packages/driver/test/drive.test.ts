@@ -1,5 +1,6 @@
 import { drive, type Tick } from '@holdfast/driver'
-import type { Instant, LaneRules, Machine } from '@holdfast/primitives'
+import type { Instant, Machine } from '@holdfast/primitives'
+import type { LaneRules } from '@holdfast/primitives/internal'
 import { describe, expect, it } from 'vitest'
 import { createFakeClock } from './fake-clock.ts'
 

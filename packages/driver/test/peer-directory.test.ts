@@ -1,12 +1,13 @@
-import { createPeerDirectory, type PeerDirectory, type PeerFact } from '@holdfast/driver'
+import { createPeerDirectory } from '@holdfast/driver'
+import type { PeerDirectory, PeerFact } from '@holdfast/driver/internal'
 import {
   type Channel,
   createPacketCodec,
-  type Packet,
   type PeerIdentity,
   type Transport,
 } from '@holdfast/transport'
-import { createMemoryNetwork, type MemoryNetwork } from '@holdfast/transport/memory'
+import type { MemoryNetwork, Packet } from '@holdfast/transport/internal'
+import { createMemoryNetwork } from '@holdfast/transport/memory'
 import { beforeEach, describe, expect, it } from 'vitest'
 import { createFakeClock, type FakeClock } from './fake-clock.ts'
 

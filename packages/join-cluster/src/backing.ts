@@ -5,12 +5,11 @@ import {
   type MembershipOptions,
   type MembershipOutput,
   ORDERED_PROMISE_MAX,
-  type ProcessId,
   type StoreOptions,
   TIMING_DEFAULT,
   waitMs,
 } from '@holdfast/membership'
-import { formatRefusal } from '@holdfast/membership/internal'
+import { formatRefusal, type ProcessId } from '@holdfast/membership/internal'
 import { defined } from '@holdfast/primitives/internal'
 import type { Store } from '@holdfast/store'
 import { reachableHost } from '@holdfast/store/internal/own-place'

@@ -7,12 +7,10 @@ import {
   createClockGuard,
   createPeerDirectory,
   createSystemClock,
-  type Driver,
   drive,
   PEER_LIMITS,
-  type PeerDirectory,
 } from '@holdfast/driver'
-import { foundingTime } from '@holdfast/driver/internal'
+import { type Driver, foundingTime, type PeerDirectory } from '@holdfast/driver/internal'
 import {
   createMembership,
   type Membership,

@@ -1,5 +1,5 @@
-import type { MembershipFact, StoreOptions } from '@holdfast/membership'
-import { TIMINGS } from '@holdfast/membership/internal'
+import type { StoreOptions } from '@holdfast/membership'
+import { type MembershipFact, TIMINGS } from '@holdfast/membership/internal'
 import {
   hasFields,
   isListOf,
@@ -15,7 +15,7 @@ import {
   worded,
 } from '@holdfast/primitives/internal'
 import type { Store } from '@holdfast/store'
-import type { TlsSettings } from '@holdfast/transport-ws'
+import type { TlsSettings } from '@holdfast/transport-ws/internal'
 import type { ClusterView } from './view.ts'
 
 /** How a process joins its cluster. Give `store` or `peers`. */

@@ -2,6 +2,7 @@
 #include "events.h"
 #include "system.h"
 #include <sys/eventfd.h>
+#include <time.h>
 
 struct event {
   TAILQ_ENTRY(event) link;
@@ -117,7 +118,7 @@ static void let_waiters_return(struct handle *h) {
   for (int left = 1000; left > 0; left--) {
     if (!h->waking_count) left = 1;
     leave();
-    usleep(1000);
+    nanosleep(&(struct timespec){.tv_nsec = 1000000}, NULL);
     enter();
   }
 }

@@ -1,6 +1,7 @@
 /** Opens, leaves, locks, deaths and views in any order. */
 
-import { createRandom, type Random } from '@holdfast/primitives'
+import { createRandom } from '@holdfast/primitives'
+import type { Random } from '@holdfast/primitives/internal'
 import { expect, test } from 'vitest'
 import type { EngineEvent } from '../src/model/messages.ts'
 import { modes } from './harness/specification.ts'

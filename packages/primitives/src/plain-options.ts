@@ -2,8 +2,7 @@
  * Turns any object of options into an object literal. A spread or a `for ... in` would silently lose the getters and
  * methods of a class, and a spread also loses inherited fields. So each public call takes its options through here.
  */
-import type { Check } from './check.ts'
-import { expectationOf } from './shape.ts'
+import { type Check, expectationOf } from './checks.ts'
 
 /** Each option of a call. One that is an object of options itself, or a list of them, has their names. */
 export type OptionNames = ReadonlyMap<string, OptionNames | undefined>

@@ -1,6 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { isFlag, isUint } from '../src/check.ts'
-import { isShape, isUnion, isWord } from '../src/shape.ts'
+import { isFlag, isShape, isUint, isUnion, isWord } from '../src/checks.ts'
 
 interface Point {
   readonly x: number

@@ -5,54 +5,13 @@
  */
 
 export type { SessionInput, SessionOutput } from './contract/inputs-outputs.ts'
-export type { PlainRequest, SessionPort, SessionPortEvents } from './contract/port.ts'
-export type {
-  Answer,
-  AskedOfLock,
-  AskedOfNode,
-  CompletionEvent,
-  LockListener,
-  Opened,
-  RecoveryEvent,
-  StandInNews,
-} from './contract/session-types.ts'
-export type { SessionMachine, SessionMachineOptions } from './machine/machine-interface.ts'
 export { createSessionMachine } from './machine/session-machine.ts'
-export type { EndReason, LockEnd, SessionEnd } from './model/end-reasons.ts'
-export { CLIENT_LIMITS, type ClientLimits } from './model/limits.ts'
+export { CLIENT_LIMITS } from './model/limits.ts'
 export {
-  type AwaitedSession,
-  type AwaitedSessions,
-  type GrantTerms,
-  type LockCall,
-  type LockCounts,
-  type LockFilter,
-  type LockMode,
-  type LockName,
-  type LockRange,
-  type LockReport,
-  type LossReason,
   lockModes,
-  type MemberCounts,
-  type MemberReport,
-  type MissingReport,
-  type NodeStatus,
   nameOfBytes,
   nameOfText,
-  type Outcome,
-  type OwnCall,
-  type PlainCall,
-  type Program,
-  type RefusalCode,
-  type ResourceName,
   type SessionCall,
   type SessionEvent,
-  type SessionReport,
-  type SpaceAttributes,
-  type StoreReport,
-  type Trouble,
   textOfName,
-  type ValueBlock,
-  type VoteCount,
-  type WitnessReport,
 } from './model/messages.ts'

@@ -4,16 +4,65 @@
  */
 
 export { callFault } from './checks/check-call.ts'
-export type { AnswerKinds, AnswerTo } from './contract/session-types.ts'
+export type { PlainRequest, SessionPort, SessionPortEvents } from './contract/port.ts'
+export type {
+  Answer,
+  AnswerKinds,
+  AnswerTo,
+  AskedOfLock,
+  AskedOfNode,
+  CompletionEvent,
+  LockListener,
+  Opened,
+  RecoveryEvent,
+  StandInNews,
+} from './contract/session-types.ts'
 export { toEnd } from './ledger/completions.ts'
 export type { Lane, Noted, Pending } from './ledger/lanes.ts'
 export { isForStandIn, StandIn, type StandInLimits } from './machine/keepalive.ts'
 export { KeptUses } from './machine/kept-uses.ts'
-export type { RoutedInput, RoutedOptions, RoutedOutput } from './machine/machine-interface.ts'
+export type {
+  RoutedInput,
+  RoutedOptions,
+  RoutedOutput,
+  SessionMachine,
+  SessionMachineOptions,
+} from './machine/machine-interface.ts'
 export { createRoutedSession, type RoutedSession } from './machine/session-machine.ts'
-export { describeAwaited } from './model/describe-awaited.ts'
-export { visible, wordsOfProgram } from './model/describe-program.ts'
+export { describeAwaited, visible, wordsOfProgram } from './model/describe.ts'
+export type { EndReason, LockEnd, SessionEnd } from './model/end-reasons.ts'
+export type { ClientLimits } from './model/limits.ts'
 export { clientLimits, isClientLimits, REVOKED_MAX } from './model/limits.ts'
+export type {
+  AwaitedSession,
+  AwaitedSessions,
+  GrantTerms,
+  LockCall,
+  LockCounts,
+  LockFilter,
+  LockMode,
+  LockName,
+  LockRange,
+  LockReport,
+  LossReason,
+  MemberCounts,
+  MemberReport,
+  MissingReport,
+  NodeStatus,
+  Outcome,
+  OwnCall,
+  PlainCall,
+  Program,
+  RefusalCode,
+  ResourceName,
+  SessionReport,
+  SpaceAttributes,
+  StoreReport,
+  Trouble,
+  ValueBlock,
+  VoteCount,
+  WitnessReport,
+} from './model/messages.ts'
 export { refusalOf } from './model/messages.ts'
 export {
   ADMIN_PREFIX,

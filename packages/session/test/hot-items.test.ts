@@ -1,5 +1,5 @@
 // @module-tag slow
-import type { Random } from '@holdfast/primitives'
+import type { Random } from '@holdfast/primitives/internal'
 import {
   type Draws,
   describeFixedForms,

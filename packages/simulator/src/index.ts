@@ -6,19 +6,12 @@
  * or an exit. An {@link Observer} checks the run. The simulator does not measure performance. It has no
  * threads, so even simultaneous actions are totally ordered.
  */
-export type { Latency } from './latency.ts'
 export { drawExponential, drawLatency, drawWithin } from './latency.ts'
 export type { Observer } from './observer.ts'
-export type { Effect, NodeStart, Program, Sender } from './program.ts'
-export type { Flight, Rule, Verdict } from './rule.ts'
+export type { Program } from './program.ts'
 export { bridge, cutBetween, cutOneWay, isolate, ring } from './rule.ts'
-export type { SimClock } from './sim-clock.ts'
 export { createSimClock } from './sim-clock.ts'
-export type { DiskBehaviour, SimDisk } from './sim-disk.ts'
 export { defaultDisk } from './sim-disk.ts'
-export type { Path, SimNetwork } from './sim-network.ts'
 export { defaultPath } from './sim-network.ts'
-export type { NodeState, ResumeOptions, SimNode } from './sim-node.ts'
-export type { NodeOptions, Simulation, SimulationOptions } from './simulation.ts'
+export type { Simulation } from './simulation.ts'
 export { createSimulation } from './simulation.ts'
-export type { Trace, TraceEntry } from './trace.ts'

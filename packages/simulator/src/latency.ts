@@ -1,4 +1,5 @@
-import type { Millis, Random } from '@holdfast/primitives'
+import type { Millis } from '@holdfast/primitives'
+import type { Random } from '@holdfast/primitives/internal'
 
 /** How long a packet takes to arrive. */
 export type Latency =

@@ -1,6 +1,6 @@
 /** The simulated process on one node: its event loop, timers, pauses and crashes. */
-import type { Incarnation, Instant, Machine, NodeName, Random } from '@holdfast/primitives'
-import { Inbox, invariant } from '@holdfast/primitives/internal'
+import type { Incarnation, Instant, Machine, NodeName } from '@holdfast/primitives'
+import { Inbox, invariant, type Random } from '@holdfast/primitives/internal'
 import type { Digest } from './digest.ts'
 import type { EventQueue } from './event-queue.ts'
 import { drawWithin } from './latency.ts'

@@ -1,12 +1,6 @@
 /** The adapter interface that lets a state machine run as a process in the simulator. */
-import type {
-  Incarnation,
-  Instant,
-  LaneRules,
-  Machine,
-  NodeName,
-  Random,
-} from '@holdfast/primitives'
+import type { Incarnation, Instant, Machine, NodeName } from '@holdfast/primitives'
+import type { LaneRules, Random } from '@holdfast/primitives/internal'
 
 /** The side effect that the simulation performs for an output. */
 export type Effect<Packet> =

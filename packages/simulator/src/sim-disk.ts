@@ -1,5 +1,6 @@
 /** A simulated disk that holds one record, with write latency, failures and writes lost in a crash. */
-import type { Instant, Millis, Random } from '@holdfast/primitives'
+import type { Instant, Millis } from '@holdfast/primitives'
+import type { Random } from '@holdfast/primitives/internal'
 import { drawLatency, type Latency } from './latency.ts'
 
 /** The latency and failure rate of a disk. */

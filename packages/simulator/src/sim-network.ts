@@ -1,5 +1,6 @@
 /** A simulated network that delays, drops, duplicates and reorders packets. */
-import type { Instant, Millis, NodeName, Random } from '@holdfast/primitives'
+import type { Instant, Millis, NodeName } from '@holdfast/primitives'
+import type { Random } from '@holdfast/primitives/internal'
 import { drawLatency, type Latency } from './latency.ts'
 import type { Flight, Rule, Verdict } from './rule.ts'
 

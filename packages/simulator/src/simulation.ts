@@ -8,9 +8,8 @@ import {
   type Machine,
   type Millis,
   type NodeName,
-  type Random,
 } from '@holdfast/primitives'
-import { invariant } from '@holdfast/primitives/internal'
+import { invariant, type Random } from '@holdfast/primitives/internal'
 import { createDigest } from './digest.ts'
 import { createEventQueue, type EventQueue } from './event-queue.ts'
 import { createNode, type NodeContext, type NodePort } from './node-process.ts'

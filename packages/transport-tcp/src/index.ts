@@ -3,8 +3,9 @@
  * cannot pass through an HTTP proxy.
  */
 
+import type { RenewableTransport } from '@holdfast/transport/internal'
 import { socketTransport } from '@holdfast/transport/internal/sockets'
-import type { RenewableTransport, SocketTransportOptions } from '@holdfast/transport/socket-options'
+import type { SocketTransportOptions } from '@holdfast/transport/socket-options'
 import { tcpProtocol } from './internal.ts'
 
 /** A transport for the addresses `tcp://host:port`, `tls://host:port` and `unix:/path`. The token proves the role in `channel.remote`. */

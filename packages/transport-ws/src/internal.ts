@@ -2,6 +2,14 @@
  * What only the sibling packages need. It may change with any release.
  * @module
  */
+
+export type {
+  AdmissionLimits,
+  Refusal,
+  RenewableTransport,
+  TlsSettings,
+  Tokens,
+} from '@holdfast/transport/internal'
 export { isLoopback } from '@holdfast/transport/socket-options'
 export {
   loopbackMarkAgeMs,

@@ -12,9 +12,7 @@ import {
   SUBPROTOCOLS,
 } from '@holdfast/transport/internal/sockets'
 import type { ClientOptions, WebSocket } from 'ws'
-import { solveChallenge } from './challenge.ts'
-import { failureOfResponse } from './failure.ts'
-import { ENDS_HEADER, PROOF_HEADER } from './headers.ts'
+import { ENDS_HEADER, failureOfResponse, PROOF_HEADER, solveChallenge } from './handshake.ts'
 import { bytesOf, createWebSocketChannel } from './ws-channel.ts'
 import { wsLibrary } from './ws-library.ts'
 import { type SocketSettings, socketSettings } from './ws-settings.ts'

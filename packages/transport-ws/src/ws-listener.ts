@@ -10,9 +10,7 @@ import {
   type Side,
 } from '@holdfast/transport/internal/sockets'
 import type { WebSocket } from 'ws'
-import { ENDS_HEADER, PROOF_HEADER } from './headers.ts'
-import { http } from './http.ts'
-import { authorizeUpgrade } from './upgrade-gate.ts'
+import { authorizeUpgrade, ENDS_HEADER, http, PROOF_HEADER } from './handshake.ts'
 import { bytesOf, createWebSocketChannel } from './ws-channel.ts'
 import { wsLibrary } from './ws-library.ts'
 import { socketSettings } from './ws-settings.ts'

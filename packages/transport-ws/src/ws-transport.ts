@@ -1,5 +1,6 @@
+import type { RenewableTransport } from '@holdfast/transport/internal'
 import { socketTransport } from '@holdfast/transport/internal/sockets'
-import type { RenewableTransport, SocketTransportOptions } from '@holdfast/transport/socket-options'
+import type { SocketTransportOptions } from '@holdfast/transport/socket-options'
 import { webSocketProtocol } from './ws-protocol.ts'
 
 /** This process's identity, and whom it admits. */

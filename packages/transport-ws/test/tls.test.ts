@@ -1,7 +1,8 @@
 import { readFileSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
 import { describeTransport } from '@holdfast/transport/conformance'
-import { type TlsSettings, webSocketTransport } from '@holdfast/transport-ws'
+import { webSocketTransport } from '@holdfast/transport-ws'
+import type { TlsSettings } from '@holdfast/transport-ws/internal'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { identity, longHandshake, tokens } from './identity.ts'
 

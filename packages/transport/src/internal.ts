@@ -2,9 +2,13 @@
  * What only the sibling packages need. It may change with any release.
  * @module
  */
+
+export type { AnswerRead, HelloAnswer } from './adapter/handshake.ts'
+export type { OpeningOptions } from './adapter/opening.ts'
 export { waitByTimer } from './adapter/wait.ts'
 export { ByteReader } from './codec/byte-reader.ts'
 export { ByteWriter } from './codec/byte-writer.ts'
+export type { Decoded } from './codec/codec.ts'
 export { type Codec, createCodec } from './codec/codec.ts'
 export { FrameCutter, type FrameLayout } from './codec/frame-cutter.ts'
 export {
@@ -17,4 +21,15 @@ export {
   ifOnly,
   readItems,
 } from './codec/items.ts'
+export type { CodecLimits } from './codec/limits.ts'
 export { SHARED_FRAME_BYTES } from './codec/limits.ts'
+export type { Frames, Packet, PacketCodec, PacketCodecOptions } from './codec/packet.ts'
+export type { RefusedReason } from './codec/scan.ts'
+export type { TransportCapabilities } from './conformance/fixture.ts'
+export type { TransportErrorCode } from './errors.ts'
+export type { Link, LinkLimits, LinkSegment, Sequenced } from './link/link.ts'
+export type { MemoryNetwork, MemoryNetworkOptions } from './memory/memory-network.ts'
+export type { MemoryFaults, MemoryFrame, MemoryRule } from './memory/memory-wires.ts'
+export type { AdmissionLimits } from './sockets/admission.ts'
+export type { Refusal, RenewableTransport, TlsSettings, Tokens } from './sockets/options.ts'
+export type { PeerRole } from './transport.ts'

@@ -9,13 +9,12 @@ vi.mock('@holdfast/transport/timers', async (original) => ({
 
 const tokens = { client: 'the-token-of-all-clients' }
 
-/** A listener's challenges, and what they make of an answer that comes on a socket. */
+/** A listener's challenges, and what they make of an answer. */
 function listener() {
   const challenges = new Challenges(3_000)
   return {
-    ask: (socket = {}) => answerChallenge(challenges.issue(), tokens.client)?.authorization ?? '',
-    judge: (authorization: string, socket = {}) =>
-      challenges.answer(authorization, [tokens.client]),
+    ask: () => answerChallenge(challenges.issue(), tokens.client)?.authorization ?? '',
+    judge: (authorization: string) => challenges.answer(authorization, [tokens.client]),
   }
 }
 const right = { proof: expect.any(String), token: expect.any(String) }
@@ -43,12 +42,7 @@ it('a challenge of another listener, or with a changed end, lets nobody in', () 
   }
 })
 
-it('a dialer of an earlier release answers without the challenge, on the same connection', () => {
+it('a dialer of 0.1.0, which answers without the challenge, is told apart', () => {
   const { ask, judge } = listener()
-  const socket = {}
-  const answer = ask(socket)
-  const earlier = answer.split(' ').slice(0, 3).join(' ')
-  expect(judge(earlier)).toBe('wrong')
-  expect(judge(earlier, socket)).toEqual(right)
-  expect([judge(earlier, socket), judge(answer)]).toEqual(['wrong', 'wrong'])
+  expect(judge(ask().replace(/ \S+$/, ''))).toBe('old')
 })

@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises'
-import type { Random } from '@holdfast/primitives'
+import type { Random } from '@holdfast/primitives/internal'
 
 /** Takes a lock on a new name, and gives the function that unlocks it. */
 export type Acquire = () => Promise<() => Promise<unknown>>

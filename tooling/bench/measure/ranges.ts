@@ -1,7 +1,8 @@
 /** What a lock on a range costs, by how many ranges of the same resource are locked. */
 
-import { createRandom, type Random } from '@holdfast/primitives'
-import type { LockRange } from '@holdfast/session'
+import { createRandom } from '@holdfast/primitives'
+import type { Random } from '@holdfast/primitives/internal'
+import type { LockRange } from '@holdfast/session/internal'
 import { measureRounds } from './rounds.ts'
 import { SingleNodeEngine } from './single-node-engine.ts'
 import { tableOf } from './table.ts'

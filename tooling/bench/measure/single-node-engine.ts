@@ -1,5 +1,6 @@
 import { createLockEngine, type EngineInput, type LockEngine } from '@holdfast/lock-engine'
-import type { LockMode, LockRange, SessionEvent } from '@holdfast/session'
+import type { SessionEvent } from '@holdfast/session'
+import type { LockMode, LockRange } from '@holdfast/session/internal'
 
 interface RequestSpec {
   readonly name: string

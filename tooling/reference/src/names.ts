@@ -7,7 +7,6 @@ import { type Entry, ROOT } from './entries.ts'
 export interface Name {
   readonly entry: Entry
   readonly name: string
-  readonly status: 'public' | 'deprecated' | 'internal'
   /** False for what exists only as a type. */
   readonly isValue: boolean
   readonly hasDocs: boolean
@@ -37,13 +36,11 @@ export function readSurface(entries: readonly Entry[]): Surface {
     const module = checker.getSymbolAtLocation(program.getSourceFile(entry.types) as ts.Node)
     return checker.getExportsOfModule(module as ts.Symbol).map((symbol): Name => {
       const target = targetOf(checker, symbol)
-      const status = [symbol, target].some(isDeprecated) ? 'deprecated' : 'public'
       return {
         entry,
         name: symbol.name,
-        status: entry.isInternal ? 'internal' : status,
         isValue: (target.flags & ts.SymbolFlags.Value) !== 0 && !isTypeOnly(symbol),
-        hasDocs: target.getDocumentationComment(checker).length > 0 || isDeprecated(target),
+        hasDocs: target.getDocumentationComment(checker).length > 0,
         target,
       }
     })
@@ -54,7 +51,6 @@ export function readSurface(entries: readonly Entry[]): Surface {
 function reach(checker: ts.TypeChecker, from: readonly Name[]): ReadonlySet<ts.Symbol> {
   const reached = new Set(from.map(({ target }) => target))
   const visit = (node: ts.Node): void => {
-    if (ts.getJSDocDeprecatedTag(node) !== undefined) return
     const symbol = ts.isIdentifier(node) ? checker.getSymbolAtLocation(node) : undefined
     if (symbol !== undefined) reached.add(targetOf(checker, symbol))
     node.forEachChild(visit)
@@ -65,10 +61,6 @@ function reach(checker: ts.TypeChecker, from: readonly Name[]): ReadonlySet<ts.S
 }
 
 const isOurs = (node: ts.Node): boolean => !node.getSourceFile().fileName.includes('/node_modules/')
-
-/** A function with one deprecated overload is still in use. */
-const isDeprecated = ({ declarations }: ts.Symbol): boolean =>
-  declarations?.every((node) => ts.getJSDocDeprecatedTag(node) !== undefined) ?? false
 
 const isTypeOnly = ({ declarations = [] }: ts.Symbol): boolean =>
   declarations.some(ts.isTypeOnlyImportOrExportDeclaration)

@@ -16,9 +16,8 @@ const titleOf = ({ inRoot, specifier }: Entry): string => inRoot ?? specifier
 const stemOf = (entry: Entry): string => titleOf(entry).replace('@holdfast/', '').replace('/', '-')
 
 export async function makePages(names: readonly Name[]): Promise<readonly File[]> {
-  const shown = names.filter(({ status }) => status === 'public')
+  const shown = names.filter(({ entry }) => !entry.isInternal)
   const groups = [...Map.groupBy(shown, ({ entry }) => entry)]
-  // TypeDoc misses the deprecation tag on a re-export, so it is given modules with only the public names.
   const codeOf = (entry: Entry, own: readonly Name[]): string =>
     `export { ${own.map(({ name }) => name)} } from '${entry.types.replace(/\.d\.ts$/, '.js')}'`
   const bodies = await describe(

@@ -17,7 +17,7 @@ export function findUnmentioned(surface: Surface, pages: readonly File[]): reado
   const words = pages.map(({ path, text }) => ({ path, inCode: wordsInCode(text) }))
   const isMentioned = ({ entry, name }: Name): boolean =>
     words.some(({ path, inCode }) => isAbout(path, entry) && inCode.has(name))
-  const names = surface.names.filter(({ status }) => status === 'public')
+  const names = surface.names.filter(({ entry }) => !entry.isInternal)
   const reached = surface.reachedFrom(names.filter(isMentioned))
   return names
     .filter((one) => (one.isValue ? !isMentioned(one) : !reached.has(one.target)))
@@ -33,26 +33,4 @@ function isAbout(path: string, { folder, inRoot }: Entry): boolean {
 function wordsInCode(page: string): ReadonlySet<string> {
   const code = page.match(/```.*?```|`[^`]*`/gs) ?? []
   return new Set(code.join(' ').match(/\w+/g))
-}
-
-/** The places where a source imports a deprecated name from a package. */
-export function findDeprecatedImports(
-  names: readonly Name[],
-  sources: readonly File[],
-): readonly string[] {
-  const deprecated = new Set(
-    names
-      .filter(({ status }) => status === 'deprecated')
-      .flatMap(({ name, entry }) =>
-        [entry.specifier, entry.inRoot].map((at) => `${name} of ${at}`),
-      ),
-  )
-  return sources.flatMap(({ path, text }) =>
-    [...text.matchAll(/^(?:import|export) (?:type )?\{([^}/]*)\} from '([^']+)'/gm)]
-      .flatMap(([, list = '', from]) =>
-        list.split(',').map((item) => `${/(?:type )?(\w+)/.exec(item)?.[1]} of ${from}`),
-      )
-      .filter((imported) => deprecated.has(imported))
-      .map((imported) => `${path} imports ${imported}`),
-  )
 }

@@ -93,7 +93,6 @@ async function run(options: TypeDocOptions): Promise<void> {
 }
 
 function isLeftOut(one: Reflection): boolean {
-  if (one.isDeprecated()) return true
   if (!(one instanceof DeclarationReflection)) return false
   // The page links to the base that describes such a method.
   if (one.kindOf(ReflectionKind.Method)) return one.inheritedFrom?.reflection !== undefined

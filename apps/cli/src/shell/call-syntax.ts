@@ -2,7 +2,7 @@
  * The shell's syntax for calls that a node answers itself. The lock engine defines the syntax of calls on
  * locks.
  */
-import type { NumberlessCall } from '@holdfast/client'
+import type { NumberlessCall } from '@holdfast/client/internal'
 import {
   type CallKind,
   type Fields,
@@ -18,7 +18,7 @@ import {
   textKind,
   wholeKind,
 } from '@holdfast/lock-engine/internal/script'
-import type { LockFilter, ResourceName } from '@holdfast/session'
+import type { LockFilter, ResourceName } from '@holdfast/session/internal'
 
 /** Calls that do not go to the lock engine. */
 export type NodeCallKind = Exclude<NumberlessCall['kind'], CallKind>

@@ -1,4 +1,5 @@
-import type { NumberlessCall, RawEvent } from '@holdfast/client'
+import type { RawEvent } from '@holdfast/client'
+import type { NumberlessCall } from '@holdfast/client/internal'
 import { delay } from '../io/timer.ts'
 import type { SessionEntry } from './shell-state.ts'
 

@@ -15,7 +15,13 @@ import {
   timeKind,
   type Word,
 } from '@holdfast/lock-engine/internal/script'
-import type { LockName, LockReport, NodeStatus, SessionEnd, SessionReport } from '@holdfast/session'
+import type {
+  LockName,
+  LockReport,
+  NodeStatus,
+  SessionEnd,
+  SessionReport,
+} from '@holdfast/session/internal'
 
 /** An event that the shell can show. The end of a session counts as one. */
 export type ShellEvent = RawEvent | ({ readonly kind: 'closed' } & SessionEnd)

@@ -1,4 +1,4 @@
-import type { NumberlessCall } from '@holdfast/client'
+import type { NumberlessCall } from '@holdfast/client/internal'
 import {
   type Line as AnyLine,
   anyNames,

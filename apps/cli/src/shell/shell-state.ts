@@ -1,7 +1,8 @@
-import type { NumberlessCall, RawEvent, RawSession } from '@holdfast/client'
+import type { RawEvent, RawSession } from '@holdfast/client'
+import type { NumberlessCall } from '@holdfast/client/internal'
 import { Fault, type Names } from '@holdfast/lock-engine/internal/script'
 import { nearestName } from '@holdfast/primitives/internal'
-import type { LockMode, LockRange } from '@holdfast/session'
+import type { LockMode, LockRange } from '@holdfast/session/internal'
 
 /** A session of the shell. */
 export interface SessionEntry {

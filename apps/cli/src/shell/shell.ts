@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto'
-import type { NumberlessCall, RawEvent } from '@holdfast/client'
+import type { RawEvent } from '@holdfast/client'
+import type { NumberlessCall } from '@holdfast/client/internal'
 import {
   compare,
   expectedWords,
@@ -9,7 +10,7 @@ import {
   type Subject,
   writeSubject,
 } from '@holdfast/lock-engine/internal/script'
-import type { SessionEnd } from '@holdfast/session'
+import type { SessionEnd } from '@holdfast/session/internal'
 import type { Access } from '../access/access.ts'
 import { EXIT } from '../io/exit-code.ts'
 import { after } from '../io/timer.ts'

@@ -7,7 +7,7 @@ import {
   writeName,
   writeResource,
 } from '@holdfast/lock-engine/internal/script'
-import type { LockReport } from '@holdfast/session'
+import type { LockReport } from '@holdfast/session/internal'
 import { writeModes, writeQueue, writeRanges } from '../io/format-lock.ts'
 import { formatStatus } from '../io/format-status.ts'
 import { formatMillis, formatTable } from '../io/table.ts'

@@ -7,9 +7,11 @@
  *     WRITE_FIXTURES=COMMIT unshare --uts sh -c 'hostname host && vitest run releases/stored'
  */
 import { spawn } from 'node:child_process'
+import { hash } from 'node:crypto'
 import * as fs from 'node:fs'
 import { join } from 'node:path'
 import { connect, counter, ForbiddenError, OrphanNotFoundError, redeem } from '@holdfast/client'
+import { storeAt } from '@holdfast/node/internal/daemon'
 import getPort from 'get-port'
 import { afterAll, expect, onTestFinished, test } from 'vitest'
 import { find, newFolder } from '../stores/servers.ts'
@@ -76,6 +78,17 @@ async function forEach(kind: string, check): Promise<void> {
   await Promise.all(names.map(checkOne))
 }
 
+/** On another server, the data would count as a restored backup, whose tickets are void. */
+async function adoptTimeline(url: string): Promise<void> {
+  const [store, { signal }] = [await storeAt(url), new AbortController()]
+  await store.check('holdfast', signal)
+  const { stamp, text } = await store.read('holdfast', signal)
+  const { id = '' } = (await store.timeline?.(signal)) ?? {}
+  const adopted = text.replace(/(?<="timeline":")\w+/, hash('sha256', id).slice(0, 16))
+  if (adopted !== text) await store.swap('holdfast', stamp, { stamp, text: adopted }, signal)
+  await store.close()
+}
+
 async function expectTickets(space, { tickets }): Promise<void> {
   for (const [name, ticket] of Object.entries(tickets)) {
     expect(await space.tryAcquire(name), name).toBeUndefined()
@@ -104,12 +117,12 @@ for (const { kind, programs, start: startStore } of STORES) {
     await forEach(kind, async (folder: string, release: string, end: string) => {
       const { url, load } = await newPlace(`${release}-${end}`)
       await load(join(folder, 'data'))
+      await adoptTimeline(url)
       const left = readJson(folder, 'left')
       const { address } = await startNode(REPOSITORY, flagsOf(url), left.at)
       await using cluster = await connect(address, { token })
       const space = cluster.lockspace('old')
       expect((await space.acquire('held')).token).toBeGreaterThan(BigInt(left.token))
-      expect((await cluster.status()).epoch).toBeGreaterThan(1)
       // Before 1a3c78a2, tickets and markers were orphans, which no store had.
       if (['290adb28', '70b42f09'].includes(release)) return
       expect(await isMarked(space, left)).toBe(true)
@@ -201,15 +214,16 @@ test('the file of a former member, which makes it wait when the record is gone',
     const [file] = fs.globSync('*/*/membership.*', { cwd: directory })
     fs.cpSync(
       join(directory, file),
-      join(FIXTURES, writer, 'member-killed', file.replace(/^.*?\//, '')),
+      join(FIXTURES, writer, 'member-killed', `${file.replace(/^.*?\//, '')}.data`),
     )
   }
   await forEach('member', async (folder: string) => {
     const directory = newFolder()
     const own = join(directory, `holdfast-${process.geteuid()}`)
     fs.mkdirSync(own, { mode: 0o700 })
-    fs.cpSync(folder, own, { recursive: true })
-    const { waitMs } = readJson(fs.globSync(`${own}/*/*`)[0])
+    const [file] = fs.globSync('*/*', { cwd: folder })
+    fs.cpSync(join(folder, file), join(own, file.replace(/\.data$/, '')))
+    const { waitMs } = readJson(folder, file)
     const { said, stdout } = member(REPOSITORY, directory)
     await said('\n')
     expect(Number(stdout())).toBeGreaterThan(waitMs)

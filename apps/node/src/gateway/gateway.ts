@@ -1,6 +1,6 @@
 /** The server side of client connections: decodes calls from frames, and encodes events. */
-import type { OwnCall, SessionCall, SessionEvent } from '@holdfast/session'
-import { offerIn, refusalOf } from '@holdfast/session/internal'
+import type { SessionCall, SessionEvent } from '@holdfast/session'
+import { type OwnCall, offerIn, refusalOf } from '@holdfast/session/internal'
 import { createCallReader, createEventWriter, PeerVersion } from '@holdfast/session/wire'
 import type { Channel } from '@holdfast/transport'
 import { setTimeout } from '@holdfast/transport/timers'

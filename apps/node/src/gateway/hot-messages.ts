@@ -17,8 +17,14 @@
  * `hot-reclaims.ts` has further forms.
  */
 
-import { type LockMessage, lockModes } from '@holdfast/lock-engine'
-import { counterMax, flagsMax, isKey, keyLengthMax } from '@holdfast/lock-engine/internal'
+import { lockModes } from '@holdfast/lock-engine'
+import {
+  counterMax,
+  flagsMax,
+  isKey,
+  keyLengthMax,
+  type LockMessage,
+} from '@holdfast/lock-engine/internal'
 import {
   type ByteReader,
   type ByteWriter,

@@ -1,6 +1,6 @@
 /** Debounces connection failures and suspicions into `peer-gone` and `peer-back` events. */
-import type { PeerFact } from '@holdfast/driver'
-import type { MembershipFact } from '@holdfast/membership'
+import type { PeerFact } from '@holdfast/driver/internal'
+import type { MembershipFact } from '@holdfast/membership/internal'
 import type { Instant, Millis, NodeName } from '@holdfast/primitives'
 
 export type PeerReachabilityEvent =

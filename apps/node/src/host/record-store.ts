@@ -1,5 +1,6 @@
 import { join } from 'node:path'
-import { createFileStore, type FileStore, StoreError } from '@holdfast/driver'
+import { createFileStore, StoreError } from '@holdfast/driver'
+import type { FileStore } from '@holdfast/driver/internal'
 import { formatRefusal } from '@holdfast/membership/internal'
 import { NodeError } from '../options/errors.ts'
 

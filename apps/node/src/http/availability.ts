@@ -4,7 +4,7 @@
  */
 import type { MembershipTiming, View } from '@holdfast/membership'
 import type { Epoch, Instant, Millis } from '@holdfast/primitives'
-import type { NodeStatus } from '@holdfast/session'
+import type { NodeStatus } from '@holdfast/session/internal'
 import { performance, timeOfDay } from '@holdfast/transport/timers'
 import type { NodeEvent } from '../options/events.ts'
 

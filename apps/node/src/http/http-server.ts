@@ -1,7 +1,7 @@
 /** Serves a node's health checks and metrics over HTTP. Read-only: it accepts no admin commands. */
 import type { IncomingMessage, Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import type { NodeStatus, Trouble } from '@holdfast/session'
+import type { NodeStatus, Trouble } from '@holdfast/session/internal'
 import { messageOf, NodeError } from '../options/errors.ts'
 import type { HttpOptions } from '../options/options.ts'
 import type { MetricsSource, Page } from './metrics.ts'

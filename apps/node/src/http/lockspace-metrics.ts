@@ -1,5 +1,5 @@
 /** Chooses which lockspaces get their own metric label, to bound cardinality. */
-import type { Census, SpaceCensus } from '@holdfast/lock-engine'
+import type { Census, SpaceCensus } from '@holdfast/lock-engine/internal'
 import { writeName } from '@holdfast/lock-engine/internal/script'
 
 const NAMED_MAX = 100

@@ -1,7 +1,7 @@
 /** The metrics of a node in the format of Prometheus. This module is loaded at the first request for them. */
-import type { Census } from '@holdfast/lock-engine'
+import type { Census } from '@holdfast/lock-engine/internal'
 import type { Instant } from '@holdfast/primitives'
-import type { NodeStatus } from '@holdfast/session'
+import type { NodeStatus } from '@holdfast/session/internal'
 import { setImmediate } from '@holdfast/transport/timers'
 import { Counter, collectDefaultMetrics, Gauge, Registry } from 'prom-client'
 import { releaseOfNode } from '../host/release.ts'

@@ -1,7 +1,8 @@
 /**
  * The histograms of how long calls waited for locks, and how long locks were held. The lock engine counts both.
  */
-import { type LockTimes, type TimeCounts, timeBoundsMs } from '@holdfast/lock-engine'
+import { timeBoundsMs } from '@holdfast/lock-engine'
+import type { LockTimes, TimeCounts } from '@holdfast/lock-engine/internal'
 import type { Metric, Registry } from 'prom-client'
 
 interface TimeFamily {

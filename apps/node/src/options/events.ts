@@ -1,7 +1,7 @@
 /** The events that a node reports to its host application and its log. */
-import type { PeerFact } from '@holdfast/driver'
+import type { PeerFact } from '@holdfast/driver/internal'
 import type { Incarnation, Millis } from '@holdfast/primitives'
-import type { LockMode } from '@holdfast/session'
+import type { LockMode } from '@holdfast/session/internal'
 import type { PeerReachabilityEvent } from '../gateway/peer-watch.ts'
 import type { SessionLifecycleEvent } from '../gateway/session-watch.ts'
 import type { NodeFact } from '../machine/index.ts'

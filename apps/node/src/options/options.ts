@@ -1,7 +1,7 @@
 /** The public option types of `createNode`. */
 import type { MembershipTiming } from '@holdfast/membership'
 import type { Incarnation, NodeName } from '@holdfast/primitives'
-import type { ClientLimits } from '@holdfast/session'
+import type { ClientLimits } from '@holdfast/session/internal'
 import type { Store } from '@holdfast/store'
 import type { PeerIdentity, Transport } from '@holdfast/transport'
 import type { GatewayLimits } from '../gateway/gateway.ts'

@@ -3,18 +3,18 @@
  * splits and merges. To split or merge the ranges of a file lock, an owner requests bytes that it holds, then
  * releases the others.
  */
-import type { LockMode } from '@holdfast/lock-engine'
 import {
   type Claim,
   commonMode,
   endOf,
   isSameRange,
   keyOf,
+  type LockMode,
   type LockSummary,
   startOf,
   valueMove,
 } from '@holdfast/lock-engine/internal'
-import type { LockCall } from '@holdfast/session'
+import type { LockCall } from '@holdfast/session/internal'
 
 export type Convert = Extract<LockCall, { readonly kind: 'convert' }>
 type Request = Extract<LockCall, { readonly kind: 'request' }>

@@ -1,12 +1,12 @@
 /** Who may see each field. Clients derive guarantees from reports, so hiding a field is no safe default. */
+import type { SessionEvent } from '@holdfast/session'
 import type {
   LockName,
   LockReport,
   NodeStatus,
   Program,
-  SessionEvent,
   SessionReport,
-} from '@holdfast/session'
+} from '@holdfast/session/internal'
 import { each, fields, hide, type Redactor, show, type Viewer, when } from './redactor.ts'
 
 type Completion = Extract<SessionEvent, { readonly kind: 'completion' }>

@@ -6,7 +6,7 @@
 import { type Cluster, type ClusterOptions, createCluster } from '@holdfast/client'
 import type { Millis, NodeName } from '@holdfast/primitives'
 import { checkNodeVersion, defined, plainOptions } from '@holdfast/primitives/internal'
-import type { NodeStatus, SessionPort } from '@holdfast/session'
+import type { NodeStatus, SessionPort } from '@holdfast/session/internal'
 import type { HostRegister, ProofOfDeath } from '@holdfast/store/register'
 import { delay } from '@holdfast/transport/timers'
 import { createLocalPort } from '../gateway/local-port.ts'

@@ -7,16 +7,15 @@ import {
   createClockGuard,
   createPeerDirectory,
   createSystemClock,
-  type Driver,
   drive,
   PEER_LIMITS,
-  type PeerDirectory,
-  type PeerFact,
 } from '@holdfast/driver'
+import type { Driver, PeerDirectory, PeerFact } from '@holdfast/driver/internal'
 import { TIMINGS } from '@holdfast/membership/internal'
 import type { Incarnation, Instant, Millis } from '@holdfast/primitives'
 import { unreachable } from '@holdfast/primitives/internal'
-import type { NodeStatus, SessionCall, SessionEvent } from '@holdfast/session'
+import type { SessionCall, SessionEvent } from '@holdfast/session'
+import type { NodeStatus } from '@holdfast/session/internal'
 import { type Channel, createPacketCodec, type Transport } from '@holdfast/transport'
 import { SHARED_FRAME_BYTES } from '@holdfast/transport/internal'
 import { setImmediate, timeOfDay } from '@holdfast/transport/timers'

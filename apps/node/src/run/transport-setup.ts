@@ -3,8 +3,9 @@
  */
 import type { HostRegister } from '@holdfast/store/register'
 import { type PeerIdentity, type Transport, TransportError } from '@holdfast/transport'
+import type { RenewableTransport } from '@holdfast/transport/internal'
 import { socketTransport } from '@holdfast/transport/internal/sockets'
-import type { RenewableTransport, SocketTransportOptions } from '@holdfast/transport/socket-options'
+import type { SocketTransportOptions } from '@holdfast/transport/socket-options'
 import { tcpProtocol } from '@holdfast/transport-tcp/internal'
 import { loopbackPort, publishLoopbackToken } from '@holdfast/transport-ws/internal'
 import { webSocketProtocol } from '@holdfast/transport-ws/internal/protocol'

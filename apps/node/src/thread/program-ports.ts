@@ -1,8 +1,7 @@
 /** The program's ends of its sessions. They carry batches of calls and events in the wire format. */
 import { MessageChannel, type MessagePort } from 'node:worker_threads'
 import { createChannelPort, readLeaseUpdates } from '@holdfast/client/internal'
-import type { SessionPort } from '@holdfast/session'
-import type { StandInLimits } from '@holdfast/session/internal'
+import type { SessionPort, StandInLimits } from '@holdfast/session/internal'
 import type { Channel, ChannelEvents } from '@holdfast/transport'
 import { SHARED_FRAME_BYTES } from '@holdfast/transport/internal'
 import { frameOfText, textOfFrame } from './frame-text.ts'

@@ -10,8 +10,7 @@
  * running while its node stops, restarts or crashes, and learns of that only later.
  */
 import type { MessagePort } from 'node:worker_threads'
-import type { NodeStatus } from '@holdfast/session'
-import type { StandInLimits } from '@holdfast/session/internal'
+import type { NodeStatus, StandInLimits } from '@holdfast/session/internal'
 import type { Store } from '@holdfast/store'
 import type { StoreSpec } from '@holdfast/store/internal'
 import type { ProofOfDeath } from '@holdfast/store/register'
@@ -92,4 +91,5 @@ interface ProgramApi {
 }
 
 export type ToThread = Rpc<ProgramApi, ThreadApi>
+/** The node thread's end of its connection to the program. */
 export type ToProgram = Rpc<ThreadApi, ProgramApi>

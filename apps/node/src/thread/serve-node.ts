@@ -8,6 +8,7 @@ import { sendEvents } from './thread-events.ts'
 import { serveSessions } from './thread-sessions.ts'
 import { createThreadStore } from './thread-store.ts'
 
+/** Runs a node in its thread, for the program at the other end. */
 export async function serveNode(
   program: ToProgram,
   createNode: typeof createDaemonNode,

@@ -1,7 +1,14 @@
 /** The node's ends of the program's sessions. With `mayBlockMs` they send keepalives while the program blocks. */
 import type { MessagePort } from 'node:worker_threads'
-import type { SessionEvent, SessionPort, StandInNews } from '@holdfast/session'
-import { isForStandIn, StandIn, type StandInLimits, toEnd } from '@holdfast/session/internal'
+import type { SessionEvent } from '@holdfast/session'
+import {
+  isForStandIn,
+  type SessionPort,
+  StandIn,
+  type StandInLimits,
+  type StandInNews,
+  toEnd,
+} from '@holdfast/session/internal'
 import { createCallReader, createEventWriter, PeerVersion } from '@holdfast/session/wire'
 import { SHARED_FRAME_BYTES } from '@holdfast/transport/internal'
 import { clearTimeout, setImmediate, setTimeout, sharedNow } from '@holdfast/transport/timers'

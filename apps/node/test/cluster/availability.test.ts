@@ -1,5 +1,5 @@
 import { TIMING_DEFAULT, type View } from '@holdfast/membership'
-import type { NodeStatus } from '@holdfast/session'
+import type { NodeStatus } from '@holdfast/session/internal'
 import { expect, test } from 'vitest'
 import { Availability } from '../../src/http/availability.ts'
 import type { NodeEvent } from '../../src/index.ts'

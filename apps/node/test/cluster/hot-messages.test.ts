@@ -1,6 +1,7 @@
 // @module-tag slow
-import { isLockMessage, type LockMessage } from '@holdfast/lock-engine'
-import type { Random } from '@holdfast/primitives'
+import { isLockMessage } from '@holdfast/lock-engine'
+import type { LockMessage } from '@holdfast/lock-engine/internal'
+import type { Random } from '@holdfast/primitives/internal'
 import {
   type Draw,
   type Draws,

@@ -1,4 +1,4 @@
-import type { NodeStatus } from '@holdfast/session'
+import type { NodeStatus } from '@holdfast/session/internal'
 import { describe, expect, test } from 'vitest'
 import { MachineCluster } from './cluster.ts'
 

@@ -1,5 +1,6 @@
 import { messageOf } from '@holdfast/primitives/internal'
-import type { CompletionEvent } from '@holdfast/session'
+import type { CompletionEvent } from '@holdfast/session/internal'
+import { hexOfBytes } from './hex.ts'
 import type { CallResult } from './types.ts'
 
 /** By the `code` of the client's errors. */
@@ -27,7 +28,7 @@ export function callResultOf(completion: CompletionEvent): CallResult {
     token: token?.toString(),
     start: range?.start.toString(),
     end: range?.end.toString(),
-    value: value && Buffer.from(value.bytes).toString('hex'),
+    value: value && hexOfBytes(value.bytes),
     valid: value?.valid,
     demoted,
     alternate,

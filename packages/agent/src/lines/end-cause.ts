@@ -1,4 +1,4 @@
-import type { LockEnd } from '@holdfast/session'
+import type { LockEnd } from '@holdfast/session/internal'
 import type { EndCause } from './types.ts'
 
 const DETAILS: Readonly<Record<LockEnd['reason'], string>> = {

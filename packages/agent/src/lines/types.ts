@@ -1,6 +1,6 @@
 /** Message types of the line protocol between a program and the agent. See `apps/docs/reference/agent-protocol.md`. */
 import type { Millis } from '@holdfast/primitives'
-import type { LockCall, LockMode, Outcome, RefusalCode } from '@holdfast/session'
+import type { LockCall, LockMode, Outcome, RefusalCode } from '@holdfast/session/internal'
 
 export const PROTOCOL_VERSION = 1
 /** Rises with each addition that a client must know of before it uses it. */

@@ -1,6 +1,7 @@
 /** Inputs and outputs of the state machine that serves one program. */
 import type { Instant } from '@holdfast/primitives'
-import type { LockMode, ResourceName, SessionCall } from '@holdfast/session'
+import type { SessionCall } from '@holdfast/session'
+import type { LockMode, ResourceName } from '@holdfast/session/internal'
 import type {
   AgentLine,
   CallLine,

@@ -1,5 +1,10 @@
 /** Drives one program's state machine with the client's sessions and clock. */
-import { ConnectError, type ConnectOptions, SessionClosedError } from '@holdfast/client'
+import {
+  type ClusterOptions,
+  ConnectError,
+  type ConnectOptions,
+  SessionClosedError,
+} from '@holdfast/client'
 import {
   type Alarm,
   connectOnBehalf,
@@ -10,7 +15,8 @@ import {
 } from '@holdfast/client/internal'
 import type { Instant } from '@holdfast/primitives'
 import { messageOf } from '@holdfast/primitives/internal'
-import type { SessionCall, SessionPort, SessionPortEvents } from '@holdfast/session'
+import type { SessionCall } from '@holdfast/session'
+import type { SessionPort, SessionPortEvents } from '@holdfast/session/internal'
 import { delay } from '@holdfast/transport/timers'
 import { endCauseOf } from '../lines/end-cause.ts'
 import type { EndCause, Hello, ProgramLine } from '../lines/types.ts'
@@ -22,7 +28,8 @@ import { makeCall } from './session-call.ts'
 
 /** How an agent reaches the nodes. */
 export interface AgentOptions
-  extends Pick<ConnectOptions, 'cluster' | 'token' | 'tls' | 'clock' | 'sessionTimeoutMs'> {
+  extends Pick<ConnectOptions, 'cluster' | 'token' | 'tls' | 'sessionTimeoutMs'>,
+    Pick<ClusterOptions, 'clock'> {
   /** As for `connect`. */
   readonly addresses: readonly string[]
   /** Refuses each program that has no token of its own. Default false. */

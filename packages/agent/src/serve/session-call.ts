@@ -1,7 +1,7 @@
 /** Submits a program's call to its session. */
 import { SessionClosedError } from '@holdfast/client'
 import type { Session } from '@holdfast/client/internal'
-import type { LockCall } from '@holdfast/session'
+import type { LockCall } from '@holdfast/session/internal'
 import { callResultOf } from '../lines/call-result.ts'
 import { endCauseOf } from '../lines/end-cause.ts'
 import type { CallResult } from '../lines/types.ts'

@@ -11,7 +11,7 @@ import weakref
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any, TypeVar, cast
 
-from ._connection import Connection
+from ._connection import Connection, Suspended
 from ._deadlocks import Waiter
 from ._decorator import decorate
 from ._errors import failure
@@ -21,7 +21,7 @@ from ._notices import Notify, in_loop, in_threads
 from ._place import OwnExit, Place, place_of
 from ._program import open_connection, ready_connection
 from ._retry import Retry
-from ._suspended import FIRST_LOOK, Suspended, is_work_of, watch_wait
+from ._suspended import FIRST_LOOK, is_work_of, watch_wait
 from ._terms import WHOLE, Fields, Rights, resource_json, wait_json
 from ._waiting import Steps, now, run, run_async, running_loop
 

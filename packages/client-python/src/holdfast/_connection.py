@@ -21,7 +21,7 @@ from _queue import Empty, SimpleQueue
 from collections.abc import Callable
 from contextlib import suppress
 from functools import partial
-from typing import TYPE_CHECKING
+from typing import Any, NamedTuple, Protocol
 
 from ._child import Child
 from ._errors import LockError
@@ -31,11 +31,6 @@ from ._native import get_ident, guarded, keepers, new_rlock, sleep, start_thread
 from ._terms import Fields
 from ._waiting import Answer, Steps, now
 from ._wire import CHUNK, READABLE, WRITABLE, Wire, new_urgent_wire
-
-if TYPE_CHECKING:
-    from ._deadlocks import Waiter
-    from ._held import Grant
-    from ._suspended import Suspended
 
 #: How long a caller reads for itself, and the keepalive thread leaves the socket to such callers.
 TURN = 0.005
@@ -101,6 +96,32 @@ class Call(Answer):
         await super().wait_async(until)
 
 
+class Hold(Protocol):
+    """A lock, as far as the search for a program's own deadlocks needs it."""
+
+    name: str | bytes
+    _claim: Claim
+    _number: int
+    _owner: int
+    _taker: threading.Thread | None
+    _is_async: bool
+    _is_in_task: bool
+    _is_recipe: bool
+
+    @property
+    def mode(self) -> str: ...
+    @property
+    def range(self) -> tuple[int, int]: ...
+    def hand_over(self) -> None: ...
+
+
+class Suspended(NamedTuple):
+    """A lock whose body is on no stack."""
+
+    held: Hold
+    needs_caller: Callable[[], bool]
+
+
 class Connection:
     """All threads and tasks of a program share one."""
 
@@ -129,11 +150,11 @@ class Connection:
         "guard",
         "has_callbacks",
         "is_finished",
+        "is_greeted",
         "is_retired",
         "next_number",
         "owners",
         "pid",
-        "is_greeted",
         "suspended",
         "waiters",
         "waiting_tasks",
@@ -147,12 +168,12 @@ class Connection:
         self.next_number = itertools.count(1).__next__
         self.claims: dict[int, Claim] = {}
         #: The granted locks by the id of their frame, for deadlock detection.
-        self.owners: dict[int, dict[Grant, None]] = {}
+        self.owners: dict[int, dict[Hold, None]] = {}
         #: The locks of deferred bodies by number, and the requests of tasks with their loop.
         self.suspended: dict[int, Suspended] = {}
-        self.waiting_tasks: dict[Grant, object] = {}
+        self.waiting_tasks: dict[Hold, object] = {}
         #: The waiting calls whose callers may hold other locks.
-        self.waiters: dict[weakref.ref[Waiter], None] = {}
+        self.waiters: dict[weakref.ref[Any], None] = {}
         self.is_greeted = False
         #: The agent's `hello`, or `end`.
         self.greeting = Answer()

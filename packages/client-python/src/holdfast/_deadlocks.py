@@ -14,9 +14,8 @@ import weakref
 from collections.abc import Iterable
 from itertools import islice
 from types import FrameType
-from typing import TYPE_CHECKING
 
-from ._connection import Call, Connection
+from ._connection import Call, Connection, Hold
 from ._errors import failure
 from ._green import present_mailbox
 from ._native import is_only_thread
@@ -24,9 +23,6 @@ from ._place import RESUMABLE
 from ._sharing import Grants, is_shared
 from ._terms import Fields, Rights
 from ._waiting import Steps, now, running_loop
-
-if TYPE_CHECKING:
-    from ._held import Grant
 
 #: The agent uses no more locks than this.
 HOLDS_MAX = 64
@@ -51,7 +47,7 @@ class Waiter:
     )
 
     def __init__(
-        self, connection: Connection, wanted: Grant, aim: Rights, reports_holds: bool
+        self, connection: Connection, wanted: Hold, aim: Rights, reports_holds: bool
     ) -> None:
         self._connection, self._wanted, self._aim = connection, wanted, aim
         self._frames = _callers(wanted._is_async)
@@ -125,13 +121,13 @@ class Waiter:
             detail = f"this {who} holds it already. If another will unlock it, call hand_over()"
             raise failure(self._wanted.name, {"outcome": "deadlock", "detail": detail})
 
-    def _conflicts_with(self, other: Grant) -> bool:
+    def _conflicts_with(self, other: Hold) -> bool:
         wanted = self._wanted
         if other._claim.resource != wanted._claim.resource or other._is_recipe or wanted._is_recipe:
             return False
         return self._aim.conflicts_with(Rights(other.mode, other.range))
 
-    def _is_blocked_by(self, other: Grant) -> bool:
+    def _is_blocked_by(self, other: Hold) -> bool:
         is_own = other._taker is not None and not (other._claim.is_given_up or other._claim.is_lost)
         return is_own and self._conflicts_with(other)
 
@@ -146,7 +142,7 @@ def _callers(is_async: bool) -> list[FrameType]:
     return frames
 
 
-def _latest(groups: Iterable[dict[Grant, None] | None]) -> Grants:
+def _latest(groups: Iterable[dict[Hold, None] | None]) -> Grants:
     held = Grants()
     for group in filter(None, groups):
         held += islice(reversed(group), HOLDS_MAX)

@@ -22,14 +22,23 @@ import threading
 import warnings
 from collections.abc import AsyncGenerator, Callable, Generator, Iterator
 from types import FunctionType
-from typing import TYPE_CHECKING, Any
+from typing import Any, Protocol
 
 from ._body import Body, is_future, is_running, may_defer
 from ._place import loop_around
 from ._waiting import running_loop
 
-if TYPE_CHECKING:
-    from ._block import Block
+
+class Block(Protocol):
+    """What a decorator needs of a `with` block."""
+
+    def __enter__(self) -> object: ...
+    def __exit__(self, kind: Any, error: Any, trace: Any) -> None: ...
+    async def __aenter__(self) -> object: ...
+    async def __aexit__(self, kind: Any, error: Any, trace: Any) -> None: ...
+    def _is_wanted_here(self) -> bool: ...
+    def _suspend(self, needs_caller: Callable[[], bool] | None) -> None: ...
+    def _keep_for(self, futures: list[Any]) -> None: ...
 
 
 class Blocks:

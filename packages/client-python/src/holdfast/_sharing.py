@@ -6,20 +6,18 @@ import gc
 import inspect
 import sys
 from types import FrameType
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
+from ._connection import Hold
 from ._native import get_ident
 from ._place import stack
 
-if TYPE_CHECKING:
-    from ._held import Grant
 
-
-class Grants(list["Grant"]):
+class Grants(list[Hold]):
     """A list that `is_shared` can tell from those of the program."""
 
 
-def is_shared(held: Grant, tasks_run: bool, waiting: list[FrameType]) -> bool:
+def is_shared(held: Hold, tasks_run: bool, waiting: list[FrameType]) -> bool:
     """Searches the heap, so it is only for a call that is about to fail.
 
     Neither the caller nor the `waiting` frames can unlock.

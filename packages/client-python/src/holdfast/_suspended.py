@@ -9,26 +9,17 @@ from __future__ import annotations
 import gc
 import math
 import sys
-from collections.abc import Callable
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import Any
 
 from . import _deadlocks
+from ._connection import Call, Connection, Hold, Suspended
 from ._errors import failure
 from ._place import stack
 from ._terms import Rights
 from ._waiting import Steps, now, running_loop
 
-if TYPE_CHECKING:
-    from ._connection import Call, Connection
-    from ._held import Grant
-
 #: A waiting call looks after this time, and then ever more rarely.
 FIRST_LOOK = 0.25
-
-
-class Suspended(NamedTuple):
-    held: Grant
-    needs_caller: Callable[[], bool]
 
 
 def is_work_of(future: object) -> bool:
@@ -50,7 +41,7 @@ def _completes(source: Any, future: object) -> bool:
 
 
 def watch_wait(
-    connection: Connection, wanted: Grant, aim: Rights, call: Call, until: float
+    connection: Connection, wanted: Hold, aim: Rights, call: Call, until: float
 ) -> Steps[None]:
     """Waits for the call, unless such a lock is in its way."""
     # After a `break`, the event loop or another thread may still close a generator.
@@ -66,7 +57,7 @@ def watch_wait(
         yield call, min(until, now() + pause)
 
 
-def _rivals(connection: Connection, wanted: Grant) -> list[Suspended]:
+def _rivals(connection: Connection, wanted: Hold) -> list[Suspended]:
     found = list(connection.suspended.copy().values())
     if not wanted._is_async and (loop := running_loop()):
         tasks = connection.waiting_tasks.copy().items()

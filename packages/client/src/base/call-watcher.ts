@@ -1,9 +1,7 @@
 /** Watches the timeouts and signals of a program's calls, on one timer: a timer for each would cost more than the lock. */
 import type { Instant, Millis } from '@holdfast/primitives'
 import { Queue, type Queued } from '@holdfast/primitives/internal'
-import { createAlarm } from './alarm.ts'
-import { offAbort, onAbort } from './on-abort.ts'
-import { timeoutClock } from './timeout-clock.ts'
+import { createAlarm, offAbort, onAbort, timeoutClock } from './waiting.ts'
 
 export interface WatchedCall extends Queued<WatchedCall> {
   readonly deadline: Instant | undefined

@@ -1,15 +1,15 @@
 import { isError, PlainError, visible } from '@holdfast/primitives/internal'
-import {
-  type EndReason,
-  type LockEnd,
-  type LockMode,
-  type Outcome,
-  type PlainCall,
-  type RefusalCode,
-  type ResourceName,
-  type SessionEnd,
-  textOfName,
-} from '@holdfast/session'
+import { textOfName } from '@holdfast/session'
+import type {
+  EndReason,
+  LockEnd,
+  LockMode,
+  Outcome,
+  PlainCall,
+  RefusalCode,
+  ResourceName,
+  SessionEnd,
+} from '@holdfast/session/internal'
 
 /** The lock that an error is about. */
 export interface LockSubject {

@@ -1,5 +1,5 @@
 import { clearInterval, setInterval } from '@holdfast/transport/timers'
-import { offAbort, onAbort } from './on-abort.ts'
+import { offAbort, onAbort } from './waiting.ts'
 
 /**
  * If no job resolves for this long, the next one starts anyway: the running ones may be waiting for a node

@@ -1,5 +1,6 @@
 import { isUint8Array } from '@holdfast/primitives/internal'
-import { type LockRange, nameOfBytes, nameOfText, type ResourceName } from '@holdfast/session'
+import { nameOfBytes, nameOfText } from '@holdfast/session'
+import type { LockRange, ResourceName } from '@holdfast/session/internal'
 
 /** The name of a resource or a lockspace, 1 to 255 bytes. A string is encoded as UTF-8. */
 export type Name = string | Uint8Array

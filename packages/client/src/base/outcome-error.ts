@@ -1,4 +1,4 @@
-import type { Outcome, RefusalCode, SessionEnd } from '@holdfast/session'
+import type { Outcome, RefusalCode, SessionEnd } from '@holdfast/session/internal'
 import {
   ForbiddenError,
   LockCancelledError,

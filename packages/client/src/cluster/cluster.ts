@@ -7,7 +7,7 @@ import {
   optionNames,
   plainOptions,
 } from '@holdfast/primitives/internal'
-import type { LockReport, NodeStatus, SessionEnd, SessionReport } from '@holdfast/session'
+import type { LockReport, NodeStatus, SessionEnd, SessionReport } from '@holdfast/session/internal'
 import { inContext } from '../base/callbacks.ts'
 import { checkedOptions } from '../base/check-options.ts'
 import { type Name, nameOf } from '../base/name.ts'
@@ -22,7 +22,7 @@ import {
 import { type Callbacks, SessionManager } from '../manager/session-manager.ts'
 import type { ClusterOptions, LeavingNode } from '../session/cluster-options.ts'
 import { pagesOf } from '../session/lists.ts'
-import { repeatInAnySession } from '../session/query-any.ts'
+import { repeatInAnySession } from '../session/queries.ts'
 import { type LockQuery, listLocks } from './lock-list.ts'
 
 /** How to close a cluster. */

@@ -1,14 +1,15 @@
 /** The options of `connect`, and their validation. */
 import type { Millis } from '@holdfast/primitives'
 import { type Check, isShape, isWord, option, secret, worded } from '@holdfast/primitives/internal'
-import { isClientLimits } from '@holdfast/session/internal'
 import { isSignal } from '../base/check-options.ts'
 import type { DialOptions } from '../connection/dial.ts'
 import type { TokenSource } from '../connection/fresh-token.ts'
 import type { ClusterOptions } from '../session/cluster-options.ts'
 
 /** How `connect` finds a node, and how the sessions behave. */
-export interface ConnectOptions extends Omit<ClusterOptions, 'openPort' | 'others'>, DialOptions {
+export interface ConnectOptions
+  extends Omit<ClusterOptions, 'openPort' | 'others' | 'portsMax' | keyof Tuning>,
+    DialOptions {
   /** Aborts the attempt to connect. It does not end an open session. */
   readonly signal?: AbortSignal
   /**
@@ -41,6 +42,12 @@ export interface ConnectOptions extends Omit<ClusterOptions, 'openPort' | 'other
 /** The options of `createClient`. Such a client always reconnects, and its calls have their own signals. */
 export interface ClientOptions extends Omit<ConnectOptions, 'signal' | 'reconnect'> {}
 
+/** What only tests and simulations set. */
+export type Tuning = Pick<ClusterOptions, 'limits' | 'clock'>
+
+/** The key of a `Tuning` in the options of `connect`. */
+export const TUNING: unique symbol = Symbol('tuning')
+
 const isTokenSource: Check<TokenSource> = worded(
   'a text, or a function that returns one',
   (value) => typeof value === 'string' || typeof value === 'function',
@@ -66,13 +73,10 @@ export const isConnectOptions: Check<ConnectOptions> = isShape<ConnectOptions>(
     sessionTimeoutMs: option.millis,
     mayBlockMs: option.millis,
     name: option.text,
-    portsMax: option.limit,
     reconnect: option.flag,
     backUpFirst: option.flag,
     detectDeadlocks: option.flag,
     trackWork: option.flag,
     onCallbackError: option.callback,
-    limits: isClientLimits,
-    clock: worded('a clock', (value) => typeof value === 'object' && value !== null),
   },
 )

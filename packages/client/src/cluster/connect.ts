@@ -1,5 +1,4 @@
-import type { ClientLimits, SessionPort } from '@holdfast/session'
-import { clientLimits } from '@holdfast/session/internal'
+import { type ClientLimits, clientLimits, type SessionPort } from '@holdfast/session/internal'
 import { withCallerStack } from '../base/caller-stack.ts'
 import { checkedOptions } from '../base/check-options.ts'
 import { isAddress, readAddresses } from '../connection/addresses.ts'
@@ -11,7 +10,13 @@ import type { ClusterOptions } from '../session/cluster-options.ts'
 import { createOtherNodes } from '../session/node-discovery.ts'
 import type { Session } from '../session/session.ts'
 import { type Cluster, clusterOf, createManager, openCluster } from './cluster.ts'
-import { type ClientOptions, type ConnectOptions, isConnectOptions } from './connect-options.ts'
+import {
+  type ClientOptions,
+  type ConnectOptions,
+  isConnectOptions,
+  TUNING,
+  type Tuning,
+} from './connect-options.ts'
 import { withEnvironmentToken } from './environment-token.ts'
 import { withNoNodeWarning } from './no-node-warning.ts'
 import { warnOfSettings, withSettings } from './settings.ts'
@@ -80,6 +85,8 @@ export function createClient(
   return clusterOf(manager)
 }
 
+type TunedOptions = ConnectOptions & Tuning
+
 interface Target {
   /** Absent when the settings name the nodes. */
   readonly list: readonly string[] | undefined
@@ -93,7 +100,7 @@ function readArguments(
 ): Target {
   const hasOnlyOptions = second === undefined && isPlainObject(first)
   const [options = {}] = [hasOnlyOptions ? first : second]
-  const given = checkedOptions(isConnectOptions, options, whose)
+  const given = { ...checkedOptions(isConnectOptions, options, whose), ...Object(options)[TUNING] }
   const hasList = first !== undefined && !hasOnlyOptions
   return { list: hasList ? listOf(first as string) : undefined, given }
 }
@@ -122,7 +129,7 @@ function isPlainObject(value: unknown): value is ConnectOptions {
   return Object.prototype.toString.call(value) === '[object Object]'
 }
 
-function branchDialOf(list: readonly string[], options: ConnectOptions): DialBranch | undefined {
+function branchDialOf(list: readonly string[], options: TunedOptions): DialBranch | undefined {
   const { mayBlockMs = 0, direct = true, follow = true } = options
   // A keepalive thread, `reconnect: false` and a limit on pending calls each imply a single connection.
   const staysOnOne =
@@ -162,7 +169,7 @@ export interface Sessions {
 export async function connectOnBehalf(
   addresses: readonly string[],
   given: Pick<
-    ConnectOptions,
+    TunedOptions,
     'cluster' | 'token' | 'tls' | 'clock' | 'name' | 'signal' | 'sessionTimeoutMs' | 'mayBlockMs'
   >,
   wrap: (port: SessionPort) => SessionPort,
@@ -184,11 +191,7 @@ export async function connectOnBehalf(
 /** A hung program keeps its locks for at most this long beyond `mayBlockMs`. */
 const BLOCK_MARGIN_MS = 3_000
 
-function limitsOf({
-  limits,
-  sessionTimeoutMs,
-  mayBlockMs = Infinity,
-}: ConnectOptions): ClientLimits {
+function limitsOf({ limits, sessionTimeoutMs, mayBlockMs = Infinity }: TunedOptions): ClientLimits {
   return {
     ...clientLimits(limits),
     sessionTimeoutMs: Math.floor(

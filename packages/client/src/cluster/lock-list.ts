@@ -2,10 +2,10 @@
 
 import { hasInName } from '@holdfast/lock-engine/internal'
 import { defined, optionNames, plainOptions } from '@holdfast/primitives/internal'
-import type { LockFilter, LockReport } from '@holdfast/session'
+import type { LockFilter, LockReport } from '@holdfast/session/internal'
 import { type Name, nameOf, type ResourceAddress, resourceOf } from '../base/name.ts'
 import { pagesOf } from '../session/lists.ts'
-import type { Query } from '../session/pages.ts'
+import type { Query } from '../session/queries.ts'
 import type { Session } from '../session/session.ts'
 
 /** Selects the locks to list. */

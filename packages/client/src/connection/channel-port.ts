@@ -3,7 +3,8 @@
  * events.
  */
 import type { Millis } from '@holdfast/primitives'
-import type { SessionCall, SessionPort, SessionPortEvents } from '@holdfast/session'
+import type { SessionCall } from '@holdfast/session'
+import type { SessionPort, SessionPortEvents } from '@holdfast/session/internal'
 import {
   createCallWriter,
   createEventReader,

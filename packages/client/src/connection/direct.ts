@@ -3,7 +3,7 @@
  * has none.
  */
 import type { NodeName } from '@holdfast/primitives'
-import type { NodeStatus, SessionPort } from '@holdfast/session'
+import type { NodeStatus, SessionPort } from '@holdfast/session/internal'
 import { isLocalAddress } from './addresses.ts'
 import { createPortOpener, type DialOptions } from './dial.ts'
 import { addressFor, isSameEndpoint, textOfAddress } from './member-addresses.ts'

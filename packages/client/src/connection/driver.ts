@@ -5,10 +5,16 @@
  */
 
 import type { Instant, Machine, Millis } from '@holdfast/primitives'
-import type { SessionEvent, SessionPort, SessionPortEvents } from '@holdfast/session'
-import type { Connection, ConnectionInput, ConnectionOutput } from '@holdfast/session/internal'
-import { type Alarm, createAlarm } from '../base/alarm.ts'
+import type { SessionEvent } from '@holdfast/session'
+import type {
+  Connection,
+  ConnectionInput,
+  ConnectionOutput,
+  SessionPort,
+  SessionPortEvents,
+} from '@holdfast/session/internal'
 import type { SessionClock } from '../base/guarded-clock.ts'
+import { type Alarm, createAlarm } from '../base/waiting.ts'
 import type { Seeker } from './dial-order.ts'
 
 /** Opens a port to the next node. If it retries internally, it calls `onFailed` after each failed round. */

@@ -1,8 +1,8 @@
 import type { Millis } from '@holdfast/primitives'
-import type { SessionPort } from '@holdfast/session'
+import type { SessionPort } from '@holdfast/session/internal'
 import { clearInterval, performance, setInterval } from '@holdfast/transport/timers'
 import type { ConnectAttempt } from '../base/errors.ts'
-import { eitherSignal } from '../base/on-abort.ts'
+import { eitherSignal } from '../base/waiting.ts'
 
 interface Candidate {
   /** Dials one address. Rejects with the reason of the signal when that aborts. */

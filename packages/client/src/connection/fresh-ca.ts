@@ -1,7 +1,7 @@
 /** Reads the CA file for each connection attempt, so that a running program follows a rotation of the CA. */
 import { readWholePemFileSync } from '@holdfast/driver/internal'
 import { messageOf } from '@holdfast/primitives/internal'
-import type { TlsSettings } from '@holdfast/transport-ws'
+import type { TlsSettings } from '@holdfast/transport-ws/internal'
 
 /** By path. Each thread has its own. */
 const lastGood = new Map<string, string>()

@@ -3,8 +3,8 @@
 import type { Millis } from '@holdfast/primitives'
 import { messageOf } from '@holdfast/primitives/internal'
 import { clearTimeout, setTimeout } from '@holdfast/transport/timers'
-import { abortable } from '../base/abortable.ts'
 import { ConnectError } from '../base/errors.ts'
+import { abortable } from '../base/waiting.ts'
 
 /** An access token, or a function that returns the current one. */
 export type TokenSource = string | (() => string | Promise<string>)

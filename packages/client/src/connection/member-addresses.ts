@@ -1,6 +1,6 @@
 /** Reads the addresses that the members announce, for a client. */
 import type { NodeName } from '@holdfast/primitives'
-import type { NodeStatus } from '@holdfast/session'
+import type { NodeStatus } from '@holdfast/session/internal'
 import { isLocalAddress } from './addresses.ts'
 
 /**

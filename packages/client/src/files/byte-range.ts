@@ -1,6 +1,6 @@
 /** Ranges of bytes as `fcntl` writes them, and as the engine does. */
 import { inspect } from 'node:util'
-import type { LockMode, LockRange } from '@holdfast/session'
+import type { LockMode, LockRange } from '@holdfast/session/internal'
 
 /** Many owners may read a byte, or one may write it. */
 export type FileLockMode = 'read' | 'write'

@@ -1,10 +1,9 @@
 /** Finds a lock of another owner that conflicts with a range. Takes no lock, so it disturbs nobody. */
-import type { LockReport } from '@holdfast/session'
+import type { LockReport } from '@holdfast/session/internal'
 import { delay } from '@holdfast/transport/timers'
-import { abortable } from '../base/abortable.ts'
-import { type WaitOptions, withTimeout } from '../base/deadline.ts'
 import { CallRefusedError, LockTimeoutError } from '../base/errors.ts'
 import { type ResourceAddress, resourceOf } from '../base/name.ts'
+import { abortable, type WaitOptions, withTimeout } from '../base/waiting.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import { conflicts } from '../session/who-has.ts'
 import { engineModes, lockedRangeOf, type Span } from './byte-range.ts'

@@ -2,9 +2,9 @@
 
 /** The types of an open file. */
 import { isError, PlainError } from '@holdfast/primitives/internal'
-import type { Program } from '@holdfast/session'
-import type { WaitOptions } from '../base/deadline.ts'
+import type { Program } from '@holdfast/session/internal'
 import type { Name } from '../base/name.ts'
+import type { WaitOptions } from '../base/waiting.ts'
 import type { ByteRange, FileLockMode, LockedRange } from './byte-range.ts'
 
 /** A part of a file, and the mode in which the caller wants it. */

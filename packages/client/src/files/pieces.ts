@@ -14,10 +14,10 @@
  * The table of pieces is updated after the node answers, and only for the steps that succeeded.
  */
 import { overlaps } from '@holdfast/lock-engine/internal'
-import type { LockRange } from '@holdfast/session'
-import type { WaitOptions } from '../base/deadline.ts'
+import type { LockRange } from '@holdfast/session/internal'
 import { LockTimeoutError } from '../base/errors.ts'
 import { outcomeError } from '../base/outcome-error.ts'
+import type { WaitOptions } from '../base/waiting.ts'
 import { convertWithTimeout } from '../lock/convert-with-timeout.ts'
 import type { Lock } from '../lock/lock.ts'
 import type { LockRecord } from '../lock/lock-record.ts'

@@ -2,7 +2,7 @@
  * Works out how a call changes the pieces of an owner. A *piece* is one lock of the engine. Pieces do not overlap, and two
  * neighbours differ in their modes. So each piece is one range of `held`, as the kernel would list it.
  */
-import type { LockRange } from '@holdfast/session'
+import type { LockRange } from '@holdfast/session/internal'
 import type { FileLockMode, Span } from './byte-range.ts'
 
 /** What becomes of the pieces around a range. */

@@ -1,4 +1,4 @@
-import type { LockRange } from '@holdfast/session'
+import type { LockRange } from '@holdfast/session/internal'
 
 /** A change moves the items of one chunk, and so costs about the same for any number of items. */
 const CHUNK_MAX = 256

@@ -1,7 +1,7 @@
 /** A ticket is text, so that it fits into a queue, a URL or a column. Programs store tickets, so a new format needs a new prefix. */
 import { type HandOverParams, isHandOverParams, lockModes } from '@holdfast/lock-engine/internal'
 import { hasShape, isOneOf, isText } from '@holdfast/primitives/internal'
-import type { LockMode } from '@holdfast/session'
+import type { LockMode } from '@holdfast/session/internal'
 
 export interface Ticket extends HandOverParams {
   readonly space: string

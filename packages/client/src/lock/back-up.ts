@@ -4,10 +4,9 @@ import type { Millis } from '@holdfast/primitives'
 import { isShape } from '@holdfast/primitives/internal'
 import { waitByTimer } from '@holdfast/transport/internal'
 import { performance } from '@holdfast/transport/timers'
-import { abortable } from '../base/abortable.ts'
 import { checkedOptions, isTimeLeft } from '../base/check-options.ts'
-import type { WaitOptions } from '../base/deadline.ts'
 import { warnOfFallback } from '../base/fallback-warning.ts'
+import { abortable, type WaitOptions } from '../base/waiting.ts'
 import type { LockRecord } from './lock-record.ts'
 
 /** How long a program waits in `lock.backUp()`. */

@@ -4,7 +4,7 @@
  * Invariant: the program sees a grant before the notices that follow it. A grant reaches the program through any
  * number of promises, so a notice in the same turn of the event loop waits for the next turn.
  */
-import type { LockMode } from '@holdfast/session'
+import type { LockMode } from '@holdfast/session/internal'
 import { setImmediate } from '@holdfast/transport/timers'
 import { inContext, runCallbackSafely } from '../base/callbacks.ts'
 import { LockLostError, LockUnlockedError } from '../base/errors.ts'

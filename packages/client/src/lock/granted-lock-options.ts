@@ -1,5 +1,5 @@
 /** The options of calls on a granted lock. */
-import type { LockCall } from '@holdfast/session'
+import type { LockCall } from '@holdfast/session/internal'
 import type { RangeLike } from '../base/name.ts'
 
 /** How to change the mode of a lock. */

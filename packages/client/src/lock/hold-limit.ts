@@ -4,7 +4,7 @@ import type { Millis } from '@holdfast/primitives'
 import { type Check, visible, worded } from '@holdfast/primitives/internal'
 import { setTimeout } from '@holdfast/transport/timers'
 import { textOfResource } from '../base/errors.ts'
-import { timeoutClock } from '../base/timeout-clock.ts'
+import { timeoutClock } from '../base/waiting.ts'
 import type { Lock } from './lock.ts'
 import type { LockRecord } from './lock-record.ts'
 

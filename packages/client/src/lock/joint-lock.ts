@@ -1,7 +1,7 @@
 /** Several locks that a caller holds and unlocks as one. */
 import { ContextAbortController } from '../base/callbacks.ts'
 import { shareClass } from '../base/copies.ts'
-import { abortWith } from '../base/on-abort.ts'
+import { abortWith } from '../base/waiting.ts'
 import type { BackUpOptions } from './back-up.ts'
 import type { UnlockOptions } from './granted-lock-options.ts'
 import { GrantedLock, type Lock } from './lock.ts'

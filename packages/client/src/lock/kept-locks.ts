@@ -17,8 +17,12 @@
  */
 
 import { keyOf } from '@holdfast/lock-engine/internal'
-import type { LockEnd, LockMode, ResourceName } from '@holdfast/session'
-import { KeptUses } from '@holdfast/session/internal'
+import {
+  KeptUses,
+  type LockEnd,
+  type LockMode,
+  type ResourceName,
+} from '@holdfast/session/internal'
 import { type Name, nameOf } from '../base/name.ts'
 import { outcomeError } from '../base/outcome-error.ts'
 import type { Session } from '../session/session.ts'

@@ -7,7 +7,7 @@ import type {
   LockRange,
   ResourceName,
   ValueBlock,
-} from '@holdfast/session'
+} from '@holdfast/session/internal'
 import type { CancelFlags, ConvertFlags, UnlockFlags } from './granted-lock-options.ts'
 
 /** The completion of a call on a lock, and the kind of that call. */

@@ -8,7 +8,7 @@ import type {
   LockRange,
   ResourceName,
   ValueBlock,
-} from '@holdfast/session'
+} from '@holdfast/session/internal'
 import type { LockLostError } from '../base/errors.ts'
 import { rangeOf } from '../base/name.ts'
 import type { BlockingNotices } from './blocking-notices.ts'

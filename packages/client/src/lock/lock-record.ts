@@ -7,15 +7,17 @@ import {
   isDown,
   whileConverting,
 } from '@holdfast/lock-engine/internal'
-import type { CompletionEvent, LockEnd, LockListener } from '@holdfast/session'
-import {
-  type LockCall,
-  type LockMode,
-  type LockRange,
-  type ResourceName,
-  textOfName,
-  type ValueBlock,
-} from '@holdfast/session'
+import { textOfName } from '@holdfast/session'
+import type {
+  CompletionEvent,
+  LockCall,
+  LockEnd,
+  LockListener,
+  LockMode,
+  LockRange,
+  ResourceName,
+  ValueBlock,
+} from '@holdfast/session/internal'
 import { ContextAbortController, inContext, inSequence } from '../base/callbacks.ts'
 import { withCallerStack } from '../base/caller-stack.ts'
 import { shareClass } from '../base/copies.ts'
@@ -25,8 +27,16 @@ import type { Waiter } from '../session/task-reporter.ts'
 import { BlockingNotices, runLockCallback } from './blocking-notices.ts'
 import type { CancelFlags, ConvertFlags, UnlockFlags } from './granted-lock-options.ts'
 import { type Completion, completionOf, grantOf, type LockHandle } from './lock-handle.ts'
-import type { FirstCall, HandleCallbacks, KeptLockLink, Phase } from './lock-record-parts.ts'
-import { type Extras, newerToken, termsOf, withOwnValue } from './lock-record-parts.ts'
+import {
+  type Extras,
+  type FirstCall,
+  type HandleCallbacks,
+  type KeptLockLink,
+  newerToken,
+  type Phase,
+  termsOf,
+  withOwnValue,
+} from './lock-record-parts.ts'
 import { LockTreeNode, willBeRefused } from './lock-tree-node.ts'
 import { lockOptions, OF_CANCEL, OF_UNLOCK } from './option-names.ts'
 import { traceEnd } from './traces.ts'

@@ -6,8 +6,7 @@
  * answer arrives.
  */
 import { Queue } from '@holdfast/primitives/internal'
-import type { LockCall } from '@holdfast/session'
-import { callFault } from '@holdfast/session/internal'
+import { callFault, type LockCall } from '@holdfast/session/internal'
 import { queueMicrotask } from '@holdfast/transport/timers'
 
 export class LockTreeNode {

@@ -2,7 +2,13 @@
 
 /** The `Lock` that `acquire` returns. Its `LockRecord` has its state, and this file turns failed calls into errors. */
 import { inspect } from 'node:util'
-import type { LockCall, LockMode, LockRange, ResourceName, ValueBlock } from '@holdfast/session'
+import type {
+  LockCall,
+  LockMode,
+  LockRange,
+  ResourceName,
+  ValueBlock,
+} from '@holdfast/session/internal'
 import { assertCallback, assertSignal, rejecting } from '../base/check-options.ts'
 import {
   duringWrite,

@@ -1,5 +1,5 @@
 /** The options of calls that ask for a lock. */
-import type { LockMode } from '@holdfast/session'
+import type { LockMode } from '@holdfast/session/internal'
 import type { Name, RangeLike } from '../base/name.ts'
 import type { Flags } from './granted-lock-options.ts'
 import type { Lock } from './lock.ts'

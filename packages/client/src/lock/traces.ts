@@ -7,7 +7,8 @@
  *     holdfast:lost       a granted lock was lost
  */
 import { channel, tracingChannel } from 'node:diagnostics_channel'
-import { type LockEnd, type LockMode, textOfName } from '@holdfast/session'
+import { textOfName } from '@holdfast/session'
+import type { LockEnd, LockMode } from '@holdfast/session/internal'
 import { type Name, nameOf } from '../base/name.ts'
 import { WITHOUT_HOLDER } from '../session/who-has.ts'
 import type { Completion, LockHandle } from './lock-handle.ts'

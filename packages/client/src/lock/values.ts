@@ -6,7 +6,7 @@
  *     if (reading.state === 'valid') follow(reading.value.leader)
  *     await lock.convert('PR', { value: state.of({ leader: 'n2' }) })
  */
-import type { ValueBlock } from '@holdfast/session'
+import type { ValueBlock } from '@holdfast/session/internal'
 import { ValueFormatError } from '../base/errors.ts'
 
 /** Turns values of one type into the bytes of a value block, and back. */

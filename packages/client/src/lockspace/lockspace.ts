@@ -3,7 +3,7 @@ import { assertCallback, assertObject, rejecting } from '../base/check-options.t
 import { sharedSymbol } from '../base/copies.ts'
 import { LockDeniedError, LockLostError } from '../base/errors.ts'
 import { type Name, nameOf } from '../base/name.ts'
-import { errorOfBody } from '../lock/body-error.ts'
+import { errorOfBody, startBody } from '../lock/body.ts'
 import { partsOf } from '../lock/joint-lock.ts'
 import type { Lock, WriteLock } from '../lock/lock.ts'
 import type { LockHandle } from '../lock/lock-handle.ts'
@@ -15,13 +15,11 @@ import type {
   AdoptOptions,
   EnqueueOptions,
 } from '../lock/request-options.ts'
-import { startBody } from '../lock/start-body.ts'
 import { isTraced, traceEnqueued } from '../lock/traces.ts'
-import { repeatInAnySession } from '../session/query-any.ts'
+import { repeatInAnySession } from '../session/queries.ts'
 import { beginTask, callIn, endTask, type Task, watchCall } from '../session/running-tasks.ts'
 import { WITHOUT_HOLDER, whoHas } from '../session/who-has.ts'
-import { acquire } from './acquire.ts'
-import { firstCall, newLock } from './first-call.ts'
+import { acquire, firstCall, newLock } from './acquire.ts'
 import type { LockspaceContext } from './lockspace-context.ts'
 
 /** A set of names. The same name in another lockspace is another resource. */

@@ -4,23 +4,21 @@
  */
 
 import { defined, optionNames, plainOptions } from '@holdfast/primitives/internal'
-import type { RecoveryEvent } from '@holdfast/session'
-import { type SpaceAttributes, textOfName } from '@holdfast/session'
-import { leaveRefusal } from '@holdfast/session/internal'
+import { textOfName } from '@holdfast/session'
+import { leaveRefusal, type RecoveryEvent, type SpaceAttributes } from '@holdfast/session/internal'
 import { waitByTimer } from '@holdfast/transport/internal'
 import { inContext, runCallbackSafely } from '../base/callbacks.ts'
 import { checkedOptions } from '../base/check-options.ts'
-import { isWaitOptions, type WaitOptions } from '../base/deadline.ts'
 import {
   CallRefusedError,
   ForbiddenError,
   LockspaceLeftError,
   SessionClosedError,
 } from '../base/errors.ts'
-import { eitherSignal } from '../base/on-abort.ts'
+import { eitherSignal, isWaitOptions, type WaitOptions } from '../base/waiting.ts'
 import { endOverdue } from '../manager/overdue.ts'
 import type { SessionManager } from '../manager/session-manager.ts'
-import { repeatInAnySession } from '../session/query-any.ts'
+import { repeatInAnySession } from '../session/queries.ts'
 import type { Session } from '../session/session.ts'
 import { type Lockspace, NamedLockspace } from './lockspace.ts'
 

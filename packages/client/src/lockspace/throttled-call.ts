@@ -1,8 +1,8 @@
 /** Backpressure for calls of several steps, whose suspended functions would take several KB each. */
 import { AsyncResource } from 'node:async_hooks'
-import type { WaitOptions } from '../base/deadline.ts'
 import type { LockSubject } from '../base/errors.ts'
 import { type Name, nameOf } from '../base/name.ts'
+import type { WaitOptions } from '../base/waiting.ts'
 import type { AcquireOptions } from '../lock/request-options.ts'
 import { WaitingCall } from '../manager/waiting-call.ts'
 import { type Lockspace, NamedLockspace } from './lockspace.ts'

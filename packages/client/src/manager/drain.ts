@@ -7,7 +7,7 @@
 import { delay } from '@holdfast/transport/timers'
 import type { CallWatcher } from '../base/call-watcher.ts'
 import { SessionClosedError } from '../base/errors.ts'
-import { timeoutClock } from '../base/timeout-clock.ts'
+import { timeoutClock } from '../base/waiting.ts'
 import type { KeptLock } from '../lock/kept-locks.ts'
 import type { LockRecord } from '../lock/lock-record.ts'
 import { awaitingAmong, type RunningTasks, type Task } from '../session/running-tasks.ts'

@@ -3,9 +3,9 @@
  * so that the error can give a reason. 100,000 timeouts may expire at once, so the calls share one query, and
  * are failed in batches that leave time for pings.
  */
-import type { NodeStatus } from '@holdfast/session'
+import type { NodeStatus } from '@holdfast/session/internal'
 import { delay } from '@holdfast/transport/timers'
-import { repeatInAnySession } from '../session/query-any.ts'
+import { repeatInAnySession } from '../session/queries.ts'
 import { textOfWait } from '../session/who-has.ts'
 import type { SessionManager } from './session-manager.ts'
 

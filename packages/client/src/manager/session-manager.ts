@@ -1,5 +1,4 @@
 import type { Instant, Millis } from '@holdfast/primitives'
-import type { ResourceName, SessionEnd, SessionPort } from '@holdfast/session'
 import {
   type BranchTarget,
   clientLimits,
@@ -9,17 +8,18 @@ import {
   type Pending,
   ProgramMachine,
   type ProgramOutput,
+  type ResourceName,
   type RoutedOptions,
+  type SessionEnd,
+  type SessionPort,
 } from '@holdfast/session/internal'
 import { clearTimeout, queueMicrotask, setImmediate, setTimeout } from '@holdfast/transport/timers'
-import { abortable } from '../base/abortable.ts'
-import { createAlarm } from '../base/alarm.ts'
 import { CallWatcher } from '../base/call-watcher.ts'
 import { runAll, warnOfCallback } from '../base/callbacks.ts'
 import { type ConnectError, SessionClosedError } from '../base/errors.ts'
-import type { SessionClock } from '../base/guarded-clock.ts'
-import { systemClock } from '../base/guarded-clock.ts'
+import { type SessionClock, systemClock } from '../base/guarded-clock.ts'
 import { isNoNodeUp } from '../base/retry.ts'
+import { abortable, createAlarm } from '../base/waiting.ts'
 import type { DialBranch } from '../connection/direct.ts'
 import type { DialNext } from '../connection/driver.ts'
 import { KeptLocks } from '../lock/kept-locks.ts'

@@ -8,14 +8,13 @@
  */
 
 import { type Check, defined, isShape, isUint8Array, option } from '@holdfast/primitives/internal'
-import type { LockMode } from '@holdfast/session'
+import type { LockMode } from '@holdfast/session/internal'
 import { delay } from '@holdfast/transport/timers'
 import { withCallerStack } from '../base/caller-stack.ts'
 import { checkedOptions } from '../base/check-options.ts'
-import { deadline, withTimeout } from '../base/deadline.ts'
 import { LockTimeoutError } from '../base/errors.ts'
 import { type Name, nameOf, resourceOf } from '../base/name.ts'
-import { eitherSignal } from '../base/on-abort.ts'
+import { deadline, eitherSignal, withTimeout } from '../base/waiting.ts'
 import { limitHold } from '../lock/hold-limit.ts'
 import type { Lock } from '../lock/lock.ts'
 import type { AcquireOptions } from '../lock/request-options.ts'

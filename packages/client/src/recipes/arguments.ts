@@ -1,7 +1,7 @@
 /** The arguments that the recipes have in common. */
 import { type Check, option } from '@holdfast/primitives/internal'
 import { isSignal, isTimeLeft } from '../base/check-options.ts'
-import type { WaitOptions } from '../base/deadline.ts'
+import type { WaitOptions } from '../base/waiting.ts'
 import { isHoldLimit } from '../lock/hold-limit.ts'
 import type { LockBody } from '../lockspace/lockspace.ts'
 

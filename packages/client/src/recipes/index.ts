@@ -1,6 +1,6 @@
 /** Common patterns made from locks. */
 
-export type { WaitOptions } from '../base/deadline.ts'
+export type { WaitOptions } from '../base/waiting.ts'
 export type { AcquireAllOptions, LockSet } from './acquire-all.ts'
 export { acquireAll, requestAll } from './acquire-all.ts'
 export type { HoldOptions, OptionsFirst } from './arguments.ts'

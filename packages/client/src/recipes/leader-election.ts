@@ -12,9 +12,15 @@ import { recipeLabels } from '@holdfast/lock-engine/internal'
 import { isShape, option } from '@holdfast/primitives/internal'
 import { waitByTimer } from '@holdfast/transport/internal'
 import { checkedOptions, isSignal, isTimeLeft } from '../base/check-options.ts'
-import { isWaitOptions, type WaitOptions } from '../base/deadline.ts'
 import type { Name } from '../base/name.ts'
-import { abortWith, offAbort, onAbort, untilAbort } from '../base/on-abort.ts'
+import {
+  abortWith,
+  isWaitOptions,
+  offAbort,
+  onAbort,
+  untilAbort,
+  type WaitOptions,
+} from '../base/waiting.ts'
 import type { Lock } from '../lock/lock.ts'
 import { json } from '../lock/values.ts'
 import { type Lockspace, NamedLockspace } from '../lockspace/lockspace.ts'

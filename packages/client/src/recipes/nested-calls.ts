@@ -8,17 +8,15 @@
  */
 
 import { isCompatible } from '@holdfast/lock-engine/internal'
-import type { LockMode } from '@holdfast/session'
+import type { LockMode } from '@holdfast/session/internal'
 import { clearTimeout, delay, setTimeout } from '@holdfast/transport/timers'
 import { sharedValue } from '../base/copies.ts'
-import type { WaitOptions } from '../base/deadline.ts'
 import { LockDeadlockError } from '../base/errors.ts'
 import { type Name, nameOf } from '../base/name.ts'
-import { eitherSignal } from '../base/on-abort.ts'
-import { errorOfBody } from '../lock/body-error.ts'
+import { eitherSignal, type WaitOptions } from '../base/waiting.ts'
+import { errorOfBody, startBody } from '../lock/body.ts'
 import type { Lock } from '../lock/lock.ts'
 import type { AcquireOptions } from '../lock/request-options.ts'
-import { startBody } from '../lock/start-body.ts'
 import { type LockBody, type Lockspace, NamedLockspace, runUnder } from '../lockspace/lockspace.ts'
 import {
   asDependencyOf,

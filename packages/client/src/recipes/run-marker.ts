@@ -8,9 +8,9 @@
  * Each machine takes the time from the same clock that fires its timer, so clock skew does not matter.
  */
 
-import { deadline, type WaitOptions } from '../base/deadline.ts'
 import { warnOfFallback } from '../base/fallback-warning.ts'
 import type { Name, RangeLike } from '../base/name.ts'
+import { deadline, type WaitOptions } from '../base/waiting.ts'
 import { backupWait } from '../lock/back-up.ts'
 import type { Lock } from '../lock/lock.ts'
 import { LockRecord } from '../lock/lock-record.ts'

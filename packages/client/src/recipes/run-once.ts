@@ -12,12 +12,16 @@ import { recipeLabels } from '@holdfast/lock-engine/internal'
 import { isShape, option } from '@holdfast/primitives/internal'
 import { performance, timeOfDay } from '@holdfast/transport/timers'
 import { checkedOptions } from '../base/check-options.ts'
-import { deadline, type WaitOptions } from '../base/deadline.ts'
 import { LockTimeoutError } from '../base/errors.ts'
 import { warnOfFallback } from '../base/fallback-warning.ts'
 import { type Name, resourceOf } from '../base/name.ts'
-import { eitherSignal, untilAbort } from '../base/on-abort.ts'
-import { timeoutClock } from '../base/timeout-clock.ts'
+import {
+  deadline,
+  eitherSignal,
+  timeoutClock,
+  untilAbort,
+  type WaitOptions,
+} from '../base/waiting.ts'
 import { startHoldLimit } from '../lock/hold-limit.ts'
 import type { Lock } from '../lock/lock.ts'
 import type { AcquireOptions } from '../lock/request-options.ts'

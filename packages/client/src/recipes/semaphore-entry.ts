@@ -8,8 +8,7 @@
  */
 
 import { endOf, isSameRange, permitTurn, startOf } from '@holdfast/lock-engine/internal'
-import { TIME_IS_UP, type WaitOptions } from '../base/deadline.ts'
-import { abortWith, eitherSignal } from '../base/on-abort.ts'
+import { abortWith, eitherSignal, TIME_IS_UP, type WaitOptions } from '../base/waiting.ts'
 import type { Lock } from '../lock/lock.ts'
 import { derivedName } from './derived-name.ts'
 import { releaseAll, type Slots } from './semaphore-slots.ts'

@@ -1,6 +1,6 @@
 /** The names and labels of a semaphore's locks. Clients of all releases must agree on the names. */
 import { permitLabel, permitsMax } from '@holdfast/lock-engine/internal'
-import type { LockReport } from '@holdfast/session'
+import type { LockReport } from '@holdfast/session/internal'
 
 /** Marks a lock as part of a semaphore. */
 export function labelOf(slots: number): string {

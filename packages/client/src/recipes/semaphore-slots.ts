@@ -1,8 +1,8 @@
 /** The single requests that a semaphore's callers make. */
 
 import { permitLabel, permitRange } from '@holdfast/lock-engine/internal'
-import type { WaitOptions } from '../base/deadline.ts'
 import type { Name } from '../base/name.ts'
+import type { WaitOptions } from '../base/waiting.ts'
 import type { Lock } from '../lock/lock.ts'
 import type { AcquireOptions } from '../lock/request-options.ts'
 import { INNER_TRY } from '../lock/traces.ts'

@@ -1,6 +1,6 @@
 /** The options of a `Cluster`, and the event that tells a program that its node leaves. */
 import type { Millis, NodeName } from '@holdfast/primitives'
-import type { ClientLimits, SessionPort } from '@holdfast/session'
+import type { ClientLimits, SessionPort } from '@holdfast/session/internal'
 import type { ConnectError } from '../base/errors.ts'
 import type { SessionClock } from '../base/guarded-clock.ts'
 import type { Seeker } from '../connection/dial-order.ts'

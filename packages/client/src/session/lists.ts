@@ -1,9 +1,14 @@
-/** Reads lists of locks or sessions. Only a caller with `onPartial` ever gets the items of a partial page. */
 import type { Millis } from '@holdfast/primitives'
 import { delay, performance } from '@holdfast/transport/timers'
 import { CallRefusedError } from '../base/errors.ts'
-import { type Items, type Page, type Query, retryPauseMs } from './pages.ts'
-import { type AnySession, repeatInAnySession } from './query-any.ts'
+import {
+  type AnySession,
+  type Items,
+  type Page,
+  type Query,
+  repeatInAnySession,
+  retryPauseMs,
+} from './queries.ts'
 import type { Session } from './session.ts'
 
 /**
@@ -14,7 +19,7 @@ const RETRY_BUDGET_MS: Millis = 10_000
 
 /** The pages of a list, as far as the caller reads. All come from the session that gave the first one. */
 export async function* pagesOf<What extends keyof Items>(
-  any: AnySession,
+  any: AnySession<Session>,
   query: Query<What>,
   onPartial: (() => void) | undefined,
 ): AsyncGenerator<readonly Items[What][], void> {

@@ -2,7 +2,7 @@
  * Node discovery for a program that was given one address. It needs other nodes for failover when its own
  * fails or leaves.
  */
-import type { NodeStatus } from '@holdfast/session'
+import type { NodeStatus } from '@holdfast/session/internal'
 import { readLoopbackToken } from '@holdfast/transport-ws/internal'
 import { CallRefusedError } from '../base/errors.ts'
 import { warnOfFallback } from '../base/fallback-warning.ts'

@@ -6,21 +6,23 @@
  * before the cluster can grant it again.
  */
 
-import type {
-  AskedOfLock,
-  Opened,
-  OwnCall,
-  SessionCall,
-  SessionEnd,
-  SessionEvent,
-  SessionOutput,
-  SessionPort,
+import {
+  CLIENT_LIMITS,
+  type SessionCall,
+  type SessionEvent,
+  type SessionOutput,
 } from '@holdfast/session'
-import { CLIENT_LIMITS } from '@holdfast/session'
-import { createRoutedSession, type RoutedSession } from '@holdfast/session/internal'
+import {
+  type AskedOfLock,
+  createRoutedSession,
+  type Opened,
+  type OwnCall,
+  type RoutedSession,
+  type SessionEnd,
+  type SessionPort,
+} from '@holdfast/session/internal'
 import { queueMicrotask } from '@holdfast/transport/timers'
-import type { SessionClock } from '../base/guarded-clock.ts'
-import { systemClock } from '../base/guarded-clock.ts'
+import { type SessionClock, systemClock } from '../base/guarded-clock.ts'
 import type { ClusterOptions } from './cluster-options.ts'
 import { SessionDriver } from './session-driver.ts'
 

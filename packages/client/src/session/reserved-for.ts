@@ -1,5 +1,5 @@
 import { reservedSession } from '@holdfast/lock-engine/internal'
-import type { LockReport } from '@holdfast/session'
+import type { LockReport } from '@holdfast/session/internal'
 
 /** The range of a marker is a time as `Date.now()` counts. This is one in 2001. */
 const MARKER_START_MIN = 10n ** 12n

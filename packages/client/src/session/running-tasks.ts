@@ -16,7 +16,7 @@ import type { Instant } from '@holdfast/primitives'
 import { Queue, type Queued } from '@holdfast/primitives/internal'
 import { rejecting } from '../base/check-options.ts'
 import { sharedValue } from '../base/copies.ts'
-import { timeoutClock } from '../base/timeout-clock.ts'
+import { timeoutClock } from '../base/waiting.ts'
 import { WatchedPromise } from './watched-promise.ts'
 
 /** What a task needs of a `Lock`. A program's own implementation of that may have nothing of it. */

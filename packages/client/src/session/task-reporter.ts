@@ -4,8 +4,7 @@
  */
 import { type TaskWait, taskLimits } from '@holdfast/lock-engine/internal'
 import type { Instant, Millis } from '@holdfast/primitives'
-import type { AskedOfLock } from '@holdfast/session'
-import type { Member } from '@holdfast/session/internal'
+import type { AskedOfLock, Member } from '@holdfast/session/internal'
 import { clearTimeout, setTimeout } from '@holdfast/transport/timers'
 import type { ClusterOptions } from './cluster-options.ts'
 import {

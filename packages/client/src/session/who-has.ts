@@ -2,13 +2,19 @@
 import { isCompatible, overlaps } from '@holdfast/lock-engine/internal'
 import type { Millis } from '@holdfast/primitives'
 import { defined } from '@holdfast/primitives/internal'
-import type { LockFilter, LockReport, NodeStatus } from '@holdfast/session'
-import { describeAwaited, visible, wordsOfProgram } from '@holdfast/session/internal'
+import {
+  describeAwaited,
+  type LockFilter,
+  type LockReport,
+  type NodeStatus,
+  visible,
+  wordsOfProgram,
+} from '@holdfast/session/internal'
 import { delay } from '@holdfast/transport/timers'
 import { busyReason, LockDeniedError, type LockSubject, LockTimeoutError } from '../base/errors.ts'
 import { type RangeLike, rangeOf } from '../base/name.ts'
 import { asOnePage } from './lists.ts'
-import { type Page, retryPauseMs } from './pages.ts'
+import { type Page, retryPauseMs } from './queries.ts'
 import { reservedFor } from './reserved-for.ts'
 import type { Session } from './session.ts'
 

@@ -3,21 +3,22 @@
  * that could expire, so a slow test or a breakpoint loses no lock.
  */
 
-import { createLockEngine, type EngineCall, type EngineInput } from '@holdfast/lock-engine'
+import { createLockEngine, type EngineInput } from '@holdfast/lock-engine'
+import type { EngineCall } from '@holdfast/lock-engine/internal'
 import { earliestOf, type Instant } from '@holdfast/primitives'
-import type {
-  LockReport,
-  NodeStatus,
-  Program,
-  SessionCall,
-  SessionEvent,
-  SessionPort,
-  SessionPortEvents,
-  SessionReport,
-} from '@holdfast/session'
-import { REVOKED_MAX, refusalOf } from '@holdfast/session/internal'
+import type { SessionCall, SessionEvent } from '@holdfast/session'
+import {
+  type LockReport,
+  type NodeStatus,
+  type Program,
+  REVOKED_MAX,
+  refusalOf,
+  type SessionPort,
+  type SessionPortEvents,
+  type SessionReport,
+} from '@holdfast/session/internal'
 import { performance, queueMicrotask, setImmediate } from '@holdfast/transport/timers'
-import { createAlarm } from '../base/alarm.ts'
+import { createAlarm } from '../base/waiting.ts'
 import { RisingTokens } from './rising-tokens.ts'
 import { TestReservations } from './test-reservations.ts'
 import { CallTimeouts } from './timeouts.ts'

@@ -2,7 +2,8 @@
  * Times out waiting calls with the program's timers, which a test may fake. The engine would use real time.
  */
 import type { Millis } from '@holdfast/primitives'
-import type { LockCall, SessionCall, SessionEvent } from '@holdfast/session'
+import type { SessionCall, SessionEvent } from '@holdfast/session'
+import type { LockCall } from '@holdfast/session/internal'
 
 /** The longest time of a timer in Node.js. */
 const TIMER_MS_MAX = 2 ** 31 - 1

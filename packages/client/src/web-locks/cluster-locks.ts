@@ -1,5 +1,5 @@
 import type { Name } from '../base/name.ts'
-import { offAbort, onAbort } from '../base/on-abort.ts'
+import { offAbort, onAbort } from '../base/waiting.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import type { Lock } from '../lock/lock.ts'
 import { runThrottled } from '../lockspace/throttled-call.ts'

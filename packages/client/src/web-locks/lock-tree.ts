@@ -13,7 +13,7 @@
  */
 
 import { recipeLabels } from '@holdfast/lock-engine/internal'
-import type { LockReport } from '@holdfast/session'
+import type { LockReport } from '@holdfast/session/internal'
 import { clearInterval, delay, setInterval } from '@holdfast/transport/timers'
 import {
   CallRefusedError,
@@ -28,7 +28,7 @@ import { isNoNodeUp, SEARCH_PAUSE_MS } from '../base/retry.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import type { Lock } from '../lock/lock.ts'
 import type { AcquireOptions } from '../lock/request-options.ts'
-import { IN_FIRST_SESSION } from '../lockspace/acquisition.ts'
+import { IN_FIRST_SESSION } from '../lockspace/acquire.ts'
 import type { Lockspace } from '../lockspace/lockspace.ts'
 import { incompleteError } from '../session/lists.ts'
 import { WITHOUT_HOLDER } from '../session/who-has.ts'

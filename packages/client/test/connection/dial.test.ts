@@ -4,10 +4,14 @@ import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { createServer as createWebServer } from 'node:http'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
-import type { SessionPort } from '@holdfast/session'
+import type { SessionPort } from '@holdfast/session/internal'
 import type { Channel, PeerIdentity, Transport } from '@holdfast/transport'
-import { type AdmissionLimits, type TlsSettings, webSocketTransport } from '@holdfast/transport-ws'
-import { publishLoopbackToken } from '@holdfast/transport-ws/internal'
+import { webSocketTransport } from '@holdfast/transport-ws'
+import {
+  type AdmissionLimits,
+  publishLoopbackToken,
+  type TlsSettings,
+} from '@holdfast/transport-ws/internal'
 import { afterEach, expect, test, vi } from 'vitest'
 import { createPortOpener, type DialOptions } from '../../src/connection/dial.ts'
 

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { timeoutClock } from '../../src/base/timeout-clock.ts'
+import { timeoutClock } from '../../src/base/waiting.ts'
 import { setting } from '../support/setting.ts'
 
 test('a repeated request reports a deadlock that outlasts its lost session', async () => {

@@ -1,6 +1,6 @@
 import { delay } from '@holdfast/transport/timers'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { useTimeoutClock } from '../../src/base/timeout-clock.ts'
+import { useTimeoutClock } from '../../src/base/waiting.ts'
 import { setting } from '../support/setting.ts'
 
 vi.mock('@holdfast/transport/timers', { spy: true })

@@ -1,4 +1,4 @@
-import type { SpaceAttributes } from '@holdfast/session'
+import type { SpaceAttributes } from '@holdfast/session/internal'
 import { describe, expect, test } from 'vitest'
 import type { Lock } from '../../src/lock/lock.ts'
 import type { OpenLockspace, OpenLockspaceOptions } from '../../src/lockspace/open-lockspace.ts'

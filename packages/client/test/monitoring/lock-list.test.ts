@@ -1,4 +1,4 @@
-import type { LockReport } from '@holdfast/session'
+import type { LockReport } from '@holdfast/session/internal'
 import { describe, expect, test } from 'vitest'
 import { type Setting, setting } from '../support/setting.ts'
 

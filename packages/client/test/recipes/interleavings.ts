@@ -3,7 +3,8 @@
  * a rule for who may be inside together.
  */
 import { setTimeout as delay } from 'node:timers/promises'
-import { createRandom, type Random } from '@holdfast/primitives'
+import { createRandom } from '@holdfast/primitives'
+import type { Random } from '@holdfast/primitives/internal'
 import type { Cluster } from '../../src/cluster/cluster.ts'
 import { createEngineNode } from '../support/engine-node.ts'
 import { turn } from '../support/setting.ts'

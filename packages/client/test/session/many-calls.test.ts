@@ -1,6 +1,6 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { expect, onTestFinished, test } from 'vitest'
-import { useTimeoutClock } from '../../src/base/timeout-clock.ts'
+import { useTimeoutClock } from '../../src/base/waiting.ts'
 import { createCluster } from '../../src/cluster/cluster.ts'
 import { requestAll } from '../../src/recipes/index.ts'
 import { testCluster } from '../../src/testing/index.ts'

@@ -3,9 +3,11 @@
  * each other stays in order and is under way for a random time, so each seed is another interleaving.
  */
 import { once } from 'node:events'
-import { createLockEngine, type EngineCall, type EngineOutput } from '@holdfast/lock-engine'
+import { createLockEngine, type EngineOutput } from '@holdfast/lock-engine'
+import type { EngineCall } from '@holdfast/lock-engine/internal'
 import { createRandom } from '@holdfast/primitives'
-import type { SessionCall, SessionEvent, SessionPort, SessionPortEvents } from '@holdfast/session'
+import type { SessionCall, SessionEvent } from '@holdfast/session'
+import type { SessionPort, SessionPortEvents } from '@holdfast/session/internal'
 import { ConnectError } from '../../src/base/errors.ts'
 import { type Cluster, createCluster } from '../../src/cluster/cluster.ts'
 

@@ -1,4 +1,5 @@
-import type { SessionCall, SessionEvent, SessionPort, SessionPortEvents } from '@holdfast/session'
+import type { SessionCall, SessionEvent } from '@holdfast/session'
+import type { SessionPort, SessionPortEvents } from '@holdfast/session/internal'
 
 /** One end of a session, played by a test. Answers opening, pings and nothing else by itself. */
 export interface FakeNode {

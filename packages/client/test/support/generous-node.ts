@@ -1,11 +1,10 @@
+import type { SessionCall, SessionEvent } from '@holdfast/session'
 import type {
   LockCall,
-  SessionCall,
-  SessionEvent,
   SessionPort,
   SessionPortEvents,
   ValueBlock,
-} from '@holdfast/session'
+} from '@holdfast/session/internal'
 
 /** A node that grants all it is asked for, so that an example runs; it keeps values, but no order. */
 export interface GenerousNode {

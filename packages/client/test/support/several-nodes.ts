@@ -2,9 +2,10 @@
  * Several nodes with one lock engine, which reclaims the locks of a session that moves. A test decides which node the next
  * connection is to, and what each node does. The rounds between nodes take no time here.
  */
-import { createLockEngine, type EngineCall, type EngineOutput } from '@holdfast/lock-engine'
-import type { SessionCall, SessionEvent, SessionPort, SessionPortEvents } from '@holdfast/session'
-import { offerIn } from '@holdfast/session/internal'
+import { createLockEngine, type EngineOutput } from '@holdfast/lock-engine'
+import type { EngineCall } from '@holdfast/lock-engine/internal'
+import type { SessionCall, SessionEvent } from '@holdfast/session'
+import { offerIn, type SessionPort, type SessionPortEvents } from '@holdfast/session/internal'
 import { type Cluster, createCluster } from '../../src/cluster/cluster.ts'
 import type { ClusterOptions } from '../../src/session/cluster-options.ts'
 

@@ -5,7 +5,7 @@ import { EventEmitter, once } from 'node:events'
 import { connect, createServer } from 'node:net'
 import { setTimeout as delay } from 'node:timers/promises'
 import { afterEach, expect, test, vi } from 'vitest'
-import { timeoutClock } from '../../src/base/timeout-clock.ts'
+import { timeoutClock } from '../../src/base/waiting.ts'
 import { fileLocks } from '../../src/files/index.ts'
 import type { Cluster } from '../../src/index.ts'
 import {

@@ -3,7 +3,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { setTimeout as delay } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
-import { timeoutClock } from '../../src/base/timeout-clock.ts'
+import { timeoutClock } from '../../src/base/waiting.ts'
 import { type Cluster, LockDeadlockError } from '../../src/index.ts'
 import { leaderElection, readWriteLock, requestAll, semaphore } from '../../src/recipes/index.ts'
 import { testCluster } from '../../src/testing/index.ts'

@@ -1,7 +1,8 @@
 /** The thread of the connections, with a fake clock and a node that only listens. */
 import { EventEmitter } from 'node:events'
 import { workerData } from 'node:worker_threads'
-import { CLIENT_LIMITS, type SessionCall, type SessionPortEvents } from '@holdfast/session'
+import { CLIENT_LIMITS, type SessionCall } from '@holdfast/session'
+import type { SessionPortEvents } from '@holdfast/session/internal'
 import { afterEach, expect, test, vi } from 'vitest'
 import '../../src/connection/thread/connection-thread.ts'
 

@@ -1,7 +1,7 @@
 /**
  * An orphan with an id and a TTL: only an adoption with that id can take it, and its holder node frees it on
- * expiry. A ticket is normally a reservation (`reservation.ts`). This form serves clients and clusters that
- * lack reservations, and programs that ask for such an orphan themselves.
+ * expiry. A ticket is normally a reservation (`reservation.ts`). This form serves the tickets in saved locks,
+ * and programs that ask for such an orphan themselves.
  */
 import type { Instant, Millis } from '@holdfast/primitives'
 import { type Check, hasShape, isText, isUint } from '@holdfast/primitives/internal'

@@ -1,5 +1,5 @@
-import type { Random } from '@holdfast/primitives'
 import { createRandom } from '@holdfast/primitives'
+import type { Random } from '@holdfast/primitives/internal'
 import { describe, expect, test } from 'vitest'
 import type { DeadlockMessage } from '../../src/protocol/deadlock-messages.ts'
 import {

@@ -4,8 +4,9 @@
  * begin a search. Here random calls run on real tables, until nothing more happens. Then the test
  * looks at every lock of all nodes, and must find no cycle.
  */
-import type { Random } from '@holdfast/primitives'
+
 import { createRandom } from '@holdfast/primitives'
+import type { Random } from '@holdfast/primitives/internal'
 import { expect, test } from 'vitest'
 import type { EngineLockReport } from '../../src/index.ts'
 import type { EngineCall, LockMode } from '../../src/model/messages.ts'

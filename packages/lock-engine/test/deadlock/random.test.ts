@@ -1,6 +1,7 @@
 // @module-tag slow
 /** Random waits that change while searches run, against an observer who sees all tables at once. */
-import { createRandom, type Random } from '@holdfast/primitives'
+import { createRandom } from '@holdfast/primitives'
+import type { Random } from '@holdfast/primitives/internal'
 import { afterEach, describe, expect, test, vi } from 'vitest'
 import { QueueOrder } from '../../src/deadlock/queue-order.ts'
 import { TablesGraph } from '../../src/deadlock/tables-graph.ts'

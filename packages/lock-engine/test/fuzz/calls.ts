@@ -1,5 +1,5 @@
 /** Random calls that are right: what must be refused is for other tests. */
-import type { Random } from '@holdfast/primitives'
+import type { Random } from '@holdfast/primitives/internal'
 import type { LockCall } from '../../src/index.ts'
 import type { GrantTerms, LockMode, LockRange } from '../../src/model/messages.ts'
 import { classOf, modes, valueCell } from '../harness/specification.ts'

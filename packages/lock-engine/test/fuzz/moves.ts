@@ -1,4 +1,5 @@
-import { createRandom, type Random } from '@holdfast/primitives'
+import { createRandom } from '@holdfast/primitives'
+import type { Random } from '@holdfast/primitives/internal'
 import { keyOf } from '../../src/model/resource-key.ts'
 import { noteOf } from '../../src/remastering/move.ts'
 import type { Process } from '../harness/cluster.ts'

@@ -1,4 +1,4 @@
-import type { Random } from '@holdfast/primitives'
+import type { Random } from '@holdfast/primitives/internal'
 import type { Process } from '../harness/cluster.ts'
 
 /** Links that deliver nothing for a long time, while views come and go and all other links work. */

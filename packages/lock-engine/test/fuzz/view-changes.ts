@@ -1,5 +1,5 @@
 /** A random life in which sessions make calls of all kinds. At the end everything heals, and nothing may be left over. */
-import type { Random } from '@holdfast/primitives'
+import type { Random } from '@holdfast/primitives/internal'
 import type { LockCall } from '../../src/index.ts'
 import type { HeldReport } from '../../src/inspect/reports.ts'
 import type { Process } from '../harness/cluster.ts'

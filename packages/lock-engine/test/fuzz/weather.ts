@@ -2,7 +2,8 @@
  * What happens to the cluster in a random life. Messages arrive in any order. Nodes die, are cut off, come back and leave.
  * Views are installed late, never become active, or are skipped by some nodes.
  */
-import { createRandom, type NodeId, type Random } from '@holdfast/primitives'
+import { createRandom, type NodeId } from '@holdfast/primitives'
+import type { Random } from '@holdfast/primitives/internal'
 import type { ClusterOptions, Process } from '../harness/cluster.ts'
 import type { View } from '../harness/view-chain.ts'
 import { World } from '../harness/world.ts'

@@ -7,8 +7,8 @@
  * between processes that are not in each other's view are dropped. A process that was cut off goes
  * on alone until somebody halts it, which happens before a view without it becomes active.
  */
-import type { Instant, NodeId, Random } from '@holdfast/primitives'
-import { createRandom } from '@holdfast/primitives'
+import { createRandom, type Instant, type NodeId } from '@holdfast/primitives'
+import type { Random } from '@holdfast/primitives/internal'
 import { createRecovery, type Recovery, type RecoveryOutput } from '@holdfast/recovery'
 import {
   createLockEngine,

@@ -1,5 +1,5 @@
 /** Draws well-formed messages from a table of their fields. */
-import type { Random } from '@holdfast/primitives'
+import type { Random } from '@holdfast/primitives/internal'
 
 export type Draw = (random: Random) => unknown
 export type Fields = Readonly<Record<string, Draw>>

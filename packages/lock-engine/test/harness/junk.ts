@@ -1,5 +1,5 @@
 /** Random values: quite good messages, messages with something wrong, and anything at all. */
-import type { Random } from '@holdfast/primitives'
+import type { Random } from '@holdfast/primitives/internal'
 import type { Draw, Fields } from './draws.ts'
 import { modes } from './specification.ts'
 

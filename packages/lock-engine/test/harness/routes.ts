@@ -1,5 +1,5 @@
 /** Does by hand what nodes and clients do when a session moves. */
-import type { LedgerEntry, LedgerPlace } from '@holdfast/lock-engine/messages'
+import type { LedgerEntry, LedgerPlace } from '@holdfast/lock-engine/internal'
 import type { NodeId } from '@holdfast/primitives'
 import type { Held, Session, World } from './world.ts'
 

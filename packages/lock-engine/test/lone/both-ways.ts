@@ -2,7 +2,8 @@
  * Two clusters that get the same steps. In one of them locks may be lone, in the other one they never are. The
  * events, the locks and the answers of queries must be the same. Only the numbers in tokens may differ.
  */
-import { createRandom, type Random } from '@holdfast/primitives'
+import { createRandom } from '@holdfast/primitives'
+import type { Random } from '@holdfast/primitives/internal'
 import type { LockMode, LockReport } from '../../src/model/messages.ts'
 import { type Held, type Session, World } from '../harness/world.ts'
 import { shorten } from '../model/shorten.ts'

@@ -2,7 +2,7 @@
  * Gives the same steps to the naive table and to engines. After each step, both must agree on every event and on
  * every lock at its master.
  */
-import type { Random } from '@holdfast/primitives'
+import type { Random } from '@holdfast/primitives/internal'
 import type { LockCall } from '../../src/index.ts'
 import { Cluster, type Process } from '../harness/cluster.ts'
 import { ViewChain } from '../harness/view-chain.ts'

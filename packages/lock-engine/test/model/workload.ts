@@ -1,5 +1,5 @@
 /** Random calls, recorded as plain steps so that a failing run can be cut down and played again. */
-import type { Random } from '@holdfast/primitives'
+import type { Random } from '@holdfast/primitives/internal'
 import type { EngineCall, LockCall } from '../../src/index.ts'
 import type { GrantTerms, LockMode, LockRange } from '../../src/model/messages.ts'
 import { classOf, modes, valueCell } from '../harness/specification.ts'

@@ -1,5 +1,6 @@
 // @module-tag slow
-import { createRandom, type Random } from '@holdfast/primitives'
+import { createRandom } from '@holdfast/primitives'
+import type { Random } from '@holdfast/primitives/internal'
 import { describe, expect, test } from 'vitest'
 import { IntervalTree } from '../../src/master/interval-tree.ts'
 import type { LockRange } from '../../src/model/messages.ts'

@@ -1,4 +1,5 @@
-import { createRandom, type NodeId, type Random } from '@holdfast/primitives'
+import { createRandom, type NodeId } from '@holdfast/primitives'
+import type { Random } from '@holdfast/primitives/internal'
 import { describe, expect, test } from 'vitest'
 import type { EngineView } from '../../src/model/view.ts'
 import { Activity, type Interest, type MasteryTuning } from '../../src/remastering/activity.ts'

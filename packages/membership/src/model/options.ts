@@ -1,5 +1,6 @@
 /** The startup configuration of the membership state machine. */
-import type { Incarnation, Millis, NodeName, Random } from '@holdfast/primitives'
+import type { Incarnation, Millis, NodeName } from '@holdfast/primitives'
+import type { Random } from '@holdfast/primitives/internal'
 import type { StoreTiming } from './store-timing.ts'
 import type { MembershipTiming } from './timing.ts'
 

@@ -2,7 +2,7 @@
 
 import { memberOf, processKey, type View } from '../model/view.ts'
 import { noteActive, reportActivated } from './active-epoch.ts'
-import { answerCommands } from './admin-commands/forward-commands.ts'
+import { answerCommands } from './admin-commands.ts'
 import { formerTimingOverAt } from './agreed-timing.ts'
 import { countEvictions } from './back-off.ts'
 import { reviewNotes } from './notes.ts'

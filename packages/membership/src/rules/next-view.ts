@@ -12,7 +12,7 @@ import {
   type View,
   type ViewMember,
 } from '../model/view.ts'
-import { applyCommands } from './admin-commands/apply-commands.ts'
+import { applyCommands } from './admin-commands.ts'
 import { isStillAsking } from './admission.ts'
 import { nextTiming } from './agreed-timing.ts'
 import { yieldsToRecovery } from './back-off.ts'

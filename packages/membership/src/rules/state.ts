@@ -2,7 +2,8 @@
  * The state shared by all handlers of one membership state machine, and helpers that read it or send
  * messages.
  */
-import type { Epoch, Instant, NodeName, Random, TimerTable } from '@holdfast/primitives'
+import type { Epoch, Instant, NodeName } from '@holdfast/primitives'
+import type { Random, TimerTable } from '@holdfast/primitives/internal'
 import type { Ballot } from '../model/ballot.ts'
 import { initialTiming } from '../model/given-timing.ts'
 import { ADDRESSES_MAX } from '../model/limits.ts'

@@ -1,4 +1,5 @@
-import { type DurableRecord, TIMING_DEFAULT } from '@holdfast/membership'
+import { TIMING_DEFAULT } from '@holdfast/membership'
+import type { DurableRecord } from '@holdfast/membership/internal'
 import { expect, it } from 'vitest'
 import { backoffMs, probationMs } from '../../src/rules/back-off.ts'
 import type { State } from '../../src/rules/state.ts'

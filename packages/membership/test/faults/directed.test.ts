@@ -1,10 +1,5 @@
-import {
-  createMembership,
-  type Membership,
-  type MembershipMessage,
-  TIMING_DEFAULT,
-  type View,
-} from '@holdfast/membership'
+import { createMembership, type Membership, TIMING_DEFAULT, type View } from '@holdfast/membership'
+import type { MembershipMessage } from '@holdfast/membership/internal'
 import { createRandom } from '@holdfast/primitives'
 import { describe, expect, it } from 'vitest'
 import type { Process } from '../world/host.ts'

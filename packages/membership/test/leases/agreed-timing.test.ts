@@ -6,7 +6,7 @@ import {
   TIMING_WAN,
 } from '@holdfast/membership'
 import { describe, expect, it } from 'vitest'
-import { changeTiming } from '../../src/rules/admin-commands/change-timing.ts'
+import { changeTiming } from '../../src/rules/admin-commands.ts'
 import { formerTimingOverAt, nextTiming } from '../../src/rules/agreed-timing.ts'
 import type { State } from '../../src/rules/state.ts'
 import { viewOf } from '../world/lone-voter.ts'

@@ -1,7 +1,7 @@
 import { checkTiming, leaseMs, TIMING_DEFAULT, waitMs } from '@holdfast/membership'
 import { driftUpgradeCommand, TIMINGS } from '@holdfast/membership/internal'
 import { describe, expect, it } from 'vitest'
-import { changeTiming } from '../../src/rules/admin-commands/change-timing.ts'
+import { changeTiming } from '../../src/rules/admin-commands.ts'
 import { viewOf } from '../world/lone-voter.ts'
 import { settled } from '../world/store-world.ts'
 import { started } from '../world/world.ts'

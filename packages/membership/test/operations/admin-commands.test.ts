@@ -1,8 +1,7 @@
 import type { View } from '@holdfast/membership'
 import { describe, expect, it } from 'vitest'
 import { ADMIN_COMMANDS_MAX } from '../../src/model/limits.ts'
-import { parseCommand } from '../../src/rules/admin-commands/parse-command.ts'
-import { removeNode } from '../../src/rules/admin-commands/remove-node.ts'
+import { parseCommand, removeNode } from '../../src/rules/admin-commands.ts'
 import {
   createLoneVoter,
   type LoneVoter,

@@ -1,9 +1,5 @@
-import {
-  createMembership,
-  type DurableRecord,
-  type MembershipMessage,
-  parseMessage,
-} from '@holdfast/membership'
+import { createMembership, parseMessage } from '@holdfast/membership'
+import type { DurableRecord, MembershipMessage } from '@holdfast/membership/internal'
 import { createRandom } from '@holdfast/primitives'
 import { describe, expect, it } from 'vitest'
 import { inSharedProtocol } from '../../src/rules/protocol.ts'

@@ -1,12 +1,6 @@
-import type {
-  DurableRecord,
-  Membership,
-  MembershipFact,
-  MembershipInput,
-  MembershipOutput,
-  View,
-} from '@holdfast/membership'
-import type { SimNode } from '@holdfast/simulator'
+import type { Membership, MembershipInput, MembershipOutput, View } from '@holdfast/membership'
+import type { DurableRecord, MembershipFact } from '@holdfast/membership/internal'
+import type { SimNode } from '@holdfast/simulator/internal'
 
 /** One start of a node, and all that it has said. */
 export interface Process {

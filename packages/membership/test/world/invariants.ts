@@ -1,11 +1,5 @@
-import {
-  type DurableRecord,
-  leaseMs,
-  type MembershipMessage,
-  type MembershipOutput,
-  type View,
-} from '@holdfast/membership'
-import { isQuorum } from '@holdfast/membership/internal'
+import { leaseMs, type MembershipOutput, type View } from '@holdfast/membership'
+import { type DurableRecord, isQuorum, type MembershipMessage } from '@holdfast/membership/internal'
 import type { Process } from './host.ts'
 
 /** What must hold after every event of every run, whatever is lost, late, stopped or restarted. */

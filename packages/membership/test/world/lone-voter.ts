@@ -1,15 +1,17 @@
 import {
   createMembership,
-  type DurableRecord,
   type Membership,
-  type MembershipFact,
-  type MembershipMessage,
   type MembershipOptions,
   type MembershipOutput,
   type MembershipStatus,
   TIMING_DEFAULT,
   type View,
 } from '@holdfast/membership'
+import type {
+  DurableRecord,
+  MembershipFact,
+  MembershipMessage,
+} from '@holdfast/membership/internal'
 import { createRandom } from '@holdfast/primitives'
 
 /**

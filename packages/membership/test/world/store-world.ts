@@ -3,9 +3,8 @@ import {
   type Membership,
   type MembershipOptions,
   type MembershipOutput,
-  type Nearby,
-  type SharedRecord,
 } from '@holdfast/membership'
+import type { Nearby, SharedRecord } from '@holdfast/membership/internal'
 import { createRandom } from '@holdfast/primitives'
 
 interface Process {

@@ -1,24 +1,17 @@
 import {
   createMembership,
-  type DurableRecord,
   type Membership,
   type MembershipInput,
-  type MembershipMessage,
   type MembershipOptions,
   type MembershipOutput,
   type MembershipTiming,
   TIMING_DEFAULT,
 } from '@holdfast/membership'
-import { createRandom, type Random } from '@holdfast/primitives'
-import {
-  createSimulation,
-  type DiskBehaviour,
-  type Effect,
-  type NodeStart,
-  type Program,
-  type Simulation,
-  type Verdict,
-} from '@holdfast/simulator'
+import type { DurableRecord, MembershipMessage } from '@holdfast/membership/internal'
+import { createRandom } from '@holdfast/primitives'
+import type { Random } from '@holdfast/primitives/internal'
+import { createSimulation, type Program, type Simulation } from '@holdfast/simulator'
+import type { DiskBehaviour, Effect, NodeStart, Verdict } from '@holdfast/simulator/internal'
 import type { Host, HostOptions, Process } from './host.ts'
 import { createInvariants, type Invariants } from './invariants.ts'
 

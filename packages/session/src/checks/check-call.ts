@@ -1,6 +1,11 @@
 /** Validates the shape of the calls that a client sends to its node. */
-import { isPlainCall, taskLimits } from '@holdfast/lock-engine/internal'
-import type { LedgerEntry, LedgerPlace, TaskWait } from '@holdfast/lock-engine/messages'
+import {
+  isPlainCall,
+  type LedgerEntry,
+  type LedgerPlace,
+  type TaskWait,
+  taskLimits,
+} from '@holdfast/lock-engine/internal'
 import {
   faultIn,
   isListOf,

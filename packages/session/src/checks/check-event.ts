@@ -1,5 +1,5 @@
 /** Validates the shape of the events that a node sends to a client. */
-import type { Noted } from '@holdfast/lock-engine/messages'
+import type { Noted } from '@holdfast/lock-engine/internal'
 import {
   type Check,
   isFlag,

@@ -1,7 +1,7 @@
 /** A lock in the ledger, from its request until its end. A program may have a million, so a plain one is one small object. */
 
-import { keyOfPath, valueMove } from '@holdfast/lock-engine/internal'
-import { type LedgerEntry, lockModes, type Noted } from '@holdfast/lock-engine/messages'
+import { keyOfPath, type LedgerEntry, type Noted, valueMove } from '@holdfast/lock-engine/internal'
+import { lockModes } from '@holdfast/lock-engine/messages'
 import type { Instant } from '@holdfast/primitives'
 import { type Draft, defined } from '@holdfast/primitives/internal'
 import type { CompletionEvent, LockListener } from '../contract/session-types.ts'

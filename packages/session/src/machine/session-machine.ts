@@ -18,8 +18,7 @@
  *    again.
  */
 
-import { taskLimits } from '@holdfast/lock-engine/internal'
-import type { TaskWait } from '@holdfast/lock-engine/messages'
+import { type TaskWait, taskLimits } from '@holdfast/lock-engine/internal'
 import { earliestOf, type Instant, type Millis } from '@holdfast/primitives'
 import type { SessionOutput } from '../contract/inputs-outputs.ts'
 import type { Asked, Event, LockListener, Opened } from '../contract/session-types.ts'

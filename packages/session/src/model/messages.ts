@@ -6,35 +6,32 @@
 
 import type {
   EngineCall,
-  EngineEvent,
   LockName as EngineLockName,
   LockCall,
   LockReport as MasterReport,
   TaskWait,
-} from '@holdfast/lock-engine/messages'
+} from '@holdfast/lock-engine/internal'
+import type { EngineEvent } from '@holdfast/lock-engine/messages'
 import type { Millis, NodeName } from '@holdfast/primitives'
 import type { NodeStatus } from './node-status.ts'
 import type { RouteCall, RouteEvent } from './route-messages.ts'
 import type { DirectoryShare, Program, SessionReport } from './session-report.ts'
 
+export type {
+  GrantTerms,
+  LockCall,
+  LockCounts,
+  LockFilter,
+  LockMode,
+  LockRange,
+  Outcome,
+  RefusalCode,
+  ResourceName,
+  SpaceAttributes,
+  ValueBlock,
+} from '@holdfast/lock-engine/internal'
 export { refusalOf } from '@holdfast/lock-engine/internal'
-export {
-  type GrantTerms,
-  type LockCall,
-  type LockCounts,
-  type LockFilter,
-  type LockMode,
-  type LockRange,
-  lockModes,
-  nameOfBytes,
-  nameOfText,
-  type Outcome,
-  type RefusalCode,
-  type ResourceName,
-  type SpaceAttributes,
-  textOfName,
-  type ValueBlock,
-} from '@holdfast/lock-engine/messages'
+export { lockModes, nameOfBytes, nameOfText, textOfName } from '@holdfast/lock-engine/messages'
 export type {
   AwaitedSession,
   AwaitedSessions,

@@ -6,7 +6,7 @@
  *     confirm      ──► replay           the node is ready for the ledger
  *     reclaim, the unanswered calls, reclaim, reclaims-end ──► resumed
  */
-import type { LedgerEntry, LedgerPlace } from '@holdfast/lock-engine/messages'
+import type { LedgerEntry, LedgerPlace } from '@holdfast/lock-engine/internal'
 import type { Millis, NodeName } from '@holdfast/primitives'
 
 /** The most entries, and the most queue positions, in one `reclaim`. */

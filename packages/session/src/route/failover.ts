@@ -16,7 +16,7 @@
  * - C4: Calls keep their order: those in the ledger first, then those made during the failover.
  */
 
-import type { TaskWait } from '@holdfast/lock-engine/messages'
+import type { TaskWait } from '@holdfast/lock-engine/internal'
 import { earliestOf, type Instant } from '@holdfast/primitives'
 import type { Asked, CompletionEvent, Event } from '../contract/session-types.ts'
 import { toEnd } from '../ledger/completions.ts'

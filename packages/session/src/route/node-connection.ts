@@ -5,7 +5,7 @@
  * may be sent but unread. The node answers pings in order, so each pong acknowledges the calls before its
  * ping. A call that is waiting for its lock has been read, and delays no other.
  */
-import type { TaskWait } from '@holdfast/lock-engine/messages'
+import type { TaskWait } from '@holdfast/lock-engine/internal'
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { Event, Opened } from '../contract/session-types.ts'
 import type { SessionCall } from '../model/messages.ts'

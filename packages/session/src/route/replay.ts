@@ -6,7 +6,7 @@
  * answering, and a second `purge`, for example, could free orphans created since. `settle` completes such
  * calls locally.
  */
-import type { LedgerEntry, LedgerPlace } from '@holdfast/lock-engine/messages'
+import type { LedgerEntry, LedgerPlace } from '@holdfast/lock-engine/internal'
 import type { Instant } from '@holdfast/primitives'
 import type { CompletionEvent } from '../contract/session-types.ts'
 import type { Ledger } from '../ledger/ledger.ts'

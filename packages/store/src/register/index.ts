@@ -1,4 +1,6 @@
 /** Connects a membership state machine to a store. `createNode` and `joinCluster` use it. */
 
-export { type ProofOfDeath, publishDeaths } from './publish-deaths.ts'
-export { type HostRegister, openRegister, type Register, type RegisterOptions } from './register.ts'
+export type { ProofOfDeath } from './publish-deaths.ts'
+export { publishDeaths } from './publish-deaths.ts'
+export type { HostRegister, Register, RegisterOptions } from './register.ts'
+export { openRegister } from './register.ts'

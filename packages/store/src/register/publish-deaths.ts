@@ -1,5 +1,4 @@
-import type { ProcessId } from '@holdfast/membership'
-import { deathOf, StoredJournal } from '@holdfast/membership/internal'
+import { deathOf, type ProcessId, StoredJournal } from '@holdfast/membership/internal'
 import type { Store } from '../store.ts'
 import { runSteps } from './run-steps.ts'
 import { newStamp } from './system-host.ts'

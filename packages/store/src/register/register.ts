@@ -1,6 +1,12 @@
 /** Runs the register of `@holdfast/membership`, which makes all decisions, on a real store and host. */
-import type { ProcessId, RegisterAnswer, RegisterRequest } from '@holdfast/membership'
-import { RegisterCore, type Steps, sharedRecordRefusal } from '@holdfast/membership/internal'
+import {
+  type ProcessId,
+  type RegisterAnswer,
+  RegisterCore,
+  type RegisterRequest,
+  type Steps,
+  sharedRecordRefusal,
+} from '@holdfast/membership/internal'
 import { type Store, StoreSetupError } from '../store.ts'
 import type { ProofOfDeath } from './publish-deaths.ts'
 import { runSteps } from './run-steps.ts'

@@ -3,8 +3,8 @@
  * the same values as MessagePack.
  */
 import { inspect } from 'node:util'
-import { createRandom, type Random } from '@holdfast/primitives'
-import type { Check } from '@holdfast/primitives/internal'
+import { createRandom } from '@holdfast/primitives'
+import type { Check, Random } from '@holdfast/primitives/internal'
 import { expect, it } from 'vitest'
 import { ByteReader } from '../codec/byte-reader.ts'
 import { ByteWriter } from '../codec/byte-writer.ts'

@@ -20,7 +20,7 @@ import { describePausing } from './pausing.ts'
 import { describeRefusals } from './refusals.ts'
 import { createWorld, type World } from './world.ts'
 
-export type { TransportCapabilities, TransportFixture } from './fixture.ts'
+export type { TransportFixture } from './fixture.ts'
 
 /** Declares the tests of an adapter. Call it at the top of a test file. */
 export function describeTransport(name: string, fixture: TransportFixture): void {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { createPacketCodec } from '../codec/packet.ts'
-import { createLink, type Link } from '../link/index.ts'
+import { createLink, type Link } from '../link/link.ts'
 import { clearTimeout, performance, setTimeout } from '../timers.ts'
 import type { Channel } from '../transport.ts'
 import { bounded } from './probe.ts'

@@ -1,4 +1,4 @@
-import type { Random } from '@holdfast/primitives'
+import type { Random } from '@holdfast/primitives/internal'
 import type { Wait } from '../adapter/wait.ts'
 import type { PeerIdentity } from '../transport.ts'
 

@@ -5,7 +5,6 @@
 
 export type { Admitted, Door, Verdict } from './acceptor.ts'
 export { type AdmissionLimits, admissionLimits } from './admission.ts'
-export { bearer } from './bearer.ts'
 export { CLOSE_MS, createReading, placeOf, readAhead } from './channel-parts.ts'
 export { endsAtListener, isDirect } from './direct.ts'
 export { failureOfConnection, failureOfStatus, SHOWN_MAX } from './failure.ts'
@@ -18,7 +17,7 @@ export type {
   Tokens,
 } from './options.ts'
 export { roleOf, SUBPROTOCOLS } from './options.ts'
-export { type Answer, answerChallenge, SCHEME } from './proof.ts'
+export { type Answer, answerChallenge, bearer, SCHEME } from './proof.ts'
 export type { Dial, Side, SocketProtocol } from './protocol.ts'
 export { lookupInTurn } from './round-robin-lookup.ts'
 export { socketPathOf } from './socket-path.ts'

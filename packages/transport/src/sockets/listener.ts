@@ -5,10 +5,9 @@ import { Door } from './acceptor.ts'
 import { admissionLimits } from './admission.ts'
 import { failureOfListening } from './failure.ts'
 import type { SocketTransportOptions, TlsSettings } from './options.ts'
-import { pemOf } from './pem.ts'
 import type { Side, SocketProtocol } from './protocol.ts'
 import { freeSocketPath } from './socket-path.ts'
-import { listenerTls } from './tls.ts'
+import { listenerTls, pemOf } from './tls.ts'
 
 /** A refusal must still reach a dialer that has ended its half of the connection. */
 const SERVER_SETTINGS = { allowHalfOpen: true, noDelay: true }

@@ -1,3 +1,7 @@
+import { createHash, createHmac, randomBytes, timingSafeEqual } from 'node:crypto'
+import type { Instant, Millis } from '@holdfast/primitives'
+import { performance } from '../timers.ts'
+
 /**
  * Mutual challenge-response authentication: two processes prove that they know the token without revealing
  * it. That is needed on plaintext connections, because any program may listen on a local port while the node
@@ -11,9 +15,6 @@
  * challenge admits one dialer, for a short time. The answer may come on another connection, as it does
  * through a proxy.
  */
-import { createHash, createHmac, randomBytes, timingSafeEqual } from 'node:crypto'
-import type { Instant, Millis } from '@holdfast/primitives'
-import { performance } from '../timers.ts'
 
 /** The first word of a challenge and of its answer. */
 export const SCHEME = 'Holdfast'
@@ -109,4 +110,19 @@ function proofOf(token: string, said: readonly string[]): string {
 export function isSame(one: string, other: string): boolean {
   const digest = (text: string): Buffer => createHash('sha256').update(text).digest()
   return timingSafeEqual(digest(one), digest(other))
+}
+
+const BEARER = 'Bearer '
+
+/**
+ * The header with the token itself. Only for an encrypted connection to a listener that has shown its
+ * certificate.
+ */
+export function bearer(token: string): string {
+  return BEARER + token
+}
+
+/** True when the header carries the token. */
+export function isBearerOf(header: string, token: string): boolean {
+  return header.startsWith(BEARER) && isSame(header.slice(BEARER.length), token)
 }

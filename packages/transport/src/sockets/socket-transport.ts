@@ -7,10 +7,14 @@ import { transportLimits } from '../limits.ts'
 import type { Channel, DialTarget, PeerIdentity, TransportLimits } from '../transport.ts'
 import { Listener } from './listener.ts'
 import { isLoopback } from './loopback.ts'
-import type { RenewableTransport } from './options.ts'
-import { checkTokens, type SocketTransportOptions, type TlsSettings } from './options.ts'
-import { pemOf } from './pem.ts'
+import {
+  checkTokens,
+  type RenewableTransport,
+  type SocketTransportOptions,
+  type TlsSettings,
+} from './options.ts'
 import type { Side, SocketProtocol } from './protocol.ts'
+import { pemOf } from './tls.ts'
 
 type Protocols = readonly [SocketProtocol, ...SocketProtocol[]]
 

@@ -1,8 +1,28 @@
-/** TLS settings for both sides of a connection. Certificates take precedence over a pre-shared key. */
+/** The TLS settings of a dialer and a listener. */
+
 import type { ConnectionOptions, TlsOptions } from 'node:tls'
-import type { SocketTransportOptions } from './options.ts'
-import { pemOf } from './pem.ts'
+import type { SocketTransportOptions, TlsSettings } from './options.ts'
 import { dialerKey, listenerKey } from './shared-key.ts'
+
+type Pem = { readonly [Key in keyof TlsSettings]: Buffer }
+
+/** The certificates and the key, in the form that the TLS of Node.js takes. */
+export function pemOf({ cert, key, ca }: TlsSettings): Pem {
+  return {
+    ...(cert === undefined ? {} : { cert: inUtf8('cert', cert) }),
+    ...(key === undefined ? {} : { key: inUtf8('key', key) }),
+    ...(ca === undefined ? {} : { ca: inUtf8('ca', ca) }),
+  }
+}
+
+/** Node.js would silently ignore a CA in UTF-16. */
+function inUtf8(name: string, pem: string | Uint8Array): Buffer {
+  const text = new TextDecoder().decode(Buffer.from(pem))
+  if (text.includes('\0')) throw new TypeError(`tls.${name} is no text in UTF-8: save it as UTF-8`)
+  return Buffer.from(text)
+}
+
+/** TLS settings for both sides of a connection. Certificates take precedence over a pre-shared key. */
 
 /** `undefined` for a listener without TLS. */
 export function listenerTls({ tls, sharedKey }: SocketTransportOptions): TlsOptions | undefined {

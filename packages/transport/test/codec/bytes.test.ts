@@ -1,4 +1,5 @@
-import { createRandom, type Random } from '@holdfast/primitives'
+import { createRandom } from '@holdfast/primitives'
+import type { Random } from '@holdfast/primitives/internal'
 import { ByteReader, ByteWriter } from '@holdfast/transport/internal'
 import { expect, test } from 'vitest'
 

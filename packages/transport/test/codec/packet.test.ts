@@ -1,7 +1,8 @@
 import { createRandom } from '@holdfast/primitives'
 import { isText } from '@holdfast/primitives/internal'
-import { createPacketCodec, type Packet } from '@holdfast/transport'
-import { createLink, type Link, type LinkSegment } from '@holdfast/transport/link'
+import { createPacketCodec } from '@holdfast/transport'
+import type { Link, LinkSegment, Packet } from '@holdfast/transport/internal'
+import { createLink } from '@holdfast/transport/link'
 import { describe, expect, it } from 'vitest'
 
 const segment = (first: number, messages: readonly unknown[]): LinkSegment => ({

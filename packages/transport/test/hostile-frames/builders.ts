@@ -1,5 +1,5 @@
-import { CODEC_LIMITS, type RefusedReason } from '@holdfast/transport'
-import { SHARED_FRAME_BYTES } from '@holdfast/transport/internal'
+import { CODEC_LIMITS } from '@holdfast/transport'
+import { type RefusedReason, SHARED_FRAME_BYTES } from '@holdfast/transport/internal'
 
 export interface HostileFrame {
   readonly name: string

@@ -9,8 +9,7 @@ import {
   isToken,
   isUint,
 } from '@holdfast/primitives/internal'
-import type { RefusedReason } from '@holdfast/transport'
-import type { FixedForms } from '@holdfast/transport/internal'
+import type { FixedForms, RefusedReason } from '@holdfast/transport/internal'
 import { bytes, type HostileFrame, type Part, repeat } from './builders.ts'
 
 /** A message with one field of each sort. */

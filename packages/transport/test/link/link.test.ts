@@ -1,5 +1,6 @@
 import { createRandom } from '@holdfast/primitives'
-import { createLink, type LinkSegment } from '@holdfast/transport/link'
+import type { LinkSegment } from '@holdfast/transport/internal'
+import { createLink } from '@holdfast/transport/link'
 import { describe, expect, it } from 'vitest'
 import { consumeSome, createPair, type Faults } from './lossy-path.ts'
 

@@ -1,5 +1,7 @@
-import type { Instant, Random } from '@holdfast/primitives'
-import { createLink, type Link, type LinkLimits, type LinkSegment } from '@holdfast/transport/link'
+import type { Instant } from '@holdfast/primitives'
+import type { Random } from '@holdfast/primitives/internal'
+import type { Link, LinkLimits, LinkSegment } from '@holdfast/transport/internal'
+import { createLink } from '@holdfast/transport/link'
 
 /** How bad a path is: each a chance in a hundred. */
 export interface Faults {

@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Cluster, Lock } from '@holdfast/client'
-import type { Random } from '@holdfast/primitives'
+import type { Random } from '@holdfast/primitives/internal'
 import { now } from '../history/event.ts'
 import type { HistoryWriter } from '../history/history-writer.ts'
 import { LOCKSPACE } from '../processes/access-file.ts'

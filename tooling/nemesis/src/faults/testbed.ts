@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises'
-import type { Random } from '@holdfast/primitives'
+import type { Random } from '@holdfast/primitives/internal'
 import type { Clients } from '../client/clients.ts'
 import { now } from '../history/event.ts'
 import type { ActiveImpairment, Impairment, Switch } from '../network/switch.ts'

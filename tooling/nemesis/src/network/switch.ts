@@ -1,5 +1,5 @@
 import { createSocket, type Socket } from 'node:dgram'
-import type { Random } from '@holdfast/primitives'
+import type { Random } from '@holdfast/primitives/internal'
 
 /** The port of a host at the switch, 1 to 254. The address of the host ends with the same number. */
 export type Port = number

@@ -1,6 +1,7 @@
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import { createRandom, type Random } from '@holdfast/primitives'
+import { createRandom } from '@holdfast/primitives'
+import type { Random } from '@holdfast/primitives/internal'
 import { Clients } from '../client/clients.ts'
 import { allFaults } from '../faults/all-faults.ts'
 import type { Fault } from '../faults/fault.ts'

@@ -1,4 +1,4 @@
-import type { Random } from '@holdfast/primitives'
+import type { Random } from '@holdfast/primitives/internal'
 import { addressOf, cabling, createUnderlay, joinNetwork, LOOPBACK } from '../network/hosts.ts'
 import { openSwitch, type Switch } from '../network/switch.ts'
 import { makeCertificate } from '../processes/certificate.ts'

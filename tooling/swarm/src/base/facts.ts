@@ -4,7 +4,8 @@
  */
 
 import type { Epoch, Incarnation, Instant, NodeId, NodeName } from '@holdfast/primitives'
-import type { LockMode, LockRange, SessionCall, SessionEvent, ValueBlock } from '@holdfast/session'
+import type { SessionCall, SessionEvent } from '@holdfast/session'
+import type { LockMode, LockRange, ValueBlock } from '@holdfast/session/internal'
 
 /** One incarnation of a node. */
 export interface Process {

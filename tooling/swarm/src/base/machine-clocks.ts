@@ -1,5 +1,6 @@
-import type { ClockReadings } from '@holdfast/driver'
-import type { Instant, Millis, Random } from '@holdfast/primitives'
+import type { ClockReadings } from '@holdfast/driver/internal'
+import type { Instant, Millis } from '@holdfast/primitives'
+import type { Random } from '@holdfast/primitives/internal'
 
 /** The three clocks of a simulated machine, for the shipped clock guard to read. */
 export class MachineClocks {

@@ -1,4 +1,4 @@
-import type { ResourceName } from '@holdfast/session'
+import type { ResourceName } from '@holdfast/session/internal'
 
 /** Returns the whole path of a resource, as checkers and reports write it. */
 export function pathKey({ space, path, name }: ResourceName): string {

@@ -1,5 +1,5 @@
 /** The swarm's own arithmetic for ranges. It shares no code with the engine. */
-import type { LockRange } from '@holdfast/session'
+import type { LockRange } from '@holdfast/session/internal'
 
 type OptionalRange = LockRange | undefined
 

@@ -1,6 +1,6 @@
-import type { LedgerEntry } from '@holdfast/lock-engine/messages'
+import type { LedgerEntry } from '@holdfast/lock-engine/internal'
 import type { Incarnation } from '@holdfast/primitives'
-import type { LockMode } from '@holdfast/session'
+import type { LockMode } from '@holdfast/session/internal'
 import { DefaultMap } from '../base/default-map.ts'
 import { type Checker, Violation } from './checker.ts'
 import { areCompatible } from './lock-modes.ts'

@@ -1,4 +1,4 @@
-import type { LockMode, LockRange } from '@holdfast/session'
+import type { LockMode, LockRange } from '@holdfast/session/internal'
 import { overlap } from '../base/ranges.ts'
 import { areCompatible } from './lock-modes.ts'
 

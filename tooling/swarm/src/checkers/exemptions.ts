@@ -2,7 +2,8 @@
  * All cases in which the swarm accepts what it otherwise reports as a violation. Each quotes the documented
  * limitation that allows it, and a test verifies the quote. The summary of a run counts the uses.
  */
-import type { Millis, Random } from '@holdfast/primitives'
+import type { Millis } from '@holdfast/primitives'
+import type { Random } from '@holdfast/primitives/internal'
 import { DefaultMap } from '../base/default-map.ts'
 import type { CallFact, EventFact } from '../base/facts.ts'
 import type { Checker } from './checker.ts'

@@ -1,4 +1,4 @@
-import type { LedgerPlace } from '@holdfast/lock-engine/messages'
+import type { LedgerPlace } from '@holdfast/lock-engine/internal'
 import type { SessionCall } from '@holdfast/session'
 import { DefaultMap } from '../base/default-map.ts'
 import { type Checker, Violation } from './checker.ts'

@@ -1,8 +1,9 @@
 /** Collects what an external observer knows of each lock: its session's calls, and the events for them. */
 
-import type { LedgerEntry } from '@holdfast/lock-engine/messages'
+import type { LedgerEntry } from '@holdfast/lock-engine/internal'
 import type { Incarnation } from '@holdfast/primitives'
-import type { LockMode, LockRange, SessionCall } from '@holdfast/session'
+import type { SessionCall } from '@holdfast/session'
+import type { LockMode, LockRange } from '@holdfast/session/internal'
 import { DefaultMap } from '../base/default-map.ts'
 import type { CallFact, EventFact } from '../base/facts.ts'
 

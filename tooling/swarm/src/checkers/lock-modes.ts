@@ -1,4 +1,4 @@
-import type { LockMode } from '@holdfast/session'
+import type { LockMode } from '@holdfast/session/internal'
 
 // Which modes are compatible, written from the literature on the VMS lock manager and not from the engine. So a
 // wrong cell in the engine's table cannot be wrong here, too.

@@ -1,5 +1,6 @@
 import type { Epoch, Incarnation, Instant } from '@holdfast/primitives'
-import type { SessionCall, SessionEvent, SpaceAttributes } from '@holdfast/session'
+import type { SessionCall, SessionEvent } from '@holdfast/session'
+import type { SpaceAttributes } from '@holdfast/session/internal'
 import { type Checker, Violation } from './checker.ts'
 
 const NAME = 'lockspaces'

@@ -1,6 +1,7 @@
 import { OWN_CANCEL } from '@holdfast/node/internal/rights'
 import type { Incarnation } from '@holdfast/primitives'
-import type { LockMode, Outcome, SessionCall, SessionEvent } from '@holdfast/session'
+import type { SessionCall, SessionEvent } from '@holdfast/session'
+import type { LockMode, Outcome } from '@holdfast/session/internal'
 import { DefaultMap } from '../base/default-map.ts'
 import { type Checker, Violation } from './checker.ts'
 

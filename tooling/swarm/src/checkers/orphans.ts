@@ -1,5 +1,5 @@
 import type { Incarnation, Instant, NodeId } from '@holdfast/primitives'
-import type { LockMode } from '@holdfast/session'
+import type { LockMode } from '@holdfast/session/internal'
 import { DefaultMap } from '../base/default-map.ts'
 import type { Belief, GrantFact, OrphanFact, PurgeScope } from '../base/facts.ts'
 import { sameRange } from '../base/ranges.ts'

@@ -1,4 +1,4 @@
-import type { LockMode } from '@holdfast/session'
+import type { LockMode } from '@holdfast/session/internal'
 import { DefaultMap } from '../base/default-map.ts'
 import type { Belief, GrantFact, KeptFact } from '../base/facts.ts'
 import { type Checker, Violation } from './checker.ts'

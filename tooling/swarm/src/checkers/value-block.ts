@@ -1,5 +1,5 @@
 import type { Epoch, Instant } from '@holdfast/primitives'
-import type { LockMode } from '@holdfast/session'
+import type { LockMode } from '@holdfast/session/internal'
 import { DefaultMap } from '../base/default-map.ts'
 import type { AuthorityFact, Belief, GrantFact, OrphanFact, WriteFact } from '../base/facts.ts'
 import { type Checker, Violation } from './checker.ts'

@@ -1,5 +1,6 @@
 /** Fields of a call, from the options that a client gives. */
-import type { LockCall, PlainCall, SessionInput } from '@holdfast/session'
+import type { SessionInput } from '@holdfast/session'
+import type { LockCall, PlainCall } from '@holdfast/session/internal'
 import type { ClientLock, RequestOptions } from './contract.ts'
 
 /** The session needs the parent of each lock. For a new lock, `lock` is the parent. */

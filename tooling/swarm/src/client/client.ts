@@ -4,7 +4,8 @@
  */
 
 import type { Millis } from '@holdfast/primitives'
-import type { LockCall, PlainCall, SessionOutput } from '@holdfast/session'
+import type { SessionOutput } from '@holdfast/session'
+import type { LockCall, PlainCall } from '@holdfast/session/internal'
 import type { Completion } from '../base/completion.ts'
 import { inputOf, keepsOrder, numberOf } from './call-fields.ts'
 import type {

@@ -4,13 +4,14 @@
  * and its driver.
  */
 import type { Instant } from '@holdfast/primitives'
-import type { SessionCall, SessionEvent, SessionInput, StandInNews } from '@holdfast/session'
+import type { SessionCall, SessionEvent, SessionInput } from '@holdfast/session'
 import {
   createLastingSession,
   isForStandIn,
   type LastingInput,
   type LastingSession,
   StandIn,
+  type StandInNews,
 } from '@holdfast/session/internal'
 import type { ClientSetup } from './contract.ts'
 import { type ClientProcess, createAlarm } from './process.ts'

@@ -1,6 +1,8 @@
-import type { Instant, Random } from '@holdfast/primitives'
+import type { Instant } from '@holdfast/primitives'
+import type { Random } from '@holdfast/primitives/internal'
 import type { SessionCall, SessionEvent } from '@holdfast/session'
-import { drawLatency, type Latency } from '@holdfast/simulator'
+import { drawLatency } from '@holdfast/simulator'
+import type { Latency } from '@holdfast/simulator/internal'
 import type { WorldNode } from '../base/world-node.ts'
 
 /** The events at the client's end of a connection. */

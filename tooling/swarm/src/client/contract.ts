@@ -1,12 +1,13 @@
-import type { Instant, Millis, Random } from '@holdfast/primitives'
+import type { Instant, Millis } from '@holdfast/primitives'
+import type { Random } from '@holdfast/primitives/internal'
+import type { SessionCall } from '@holdfast/session'
 import type {
   ClientLimits,
+  KeptUses,
   LockMode,
   LockRange,
   ResourceName,
-  SessionCall,
-} from '@holdfast/session'
-import type { KeptUses } from '@holdfast/session/internal'
+} from '@holdfast/session/internal'
 import type { Belief, PurgeScope } from '../base/facts.ts'
 import type { Hooks } from '../checkers/checker.ts'
 import type { IsExempt } from '../checkers/exemptions.ts'

@@ -8,8 +8,7 @@
 
 import { usesFrom } from '@holdfast/lock-engine/internal'
 import type { Incarnation, Instant } from '@holdfast/primitives'
-import type { LockMode, LockRange } from '@holdfast/session'
-import { KeptUses } from '@holdfast/session/internal'
+import { KeptUses, type LockMode, type LockRange } from '@holdfast/session/internal'
 import type { Completion } from '../base/completion.ts'
 import type { Belief, SessionLease, WriteFact } from '../base/facts.ts'
 import { pathKey } from '../base/path-key.ts'

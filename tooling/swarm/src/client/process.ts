@@ -3,9 +3,11 @@
  * running. While its machine is suspended, the clock stops. The driver detects such a clock jump at the next
  * input, unless it is within `guardMs`.
  */
-import { type ClockGuard, createClockGuard } from '@holdfast/driver'
+import { createClockGuard } from '@holdfast/driver'
+import type { ClockGuard } from '@holdfast/driver/internal'
 import type { Instant, Millis } from '@holdfast/primitives'
-import { createSimClock, type SimClock } from '@holdfast/simulator'
+import { createSimClock } from '@holdfast/simulator'
+import type { SimClock } from '@holdfast/simulator/internal'
 import { MachineClocks } from '../base/machine-clocks.ts'
 
 export interface ProcessSetup {

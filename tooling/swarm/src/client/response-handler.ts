@@ -1,5 +1,5 @@
 /** Applies a node's responses to a virtual client's lock table, and notifies the client's behaviour. */
-import type { Answer } from '@holdfast/session'
+import type { Answer } from '@holdfast/session/internal'
 import type { Completion } from '../base/completion.ts'
 import type { Client, ClientLock, ClientSetup, OpenCall, PendingCall } from './contract.ts'
 import type { ClientLockTable } from './lock-table.ts'

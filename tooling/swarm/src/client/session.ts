@@ -4,10 +4,11 @@
  * or to a separate thread.
  */
 import type { Instant } from '@holdfast/primitives'
-import { createSessionMachine, type LockEnd, type SessionOutput } from '@holdfast/session'
+import { createSessionMachine, type SessionOutput } from '@holdfast/session'
 import {
   type ConnectionOutput,
   createRoutedSession,
+  type LockEnd,
   LoopRenewals,
   type RoutedInput,
   type RoutedOutput,

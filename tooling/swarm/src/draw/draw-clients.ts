@@ -1,6 +1,6 @@
 import type { MembershipTiming } from '@holdfast/membership'
-import type { Random } from '@holdfast/primitives'
-import type { LockMode } from '@holdfast/session'
+import type { Random } from '@holdfast/primitives/internal'
+import type { LockMode } from '@holdfast/session/internal'
 import {
   type Kind,
   kinds,

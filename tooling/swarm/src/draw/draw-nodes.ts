@@ -1,4 +1,5 @@
-import type { NodeName, Random } from '@holdfast/primitives'
+import type { NodeName } from '@holdfast/primitives'
+import type { Random } from '@holdfast/primitives/internal'
 import type { NodeSetup, SwarmOptions } from '../world/options.ts'
 
 /**

@@ -4,8 +4,8 @@ import {
   TIMING_FAST,
   TIMING_WAN,
 } from '@holdfast/membership'
-import type { Random } from '@holdfast/primitives'
-import type { Latency, Path } from '@holdfast/simulator'
+import type { Random } from '@holdfast/primitives/internal'
+import type { Latency, Path } from '@holdfast/simulator/internal'
 
 /**
  * Draws a timing profile, sped up by a factor so that a short world has many views.

@@ -1,6 +1,6 @@
 /** Admin commands that operators send to a running cluster. The nodes apply them through agreed views. */
 import type { MembershipTiming } from '@holdfast/membership'
-import type { Random } from '@holdfast/primitives'
+import type { Random } from '@holdfast/primitives/internal'
 import type { SessionCall } from '@holdfast/session'
 import type { WorldNode } from '../base/world-node.ts'
 import type { World } from '../world/world.ts'

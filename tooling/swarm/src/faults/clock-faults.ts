@@ -1,5 +1,6 @@
 /** Faults of the nodes' clocks. The production clock guard decides what a node detects of them. */
-import { type ClockGuard, createClockGuard } from '@holdfast/driver'
+import { createClockGuard } from '@holdfast/driver'
+import type { ClockGuard } from '@holdfast/driver/internal'
 import { drawStepMs, MachineClocks } from '../base/machine-clocks.ts'
 import type { WorldNode } from '../base/world-node.ts'
 import type { World } from '../world/world.ts'

@@ -1,4 +1,4 @@
-import type { Random } from '@holdfast/primitives'
+import type { Random } from '@holdfast/primitives/internal'
 import type { World } from '../world/world.ts'
 import { broadcastCommand } from './admin-commands.ts'
 import type { Fault } from './fault.ts'

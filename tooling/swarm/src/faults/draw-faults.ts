@@ -1,5 +1,6 @@
 import type { MembershipTiming } from '@holdfast/membership'
-import type { Millis, Random } from '@holdfast/primitives'
+import type { Millis } from '@holdfast/primitives'
+import type { Random } from '@holdfast/primitives/internal'
 import { drawExponential, drawWithin } from '@holdfast/simulator'
 import { type FaultName, faultNames } from '../base/fault-names.ts'
 import type { FaultWindow } from '../world/options.ts'

@@ -1,4 +1,4 @@
-import type { Random } from '@holdfast/primitives'
+import type { Random } from '@holdfast/primitives/internal'
 import type { World } from '../world/world.ts'
 
 /** Begins a fault. Returns a function that ends it, or `undefined` when the fault is not possible now. */

@@ -1,16 +1,16 @@
 /** Faults of the network. At the end of each fault its rule is removed, and the nodes connect again. */
-import type { Millis, NodeName, Random } from '@holdfast/primitives'
+import type { Millis, NodeName } from '@holdfast/primitives'
+import type { Random } from '@holdfast/primitives/internal'
 import {
   bridge as bridgeRule,
   cutBetween,
   drawExponential,
   drawWithin,
-  type Flight,
   isolate as isolateRule,
   cutOneWay as oneWay,
-  type Rule,
   ring as ringRule,
 } from '@holdfast/simulator'
+import type { Flight, Rule } from '@holdfast/simulator/internal'
 import type { Carried } from '../world/packet-path.ts'
 import type { World } from '../world/world.ts'
 import type { Fault } from './fault.ts'

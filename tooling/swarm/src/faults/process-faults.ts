@@ -1,6 +1,6 @@
 /** Faults of processes and their disks. */
 
-import type { Random } from '@holdfast/primitives'
+import type { Random } from '@holdfast/primitives/internal'
 import { drawExponential } from '@holdfast/simulator'
 import type { WorldNode } from '../base/world-node.ts'
 import type { World } from '../world/world.ts'

@@ -1,7 +1,8 @@
 /** Faults of the store and of the network paths to it. All of them stay within the store's contract. */
 import { deathOf } from '@holdfast/membership/internal'
 import { announceExit } from '@holdfast/node/internal/exit'
-import type { Millis, NodeName, Random } from '@holdfast/primitives'
+import type { Millis, NodeName } from '@holdfast/primitives'
+import type { Random } from '@holdfast/primitives/internal'
 import { cutBetween, drawWithin } from '@holdfast/simulator'
 import type { storeFaultNames } from '../base/fault-names.ts'
 import type { WorldNode } from '../base/world-node.ts'

@@ -2,9 +2,9 @@
  * Reads from the tables of a master which locks wait for which. The code follows the rules of `calls.md`, and
  * shares nothing with the engine.
  */
-import type { EngineLockReport } from '@holdfast/lock-engine'
+import type { EngineLockReport } from '@holdfast/lock-engine/internal'
 import type { Incarnation, NodeId } from '@holdfast/primitives'
-import type { LockMode, LockRange } from '@holdfast/session'
+import type { LockMode, LockRange } from '@holdfast/session/internal'
 import type { BlockerFact, WaitFact } from '../base/facts.ts'
 import { pathKey } from '../base/path-key.ts'
 import { overlap } from '../base/ranges.ts'

@@ -37,12 +37,12 @@ const bugs: readonly Bug[] = [
   {
     name: 'aborted-child-stays',
     seed: 9,
-    file: 'packages/client/src/lockspace/acquisition.ts',
+    file: 'packages/client/src/lockspace/acquire.ts',
     find: 'this.#lock?.parentNumber !== undefined',
     replace: 'false',
     also: [
       {
-        file: 'packages/client/src/lockspace/acquisition.ts',
+        file: 'packages/client/src/lockspace/acquire.ts',
         find: 'lock.parentNumber === undefined',
         replace: 'true',
       },
@@ -75,7 +75,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'question-meets-a-view',
-    file: 'packages/client/src/session/query-any.ts',
+    file: 'packages/client/src/session/queries.ts',
     find: "error.refusal === 'changed'",
     replace: 'false',
     note: 'a question of a program fails because a node joins or leaves',
@@ -144,7 +144,7 @@ const bugs: readonly Bug[] = [
   {
     name: 'callback-without-clock',
     seed: 1,
-    file: 'packages/client/src/lock/start-body.ts',
+    file: 'packages/client/src/lock/body.ts',
     find: 'lock.assertHeld()',
     replace: 'if (lock.handle.lostError()) lock.assertHeld()',
     note: 'a callback starts after an earlier one has used up the lease',

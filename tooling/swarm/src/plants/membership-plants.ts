@@ -43,7 +43,7 @@ export const membershipPlants: readonly Bug[] = [
   },
   {
     name: 'next-release-not-understood',
-    file: 'packages/primitives/src/check.ts',
+    file: 'packages/primitives/src/checks.ts',
     find: 'return withFields(fields, true)',
     replace: 'return withFields(fields, false)',
     note: 'a lock message with a field of the next release is refused',
@@ -318,7 +318,7 @@ export const membershipPlants: readonly Bug[] = [
   },
   {
     name: 'removal-takes-no-vote',
-    file: 'packages/membership/src/rules/admin-commands/remove-node.ts',
+    file: 'packages/membership/src/rules/admin-commands.ts',
     find: 'voters: view.voters.filter((voter) => voter.node !== node)',
     replace: 'voters: view.voters',
     note: 'a node that an operator removed is still needed',

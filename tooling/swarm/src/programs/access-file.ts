@@ -1,6 +1,7 @@
 /** The versions of a world's access file. Each program is a user. The checks read this history, and none of the node's rules. */
 import { Users } from '@holdfast/node/internal/rights'
-import type { Instant, Millis, Random } from '@holdfast/primitives'
+import type { Instant, Millis } from '@holdfast/primitives'
+import type { Random } from '@holdfast/primitives/internal'
 
 /** The lockspaces whose rights change. All others begin with a small letter. */
 export const TEAM_SPACES = ['Billing', 'Payroll']

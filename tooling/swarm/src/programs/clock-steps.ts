@@ -2,8 +2,7 @@
  * Steps the wall clocks of programs and agents. They detect that through the client library's production
  * clock.
  */
-import type { SessionClock } from '@holdfast/client'
-import { createGuardedClock } from '@holdfast/client/internal'
+import { createGuardedClock, type SessionClock } from '@holdfast/client/internal'
 import { drawStepMs, MachineClocks } from '../base/machine-clocks.ts'
 import type { World } from '../world/world.ts'
 import { machines, performance } from './virtual-system.ts'

@@ -6,8 +6,8 @@ import {
   type SessionDispatcher,
 } from '@holdfast/node/internal/embed'
 import type { NodeInput } from '@holdfast/node/internal/machine'
-import type { Random } from '@holdfast/primitives'
-import type { SessionPort } from '@holdfast/session'
+import type { Random } from '@holdfast/primitives/internal'
+import type { SessionPort } from '@holdfast/session/internal'
 import { exitProcess } from '../faults/store-faults.ts'
 import type { World } from '../world/world.ts'
 import { atExit, type ReplicaThread } from './replica-process.ts'

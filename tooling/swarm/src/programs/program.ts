@@ -1,8 +1,9 @@
 /**
  * A simulated user program. It connects, runs some jobs concurrently, closes its cluster, and starts over.
  */
-import { type Cluster, type ConnectOptions, connect } from '@holdfast/client'
-import type { Random } from '@holdfast/primitives'
+import { type Cluster, type ClusterOptions, type ConnectOptions, connect } from '@holdfast/client'
+import { TUNING } from '@holdfast/client/internal'
+import type { Random } from '@holdfast/primitives/internal'
 import { Violation } from '../checkers/checker.ts'
 import { busyJobs, openingJobs } from './busy-jobs.ts'
 import { sessionClockOf } from './clock-steps.ts'
@@ -11,6 +12,8 @@ import { ABORT_REASON, type Job, type JobContext } from './jobs.ts'
 import { currentProcess, type Process } from './process.ts'
 import type { ProgramChecker } from './program-checker.ts'
 import { delay, performance } from './virtual-system.ts'
+
+type TunedOptions = ConnectOptions & Pick<ClusterOptions, 'limits'>
 
 /** The errors that other programs cause by their locks. */
 const CONFLICTS = ['LockDeniedError', 'LockTimeoutError', 'LockDeadlockError']
@@ -37,7 +40,7 @@ export interface ProgramSetup {
   /** True when each process begins with a burst of locks, and so opens direct sessions (branches). */
   readonly isBusy: boolean
   start(): Process
-  connect(options: ConnectOptions): Promise<Cluster>
+  connect(options: TunedOptions): Promise<Cluster>
   kill(process: Process): void
   mayCut(process: Process): void
 }
@@ -159,7 +162,7 @@ export class Program {
 /** Connects the process whose code runs. */
 export function connectTo(
   addresses: readonly string[],
-  options: ConnectOptions = {},
+  { limits, ...options }: TunedOptions = {},
 ): Promise<Cluster> {
   const { program: name } = currentProcess()
   const clock = sessionClockOf(name)
@@ -167,7 +170,7 @@ export function connectTo(
     name,
     token: name.padEnd(16, '.'),
     order: 'random',
-    clock,
+    ...{ [TUNING]: { clock, limits } },
     ...options,
   })
 }

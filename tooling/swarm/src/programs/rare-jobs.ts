@@ -9,7 +9,7 @@ import {
 } from '@holdfast/client'
 import { leaderElection, readWriteLock, runOnce } from '@holdfast/client/recipes'
 import { type Lock as WebLock, webLocks } from '@holdfast/client/web-locks'
-import type { Random } from '@holdfast/primitives'
+import type { Random } from '@holdfast/primitives/internal'
 import { Violation } from '../checkers/checker.ts'
 import { areCompatible } from '../checkers/lock-modes.ts'
 import { watchOrder } from './callback-order.ts'

@@ -5,7 +5,8 @@
 
 import { setImmediate as settle } from 'node:timers/promises'
 import type { Cluster } from '@holdfast/client'
-import type { Instant, Random } from '@holdfast/primitives'
+import type { Instant } from '@holdfast/primitives'
+import type { Random } from '@holdfast/primitives/internal'
 import { Violation } from '../checkers/checker.ts'
 import { runFaults } from '../schedules/run-faults.ts'
 import { leftInTables, missingRecovery, missingView } from '../world/conditions.ts'

@@ -1,5 +1,6 @@
 /** The programs' connections to the nodes. Calls and events pass through the real wire format. */
-import type { Instant, Millis, Random } from '@holdfast/primitives'
+import type { Instant, Millis } from '@holdfast/primitives'
+import type { Random } from '@holdfast/primitives/internal'
 import { CLIENT_LIMITS, type SessionCall, type SessionEvent } from '@holdfast/session'
 import { firstSecretIn, offerIn } from '@holdfast/session/internal'
 import { createCallReader, createEventWriter, PeerVersion } from '@holdfast/session/wire'

@@ -2,7 +2,7 @@
 import type { AgentLine } from '@holdfast/agent/internal'
 import { LockLostError } from '@holdfast/client'
 import type { Instant } from '@holdfast/primitives'
-import type { LockEnd, LockMode } from '@holdfast/session'
+import type { LockEnd, LockMode } from '@holdfast/session/internal'
 import type { Held } from './program-checker.ts'
 import { clearTimeout, performance, setTimeout } from './virtual-system.ts'
 

@@ -3,7 +3,7 @@
  * operator revokes some of their locks.
  */
 import type { Cluster, Lock } from '@holdfast/client'
-import type { Random } from '@holdfast/primitives'
+import type { Random } from '@holdfast/primitives/internal'
 import type { World } from '../world/world.ts'
 import { AgentPair, type PairSetup } from './agent-pair.ts'
 import { type Clock, Process } from './process.ts'

@@ -1,5 +1,5 @@
 /** What the thin programs of a world ask for. */
-import type { Random } from '@holdfast/primitives'
+import type { Random } from '@holdfast/primitives/internal'
 import type { Entry } from './program-checker.ts'
 import type { ThinRequest } from './thin-client.ts'
 import { timeOfDay } from './virtual-system.ts'

@@ -2,7 +2,7 @@
  * Programs hand locks over to each other. The checker verifies holders and fencing tokens, and a ticket that
  * never expires blocks the next job.
  */
-import { handOver, type Lock, LockLostError, OrphanNotFoundError, redeem } from '@holdfast/client'
+import { handOver, type Lock, OrphanNotFoundError, redeem } from '@holdfast/client'
 import { Violation } from '../checkers/checker.ts'
 import { drawHoldMs, drawSignal, holding, type Job, type JobContext, take } from './jobs.ts'
 import type { Entry, OpenTicket } from './program-checker.ts'

@@ -2,7 +2,8 @@
  * The timers, random numbers and sockets of the programs in a world. `replace-system.ts` gives this module to the client
  * library in place of `@holdfast/transport/timers`, `node:crypto` and `@holdfast/transport-ws`.
  */
-import type { Instant, Millis, Random } from '@holdfast/primitives'
+import type { Instant, Millis } from '@holdfast/primitives'
+import type { Random } from '@holdfast/primitives/internal'
 import type { Channel } from '@holdfast/transport'
 import type { MachineClocks } from '../base/machine-clocks.ts'
 import { currentProcess, type Process } from './process.ts'

@@ -1,6 +1,6 @@
 /** At the end of a world, the adopter adopts all orphans, which would block other locks for ever. */
-import type { HeldReport } from '@holdfast/lock-engine'
-import type { ResourceName } from '@holdfast/session'
+import type { HeldReport } from '@holdfast/lock-engine/internal'
+import type { ResourceName } from '@holdfast/session/internal'
 import { pathKey } from '../base/path-key.ts'
 import { Violation } from '../checkers/checker.ts'
 import type { Workload } from '../client/behaviours/workload.ts'

@@ -1,4 +1,4 @@
-import type { Trace } from '@holdfast/simulator'
+import type { Trace } from '@holdfast/simulator/internal'
 
 const LINE_MAX = 400
 

@@ -6,9 +6,10 @@ import {
   type NodeOutput,
   nodeLanes,
 } from '@holdfast/node/internal/machine'
-import type { Instant, NodeName, Random } from '@holdfast/primitives'
-import { defined } from '@holdfast/primitives/internal'
-import type { Effect, NodeStart, Program } from '@holdfast/simulator'
+import type { Instant, NodeName } from '@holdfast/primitives'
+import { defined, type Random } from '@holdfast/primitives/internal'
+import type { Program } from '@holdfast/simulator'
+import type { Effect, NodeStart } from '@holdfast/simulator/internal'
 import type { Addresses } from '../base/addresses.ts'
 import type { StoreSetup, SwarmOptions } from './options.ts'
 import { type Carried, createPacketPath, type PacketPath } from './packet-path.ts'

@@ -5,7 +5,7 @@
 import type { MembershipTiming } from '@holdfast/membership'
 import type { NodeLimits } from '@holdfast/node/internal/machine'
 import type { Millis, NodeName } from '@holdfast/primitives'
-import type { DiskBehaviour, Path } from '@holdfast/simulator'
+import type { DiskBehaviour, Path } from '@holdfast/simulator/internal'
 import type { FaultName } from '../base/fault-names.ts'
 import type { Kind, WorkloadOptions } from '../client/behaviours/workload.ts'
 

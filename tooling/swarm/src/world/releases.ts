@@ -1,5 +1,6 @@
 import type { Packet } from '@holdfast/node/internal/machine'
-import type { NodeName, Random } from '@holdfast/primitives'
+import type { NodeName } from '@holdfast/primitives'
+import type { Random } from '@holdfast/primitives/internal'
 import { asNextRelease } from '../base/next-release.ts'
 import type { SwarmOptions } from './options.ts'
 

@@ -1,5 +1,6 @@
 /** What a world's options mean for session timeouts. */
-import type { Instant, Millis, Random } from '@holdfast/primitives'
+import type { Instant, Millis } from '@holdfast/primitives'
+import type { Random } from '@holdfast/primitives/internal'
 import { FaultLog } from '../checkers/fault-log.ts'
 import type { SwarmOptions } from './options.ts'
 

@@ -1,9 +1,11 @@
 /** Turns the events of a world into facts, and gives them to the checkers. */
 
-import type { RegisterRequest, View } from '@holdfast/membership'
+import type { View } from '@holdfast/membership'
+import type { RegisterRequest } from '@holdfast/membership/internal'
 import type { NodeInput, NodeMachine, NodeOutput } from '@holdfast/node/internal/machine'
 import type { Epoch, Incarnation, Instant } from '@holdfast/primitives'
-import type { LockCall, SessionCall } from '@holdfast/session'
+import type { SessionCall } from '@holdfast/session'
+import type { LockCall } from '@holdfast/session/internal'
 import type { Observer } from '@holdfast/simulator'
 import { DefaultMap } from '../base/default-map.ts'
 import type {

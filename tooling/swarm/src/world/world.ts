@@ -1,8 +1,10 @@
 /** A world: whole nodes, virtual clients and the checkers, created from the drawn options. */
 import type { MembershipTiming, View } from '@holdfast/membership'
 import type { NodeInput, NodeMachine, NodeOutput } from '@holdfast/node/internal/machine'
-import type { Incarnation, Instant, Millis, NodeName, Random } from '@holdfast/primitives'
-import { CLIENT_LIMITS, type LockCall } from '@holdfast/session'
+import type { Incarnation, Instant, Millis, NodeName } from '@holdfast/primitives'
+import type { Random } from '@holdfast/primitives/internal'
+import { CLIENT_LIMITS } from '@holdfast/session'
+import type { LockCall } from '@holdfast/session/internal'
 import { createSimulation, drawExponential, type Simulation } from '@holdfast/simulator'
 import { Addresses } from '../base/addresses.ts'
 import { isNewer } from '../base/newer-view.ts'

@@ -1,4 +1,4 @@
-import type { LockMode } from '@holdfast/session'
+import type { LockMode } from '@holdfast/session/internal'
 import type {
   AuthorityFact,
   Belief,

@@ -1,4 +1,4 @@
-import type { LockMode } from '@holdfast/session'
+import type { LockMode } from '@holdfast/session/internal'
 import { describe, expect, test } from 'vitest'
 import type { Checker } from '../../src/checkers/checker.ts'
 import { createValueBlock } from '../../src/checkers/value-block.ts'

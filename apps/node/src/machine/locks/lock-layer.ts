@@ -24,10 +24,10 @@
 import {
   createLockEngine,
   defaultLimits,
-  type EngineLimits,
   type EngineOutput,
   type LockEngine,
 } from '@holdfast/lock-engine'
+import type { EngineLimits } from '@holdfast/lock-engine/internal'
 import type { Membership, View } from '@holdfast/membership'
 import {
   type Epoch,

@@ -1,8 +1,8 @@
 /** The inputs of the node's state machine, and the packet type that nodes exchange. */
-import type { RegisterAnswer } from '@holdfast/membership'
+import type { RegisterAnswer } from '@holdfast/membership/internal'
 import type { Incarnation, Millis, NodeName } from '@holdfast/primitives'
 import type { SessionCall } from '@holdfast/session'
-import type { LinkSegment } from '@holdfast/transport/link'
+import type { LinkSegment } from '@holdfast/transport/internal'
 
 /** The sender of a packet, as authenticated by the transport handshake. */
 export interface PacketSource {

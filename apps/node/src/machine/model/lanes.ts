@@ -1,4 +1,4 @@
-import type { LaneRules } from '@holdfast/primitives'
+import type { LaneRules } from '@holdfast/primitives/internal'
 import type { NodeInput } from './inputs.ts'
 
 /**

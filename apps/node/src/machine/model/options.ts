@@ -1,5 +1,5 @@
 /** The configuration and limits of the node's state machine, and their defaults. */
-import type { EngineLimits } from '@holdfast/lock-engine'
+import type { EngineLimits } from '@holdfast/lock-engine/internal'
 import type { MembershipOptions } from '@holdfast/membership'
 import type { Millis } from '@holdfast/primitives'
 import { defined } from '@holdfast/primitives/internal'

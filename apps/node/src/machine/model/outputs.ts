@@ -1,7 +1,8 @@
 import type { EngineOutput } from '@holdfast/lock-engine'
-import type { MembershipFact, RegisterRequest } from '@holdfast/membership'
+import type { MembershipFact, RegisterRequest } from '@holdfast/membership/internal'
 import type { Epoch, Incarnation, Millis, NodeName } from '@holdfast/primitives'
-import type { AwaitedSessions, SessionEvent } from '@holdfast/session'
+import type { SessionEvent } from '@holdfast/session'
+import type { AwaitedSessions } from '@holdfast/session/internal'
 import type { Packet, SessionNumber } from './inputs.ts'
 
 /** An effect that the state machine's host must perform, or an event that it may report. */

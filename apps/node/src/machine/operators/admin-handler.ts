@@ -13,10 +13,15 @@ import { writeResource } from '@holdfast/lock-engine/internal/script'
 import type { View } from '@holdfast/membership'
 import type { Instant, NodeId, NodeName } from '@holdfast/primitives'
 import { defined } from '@holdfast/primitives/internal'
-import type { LockName, NodeStatus, SessionEvent, SessionReport } from '@holdfast/session'
-import { refusalOf, wordsOfProgram } from '@holdfast/session/internal'
+import type { SessionEvent } from '@holdfast/session'
+import {
+  type LockName,
+  type NodeStatus,
+  refusalOf,
+  type SessionReport,
+  wordsOfProgram,
+} from '@holdfast/session/internal'
 import type { NodeInput, SessionNumber } from '../model/inputs.ts'
-import type { SessionProgram } from '../peers/admin-rpc.ts'
 import {
   type AdminMessage,
   type AdminRequest,
@@ -24,6 +29,7 @@ import {
   AdminRpc,
   SESSIONS_PER_MESSAGE,
   type SessionFacts,
+  type SessionProgram,
 } from '../peers/admin-rpc.ts'
 import type { Outbox } from '../peers/outbox.ts'
 import type { RouteTable } from '../routes/route-table.ts'

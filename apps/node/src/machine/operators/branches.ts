@@ -4,7 +4,7 @@
  */
 import type { LockEngine } from '@holdfast/lock-engine'
 import type { NodeName } from '@holdfast/primitives'
-import type { SessionReport } from '@holdfast/session'
+import type { SessionReport } from '@holdfast/session/internal'
 import { BRANCHES_PER_MESSAGE, type BranchFacts } from '../peers/admin-rpc.ts'
 import type { RouteTable } from '../routes/route-table.ts'
 

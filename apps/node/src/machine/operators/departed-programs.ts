@@ -3,7 +3,7 @@
  * the masters keep its orphans and lock listings must still show whose they were.
  */
 import type { NodeId } from '@holdfast/primitives'
-import type { Program } from '@holdfast/session'
+import type { Program } from '@holdfast/session/internal'
 import type { SessionNumber } from '../model/inputs.ts'
 import { type AdminRequest, SESSIONS_PER_MESSAGE, type SessionProgram } from '../peers/admin-rpc.ts'
 import { knownFieldsOf } from './lock-programs.ts'

@@ -3,7 +3,7 @@
 import { taskLimits } from '@holdfast/lock-engine/internal'
 import type { NodeName } from '@holdfast/primitives'
 import { defined } from '@holdfast/primitives/internal'
-import type { LockName, LockReport, Program } from '@holdfast/session'
+import type { LockName, LockReport, Program } from '@holdfast/session/internal'
 import type { SessionNumber } from '../model/inputs.ts'
 import { SESSIONS_PER_MESSAGE, type WaitingLock } from '../peers/admin-rpc.ts'
 

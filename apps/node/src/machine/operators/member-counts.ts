@@ -1,7 +1,7 @@
 /** The counters of all members, from which a dashboard computes rates. */
-import type { LockTimes } from '@holdfast/lock-engine'
+import type { LockTimes } from '@holdfast/lock-engine/internal'
 import type { NodeName } from '@holdfast/primitives'
-import type { MemberCounts, NodeStatus } from '@holdfast/session'
+import type { MemberCounts, NodeStatus } from '@holdfast/session/internal'
 
 export function countsOf({ waited }: LockTimes): MemberCounts {
   const modes = waited.read()

@@ -18,7 +18,7 @@ import {
   isText,
   isUint,
 } from '@holdfast/primitives/internal'
-import type { MemberCounts, Program, SessionReport } from '@holdfast/session'
+import type { MemberCounts, Program, SessionReport } from '@holdfast/session/internal'
 import type { SessionNumber } from '../model/inputs.ts'
 
 /** Maximum sessions per response. They fit in a 64 KiB frame even with the longest program names. */

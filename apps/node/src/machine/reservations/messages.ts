@@ -1,6 +1,5 @@
 /** The messages that replicate reservations. Each counts only in the view in which it was sent. */
-import type { AttachedItem } from '@holdfast/membership'
-import { isAttachedItem } from '@holdfast/membership/internal'
+import { type AttachedItem, isAttachedItem } from '@holdfast/membership/internal'
 import {
   hasShape,
   isListOf,

@@ -1,5 +1,6 @@
 /** Orders the changes of reservations in one view, and expires them. The README has the rules V1 to V3. */
-import type { AttachedItem, AttachmentPort, View } from '@holdfast/membership'
+import type { View } from '@holdfast/membership'
+import type { AttachedItem, AttachmentPort } from '@holdfast/membership/internal'
 import type { Instant, NodeId } from '@holdfast/primitives'
 import { Schedule } from '@holdfast/primitives/internal'
 import { ABANDONED, type Ack, type Change, type Outcome, type Request } from './messages.ts'

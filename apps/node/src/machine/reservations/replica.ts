@@ -1,6 +1,10 @@
 /** One member's copy of the reservations. It feeds the lock engine, and is what the member writes to a store. */
 import type { LockEngine } from '@holdfast/lock-engine'
-import type { AttachedItem, AttachmentChange, AttachmentSource } from '@holdfast/membership'
+import type {
+  AttachedItem,
+  AttachmentChange,
+  AttachmentSource,
+} from '@holdfast/membership/internal'
 import type { Instant } from '@holdfast/primitives'
 import { ABANDONED, type Change, type Reservation, type Row } from './messages.ts'
 import { Quota } from './quota.ts'

@@ -1,12 +1,7 @@
 /** A member's part in the primary-backup replication of reservations. The README has the rules and the proof. */
 import type { LockEngine } from '@holdfast/lock-engine'
-import type {
-  AttachedItem,
-  AttachmentPort,
-  Membership,
-  View,
-  ViewMember,
-} from '@holdfast/membership'
+import type { Membership, View } from '@holdfast/membership'
+import type { AttachedItem, AttachmentPort, ViewMember } from '@holdfast/membership/internal'
 import type { Epoch, Instant, NodeId, NodeName } from '@holdfast/primitives'
 import { isAlone } from '../model/engine-view.ts'
 import type { Outbox } from '../peers/outbox.ts'

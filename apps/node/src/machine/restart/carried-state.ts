@@ -5,9 +5,10 @@
  * Invariant (K6): whatever ends leaves this state in the same turn, and sessions get no event until the disk has that
  * change. Otherwise a crash would bring back a ticket that a program has redeemed.
  */
-import { asStale, type SavedSession, type SavedValue } from '@holdfast/lock-engine'
-import type { AttachedItem } from '@holdfast/membership'
-import type { Program } from '@holdfast/session'
+import { asStale } from '@holdfast/lock-engine'
+import type { SavedSession, SavedValue } from '@holdfast/lock-engine/internal'
+import type { AttachedItem } from '@holdfast/membership/internal'
+import type { Program } from '@holdfast/session/internal'
 import type { SessionNumber } from '../model/inputs.ts'
 import { withoutValue } from './saved-reservations.ts'
 

@@ -7,7 +7,8 @@
  * without the wait a new client could be granted a lock whose holder is still reconnecting. If the saved
  * sessions are unknown, the node waits for the full lease duration.
  */
-import type { LockEngine, SavedLock } from '@holdfast/lock-engine'
+import type { LockEngine } from '@holdfast/lock-engine'
+import type { SavedLock } from '@holdfast/lock-engine/internal'
 import type { View } from '@holdfast/membership'
 import type { Instant, Millis, NodeName } from '@holdfast/primitives'
 import type { SessionCall } from '@holdfast/session'

@@ -1,7 +1,6 @@
 /** The tickets and markers in the record of a single node. */
 import { savedLocksMax } from '@holdfast/lock-engine'
-import type { AttachedItem } from '@holdfast/membership'
-import { sizeOfItem } from '@holdfast/membership/internal'
+import { type AttachedItem, sizeOfItem } from '@holdfast/membership/internal'
 
 /** The record's file takes 20 MiB. A longer record would not be written at all. */
 const SAVED_BYTES_MAX = 19.5 * 2 ** 20

@@ -1,6 +1,6 @@
 /** Tells operators which sessions of former members a recovery waits for. */
 import type { Instant, Millis } from '@holdfast/primitives'
-import type { AwaitedSessions } from '@holdfast/session'
+import type { AwaitedSessions } from '@holdfast/session/internal'
 import type { NodeFact } from '../model/outputs.ts'
 import type { PendingEntries } from './pending-entries.ts'
 

@@ -14,7 +14,7 @@ import {
   isUint,
   isWord,
 } from '@holdfast/primitives/internal'
-import type { Program } from '@holdfast/session'
+import type { Program } from '@holdfast/session/internal'
 import { isProgram } from '../peers/admin-rpc.ts'
 
 /** A route whose lease may outlast that of its node by `waitMs`. */

@@ -8,8 +8,8 @@
  * Suppose a client of n1 is suspended, n1 dies, and n2 restarts. If n2 took its empty registry for complete, it
  * would free the client's locks at once. So a new member is uninformed until it has the lists of all members.
  */
-import type { View, ViewMember } from '@holdfast/membership'
-import { extensionMs, outlastMs } from '@holdfast/membership/internal'
+import type { View } from '@holdfast/membership'
+import { extensionMs, outlastMs, type ViewMember } from '@holdfast/membership/internal'
 import type { Instant, Millis, NodeId } from '@holdfast/primitives'
 import { hasAlwaysBeenAlone } from '../model/engine-view.ts'
 import { PendingEntries } from './pending-entries.ts'

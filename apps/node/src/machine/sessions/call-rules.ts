@@ -1,5 +1,5 @@
 /** Which calls a node accepts from a session, and when. */
-import type { EngineCall } from '@holdfast/lock-engine'
+import type { EngineCall } from '@holdfast/lock-engine/internal'
 import type { SessionCall, SessionEvent } from '@holdfast/session'
 
 type Query = Extract<SessionCall, { readonly kind: 'query' }>

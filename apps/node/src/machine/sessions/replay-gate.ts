@@ -2,7 +2,8 @@
  * Holds back a replay until every member has dropped the session's earlier routes (P3 in `../routes/routes.ts`).
  * Only its beginning passes: the lockspaces, and the list of locks, which the engine merely notes.
  */
-import type { EngineCall, EngineInput } from '@holdfast/lock-engine'
+import type { EngineInput } from '@holdfast/lock-engine'
+import type { EngineCall } from '@holdfast/lock-engine/internal'
 import { Fifo } from '@holdfast/primitives/internal'
 import type { SessionNumber } from '../model/inputs.ts'
 import type { GiveUp, OrphanRevoked } from './revocations.ts'

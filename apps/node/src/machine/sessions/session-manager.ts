@@ -3,11 +3,11 @@
  * engine accepts them. `lifetimes.ts` grants their leases and ends them.
  */
 
-import type { EngineCall } from '@holdfast/lock-engine'
+import type { EngineCall } from '@holdfast/lock-engine/internal'
 import type { Instant, Millis } from '@holdfast/primitives'
 import { Inbox } from '@holdfast/primitives/internal'
-import type { Program, SessionCall, SessionEvent } from '@holdfast/session'
-import { refusalOf } from '@holdfast/session/internal'
+import type { SessionCall, SessionEvent } from '@holdfast/session'
+import { type Program, refusalOf } from '@holdfast/session/internal'
 import { isAlone } from '../model/engine-view.ts'
 import type { SessionNumber } from '../model/inputs.ts'
 import { Admission, type Opening } from './admission.ts'

@@ -8,7 +8,7 @@
 
 import type { Instant, Millis } from '@holdfast/primitives'
 import { Queue, type Queued } from '@holdfast/primitives/internal'
-import type { Program } from '@holdfast/session'
+import type { Program } from '@holdfast/session/internal'
 import type { SessionNumber } from '../model/inputs.ts'
 
 export interface OpenSession {

@@ -1,4 +1,4 @@
-import type { MembershipFact } from '@holdfast/membership'
+import type { MembershipFact } from '@holdfast/membership/internal'
 import type { NodeName } from '@holdfast/primitives'
 
 const NODES_MAX = 1_024

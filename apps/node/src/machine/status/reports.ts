@@ -1,16 +1,14 @@
 /** Builds reports for operators: node status, membership events, and the locks that this node masters. */
 import type { LockEngine } from '@holdfast/lock-engine'
-import type {
-  MemberStatus,
-  Membership,
-  MembershipFact,
-  MembershipStatus,
-  QuorumReport,
-  StoreStatus,
-  View,
-  VoterStatus,
-} from '@holdfast/membership'
-import { nameTiming } from '@holdfast/membership/internal'
+import type { Membership, MembershipStatus, View } from '@holdfast/membership'
+import {
+  type MemberStatus,
+  type MembershipFact,
+  nameTiming,
+  type QuorumReport,
+  type StoreStatus,
+  type VoterStatus,
+} from '@holdfast/membership/internal'
 import type { Instant, NodeName } from '@holdfast/primitives'
 import { defined } from '@holdfast/primitives/internal'
 import type {
@@ -19,7 +17,7 @@ import type {
   MissingReport,
   NodeStatus,
   StoreReport,
-} from '@holdfast/session'
+} from '@holdfast/session/internal'
 import { nameOf } from '../model/engine-view.ts'
 import type { NodeMachineOptions } from '../model/options.ts'
 import type { NodeFact } from '../model/outputs.ts'

@@ -1,8 +1,9 @@
 /** Diagnoses why a node cannot grant locks, and suggests a remedy. */
 
-import type { Membership, MembershipStatus, QuorumReport, StoreStatus } from '@holdfast/membership'
+import type { Membership, MembershipStatus } from '@holdfast/membership'
+import type { QuorumReport, StoreStatus } from '@holdfast/membership/internal'
 import type { Instant, NodeName } from '@holdfast/primitives'
-import type { MissingReport, NodeStatus, Trouble } from '@holdfast/session'
+import type { MissingReport, NodeStatus, Trouble } from '@holdfast/session/internal'
 
 export interface Situation {
   readonly self: NodeName

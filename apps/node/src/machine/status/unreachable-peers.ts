@@ -1,7 +1,7 @@
 /** Finds the peers that a node on a store needs and cannot connect to, and names the option that helps. */
 import type { Membership } from '@holdfast/membership'
 import type { Instant, Millis, NodeName } from '@holdfast/primitives'
-import type { Trouble } from '@holdfast/session'
+import type { Trouble } from '@holdfast/session/internal'
 
 const PEERS_MAX = 1_024
 const REASON_LENGTH_MAX = 300

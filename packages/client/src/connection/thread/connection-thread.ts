@@ -9,15 +9,16 @@
 
 import { randomBytes } from 'node:crypto'
 import { type MessagePort, workerData } from 'node:worker_threads'
-import type { ClockReadings } from '@holdfast/driver'
+import type { ClockReadings } from '@holdfast/driver/internal'
 import { defined } from '@holdfast/primitives/internal'
-import type { SessionCall, SessionEvent, StandInNews } from '@holdfast/session'
+import type { SessionCall, SessionEvent } from '@holdfast/session'
 import {
   createLastingSession,
   isForStandIn,
   type LastingInput,
   type LastingOutput,
   StandIn,
+  type StandInNews,
 } from '@holdfast/session/internal'
 import {
   clearTimeout,

@@ -1,7 +1,7 @@
 /** The thread's end of a side connection. It passes the program's pings on, and sends none of its own. */
 import type { Instant } from '@holdfast/primitives'
-import type { SessionEvent, SessionPort } from '@holdfast/session'
-import type { Renewal } from '@holdfast/session/internal'
+import type { SessionEvent } from '@holdfast/session'
+import type { Renewal, SessionPort } from '@holdfast/session/internal'
 import { delay } from '@holdfast/transport/timers'
 import { ConnectError } from '../../base/errors.ts'
 import { dialOnce } from '../dial.ts'

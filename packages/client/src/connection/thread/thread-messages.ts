@@ -2,8 +2,8 @@
 
 import type { MessagePort } from 'node:worker_threads'
 import type { Instant } from '@holdfast/primitives'
-import type { ClientLimits, SessionCall, SessionEvent } from '@holdfast/session'
-import type { SideTarget, StandInLimits } from '@holdfast/session/internal'
+import type { SessionCall, SessionEvent } from '@holdfast/session'
+import type { ClientLimits, SideTarget, StandInLimits } from '@holdfast/session/internal'
 import type { ConnectAttempt } from '../../base/errors.ts'
 import type { Dialing, DialReport } from '../dial.ts'
 

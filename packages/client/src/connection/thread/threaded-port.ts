@@ -1,7 +1,8 @@
 /** The program's end of a connection in another thread. `connection-thread.ts` is the other end. */
 import { type MessagePort, receiveMessageOnPort } from 'node:worker_threads'
 import type { Instant } from '@holdfast/primitives'
-import type { SessionCall, SessionPort, SessionPortEvents, StandInNews } from '@holdfast/session'
+import type { SessionCall } from '@holdfast/session'
+import type { SessionPort, SessionPortEvents, StandInNews } from '@holdfast/session/internal'
 import { queueMicrotask, sharedNow } from '@holdfast/transport/timers'
 import type { Dialing } from '../dial.ts'
 import { freshToken, type TokenSource } from '../fresh-token.ts'

@@ -1,4 +1,4 @@
-import type { LockMode, ResourceName } from '@holdfast/session'
+import type { LockMode, ResourceName } from '@holdfast/session/internal'
 import { drawExponential } from '@holdfast/simulator'
 import { mayWriteValue } from '../../checkers/lock-modes.ts'
 import type { Client, ClientLock, UnlockOptions } from '../contract.ts'

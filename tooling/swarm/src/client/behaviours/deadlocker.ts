@@ -1,4 +1,4 @@
-import type { ResourceName } from '@holdfast/session'
+import type { ResourceName } from '@holdfast/session/internal'
 import { drawExponential } from '@holdfast/simulator'
 import type { Client, ClientLock } from '../contract.ts'
 import { Behaviour } from './behaviour.ts'

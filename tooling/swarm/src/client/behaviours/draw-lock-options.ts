@@ -3,8 +3,8 @@
  * world.
  */
 
-import type { Random } from '@holdfast/primitives'
-import type { LockMode, LockRange } from '@holdfast/session'
+import type { Random } from '@holdfast/primitives/internal'
+import type { LockMode, LockRange } from '@holdfast/session/internal'
 import { contains } from '../../base/ranges.ts'
 import { mayWriteValue, weakerOf } from '../../checkers/lock-modes.ts'
 import type { ClientLock, ConvertOptions, RequestOptions } from '../contract.ts'

@@ -1,4 +1,4 @@
-import type { LockMode, ResourceName } from '@holdfast/session'
+import type { LockMode, ResourceName } from '@holdfast/session/internal'
 import type { Client, ClientLock } from '../contract.ts'
 import { Behaviour } from './behaviour.ts'
 

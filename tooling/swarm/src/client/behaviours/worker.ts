@@ -1,4 +1,4 @@
-import type { LockMode } from '@holdfast/session'
+import type { LockMode } from '@holdfast/session/internal'
 import { drawExponential } from '@holdfast/simulator'
 import { weakerOf } from '../../checkers/lock-modes.ts'
 import type { Client, ClientLock } from '../contract.ts'

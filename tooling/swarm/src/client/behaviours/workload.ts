@@ -1,5 +1,6 @@
-import type { Millis, Random } from '@holdfast/primitives'
-import type { LockMode } from '@holdfast/session'
+import type { Millis } from '@holdfast/primitives'
+import type { Random } from '@holdfast/primitives/internal'
+import type { LockMode } from '@holdfast/session/internal'
 import type { Client, ClientBehaviour } from '../contract.ts'
 import type { WaitCycles } from './wait-cycles.ts'
 

@@ -1,4 +1,4 @@
-import type { LedgerEntry } from '@holdfast/lock-engine/messages'
+import type { LedgerEntry } from '@holdfast/lock-engine/internal'
 import type { SessionCall, SessionEvent } from '@holdfast/session'
 import { textOfOffer } from '@holdfast/session/internal'
 import { Violation } from '../../checkers/checker.ts'

@@ -1,6 +1,6 @@
 /** Session failovers (moves) that race with a view change or with the death of their client. */
 import type { Millis } from '@holdfast/primitives'
-import type { LockMode } from '@holdfast/session'
+import type { LockMode } from '@holdfast/session/internal'
 import type { WorldNode } from '../../base/world-node.ts'
 import type { WorkloadOptions } from '../../client/behaviours/workload.ts'
 import type { Client, ClientLock } from '../../client/contract.ts'

@@ -1,5 +1,5 @@
 /** Faults that hit the table of tickets and the record differently. These scripts need `--programs`. */
-import type { AttachmentVersion } from '@holdfast/membership'
+import type { AttachmentVersion } from '@holdfast/membership/internal'
 import { Violation } from '../../checkers/checker.ts'
 import type { RequestFaults } from '../../world/store/sim-store.ts'
 import { NO_TABLE } from '../../world/store/sim-table.ts'

@@ -1,5 +1,5 @@
 import type { Epoch } from '@holdfast/primitives'
-import type { Flight } from '@holdfast/simulator'
+import type { Flight } from '@holdfast/simulator/internal'
 import { type Schedule, staged, voters } from '../script/schedule.ts'
 import { hasLink, inRounds } from '../script/stage.ts'
 

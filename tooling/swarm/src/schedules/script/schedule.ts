@@ -1,5 +1,6 @@
 import { ORDERED_PROMISE_MAX } from '@holdfast/membership'
-import type { Millis, NodeName, Random } from '@holdfast/primitives'
+import type { Millis, NodeName } from '@holdfast/primitives'
+import type { Random } from '@holdfast/primitives/internal'
 import type { NodeSetup, SwarmOptions } from '../../world/options.ts'
 import type { World } from '../../world/world.ts'
 

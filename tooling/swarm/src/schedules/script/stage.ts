@@ -1,7 +1,9 @@
 /** The toolkit for scripted schedules: fault injection, waiting and expectations, organized in rounds. */
 
-import type { Epoch, Millis, NodeName, Random } from '@holdfast/primitives'
-import { type Flight, isolate, type Rule } from '@holdfast/simulator'
+import type { Epoch, Millis, NodeName } from '@holdfast/primitives'
+import type { Random } from '@holdfast/primitives/internal'
+import { isolate } from '@holdfast/simulator'
+import type { Flight, Rule } from '@holdfast/simulator/internal'
 import type { WorldNode } from '../../base/world-node.ts'
 import { Violation } from '../../checkers/checker.ts'
 import { logAbsence, poll, watchNodes } from '../../faults/absences.ts'

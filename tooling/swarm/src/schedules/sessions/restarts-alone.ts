@@ -1,5 +1,5 @@
 /** A single-node cluster restarts, and saves a list of its sessions for the next incarnation. */
-import type { SavedSession } from '@holdfast/lock-engine'
+import type { SavedSession } from '@holdfast/lock-engine/internal'
 import { createRandom, type Millis } from '@holdfast/primitives'
 import { pathKey } from '../../base/path-key.ts'
 import type { WorldNode } from '../../base/world-node.ts'

@@ -1,5 +1,5 @@
 import { TIMING_DEFAULT } from '@holdfast/membership'
-import type { Random } from '@holdfast/primitives'
+import type { Random } from '@holdfast/primitives/internal'
 import { SLEW } from '../../world/options.ts'
 import type { World } from '../../world/world.ts'
 import { type Schedule, staged, voters } from '../script/schedule.ts'

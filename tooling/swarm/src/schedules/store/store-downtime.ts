@@ -1,5 +1,5 @@
 /** The store loses writes that a former member knew of, and that member is down for most of its wait. */
-import type { SharedRecord } from '@holdfast/membership'
+import type { SharedRecord } from '@holdfast/membership/internal'
 import type { WorldNode } from '../../base/world-node.ts'
 import type { Schedule } from '../script/schedule.ts'
 import { hasMember, type Stage } from '../script/stage.ts'

@@ -1,6 +1,5 @@
 /** A former member finds a backup with all writes that it knew of, while its cluster has gone on. */
-import type { SharedRecord } from '@holdfast/membership'
-import { deathOf } from '@holdfast/membership/internal'
+import { deathOf, type SharedRecord } from '@holdfast/membership/internal'
 import type { WorldNode } from '../../base/world-node.ts'
 import type { Schedule } from '../script/schedule.ts'
 import { hasMember, isActiveWithout, type Stage } from '../script/stage.ts'

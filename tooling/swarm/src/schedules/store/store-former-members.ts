@@ -1,6 +1,5 @@
 /** A former member finds a record that does not continue its cluster, while that cluster runs. */
-import type { SharedRecord } from '@holdfast/membership'
-import { attachmentOf, versionOf } from '@holdfast/membership/internal'
+import { attachmentOf, type SharedRecord, versionOf } from '@holdfast/membership/internal'
 import type { WorldNode } from '../../base/world-node.ts'
 import type { StoreSetup } from '../../world/options.ts'
 import { type Schedule, withGrace } from '../script/schedule.ts'

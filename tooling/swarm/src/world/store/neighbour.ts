@@ -4,7 +4,7 @@
  */
 import { type Directory, RegisterCore } from '@holdfast/membership/internal'
 import { createNodeMachine, type NodeInput } from '@holdfast/node/internal/machine'
-import type { Random } from '@holdfast/primitives'
+import type { Random } from '@holdfast/primitives/internal'
 import { Violation } from '../../checkers/checker.ts'
 import { eraOfWorld } from '../node-program.ts'
 import type { World } from '../world.ts'

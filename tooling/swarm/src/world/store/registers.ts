@@ -1,8 +1,13 @@
 /** Gives each process the shipped register, on a simulated host, and checks its answers against the truth. */
-import type { RegisterAnswer, RegisterRequest, SharedRecord } from '@holdfast/membership'
-import { RegisterCore } from '@holdfast/membership/internal'
+import {
+  type RegisterAnswer,
+  RegisterCore,
+  type RegisterRequest,
+  type SharedRecord,
+} from '@holdfast/membership/internal'
 import { acceptChannel } from '@holdfast/node/internal/accept'
-import type { Instant, NodeName, Random } from '@holdfast/primitives'
+import type { Instant, NodeName } from '@holdfast/primitives'
+import type { Random } from '@holdfast/primitives/internal'
 import type { WorldNode } from '../../base/world-node.ts'
 import { Violation } from '../../checkers/checker.ts'
 import type { SwarmOptions } from '../options.ts'

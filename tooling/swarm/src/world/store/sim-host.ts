@@ -1,6 +1,7 @@
 /** The files, sockets, process ids and clocks that the register of one process sees. */
 import type { Directory, Host } from '@holdfast/membership/internal'
-import type { Instant, Random } from '@holdfast/primitives'
+import type { Instant } from '@holdfast/primitives'
+import type { Random } from '@holdfast/primitives/internal'
 
 export class SimDirectory implements Directory {
   readonly files: Map<string, string> = new Map()

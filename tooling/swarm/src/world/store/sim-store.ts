@@ -1,22 +1,21 @@
 /**
  * The store of a world: one record with an atomic compare-and-swap. Everything else about it may go wrong.
  */
-import type {
-  JournalEntry,
-  RegisterAnswer,
-  RegisterRequest,
-  SharedRecord,
-} from '@holdfast/membership'
 import {
   type Call,
   type Calls,
   isJournal,
+  type JournalEntry,
+  type RegisterAnswer,
+  type RegisterRequest,
+  type SharedRecord,
   type Steps,
   StoredJournal,
   type StoredText,
   versionOf,
 } from '@holdfast/membership/internal'
-import type { Instant, Millis, NodeName, Random } from '@holdfast/primitives'
+import type { Instant, Millis, NodeName } from '@holdfast/primitives'
+import type { Random } from '@holdfast/primitives/internal'
 import { drawWithin } from '@holdfast/simulator'
 import { Violation } from '../../checkers/checker.ts'
 import { SimTable } from './sim-table.ts'

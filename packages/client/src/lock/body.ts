@@ -1,0 +1,44 @@
+/** The callback (body) that a program runs under locks. */
+
+import { withCallerStack } from '../base/caller-stack.ts'
+import { LockLostError } from '../base/errors.ts'
+import type { Lock } from './lock.ts'
+import { LockRecord } from './lock-record.ts'
+
+/**
+ * Starts the callback (body) that a program runs under locks.
+ *
+ * Invariant: nothing runs between the check of the leases and the body. A check at the grant would not do: grants
+ * arrive together, and each body may block the event loop before the next one starts.
+ */
+
+/** Fails like `assertHeld`, unless all locks are held. */
+export function startBody<Result>(
+  locks: readonly Lock[],
+  body: () => Result | PromiseLike<Result>,
+): Result | PromiseLike<Result> {
+  for (const lock of locks) {
+    // After a long loop of calls, a check would end a session whose renewals are only unread (C8).
+    const reading = lock.handle instanceof LockRecord && lock.handle.home.untilPongsRead()
+    if (reading) return reading.then(() => startBody(locks, body))
+    lock.assertHeld()
+  }
+  return body()
+}
+
+/** Turns an abort error from the callback (body) that ran under a lost lock into its `LockLostError`. */
+
+/** The names of errors for an aborted call: that of Node.js and the web, and that of axios. */
+const ABORTED: readonly unknown[] = ['AbortError', 'CanceledError']
+
+/**
+ * The error to pass on for a function that ran under these locks. A library that got `lock.signal` reports the loss as an
+ * abort, with or without its reason. Any other error is the program's own, and stays.
+ */
+export function errorOfBody(error: unknown, locks: readonly Lock[]): unknown {
+  if (LockLostError.is(error) && locks.some(({ signal }) => signal.reason === error))
+    return withCallerStack(error)
+  if (!ABORTED.includes((error as Partial<Error> | undefined)?.name)) return error
+  const reasons = locks.map(({ signal }) => signal.reason)
+  return withCallerStack(reasons.find(LockLostError.is)) ?? error
+}

@@ -29,7 +29,7 @@ describe.runIf(process.platform === 'linux')('.ci/run (needs Linux)', () => {
   test('runs each suite, and shows the output of the gate last', () => {
     const { status, stdout } = runCi()
     expect(stdout).toContain(
-      'ran start --once\nran test\nran test:skipped\nran models\nran test:slow\nran stores\nran test:extended --force upgrade/0.3.0/daemons-as-voters\nran swarm --gate\n',
+      'ran start --once\nran test\nran test:skipped\nran models\nran test:slow\nran stores\nran test:extended --force upgrade/daemons-as-voters\nran swarm --gate\n',
     )
     expect(status).toBe(0)
   })

@@ -1,5 +1,5 @@
 /**
- * The manual's steps from 0.2.0 and 0.3.0, on real processes, while programs of both releases use the cluster.
+ * The manual's steps from 0.4.0, on real processes, while programs of both releases use the cluster.
  * Most trials have the default timing, so they need an otherwise idle machine.
  */
 import { spawn } from 'node:child_process'
@@ -70,7 +70,7 @@ const NODES = {
     const main = join(checkout, 'apps/cli/src/main.ts')
     const variables = peers && { HOLDFAST_PEER_TOKEN: peerToken }
     const { child, said, ended } = start(main, ['node', ...flags], variables)
-    child.stdout.on('data', (lines) => trial?.note(String(lines).trim()))
+    child.stdout.on('data', (lines) => trial.note(String(lines).trim()))
     await said('has recovered').catch(async (cause) => {
       throw new Error((await ended).stdout, { cause })
     })
@@ -84,51 +84,21 @@ const NODES = {
   },
 }
 
-async function from020({ nodes, ports: [port], restart, work, trial }): Promise<void> {
+/** Each node in turn, then one back and forth again, while an old program pauses for most of its session timeout. */
+async function steps({ nodes, restart, work, released, old, hasTimeout }): Promise<void> {
   for (const at of nodes.keys()) await restart(at)
   await work()
-  // 0.2.0 invalidates a value if a writer's request is in flight when its master leaves. The bytes stay.
-  trial.validFrom = process.hrtime.bigint()
-  expect(await holdfast(port, 'timing')).toContain('rho=0.01')
-  await holdfast(port, 'timing', 'rho=0.05')
-  await restart(0)
-  expect(await holdfast(port, 'timing')).not.toContain('rho=0.01')
-}
-
-async function from030({ nodes, ports, restart, work, released, current }): Promise<void> {
-  const [port] = ports
-  const adopt = ['timing', 'sessionTimeoutMs=10000']
-  const last = nodes.length - 1
-  for (let at = 0; at < last; at += 1) await restart(at)
-  // The last old node is named whichever node is asked.
-  const { node } = JSON.parse(await holdfast(ports[last], 'members', '--json'))
-  for (const asked of [port, ports[last]]) {
-    const { code, stderr } = await run(asked, ...adopt)
-    expect([code, stderr]).toEqual([64, expect.stringContaining(`${node} runs`)])
+  if (hasTimeout) {
+    old.child.kill('SIGSTOP')
+    await delay(5_000)
+    old.child.kill('SIGCONT')
+    await work()
   }
-  await restart(last, released)
-  await restart(last)
   await restart(0, released)
   await restart(0)
-  const before = (await holdfast(port, 'timing')).trim()
-  expect(before).not.toContain('sessionTimeoutMs')
-
-  await holdfast(port, ...adopt)
-  await restart(0)
-  expect(await holdfast(port, 'timing')).toBe(`${before} sessionTimeoutMs=10000\n`)
-  await work()
-  current.child.kill('SIGSTOP')
-  await delay(6_000)
-  current.child.kill('SIGCONT')
-  await work()
-
-  await holdfast(port, 'timing', 'sessionTimeoutMs=0')
-  await delay(15_000)
-  // All nodes, so that each program has to fail over to an old one.
-  for (const at of [...nodes.keys()].reverse()) await restart(at, released)
 }
 
-async function upgrade(trial, { released, steps }, startNode, settings): Promise<void> {
+async function upgrade(trial, released: string, startNode, settings): Promise<void> {
   const nodes = await Promise.all(settings.map((one) => startNode(trial, released, one)))
   const addresses = settings.map(({ port }) => addressOf(port))
   const client = (name: string, checkout: string) =>
@@ -156,8 +126,6 @@ async function upgrade(trial, { released, steps }, startNode, settings): Promise
       await old.call('wait', [resource])
     }
     for (const { name } of replicas) await current.call('wait', locksOf(name))
-    // The manual asks for this before a single node rolls back.
-    if (nodes.length === 1 && checkout === released) await redeemAll()
     await work()
     trial.note(`node ${at} stops`)
     await nodes[at].stop()
@@ -165,16 +133,14 @@ async function upgrade(trial, { released, steps }, startNode, settings): Promise
     trial.note(`node ${at} is back`)
   }
 
-  const ports = settings.map(({ port }) => port)
-  await steps({ nodes, ports, restart, work, released, current, trial })
+  const hasTimeout = (await holdfast(settings[0].port, 'timing')).includes('sessionTimeoutMs')
+  await steps({ nodes, restart, work, released, old, hasTimeout })
   await work()
 
   await redeemAll()
   const programs = [old, current, ...nodes.filter((node) => node.call)]
   await Promise.all(programs.map(({ call }) => call('finish')))
-  expect(trial.holds.filter(({ isInvalid, from }) => isInvalid && from > trial.validFrom)).toEqual(
-    [],
-  )
+  expect(trial.holds.filter(({ isInvalid }) => isInvalid)).toEqual([])
 }
 
 /** The holds of a name follow each other, with rising tokens, and each reads the value that the last one wrote. */
@@ -209,11 +175,11 @@ async function voters() {
   const all = ports.map((port, at) => ({ node: `n${at}`, address: addressOf(port) }))
   return ports.map((port, at) => {
     const peers = all.toSpliced(at, 1)
-    return { port, name: `n${at}`, dataDir: join(newFolder(), 'data'), peers, timing: 'default' }
+    return { port, name: `n${at}`, dataDir: join(newFolder(), 'data'), peers }
   })
 }
 
-/** A Role of 0.3.0 permits only the first Secret. */
+/** A Role may permit only the first Secret. */
 async function onKubernetes(secrets: string) {
   const server = await KubernetesServer.start()
   onTestFinished(() => server.stop())
@@ -228,17 +194,14 @@ async function onKubernetes(secrets: string) {
   return onStore(`kubernetes:?${new URLSearchParams({ server: server.url, serviceAccountDir })}`)
 }
 
-const RELEASES = [
-  { version: '0.2.0', commit: '70b42f09', steps: from020 },
-  { version: '0.3.0', commit: '1a3c78a2', steps: from030 },
-]
+const RELEASE = '0cd6eec0'
 
-describe.runIf(isOnDemand && RELEASES.every(({ commit }) => hasCommit(commit))).each(RELEASES)(
-  'from $version; skipped without the history, or the store',
-  ({ version, commit, steps }) => {
+describe.runIf(isOnDemand && hasCommit(RELEASE))(
+  'from 0.4.0; skipped without the history, or the store',
+  () => {
     let released: string
     beforeAll(() => {
-      released = checkOut(commit)
+      released = checkOut(RELEASE)
     })
     afterAll(() => rmSync(released, { recursive: true }))
 
@@ -249,11 +212,8 @@ describe.runIf(isOnDemand && RELEASES.every(({ commit }) => hasCommit(commit))).
         const notes = []
         const note = (text: string) => notes.push(`${new Date().toJSON().slice(11, 23)} ${text}`)
         onTestFailed(() => console.error(notes.slice(-100).join('\n')))
-        const trial = { holds: [], note, replicas: 0, validFrom: 0n, fail: failure.reject }
-        await Promise.race([
-          upgrade(trial, { released, steps }, startNode, await settings()),
-          failure.promise,
-        ])
+        const trial = { holds: [], note, replicas: 0, fail: failure.reject }
+        await Promise.race([upgrade(trial, released, startNode, await settings()), failure.promise])
         check(trial.holds)
         await annotate(`${trial.holds.length} holds`)
       }
@@ -270,33 +230,10 @@ describe.runIf(isOnDemand && RELEASES.every(({ commit }) => hasCommit(commit))).
       needs('initdb')(`${kind} on PostgreSQL`, trialOf(startNode, postgres))
       needs('etcd', 'openssl')(`${kind} on etcd`, trialOf(startNode, etcd))
     }
-    if (version !== '0.2.0') {
-      const newRole = () => onKubernetes('holdfast holdfast.tickets')
-      const oldRole = () => onKubernetes('holdfast')
-      needs(...KUBERNETES_PROGRAMS)('daemons on Kubernetes', trialOf(NODES.daemons, newRole))
-      needs(...KUBERNETES_PROGRAMS)('replicas on Kubernetes', trialOf(NODES.replicas, oldRole))
-    }
+    const newRole = () => onKubernetes('holdfast holdfast.tickets')
+    const oldRole = () => onKubernetes('holdfast')
+    needs(...KUBERNETES_PROGRAMS)('daemons on Kubernetes', trialOf(NODES.daemons, newRole))
+    needs(...KUBERNETES_PROGRAMS)('replicas on Kubernetes', trialOf(NODES.replicas, oldRole))
     needs()('a single daemon', trialOf(NODES.daemons, alone))
-
-    const startDaemon = (checkout: string, settings) => NODES.daemons(undefined, checkout, settings)
-    needs().each([0, 2])(
-      'a bootstrap with the old voter n%i has no session timeout',
-      async (old) => {
-        const settings = (await voters()).map(({ timing: _, ...one }) => one)
-        await Promise.all(
-          settings.map((one, at) => startDaemon(at === old ? released : REPOSITORY, one)),
-        )
-        expect(await holdfast(settings[1].port, 'timing')).not.toContain('sessionTimeoutMs')
-      },
-    )
-
-    needs()('an old node refuses a store with a session timeout, also a vacant one', async () => {
-      const [first, second] = await sqlite()
-      const node = await startDaemon(REPOSITORY, first)
-      expect(await holdfast(first.port, 'timing')).toBe('default sessionTimeoutMs=10000\n')
-      await expect(startDaemon(released, second)).rejects.toThrow('speaks version 3')
-      await node.stop()
-      await expect(startDaemon(released, second)).rejects.toThrow('has format 2')
-    })
   },
 )

@@ -99,7 +99,7 @@ groups:
           summary: "When one more voter goes, nothing is granted. See: holdfast members"
           runbook_url: http://127.0.0.1:7700/#/apps/docs/operations/monitoring?id=holdfastnosparevote
 
-      # Standbys of elections do not count, except at clients of 0.2.0. Leave those out: {lockspace!="leaders"}
+      # Standbys of elections do not count.
       - alert: HoldfastLongWait
         expr: max by (cluster, namespace, job, lockspace) (holdfast_lockspace_oldest_waiter_age_seconds) > 300
         labels: { severity: warning }
@@ -107,7 +107,7 @@ groups:
           summary: "A lock in {{ $labels.lockspace }} is waited for since {{ $value | humanizeDuration }}. See: holdfast watch"
           runbook_url: http://127.0.0.1:7700/#/apps/docs/operations/monitoring?id=holdfastlongwait
 
-      # The counter misses a loss before a node's first scrape. Nodes of 0.2.0 lack the timestamp.
+      # The counter misses a loss before a node's first scrape.
       - alert: HoldfastLocksLost
         expr: |
           sum by (cluster, namespace, job, why) (increase(holdfast_lock_lost_total{why=~"session-expired|authority-lost|node-evicted"}[5m])) > 0

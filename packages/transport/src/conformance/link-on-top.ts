@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest'
 import { createPacketCodec } from '../codec/packet.ts'
-import { createLink, type Link } from '../link/link.ts'
+import { createLink } from '../link/create-link.ts'
+import type { Link } from '../link/link.ts'
 import { clearTimeout, performance, setTimeout } from '../timers.ts'
 import type { Channel } from '../transport.ts'
 import { bounded } from './probe.ts'

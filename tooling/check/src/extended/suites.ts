@@ -11,7 +11,8 @@ const SWARM = `${NODE} tooling/swarm/src/main.ts`
 const BUILD = 'turbo run build &&'
 const VITEST = 'vitest run --reporter=verbose'
 const ON_DEMAND = `${VITEST} --mode on-demand`
-const UPGRADES = 'apps/cli/test/upgrade/under-load.test.ts'
+const UPGRADES = 'apps/cli/test/releases/under-load.test.ts'
+const REFUSALS = 'apps/cli/test/releases/refused.test.ts'
 
 const isCode = (path: string): boolean => !/\.(md|png|svg)$/.test(path)
 const isTest = (path: string): boolean => path.endsWith('.test.ts')
@@ -76,20 +77,17 @@ function readsOf(file: string, readsPages = false): Step['reads'] {
 
 /** One step for each trial of this long file, and one for all its other tests. */
 function upgradeSteps(): readonly Step[] {
-  const places = ['as voters', 'on SQLite', 'on PostgreSQL', 'on etcd']
-  const releases = { '0.3.0': [...places, 'on Kubernetes'], '0.2.0': places }
-  const trials = Object.entries(releases).flatMap(([from, own]) =>
-    own.flatMap((where) => [`${from}/daemons ${where}`, `${from}/replicas ${where}`]),
-  )
-  const patternOf = (trial: string): string => trial.replace('/', '.*')
-  const step = (name: string, pattern: string): Step => ({
+  const places = ['as voters', 'on SQLite', 'on PostgreSQL', 'on etcd', 'on Kubernetes']
+  const trials = places.flatMap((where) => [`daemons ${where}`, `replicas ${where}`])
+  const step = (name: string, pattern: string, file = UPGRADES): Step => ({
     name: `upgrade/${name.replaceAll(' ', '-').toLowerCase()}`,
-    command: `${ON_DEMAND} ${UPGRADES} -t '${pattern}'`,
-    reads: readsOf(UPGRADES),
+    command: `${ON_DEMAND} ${file} -t '${pattern}'`,
+    reads: readsOf(file),
   })
   return [
-    ...trials.map((trial) => step(trial, patternOf(trial))),
-    step('others', `^(?!.*(${trials.map(patternOf).join('|')}))`),
+    ...trials.map((trial) => step(trial, trial)),
+    step('others', `^(?!.*(${trials.join('|')}))`),
+    step('refused', '.', REFUSALS),
   ]
 }
 
@@ -107,7 +105,7 @@ function testSteps(files: readonly string[]): readonly Step[] {
     {
       name: 'scenarios',
       at: /^apps\/cli\//,
-      has: (file: string) => file !== UPGRADES && knowsMode(file),
+      has: (file: string) => ![UPGRADES, REFUSALS].includes(file) && knowsMode(file),
     },
     { name: 'manual', at: /^apps\/docs\/test\//, has: all, readsPages: true },
     { name: 'deployment', at: /^apps\/chart\//, has: all, readsPages: true },

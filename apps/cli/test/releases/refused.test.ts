@@ -1,0 +1,121 @@
+/** Real nodes, programs and agents from before 0.4.0 meet today's. */
+import { spawn } from 'node:child_process'
+import { rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { connect } from '@holdfast/client'
+import getPort from 'get-port'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { find, newFolder } from '../stores/servers.ts'
+import { isOnDemand, SOURCE, watch } from '../support/running.ts'
+import { checkOut, hasCommit, REPOSITORY } from './checkout.ts'
+
+const token = 'a-token-for-the-clients'
+const RELEASES = { '0.3.0': '1a3c78a2', '0.2.0': '70b42f09', '0.1.0': '290adb28' }
+const sentence = (who: string, release: string) =>
+  `${who} runs Holdfast ${release}, which is too old: upgrade all nodes, programs and agents to 0.4.0 first`
+const inOneLine = (text: string) => text.replace(/\s+/g, ' ')
+
+function start(command: readonly string[], variables = {}) {
+  const env = { ...process.env, HOLDFAST_CLIENT_TOKEN: token, TMPDIR: newFolder(), ...variables }
+  const running = watch(spawn(command[0], command.slice(1), { env }))
+  onTestFinished(() => void running.child.kill('SIGKILL'))
+  return running
+}
+
+const holdfast = (checkout: string, args: readonly string[], variables = {}) =>
+  start([process.execPath, SOURCE, join(checkout, 'apps/cli/src/main.ts'), ...args], variables)
+
+/** Returns a function that starts the node with that number. A daemon with `--timing` has no session timeout. */
+async function newCluster(kind: string) {
+  const [folder, ports] = [newFolder(), [await getPort(), await getPort(), await getPort()]]
+  const peers = ports.map((port, at) => `n${at}=ws://127.0.0.1:${port}`)
+  return (checkout: string, at: number) => {
+    const own = {
+      voters: [`--peers=${peers.toSpliced(at, 1)}`, '--peer-token=a-token-for-the-nodes'],
+      store: [`--store=sqlite:${folder}/db`],
+      alone: [],
+    }[kind]
+    const flags = [`--name=n${at}`, `--port=${ports[at]}`, `--data-dir=${folder}/n${at}`, ...own]
+    const node = holdfast(checkout, ['node', '--timing=default', '--quick-start', ...flags])
+    return { ...node, address: `ws://127.0.0.1:${ports[at]}` }
+  }
+}
+
+async function startAlone(checkout: string) {
+  const node = (await newCluster('alone'))(checkout, 0)
+  await node.said('has recovered')
+  return node
+}
+
+describe.runIf(isOnDemand && Object.values(RELEASES).every(hasCommit)).each(Object.keys(RELEASES))(
+  '%s; skipped without the history',
+  (release) => {
+    let old: string
+    beforeAll(() => {
+      old = checkOut(RELEASES[release])
+    })
+    afterAll(() => rmSync(old, { recursive: true }))
+
+    test('its program gets no lock', async () => {
+      const node = await startAlone(REPOSITORY)
+      const job = ['run', '--address', node.address, 'a', '--', 'echo', 'has run']
+      const { code, stdout, stderr } = await holdfast(old, job).ended
+      expect([code === 0, stdout]).toEqual([false, ''])
+      expect(inOneLine(stderr)).toContain(sentence('the client', release))
+      await node.said(sentence('the client', release))
+    })
+
+    test('no program connects to its node', async () => {
+      const { address } = await startAlone(old)
+      for (const mayBlockMs of [0, 5_000])
+        await expect(connect(address, { token, mayBlockMs })).rejects.toThrow(
+          sentence('the node', release),
+        )
+    })
+
+    test.each(['voters', 'store'])('nodes of both refuse each other on %s', async (kind) => {
+      const startNode = await newCluster(kind)
+      const stop = (node) => node.child.kill() && node.ended
+      const olds = [0, 1, 2].map((at) => startNode(old, at))
+      await Promise.all(olds.map(({ said }) => said('has recovered')))
+      // On voters, the others need their votes first.
+      await using asker = await (await import(`${old}/packages/client/src/index.ts`)).connect(
+        olds[0].address,
+        { token },
+      )
+      const status = () => asker.status()
+      await expect.poll(status).toMatchObject({ active: true, members: { length: 3 } })
+      await stop(olds[2])
+      const { code, stdout } = await startNode(REPOSITORY, 2).ended
+      expect(code).not.toBe(0)
+      expect(stdout).toMatch(new RegExp(sentence('n[01]', '0.3.0 or earlier')))
+      await asker.lockspace('s').request('the old cluster goes on', String)
+
+      await Promise.all(olds.slice(0, 2).map(stop))
+      const news = [0, 1].map((at) => startNode(REPOSITORY, at))
+      await Promise.all(news.map(({ said }) => said('has recovered')))
+      await using cluster = await connect(news[0].address, { token })
+      const lock = await cluster.lockspace('s').acquire('a')
+      const late = startNode(old, 2)
+      const refusal = sentence('n2', '0.3.0 or earlier')
+      await Promise.all([late.said(refusal), Promise.any(news.map(({ said }) => said(refusal)))])
+      expect([lock.held, (await cluster.status()).members.length]).toEqual([true, 2])
+    })
+
+    test.runIf(release !== '0.1.0' && find('python3'))('Python refuses its agent', async () => {
+      const { address } = await startAlone(old)
+      const socket = join(newFolder(), 'agent')
+      await holdfast(old, ['agent', '--socket', socket, '--address', address]).said('\n')
+      const PYTHONPATH = join(REPOSITORY, 'packages/client-python/src')
+      const program = 'import holdfast\nwith holdfast.lock("a"): print("has run")'
+      const { stdout, stderr } = await start(['python3', '-Bc', program], {
+        PYTHONPATH,
+        HOLDFAST_AGENT: socket,
+      }).ended
+      expect([stdout, stderr]).toEqual([
+        '',
+        expect.stringContaining(sentence('the agent', release)),
+      ])
+    })
+  },
+)

@@ -1,0 +1,107 @@
+// @module-tag slow
+/** The release gate: the examples, the tutorial and the manifests of the last release, on today's code. */
+import { execFile, execFileSync, spawnSync } from 'node:child_process'
+import * as fs from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import { createProgram } from '@holdfast/cli'
+import { readConfiguration } from '@holdfast/node/internal/settings'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { parse, parseAllDocuments } from 'yaml'
+
+const RELEASE = '0cd6eec0'
+const ROOT = join(import.meta.dirname, '../../..')
+const hasHistory = spawnSync('git', ['cat-file', '-e', RELEASE], { cwd: ROOT }).status === 0
+
+let cwd: string
+const read = (path: string) => fs.readFileSync(join(cwd, path), 'utf8')
+const find = (glob: string) => fs.globSync(glob, { cwd, exclude: ['**/node_modules'] })
+const manifest = (name: string) => read(`apps/docs/examples/deploy/${name}`)
+
+/** The files of the release, in which each package's source and dependencies are today's. */
+function mixWithToday(): void {
+  cwd = fs.realpathSync(fs.mkdtempSync(join(tmpdir(), 'holdfast-gate-')))
+  execFileSync('sh', ['-ec', `git archive ${RELEASE} | tar -xC "$0"`, cwd], { cwd: ROOT })
+  const ofToday = ['node_modules', '{packages,apps,tooling}/*/{src,node_modules,package.json}']
+  for (const path of fs.globSync(ofToday, { cwd: ROOT })) {
+    if (!fs.existsSync(join(cwd, path, '..'))) continue
+    fs.rmSync(join(cwd, path), { recursive: true, force: true })
+    if (path.endsWith('.json')) fs.copyFileSync(join(ROOT, path), join(cwd, path))
+    else fs.symlinkSync(join(ROOT, path), join(cwd, path))
+  }
+}
+
+async function run(tool: string, ...args: string[]): Promise<string> {
+  const env = { PATH: process.env['PATH'], HOME: process.env['HOME'], NO_COLOR: '1' }
+  const running = promisify(execFile)(join(ROOT, 'node_modules/.bin', tool), args, { cwd, env })
+  return (await running.catch(({ stdout, stderr }) => expect.fail(stdout + stderr))).stdout
+}
+
+/** Throws unless today's command takes these arguments. Runs nothing. */
+async function parseCommand(line: string) {
+  const program = await createProgram({ command: 'holdfast', onExitCode: () => undefined })
+  for (const command of program.commands) command.action(() => undefined)
+  const [name, ...words] = line.split(' ')
+  await program.parseAsync([name, ...words], { from: 'user' })
+  return program.commands.find((command) => command.name() === name).opts()
+}
+
+function containersOf(name: string) {
+  const documents = parseAllDocuments(manifest(name)).map((one) => one.toJS())
+  const { containers, initContainers = [] } = documents.find(({ spec }) => spec?.template).spec
+    .template.spec
+  return [...initContainers, ...containers]
+}
+
+/** Each value that Kubernetes would fill in is a word that passes for a name and for a token. */
+function variablesOf({ env }): Record<string, string> {
+  const FILLED = 'filled-in-by-kubernetes'
+  const entries = env.map(({ name, value = FILLED }) => [name, value.replace(/\$\(\w+\)/g, FILLED)])
+  return Object.fromEntries(entries)
+}
+
+describe.runIf(hasHistory)('0.4.0 (skipped without the git history)', () => {
+  beforeAll(mixWithToday)
+  afterAll(() => fs.rmSync(cwd, { recursive: true }))
+
+  test('its examples compile', async () => {
+    const files = find('{packages,apps}/*/examples/**/*.ts')
+    expect(files.length).toBeGreaterThan(40)
+    const config = { extends: './tsconfig.json', include: files }
+    fs.writeFileSync(join(cwd, 'tsconfig.gate.json'), JSON.stringify(config))
+    await run('tsc', '-p', 'tsconfig.gate.json')
+  })
+
+  test('its examples and its tutorial do what its tests expect of them', async () => {
+    const files = find('{packages,apps}/*/test/**/*.test.ts').filter((file) =>
+      /(readme|examples?|guide|member|docs\/test\/(programs|tutorial))\.test/.test(file),
+    )
+    const report = await run('vitest', 'run', '--reporter=dot', ...files)
+    expect(Number(/Tests +(\d+) passed/.exec(report)[1])).toBeGreaterThan(100)
+  })
+
+  test('a node takes the settings of its manifests, and so of its chart', () => {
+    const secrets = { HOLDFAST_PEER_TOKEN: 'p'.repeat(16), HOLDFAST_CLIENT_TOKEN: 'c'.repeat(16) }
+    const ofImage = manifest('Dockerfile').match(/HOLDFAST_\w+=\S+/g)
+    const common = { ...secrets, ...Object.fromEntries(ofImage.map((one) => one.split('='))) }
+    const environments = [
+      parse(manifest('compose.yaml'), { merge: true }).services.n1.environment,
+      variablesOf(containersOf('kubernetes.yaml')[0]),
+    ].map((own) => ({ ...common, ...own }))
+    environments.push(variablesOf(containersOf('kubernetes-store.yaml')[0]))
+    const results = environments.map((environment) => readConfiguration({ flags: {}, environment }))
+    expect(results.flatMap(({ faults, warnings }) => faults ?? warnings ?? [])).toEqual([])
+    expect(results[1].settings).toMatchObject({ shutdownTimeoutMs: 45_000, log: 'json' })
+  })
+
+  test('the command takes the command lines of its manifests', async () => {
+    const ofPods = find('apps/docs/examples/deploy/kubernetes*.yaml')
+      .flatMap((path) => containersOf(path.split('/').at(-1)))
+      .flatMap(({ command = [] }) => command.join(' '))
+    const texts = [...ofPods, manifest('holdfast@.service'), manifest('nightly.service')]
+    const lines = texts.join('\n').match(/(?<=(^|exec |env )holdfast )[^;\n]*[^;\s]/gm)
+    expect(lines.length).toBeGreaterThan(4)
+    for (const line of lines) await expect(parseCommand(line), line).resolves.toBeDefined()
+  })
+})

@@ -1,8 +1,9 @@
 import { expect, test } from 'vitest'
-import { findCircles } from '../src/deprecated-waits.ts'
-import { findWaits, isSlow, Surveyor } from '../src/internal.ts'
+import { findWaits, isSlow, Surveyor, WaitGraph } from '../src/internal.ts'
 import { chainOf } from '../src/queries/chain.ts'
 import { rowKeyOf } from '../src/waits/semaphores.ts'
+
+const findCircles = (waits, sessions) => new WaitGraph(waits, sessions).circles()
 
 /** `A holds x PR`, `B wants x EX 0-9 owner`, `A converts x PR>EX`. Calls are queued in their order. Each session is one party. */
 function locksOf(...lines: readonly string[]) {
@@ -142,7 +143,7 @@ const pool = [
   'A holds pool/1 EX',
   'B holds pool/2 EX',
   'C holds x EX',
-  'C holds pool/turn-of-2 EX',
+  'C holds pool/queue-of-2 EX',
   'C wants pool/1 EX in 2',
   'C wants pool/2 EX in 2',
   'A wants x EX in 0',

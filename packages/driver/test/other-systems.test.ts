@@ -5,7 +5,8 @@ import { Server } from 'node:net'
 import { tmpdir, uptime } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import { createFileStore, lockFolder } from '../src/index.ts'
+import { createFileStore } from '../src/index.ts'
+import { lockFolder } from '../src/internal.ts'
 
 vi.mock('node:fs', async (original) => ({ ...(await original()), existsSync: vi.fn() }))
 vi.mock('node:fs/promises', async (original) => {

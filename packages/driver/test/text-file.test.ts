@@ -4,7 +4,7 @@ import { mkdtemp, rm, truncate, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
-import { readClientSettings, readPemFile, readTextFile, readTokenFile } from '../src/index.ts'
+import { readClientSettings, readPemFile, readTextFile, readTokenFile } from '../src/internal.ts'
 
 const folder = await mkdtemp(join(tmpdir(), 'holdfast-text-'))
 afterAll(() => rm(folder, { recursive: true }))

@@ -13,7 +13,7 @@
 #include <sys/eventfd.h>
 #include <sys/socket.h>
 
-#define OLDER_AGENT \
+#define OLDER_AGENT                                                                                \
   "the agent runs Holdfast 0.3.0 or earlier, which is too old: upgrade it to 0.4.0 first"
 
 enum { PING_MS = 250, HELLO_MS = 30000, LEAVE_MS = 2000, WHY_BYTES = 400 };
@@ -131,8 +131,10 @@ static void on_line(struct handle *h, const char *line) {
   } else if (has_text(line, "kind", "recall")) {
     h->link.recall = number_in(line, "recall");
   } else if (has_text(line, "kind", "hello")) {
-    if (number_in(line, "revision") >= 3) on_hello(h);
-    else end_connection(h, EPERM, OLDER_AGENT);
+    if (number_in(line, "revision") >= 3)
+      on_hello(h);
+    else
+      end_connection(h, EPERM, OLDER_AGENT);
   } else {
     on_bad_news(h, line);
   }

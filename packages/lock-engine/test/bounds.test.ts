@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
-import { createLockEngine, isLockMessage, type LockMessage } from '../src/index.ts'
+import { createLockEngine, isLockMessage } from '../src/index.ts'
+import type { LockMessage } from '../src/internal.ts'
 import { nameIndexedBy, namesIndexed } from './harness/directory-node.ts'
 import { openFirstView } from './harness/first-view.ts'
 import { bytesOf, lastOutcome, World } from './harness/world.ts'

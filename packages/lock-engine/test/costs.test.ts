@@ -3,12 +3,8 @@
  * looks at.
  */
 import { describe, expect, test } from 'vitest'
-import {
-  createLockEngine,
-  type EngineInput,
-  type EngineMember,
-  isLockMessage,
-} from '../src/index.ts'
+import { createLockEngine, type EngineInput, isLockMessage } from '../src/index.ts'
+import type { EngineMember } from '../src/internal.ts'
 import type { LockMode } from '../src/model/lock-mode.ts'
 import { keyOf } from '../src/model/resource-key.ts'
 import { nameIndexedBy } from './harness/directory-node.ts'

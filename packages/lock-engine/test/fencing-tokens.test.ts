@@ -1,6 +1,6 @@
 /** Tokens near the end of a view, and near the end of all time. Only a peer's message brings a counter so far. */
 import { describe, expect, test } from 'vitest'
-import type { LockMode } from '../src/index.ts'
+import type { LockMode } from '../src/internal.ts'
 import { counterMax, eraMax, erasToWarnOf, usesFrom } from '../src/model/fencing-tokens.ts'
 import { keyOf } from '../src/model/resource-key.ts'
 import { allBut } from './harness/cluster.ts'

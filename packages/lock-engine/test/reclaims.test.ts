@@ -265,21 +265,6 @@ test('a move fails when it repeats the unlock of a subtree that has got a new lo
   expect([steps, next.events]).toEqual([['forgotten', 'failed'], []])
 })
 
-test('a client of version 1 hears that its session cannot be continued', () => {
-  const session = new World().session(1)
-  session.process.engine.handle(
-    {
-      kind: 'call',
-      session: session.number,
-      call: { kind: 'continue', call: 1, session: 'n1/1', ticket: 'any' },
-    },
-    0,
-  )
-  expect(session.process.engine.drain()).toMatchObject([
-    { event: { kind: 'continued', isKnown: false } },
-  ])
-})
-
 test.each([
   ['its own cancel', (world, lock) => world.cancel(lock)],
   ['a rival', (world) => world.request(world.session(1), 'free', 'EX', { alone: true })],

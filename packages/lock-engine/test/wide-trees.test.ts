@@ -1,7 +1,8 @@
 // @module-tag slow
 /** A tree with more resources, and locks, than the call of a function can have arguments. */
 import { expect, test } from 'vitest'
-import { createLockEngine, type EngineInput, type EngineMember } from '../src/index.ts'
+import { createLockEngine, type EngineInput } from '../src/index.ts'
+import type { EngineMember } from '../src/internal.ts'
 import { openFirstView } from './harness/first-view.ts'
 
 const width = 130_000

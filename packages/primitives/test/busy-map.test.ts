@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { BusyMap } from '../src/index.ts'
+import { BusyMap } from '../src/internal.ts'
 
 test('an iteration sees the entries that stay, in order, however many others come and go', () => {
   const map = new BusyMap<number, { readonly name: string }>()

@@ -11,7 +11,7 @@ import {
   isToken,
   isUint,
   isVariantOf,
-} from '../src/index.ts'
+} from '../src/internal.ts'
 
 const isPoint = isRecordOf({ x: isUint(9), label: isOptional(isText(3)) })
 const isShape = isVariantOf({ point: isRecordOf({ kind: isText(9), at: isPoint }) })

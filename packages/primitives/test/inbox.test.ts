@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { Inbox, type InboxLimits } from '../src/index.ts'
+import { Inbox, type InboxLimits } from '../src/internal.ts'
 
 /**
  * `a3` is the third input of lane `a`. A capital letter goes before all lanes, `!`

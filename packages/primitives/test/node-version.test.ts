@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { checkNodeVersion } from '../src/index.ts'
+import { checkNodeVersion } from '../src/internal.ts'
 
 test.each(['22.12.0', '22.23.3', '23.0.0', '24.0.0', '26.10.0', '100.1.0'])(
   '%s is new enough',

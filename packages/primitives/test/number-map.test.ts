@@ -1,6 +1,7 @@
 // @module-tag slow
 import { expect, test } from 'vitest'
-import { createRandom, NumberMap } from '../src/index.ts'
+import { createRandom } from '../src/index.ts'
+import { NumberMap } from '../src/internal.ts'
 
 test.each([20, 500])('among %i keys, it has what a `Map` has after each step', (keys) => {
   const random = createRandom(1)

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { Queue, type Queued } from '../src/index.ts'
+import { Queue, type Queued } from '../src/internal.ts'
 
 interface Item extends Queued<Item> {
   readonly name: string

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { createRandom, isIncarnation } from '../src/index.ts'
+import { createRandom } from '../src/index.ts'
+import { isIncarnation } from '../src/internal.ts'
 
 describe('seeded randomness', () => {
   test('gives the same draws for the same seed, and others for another', () => {

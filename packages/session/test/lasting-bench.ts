@@ -1,5 +1,6 @@
 /** A lasting session whose nodes and program the test plays. Connection 1 leads to `n1`, and so on. */
-import { CLIENT_LIMITS, createLastingSession } from '../src/index.ts'
+import { CLIENT_LIMITS } from '../src/index.ts'
+import { createLastingSession } from '../src/internal.ts'
 
 export const AUTHORITY_MS = 3_000
 

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import type { LockCall, SessionOutput } from '../src/index.ts'
+import type { SessionOutput } from '../src/index.ts'
+import type { LockCall } from '../src/internal.ts'
 import { CLIENT_LIMITS } from '../src/model/limits.ts'
 import { createLastingSession } from '../src/route/failover-proxy.ts'
 import { AHEAD_MAX } from '../src/route/node-connection.ts'

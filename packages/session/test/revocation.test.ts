@@ -1,6 +1,7 @@
 /** The node frees revoked locks when it reads `give-up`. Whatever it tells before that, the program must not have them. */
 import { expect, test } from 'vitest'
-import type { LockListener, SessionOutput } from '../src/index.ts'
+import type { SessionOutput } from '../src/index.ts'
+import type { LockListener } from '../src/internal.ts'
 import type { SessionEvent } from '../src/model/messages.ts'
 import { type Bench, kinds, readyBench } from './session-bench.ts'
 

@@ -269,7 +269,7 @@ describe('disks', () => {
     node.start()
     expect(node.machine?.record).toBe('kept')
     node.crash()
-    node.disk.lose()
+    node.disk.record = undefined
     node.start()
     expect(node.machine?.record).toBeUndefined()
     expect(node.disk.counts.writes).toBe(1)

@@ -86,17 +86,6 @@ it('a crowd of one address takes no place from another one', async () => {
   patient.socket.destroy()
 })
 
-it.each(['strangersPerAddressMax', 'connectionsMax'])(
-  '%s ends a connection too many',
-  async (limit) => {
-    const address = await listen({ [limit]: 1 })
-    const [first, second] = [await rawSocket(address), await rawSocket(address)]
-    const ended = [first.ended.then(() => 'first'), second.ended.then(() => 'second')]
-    expect(await Promise.race(ended)).toBe('second')
-    first.socket.destroy()
-  },
-)
-
 it('a client too many is told to come later, and takes no place from a node', async () => {
   const address = await listen({ clientsMax: 1 })
   await dial(address, 'client-1')

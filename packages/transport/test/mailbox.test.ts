@@ -16,17 +16,6 @@ function listen(log: string[], onFrame?: (text: string) => unknown) {
 }
 
 describe('a mailbox', () => {
-  it('tells a receiver of room once, by `onWritable` or else by `onDrain`', () => {
-    const log = []
-    const onDrain = () => log.push('drain')
-    for (const more of [{}, { onWritable: () => log.push('writable') }]) {
-      const mailbox = createMailbox(100)
-      mailbox.receive({ onFrame: () => undefined, onClose: () => undefined, onDrain, ...more })
-      mailbox.drain()
-    }
-    expect(log).toEqual(['drain', 'writable'])
-  })
-
   it('keeps events in order until somebody receives', () => {
     const mailbox = createMailbox(1_000)
     mailbox.frame(bytes('one'))

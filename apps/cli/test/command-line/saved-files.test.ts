@@ -30,10 +30,6 @@ const PEM = '-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n'
 
 describe.each([
   ['UTF-8 with a mark', (text: string) => Buffer.from(`\ufeff${crlf(text)}`)],
-  ['UTF-16 of PowerShell', (text: string) => Buffer.from(`\ufeff${crlf(text)}`, 'utf16le')],
-  ['UTF-16 without a mark', (text: string) => Buffer.from(text, 'utf16le')],
-  ['UTF-16, big end first', (text: string) => Buffer.from(`\ufeff${text}`, 'utf16le').swap16()],
-  ['the same without a mark', (text: string) => Buffer.from(text, 'utf16le').swap16()],
   ['CR alone', (text: string) => Buffer.from(text.replaceAll('\n', '\r'))],
 ])('%s', (_, encode) => {
   test('settings, token and authority', async () => {
@@ -110,7 +106,9 @@ test('trims variables, and warns of those that count for nothing', async () => {
 
 test.each([
   ['HOLDFAST_CLIENT_SETTINGS', 'HOLDFAST_TLS_CA=/schl\xfcssel', /line 1 .* Latin-1/],
-  ['HOLDFAST_CLIENT_SETTINGS', '\xff\xfe\0\0H\0\0\0', /no text in UTF-8 or UTF-16/],
+  ['HOLDFAST_CLIENT_SETTINGS', '\xff\xfeH\0O\0', /no text in UTF-8: save it as UTF-8/],
+  ['HOLDFAST_CLIENT_TOKEN_FILE', 's\0e\0c\0', /no text in UTF-8/],
+  ['HOLDFAST_TLS_CA', '\xfe\xff\0-\0-', /no text in UTF-8/],
   ['HOLDFAST_CLIENT_TOKEN_FILE', '\n', /is empty/],
   ['HOLDFAST_CLIENT_TOKEN_FILE', '# ours\nsecret', /has several words or lines/],
   ['HOLDFAST_TLS_CA', 'AAAA', /is not in the form PEM/],
@@ -138,10 +136,16 @@ test('a name in Latin-1 on the command line gets a warning', () => {
   expect(write.mock.calls).toEqual([[expect.stringMatching(/^holdfast: --space .* Latin-1/)]])
 })
 
-test('the shell reads UTF-16 from a pipe, and ends at a wrong line while the pipe stays open', async () => {
-  const { child, ended } = startCommand(['shell', '--address', 'ws://127.0.0.1:9'])
-  child.stdin?.write('\ufeff# first\r\nnonsense\r\n', 'utf16le')
-  const { code, stderr } = await ended
-  expect(stderr).toMatch(/^standard input:2:1: no command is called nonsense/)
-  expect(code).toBe(64)
-})
+test.each([
+  ['utf8', /^standard input:2:1: no command is called nonsense/],
+  ['utf16le', /standard input is no text in UTF-8: save it as UTF-8/],
+] as const)(
+  'the shell ends at a wrong line in %s while its pipe stays open',
+  async (encoding, error) => {
+    const { child, ended } = startCommand(['shell', '--address', 'ws://127.0.0.1:9'])
+    child.stdin?.write('\ufeff# first\r\nnonsense\r\n', encoding)
+    const { code, stderr } = await ended
+    expect(stderr).toMatch(error)
+    expect(code).toBe(64)
+  },
+)

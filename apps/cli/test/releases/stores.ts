@@ -1,5 +1,6 @@
 /** Each kind of store: how to start it, and how to copy a cluster's data out of it and back in. */
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { KUBERNETES_PROGRAMS, KubernetesServer } from '@holdfast/servers'
@@ -17,7 +18,12 @@ function sqlite() {
         // Closing moves the write-ahead log into the file.
         using database = new DatabaseSync(path)
         database.exec('PRAGMA wal_checkpoint(TRUNCATE)')
-        copyFileSync(path, file)
+        // The record names its file.
+        const text = readFileSync(path, 'latin1').replaceAll(
+          tmpdir(),
+          '/srv'.padEnd(tmpdir().length, '_'),
+        )
+        writeFileSync(file, text, 'latin1')
       },
       load: (file: string) => copyFileSync(file, path),
     }

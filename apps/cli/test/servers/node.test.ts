@@ -41,8 +41,8 @@ test('tells every wrong setting at once, with its source and the fix', async () 
 
 test('takes its settings and its token from files of Windows, and leaves in order at SIGTERM', async () => {
   const [token, config] = [join(folder, 'token'), join(folder, 'node.json')]
-  await writeFile(token, '\ufeffa-token-from-a-file\r\n', 'utf16le')
-  await writeFile(config, '\ufeff{ "name": "n1", "log": "JSON" }\r\n', 'utf16le')
+  await writeFile(token, '\ufeffa-token-from-a-file\r\n')
+  await writeFile(config, '\ufeff{ "name": "n1", "log": "JSON" }\r\n')
   const environment = { HOLDFAST_CLIENT_TOKEN_FILE: token }
   const { child, ended, said, stdout } = daemon(['--config', config], environment)
   await said('"activated"')

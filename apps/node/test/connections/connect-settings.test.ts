@@ -99,13 +99,20 @@ describe('with an address', () => {
   test.each([
     [{ CLIENT_TOKEN: own, ADDRESS: 'localhost:9' }, 'HOLDFAST_ADDRESS does not name ws:'],
     [{ CLIENT_TOKEN: own, CLUSTER: 'shop' }, 'HOLDFAST_CLUSTER names another cluster'],
-    [{ CLIENT_TOKEN: 'a-stale-token-of-some-node' }, 'no node let this program in'],
-    [{ CLIENT_TOKEN_FILE: '/nowhere' }, 'the token file cannot be read'],
   ])('a program with %j still gets in, and is told', async (variables, why) => {
     const { userAt, warnings } = await start()
     setVariables(variables)
     expect(await userAt()).toBe('administrator')
     expect(warnings()).toEqual([expect.stringContaining(` is not used, as ${why}`)])
+  })
+
+  test.each([
+    [{ CLIENT_TOKEN: 'a-stale-token-of-some-node' }, 'the token is that of HOLDFAST_CLIENT_TOKEN'],
+    [{ CLIENT_TOKEN_FILE: '/nowhere' }, 'the token file cannot be read'],
+  ])('a program with %j does not get in', async (variables, why) => {
+    const { userAt } = await start()
+    setVariables(variables)
+    await expect(userAt()).rejects.toThrow(why)
   })
 
   test('a token for other nodes is not shown to this one, and the error says so', async () => {

@@ -44,7 +44,7 @@ describe('configuration', () => {
         quickStart: false,
         restartMs: 10_000,
         sessionLeaseMs: 10_000,
-        leaveMs: 5_000,
+        shutdownTimeoutMs: 5_000,
         httpHost: '127.0.0.1',
         log: 'text',
         logLevel: 'info',
@@ -167,7 +167,13 @@ describe('as people write it', () => {
     const text = `// ours
       { "Name": "N1", "port": "7401", /* soon */ "shutdown-timeout-ms": "1.1s", "quick_start": 1, "witness": "No", }`
     expect(readConfiguration({ ...empty, file: file(text) })).toMatchObject({
-      settings: { name: 'N1', port: 7_401, leaveMs: 1_100, quickStart: true, witness: false },
+      settings: {
+        name: 'N1',
+        port: 7_401,
+        shutdownTimeoutMs: 1_100,
+        quickStart: true,
+        witness: false,
+      },
     })
   })
 
@@ -206,7 +212,7 @@ describe('as people write it', () => {
     ['{ "name": "n1", "peers": "n2=a n3=ftp://b" }', 'peers[1].address: "ftp://b" in line 1'],
     ['\n', 'the file node.json is empty'],
     ['{ "name": "n1", "dataDir": "gr\ufffdn" }', 'is not UTF-8, but perhaps Latin-1'],
-    ['{ "name": "n1", "leaveMs": "10.000" }', 'must be a whole number'],
+    ['{ "name": "n1", "shutdownTimeoutMs": "10.000" }', 'must be a whole number'],
     ['{ "name": "n1", "join": "" }', 'must be true or false'],
   ])('%j gets one fault, with its cause', (text, cause) => {
     expect(faults({ file: file(text) })).toEqual([expect.stringContaining(cause)])

@@ -16,13 +16,14 @@ test('an owner does not deadlock with its request from a lost session', async ()
     return {
       send: (call) => link.isCut || link.port.send(call),
       close: (reason) => link.isCut || link.port.close(reason),
-      receive({ onEvent, onClose }) {
+      receive({ onEvents, onClose }) {
         link.onClose = onClose
-        const watch = (event) => {
-          if (event.outcome === 'deadlock') cycle.resolve(event.reason)
-          onEvent(event)
+        const watch = (events) => {
+          for (const { outcome, reason } of events)
+            if (outcome === 'deadlock') cycle.resolve(reason)
+          onEvents(events)
         }
-        link.port.receive({ onEvent: watch, onClose })
+        link.port.receive({ onEvents: watch, onClose })
       },
     }
   }

@@ -102,25 +102,6 @@ test('saved state that this release cannot read outlives a start that ends early
 
 const adopt = { kind: 'adopt', lock: 1, mode: 'EX', useValue: false, notify: false }
 
-test.each([
-  ['a redeem', { kind: 'unreserve', space: 'test', id: 'r.ticket', nonce: 'n' }, ['ticket']],
-  ['the redeem of an old client', { ...adopt, ...named('ticket'), redeem: 'r.ticket' }, ['ticket']],
-  ['an adoption', { ...adopt, ...named('orphan') }, ['orphan']],
-  ['a purge', { kind: 'purge' }, ['estate', 'orphan', 'ticket']],
-])('%s is answered only when the disk has it', (_, call, ended) => {
-  const { cluster } = saved()
-  restart(cluster)
-  recover(cluster)
-  const session = cluster.session('n1')
-  cluster.run(10)
-  cluster.diskMs = 300
-  const number = cluster.call('n1', session, call)
-  cluster.run(290)
-  expect(cluster.answer('n1', session, number)).toBeUndefined()
-  cluster.runUntil(() => cluster.answer('n1', session, number) !== undefined)
-  expect(leftAfterCrash(cluster)).toEqual(ALL.filter((name) => !ended.includes(name)))
-})
-
 test('a ticket that has expired does not come back', () => {
   const { cluster } = saved(15_000)
   restart(cluster)

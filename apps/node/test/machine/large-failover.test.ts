@@ -236,19 +236,3 @@ test('a session with many locks moves only after a slow handover', () => {
   cluster.runUntil(() => cluster.kindsHeard('n1', 1).includes('leaving'))
   expect(cluster.kindsHeard('n1', 1)).not.toContain('closed')
 })
-
-test('a member of 0.2.0 gets no message that it does not know', () => {
-  const cluster = new MachineCluster()
-  // Such a member never announces that it takes batches.
-  cluster.machine('n2').engine.noteTakesBatches = () => undefined
-  const entries = hold(cluster.ready(), 8_200)
-  const kinds = new Set()
-  const give = cluster.give.bind(cluster)
-  cluster.give = (name, input) => {
-    for (const { message } of input.packet?.link?.messages ?? []) kinds.add(message.kind)
-    give(name, input)
-  }
-  move(cluster, 'n2', 2, entries)
-  const asked = ['reclaim', 'reclaim-batch', 'route-progress']
-  expect(asked.filter((kind) => kinds.has(kind))).toEqual(['reclaim'])
-})

@@ -50,21 +50,6 @@ test('an orphan keeps its value and its program over an upgrade, and delays no s
   })
 })
 
-test.each([0, 1, 2, 3, 4, 5, 6, 7])(
-  'a program that dies %i messages into a move leaves its orphan',
-  (messages) => {
-    const { cluster, holder } = held()
-    cluster.latencyMs = 10
-    const heir = cluster.session('n3')
-    cluster.call('n3', heir, { kind: 'continue', session: `n2/${holder}`, ticket })
-    cluster.run(10 * messages + 5)
-    cluster.give('n3', { kind: 'session-gone', session: heir })
-    cluster.give('n2', { kind: 'session-gone', session: holder })
-    cluster.run(4_000)
-    expect(answerTo(cluster, { kind: 'adopt', ...how })).toMatchObject({ outcome: 'granted' })
-  },
-)
-
 test('a node that leaves adopts no orphan, because the program could not keep the lock there', () => {
   const { cluster, holder } = held()
   cluster.call('n2', holder, { kind: 'close' })

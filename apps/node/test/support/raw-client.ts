@@ -5,7 +5,7 @@ import { expect } from 'vitest'
 
 const frameBytesMax = 65_536
 
-/** A client that says what it likes. */
+/** A client that says what it likes. It skips the node's greeting. */
 export async function connectRaw(address: string, token: string) {
   const transport = webSocketTransport({
     identity: { cluster: 'holdfast', node: 'raw', incarnation: '0123456789abcdef', role: 'client' },
@@ -19,7 +19,7 @@ export async function connectRaw(address: string, token: string) {
     channel.receive({
       onFrame(frame) {
         const read = reader.decode(frame)
-        if (read.ok) heard.push(...read.items)
+        if (read.ok) heard.push(...read.items.filter((event) => !('version' in event)))
       },
       onClose: resolve,
     })
@@ -29,7 +29,8 @@ export async function connectRaw(address: string, token: string) {
     heard,
     closed,
     say(...calls) {
-      for (const frame of writer.encode(calls)) channel.send(frame)
+      const named = calls.map((call) => (call.kind === 'ping' ? { version: 7, ...call } : call))
+      for (const frame of writer.encode(named)) channel.send(frame)
     },
     /** Resolves with the first event of one of these kinds. */
     async until(...kinds) {

@@ -85,6 +85,7 @@ export class SessionManager implements SessionHost {
     },
   )
   #alarmAt: Instant | undefined
+  #lastFailure: { readonly error: unknown } | undefined
   #nextReview: PromiseWithResolvers<void> | undefined
   #dialing: Promise<void> | undefined
   #learnTimer: NodeJS.Timeout | undefined
@@ -163,8 +164,11 @@ export class SessionManager implements SessionHost {
       if (this.machine.ended !== undefined) throw new SessionClosedError(this.machine.ended)
       this.#want()
       this.#nextReview ??= Promise.withResolvers()
+      const before = this.#lastFailure
       try {
         await abortable(this.#nextReview.promise, signal)
+        // The search may have failed after that review, and before this call woke up.
+        if (this.#lastFailure !== before && pick() === undefined) throw this.#lastFailure?.error
       } catch (error) {
         if (!retries || signal?.aborted || !isNoNodeUp(error)) throw error
       }
@@ -303,6 +307,7 @@ export class SessionManager implements SessionHost {
     else if (output.kind === 'dial') this.#dialing = this.#open(output.target)
     else if (output.kind === 'failed') {
       const error = 'end' in output ? new SessionClosedError(output.end) : output.error
+      this.#lastFailure = { error }
       this.#nextReview?.reject(error)
       this.#nextReview = undefined
       const { of } = this.machine.scheduler.lanes

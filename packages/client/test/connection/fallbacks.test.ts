@@ -1,16 +1,13 @@
 /** The client warns whenever it gives less than it was asked for. */
 
-import { reservationPrefix } from '@holdfast/lock-engine/internal'
 import { beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { warned } from '../../src/base/fallback-warning.ts'
 import { createCluster } from '../../src/cluster/cluster.ts'
 import { handOver, redeem } from '../../src/hand-over/hand-over.ts'
-import { textOfTicket } from '../../src/hand-over/ticket.ts'
 import { runOnce } from '../../src/recipes/run-once.ts'
 import { createOtherNodes } from '../../src/session/node-discovery.ts'
 import { TestNode } from '../../src/testing/test-node.ts'
 
-const members = [{ node: 'n1' }, { node: 'n2' }]
 const NIGHTLY = { atLeastMs: 600_000, returnEarly: true }
 let warnings: string[]
 
@@ -41,43 +38,16 @@ function expectWarnings(...parts: string[]): void {
   expect(warnings.join('\n')).not.toMatch(/.{81}/)
 }
 
-const one = members.slice(0, 1)
-
-test.each([
-  ['several nodes offer none', { report: { status: { members }, reserves: false } }, true],
-  [
-    'a node on a store offers none',
-    { report: { status: { members: one, store: {} }, reserves: false } },
-    true,
-  ],
-  [
-    'a voter is away',
-    { report: { status: { members: one, missing: [{}] }, reserves: false } },
-    true,
-  ],
-  ['an older node has just joined', { reserved: { outcome: 'unsupported' } }, true],
-  ['a single node of 0.3.0', { report: { reserves: false } }, true],
-  ['a cluster for tests has them', {}, false],
-])('tickets and markers without a reservation: %s', async (_, changes, warns) => {
-  const space = await start(changes)
-  for (const name of ['a', 'b']) {
-    await redeem(space, await handOver(await space.acquire(name)))
-    expect(await runOnce(space, `job-${name}`, NIGHTLY, String)).toBe(true)
-  }
-  expectWarnings(...(warns ? ['a ticket', 'a runOnce marker'] : []))
-})
-
-test('a redeem that cannot probe the store', async () => {
-  const space = await start({ report: { status: { members }, reserves: false } })
-  const id = reservationPrefix + 'a'.repeat(22)
-  const ticket = textOfTicket({ space: 's', name: 'a', mode: 'EX', forMs: 1, id })
-  await expect(redeem(space, ticket, { timeoutMs: 60_000 })).rejects.toThrow('the ticket was')
-  expectWarnings('redeem')
+test('tickets and markers give no warning', async () => {
+  const space = await start({})
+  await redeem(space, await handOver(await space.acquire('a')))
+  expect(await runOnce(space, 'job', NIGHTLY, String)).toBe(true)
+  expectWarnings()
 })
 
 test.each([
   ['reservation', { reserved: { kind: 'refused', reason: 'no room' } }],
-  ['query', { report: { kind: 'refused', reason: 'too many' } }],
+  ['reservation beside a member of 0.2.0', { reserved: { outcome: 'unsupported' } }],
 ])('a refused %s fails the call, or warns if the job is done', async (_, changes) => {
   const space = await start(changes)
   await expect(handOver(await space.acquire('a'))).rejects.toThrow('refused')
@@ -96,35 +66,6 @@ test('a marker whose name is busy', async () => {
 test('backUpFirst without a backup', async () => {
   await (await start({}, { backUpFirst: true })).acquire('a')
   expectWarnings('backUpFirst')
-})
-
-test.each([
-  ['at a node of 0.2.0', { pong: { version: 4 } }, true],
-  [
-    'beside a member of 0.2.0',
-    { pong: { version: 6 }, report: { status: { members }, reserves: false } },
-    true,
-  ],
-  ['in an upgraded cluster', { report: { status: { members }, reserves: true } }, false],
-  ['at a single node of 0.3.0', { pong: { version: 6 }, report: { reserves: false } }, false],
-])('detectDeadlocks %s', async (_, changes, warns) => {
-  const space = await start(changes, { detectDeadlocks: true })
-  const nest = (outer, inner) => space.request(outer, () => space.request(inner, String))
-  await Promise.allSettled([nest('a', 'b'), nest('b', 'a')])
-  expectWarnings(...(warns ? ['detectDeadlocks'] : []))
-})
-
-test.each([
-  [4, 30_000, true],
-  [4, 1_000, false],
-  [6, 30_000, false],
-])('a loop of calls at protocol version %d for %d ms', async (version, forMs, warns) => {
-  let now = 0
-  const space = await start({ pong: { version } }, { clock: { now: () => now, jumps: () => 0 } })
-  const calls = []
-  for (; now < forMs; now += forMs / 2_000) calls.push(space.acquire(`${now}`))
-  await Promise.all(calls)
-  expectWarnings(...(warns ? ['a long loop'] : []))
 })
 
 test('a refused query for the other nodes', async () => {

@@ -62,7 +62,7 @@ describe('a wrong argument is named before a node is asked', () => {
     [[address, { patience: 5 }], 'patience: unknown in connect; did you mean patienceMs?'],
     [[address, { patienceMs: '5' }], 'patienceMs: "5" must be a number of ms'],
     [[address, { patienceMs: Number.NaN }], 'patienceMs: NaN must be a number of ms'],
-    [[address, { limits: { pingMax: 5 } }], 'limits.pingMax: unknown'],
+    [[address, { limits: { pingMax: 5 } }], 'limits: unknown in connect'],
     [[address, { signal: new AbortController() }], 'signal: an object must be an AbortSignal'],
   ])('connect(%o)', async (given, words) => {
     await expect(Reflect.apply(connect, undefined, given)).rejects.toThrow(words)

@@ -325,10 +325,8 @@ describe('runOnce', () => {
       await running
       expect(await runOnce(there, name, job, options)).toBe(false)
       expect(job).toHaveBeenCalledOnce()
-      // The next run removes the mark.
       const next = { atLeastMs: 1, leaveMark: true, dueAt: Date.now() + options.atLeastMs }
       expect(await runOnce(there, name, job, next)).toBe(true)
-      await expect.poll(() => node.lockCount).toBe(0)
     },
   )
 

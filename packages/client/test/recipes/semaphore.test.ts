@@ -88,9 +88,8 @@ test('says no with one request, and counts the slots of all holders', async () =
   expect(await of(1, 200).inUse()).toBe(2)
 })
 
-test.each([false, true])('finds the one slot that others leave (old master: %s)', async (isOld) => {
+test('finds the one slot that others leave', async () => {
   const { node, of, space, untilLocks } = await programs(2)
-  node.isOld = isOld
   const held = await Promise.all(times(40, (at) => space(0).acquire(`x/${at + 1}`)))
   expect(await of(1, 40).tryAcquire()).toBeUndefined()
   const calls = times(6, (at) => of(at, 40).request(({ name }) => name))
@@ -98,17 +97,6 @@ test.each([false, true])('finds the one slot that others leave (old master: %s)'
   await held[33].unlock()
   expect(await Promise.all(calls)).toEqual(times(6, () => 'x/34'))
   await untilLocks(39)
-})
-
-test('goes on beside a lasting holder while its master changes releases', async () => {
-  const { node, of, untilLocks } = await programs(3)
-  await of(0, 6).acquire()
-  const caller = async (at: number) => {
-    for (let round = 0; round < 10; round += 1)
-      await of(at, 6).request({ weight: 1 + (at % 5) }, () => (node.isOld = !node.isOld))
-  }
-  await Promise.all(times(8, caller))
-  await untilLocks(2)
 })
 
 test.each([
@@ -156,43 +144,35 @@ test('ends the waits by timeout and signal, and leaves no request', async () => 
   await untilLocks(2 * 20)
 })
 
-test.each([false, true])(
-  'gives free slots to all who do not wait (old master: %s)',
-  async (isOld) => {
-    const { node, of } = await programs(2)
-    node.isOld = isOld
-    const calls = times(6, (at) =>
-      at < 3 ? of(at, 6).tryAcquire() : of(at, 6).acquire({ timeoutMs: 0 }),
-    )
-    expect((await Promise.all(calls)).map((slot) => slot?.held)).toEqual(times(6, () => true))
-  },
-)
+test('gives free slots to all who do not wait', async () => {
+  const { node, of } = await programs(2)
+  const calls = times(6, (at) =>
+    at < 3 ? of(at, 6).tryAcquire() : of(at, 6).acquire({ timeoutMs: 0 }),
+  )
+  expect((await Promise.all(calls)).map((slot) => slot?.held)).toEqual(times(6, () => true))
+})
 
-test.each([false, true])(
-  'a caller that only tries asks for no slot too many, until its time is up (old master: %s)',
-  async (isOld) => {
-    const { node, space } = await programs(2)
-    node.isOld = isOld
-    await Promise.all(times(40, (at) => space(0).acquire(`x/${at + 1}`)))
-    const own = space(1)
-    const tryAcquire = own.tryAcquire.bind(own)
-    let [open, most] = [0, 0]
-    own.tryAcquire = (...given) => {
-      open += 1
-      most = Math.max(most, open)
-      return tryAcquire(...given).finally(() => (open -= 1))
-    }
-    const mostAtOnce = async (size: number, options) => {
-      most = 0
-      expect(await semaphore(own, 'x', { slots: size }).tryAcquire(options)).toBeUndefined()
-      return most
-    }
-    expect(await mostAtOnce(40, {})).toBe(1)
-    expect(await mostAtOnce(40, { weight: 2 })).toBe(2)
-    expect(await mostAtOnce(16, { timeoutMs: 0 })).toBe(1)
-    expect(await mostAtOnce(40, { timeoutMs: 0 })).toBeGreaterThan(16)
-  },
-)
+test('a caller that only tries asks for no slot too many, until its time is up', async () => {
+  const { node, space } = await programs(2)
+  await Promise.all(times(40, (at) => space(0).acquire(`x/${at + 1}`)))
+  const own = space(1)
+  const tryAcquire = own.tryAcquire.bind(own)
+  let [open, most] = [0, 0]
+  own.tryAcquire = (...given) => {
+    open += 1
+    most = Math.max(most, open)
+    return tryAcquire(...given).finally(() => (open -= 1))
+  }
+  const mostAtOnce = async (size: number, options) => {
+    most = 0
+    expect(await semaphore(own, 'x', { slots: size }).tryAcquire(options)).toBeUndefined()
+    return most
+  }
+  expect(await mostAtOnce(40, {})).toBe(1)
+  expect(await mostAtOnce(40, { weight: 2 })).toBe(2)
+  expect(await mostAtOnce(16, { timeoutMs: 0 })).toBe(1)
+  expect(await mostAtOnce(40, { timeoutMs: 0 })).toBeGreaterThan(16)
+})
 
 test('a list of locks shows its size, its use and its waiting callers', async () => {
   const { node, of, space } = await programs(2)

@@ -5,11 +5,12 @@
 import { once } from 'node:events'
 import { createLockEngine, type EngineOutput } from '@holdfast/lock-engine'
 import type { EngineCall } from '@holdfast/lock-engine/internal'
-import { createRandom } from '@holdfast/primitives'
+import { createRandom, earliestOf } from '@holdfast/primitives'
 import type { SessionCall, SessionEvent } from '@holdfast/session'
 import type { SessionPort, SessionPortEvents } from '@holdfast/session/internal'
 import { ConnectError } from '../../src/base/errors.ts'
 import { type Cluster, createCluster } from '../../src/cluster/cluster.ts'
+import { TestReservations } from '../../src/testing/test-reservations.ts'
 
 export interface EngineNode {
   /** A program of its own. */
@@ -22,8 +23,6 @@ export interface EngineNode {
   refusals: number
   /** The calls and events that the engine has had. */
   messages: number
-  /** True: the engine sees no permit requests, like that of 0.3.0. */
-  isOld: boolean
   /** Locks of all programs, granted or not. */
   readonly lockCount: number
   /** Locks that are in somebody's way: in another mode than NL, and not kept for the next use. */
@@ -44,6 +43,7 @@ export function createEngineNode(seed = 1): EngineNode {
   let isRunning = false
 
   const engine = createLockEngine()
+  const reservations = new TestReservations(engine)
   const self = { id: 1, joined: 1, eligible: true, weight: 1 }
   engine.install({ epoch: 1, lastActive: 0, self: self.id, members: [self], notes: [] }, 0)
   engine.resume()
@@ -59,13 +59,12 @@ export function createEngineNode(seed = 1): EngineNode {
     const line = lines.get(session)
     if (call.kind === 'ping') line?.events.push({ ...call, kind: 'pong', authorityMs: 60_000 })
     else if (call.kind === 'close') end(session)
-    else if (isForEngine(call)) {
+    else if (call.kind === 'reserve' || call.kind === 'unreserve') {
+      const outcome = reservations.answer(session, call, now())
+      line?.events.push({ kind: 'reserved', call: call.call, outcome })
+    } else if (isForEngine(call)) {
       node.messages += 1
-      const isHidden = node.isOld && call.kind === 'request' && call.range !== undefined
-      engine.handle(
-        { kind: 'call', session, call: isHidden ? { ...call, label: 'old' } : call },
-        now(),
-      )
+      engine.handle({ kind: 'call', session, call }, now())
     }
   }
   const end = (session: number): void => {
@@ -78,6 +77,7 @@ export function createEngineNode(seed = 1): EngineNode {
       for (const call of calls.splice(0, random.below(3))) carryOut(session, call)
       client.onEvents(events.splice(0, random.below(3)))
     }
+    reservations.sweep(now())
     engine.handle({ kind: 'tick' }, now())
     for (const output of engine.drain()) take(output)
   }
@@ -86,7 +86,7 @@ export function createEngineNode(seed = 1): EngineNode {
     isRunning = true
     step()
     isRunning = [...lines.values()].some(({ calls, events }) => calls.length + events.length > 0)
-    const deadline = engine.deadline()
+    const deadline = earliestOf(engine.deadline(), reservations.deadline())
     if (isRunning) setImmediate(run)
     else if (deadline !== undefined) timer = setTimeout(run, Math.max(1, deadline - now())).unref()
   }
@@ -129,7 +129,6 @@ export function createEngineNode(seed = 1): EngineNode {
     isReachable: true,
     refusals: 0,
     messages: 0,
-    isOld: false,
     connect: () => createCluster({ openPort, clock: { now, jumps: () => 0 } }),
     cut() {
       for (const [session, { client }] of [...lines]) {

@@ -6,7 +6,7 @@ import { granted, turn } from '../support/setting.ts'
 
 const LEASE_MS = 5_000
 
-async function start({ version = 6, authorityMs = LEASE_MS } = {}) {
+async function start({ authorityMs = LEASE_MS } = {}) {
   const node = createFakeNode(LEASE_MS)
   const [log, unread] = [[], []]
   const openSide = ({ session }) => {
@@ -20,7 +20,6 @@ async function start({ version = 6, authorityMs = LEASE_MS } = {}) {
   })
   onTestFinished(() => cluster.close())
   const lock = await granted({ node, cluster })
-  node.emit({ kind: 'pong', call: 0, sent: 0, authorityMs: 0, version })
   node.answers = false
   const space = cluster.lockspace('s')
   const loop = (forMs) => {
@@ -45,8 +44,8 @@ test('a short loop opens no side connection', async () => {
   expect(log).toEqual([])
 })
 
-test.each([{ version: 4 }, { authorityMs: 0 }])('a node with %o renews nothing', async (node) => {
-  const { lock, loop } = await start(node)
+test('a node without a lease renews nothing', async () => {
+  const { lock, loop } = await start({ authorityMs: 0 })
   loop(LEASE_MS)
   expect(lock.held).toBe(false)
 })

@@ -8,7 +8,7 @@
 import { createRandom } from '@holdfast/primitives'
 import type { Random } from '@holdfast/primitives/internal'
 import { expect, test } from 'vitest'
-import type { EngineLockReport } from '../../src/index.ts'
+import type { EngineLockReport } from '../../src/internal.ts'
 import type { EngineCall, LockMode } from '../../src/model/messages.ts'
 import { mayShare } from '../harness/specification.ts'
 import { type Session, World } from '../harness/world.ts'

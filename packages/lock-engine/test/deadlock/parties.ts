@@ -4,7 +4,7 @@
  */
 import { createRandom, type NodeId } from '@holdfast/primitives'
 import type { SearchFact } from '../../src/deadlock/deadlock-search.ts'
-import type { EngineLockReport, SearchLimits } from '../../src/index.ts'
+import type { EngineLockReport, SearchLimits } from '../../src/internal.ts'
 import type { LockMode } from '../../src/model/messages.ts'
 import { type DeadlockMessage, isDeadlockMessage } from '../../src/protocol/deadlock-messages.ts'
 import { mayShare } from '../harness/specification.ts'

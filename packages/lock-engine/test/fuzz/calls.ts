@@ -1,6 +1,6 @@
 /** Random calls that are right: what must be refused is for other tests. */
 import type { Random } from '@holdfast/primitives/internal'
-import type { LockCall } from '../../src/index.ts'
+import type { LockCall } from '../../src/internal.ts'
 import type { GrantTerms, LockMode, LockRange } from '../../src/model/messages.ts'
 import { classOf, modes, valueCell } from '../harness/specification.ts'
 import { isInside } from './claims.ts'

@@ -15,7 +15,7 @@
  * skip or supersede one at any step of a takeover, which the swarm's timing seldom does.
  */
 
-import type { LockCall } from '../../src/index.ts'
+import type { LockCall } from '../../src/internal.ts'
 import { usesFrom } from '../../src/model/fencing-tokens.ts'
 import type { LockMode, LockRange } from '../../src/model/messages.ts'
 import type { Process } from '../harness/cluster.ts'

@@ -1,7 +1,7 @@
 /** A random life in which sessions make calls of all kinds. At the end everything heals, and nothing may be left over. */
 import type { Random } from '@holdfast/primitives/internal'
-import type { LockCall } from '../../src/index.ts'
 import type { HeldReport } from '../../src/inspect/reports.ts'
+import type { LockCall } from '../../src/internal.ts'
 import type { Process } from '../harness/cluster.ts'
 import { modes } from '../harness/specification.ts'
 import { bytesOf, type Completion, type Session, type World } from '../harness/world.ts'

@@ -12,15 +12,17 @@ import type { Random } from '@holdfast/primitives/internal'
 import { createRecovery, type Recovery, type RecoveryOutput } from '@holdfast/recovery'
 import {
   createLockEngine,
-  type EngineCall,
   type EngineInput,
-  type EngineLimits,
-  type EngineMember,
-  type EngineMessage,
   type EngineOutput,
   type LockEngine,
-  type SearchLimits,
 } from '../../src/index.ts'
+import type {
+  EngineCall,
+  EngineLimits,
+  EngineMember,
+  EngineMessage,
+  SearchLimits,
+} from '../../src/internal.ts'
 import type { EngineEvent } from '../../src/model/messages.ts'
 import type { Member, View } from './view-chain.ts'
 
@@ -63,8 +65,6 @@ export interface ClusterOptions {
   readonly delayOf?: (message: EngineMessage) => number
   /** The option `loneLocks` of the engine. */
   readonly loneLocks?: boolean
-  /** With false, each engine takes the others for 0.2.0. */
-  readonly takesBatches?: boolean
   /** Gives each transfer record twice. */
   readonly repeatsTransfers?: boolean
   readonly onEvent?: (process: Process, session: number, event: EngineEvent) => void
@@ -249,7 +249,6 @@ export class Cluster {
       this.give(to, received)
       return
     }
-    if (this.#options.takesBatches !== false) to.engine.noteTakesBatches(from.id)
     to.recovery.handle(received, this.now)
     this.#drain(to)
     if (!this.#options.repeatsTransfers) return

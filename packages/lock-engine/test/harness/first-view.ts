@@ -1,4 +1,5 @@
-import type { EngineMember, LockEngine } from '../../src/index.ts'
+import type { LockEngine } from '../../src/index.ts'
+import type { EngineMember } from '../../src/internal.ts'
 
 const alone: readonly EngineMember[] = [{ id: 1, joined: 1, eligible: true, weight: 1 }]
 

@@ -3,7 +3,7 @@
  * closed session gets an event. Tables of calls and scripts add only their own way to name things.
  */
 import type { NodeId } from '@holdfast/primitives'
-import type { EngineLockReport } from '../../src/index.ts'
+import type { EngineLockReport } from '../../src/internal.ts'
 import type {
   EngineCall,
   EngineEvent,

@@ -72,17 +72,6 @@ test('a rebuilt name grants nothing before the view is active, even after its un
   expect(outcomes(writer)).toEqual(['granted EX'])
 })
 
-test('a member of 0.2.0 gets no batch', () => {
-  const kinds: string[] = []
-  const onSend = (_from, _to, { kind }) => kinds.push(kind)
-  const { world, steps, first, entry } = start('EX', { takesBatches: false, onSend })
-  replace(world, first)
-  replay(world, routed(world, 2, 2), [entry])
-  world.pass(1)
-  expect(steps).toEqual(['forgotten', 'reclaimed'])
-  expect(kinds).not.toContain('reclaim-batch')
-})
-
 test('a batch is repeated in a new view, and waits there for the entry of its living master', () => {
   const { world, steps, first, entry } = start()
   replace(world, first)

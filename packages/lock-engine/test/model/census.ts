@@ -1,5 +1,5 @@
 /** Counts what really happened in a run, so that one in which little happens cannot pass. */
-import type { LockCall } from '../../src/index.ts'
+import type { LockCall } from '../../src/internal.ts'
 import type { EngineEvent } from '../../src/model/messages.ts'
 import { mayShare, valueCell } from '../harness/specification.ts'
 import type { Heard } from './reference-table.ts'

@@ -3,7 +3,7 @@
  * every lock at its master.
  */
 import type { Random } from '@holdfast/primitives/internal'
-import type { LockCall } from '../../src/index.ts'
+import type { LockCall } from '../../src/internal.ts'
 import { Cluster, type Process } from '../harness/cluster.ts'
 import { ViewChain } from '../harness/view-chain.ts'
 import type { Census } from './census.ts'

@@ -2,7 +2,7 @@
  * The lock rules in their most naive form: one list of all locks, scanned again for every question.
  * Written from `docs/calls.md`. Time stays below `deadlockMs`: there is no deadlock search in it.
  */
-import type { LockCall } from '../../src/index.ts'
+import type { LockCall } from '../../src/internal.ts'
 import type { EngineEvent, LockMode, ValueBlock } from '../../src/model/messages.ts'
 import { modes, valueCell } from '../harness/specification.ts'
 import * as rules from './rules.ts'

@@ -1,5 +1,5 @@
 /** The fields of a lock in the naive table, and the rules about one call or two locks. */
-import type { EngineCall, LockCall } from '../../src/index.ts'
+import type { EngineCall, LockCall } from '../../src/internal.ts'
 import type { LockMode, LockRange, RefusalCode, ValueBlock } from '../../src/model/messages.ts'
 import { classOf, mayShare, modes, valueCell } from '../harness/specification.ts'
 

@@ -1,6 +1,6 @@
 /** Random calls, recorded as plain steps so that a failing run can be cut down and played again. */
 import type { Random } from '@holdfast/primitives/internal'
-import type { EngineCall, LockCall } from '../../src/index.ts'
+import type { EngineCall, LockCall } from '../../src/internal.ts'
 import type { GrantTerms, LockMode, LockRange } from '../../src/model/messages.ts'
 import { classOf, modes, valueCell } from '../harness/specification.ts'
 import { type Lock, separator } from './rules.ts'

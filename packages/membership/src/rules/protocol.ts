@@ -37,7 +37,8 @@ export function hasSessionTimeout({ timing, former }: Pick<View, 'timing' | 'for
 }
 
 export function isTooOld(state: State, { speaks }: { readonly speaks: number }): boolean {
-  return speaks < Math.min(SPEAKS_MIN, protocolsOf(state).newest)
+  const { oldest, newest } = protocolsOf(state)
+  return speaks < Math.max(oldest, Math.min(SPEAKS_MIN, newest))
 }
 
 export function tooOldReason(node: NodeName): string {

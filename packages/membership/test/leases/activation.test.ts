@@ -71,7 +71,7 @@ describe('a fence', () => {
       role: 'member',
       votes: 1,
       weight: 1,
-      speaks: 1,
+      speaks: 3,
       unheard: ['b'],
     })
     voter.hear('a', { kind: 'leave', stage: 'goodbye', permanent: false })

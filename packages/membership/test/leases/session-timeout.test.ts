@@ -6,12 +6,11 @@ import { StoreWorld, settled } from '../world/store-world.ts'
 import { World } from '../world/world.ts'
 
 const DAEMON = { defaultSessionTimeoutMs: 10_000 }
-const OLD = { protocols: { oldest: 2, newest: 2 } }
 
 describe('on voters', () => {
-  function running(ofC = {}) {
+  function running() {
     const world = new World({ seed: 5, genesis: ['a', 'b', 'c'] })
-    for (const node of 'abc') world.start(node, node === 'c' ? ofC : {})
+    for (const node of 'abc') world.start(node)
     world.run(8_000)
     const { ordered, machine } = world.process('a')
     const set = (ms: number) => {
@@ -23,12 +22,11 @@ describe('on voters', () => {
     return { world, machine, set }
   }
 
-  it('the command names an old member, and an absent voter', () => {
-    const { world, set } = running(OLD)
-    expect(set(10_000)).toBe('c runs a release without sessionTimeoutMs: upgrade it first')
+  it('the command needs no absent voter', () => {
+    const { world, machine, set } = running()
     world.crash('c')
     world.run(8_000)
-    expect(set(10_000)).toContain('c is down')
+    expect([set(10_000), machine.view.protocol]).toEqual([undefined, 3])
   })
 
   it('version 3 is in use exactly while a lease may rest on the timeout', () => {

@@ -23,7 +23,6 @@ it('the status has the members as the view has them, and as this node hears them
     leader: undefined,
     role: 'follower',
     lateness: 0,
-    health: 0,
     isDiskHung: false,
     members: [
       {

@@ -8,13 +8,15 @@ import { createLoneVoter, viewOf } from '../world/lone-voter.ts'
 import { World } from '../world/world.ts'
 
 const NAMES = ['a', 'b', 'c']
-const OLD = { oldest: 1, newest: 1 }
-const NEW = { oldest: 1, newest: 2 }
-const NEXT = { oldest: 2, newest: 3 }
+const OF_030 = { oldest: 2, newest: 2 }
+/** Three releases to come. */
+const OLD = { oldest: 4, newest: 4 }
+const NEW = { oldest: 4, newest: 5 }
+const NEXT = { oldest: 5, newest: 6 }
 
-function running(): World {
+function running(protocols = OLD): World {
   const world = new World({ seed: 5, genesis: NAMES })
-  for (const node of NAMES) world.start(node, { protocols: OLD })
+  for (const node of NAMES) world.start(node, { protocols })
   world.run(8000)
   return world
 }
@@ -22,7 +24,7 @@ function running(): World {
 const protocolOf = (process: Process): number | undefined => process.machine.view?.protocol
 
 /** Stops a node and starts it with another release; returns when it serves again, or has ended. */
-function replace(world: World, node: string, protocols: typeof OLD): Process {
+function replace(world: World, node: string, protocols?: typeof OLD): Process {
   world.crash(node)
   world.run(5000)
   const process = world.start(node, { protocols })
@@ -33,20 +35,20 @@ function replace(world: World, node: string, protocols: typeof OLD): Process {
 describe('the version of a view', () => {
   const [a, b] = viewOf(5).members
   if (a === undefined || b === undefined) throw new Error('the view has members')
-  const members = [a, b].map((seat) => ({ ...seat, speaks: 2 }))
+  const members = [a, b].map((seat) => ({ ...seat, speaks: 5 }))
   const voters = viewOf(5).voters.slice(0, 2)
   const witness = { node: 'w', storageId: 'disk-w', votes: 1, address: '' }
 
   it.each([
-    ['rises to the newest that all members speak', { members, voters }, 2],
-    ['stays while one of them speaks only this one', { members: [...members, a], voters }, 1],
-    ['stays while a voter is away that was a member', { members, voters: viewOf(5).voters }, 1],
-    ['does not wait for a witness', { members, voters: [...voters, witness] }, 2],
-    ['stays while there are no members', { members: [], voters: [] }, 1],
+    ['rises to the newest that all members speak', { members, voters }, 5],
+    ['stays while one of them speaks only this one', { members: [...members, a], voters }, 4],
+    ['stays while a voter is away that was a member', { members, voters: viewOf(5).voters }, 4],
+    ['does not wait for a witness', { members, voters: [...voters, witness] }, 5],
+    ['stays while there are no members', { members: [], voters: [] }, 4],
   ])('%s', (_, change, protocol) => {
     const reasons: string[] = []
-    expect(inSharedProtocol(viewOf(5, change), reasons).protocol).toBe(protocol)
-    expect(reasons).toEqual(protocol === 1 ? [] : ['protocol 2'])
+    expect(inSharedProtocol(viewOf(5, { protocol: 4, ...change }), reasons).protocol).toBe(protocol)
+    expect(reasons).toEqual(protocol === 4 ? [] : ['protocol 5'])
   })
 })
 
@@ -54,14 +56,14 @@ describe('the version of the protocol', () => {
   it('rises by itself when all members speak a newer one, and not before', () => {
     const world = running()
     for (const node of NAMES) {
-      expect(protocolOf(world.process('a'))).toBe(1)
+      expect(protocolOf(world.process('a'))).toBe(4)
       expect(replace(world, node, NEW).ended).toBeUndefined()
     }
     world.run(1000)
-    expect(NAMES.map((node) => protocolOf(world.process(node)))).toEqual([2, 2, 2])
+    expect(NAMES.map((node) => protocolOf(world.process(node)))).toEqual([5, 5, 5])
     const old = replace(world, 'b', OLD)
     expect(old.endedReason).toBe(
-      'the cluster speaks version 2 of the protocol, and this release only up to 1: ' +
+      'the cluster speaks version 5 of the protocol, and this release only up to 4: ' +
         'install the release that the other nodes run',
     )
   })
@@ -71,16 +73,24 @@ describe('the version of the protocol', () => {
     for (const node of ['a', 'b']) replace(world, node, NEW)
     world.crash('c')
     world.run(10_000)
-    expect(protocolOf(world.process('a'))).toBe(1)
+    expect(protocolOf(world.process('a'))).toBe(4)
     expect(replace(world, 'c', OLD).ended).toBeUndefined()
   })
 
-  it('refuses a release that is two steps ahead', () => {
-    const process = replace(running(), 'c', NEXT)
-    expect(process.endedReason).toBe(
-      'the cluster speaks version 1 of the protocol, and this release only from 2 on: ' +
-        'upgrade all nodes to the bridge release (see versions.md) first, or stop them all and start them with this one',
-    )
+  it('stops a node that meets members of 0.3.0, before they admit it', () => {
+    const world = running(OF_030)
+    const process = replace(world, 'c')
+    expect(process.endedReason).toMatch(/^[ab] runs Holdfast 0.3.0 or earlier.* to 0.4.0 first$/)
+    expect(world.process('a').machine.view.members).toHaveLength(2)
+  })
+
+  it('lets no node of 0.3.0 join, and tells it why', () => {
+    const world = running({ oldest: 2, newest: 3 })
+    const { facts } = replace(world, 'c', OF_030)
+    const refusal = facts.find(({ fact }) => fact.kind === 'refused')
+    expect(refusal.fact.reason).toMatch(/^c runs Holdfast 0.3.0 or earlier/)
+    expect(world.process('a').machine.view.members).toHaveLength(2)
+    expect(['a', 'b'].map((node) => world.mayTakeOver(world.process(node)))).toEqual([true, true])
   })
 
   it.each([[NAMES], [['a', 'b']]])(
@@ -91,11 +101,11 @@ describe('the version of the protocol', () => {
       const processes = names.map((node) => world.start(node, { protocols: NEXT }))
       world.run(20_000)
       expect(processes.map((process) => world.mayTakeOver(process))).toEqual(names.map(() => true))
-      for (const process of processes) expect(protocolOf(process)).toBeGreaterThanOrEqual(2)
+      for (const process of processes) expect(protocolOf(process)).toBeGreaterThanOrEqual(5)
     },
   )
 
-  it('is judged by the newest view, so not before a leader is heard', () => {
+  it('is judged only by members that are heard', () => {
     const world = running()
     for (const node of NAMES) world.crash(node)
     const process = world.start('c', { protocols: NEXT })
@@ -108,7 +118,7 @@ describe('the version of the protocol', () => {
 })
 
 it('a process that is evicted by a view of a newer version is told the eviction alone', () => {
-  const view = viewOf(6, { members: [], protocol: 2 })
+  const view = viewOf(6, { members: [], protocol: 4 })
   const orders = createLoneVoter().hear('a', { kind: 'view', view, active: 5 })
   const kinds = orders.map((order) => (order as { kind: string }).kind)
   expect(kinds.filter((kind) => ['evicted', 'halted'].includes(kind))).toEqual(['evicted'])

@@ -54,7 +54,7 @@ export function viewOf(epoch: number, change: Partial<View> = {}): View {
   return {
     clusterId: 'x',
     founded: 0,
-    protocol: 1,
+    protocol: 2,
     replaces: [],
     epoch,
     lastActive: epoch - 1,
@@ -66,7 +66,7 @@ export function viewOf(epoch: number, change: Partial<View> = {}): View {
       votes: 1,
       storageId: `disk-${node}`,
       weight: 1,
-      speaks: 1,
+      speaks: 3,
       leaving: false,
     })),
     voters: nodes.map((node) => ({
@@ -116,7 +116,6 @@ export function startLoneVoter(
     genesis: ['c', 'a', 'b'].map((node) => ({ node, votes: 1 })),
     // Its operator also names a node that no view knows.
     seeds: ['e', 'a'].map((peer) => ({ node: peer, address: `addr-${peer}` })),
-    protocols: { oldest: 1, newest: 1 },
     ...options,
     record,
     random: createRandom('lone voter'),

@@ -1,7 +1,7 @@
 /**
  * Each end of a connection learns the other's protocol version, and refuses one from before 0.4.0.
  *
- * A node greets with a pong that answers no ping and names its version. The client names its own in its next ping or
+ * Before `opened`, a node greets with a pong that answers no ping and names its version. The client names its own in its next ping or
  * query, and so before it has a lease. A node of 0.4.0 does not greet, but names its version in its first pong.
  */
 import { olderPeer } from '@holdfast/primitives/internal'
@@ -9,8 +9,14 @@ import type { SessionCall, SessionEvent } from '../model/messages.ts'
 import { offerIn } from '../model/offer.ts'
 
 const VERSION = 7
-/** No ping has this number. */
-const GREETING_CALL = Number.MAX_SAFE_INTEGER - 2
+const GREETING: SessionEvent = {
+  kind: 'pong',
+  // No ping has this number.
+  call: Number.MAX_SAFE_INTEGER - 2,
+  sent: 0,
+  authorityMs: 0,
+  version: VERSION,
+}
 
 /** The version of the other end. The reader and the writer of one connection share this object. */
 export class PeerVersion {
@@ -48,11 +54,9 @@ export class PeerVersion {
   /** The events as the node sends them. */
   eventsFor(events: readonly SessionEvent[]): readonly SessionEvent[] {
     if (this.#hasGreeted) return events
-    this.#hasGreeted = true
-    return [
-      { kind: 'pong', call: GREETING_CALL, sent: 0, authorityMs: 0, version: VERSION },
-      ...events,
-    ]
+    const at = events.findIndex(({ kind }) => kind === 'opened')
+    this.#hasGreeted = at >= 0
+    return at < 0 ? events : events.toSpliced(at, 0, GREETING)
   }
 
   #hear(peer: Peer, { kind, version }: { readonly kind: string; readonly version?: number }): void {

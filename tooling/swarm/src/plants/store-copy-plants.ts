@@ -7,7 +7,7 @@ export const storeCopyPlants: readonly Bug[] = [
   {
     name: 'admitted-without-proof',
     file: `${folder}/by-store/write-visibility.ts`,
-    find: 'visibility.isProven ||= isFresh',
+    find: 'visibility.isProven ||= serial !== undefined && serial >= (visibility.awaited?.serial ?? Infinity)',
     replace: 'visibility.isProven = true',
     note: 'a newcomer asks for admission with any record',
     schedule: 'node-on-a-copy',

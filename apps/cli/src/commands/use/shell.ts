@@ -64,6 +64,8 @@ export async function shell(request: ShellRequest): Promise<number> {
 async function* withShortLines(chunks: AsyncIterable<string>): AsyncGenerator<string> {
   let length = 0
   for await (const chunk of chunks) {
+    if (chunk.includes('\0'))
+      throw usageError('standard input is no text in UTF-8: save it as UTF-8')
     const lastBreak = Math.max(chunk.lastIndexOf('\n'), chunk.lastIndexOf('\r'))
     length = lastBreak < 0 ? length + chunk.length : chunk.length - lastBreak - 1
     if (length > LINE_LENGTH_MAX) {
